@@ -15,6 +15,10 @@ const DEPOSIT = clientOf(
   `await operation("Ann's <b>", () => post('deposit', { account: 'account 1', amount: 5 }));`,
 );
 
+/** Each thread for programs has one guard, which gets the port for errors. */
+const COUNT_THREADS = `if (require('node:worker_threads').workerData?.errorPort)
+  require('node:fs').appendFileSync('threads.txt', 'started\\n');`;
+
 describe.skipIf(!hasServer('postgres'))('seedraft races', () => {
   test('saves a finding that replays, is explained, and is allowed by the line that it prints', async () => {
     const shop = shopWith(DEPOSIT);
@@ -64,12 +68,26 @@ describe.skipIf(!hasServer('postgres'))('seedraft races', () => {
     });
   });
 
-  test('sends the same request in turn, although the first answer changes the state of the client', async () => {
+  test('saves a finding without a second search, despite a later mistake and a spoilt thread', async () => {
+    // The first answer changes the client's state, which must not change the second request.
     const client = clientOf(`let email = 'user-' + client + '-' + iteration;
+      if (client === 2) await new Promise(() => {});
       await operation('sign up', async () => { await post('signUp', { email }); email += ' again'; });`);
-    expect(findingsIn(await search(client))).toEqual({
-      'sign up': expect.stringContaining('succeeds twice'),
+    const shop = shopWith(
+      `${client} Object.defineProperty(Map.prototype, 'lasting', { value: 1 });`,
+      {
+        files: { 'threads.cjs': COUNT_THREADS },
+      },
+    );
+    const { code, text } = await shop.seedraft(['races', '--seed', '7', '--junit', 'races.xml'], {
+      NODE_OPTIONS: '--require ./threads.cjs',
     });
+    const read = (file) => readFileSync(path.join(shop.path, file), 'utf8');
+    expect(text).toMatch(
+      /succeeds twice.*replay runs.races-sign-up-seed-7.*--step 'sign up' --seed 7.*STOPPED an iteration/s,
+    );
+    expect([code, read('threads.txt')]).toEqual([64, 'started\n']);
+    expect(read('races.xml')).toContain('failures="2"');
   });
 
   test('reports a service that dies of a race or of a repetition, and goes on to the next step', async () => {

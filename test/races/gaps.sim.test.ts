@@ -27,7 +27,9 @@ describe.skipIf(!hasServer('postgres'))('the search tries', () => {
 
   test('a pause at a timer, on rows that are restored exactly', async () => {
     const files = {
+      // PostgreSQL also has a type named `line`.
       'schema.sql': `CREATE TABLE hooks (url text);
+        CREATE TABLE line AS SELECT 0 AS n;
         CREATE TABLE "Odd" (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, r int,
           twice int GENERATED ALWAYS AS (2 * r) STORED, j jsonb NOT NULL, b bytea, list text[]);
         CREATE TABLE child (odd int REFERENCES "Odd" ON DELETE CASCADE);
@@ -43,7 +45,7 @@ describe.skipIf(!hasServer('postgres'))('the search tries', () => {
           await new Promise((resolve) => setTimeout(resolve, 30));
           if (rowCount === 0) await db.query('INSERT INTO hooks VALUES ($1)', [url]);
           await db.query('SELECT pg_advisory_unlock(hashtext($1))', [url]);
-          await db.query('UPDATE "Odd" SET r = r + length(b) + length(list[1]) FROM child');
+          await db.query('UPDATE "Odd" SET r = r + length(b) + length(list[1]) FROM child; UPDATE line SET n = n + 1');
           response.end('{}');
         }).listen(80);`,
     };

@@ -105,8 +105,8 @@ function connectionPool(require, host, port) {
 
 const post = (route, user) => `POST /${route} HTTP/1.1\r\n\r\n${user}\r\n`;
 
-function serve(require, routes, worker) {
-  const provider = connectionPool(require, 'provider', 80);
+function serve(require, routes, { worker, providerHost = 'provider' } = {}) {
+  const provider = connectionPool(require, providerHost, 80);
   const send = connectionPool(require, 'db', 6379);
   const command =
     (name) =>
@@ -167,6 +167,8 @@ class FunctionProgram extends Program {
   }
 }
 
+const PROVIDER = { async pay() {}, async beat() {}, slow: (_db, _user, { sleep }) => sleep(1500) };
+
 export const REFUSED = { status: 409 };
 export const FAILED = { status: 500 };
 
@@ -184,17 +186,19 @@ export async function searchInMemory(routes, options = {}) {
   const database = Object.assign(new MemoryRedis(data), { isLocked });
   const loaded = {
     config: {
-      programs: { db: redis(), shop: program('shop'), provider: program('provider') },
+      programs: {
+        db: redis(),
+        shop: program('shop'),
+        provider: program('provider'),
+        ...options.programs,
+      },
       client: 'client',
       races,
       ...options.config,
     },
     programs: new Map([
-      ['shop', new FunctionProgram(({ require }) => serve(require, routes, options.worker))],
-      [
-        'provider',
-        new FunctionProgram(({ require }) => serve(require, { async pay() {}, async beat() {} })),
-      ],
+      ['shop', new FunctionProgram(({ require }) => serve(require, routes, options))],
+      ['provider', new FunctionProgram(({ require }) => serve(require, PROVIDER))],
       [
         'client',
         new FunctionProgram(

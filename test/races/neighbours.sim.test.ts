@@ -52,9 +52,12 @@ withRedis('binary and expiring keys are restored, and of a queue only the jobs c
     send: `if ((await db.strLen(key + ':é')) !== 3) return;
       await db.del(key + ':é');
       await db.xAdd('own:mail:events', '*', { event: 'added' });
-      await db.hSet('own:mail:' + (await db.incr('own:mail:id')), { name: 'mail', data: key });`,
+      await db.hSet('own:mail:' + (await db.incr('own:mail:id')), { name: 'mail', data: key, opts: '{}' });
+      await db.incr('own:mail:sent');`,
   });
-  expect(races.findings).toMatchObject([{ allowEntries: ['send: own:mail:*'] }]);
+  expect(races.findings).toMatchObject([
+    { allowEntries: ['send: own:mail:*', 'send: own:mail:sent'] },
+  ]);
   // With a new user for each trial, the data of the jobs would be masked.
   expect(races.masked).toEqual([]);
 });

@@ -2,6 +2,7 @@
  * Proves that the search gets to each kind of race, that the corrected service passes, and that
  * state in memory makes it give up restoring the data.
  */
+import { loadBalancer } from 'seedraft/programs';
 import { describe, expect, test } from 'vitest';
 import { FAILED, REFUSED, searchInMemory as search } from './memory-search.ts';
 
@@ -43,6 +44,53 @@ test.each([
     ['refund: POST //provider/pay'],
     (isFixed) => ({
       refund: async (db, user, { call }) => (await claim(db, user, isFixed)) && call({ user }),
+    }),
+  ],
+  [
+    'a call through a load balancer',
+    ['refund: POST //files/pay'],
+    (isFixed) => ({
+      refund: async (db, user, { call }) => (await claim(db, user, isFixed)) && call({ user }),
+      options: {
+        providerHost: 'files',
+        programs: { files: loadBalancer('provider', { per: 'connection' }) },
+      },
+    }),
+  ],
+  [
+    'a refund that only its job marks as done',
+    ['refund: both succeed', 'refund: POST //provider/pay'],
+    (isFixed) => ({
+      async refund(db, user, { sleep, call }) {
+        if (await (isFixed ? db.setIfNew(user, 'due') : db.get(user))) return REFUSED;
+        void sleep(50)
+          .then(() => db.get(user))
+          .then(() => call({}))
+          .then(() => db.set(user, 'done'));
+      },
+    }),
+  ],
+  [
+    'a cache that is filled after the answer',
+    ['read + change: cache:*'],
+    (isFixed) => ({
+      async read(db, user, { sleep }) {
+        const value = (await db.get(user)) ?? 'old';
+        void sleep(50).then(() => db[isFixed ? 'setIfNew' : 'set'](`cache:${user}`, value));
+      },
+      change: (db, user) => db.set(user, 'new').then(() => db.set(`cache:${user}`, 'new')),
+      options: { only: { kind: 'pair', step: 1 } },
+    }),
+  ],
+  [
+    'a write after a slow call of a job',
+    ['ship: parcels:*'],
+    (isFixed) => ({
+      async ship(db, user, { call }) {
+        if (await claim(db, user, isFixed))
+          void call({}, 'slow').then(() => db.add(`parcels:${user}`, 1));
+      },
+      options: { races: { ignore: ['POST *'] } },
     }),
   ],
   [
@@ -207,7 +255,7 @@ test.each([
 ])('%s is found, and passes once it is fixed or allowed', async (_, allow, service) => {
   const run = (isFixed, races) => {
     const { options, ...routes } = service(isFixed);
-    return search(routes, { only: TWICE, races, ...options });
+    return search(routes, { only: TWICE, ...options, races: { ...races, ...options?.races } });
   };
   expect(entries(await run(false))).toEqual(allow);
   expect((await run(true)).verdict).toBe('pass');
@@ -233,6 +281,29 @@ test('a counter of requests does not make refused steps count as tested', async 
     'inconclusive',
     'it is refused in every iteration: HTTP 409',
   ]);
+});
+
+test('an idempotent step passes, although its second answer reports a late write', async () => {
+  async function order(db, user, { sleep }) {
+    const status = await db.setIfNew(user, 'pending');
+    if (status === null) void sleep(500).then(() => db.set(user, 'done'));
+    return { body: { status: status ?? 'pending' } };
+  }
+  expect((await search({ order }, { only: TWICE })).verdict).toBe('pass');
+});
+
+test('an allowed step has no race with its job', async () => {
+  const pay = async (db, user, { sleep }) => void sleep(50).then(() => ship(db, user, false));
+  const result = await search({ pay, cancel }, { client: JOB.client, races: { allow: ['pay'] } });
+  expect(result.races).toMatchObject({ findings: [], tried: { job: 0 } });
+});
+
+test('the entry for a key without a prefix allows no other key', async () => {
+  const view = (prefix) => (db, user) => increment(db, prefix + user, false);
+  const { races } = await search({ view: view('') }, { only: TWICE });
+  expect(races.findings).toMatchObject([{ allowEntries: ['view: *'], ignoreEntries: [] }]);
+  const other = await search({ view: view('n:') }, { only: TWICE, races: { allow: ['view: *'] } });
+  expect(entries(other)).toEqual(['view: n:*']);
 });
 
 describe('the flow', () => {

@@ -78,8 +78,8 @@ describe('the search finds', () => {
       [0, 'SET', false],
     ]);
 
-    const again = await search({ deposit }, { data, only: race });
-    expect(again.races).toMatchObject({ orders: 1, findings: [{ race, headline }] });
+    const again = await search({ deposit }, { data, only: { ...race, order: 7 } });
+    expect(again.races).toMatchObject({ orders: 2, findings: [{ race, headline }] });
   });
 
   test('the most severe race first, and no pair that a step alone explains', async () => {
@@ -184,6 +184,16 @@ describe('the search finds', () => {
       ordersLeftOut: 0,
       notes: [],
     });
+    const allowed = await search({ create }, { only: TWICE, races: { allow: ['create: crash'] } });
+    expect(allowed.races.coverage).toMatchObject([
+      { orders: 0, untested: expect.stringContaining('even in turn, shop-1') },
+    ]);
+  });
+
+  test('a server error that only one of the new users gets', async () => {
+    const answers = [FAILED, ...Array(5).fill(REFUSED), FAILED];
+    const pay = overlapping(() => answers.pop() ?? REFUSED);
+    expect((await search({ pay }, { data, only: TWICE })).sentence).toContain('a server error');
   });
 });
 
@@ -247,6 +257,7 @@ describe('a retry', () => {
     const result = await search({ pay, look }, { races });
     expect(result.races.notes).toEqual([
       expect.stringMatching(/^"pay": a retry met no service, since shop-1 .*$/),
+      expect.stringContaining('Each trial got a new user'),
     ]);
     expect(result.races.tried.retry).toBe(1);
   });
@@ -323,6 +334,30 @@ test('a plan may repeat the earlier races, and reports only its own', async () =
   expect(races).toMatchObject({ tried: { ...NONE, twice: 2 }, findings: [{ name: 'deposit' }] });
 });
 
+describe('a plan of 0.4.0', () => {
+  test('names the same step behind a long loop', async () => {
+    async function client({ step }) {
+      for (const route of [...Array(5).fill('look'), 'deposit']) await step(route);
+    }
+    const only = { kind: 'twice', step: 4, order: 1 };
+    expect((await search({ look, deposit }, { data, client, only })).sentence).toContain('deposit');
+  });
+
+  test('fails if an earlier finding now explains its race', async () => {
+    const only = { kind: 'users', step: 1, afterOthers: true };
+    expect((await search({ deposit }, { data, only })).verdict).toBe('violation');
+  });
+
+  test('does not pass on the earlier races, if its own cannot be tried', async () => {
+    const pay = async (db, user) => (user.startsWith('1-') ? count(db) : REFUSED);
+    const only = { kind: 'users', step: 1, afterOthers: true };
+    expect(await search({ pay }, { data, only })).toMatchObject({
+      verdict: 'inconclusive',
+      races: { coverage: [{ untested: 'for a second user, it is refused: HTTP 409' }] },
+    });
+  });
+});
+
 describe('the search passes, and notes', () => {
   const notes = async (pay) => {
     const { verdict, races } = await search({ pay }, { data, only: TWICE });
@@ -351,7 +386,15 @@ describe('the search passes, and notes', () => {
     const amounts = [5, 1, 1, 5];
     expect(await notes(overlapping((db) => db.add('visits', amounts.pop() ?? 1)))).toEqual([
       '"pay": visits differed once, and not when that order was repeated',
+      expect.stringMatching(/did not undo a trial of "pay".*got a new user/),
     ]);
+  });
+
+  test('a server error that occurs only on restored data', async () => {
+    const answers = [FAILED];
+    expect(await notes(overlapping(() => answers.pop() ?? REFUSED))).toContain(
+      '"pay": "server error" occurred on restored data, but not with new users',
+    );
   });
 });
 
@@ -375,6 +418,14 @@ describe('the search says why it has not tried', () => {
     ]);
     expect(result.races.coverage.filter(({ untested }) => untested)).toMatchObject([
       { name: 'deny' },
+    ]);
+  });
+
+  test('a step of a client that is always the same user', async () => {
+    const client = ({ step }) => step('save', 'ann').then(() => step('look', 'ann'));
+    expect((await search({ save, look }, { client })).races.coverage).toMatchObject([
+      { untested: expect.stringContaining('Build its names from client and iteration') },
+      { untested: null },
     ]);
   });
 
@@ -449,6 +500,7 @@ describe('the search says why it has not tried', () => {
       { data, only, client },
     );
     expect(races.notTried).toMatchObject([{ kind: only.kind, reason }]);
+    if (only.kind === 'last') expect(races.coverage[0].untested).toBe(reason);
   });
 });
 

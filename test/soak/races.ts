@@ -76,6 +76,11 @@ const APPLICATIONS: readonly Application[] = [
     },
   },
   { name: 'pg-boss', packages: ['pg-boss@10.4.2', 'express@5.3.0'], races: {} },
+  {
+    name: 'bullmq',
+    packages: ['bullmq@6.9.0', 'ioredis@5.9.2'],
+    races: { welcome: /bull:mails:\*: 2 new rows instead of 1/, rate: /stars: 1 instead of 2/ },
+  },
 ];
 
 async function problemsOf({ name, packages, races }: Application, cwd: string): Promise<string[]> {

@@ -167,7 +167,7 @@ export interface RacePlan {
   readonly kind: RaceKind;
   /** From 1, in the order in which the client's steps were first seen. */
   readonly step: number;
-  /** From 1, among the orders of its statements. Default: all. */
+  /** A finding has the position of its order here, from 1. A plan with one tries all orders. */
   readonly order?: number | undefined;
   /** Runs all earlier races too, so that the run is the beginning of the whole search. */
   readonly afterOthers?: boolean | undefined;

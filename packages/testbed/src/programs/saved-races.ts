@@ -27,6 +27,7 @@ function resultUpTo({ end, headline }: RaceFinding, whole: RunResult): RunResult
     verdict: 'violation',
     rule: 'RACE',
     sentence: headline,
+    reason: null,
     choices: whole.choices!.slice(0, (end.events * CHOICE_BYTES) / Int32Array.BYTES_PER_ELEMENT),
     history: whole.history!.slice(0, operations),
   };

@@ -20,6 +20,9 @@ export interface Performed extends Step {
   course: string;
   /** This is true if the step used GET, or if nothing was committed while it ran. */
   seemsToRead: boolean;
+  hasWritten: boolean;
+  /** Holds the target and the body of the step's last HTTP request, or null if it has sent none. */
+  request: string | null;
 }
 
 export interface HeldStep {
@@ -79,14 +82,18 @@ export class Flow {
       error: NOT_AWAITED,
       course: '',
       seemsToRead: false,
+      hasWritten: false,
+      request: null,
     };
     this.performed.push(step);
     const traffic = this.#traffic;
-    const { statements, commits } = traffic;
+    const { statements, commits, writes } = traffic;
     const onEnd = (failure: { readonly error: unknown } | null): void => {
       const call = traffic.takeCall(this.#host);
       const { outcome, reason, gist } = readReply(name, failure, call);
       step.seemsToRead = call?.commits === false || traffic.commits === commits;
+      step.hasWritten = traffic.writes > writes;
+      step.request = call === undefined ? null : `${call.target} ${call.request.body}`;
       step.error = outcome === 'ok' ? null : reason;
       step.course = `${gist} ${traffic.statements - statements}`;
     };

@@ -14,7 +14,15 @@ import { Masks, mainDifferences, repeatsFirstRun } from './masks.ts';
 import { isOfJob, mayConflict } from './orders.ts';
 import { concurrentSchedules, deferredJobs, singleRequests, wholeSequences } from './schedules.ts';
 import { isWrite } from './statements.ts';
-import { NeedsChange, NotTried, type Race, raceName, type Schedule, type Trial } from './trial.ts';
+import {
+  NeedsChange,
+  NotTried,
+  type Race,
+  raceName,
+  type Schedule,
+  type Trial,
+  Untestable,
+} from './trial.ts';
 import type { Trials } from './trials.ts';
 
 export interface Failed {
@@ -41,8 +49,6 @@ export interface Tried {
 
 export interface RaceOptions {
   readonly maxOrders: number;
-  /** If this is set, only the schedule at this position is tried. */
-  readonly order: number | undefined;
   /** Holds the entries of `races.allow`. */
   readonly allow: readonly string[];
   /** Holds the entries that would allow the findings so far. */
@@ -64,6 +70,7 @@ class SequenceCrashes extends Error {
 }
 
 const MAX_CONFIRMATIONS = 3;
+const BREAKDOWNS: readonly Failure['cause'][] = ['crash', 'no answer', 'server error'];
 
 const bothSucceed = ({ replies }: Trial): boolean =>
   replies.filter(({ outcome }) => outcome === 'ok').length === 2;
@@ -94,6 +101,8 @@ export class RaceAttempt {
       if (!(thrown instanceof SequenceCrashes)) throw thrown;
       this.#sequences.push(thrown.trial);
       this.#concurrent.splice(0, Infinity, { order: 1, trial: thrown.trial });
+      // The crash is allowed, but it leaves no sequence with which a trial could be compared.
+      if (this.#suspects([]).length === 0) throw crashesInSequence(thrown.message);
       return this.#result(this.#suspects()[0] ?? null);
     }
   }
@@ -165,18 +174,17 @@ export class RaceAttempt {
   }
 
   *#runConcurrently(firstRuns: readonly Trial[]): Phase<void> {
-    const { maxOrders, order } = this.#options;
+    const { maxOrders } = this.#options;
     const { schedules, leftOut } = concurrentSchedules(this.#race, firstRuns, maxOrders);
     this.#ordersLeftOut = leftOut;
     for (const [at, schedule] of schedules.entries()) {
-      if (order !== undefined && order !== at + 1) continue;
       const trial = yield* this.#trials.run(this.#race, schedule);
       if (trial.isAsPlanned) this.#concurrent.push({ order: at + 1, trial });
       // The service may have skipped the statement, because it has cached this user's data.
       else if (this.#concurrent.length === 0 && !this.#race.needsNewUsers)
         throw new NeedsChange('needsNewUsers');
     }
-    const missed = order === undefined ? schedules.length - this.#concurrent.length : 0;
+    const missed = schedules.length - this.#concurrent.length;
     if (missed > 0)
       this.#notes.push(
         `${missed} of ${schedules.length} orders did not come about, since its statements vary`,
@@ -242,14 +250,22 @@ export class RaceAttempt {
         return { ...suspect, trial, failure: this.#judge(trial, [])! };
     }
 
-    const unconfirmed = new Set(this.#suspects().flatMap(({ failure }) => subjectsIn(failure)));
-    if (unconfirmed.size > 0) {
-      // What a service remembers of earlier trials may have caused these, and hidden others.
-      if (!race.needsNewUsers) throw new NeedsChange('needsNewUsers');
-      this.#notes.push(
-        `${[...unconfirmed].join(', ')} differed once, and not when that order was repeated`,
-      );
-    }
+    return this.#judgeUnconfirmed();
+  }
+
+  /** Data may differ once by chance, but a single crash, hang or server error is proof. */
+  #judgeUnconfirmed(): Failed | null {
+    const suspects = this.#suspects();
+    if (suspects.length === 0) return null;
+    const broken = suspects.find(({ failure }) => BREAKDOWNS.includes(failure.cause));
+    // What a service remembers of earlier trials may have caused these, and hidden others.
+    if (!this.#race.needsNewUsers) throw new NeedsChange('needsNewUsers', broken?.failure.cause);
+    if (broken !== undefined) return { ...broken, failure: this.#judge(broken.trial, [])! };
+
+    const subjects = new Set(suspects.flatMap(({ failure }) => subjectsIn(failure)));
+    this.#notes.push(
+      `${[...subjects].join(', ')} differed once, and not when that order was repeated`,
+    );
     return null;
   }
 
@@ -303,7 +319,11 @@ export class RaceAttempt {
       (trial) => this.#judge({ ...trial, statements: [] }, [])?.differences ?? [],
     );
     const tables = [...new Set(excused.map(({ table }) => table))].join(', ');
+    const { suspicion } = this.#race;
+    const isOpen =
+      suspicion !== undefined && !allowedBy(this.#options.allow, this.#race)(suspicion);
     return [
+      ...(isOpen ? [`"${suspicion}" occurred on restored data, but not with new users`] : []),
       ...(trials.some(deletesTwice) ? ['two deletions of the same thing both succeed'] : []),
       ...(tables === ''
         ? []
@@ -322,14 +342,17 @@ function isAlike(one: Failure, other: Failure): boolean {
   return one.differences.some(({ path }) => other.differences.some((was) => was.path === path));
 }
 
-/** Throws NotTried unless the trial shows what the race's requests do sequentially. */
+const crashesInSequence = (crash: string): Untestable =>
+  new Untestable(`even in turn, ${crash.split('\n')[0]}`);
+
+/** Throws Untestable unless the trial shows what the race's requests do sequentially. */
 function assertUsable({ kind, steps }: Race, { schedule: { order }, replies, crash }: Trial): void {
-  if (crash !== null) throw new NotTried(`even in turn, ${crash.split('\n')[0]}`);
+  if (crash !== null) throw crashesInSequence(crash);
   const lost = replies.find(({ outcome }) => outcome === 'unknown' || outcome === 'hung');
-  if (lost !== undefined) throw new NotTried(`even in turn, it gets no answer: ${lost.reason}`);
+  if (lost !== undefined) throw new Untestable(`even in turn, it gets no answer: ${lost.reason}`);
 
   const { outcome, isServerError, reason } = replies[0]!;
   const isRefusedByDesign = steps[0]!.error !== null && !isServerError;
   if (outcome === 'ok' || isRefusedByDesign || (kind === 'pair' && order[0] === 1)) return;
-  throw new NotTried(`${order[0] === 1 ? 'for a second user, ' : ''}it is refused: ${reason}`);
+  throw new Untestable(`${order[0] === 1 ? 'for a second user, ' : ''}it is refused: ${reason}`);
 }

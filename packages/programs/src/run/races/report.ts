@@ -10,12 +10,16 @@ interface Found {
   readonly finding: RaceFinding;
   readonly rank: number;
   readonly alsoIn: Set<string>;
+  /** Holds the plan of the finding, and those of the later races that it explains. */
+  readonly plans: RacePlan[];
 }
 
 export class Report {
   /** Counts the concurrent schedules that were tried. */
   orders = 0;
   readonly notes = new Set<string>();
+  /** Holds the quoted names of the races that have passed without restored data. */
+  readonly withNewUsers = new Set<string>();
   #found: Found[] = [];
   readonly #tried: (Pick<Tried, 'orders' | 'counts'> & { readonly race: Race })[] = [];
   readonly #notTried: { readonly race: Race; readonly reason: string; readonly isGap: boolean }[] =
@@ -30,14 +34,13 @@ export class Report {
       .map(({ finding, alsoIn }) => ({ ...finding, alsoIn: [...alsoIn] }));
   }
 
-  /** Drops the findings of all other races. */
-  keepOnly({ kind, step }: RacePlan): void {
-    this.#found = this.#found.filter(
-      ({ finding: { race } }) => race.kind === kind && race.step === step,
-    );
+  /** Drops the findings that the race of this plan does not show. */
+  keepOnly(plan: RacePlan): void {
+    const own = this.#found.filter(({ plans }) => plans[0] === plan);
+    this.#found = own.length > 0 ? own : this.#found.filter(({ plans }) => plans.includes(plan));
   }
 
-  /** `isGap` is false if the race is left out on purpose, or if there is nothing to try. */
+  /** `isGap` is true if the step counts as untested without this race. */
   skip(race: Race, reason: string, isGap: boolean): void {
     this.#notTried.push({ race, reason, isGap });
   }
@@ -58,6 +61,7 @@ export class Report {
         subjects.some(allowedBy(finding.allowEntries, race)),
       );
       if (same?.finding.name !== name) same?.alsoIn.add(name);
+      same?.plans.push(plan);
       return null;
     }
 
@@ -69,7 +73,7 @@ export class Report {
       ignoreEntries: subjects.some((one) => CAUSES.includes(one) || one === '*') ? [] : subjects,
       end,
     };
-    this.#found.push({ finding, rank: severityRank(failure), alsoIn: new Set() });
+    this.#found.push({ finding, rank: severityRank(failure), alsoIn: new Set(), plans: [plan] });
     return finding;
   }
 
@@ -100,7 +104,7 @@ export class Report {
         },
         isGap,
       }) => {
-        if (!isGap || (kind !== 'twice' && kind !== 'retry')) return false;
+        if (!isGap) return false;
         // A step that succeeds only before a job has run can race with nothing but that job.
         if (tried.some(({ race }) => race.kind === 'job' && race.steps[1]?.name === name))
           return kind === 'retry';
@@ -132,6 +136,12 @@ export class Report {
       job: 0,
     };
     for (const { race } of this.#tried) tried[race.kind] += 1;
+    const notes = [...this.notes];
+    if (this.withNewUsers.size > 0) {
+      notes.push(
+        `restoring the databases did not undo a trial of ${[...this.withNewUsers].join(', ')}, as with a crash or state in memory. Each trial got a new user, so values that differ between users were masked`,
+      );
+    }
     return {
       findings: this.findings,
       steps: names,
@@ -145,7 +155,7 @@ export class Report {
         reason,
       })),
       masked: [...this.#masked].sort(),
-      notes: [...this.notes],
+      notes,
     };
   }
 }

@@ -13,6 +13,11 @@ import {
 /** A request counts as blocked once it takes this much longer than it does in a sequence. */
 const PATIENCE = { factor: 1.5, micros: 100_000 };
 
+/**
+ * The outcome of simultaneous requests depends on random delays, so a suspicion gets more tries.
+ */
+const TRIES_ON_SUSPICION = 6;
+
 const sequential = (...orders: Order[]): Schedule[] =>
   orders.map((order) => ({ order, isConcurrent: false }));
 
@@ -46,7 +51,7 @@ export function deferredJobs({ kind, steps }: Race, sequences: readonly Trial[])
 
 /** `sequences` holds one trial of each whole sequence. `leftOut` counts what exceeds the limit. */
 export function concurrentSchedules(
-  { kind, steps, cachedRead }: Race,
+  { kind, steps, cachedRead, suspicion }: Race,
   sequences: readonly Trial[],
   limit: number,
 ): { readonly schedules: readonly Schedule[]; readonly leftOut: number } {
@@ -70,6 +75,8 @@ export function concurrentSchedules(
   const withinStep = kind === 'job' && steps.length === 1 ? delaysWithinStep(first) : [];
   if (withinStep.length > 0) all.unshift(concurrent([0], withinStep));
   const delayed = all.flatMap((list) => list.slice(0, Math.ceil(limit / all.length)));
-  const simultaneous = kind === 'job' ? [] : [{ ...first.schedule, isConcurrent: true }];
+  const tries = suspicion === undefined ? 1 : TRIES_ON_SUSPICION;
+  const simultaneous =
+    kind === 'job' ? [] : Array<Schedule>(tries).fill({ ...first.schedule, isConcurrent: true });
   return { schedules: [...delayed, ...simultaneous], leftOut: all.flat().length - delayed.length };
 }

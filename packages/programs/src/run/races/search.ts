@@ -23,13 +23,23 @@ import { isWrite } from './statements.ts';
 import { type KnownStep, learnSteps } from './steps.ts';
 import { Supplies } from './supplies.ts';
 import { Traffic } from './traffic.ts';
-import { type Executed, NeedsChange, NotTried, type Race, raceName, type Step } from './trial.ts';
+import {
+  type Executed,
+  NeedsChange,
+  NotTried,
+  type Race,
+  raceName,
+  type Step,
+  Untestable,
+} from './trial.ts';
 import { type Parts, Trials } from './trials.ts';
 
 export const RACE = 'RACE';
 
 const DEFAULT_ORDERS = 12;
 const MAX_REFILLS = 2;
+const SAME_USER =
+  'it changes nothing after the first iteration, since all send the same request. Build its names from client and iteration';
 /** The client's file may take this many µs to load. */
 const MAX_LOADING = 300_000_000;
 
@@ -50,10 +60,12 @@ export class RaceSearch {
   readonly #exemptions: Exemptions;
   readonly #report = new Report();
   #steps: readonly KnownStep[] = [];
-  /** These sets hold the keys of the steps that change nothing, set off a job, or share data. */
+  /** These sets hold the keys of the steps that cannot race alone, set off a job, or share data. */
   readonly #reads = new Set<string>();
   readonly #withJob = new Set<string>();
   readonly #shared = new Set<string>();
+  /** Says for a plan why one of its races could not be tried. */
+  readonly #obstacles = new Map<RacePlan, string>();
 
   constructor(given: SearchOptions) {
     const { world, machines, startups, options } = given;
@@ -117,15 +129,19 @@ export class RaceSearch {
     const { findings, notTried, coverage } = this.report();
     if (findings.length > 0)
       throw new Violation(RACE, findings.map(({ headline }) => headline).join('\n'));
+    const obstacle = wanted === 'all' ? undefined : this.#obstacles.get(wanted);
+    // The races before the wanted one must not make its plan pass.
+    if (obstacle !== undefined) return inconclusive(`the race could not be tried. ${obstacle}`);
     if (report.orders > 0) {
       // A client with one step may be meant to be refused, like one that guesses passwords.
       if (coverage.length === 1 || coverage.some(({ refusal }) => refusal === null)) return PASS;
       return inconclusive(`every step is refused. "${coverage[0]!.name}": ${coverage[0]!.refusal}`);
     }
     const reasons = notTried.map(({ name, reason }) => `"${name}": ${reason}`);
-    const advice = notTried.some(({ name }) => !this.#exemptions.allow.includes(name))
-      ? '. If every iteration is the same user, build its names from client and iteration'
-      : '';
+    const advice =
+      this.#reads.size > 0 && !this.#steps.some((one) => one.repeatsWrite)
+        ? '. If every iteration is the same user, build its names from client and iteration'
+        : '';
     return inconclusive(`no race could be tried. ${[...new Set(reasons)].join('; ')}${advice}`);
   }
 
@@ -234,14 +250,27 @@ export class RaceSearch {
       return finding !== null;
     } catch (thrown) {
       if (!(thrown instanceof NotTried)) throw thrown;
-      const isRead = thrown instanceof ChangesNothing;
-      if (kind === 'job' && (isRead || thrown instanceof Independent)) return false;
-      const isRefused = kind === 'twice' && step.error !== null;
-      if (isRead || isRefused) this.#reads.add(stepKey(step));
-      const reason = isRefused ? `it is refused in every iteration: ${step.error}` : thrown.message;
-      this.#report.skip(race, reason, isRefused || !isRead);
+      this.#skip(race, plan, thrown);
       return false;
     }
+  }
+
+  #skip(race: Race, plan: RacePlan, why: NotTried): void {
+    const { kind } = race;
+    const { step, repeatsWrite } = this.#steps[plan.step - 1]!;
+    const report = this.#report;
+    const isRead = why instanceof ChangesNothing;
+    if (kind === 'job' && (isRead || why instanceof Independent)) return;
+    const isRefused = kind === 'twice' && step.error !== null;
+    if (isRead || isRefused) this.#reads.add(stepKey(step));
+    const isUntestable = why instanceof Untestable;
+    if (isUntestable && kind !== 'job')
+      this.#obstacles.set(plan, `"${raceName(race)}": ${why.message}`);
+
+    if (isRefused) report.skip(race, `it is refused in every iteration: ${step.error}`, true);
+    else if (isRead) report.skip(race, repeatsWrite ? SAME_USER : why.message, repeatsWrite);
+    else if (kind === 'users' || kind === 'last') report.skip(race, why.message, isUntestable);
+    else report.skip(race, why.message, kind === 'twice' || kind === 'retry');
   }
 
   /** Returns null if the step has no last item, or if the race of two users was already for it. */
@@ -297,8 +326,8 @@ export class RaceSearch {
   /** Changes the settings of a race until it can be tried. Throws NotTried if none helps. */
   *#tryInEachWay(given: Race, { order }: RacePlan, supplies: Supplies): Phase<Tried> {
     const options = {
-      maxOrders: this.#given.options.orders ?? DEFAULT_ORDERS,
-      order,
+      // The number of an order changes with the service and with seedraft, so all are tried.
+      maxOrders: order === undefined ? (this.#given.options.orders ?? DEFAULT_ORDERS) : Infinity,
       allow: this.#exemptions.allow,
       reported: this.#report.findings.flatMap(({ allowEntries }) => allowEntries),
     };
@@ -316,12 +345,15 @@ export class RaceSearch {
         const tried = yield* new RaceAttempt(this.#trials, { ...race }, options).run();
         if (race.hasJob && race.kind === 'twice') this.#withJob.add(stepKey(race.steps[0]!));
         // If something ran out during the trials, they may have passed or differed because of that.
-        if (!tried.wasRefused || !(yield* refill())) return tried;
+        if (tried.wasRefused && (yield* refill())) continue;
+        if (race.needsNewUsers && !given.needsNewUsers && tried.failed === null)
+          this.#report.withNewUsers.add(`"${raceName(race)}"`);
+        return tried;
       } catch (thrown) {
         const isFinal = thrown instanceof ChangesNothing || thrown instanceof Independent;
         if (!(thrown instanceof NotTried) || isFinal) throw thrown;
         if (thrown instanceof NeedsChange && !race[thrown.setting])
-          race = { ...race, [thrown.setting]: true };
+          race = { ...race, [thrown.setting]: true, suspicion: thrown.suspicion ?? race.suspicion };
         else if (this.#trials.wasRestored) race = { ...race, needsNewUsers: true };
         else if (yield* refill()) race = { ...race, needsNewUsers: given.needsNewUsers === true };
         else if (race.kind === 'users' && !race.isApart) race = { ...given, isApart: true };

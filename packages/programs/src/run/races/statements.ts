@@ -9,7 +9,9 @@ const SQL =
   /^(\(|(select|with|insert|update|delete|merge|show|savepoint|release|lock|call|do)\b|set \S+( \S+)? (=|to) )/i;
 const LOCKS = /\bfor (update|share|no key|key)\b|advisory/i;
 
-export const isControl = ({ statement }: Executed): boolean =>
+type Sent = Pick<Executed, 'statement'>;
+
+export const isControl = ({ statement }: Sent): boolean =>
   /^(begin|start transaction|commit|end|rollback|abort|multi|exec|discard)\b/i.test(statement.text);
 
 export const isSql = ({ text }: Statement): boolean => SQL.test(text) && !isCall(text);
@@ -55,13 +57,13 @@ export const wordOfTable = (table: string): string =>
 export const mentions = (executed: Executed, tables: ReadonlySet<string>): boolean =>
   wordsIn(executed.statement).some((word) => tables.has(word));
 
-export function tablesWrittenBy({ statement }: Executed): string[] {
+export function tablesWrittenBy({ statement }: Sent): string[] {
   const names = [...statement.text.matchAll(WRITTEN)].map(([, name]) => name!.toLowerCase());
   // `FOR UPDATE OF` and `DO UPDATE SET` name no table.
   return names.filter((name) => !/^(set|of|skip|nowait)$/.test(name));
 }
 
-export const isWrite = (executed: Executed): boolean =>
+export const isWrite = (executed: Sent): boolean =>
   !isControl(executed) && (executed.statement.commits || tablesWrittenBy(executed).length > 0);
 
 /** A command of Redis or a call of a function names no table, and so may touch any data. */

@@ -8,6 +8,8 @@ export interface KnownStep {
   /** Holds the next step and, if that only reads, also the next one that writes. */
   readonly partners: readonly Performed[];
   readonly choices: number | null;
+  /** The step wrote in the first iteration, and all others send the same requests up to it. */
+  readonly repeatsWrite: boolean;
 }
 
 /** A few iterations are enough if they are all alike. */
@@ -58,7 +60,7 @@ export function* learnSteps(trials: Trials): Phase<KnownStep[]> {
     repeatsChoices = courseOf(one.flow) === courseOf(other.flow) && one.rows === other.rows;
   }
 
-  const known = new Map<string, KnownStep>();
+  const known = new Map<string, Omit<KnownStep, 'repeatsWrite'>>();
   const learn = ({ performed }: Flow, choices: number | null): void => {
     performed.forEach((one: Performed, at) => {
       if (known.get(stepKey(one))?.step.error === null || !isWorthTrying(one, performed)) return;
@@ -72,15 +74,31 @@ export function* learnSteps(trials: Trials): Phase<KnownStep[]> {
   if (!repeatsChoices) learn(first, null);
 
   const names = ({ performed }: Flow): string => performed.map(stepKey).join();
+  let repeated = first.performed;
   let isUniform = !first.usesRandom;
   for (let count = 1; count < (isUniform ? FEW_ITERATIONS : MANY_ITERATIONS); count += 1) {
     const choices = repeatsChoices ? count : null;
     const flow = yield* trials.iterate(choices);
     learn(flow, choices);
+    repeated = commonStart(repeated, flow.performed);
     const hasFailed = flow.performed.some(({ error }) => error !== null);
     isUniform &&= hasFailed || names(flow) === names(first);
   }
-  return [...known.values()];
+
+  const writes = repeated.filter((one) => one.hasWritten && !one.seemsToRead).map(stepKey);
+  // Saved plans name a step by its position, and those of 0.4.0 count only the first rounds.
+  const rank = ({ step }: KnownStep): number => Number(step.occurrence > FIRST_ROUNDS);
+  return [...known]
+    .map(([key, one]) => ({ ...one, repeatsWrite: writes.includes(key) }))
+    .sort((one, other) => rank(one) - rank(other));
+}
+
+/** Returns the steps before the first one whose request differs between two iterations. */
+function commonStart(one: Performed[], other: readonly Performed[]): Performed[] {
+  const end = one.findIndex(
+    ({ request }, at) => request === null || request !== other[at]?.request,
+  );
+  return end < 0 ? one : one.slice(0, end);
 }
 
 function thrownBy({ performed, end }: Flow): UserMistake {

@@ -2,12 +2,18 @@
 import type { Phase } from '#simulator';
 import { type Flow, stepKey } from './flows.ts';
 import type { KnownStep } from './steps.ts';
-import { NotTried, type Race, type Step } from './trial.ts';
+import { type Race, type Step, Untestable } from './trial.ts';
 import type { Parts, Trials } from './trials.ts';
 
-/** The search for a last item ends at the first of these limits. */
+/**
+ * To see whether something runs out, the search sends further users through the flow. It gives up
+ * once it has reached this number of users, of steps or of statements.
+ */
 const PROBE = { users: 110, steps: 250, statements: 2000 };
-/** A race for the last item repeats the steps that use up the others. */
+/**
+ * Each new user of a race for the last item must first use up the others, in at most this many
+ * steps.
+ */
 const MAX_STEPS_BEFORE_LAST = 400;
 
 export class Supplies {
@@ -60,7 +66,7 @@ export class Supplies {
     }
   }
 
-  /** Counts the iterations after which only one more succeeds. Throws NotTried. */
+  /** Counts the iterations after which only one more succeeds. Throws Untestable. */
   *usersBeforeLast({ choices, steps: [step] }: Race): Phase<number> {
     yield* this.#parts.services.restart();
     const isRefused = (one: Step): boolean => stepKey(one) === stepKey(step!) && one.error !== null;
@@ -69,6 +75,6 @@ export class Supplies {
       calls += Math.max(1, performed.length);
       if (performed.some(isRefused)) return Math.max(0, users - 1);
     }
-    throw new NotTried('it takes too long to get to the last item. Let the setup create fewer');
+    throw new Untestable('it takes too long to get to the last item. Let the setup create fewer');
   }
 }

@@ -10,6 +10,7 @@ import type { ProgramWorld } from '../world.ts';
 import { Call } from './calls.ts';
 import { Exchange } from './exchange.ts';
 import { Polls } from './polls.ts';
+import { isWrite } from './statements.ts';
 import type { Interference } from './trial.ts';
 
 /** A service that never rests is given this many periods of quiet to finish its work. */
@@ -21,6 +22,8 @@ export class Traffic {
   statements = 0;
   /** Counts those of them that commit. */
   commits = 0;
+  /** Counts those of them that write, which a plain COMMIT does not. */
+  writes = 0;
   #lastActivity = 0;
   #exchange: Exchange | null = null;
   readonly #world: ProgramWorld;
@@ -135,6 +138,7 @@ export class Traffic {
     if (!isIdle) {
       this.statements += 1;
       if (answer.statement!.commits) this.commits += 1;
+      if (isWrite({ statement: answer.statement! })) this.writes += 1;
       this.#lastActivity = this.#world.now;
     }
     this.#exchange?.onAnswer(host, connection, answer, isIdle);

@@ -28,6 +28,8 @@ export interface Race {
   readonly startsLate?: boolean;
   /** Each trial needs a new user, because restoring the databases does not undo a trial. */
   readonly needsNewUsers?: boolean;
+  /** Names a crash, hang or server error of an earlier attempt, which restoring may have caused. */
+  readonly suspicion?: string | undefined;
   /** A step sets off a job, for which the second request of a sequence waits. */
   readonly hasJob?: boolean;
   /** The step at this position reads from a cache in memory, and is sent again after each trial. */
@@ -115,12 +117,17 @@ export interface Trial {
 /** A race cannot be tried, and the message says why. */
 export class NotTried extends Error {}
 
+/** The race could exist, but the client or the setup keeps the search from trying it. */
+export class Untestable extends NotTried {}
+
 /** A race must begin again with other settings. */
 export class NeedsChange extends NotTried {
   readonly setting: 'startsLate' | 'needsNewUsers' | 'hasJob';
+  readonly suspicion: Race['suspicion'];
 
-  constructor(setting: NeedsChange['setting']) {
+  constructor(setting: NeedsChange['setting'], suspicion?: string) {
     super(setting === 'startsLate' ? 'its two requests cannot be sent in turn' : setting);
     this.setting = setting;
+    this.suspicion = suspicion;
   }
 }

@@ -91,7 +91,8 @@ export class Trials {
     // A request that hangs may keep its locks and connections for ever.
     const hangs = replies.some(({ outcome }) => outcome === 'hung');
     if (hangs) yield* services.restart();
-    if ((hangs || crash !== null) && !race.needsNewUsers) throw new NeedsChange('needsNewUsers');
+    if ((hangs || crash !== null) && !race.needsNewUsers)
+      throw new NeedsChange('needsNewUsers', crash === null ? 'no answer' : 'crash');
 
     const changes = [...stored, ...answers, ...callsAsRows([...exchange.calls])];
     return {
@@ -125,7 +126,8 @@ export class Trials {
   }
 
   *#arrive({ kind, steps: all, choices, isApart }: Race): Phase<readonly HeldStep[]> {
-    // Beside a job, the client gets to its second step during the trial.
+    // In a race with a job, the second step may need the result of the first. So the client stops
+    // at the first step, and the trial lets it continue.
     const steps = kind === 'job' ? all.slice(0, 1) : all;
     let flow = yield* this.iterate(choices, steps);
     const tookAnotherWay = ({ hasArrived, held, end, performed }: Flow): boolean =>

@@ -4,11 +4,23 @@
  */
 import type { Row, RowChange } from './changes.ts';
 
-/** A queue with a prefix of its own is recognised by its key `meta`, which `read` looks up. */
+const OF_QUEUE =
+  /^(id|meta|events|marker|wait|waiting-children|active|paused|delayed|priority|prioritized|pc|completed|failed|stalled|stalled-check|limiter|repeat|(repeat|de|dn|metrics):.*)$/s;
+const OF_JOB = /:(lock|logs|dependencies|processed|failed|unsuccessful)$/;
+
+/**
+ * A queue with a custom prefix is recognised by its key `meta`. The service may keep keys of its
+ * own under that prefix. `read` returns the fields and values of a hash as one list.
+ */
 export function isBullKey(key: string, read: (key: string) => unknown): boolean {
-  const isQueue = ({ index }: RegExpMatchArray): boolean =>
-    String(read(`${key.slice(0, index)}:meta`)).includes('opts.maxLenEvents');
-  return key.startsWith('bull:') || [...key.matchAll(/:/g)].some(isQueue);
+  const hasFields = (name: string, ...fields: string[]): boolean => {
+    const hash = read(name);
+    return Array.isArray(hash) && fields.every((field) => hash.includes(field));
+  };
+  const isInQueue = ({ index }: RegExpExecArray): boolean =>
+    hasFields(`${key.slice(0, index)}:meta`, 'opts.maxLenEvents') &&
+    (OF_QUEUE.test(key.slice(index + 1)) || hasFields(key.replace(OF_JOB, ''), 'data', 'opts'));
+  return key.startsWith('bull:') || [...key.matchAll(/:/g)].some(isInQueue);
 }
 
 function job(row: Row | null): Row | null {

@@ -68,6 +68,7 @@ export class RedisChanges implements ChangeReader {
   *end(): Reading<readonly RowChange[]> {
     this.#later = yield* this.#dump();
     const { time, keys } = this.#later;
+    const read = (id: string): unknown => (keys.get(id) ?? this.#earlier.keys.get(id))?.[4];
     return this.#pairs().flatMap(([before, after]) => {
       const [database, key, type, expiry] = (after ?? before)!;
       const hasExpired = after === undefined && expiry >= 0 && expiry <= time;
@@ -79,8 +80,7 @@ export class RedisChanges implements ChangeReader {
         ids: {},
         expires: expiry >= 0,
       };
-      const isInQueue = isBullKey(key, (other) => keys.get(`${database} ${other}`)?.[4]);
-      if (!isInQueue) return change;
+      if (!isBullKey(key, (other) => read(`${database} ${other}`))) return change;
       return type === 'hash' ? jobChanges(change) : [];
     });
   }

@@ -32,6 +32,10 @@ interface RacesFlags extends UntestedFlag {
 }
 
 const DEFAULT_SEED = '1';
+const HEADINGS: Partial<Record<RunResult['verdict'], string>> = {
+  error: 'SEEDRAFT ITSELF FAILED',
+  mistake: 'STOPPED',
+};
 
 export function addRaces(program: CliCommand): void {
   program
@@ -70,7 +74,8 @@ async function findRaces(flags: RacesFlags): Promise<number> {
   const whole = scenarioToPlan(loadScenario(RACES), flags.seed, planOptions(config));
   const plan = flags.step === undefined ? whole : { ...whole, raceStep: flags.step };
   const result = search(plan, flags, activeConfig);
-  assertNoMistake(result);
+  // The findings before a mistake are still saved and reported.
+  if (!result.races?.findings.length) assertNoMistake(result);
   const saved = saveRaces(plan, result, flags.out, activeConfig);
   const untested = flags.failOnUntested ? untestedSteps(result) : [];
   const isIncomplete = result.verdict === 'pass' && untested.length > 0;
@@ -157,8 +162,7 @@ function verdictLines(result: RunResult, explain: string, isIncomplete: boolean)
   if (rule === 'RACE')
     return [`${pc.red(pc.bold('FAIL'))} ${plural(length, 'race')} found`, ...tried, ...caveats];
 
-  const heading =
-    rule !== null ? 'FAIL' : verdict === 'error' ? 'SEEDRAFT ITSELF FAILED' : 'INCONCLUSIVE';
+  const heading = rule === null ? (HEADINGS[verdict] ?? 'INCONCLUSIVE') : 'FAIL';
   return [
     `${pc.red(pc.bold(heading))} ${sanitizeBlock(sentence ?? reason ?? '')}`,
     ...(rule === null ? [] : [`${pc.bold('Explain it:')} ${explain}`]),
