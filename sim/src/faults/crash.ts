@@ -77,7 +77,7 @@ function crashNow(world: FaultWorld, parameters: FaultParameters, targets: reado
     heal: () => {
       for (const victim of victims) restartIfDown(world, victim);
     },
-    classes: classesOf(parameters),
+    classes: parameters.disk === 'drawn' ? ['crash'] : classesOf(parameters),
   };
 }
 

@@ -237,7 +237,7 @@ function classesOf(parameters: FaultParameters): string[] {
   const classes = parameters.shape === 'groups' ? [] : [`partition:${parameters.shape}`];
   if (parameters.direction !== 'symmetric') classes.push(`partition:${parameters.direction}`);
   if (parameters.types !== undefined) classes.push('partition:by-type');
-  return classes;
+  return classes.length > 0 ? classes : ['partition'];
 }
 
 function describe(parameters: FaultParameters, cuts: readonly Cut[]): Text {

@@ -82,6 +82,20 @@ describe('every fault class takes effect', () => {
   });
 });
 
+test('a written fault that belongs to no variant is counted under its name', () => {
+  const scenario = defineScenario({
+    name: 'plain',
+    cluster: { voters: 3 },
+    workload: { for: '100ms' },
+    faults: [
+      { at: '10ms', crash: 'n1' },
+      { at: '20ms', partition: { groups: [['n1', 'n2'], ['n3']] } },
+    ],
+    liveness: false,
+  });
+  expect(run(scenarioToPlan(scenario, '1')).faults).toMatchObject({ crash: 1, partition: 1 });
+});
+
 describe('each store can be old or missing by itself', () => {
   test.each([
     ['old-store', 'log', 'repairable'],
