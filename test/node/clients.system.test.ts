@@ -159,7 +159,11 @@ test('a role allows only its own requests; an unknown token is rejected', async 
     { token: 'operator', role: 'admin' },
   ] as const;
   const node = await alone({ security: { clients: { tokens } } });
-  expect(await connect(node).hello('')).toMatchObject({ type: 'goodbye', code: 'UNAUTHORIZED' });
+  expect(await connect(node).hello('')).toMatchObject({
+    type: 'goodbye',
+    code: 'UNAUTHORIZED',
+    reason: expect.stringContaining('none was given'),
+  });
   expect(await connect(node).hello('x')).toMatchObject({ type: 'goodbye', code: 'UNAUTHORIZED' });
   const requests = [read('a'), command(put('', 'a', '1')), { type: 'Snapshot' } as const];
   for (const [index, token] of ['reader', 'writer', 'operator'].entries()) {

@@ -206,7 +206,7 @@ describe('admission', () => {
     const wiped = await cluster.boot(id);
     const { code, sentence } = await wiped.stopped;
     expect(code).toBe('MEMBER_WIPED');
-    expect(sentence).toMatch(/Remove the member .* join/);
+    expect(sentence).toMatch(/an empty directory and --join/);
     await cluster.put('b', '2');
   });
 

@@ -359,7 +359,7 @@ function describeSilence({ code, systemCode, why, address }: MemberRow): string 
   switch (code) {
     case 'CONNECTION_LOST':
       return systemCode === 'ECONNREFUSED'
-        ? `nothing listens at ${address}. If its process has ended, start it again with the same data directory and flags; nothing is lost. If it now runs elsewhere, use its new address.`
+        ? `nothing listens at ${address}. If its process has ended, start it again with the same data directory and flags; nothing is lost. If its disk is lost, start it with an empty directory and --join. If it now runs elsewhere, use its new address.`
         : why;
     case 'TIMEOUT':
       return `no answer from ${address} in time. It hangs, is paused, or cannot be reached from here: check its process, its log and the network.`;

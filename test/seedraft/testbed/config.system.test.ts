@@ -97,6 +97,7 @@ describe('a machine with a planted bug', () => {
     for (const flags of [[], ['--no-config']]) {
       const refused = await seedraft(folder, 'replay', run, ...flags);
       expect(refused.code).toBe(64);
+      expect(refused.stderr).toMatch(/To test the current code, .* run .+ --seed \d/);
       ways.push(/Replay it with the recorded one: (.+)$/m.exec(refused.stderr)?.[1] ?? 'false');
     }
     expect(ways[1]).toBe(ways[0]);

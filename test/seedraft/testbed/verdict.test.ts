@@ -92,6 +92,16 @@ describe('exit codes', () => {
     const verdict = campaignVerdict(result, beyond, { runs: 0, isEnforced: false, gaps: [] });
     expect(verdict).toEqual({ exit: 10, message: 'safety was violated in 1 run (S5)' });
   });
+
+  test.each([
+    [['EXPECT'], 'an expected violation did not occur in 1 run (EXPECT)'],
+    [['EXPECT', 'S5'], expect.stringMatching(/^safety was violated in 2 runs/)],
+  ])('an unmet expectation is no violation of safety, and hides none: %j', (rules, message) => {
+    const failures = rules.map((rule, unit) => unitResult(unit, { verdict: 'violation', rule }));
+    const vacuity = { runs: 0, isEnforced: false, gaps: [] };
+    const verdict = campaignVerdict(resultOf({ verdicts: [] }), failures, vacuity);
+    expect(verdict).toEqual({ exit: 10, message });
+  });
 });
 
 describe('vacuity', () => {

@@ -38,6 +38,8 @@ import type { ClientContext } from './clients.ts';
 import { WriteForwarding } from './write-forwarding.ts';
 
 const TOO_LARGE = `its result is larger than the ${MAX_PAYLOAD_BYTES / 2 ** 20} MiB of a reply`;
+const NO_TOKEN =
+  'This member requires a token, and none was given. Set SEEDRAFT_TOKEN for a command, or the option `token` in a program.';
 
 /** Above the limit for the whole member, whose refusal is final, while clients retry this one. */
 const MAX_LIVE_QUERIES = 65_536;
@@ -184,7 +186,7 @@ export class ClientConnection implements SocketOwner, Asker {
     }
     const role = credentials.roleOf(hello.token);
     if (role === 'none') {
-      this.#refuse('UNAUTHORIZED', refusalMessage('UNAUTHORIZED'));
+      this.#refuse('UNAUTHORIZED', hello.token === '' ? NO_TOKEN : refusalMessage('UNAUTHORIZED'));
       return;
     }
 

@@ -97,7 +97,7 @@ export function doubtfulAddresses({ members }: Configuration): string | null {
     const later = members.filter((other) => other.id > id);
     const successor = later.find((other) => other.peerAddress === peerAddress);
     if (successor !== undefined) {
-      return `members ${id} and ${successor.id} have the same address, ${peerAddress}: if the disk of member ${id} is lost, remove it: \`npx seedraft member remove ${id}\``;
+      return `members ${id} and ${successor.id} have the same address, ${peerAddress}. That is normal while ${successor.id} joins to replace ${id}. If it lasts and the disk of member ${id} is lost, remove it: \`npx seedraft member remove ${id}\``;
     }
 
     // Members on one host have different ports. Equal loopback addresses occur when several hosts

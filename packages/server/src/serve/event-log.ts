@@ -122,7 +122,7 @@ function describeRaft(event: RaftEvent): string {
     case 'ConfigurationInForce': {
       const { members, outgoing } = event.configuration;
       const who = members.map(({ id, role }) => (role === 'voter' ? `${id}` : `${id} (${role})`));
-      return `members as of entry ${event.index}: ${who.join(', ')}${outgoing === null ? '' : `; leaving ${outgoing.join(', ')}`}`;
+      return `members as of entry ${event.index}: ${who.join(', ')}${outgoing === null ? '' : `; joint with the previous voters ${outgoing.join(', ')}`}`;
     }
     case 'Truncated':
       return `drops its uncommitted entries from ${event.fromIndex} on: those of another leader replace them`;

@@ -38,8 +38,7 @@ export function campaignVerdict(
   for (const [verdict, exit, prefix] of FINDINGS) {
     const matching = failures.filter((failure) => failure.verdict === verdict);
     if (matching.length === 0) continue;
-    const what = matching[0]!.culprit === ENDLESS ? `${ENDLESS} in` : prefix;
-    return { exit, message: `${what} ${runsAndRules(matching)}` };
+    return { exit, message: `${specialPrefix(matching) ?? prefix} ${runsAndRules(matching)}` };
   }
 
   const { units, reasons } = result.tally;
@@ -72,6 +71,13 @@ export function campaignVerdict(
 
 export const untestedMessage = (count: number): string =>
   `no rule was violated, but ${count} ${count === 1 ? 'part was' : 'parts were'} not tested`;
+
+/** Describes failures for which the usual words of their verdict would be wrong. */
+function specialPrefix(failures: readonly UnitResult[]): string | null {
+  if (failures[0]!.culprit === ENDLESS) return `${ENDLESS} in`;
+  const isUnmet = failures.every(({ rule }) => rule === 'EXPECT');
+  return isUnmet ? 'an expected violation did not occur in' : null;
+}
 
 /** Returns text like `3 runs (S1, S5)`. */
 function runsAndRules(failures: readonly UnitResult[]): string {

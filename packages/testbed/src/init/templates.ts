@@ -37,7 +37,8 @@ import machine from './${machine}';
 // node_modules/seedraft/docs/applications/models.md
 export default defineConfig({
   machine,
-  // Your own scenario, and a shipped one with random restarts, snapshots and retries.
+  // Without arguments, as in CI, fuzz runs only these scenarios, so add your other files here.
+  // 'machine' is a shipped one with random restarts, snapshots and retries.
   scenarios: ['scenarios/leader-crashes.yaml', 'machine'],
 });
 `;

@@ -210,11 +210,14 @@ function assertSameConfig(folder: string, record: RunRecord, here: ConfigHere): 
   if (isSame && changed === null) return;
 
   const now = here === null ? 'there is none here' : `${here.file} has ${here.hash}`;
-  const other = isSame ? `version of ${changed}` : `seedraft.config (hash ${config}; ${now})`;
+  const other = isSame
+    ? `version of ${changed}`
+    : `seedraft.config, or another version of a file that it imports (hash ${config}; ${now})`;
   const kept = path.join(folder, CONFIG_FILE);
   throw new UsageError(
     `${folder} was recorded with another ${other}. ` +
-      `Replay it with the recorded one: ${commandLine('replay', folder, '--config', kept)}`,
+      `Replay it with the recorded one: ${commandLine('replay', folder, '--config', kept)}\n` +
+      `To test the current code, ${freshRunAdvice(record)}`,
   );
 }
 
@@ -235,17 +238,19 @@ function reproductionAdvice(
   commit: string | null,
   here: BuildIdentity,
 ): string {
-  const source = textOf(record.source);
-  const seed = textOf(record.seed);
-  const afresh =
-    source === null || seed === null
-      ? 'run its scenario and seed afresh'
-      : `run its scenario and seed afresh: ${commandLine('run', source, '--seed', seed)}`;
-
+  const afresh = freshRunAdvice(record);
   if (commit === null || commit.endsWith('+')) {
     return `It was recorded from files that were not committed: ${afresh}`;
   }
   if (commit === here.commit)
     return `Both come from commit ${commit}: build again (npm run build), or ${afresh}`;
   return `Replay it with: git checkout ${shellWord(commit)} && npm ci && npm run build && npx seedraft replay ${shellWord(folder)}`;
+}
+
+function freshRunAdvice(record: Fields | RunRecord): string {
+  const source = textOf(record.source);
+  const seed = textOf(record.seed);
+  return source === null || seed === null
+    ? 'run its scenario and seed afresh'
+    : `run its scenario and seed afresh: ${commandLine('run', source, '--seed', seed)}`;
 }

@@ -43,9 +43,9 @@ test('learners become voters by a join, a promotion or a replacement, and one of
 
   const two = await learner('two');
   expect(await text('member join 2 --stay-joint --timeout 1m')).toBe(
-    '1 n1 (voter), 2 two (voter); leaving 1\n',
+    '1 n1 (voter), 2 two (voter); joint with the previous voters 1\n',
   );
-  expect(await text('member list')).toContain('(joint: leaving the voters 1)');
+  expect(await text('member list')).toContain('(joint with the previous voters 1)');
   expect(await text('member leave-joint')).toBe('1 n1 (voter), 2 two (voter)\n');
   await learner('three');
   expect(await onceCaughtUp('member promote 3')).toBe('member 3 is a voter\n');

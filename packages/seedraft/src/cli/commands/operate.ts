@@ -79,7 +79,7 @@ async function list(client: Client) {
     one.clientAddress,
     one.incarnation,
   ]);
-  const note = outgoing === null ? '' : `\n(joint: leaving the voters ${outgoing.join(', ')})`;
+  const note = outgoing === null ? '' : `\n(joint with the previous voters ${outgoing.join(', ')})`;
   return {
     text:
       table(['id', 'name', 'role', 'peer address', 'client address', 'incarnation'], rows) + note,

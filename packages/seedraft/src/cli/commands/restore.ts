@@ -135,6 +135,9 @@ async function restoreFrom(
       ...(others.length > 0
         ? [`Make the directories of members ${others.join(', ')} with the same file and --members.`]
         : []),
+      ...(metricsFlags(member, members).length > 0
+        ? ['Members on one host need different ports for metrics, so --http-listen suggests one.']
+        : []),
       'Start it, with your security settings:',
       `  ${start}`,
     ].join('\n'),

@@ -26,6 +26,6 @@ export function parseJump({ jump }: JumpFlag): number {
 export function describeJump(jump = MIN_JUMP): string {
   return (
     `Revisions and fencing tokens jump ahead by at least ${jump} when the cluster starts.\n` +
-    "They restart that far beyond this host's clock in microseconds, and so exceed all earlier ones."
+    'This keeps new ones higher than those that clients still hold from the old cluster.'
   );
 }
