@@ -74,7 +74,7 @@ afterEach(async () => {
 const listening = (host: string): string =>
   `--peer-listen ${host}:7400 --client-listen ${host}:7401`;
 
-const PLACE = /([\w.]+):740([01])\b/g;
+const PLACE = /([\w.]+):740([012])\b/g;
 async function here(line: string): Promise<string> {
   for (const [, host] of line.matchAll(PLACE)) {
     if (!hosts.has(host!)) hosts.set(host!, await freePorts(3));
