@@ -78,7 +78,7 @@ test('up to 30 statements are all shown, without results that repeat them', () =
   const statements = shown([
     { text: 'begin', result: 'BEGIN' },
     { text: 'BZPOPMIN jobs', sender: 'worker' },
-    ...Array(29).fill(UNRELATED),
+    ...Array.from({ length: 29 }, (_, at) => `${UNRELATED} LIMIT ${at}`),
   ]);
   expect(statements.map(({ result }) => result)).toEqual(['', ...Array(29).fill('OK')]);
 });
@@ -124,3 +124,36 @@ test('a statement has the line of code that sends the fewest other statements', 
   expect(linesOf([helper], [helper], [])).toEqual([helper, helper, null]);
   expect(linesOf([helper], [helper], [helper])).toEqual([null, null, null]);
 });
+
+test('of a polling loop, the first and the last read are shown', () => {
+  expect(shown(Array(9).fill(READ)).map(({ leftOut }) => leftOut)).toEqual([0, 7]);
+});
+
+test('a number that should have been cleared is shown by its value', () => {
+  const differences = [difference('amount', ['-1']), difference('value', ['2'], ['null'])];
+  expect(finding(trial('ok ok'), differences).differences[1]).toBe('items: 2 instead of null');
+});
+
+test.each([
+  ['ok', 1, ['+2'], ['+1'], /takes effect again.*one request/],
+  ['ok', 1, [], ['+1'], /leaves wrong data/],
+  ['refused', 0, ['+1'], [], /stays half done.*The retry fails.*no request at all/],
+])(
+  'a retry that is %s, against %i requests, with the rows %j',
+  (answer, count, found, rows, text) => {
+    const failed = trial(`unknown ${answer}`, [], executed(WRITE));
+    failed.schedule.interference = { type: 'cut', at: pointAt(failed.statements[0], []) };
+    const failure = {
+      nearest: { replies: Array(count) },
+      differences: [difference('rows', found, rows)],
+    };
+    const described = describeFinding(
+      { kind: 'retry', steps: [{ name: 'pay' }] },
+      {},
+      failed,
+      failure,
+    );
+    expect(`${described.headline} ${described.differences}`).toMatch(text);
+    expect(described.statements[0].result).toBe('OK (this answer is lost)');
+  },
+);

@@ -1,5 +1,6 @@
 /** Proves which facts are drawn from changed rows. */
 import { expect, test } from 'vitest';
+import { patternOf } from '../../packages/programs/src/servers/changes/changes.ts';
 import { added, PERIOD, removed, trial, updated } from './trial.ts';
 
 const NOW = new Date(PERIOD.from).toISOString();
@@ -76,4 +77,14 @@ test.each([
 ])('the facts about %s', (_, changes, expected) => {
   const facts = [...trial('ok', changes).facts].map(([key, { values }]) => [key, values.join()]);
   expect(Object.fromEntries(facts)).toEqual(expected);
+});
+
+test.each([
+  ['limit:AezlVTuEH/x7Qw9LmNb//ws/log=:n', 'limit:*:n'],
+  ['files/AezlVTuEH/x7Qw9LmNb+ws/Bg', 'files/*'],
+  ['session:AezlVTuEH_xQwLmNb-wsB', 'session:*'],
+  ['users/AezlVTuEHx7Qw9LmNb/profile', 'users/*/profile'],
+  ['page:/api/userProfiles/byName/7', 'page:/api/userProfiles/byName/*'],
+])('the key %s has the pattern %s', (key, pattern) => {
+  expect(patternOf(key)).toBe(pattern);
 });

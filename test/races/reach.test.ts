@@ -259,7 +259,8 @@ test.each([
   };
   expect(entries(await run(false))).toEqual(allow);
   expect((await run(true)).verdict).toBe('pass');
-  expect((await run(false, { allow })).verdict).toBe('pass');
+  const { verdict, races } = await run(false, { allow });
+  expect(`${verdict} ${races.notes}`).toMatch(/^pass .*still has a race/);
 });
 
 test('a lock passes beside a counter of requests and a log of their durations', async () => {

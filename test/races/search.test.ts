@@ -429,6 +429,21 @@ describe('the search says why it has not tried', () => {
     ]);
   });
 
+  test('a step whose keys have no common pattern', async () => {
+    const spelt = (user) => user.replaceAll(/\d/g, (digit) => 'abcdefghij'[digit]);
+    const { races } = await search(
+      { add: (db, user) => increment(spelt(user))(db) },
+      { only: TWICE },
+    );
+    expect(races.coverage[0].untested).toContain('all that it writes is masked');
+  });
+
+  test('one call of a loop', async () => {
+    const client = ({ step }) => step('save').then(() => step('save'));
+    const only = { kind: 'twice', step: 2, afterOthers: true };
+    expect((await search({ save }, { client, only })).races.notTried).toMatchObject([{ round: 2 }]);
+  });
+
   test('a single request that crashes the service', async () => {
     const pay = (db, user, { exit }) => (/1-[45]/.test(user) ? exit() : count(db));
     const options = { races: { retry: ['pay'] }, only: { kind: 'retry', step: 1 } };

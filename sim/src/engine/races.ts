@@ -71,6 +71,8 @@ export interface RaceReport {
     readonly kind: RaceKind;
     readonly name: string;
     readonly reason: string;
+    /** Says which call of a loop is meant, if the race was tried with another one. */
+    readonly round?: number;
   }[];
   /** What is no finding, but limits the verdict or may be of interest. */
   readonly notes: readonly string[];

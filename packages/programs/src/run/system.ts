@@ -71,7 +71,7 @@ export const PROGRAM_RULES: ReadonlyMap<string, string> = new Map([
   [ALIVE, 'A program comes up, and then never ends unless it is stopped.'],
   [ANSWERED, 'Once every fault is over, clients finish all that they started.'],
   [SAME, 'Once every fault is over, the members of a cluster converge to the same state.'],
-  [RACE, 'Two requests at once do what they would do in turn. A retry takes effect only once.'],
+  [RACE, 'Two requests at once do what they would do in turn. A request and its retry act as one.'],
 ]);
 
 const HIDDEN = `${SAME} cannot see the members that this run folder has saved. Run its scenario and seed with your own config.`;

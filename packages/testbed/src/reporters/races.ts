@@ -111,11 +111,12 @@ export function searchLines({
     );
 
   const byReason = new Map<string, string[]>();
-  for (const { kind, name, reason } of notTried) {
+  for (const { kind, name, reason, round } of notTried) {
     // The verdict has a line of its own for an untested step.
     if (coverage.some((step) => step.name === name && step.untested === reason)) continue;
     const key = `${kind === 'twice' || kind === 'pair' ? '' : `${KINDS[kind]}: `}${reason}`;
-    byReason.set(key, [...new Set([...(byReason.get(key) ?? []), `"${name}"`])]);
+    const call = round === undefined ? '' : ` (call ${round})`;
+    byReason.set(key, [...new Set([...(byReason.get(key) ?? []), `"${name}"${call}`])]);
   }
   const more = masked.length > MAX_MASKED ? ` and ${masked.length - MAX_MASKED} more (--json)` : '';
   const paths = `${masked.slice(0, MAX_MASKED).join(', ')}${more}`;

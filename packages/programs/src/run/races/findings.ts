@@ -7,6 +7,7 @@ import { ISO_TIME, parsed } from './facts.ts';
 import type { Failure } from './judge.ts';
 import { type Difference, MASK, mainDifferences } from './masks.ts';
 import { isOfJob } from './orders.ts';
+import { sum } from './refusals.ts';
 import {
   isControl,
   isWrite,
@@ -75,14 +76,18 @@ function differenceLines(
   return [`${path}: ${rowsText(found, expected)} instead of ${instead}`, ...rows];
 }
 
-function headline(
-  { kind, steps }: Race,
-  { cause, differences }: Failure,
-  { crash, schedule }: Trial,
-): string {
+function effectOfRetry({ nearest, differences }: Failure): string {
+  if (nearest.replies.length === 0) return 'fails and stays half done';
+  const isMore = ({ found, expected }: Difference): boolean =>
+    found.length > expected.length || Math.abs(sum(found)) > Math.abs(sum(expected));
+  return differences.some(isMore) ? 'takes effect again' : 'leaves wrong data';
+}
+
+function headline({ kind, steps }: Race, failure: Failure, { crash, schedule }: Trial): string {
+  const { cause, differences } = failure;
   const [one, other] = steps.map(({ name }) => `"${name}"`);
   if (kind === 'retry')
-    return `${one} takes effect again if it is repeated after its answer was lost`;
+    return `${one} ${effectOfRetry(failure)} if it is repeated after its answer was lost`;
   const how = schedule.isConcurrent ? 'at once' : 'in turn';
   const ofJob =
     schedule.order.length === 1
@@ -119,7 +124,12 @@ function contextLines(
     const isOfCall = isCall(findTarget(trial)?.statement.text ?? '');
     const server = isOfCall ? 'of another program' : 'of the database to a commit';
     const lost = trial.schedule.interference?.at === RESPONSE ? 'to the client' : server;
-    return [`The connection broke before the answer ${lost}. Against one request:`];
+    const { outcome, reason } = trial.replies[1]!;
+    const baseline = nearest.replies.length === 0 ? 'no request at all' : 'one request';
+    return [
+      ...(outcome === 'ok' ? [] : [`The retry fails: ${reason}`]),
+      `The connection broke before the answer ${lost}. Against ${baseline}:`,
+    ];
   }
   if (cause === 'both succeed') {
     const other = `the second gets another answer: ${nearest.replies[1]!.reason}`;
@@ -186,7 +196,13 @@ function shownStatements(trial: Trial, { differences }: Failure): RaceStatement[
     return next !== undefined && isWrite(next) ? 2 : 4;
   };
   const ranks = new Map(all.map((one) => [one, relevance(one)]));
-  const ranked = all.toSorted((one, other) => ranks.get(one)! - ranks.get(other)!);
+  // Of a read that is repeated with the same answer, the first and the last are enough.
+  const texts = all.map((one) => `${one.request} ${one.statement.text} ${one.answer!.text}`);
+  const isPolling = (one: Executed, at: number): boolean =>
+    ranks.get(one)! >= 4 && texts[at - 1] === texts[at] && texts[at + 1] === texts[at];
+  const ranked = all
+    .filter((one, at) => !isPolling(one, at))
+    .sort((one, other) => ranks.get(one)! - ranks.get(other)!);
   const isShort = all.length <= MAX_STATEMENTS;
   const shown = new Set(
     ranked.filter((one) => isShort || ranks.get(one)! < 5).slice(0, MAX_STATEMENTS),
@@ -201,10 +217,11 @@ function shownStatements(trial: Trial, { differences }: Failure): RaceStatement[
     if (!shown.has(one)) return [];
     const text = isCall(statement.text) ? statement.text : shortSql(statement.text, MAX_STATEMENT);
     const result = answer!.text === text.toUpperCase() ? '' : shortened(answer!.text, MAX_RESULT);
+    const isLost = one === held && trial.schedule.interference!.type === 'cut';
     return {
       request,
       text,
-      result,
+      result: isLost ? `${result} (this answer is lost)`.trim() : result,
       line: lineOf(one),
       hasWaited,
       event: answer!.event,

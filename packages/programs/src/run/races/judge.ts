@@ -11,7 +11,7 @@
  */
 import type { Fact } from './facts.ts';
 import { type Difference, Masks } from './masks.ts';
-import { isBookkeeping } from './refusals.ts';
+import { isBookkeeping, isGuardCount } from './refusals.ts';
 import type { Reply, Trial } from './trial.ts';
 
 export interface Failure {
@@ -133,7 +133,9 @@ function compareState(trial: Trial, sequences: readonly Trial[], isAllowed: IsAl
   const masks = new Masks(sequences);
   return findNearest(alike.length > 0 ? alike : own.filter(isWhole), (sequence) => {
     const all = masks.differences(trial, sequence);
-    return all.filter((one) => !isAllowed(one.path) && !isBookkeeping(one, all, trial, unfamiliar));
+    const isExcused = (one: Difference): boolean =>
+      isBookkeeping(one, all, trial, isGuardCount(one, trial) ? turnedAway : unfamiliar);
+    return all.filter((one) => !isAllowed(one.path) && !isExcused(one));
   });
 }
 

@@ -87,6 +87,12 @@ export class Masks {
     return [...new Set(paths)];
   }
 
+  /** Tells whether the trial has changed something, and none of it can be compared. */
+  hidesAll({ facts }: Trial): boolean {
+    const isHidden = ({ table }: Fact): boolean => this.#level(`rows ${table}`) === 'nothing';
+    return facts.size > 0 && [...facts.values()].every(isHidden);
+  }
+
   differences(trial: Trial, sequence: Trial): Difference[] {
     return allFacts(sequence, trial).flatMap(([key, { values: _, ...fact }]) => {
       const level = this.#level(key);
@@ -117,7 +123,13 @@ export function repeatsFirstRun(trial: Trial, earlier: readonly Trial[]): boolea
 }
 
 /** Leaves out what follows from another difference, such as the columns of an extra row. */
-export function mainDifferences(all: readonly Difference[]): readonly Difference[] {
+export function mainDifferences(given: readonly Difference[]): readonly Difference[] {
+  // A number that becomes null has no amount, which would read as if it had not changed.
+  const isCleared = ({ path }: Difference): boolean =>
+    given.some(
+      (one) => one.path === path && one.found.includes(NULL) !== one.expected.includes(NULL),
+    );
+  const all = given.filter((one) => one.aspect !== 'amount' || !isCleared(one));
   const has = (aspect: Difference['aspect'], path: string): boolean =>
     all.some((one) => one.aspect === aspect && one.path === path);
   const order = ['rows', 'amount', 'repeats', 'removed', 'value'];

@@ -96,7 +96,10 @@ export class RaceAttempt {
     try {
       const firstRuns = yield* this.#learnSequences();
       yield* this.#runConcurrently(firstRuns);
-      return this.#result(yield* this.#investigate(firstRuns));
+      const failed = yield* this.#investigate(firstRuns);
+      if (failed === null && new Masks(this.#sequences).hidesAll(firstRuns[0]!))
+        throw new Untestable('all that it writes is masked, since its rows or keys vary in turn');
+      return this.#result(failed);
     } catch (thrown) {
       if (!(thrown instanceof SequenceCrashes)) throw thrown;
       this.#sequences.push(thrown.trial);
@@ -322,7 +325,9 @@ export class RaceAttempt {
     const { suspicion } = this.#race;
     const isOpen =
       suspicion !== undefined && !allowedBy(this.#options.allow, this.#race)(suspicion);
+    const isAllowed = trials.some((trial) => judge(trial, this.#sequences, () => false) !== null);
     return [
+      ...(isAllowed ? ['it still has a race, which races.allow accepts'] : []),
       ...(isOpen ? [`"${suspicion}" occurred on restored data, but not with new users`] : []),
       ...(trials.some(deletesTwice) ? ['two deletions of the same thing both succeed'] : []),
       ...(tables === ''

@@ -21,8 +21,20 @@ function isHalfDone(statements: readonly Executed[], at: number): boolean {
   });
 }
 
-const sum = (values: readonly string[]): number =>
+export const sum = (values: readonly string[]): number =>
   values.reduce((total, value) => total + Number(value), 0);
+
+/**
+ * Tells whether an expiring number is higher by one. A guard such as INCR admits the request that
+ * gets 1, and so counts the loser only if both have got that far.
+ */
+export function isGuardCount(
+  { table, aspect, found, expected }: Difference,
+  { changes }: Trial,
+): boolean {
+  const expires = changes.every((one) => one.table !== table || one.expires);
+  return expires && aspect !== 'rows' && sum(found) - sum(expected) === 1;
+}
 
 /**
  * `all` holds the differences of the trial, and `refused` the positions of its refused requests.

@@ -125,6 +125,12 @@ export class Report {
     };
   }
 
+  #wasTriedInOtherRound(skipped: Race): boolean {
+    return this.#tried.some(
+      ({ race }) => race.kind === skipped.kind && raceName(race) === raceName(skipped),
+    );
+  }
+
   summary(steps: readonly Step[]): RaceReport {
     const names = steps.map(({ name }) => name);
     const tried: Record<RaceKind, number> = {
@@ -153,6 +159,7 @@ export class Report {
         kind: race.kind,
         name: raceName(race),
         reason,
+        ...(this.#wasTriedInOtherRound(race) && { round: race.steps[0]!.occurrence }),
       })),
       masked: [...this.#masked].sort(),
       notes,

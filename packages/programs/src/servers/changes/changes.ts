@@ -25,9 +25,19 @@ export interface ChangeReader {
   undo(): Reading<boolean>;
 }
 
+/** Tells a hash or a token in base64, whose slashes separate nothing, from a path or a name. */
+function isBase64(text: string): boolean {
+  if (!/^[\w+/-]{20,}={0,2}$/.test(text)) return false;
+  const isMixed = /[a-z]/.test(text) && text.split(/[A-Z]/).length > 5;
+  return text.endsWith('=') || (isMixed && !/\/[a-z]{4,}(\/|$)/.test(text));
+}
+
 /** Replaces the parts of a key that differ for each user, such as ids, with `*`. */
 export function patternOf(key: string): string {
   return key
+    .replaceAll(/((?:\/?[a-z]{4,}\/)*)([^:|#{}]+)/g, (whole, folders: string, rest: string) =>
+      isBase64(rest) ? `${folders}*` : whole,
+    )
     .split(/([:/|#{}])/)
     .map((part) => (/[\d@]|.{24}/s.test(part) ? '*' : part))
     .join('');

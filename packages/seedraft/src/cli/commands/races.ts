@@ -153,11 +153,14 @@ function verdictLines(result: RunResult, explain: string, isIncomplete: boolean)
   const untested = untestedSteps(result);
   const tried = [...(races ? searchLines(races) : []), ...untestedLines(untested, true)];
   if (verdict === 'pass') {
-    const word = isIncomplete ? pc.red(pc.bold('FAIL')) : pc.green(pc.bold('PASS'));
     const { coverage } = races!;
     const covered = `${coverage.filter(({ orders }) => orders > 0).length} of ${plural(coverage.length, 'step')}`;
-    const gap = untested.length === 0 ? '' : `; ${untested.length} could not be tested`;
-    return [`${word} no race was found in ${covered}${gap}`, ...tried, ...caveats];
+    const found = `no race was found in ${covered}`;
+    const gap = `${plural(untested.length, 'step')} could not be fully tested`;
+    const headline = isIncomplete
+      ? `${pc.red(pc.bold('FAIL'))} ${gap}; ${found}`
+      : `${pc.green(pc.bold('PASS'))} ${found}${untested.length === 0 ? '' : `; ${gap}`}`;
+    return [headline, ...tried, ...caveats];
   }
   if (rule === 'RACE')
     return [`${pc.red(pc.bold('FAIL'))} ${plural(length, 'race')} found`, ...tried, ...caveats];
