@@ -61,10 +61,13 @@ export class Job {
 
   /** Returns false after a hard stop. */
   perform(executor: Executor, work: (job: Job) => void): boolean {
-    executor.isLate = () => {
+    // V8 allocates a function literal in the old generation if it is assigned to a property. It
+    // would keep all of the job's garbage alive until the next full collection.
+    const isLate = (): boolean => {
       this.#isLate ||= this.#supervisor.now() >= this.#deadline;
       return this.#isLate;
     };
+    executor.isLate = isLate;
     try {
       return this.#supervisor.inTime(() => {
         try {
