@@ -34,7 +34,7 @@ const builds = {
   '0.2.0': await releasedBuild('0.2.0'),
   '0.4.0': await releasedBuild('0.4.0'),
 };
-const VERSIONS = ['0.1.0', '0.2.0'] as const;
+const VERSIONS = ['0.1.0', '0.2.0', '0.4.0'] as const;
 let cluster: LocalCluster | null = null;
 beforeEach((context) => {
   if (Object.values(builds).includes(null)) context.skip('the released version is not here');
@@ -155,7 +155,7 @@ test.each(VERSIONS)(
     for (const member of members) await restart(member, old);
     expect(lines.filter((line) => line.includes('BAD_MESSAGE'))).toEqual([]);
     // One version is enough for the rest.
-    if (version === '0.2.0') return await expectOneHistory(load, endpoints);
+    if (version !== '0.1.0') return await expectOneHistory(load, endpoints);
     await restart(members[0]!, CURRENT);
     await restart(members[1]!, CURRENT);
     const operate = async (...words: string[]): Promise<string> => {
