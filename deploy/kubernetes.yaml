@@ -65,7 +65,7 @@ spec:
       containers:
         - name: member
           # For your own state machine, name an image built with machine.Dockerfile.
-          image: seedraft:0.4.0
+          image: seedraft:0.5.0
           command: [sh, -c]
           args:
             - >-
