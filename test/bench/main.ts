@@ -29,6 +29,7 @@ const { values, positionals } = parseArgs({
     build: { type: 'string' },
     only: { type: 'string' },
     scale: { type: 'string' },
+    rows: { type: 'string' },
     jobs: { type: 'string' },
     trials: { type: 'string', default: '1000' },
   },

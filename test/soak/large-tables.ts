@@ -22,6 +22,8 @@ import {
   openAccounts,
   rateOf,
   startBank,
+  sumCpuSeconds,
+  untilIdle,
 } from '../bench/tables/members.ts';
 import { freePorts } from '../node/free-ports.ts';
 import { timeoutsFor } from './timeouts.ts';
@@ -43,8 +45,6 @@ const flags = values.short ? ['--election-timeout', '60s'] : [];
 const HEAP = ['--max-old-space-size=160'];
 const MAX_PAUSE = 250;
 const MAX_COST_RATIO = 2;
-/** Of three members in a second, in seconds. */
-const IDLE_CPU = 0.15;
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-tables-'));
 const backup = path.join(folder, 'bank.backup');
@@ -59,7 +59,7 @@ const failures: string[] = [];
 const seedraft = (...words: string[]) =>
   promisify(execFile)(process.execPath, [...HEAP, BIN, ...words]);
 const termOf = async (): Promise<number> => (await members[0]!.until(() => true)).term;
-const cpu = (): number => members.reduce((sum, member) => sum + member.cpuSeconds(), 0);
+const cpu = (): number => sumCpuSeconds(members);
 
 async function phase(name: string, work: () => Promise<unknown>, mayElect = false): Promise<void> {
   const [began, cpuBefore, term] = [performance.now(), cpu(), await termOf()];
@@ -83,8 +83,7 @@ async function phase(name: string, work: () => Promise<unknown>, mayElect = fals
 
 /** The members' CPU time for one transfer, in µs. The first round fills the caches. */
 async function costOf(accounts: number): Promise<number> {
-  // LevelDB still compacts what was loaded, which is no cost of a transfer.
-  for (let last = 0; !values.short && cpu() - last > IDLE_CPU; await sleep(1000)) last = cpu();
+  if (!values.short) await untilIdle(members);
   let calls = 0;
   const transfer = () => {
     calls += 1;

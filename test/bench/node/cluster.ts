@@ -16,7 +16,7 @@ import type { MeasuredProcess } from './processes.ts';
 
 /** The system under test. */
 export interface Contestant {
-  readonly name: 'ours' | 'etcd';
+  readonly name: 'ours' | 'etcd' | 'earlier';
   readonly load: Command;
   /** How many library clients, each with its own connections, serve this many closed loops best. */
   connections(clients: number): number;

@@ -1,7 +1,7 @@
 /** The two systems under comparison: how to start their members and their load generators. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { ROOT } from '../../mutants/root.ts';
 import { freePorts } from '../../node/free-ports.ts';
 import type { Command } from '../../tools/members/process.ts';
@@ -24,10 +24,11 @@ const node = (profile: string | null, ...args: string[]): Command => ({
 });
 
 /** `profile`: a folder for CPU profiles, or null. `flags`: more of `serve`. */
-export function ours(profile: string | null, flags: readonly string[] = []): Contestant {
+export function ours(profile: string | null, flags: readonly string[] = [], build = ROOT): Contestant {
+  const client = pathToFileURL(path.join(build, 'packages/client/dist/index.js')).href;
   return {
     name: 'ours',
-    load: node(profile, fileURLToPath(new URL('./seedraft-load.js', import.meta.url))),
+    load: node(profile, fileURLToPath(new URL('./seedraft-load.js', import.meta.url)), client),
     connections: () => 1,
     async members(folder, electionTimeoutMs) {
       const first = await freePorts(2 * IDS.length);
@@ -37,7 +38,7 @@ export function ours(profile: string | null, flags: readonly string[] = []): Con
         '--heartbeat-interval',
         `${electionTimeoutMs / 10}ms`,
       ];
-      return firstMembers(folder, first, [...timing, ...flags], profile);
+      return firstMembers(folder, first, [...timing, ...flags], profile, build);
     },
   };
 }
@@ -48,6 +49,7 @@ export function firstMembers(
   first: number,
   flags: readonly string[],
   profile: string | null = null,
+  build = ROOT,
 ): MeasuredProcess[] {
   const peer = (id: number): string => `127.0.0.1:${first + 2 * id - 2}`;
   const client = (id: number): string => `127.0.0.1:${first + 2 * id - 1}`;
@@ -55,7 +57,7 @@ export function firstMembers(
   return IDS.map((id) => {
     const founding = ['--bootstrap', '--cluster', 'bench', '--id', `${id}`, '--members', all];
     const port = first + 2 * id - 2;
-    return member(path.join(folder, `n${id}`), port, [...founding, ...flags], profile);
+    return member(path.join(folder, `n${id}`), port, [...founding, ...flags], profile, build);
   });
 }
 
@@ -68,13 +70,14 @@ export function member(
   port: number,
   flags: readonly string[],
   profile: string | null = null,
+  build = ROOT,
 ): MeasuredProcess {
   const client = `127.0.0.1:${port + 1}`;
   const command = node(
     profile,
     '--max-semi-space-size=4',
     ...(flags.includes('disk') ? [SMALL_HEAP] : []),
-    path.join(ROOT, 'packages/seedraft/bin/seedraft.js'),
+    path.join(build, 'packages/seedraft/bin/seedraft.js'),
     'serve',
     '--peer-listen',
     `127.0.0.1:${port}`,

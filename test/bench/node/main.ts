@@ -3,7 +3,7 @@
  * of etcd, in interleaved rounds, with a target for each metric. Prints; never fails for speed.
  * `--only puts,gets,failover,silence` (the leader is killed, or stopped), `--timeouts 1000`
  * (election timeouts of those two), `--trials N` (of each), `--levels 1,64`, `--rounds N`;
- * `--leader`: both are told of the leader only; `--alone`: without etcd; `--spin N`: beside N busy
+ * `--leader`: both are told of the leader only; `--alone`: without etcd; `--beside 0.4.0`: also that version; `--spin N`: beside N busy
  * processes; `--directory`: where data is kept (a new folder in it, removed at the end); `--profile
  * FOLDER`: CPU profiles of our processes. `--growth [KEYS...]`: see growth.ts.
  */
@@ -11,6 +11,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import { folderOf } from '../campaigns/report.ts';
 import { LEVELS, type Level } from './bars.ts';
 import { type Cell, Cluster, type Contestant, type Measure } from './cluster.ts';
 import { APT, etcd, ON_DISK, ours } from './contestants.ts';
@@ -29,6 +30,7 @@ const { values, positionals } = parseArgs({
     json: { type: 'boolean', default: false },
     alone: { type: 'boolean', default: false },
     leader: { type: 'boolean', default: false },
+    beside: { type: 'string' },
     rounds: { type: 'string' },
     only: { type: 'string', default: 'puts,lone puts,gets,failover,silence' },
     timeouts: { type: 'string', default: '1000,200' },
@@ -107,7 +109,7 @@ async function throughput(contestants: readonly Contestant[], folder: string): P
     levels
       // With fewer clients, puts are rarely batched.
       .filter((level) => operation !== 'lone puts' || level >= 64)
-      .map((level) => ({ operation, level, cells: { ours: [], etcd: [] } })),
+      .map((level) => ({ operation, level, cells: { ours: [], etcd: [], earlier: [] } })),
   );
   for (let round = 0; round < rounds; round += 1) {
     // The second contestant inherits the machine's state from the first.
@@ -148,7 +150,7 @@ async function failover(
     const data = path.join(folder, `${contestant.name}-${signal}-${timeout}`);
     clusters.push(await Cluster.start(contestant, data, timeout));
   }
-  const milliseconds: Failover['milliseconds'] = { ours: [], etcd: [] };
+  const milliseconds: Failover['milliseconds'] = { ours: [], etcd: [], earlier: [] };
   for (let repetition = 0; repetition < repetitions; repetition += 1) {
     for (const cluster of clusters) {
       const { name } = cluster.contestant;
@@ -178,6 +180,8 @@ if (values.growth) {
 }
 const peer = values.alone ? null : etcd(say);
 const contestants = [ours(values.profile ?? null), ...(peer === null ? [] : [peer])];
+if (values.beside !== undefined)
+  contestants.unshift({ ...ours(null, [], folderOf(values.beside)), name: 'earlier' });
 if (values['one-client']) {
   await oneClient(contestants, folder, rounds);
   process.exit();

@@ -40,6 +40,8 @@ interface Row {
   readonly level: Level;
   readonly ours: Figures;
   readonly etcd: Figures | null;
+  /** The figures of the version that `--beside` names. */
+  readonly earlier: Figures | null;
   /** A warning about noise. Null if etcd is absent or close to its usual result. */
   readonly noise: string | null;
   readonly bars: readonly Bar[];
@@ -91,8 +93,9 @@ export function writeBars(bars: readonly Bar[]): void {
 function rowOf({ operation, level, cells }: Measured): Row {
   const ours = figuresOf(cells.ours);
   const etcd = cells.etcd.length === 0 ? null : figuresOf(cells.etcd);
+  const earlier = cells.earlier.length === 0 ? null : figuresOf(cells.earlier);
   const noise = noiseOf(operation, level, cells.etcd);
-  return { operation, level, ours, etcd, noise, bars: barsOf(operation, level, ours, etcd) };
+  return { operation, level, ours, etcd, earlier, noise, bars: barsOf(operation, level, ours, etcd) };
 }
 
 function noiseOf(operation: Operation, level: Level, cells: readonly Cell[]): string | null {
@@ -113,7 +116,7 @@ function heading(report: Report, contestants: readonly Contestant[]): void {
   console.log(
     `three members on loopback, 256-byte values, data under ${folder}; medians of ${rounds} interleaved rounds of ${measureMs / 1000} s`,
   );
-  if (contestants.length === 1) {
+  if (!contestants.some(({ name }) => name === 'etcd')) {
     console.log(`Measuring seedraft without etcd. To compare with etcd: ${APT}`);
   }
   for (const { name, connections } of contestants) {
@@ -152,7 +155,7 @@ function table(operation: Operation, rows: readonly Row[]): void {
   if (rows.length === 0) return;
   console.log(`\n${TITLES[operation]}`);
   console.log(line(HEADINGS));
-  for (const { level, ours, etcd } of rows) {
+  for (const { level, ours, etcd, earlier } of rows) {
     const ratio = etcd === null ? '' : `${(ours.perSecond / etcd.perSecond).toFixed(2)}x`;
     console.log(
       line([
@@ -168,6 +171,12 @@ function table(operation: Operation, rows: readonly Row[]): void {
         memory(etcd),
       ]),
     );
+    if (earlier !== null) {
+      const toEarlier = (ours.perSecond / earlier.perSecond).toFixed(2);
+      console.log(
+        `  ${toEarlier}x the earlier version: ${whole(earlier.perSecond)}/s, ${latency(earlier)} ms, ${memory(earlier)} MB, ${earlier.failed} failed`,
+      );
+    }
     const failed = ours.failed + (etcd?.failed ?? 0);
     if (failed > 0) console.log(`  failed: ours ${ours.failed}, etcd ${etcd?.failed ?? 0}`);
   }
@@ -181,6 +190,7 @@ function failoverLine({ signal, timeout, milliseconds }: Failover): void {
   console.log(
     `\nfailover, election timeout ${timeout} ms, from ${signal} of the leader to the first write: ours ${of(milliseconds.ours)}; etcd ${of(milliseconds.etcd)}`,
   );
+  if (milliseconds.earlier.length > 0) console.log(`  the earlier version: ${of(milliseconds.earlier)}`);
 }
 
 function latency(results: Figures | null): string {

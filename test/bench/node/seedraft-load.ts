@@ -3,9 +3,12 @@
  * lines (load.ts). It must measure the same things in the same way as etcd-load/main.go.
  */
 import { createInterface } from 'node:readline';
-import { type Client, connect } from 'seedraft/client';
+import type { Client, connect as Connect } from 'seedraft/client';
 import { measure, respond } from './closed-loop.ts';
 import type { Operation, Order, Outage, Throughput } from './load.ts';
+
+/** The argument is the URL of the client library, which may be that of an earlier version. */
+const { connect } = (await import(process.argv[2]!)) as { connect: typeof Connect };
 
 /** A disk that is filled may pause for a while. */
 const FILL_MS = 120_000;

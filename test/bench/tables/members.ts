@@ -16,6 +16,8 @@ export const BIN = path.join(ROOT, BIN_IN_BUILD);
 export const MACHINE = fileURLToPath(new URL('bank.js', import.meta.url));
 export const CALLERS = 64;
 const ROWS_PER_COMMAND = 250;
+/** An idle member uses less than this share of a core. */
+const IDLE_CPU = 0.05;
 
 interface BankOptions {
   readonly size?: number;
@@ -168,6 +170,15 @@ export async function openAccounts(
     }
   };
   await Promise.all([caller(), caller()]);
+}
+
+export const sumCpuSeconds = (members: readonly BankMember[]): number =>
+  members.reduce((sum, member) => sum + member.cpuSeconds(), 0);
+
+/** Waits until LevelDB has compacted what was written, which would disturb the next measurement. */
+export async function untilIdle(members: readonly BankMember[]): Promise<void> {
+  for (let last = 0; sumCpuSeconds(members) - last > IDLE_CPU * members.length; await sleep(1000))
+    last = sumCpuSeconds(members);
 }
 
 /** The payer is in the upper half and the payee in the lower, so PostgreSQL meets no deadlock. */

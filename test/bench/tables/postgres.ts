@@ -17,6 +17,8 @@ const { Client } = createRequire(import.meta.url)('pg') as {
 };
 
 const INSTALLED = '/usr/lib/postgresql';
+/** PostgreSQL gets as much cache as the default of `--state-cache`. */
+const CACHE = '128MB';
 type Transfer = (caller: number, accounts: { from: number; to: number }) => Promise<unknown>;
 
 export async function startPostgres(folder: string, accounts: number) {
@@ -33,7 +35,7 @@ export async function startPostgres(folder: string, accounts: number) {
   const port = await freePorts(3);
   const started: string[] = [];
   const start = (name: string): void => {
-    const options = `-p ${port + started.length} -k ${folder} -h 127.0.0.1`;
+    const options = `-p ${port + started.length} -k ${folder} -h 127.0.0.1 -c shared_buffers=${CACHE}`;
     run('pg_ctl', '-D', name, '-l', `${name}.log`, '-w', '-o', options, 'start');
     started.push(name);
   };
