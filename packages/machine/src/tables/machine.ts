@@ -85,6 +85,9 @@ export class TableMachine implements StateMachine {
     this.disk = {
       // The tree caches its own pages, so only large values need the storage's row cache.
       cacheShare: 3 / 4,
+      // A changed row rewrites its leaf and its branch, so rare batches write far fewer bytes. The
+      // price is that a start applies up to this many ms of the log again.
+      batchAfter: 5000,
       open: (rows) => this.#open(rows),
       save: () => this.#applied.save(),
       ranges: () => [],

@@ -72,6 +72,8 @@ export interface Rows {
 export interface MachineOnDisk {
   /** @internal The share of `--state-cache` that becomes `Rows.cacheBytes`. Default: a quarter. */
   readonly cacheShare?: number;
+  /** @internal The default of `RowsPolicy.batchAfter` for this machine. */
+  readonly batchAfter?: number;
   /**
    * Called once, before anything else, with the rows that hold the state. It is never called if the
    * state is in memory.

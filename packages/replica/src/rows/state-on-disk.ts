@@ -60,6 +60,8 @@ const DEFAULTS: RowsPolicy = {
  * would block the member for too long.
  */
 const FILLED_BATCHES = 2;
+/** A write that a full disk has refused is retried after at most this many ms. */
+const MAX_RETRY_DELAY = 1000;
 /** How many pages of a dropped prefix are deleted per batch. */
 const SWEPT_PAGES = 8;
 
@@ -98,7 +100,8 @@ export class StateOnDisk {
   ) {
     this.#store = store;
     this.#machine = machine;
-    this.#policy = Object.assign({}, DEFAULTS, policy);
+    const { batchAfter = DEFAULTS.batchAfter } = machine;
+    this.#policy = Object.assign({}, DEFAULTS, { batchAfter }, policy);
     this.#reads = new RowReads(store, this.#policy.pageRows);
     this.rows = new RowTable(
       store,
@@ -293,7 +296,7 @@ export class StateOnDisk {
     if (isRead) throw rowsUnreadable(id, code);
     if (code !== 'NO_SPACE') throw writeFailed(id, code);
     this.#isRefused = true;
-    this.#dueAt = at + this.#policy.batchAfter;
+    this.#dueAt = at + Math.min(this.#policy.batchAfter, MAX_RETRY_DELAY);
   }
 
   #issue(): void {

@@ -40,7 +40,8 @@ export class Branch {
     branch.#names = bytes.toString('latin1', 2 + 4 * count);
     const [prefix, ...rests] = branch.#names.split(AFTER);
     for (const [n, rest] of rests.entries()) {
-      branch.lows.push(prefix! + rest);
+      // `join` creates one flat string. `+` would keep a rope of several objects for each child.
+      branch.lows.push([prefix, rest].join(''));
       branch.checksums.push(bytes.readInt32LE(2 + 4 * n));
       branch.children.push(null);
     }
