@@ -2,7 +2,7 @@
  * `npm run soak -- large-tables [--rows N]`: members with a heap of 160 MB load a table, answer
  * queries on it, back it up, send it to a new member and migrate it; the backup is restored. It
  * fails for a wrong sum, an election that nobody asked for, a pause above 250 ms, or if ten times
- * the rows double the cost of a command.
+ * the rows raise the cost of a command more than the cache explains.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -43,8 +43,19 @@ const timeouts = timeoutsFor(values.short);
  */
 const flags = values.short ? ['--election-timeout', '60s'] : [];
 const HEAP = ['--max-old-space-size=160'];
+/**
+ * A member may pause for a quarter of the election timeout, as for a handler. Its wait for a core
+ * does not count, since four members share this host.
+ */
 const MAX_PAUSE = 250;
-const MAX_COST_RATIO = 2;
+/** About this many accounts fit into the default `--state-cache`. */
+const CACHED_ROWS = 1_000_000;
+/**
+ * Within the cache, a larger table only makes fewer changes share a saved page. Beyond it, each
+ * row also costs a read of its leaf, and LevelDB compacts the saved pages through one more level.
+ * Each of these two steps may double the cost. A cost in proportion to the rows would be ten times.
+ */
+const MAX_COST_RATIO = ROWS <= CACHED_ROWS ? 2 : 4;
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-tables-'));
 const backup = path.join(folder, 'bank.backup');
@@ -77,7 +88,7 @@ async function phase(name: string, work: () => Promise<unknown>, mayElect = fals
     `${name}: ${seconds} s, ${used} s of the members' CPU, longest pause ${pause} ms, ${own} ms without waiting for a core`,
   );
   if (values.short) return;
-  if (pause > MAX_PAUSE) failures.push(`${name}: a pause of ${pause} ms`);
+  if (own > MAX_PAUSE) failures.push(`${name}: a pause of ${own} ms`);
   if (!mayElect && (await termOf()) !== term) failures.push(`${name}: an election`);
 }
 

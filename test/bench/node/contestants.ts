@@ -24,7 +24,11 @@ const node = (profile: string | null, ...args: string[]): Command => ({
 });
 
 /** `profile`: a folder for CPU profiles, or null. `flags`: more of `serve`. */
-export function ours(profile: string | null, flags: readonly string[] = [], build = ROOT): Contestant {
+export function ours(
+  profile: string | null,
+  flags: readonly string[] = [],
+  build = ROOT,
+): Contestant {
   const client = pathToFileURL(path.join(build, 'packages/client/dist/index.js')).href;
   return {
     name: 'ours',

@@ -95,7 +95,15 @@ function rowOf({ operation, level, cells }: Measured): Row {
   const etcd = cells.etcd.length === 0 ? null : figuresOf(cells.etcd);
   const earlier = cells.earlier.length === 0 ? null : figuresOf(cells.earlier);
   const noise = noiseOf(operation, level, cells.etcd);
-  return { operation, level, ours, etcd, earlier, noise, bars: barsOf(operation, level, ours, etcd) };
+  return {
+    operation,
+    level,
+    ours,
+    etcd,
+    earlier,
+    noise,
+    bars: barsOf(operation, level, ours, etcd),
+  };
 }
 
 function noiseOf(operation: Operation, level: Level, cells: readonly Cell[]): string | null {
@@ -190,7 +198,8 @@ function failoverLine({ signal, timeout, milliseconds }: Failover): void {
   console.log(
     `\nfailover, election timeout ${timeout} ms, from ${signal} of the leader to the first write: ours ${of(milliseconds.ours)}; etcd ${of(milliseconds.etcd)}`,
   );
-  if (milliseconds.earlier.length > 0) console.log(`  the earlier version: ${of(milliseconds.earlier)}`);
+  if (milliseconds.earlier.length > 0)
+    console.log(`  the earlier version: ${of(milliseconds.earlier)}`);
 }
 
 function latency(results: Figures | null): string {

@@ -55,7 +55,9 @@ export async function benchTables(
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-bench-'));
   const postgres = await startPostgres(path.join(folder, 'postgres'), accounts);
   const own = await startBuild(path.join(folder, 'own'), ROOT, accounts);
-  const old = isLarge ? null : await startBuild(path.join(folder, 'old'), folderOf(BASELINE), accounts);
+  const old = isLarge
+    ? null
+    : await startBuild(path.join(folder, 'old'), folderOf(BASELINE), accounts);
 
   const bothBuilds = (call: (client: BankClient) => Promise<unknown>): Record<string, Call> => ({
     'one client': () => call(own.client),
