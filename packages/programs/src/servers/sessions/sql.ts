@@ -34,7 +34,25 @@ const EFFECTS = {
     /^(insert|update|delete|merge|truncate|call|do)\b|^copy [^(].* from\b|^with .*[()] (insert into|update \S+ (\S+ ){0,4}set|delete from|merge into)\b/,
 } as const;
 
+/** An ORM sends the same long texts again and again. The cache is emptied when it is full. */
+const MAX_CACHED_CHARACTERS = 2_000_000;
+const cache = new Map<string, Sql>();
+let cachedCharacters = 0;
+
 export function readSql(sql: string): Sql {
+  const known = cache.get(sql);
+  if (known !== undefined) return known;
+  if (cachedCharacters > MAX_CACHED_CHARACTERS) {
+    cache.clear();
+    cachedCharacters = 0;
+  }
+  const read = split(sql);
+  cache.set(sql, read);
+  cachedCharacters += sql.length;
+  return read;
+}
+
+function split(sql: string): Sql {
   const statements: string[][] = [[]];
   let text = '';
   for (let at = 0; at < sql.length; ) {
