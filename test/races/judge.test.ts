@@ -1,7 +1,11 @@
 /** Proves each sentence of the judge with a table of trials, without servers. */
 import { describe, expect, test } from 'vitest';
 import { judge, judgeRetry, severityRank } from '../../packages/programs/src/run/races/judge.ts';
-import { mainDifferences } from '../../packages/programs/src/run/races/masks.ts';
+import {
+  Masks,
+  mainDifferences,
+  repeatsFirstRun,
+} from '../../packages/programs/src/run/races/masks.ts';
 import { added, executed, PERIOD, removed, trial, updated } from './trial.ts';
 
 /** Each row has a title, the sequences, the concurrent trial, its verdict, and what is allowed. */
@@ -111,6 +115,7 @@ describe('a request may be turned away', () => {
     ['without a trace', ordering, busy([]), 'pass'],
     ['and so may both', ordering, trial('refused refused'), 'pass'],
     ['after it was counted', counting(1), busy([set(0, 2)], '2: UPDATE t'), 'pass'],
+    ['from another start', counting(1), busy([set(10, 12)], '2: UPDATE t'), 'pass'],
     ['and logged', ordering, busy([added('log', { a: 409 })], '2: INSERT INTO log'), 'pass'],
     ['but not after a debit', counting(-1), busy([set(0, -2)], '2: UPDATE t'), 'state t.a'],
     ['or with half of its work', ordering, busy([order], ...halfDone), 'state orders'],
@@ -129,6 +134,7 @@ describe('masks hide as little as possible', () => {
     ['the number of a user', [wrote('new-1'), wrote('new-2')], wrote('new-3'), 'pass'],
     ['the words beside it', [wrote('new-1'), wrote('new-2')], wrote('old-3'), 'state t.a'],
     ['a date that moves with the clock', [until(900), until(901)], until(902), 'pass'],
+    ['as far as rounding allows', [until(900), until(901)], until(904), 'pass'],
     ['a lost update of that date', [until(900), until(901)], until(500), 'state t.a'],
     ['a number that looks like a time', [large(2), large(2)], large(1), 'state t.a'],
     ['the change of a growing sum', [money(10, 20), money(20, 30)], money(30, 35), 'state t.a'],
@@ -154,4 +160,22 @@ test('failures are ranked by their cause, and then by what differs', () => {
   expect(ranks('crash', null)).toEqual([3]);
   expect(ranks('state', 'amount', 'rows', 'repeats', 'value')).toEqual([3, 4, 4, 5]);
   expect(ranks('server error', null)).toEqual([6]);
+});
+
+test.each([
+  ['a text', both(set('a', 'b')), both(set('a', 'c')), ['t.a']],
+  ['a number whose change is compared', both(set(0, 1)), both(set(1, 2)), []],
+  ['a varying number of rows', both(order), both(order, order), ['orders']],
+])('the list of what is masked, for %s', (_, one, other, paths) => {
+  expect(new Masks([one, other]).paths([one, other])).toEqual(paths);
+});
+
+test.each([
+  ['another token', [set('a', 'b')], [set('a', 'c')], 1, true],
+  ['another id', [added('t', { id: 1 })], [added('t', { id: 2 })], 1, true],
+  ['another count', [set(0, 1)], [set(0, 2)], 1, false],
+  ['the count of another user', [set(0, 1)], [set(0, 2)], 2, true],
+  ['more rows for another user', [order], [order, order], 2, false],
+])('whether a sequence with %s repeats its first run', (_, first, again, start, expected) => {
+  expect(repeatsFirstRun({ ...both(...again), start }, [both(...first)])).toBe(expected);
 });

@@ -18,7 +18,7 @@ const BUGS: Readonly<Record<string, RegExp>> = {
   inbox: /"deliver post" and "deliver deletion".*posts: 1 new row/,
   'issue-numbers': /"open issue" causes a server error/,
   logout: /"view profile" and "log out".*no removed row instead of 1 removed row/,
-  notifications: /"comment" .*notifications: no new row/,
+  notifications: /"comment" .*notifications: 1 new row instead of 2/,
   receipts: /"pay" .*receipts: 2 calls instead of 1/,
   scheduler: /"rename" .*tasks\.title/,
   statistics: /"add note".*the next answer\.notes: 0 instead of 1/,
