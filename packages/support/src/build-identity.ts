@@ -29,6 +29,8 @@ const PACKAGES = [
   'sim',
   'programs',
   'machine',
+  'client',
+  'testbed',
 ];
 
 /** The sorted compiled files, without leftovers of earlier builds whose source no longer exists. */
