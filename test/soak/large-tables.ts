@@ -1,8 +1,8 @@
 /**
  * `npm run soak -- large-tables [--rows N]`: members with a heap of 160 MB load a table, answer
  * queries on it, back it up, send it to a new member and migrate it; the backup is restored. It
- * fails for a wrong sum, an election that nobody asked for, a pause above 250 ms, or if ten times
- * the rows raise the cost of a command more than the cache explains.
+ * fails for a wrong sum, an election that nobody asked for, a pause above MAX_PAUSE, or if ten
+ * times the rows raise the cost of a command more than the cache explains.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -51,9 +51,9 @@ const MAX_PAUSE = 250;
 /** About this many accounts fit into the default `--state-cache`. */
 const CACHED_ROWS = 1_000_000;
 /**
- * Within the cache, a larger table only makes fewer changes share a saved page. Beyond it, each
- * row also costs a read of its leaf, and LevelDB compacts the saved pages through one more level.
- * Each of these two steps may double the cost. A cost in proportion to the rows would be ten times.
+ * In a larger table, fewer changes share a saved page, which may double the cost. Exceeding the
+ * cache may double it again, since each row then needs a read of its leaf from LevelDB. A cost in
+ * proportion to the rows would grow tenfold.
  */
 const MAX_COST_RATIO = ROWS <= CACHED_ROWS ? 2 : 4;
 

@@ -71,7 +71,7 @@ export interface RaceReport {
     readonly kind: RaceKind;
     readonly name: string;
     readonly reason: string;
-    /** Says which call of a loop is meant, if the race was tried with another one. */
+    /** The iteration of a loop that was not tried. It is set only if another one was tried. */
     readonly round?: number;
   }[];
   /** What is no finding, but limits the verdict or may be of interest. */

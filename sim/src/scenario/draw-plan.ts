@@ -108,7 +108,10 @@ export function scenarioToPlan(scenario: Scenario, seed: string, options: PlanOp
     : planProtocol(scenario, seed, protocol);
 }
 
-/** A plan for tables adapts that of a replayed machine. A search adapts that of its cluster. */
+/**
+ * A plan for tables is derived from the plan for a replayed machine. The plan of a search is
+ * derived from the cluster's plan for the same seed.
+ */
 function planTables(scenario: Scenario, seed: string, isSettling: boolean): Plan {
   if (!isSearchSeed(seed))
     return forTables(scenarioToPlan(scenario, seed, { own: true, isSettling }), scenario);

@@ -146,7 +146,7 @@ const TABLE = {
   'state-cache': setting(
     size,
     128 << 20,
-    'with --state disk: size of the cache for recently used state',
+    'with tables or --state disk: size of the cache for recently used state',
   ),
   'snapshot-entries': setting(whole, 200_000, 'take a snapshot after this many entries'),
   'snapshot-bytes': setting(

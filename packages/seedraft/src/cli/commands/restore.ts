@@ -136,9 +136,11 @@ async function restoreFrom(
         ? [`Make the directories of members ${others.join(', ')} with the same file and --members.`]
         : []),
       ...(metricsFlags(member, members).length > 0
-        ? ['Members on one host need different ports for metrics, so --http-listen suggests one.']
+        ? [
+            'Members on one host need different ports for metrics, so the command below sets --http-listen.',
+          ]
         : []),
-      'Start it, with your security settings:',
+      'Start this member, with your security settings:',
       `  ${start}`,
     ].join('\n'),
   );

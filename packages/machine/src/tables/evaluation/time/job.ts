@@ -61,8 +61,8 @@ export class Job {
 
   /** Returns false after a hard stop. */
   perform(executor: Executor, work: (job: Job) => void): boolean {
-    // V8 allocates a function literal in the old generation if it is assigned to a property. It
-    // would keep all of the job's garbage alive until the next full collection.
+    // Do not inline this constant. V8 allocates a function literal that is assigned directly to a
+    // property in the old generation, where it would keep all of the job's garbage alive.
     const isLate = (): boolean => {
       this.#isLate ||= this.#supervisor.now() >= this.#deadline;
       return this.#isLate;
