@@ -1,5 +1,6 @@
 /** Proves which facts are drawn from changed rows. */
 import { expect, test } from 'vitest';
+import { toFacts } from '../../packages/programs/src/run/races/facts.ts';
 import { patternOf } from '../../packages/programs/src/servers/changes/changes.ts';
 import { added, PERIOD, removed, trial, updated } from './trial.ts';
 
@@ -82,9 +83,18 @@ test.each([
 test.each([
   ['limit:AezlVTuEH/x7Qw9LmNb//ws/log=:n', 'limit:*:n'],
   ['files/AezlVTuEH/x7Qw9LmNb+ws/Bg', 'files/*'],
+  ['rate_limit/AezlVTuEHx7Qw9LmNb00', 'rate_limit/*'],
+  ['cache:Shop/OrderItems/ByUser/7', 'cache:Shop/OrderItems/ByUser/*'],
   ['session:AezlVTuEH_xQwLmNb-wsB', 'session:*'],
   ['users/AezlVTuEHx7Qw9LmNb/profile', 'users/*/profile'],
   ['page:/api/userProfiles/byName/7', 'page:/api/userProfiles/byName/*'],
 ])('the key %s has the pattern %s', (key, pattern) => {
   expect(patternOf(key)).toBe(pattern);
+});
+
+test('a key is ignored by a folder that looks like a part of its hash', () => {
+  const key = 'rl/AezlVTuEHx7Qw9LmNb00';
+  const changes = [{ ...added(patternOf(key), { a: 1 }), key }];
+  expect(toFacts(changes, PERIOD, (path) => path.startsWith('rl/')).size).toBe(0);
+  expect(toFacts(changes, PERIOD, (path) => path.startsWith('other/')).size).toBe(2);
 });

@@ -106,11 +106,17 @@ describe('a request may be turned away', () => {
     '2: INSERT INTO orders',
     { text: '2: UPDATE t', result: 'UPDATE 0' },
   ];
-  const guarded = (a, expires) =>
-    trial('ok refused', [{ ...added('t', { a }), expires }], executed('2: UPDATE t'));
+  const guarded = (a, expires, ...later) =>
+    trial('ok refused', [{ ...added('t', { a }), expires }], executed('2: UPDATE t', ...later));
   table([
     ['by a guard that counts it', [guarded(1, true)], guarded(2, true), 'pass'],
     ['unless it counts more', [guarded(1, true)], guarded(3, true), 'state t.a'],
+    [
+      'or a later write refuses it',
+      [guarded(1, true)],
+      guarded(2, true, '2: UPDATE claims'),
+      'state t.a',
+    ],
     ['or for ever', [guarded(1, false)], guarded(2, false), 'state t.a'],
     ['without a trace', ordering, busy([]), 'pass'],
     ['and so may both', ordering, trial('refused refused'), 'pass'],

@@ -159,7 +159,8 @@ export function toFacts(
   const rows = new Map<string, number>();
   const numbers = new Set<string>();
 
-  for (const { table, before, after, ids, expires } of changes) {
+  for (const { table, key, before, after, ids, expires } of changes) {
+    if (key !== undefined && isIgnored(key)) continue;
     rows.set(table, (rows.get(table) ?? 0) + Number(before === null) - Number(after === null));
     if (after === null) continue;
     const [earlier, later] = [leavesOf(table, before), leavesOf(table, after)];

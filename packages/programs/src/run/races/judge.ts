@@ -134,7 +134,12 @@ function compareState(trial: Trial, sequences: readonly Trial[], isAllowed: IsAl
   return findNearest(alike.length > 0 ? alike : own.filter(isWhole), (sequence) => {
     const all = masks.differences(trial, sequence);
     const isExcused = (one: Difference): boolean =>
-      isBookkeeping(one, all, trial, isGuardCount(one, trial) ? turnedAway : unfamiliar);
+      isBookkeeping(
+        one,
+        all,
+        trial,
+        isGuardCount(one, trial, turnedAway) ? turnedAway : unfamiliar,
+      );
     return all.filter((one) => !isAllowed(one.path) && !isExcused(one));
   });
 }

@@ -26,14 +26,21 @@ export const sum = (values: readonly string[]): number =>
 
 /**
  * Tells whether an expiring number is higher by one. A guard such as INCR admits the request that
- * gets 1, and so counts the loser only if both have got that far.
+ * gets 1, and so counts the loser only if both have got that far. If the loser goes on to write
+ * something else, this number was not what refused it.
  */
 export function isGuardCount(
   { table, aspect, found, expected }: Difference,
-  { changes }: Trial,
+  { changes, statements }: Trial,
+  refused: readonly number[],
 ): boolean {
-  const expires = changes.every((one) => one.table !== table || one.expires);
-  return expires && aspect !== 'rows' && sum(found) - sum(expected) === 1;
+  if (aspect === 'rows' || sum(found) - sum(expected) !== 1) return false;
+  const changed = changes.filter((one) => one.table === table);
+  if (changed.length === 0 || !changed.every((one) => one.expires)) return false;
+  return refused.some((request) => {
+    const last = statements.findLast((one) => one.request === request && isWrite(one));
+    return last !== undefined && mentions(last, new Set([wordOfTable(table)]));
+  });
 }
 
 /**

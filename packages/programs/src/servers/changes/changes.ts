@@ -6,6 +6,8 @@ export type Row = Readonly<Record<string, unknown>>;
 export interface RowChange {
   /** For Redis, this is the pattern of the key. */
   readonly table: string;
+  /** A key of Redis with slashes. `ignore` matches it too, since its pattern may lack a folder. */
+  readonly key?: string;
   readonly before: Row | null;
   readonly after: Row | null;
   /** Maps each column that holds ids to their table, which may be the row's own. */
@@ -32,10 +34,13 @@ function isBase64(text: string): boolean {
   return text.endsWith('=') || (isMixed && !/\/[a-z]{4,}(\/|$)/.test(text));
 }
 
+/** The name of a folder consists of words, as in `rate_limit/` or `OrderItems/`. */
+const FOLDERS_AND_REST = /((?:\/?[A-Z]?[a-z]{3,}(?:[A-Z_-][a-z]{2,})*\/)*)([^:|#{}]+)/g;
+
 /** Replaces the parts of a key that differ for each user, such as ids, with `*`. */
 export function patternOf(key: string): string {
   return key
-    .replaceAll(/((?:\/?[a-z]{4,}\/)*)([^:|#{}]+)/g, (whole, folders: string, rest: string) =>
+    .replaceAll(FOLDERS_AND_REST, (whole, folders: string, rest: string) =>
       isBase64(rest) ? `${folders}*` : whole,
     )
     .split(/([:/|#{}])/)

@@ -75,6 +75,7 @@ export class RedisChanges implements ChangeReader {
       if (hasExpired || isDeepStrictEqual(before?.[4], after?.[4])) return [];
       const change = {
         table: patternOf(decoded(key)),
+        ...(key.includes('/') && { key: decoded(key) }),
         before: before === undefined ? null : rowOf(before),
         after: after === undefined ? null : rowOf(after),
         ids: {},
