@@ -266,7 +266,7 @@ export {
   vacuityGaps,
 } from './run/vacuity.ts';
 /** @internal */
-export { knobClassesOf } from './scenario/draw-plan.ts';
+export { knobClassesOf } from './scenario/knob-classes.ts';
 /** @internal */
 export { formatPath } from './scenario/problems.ts';
 /** @internal */

@@ -19,7 +19,7 @@ export const own = defineFault({
   schema: z.strictObject({ name: z.string().min(1), target: target().default('all') }),
   subject: 'name',
   window: [200_000, 3_000_000],
-  /** draw-plan.ts fills in the name from the protocol. */
+  /** plan-protocol.ts fills in the name from the protocol. */
   draw: (draw) => ({ name: '', target: draw.pick('target', ['all', 'random']) }),
   inject(world: FaultWorld, { name, target: word }, draw) {
     if (world.strike === undefined) {

@@ -167,7 +167,10 @@ export interface RacePlan {
   readonly kind: RaceKind;
   /** From 1, in the order in which the client's steps were first seen. */
   readonly step: number;
-  /** A finding has the position of its order here, from 1. A plan with one tries all orders. */
+  /**
+   * The number of the order that showed a finding, from 1. It does not narrow a run, which tries
+   * all orders of the race.
+   */
   readonly order?: number | undefined;
   /** Runs all earlier races too, so that the run is the beginning of the whole search. */
   readonly afterOthers?: boolean | undefined;

@@ -17,7 +17,7 @@ import { isProtocol } from '../protocol/contract.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import { ProtocolSystem } from '../protocol/system.ts';
 import { RaftSystem } from '../raft/system.ts';
-import { knobClassesOf } from '../scenario/draw-plan.ts';
+import { knobClassesOf } from '../scenario/knob-classes.ts';
 import { StepsSystem } from '../steps/system.ts';
 import { setRunTraps, withoutAmbient } from '../time/ambient.ts';
 import { runSampled } from './sampled.ts';

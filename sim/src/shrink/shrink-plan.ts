@@ -10,7 +10,7 @@
 
 import type { Plan } from '../plan/plan.ts';
 import { withEveryCheck } from '../run/sampled.ts';
-import { derived } from '../scenario/draw-plan.ts';
+import { derived } from '../scenario/plan-common.ts';
 import { planToScenario } from '../scenario/print.ts';
 import { readScenario } from '../scenario/scenario.ts';
 import { ddmin } from './ddmin.ts';

@@ -16,7 +16,7 @@ import {
   CALM_WORKLOAD,
   DEFAULTS,
 } from '../scenario/defaults.ts';
-import { derived } from '../scenario/draw-plan.ts';
+import { derived } from '../scenario/plan-common.ts';
 import { parseStep } from '../steps/parse.ts';
 import { formatStep, type ScheduleStep } from '../steps/step.ts';
 import { ddmin } from './ddmin.ts';

@@ -59,7 +59,7 @@ export class BuiltIns {
       changed ??= path;
     }
     for (const { path, object, keys } of this.#reached) {
-      // eslint-disable-next-line no-restricted-syntax -- It allocates no list of the keys.
+      // Unlike Object.keys, for-in allocates no list of the keys.
       for (const key in object) {
         if (keys.has(key) || !Object.hasOwn(object, key)) continue;
         delete object[key];

@@ -1,0 +1,78 @@
+/** Plans the run of whole programs, by adapting the plan for a protocol. */
+import type { SimulatedPrograms } from '../engine/programs.ts';
+import { classesOf } from '../faults/index.ts';
+import { PROGRAM_FAULTS } from '../faults/programs/index.ts';
+import type { FaultPlan, Plan } from '../plan/plan.ts';
+import { classesFor, peersOf } from '../protocol/nemesis.ts';
+import { CALM_WORKLOAD } from './defaults.ts';
+import { planProtocol } from './plan-protocol.ts';
+import type { Scenario } from './schema.ts';
+
+/** The highest drop rate, in ppm, at which TCP still makes progress. */
+const MAX_DROPPED = 30_000;
+/**
+ * Divides the drawn number of clients, their rate and the duration for programs, whose operations
+ * take many more events than those of a state machine.
+ */
+const PROGRAM_LOAD_DIVISOR = 4;
+
+export function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms): Plan {
+  const scenario = withNumbers(named, programs.machines);
+  const { machines, spared = [], without = [], hasClient = true } = programs;
+  const peers = peersOf(programs, scenario.swarm.includes('process'));
+  const possible = PROGRAM_FAULTS.filter(({ name }) => !without.includes(name));
+  const classes = new Set([
+    ...classesFor(peers),
+    ...possible.flatMap(classesOf).filter((name) => !without.includes(name)),
+  ]);
+  const plan = planProtocol(scenario, seed, peers, classes, PROGRAM_LOAD_DIVISOR);
+  const { network, workload } = plan;
+
+  // A single client would race with nobody.
+  const several = scenario.swarm.includes('clients') ? workload.clients + 1 : CALM_WORKLOAD.clients;
+  const clients =
+    scenario.workload.kind === 'none' || !hasClient ? 0 : (scenario.workload.clients ?? several);
+  const members = plan.members.map((member, position) =>
+    spared.includes(machines[position]!) && scenario.clocks[member.name] === undefined
+      ? { ...member, clock: { offset: 0, drift: 0 } }
+      : member,
+  );
+
+  const explicitCount = scenario.faults.length;
+  const faults = plan.faults.map((fault, position) =>
+    position < explicitCount ? fault : withoutCrashSite(fault),
+  );
+  const drop = scenario.network.drop ?? Math.min(network.drop, MAX_DROPPED);
+  // Faults that the scenario has placed keep their times.
+  const { backoff = explicitCount === 0 && faults.length > 0 } = scenario.workload;
+  return {
+    ...plan,
+    members,
+    bytes: false,
+    network: { ...network, drop },
+    workload: { ...workload, kind: 'programs', clients, ...(backoff && { backoff }) },
+    faults,
+  };
+}
+
+/** Replaces the names of machines by n1, n2, ..., which plans use. */
+function withNumbers(scenario: Scenario, machines: readonly string[]): Scenario {
+  const numbered = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(numbered);
+    const position = machines.indexOf(value as string);
+    return position < 0 ? value : `n${position + 1}`;
+  };
+  const faults = scenario.faults.map(({ parameters, ...line }) => {
+    const entries = Object.entries(parameters).map(([key, value]) => [key, numbered(value)]);
+    return { ...line, parameters: Object.fromEntries(entries) as typeof parameters };
+  });
+  const clocks = Object.entries(scenario.clocks).map(([name, clock]) => [numbered(name), clock]);
+  return { ...scenario, faults, clocks: Object.fromEntries(clocks) as Scenario['clocks'] };
+}
+
+/** Removes the `when` of a crash, since the simulator cannot tell when a program is writing. */
+function withoutCrashSite(planned: FaultPlan): FaultPlan {
+  if (planned.fault !== 'crash') return planned;
+  const { when: _, ...parameters } = planned.parameters;
+  return { ...planned, parameters };
+}
