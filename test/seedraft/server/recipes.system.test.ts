@@ -4,10 +4,10 @@
  * environment. S3 commands are covered by the S3 tests, and those for tables by
  * test/served/rows.system.test.ts and test/released/to-tables.system.test.ts.
  */
+import { execSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { isMissing, run as runProgram } from '../../api/redis-programs.ts';
 import { RECIPES, read as readPage, SECURITY } from '../../docs/manual.ts';
@@ -26,11 +26,12 @@ const documented = [...manual.matchAll(/^```sh\n([\s\S]*?)^```$/gm)].map(([, blo
 );
 const missed = new Set(documented.flat());
 
-const certificates = fileURLToPath(new URL('../../node/certificates', import.meta.url));
-const [certificate, key, ca] = ['member.pem', 'member.key', 'ca.pem'].map((name) =>
-  path.join(certificates, name),
-) as [string, string, string];
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-recipes-'));
+// All clusters use the certificates that the manual's commands create.
+execSync(/^openssl req [^`]+/m.exec(readPage(SECURITY))![0], { cwd: root, stdio: 'pipe' });
+const [certificate, key, ca] = ['member.pem', 'member.key', 'ca.pem'].map((name) =>
+  path.join(root, name),
+) as [string, string, string];
 const tokens = path.join(root, 'tokens');
 writeFileSync(tokens, 'read for-watching\nadmin for-operators\n');
 afterAll(() => rmSync(root, { recursive: true, force: true }));
@@ -203,8 +204,7 @@ test.skipIf(isMissing('redis-cli'))('runs with the settings of security.md', asy
   const port = await freePort();
   const onThisMachine = (text: string): string =>
     text
-      .replaceAll('/etc/seedraft/tokens', tokens)
-      .replaceAll('/etc/seedraft', certificates)
+      .replaceAll('/etc/seedraft', root)
       .replaceAll(/\ba:6379/g, `127.0.0.1:${port}`)
       .replace('-h a -p 6379', `-p ${port}`)
       .replace('TOKEN', 'for-operators');
