@@ -21,7 +21,7 @@ export function describeBootstrap(
   if (refusedBy.length > 0) {
     return (
       `when the cluster was bootstrapped, ${refusedBy.map(nameOf).join(' and ')} saw this id with another data directory. The data in that one is lost, so this member ` +
-      'never votes. Remove the member and let an empty directory join; if the cluster has not served any client yet, empty the data directories of all members and bootstrap again'
+      'never votes. Start it with an empty directory and --join, followed by the client addresses of other members. If it keeps its peer address, it replaces the old member. If the cluster has not served any client yet, empty the data directories of all members and bootstrap again'
     );
   }
   if (waitingFor.length === 0) return 'all initial members have answered: recording that on disk';
