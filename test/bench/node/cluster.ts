@@ -174,6 +174,8 @@ export class Cluster {
     });
     await leader.end('SIGKILL');
     leader.start();
+    // The start of this member must not take CPU time from the next contestant's trial.
+    await this.#leader();
     return outage.milliseconds;
   }
 

@@ -4,7 +4,7 @@
  * second to that file, in ms, and beside it the longest without the time that it waited for a core.
  */
 import { subscribe } from 'node:diagnostics_channel';
-import { appendFileSync, readFileSync } from 'node:fs';
+import { createWriteStream, readFileSync } from 'node:fs';
 import { defineMachine, reject, table } from 'seedraft';
 import { z } from 'zod';
 
@@ -24,6 +24,8 @@ if (BANK_PAUSES !== undefined) {
 }
 
 function recordPauses(file: string): void {
+  // A synchronous write to a busy disk would itself pause the member.
+  const output = createWriteStream(file, { flags: 'a' });
   const queued = (): number =>
     Number(readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ')[1]) / 1e6;
   let [last, lastQueued, written, longest, own] = [performance.now(), queued(), 0, 0, 0];
@@ -33,7 +35,7 @@ function recordPauses(file: string): void {
     own = Math.max(own, now - last - (nowQueued - lastQueued));
     [last, lastQueued] = [now, nowQueued];
     if (now - written < 250) return;
-    appendFileSync(file, `${Math.round(longest)} ${Math.round(own)}\n`);
+    output.write(`${Math.round(longest)} ${Math.round(own)}\n`);
     [written, longest, own] = [now, 0, 0];
   }, 10).unref();
 }
