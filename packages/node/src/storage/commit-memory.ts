@@ -13,6 +13,8 @@ export class CommitMemory {
   readonly #file: string;
   readonly #incarnation: string;
   #known: Index;
+  /** The length of the text that this process last wrote, or 0 if that write failed. */
+  #length = 0;
 
   /**
    * Reads the saved index, ignoring a file written by another incarnation. The index is capped at
@@ -52,11 +54,21 @@ export class CommitMemory {
     }
   }
 
+  /**
+   * Replacing a file frees its block, which can block the member for as long as the disk is busy.
+   * So a text of the same length overwrites the file in place. It lies within one sector.
+   */
   #write(): void {
-    const text = JSON.stringify({ incarnation: this.#incarnation, index: this.#known });
+    const text = `${JSON.stringify({ incarnation: this.#incarnation, index: this.#known })}\n`;
+    const fits = text.length === this.#length;
+    this.#length = 0;
     try {
-      writeFileSync(`${this.#file}.new`, `${text}\n`, { mode: 0o600 });
-      renameSync(`${this.#file}.new`, this.#file);
+      if (fits) writeFileSync(this.#file, text, { flag: 'r+' });
+      else {
+        writeFileSync(`${this.#file}.new`, text, { mode: 0o600 });
+        renameSync(`${this.#file}.new`, this.#file);
+      }
+      this.#length = text.length;
     } catch {
       // A full or missing disk is reported elsewhere.
     }
