@@ -13,6 +13,7 @@ import { ContentFiles } from './content-files.ts';
 import { isCorrupt, openDatabase, type View, WRITE_FAILED } from './database.ts';
 import { DirectoryNames } from './directory-names.ts';
 import { bytesBelow, type DurableFiles, RealDirectory } from './files.ts';
+import { HeldFiles } from './held-files.ts';
 import { RowCompactor } from './row-compactor.ts';
 import { contentsIn, earlierIn, locationOf, newestIn, numbersIn } from './row-folders.ts';
 import { type RowFiles, RowVerifier, VERIFICATION, type Verification } from './row-verifier.ts';
@@ -39,6 +40,7 @@ interface Opened extends RowFiles {
   readonly names: DirectoryNames;
   readonly verifier: RowVerifier;
   readonly compactor: RowCompactor;
+  readonly heldFiles: HeldFiles;
 }
 
 /** A placeholder for a row that LevelDB cannot decode. It fails its checksum. */
@@ -124,7 +126,8 @@ export class LevelRows implements RowEngine {
       isFrozen: () => this.#views.size > 0,
       delete: (keys) => this.#deleteForCompactor(keys),
     });
-    this.#opened = { ...opened, names: new DirectoryNames(location), verifier, compactor };
+    const names = new DirectoryNames(location);
+    this.#opened = { ...opened, names, verifier, compactor, heldFiles: new HeldFiles(location) };
     this.#isDamaged = false;
   }
 
@@ -329,6 +332,7 @@ export class LevelRows implements RowEngine {
     opened?.verifier.end();
     opened?.compactor.end();
     opened?.names.close();
+    await opened?.heldFiles.close();
     await opened?.database.close();
     await opened?.contents.close();
   }
