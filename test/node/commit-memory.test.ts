@@ -52,7 +52,6 @@ test('a deleted file is created again', () => {
   const memory = new CommitMemory(root, 'deleted', 9);
   memory.note(1);
   rmSync(file);
-  memory.note(2);
   memory.note(3);
   expect(new CommitMemory(root, 'deleted', 9).drop(1)).toBe(3);
 });

@@ -79,6 +79,16 @@ describe.skipIf(process.platform !== 'linux')('held files', () => {
     await untilOpen([...tables(6, 15), '22.log', ...tables(43, 80)]);
   });
 
+  test('all files are released when one cannot be opened, and held again afterwards', async () => {
+    create(['1.ldb']);
+    hold();
+    await untilOpen(['1.ldb']);
+    fs.symlinkSync('2.ldb', path.join(folder, '2.ldb'));
+    await untilOpen([]);
+    fs.rmSync(path.join(folder, '2.ldb'));
+    await untilOpen(['1.ldb']);
+  });
+
   test('nothing is held while the disk is nearly full', async () => {
     create(['1.ldb']);
     hold();

@@ -137,7 +137,7 @@ export function classesOf(fault: Fault): readonly string[] {
 
 /**
  * Conditions of a whole run, as opposed to faults with a duration. They are part of the plan's
- * settings (draw-plan.ts), and are counted from the plan (`knobClassesOf`).
+ * settings (knobs.ts), and are counted from the plan (`knobClassesOf`).
  */
 export const KNOB_GROUPS = {
   latency: 'network',

@@ -168,8 +168,8 @@ export interface RacePlan {
   /** From 1, in the order in which the client's steps were first seen. */
   readonly step: number;
   /**
-   * The number of the order that showed a finding, from 1. It does not narrow a run, which tries
-   * all orders of the race.
+   * In a finding, this says which order failed, from 1. A run ignores it, and tries all orders of
+   * the race.
    */
   readonly order?: number | undefined;
   /** Runs all earlier races too, so that the run is the beginning of the whole search. */

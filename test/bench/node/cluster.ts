@@ -174,7 +174,7 @@ export class Cluster {
     });
     await leader.end('SIGKILL');
     leader.start();
-    // The start of this member must not take CPU time from the next contestant's trial.
+    // This waits for all members, so that the restart takes no CPU time from the next trial.
     await this.#leader();
     return outage.milliseconds;
   }

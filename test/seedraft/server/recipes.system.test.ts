@@ -5,7 +5,7 @@
  * test/served/rows.system.test.ts and test/released/to-tables.system.test.ts.
  */
 import { execSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -27,8 +27,10 @@ const documented = [...manual.matchAll(/^```sh\n([\s\S]*?)^```$/gm)].map(([, blo
 const missed = new Set(documented.flat());
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-recipes-'));
-// All clusters use the certificates that the manual's commands create.
-execSync(/^openssl req [^`]+/m.exec(readPage(SECURITY))![0], { cwd: root, stdio: 'pipe' });
+// All clusters use the certificates that the manual's commands create, which need OpenSSL 3.
+if (isMissing('openssl', ['list', '-providers'], 'apt-get install -y openssl'))
+  cpSync(new URL('../../node/certificates', import.meta.url), root, { recursive: true });
+else execSync(/^openssl req [^`]+/m.exec(readPage(SECURITY))![0], { cwd: root, stdio: 'pipe' });
 const [certificate, key, ca] = ['member.pem', 'member.key', 'ca.pem'].map((name) =>
   path.join(root, name),
 ) as [string, string, string];

@@ -6,9 +6,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 
-/** The reserve: a share of the free descriptors, and its upper limit. */
+/**
+ * The reserve is a share of the free descriptors, up to a limit. A state on disk keeps up to 96 of
+ * them open (level/held-files.ts of the store).
+ */
 const RESERVED_SHARE = 0.4;
-const MAX_RESERVED = 256;
+const MAX_RESERVED = 352;
 /** How long a refusal is reported as a problem, ms. */
 const PROBLEM_MS = 10_000;
 

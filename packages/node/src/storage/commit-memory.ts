@@ -13,7 +13,7 @@ export class CommitMemory {
   readonly #file: string;
   readonly #incarnation: string;
   #known: Index;
-  /** The length of the text that this process last wrote, or 0 if that write failed. */
+  /** The length of the text that this process last wrote, or 0 if there is none. */
   #length = 0;
 
   /**
@@ -56,7 +56,8 @@ export class CommitMemory {
 
   /**
    * Replacing a file frees its block, which can block the member for as long as the disk is busy.
-   * So a text of the same length overwrites the file in place. It lies within one sector.
+   * So a text of the same length overwrites the file in place. A crash cannot tear it, since it
+   * lies within one sector.
    */
   #write(): void {
     const text = `${JSON.stringify({ incarnation: this.#incarnation, index: this.#known })}\n`;
@@ -70,7 +71,8 @@ export class CommitMemory {
       }
       this.#length = text.length;
     } catch {
-      // A full or missing disk is reported elsewhere.
+      // The file may have been deleted. A full or missing disk is reported elsewhere.
+      if (fits) this.#write();
     }
   }
 }

@@ -7,19 +7,20 @@
 import { type FileHandle, open, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { codeOf } from './refusal.ts';
 import { freeBytesOf } from './volume.ts';
 
 /** LOCK must never match, since closing any descriptor of it would release LevelDB's lock. */
 const DATA_FILE = /^\d+\.(ldb|log)$/;
 /**
- * These two limits keep the descriptors within the reserve that clients cannot take. Older tables
- * lie in the deeper levels, of which one compaction deletes only about a dozen.
+ * The node reserves descriptors for the sum of these two limits (net/connection-limit.ts). Older
+ * tables lie in the deeper levels, of which one compaction deletes only about a dozen.
  */
 const MAX_NEWEST = 80;
 const MAX_LARGE = 16;
-/** A larger file holds a whole write buffer. It stays open when newer files appear. */
+/** A table above this size contains a whole write buffer. It stays open when newer ones appear. */
 const LARGE_BYTES = 8 << 20;
-/** A fuller disk needs the space of deleted files at once, so none is held. */
+/** With less free space than this, no file is held, so that a deletion frees space at once. */
 const MIN_FREE_BYTES = 2 * 2 ** 30;
 const INTERVAL_MS = 500;
 
@@ -31,7 +32,7 @@ export class HeldFiles {
 
   constructor(location: string) {
     this.#location = location;
-    // Windows may go on listing a deleted file for as long as it is open.
+    // Windows may list a deleted file for as long as it is open, so it would never be closed.
     this.#running = process.platform === 'win32' ? null : this.#run();
   }
 
@@ -43,8 +44,12 @@ export class HeldFiles {
   async #run(): Promise<void> {
     const { signal } = this.#abortController;
     while (await pause(INTERVAL_MS, true, { ref: false, signal }).catch(() => false)) {
-      // A missing or failing disk also fails the next batch, which reports it.
-      await this.#holdOnly(await this.#choose().catch(() => []));
+      try {
+        await this.#holdOnly(await this.#choose());
+      } catch {
+        // If descriptors have run out, LevelDB needs these. The next batch reports a failing disk.
+        await this.#holdOnly([]);
+      }
     }
     await this.#holdOnly([]);
   }
@@ -65,18 +70,28 @@ export class HeldFiles {
     return [...names.slice(0, MAX_NEWEST), ...large.slice(0, MAX_LARGE)];
   }
 
-  /** Files are closed one at a time, so that the other threads stay free for the Raft log. */
+  /**
+   * Files are closed one at a time, so that the other threads stay free for the Raft log. Closing
+   * is slow, so new files are opened first, as far as the limits allow.
+   */
   async #holdOnly(names: readonly string[]): Promise<void> {
-    for (const [name, handle] of this.#handles) {
-      if (names.includes(name)) continue;
-      this.#handles.delete(name);
-      await handle.close().catch(() => {});
-    }
+    const unwanted = [...this.#handles.keys()].filter((name) => !names.includes(name));
     for (const name of names) {
       if (this.#handles.has(name)) continue;
-      // A compaction may have deleted the file since it was listed.
-      const handle = await open(path.join(this.#location, name)).catch(() => null);
-      if (handle !== null) this.#handles.set(name, handle);
+      if (this.#handles.size >= MAX_NEWEST + MAX_LARGE) await this.#release(unwanted.pop()!);
+      try {
+        this.#handles.set(name, await open(path.join(this.#location, name)));
+      } catch (thrown) {
+        // A compaction may have deleted the file since it was listed.
+        if (codeOf(thrown) !== 'ENOENT') throw thrown;
+      }
     }
+    for (const name of unwanted) await this.#release(name);
+  }
+
+  async #release(name: string): Promise<void> {
+    const handle = this.#handles.get(name)!;
+    this.#handles.delete(name);
+    await handle.close().catch(() => {});
   }
 }
