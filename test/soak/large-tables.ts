@@ -56,6 +56,8 @@ const CACHED_ROWS = 1_000_000;
  * proportion to the rows would grow tenfold.
  */
 const MAX_COST_RATIO = ROWS <= CACHED_ROWS ? 2 : 4;
+/** A compaction doubles the cost while it lasts, so a measurement must span several. */
+const MEASURED_MS = 80_000;
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-tables-'));
 const backup = path.join(folder, 'bank.backup');
@@ -102,7 +104,7 @@ async function costOf(accounts: number): Promise<number> {
   };
   await rateOf(transfer, values.short ? 0 : 8000);
   const [before, earlier] = [cpu(), calls];
-  await rateOf(transfer, values.short ? 100 : 10_000);
+  await rateOf(transfer, values.short ? 100 : MEASURED_MS);
   const cost = (1e6 * (cpu() - before)) / (calls - earlier);
   console.log(
     `a transfer among ${accounts} accounts costs the members ${cost.toFixed(0)} µs of CPU`,
