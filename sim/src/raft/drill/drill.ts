@@ -115,13 +115,14 @@ export class Drill {
   *#tidyUp(): Phase<void> {
     const cluster = this.#cluster;
     yield* catchUp(cluster, this.#load, cluster.members);
+    yield* this.#leaveJoint();
     const { raft } = yield* cluster.leader();
     for (const { id, priority } of raft!.configuration.members) {
       if (!cluster.ids.includes(id)) {
         yield* this.#requests.change(msg`the removal of ${ref.member(id)}`, [
           { type: 'remove', id },
         ]);
-      } else if (priority > 0) yield* this.#update(this.#world.member(id), { priority: 0 });
+      } else if (priority !== 0) yield* this.#update(this.#world.member(id), { priority: 0 });
     }
     if (hasVersions(this.#world.plan)) {
       yield* this.#requests.demand('a higher feature level', { type: 'RaiseLevel' });
@@ -129,6 +130,21 @@ export class Drill {
     yield* this.#write();
     yield* catchUp(cluster, this.#load, cluster.members);
     yield* this.#newLeader();
+  }
+
+  /**
+   * Ends an explicit joint configuration that a fault has left open. Until then, the leader rightly
+   * refuses every other change.
+   */
+  *#leaveJoint(): Phase<void> {
+    const cluster = this.#cluster;
+    const { outgoing, autoLeave } = (yield* cluster.leader()).raft!.configuration;
+    if (outgoing === null || autoLeave) return;
+    const request = { type: 'ChangeMembership', changes: [], mode: 'explicit' } as const;
+    yield* this.#requests.demand('the end of a joint configuration', request);
+    for (const member of cluster.members) {
+      if (!entryOf(this.#world.committedConfiguration, member.id)) cluster.stop(member);
+    }
   }
 
   // --- leaders
