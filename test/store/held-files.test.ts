@@ -75,8 +75,17 @@ describe.skipIf(process.platform !== 'linux')('held files', () => {
     create(['21.ldb', '22.log'], 4 << 20);
     hold();
     await untilOpen([...tables(1, 21), '22.log']);
-    create(tables(23, 100));
-    await untilOpen([...tables(6, 15), '22.log', ...tables(43, 80)]);
+    const { open } = fs.promises;
+    let most = 0;
+    vi.spyOn(fs.promises, 'open').mockImplementation((file) => {
+      most = Math.max(most, openFiles().length + 1);
+      return open(file);
+    });
+    syncBuiltinESMExports();
+    create([...tables(23, 99), '122.log']);
+    await untilOpen([...tables(6, 15), '22.log', ...tables(43, 79), '122.log']);
+    expect(most).toBeLessThanOrEqual(96);
+    expect(most).toBeGreaterThan(80);
   });
 
   test('all files are released when one cannot be opened, and held again afterwards', async () => {
