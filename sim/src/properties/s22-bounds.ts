@@ -83,9 +83,15 @@ export class Bounds extends Rule implements Hooks {
    * a snapshot.
    */
   readonly #grown: number[] = [];
+  /**
+   * By member: the indexes of the forwarded proposals that it has not committed as the leader. If
+   * it is deposed, it holds an answer to each until its new term is durable.
+   */
+  readonly #forwarded: Index[][] = [];
 
   onBoot({ id, forgotten, repairUntil }: MemberShadow): void {
     this.#grown[id] = 0;
+    this.#forwarded[id] = [];
     // A damaged or rolled-back disk no longer has what its member acknowledged.
     if (forgotten === 0 && repairUntil === 0) return;
     for (const followers of this.#windows) {
@@ -127,14 +133,27 @@ export class Bounds extends Rule implements Hooks {
   }
 
   onStep(step: Step): void {
-    const { shadow, raft, message } = step;
     this.#checkGrowth(step);
-    if (message.type !== 'Receive' || raft.heldMessages <= HELD_FOR_CLIENTS) return;
-    const max = HELD_PER_PEER * this.ledger.memberCount * (shadow.pending.length + 1);
-    if (raft.heldMessages <= HELD_FOR_CLIENTS + max) return;
+    this.#checkHeld(step);
+  }
+
+  #checkHeld({ shadow, raft, message, effects }: Step): void {
+    if (message.type !== 'Receive') return;
+    this.#forwarded[shadow.id] ??= [];
+    const forwarded = this.#forwarded[shadow.id]!;
+    if (raft.role === 'leader') {
+      if (message.rpc.type === 'ForwardProposal' && effects.persist !== null)
+        forwarded.push(raft.log.lastIndex);
+      while (forwarded.length > 0 && forwarded[0]! <= raft.commitIndex) forwarded.shift();
+    } else if (raft.heldMessages === 0) forwarded.length = 0;
+
+    if (raft.heldMessages <= HELD_FOR_CLIENTS) return;
+    const forPeers = HELD_PER_PEER * this.ledger.memberCount * (shadow.pending.length + 1);
+    const max = HELD_FOR_CLIENTS + forPeers + forwarded.length;
+    if (raft.heldMessages <= max) return;
     throw violated(
       'S22.memory',
-      msg`${shadow} holds back ${raft.heldMessages} messages for ${shadow.pending.length} writes, above ${HELD_FOR_CLIENTS + max}`,
+      msg`${shadow} holds back ${raft.heldMessages} messages for ${shadow.pending.length} writes, above ${max}`,
     );
   }
 

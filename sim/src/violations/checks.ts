@@ -85,7 +85,7 @@ const DEFINITIONS = {
     'The store writes readable tail markers, and compacts only ranges that it has deleted.',
   ),
   'S22.memory': efficiency(
-    `Held-back messages are bounded by the writes in progress, and no list of the core ends a run with more than ${BOUNDS.listItems} items.`,
+    `Held-back messages are bounded by the writes and forwarded proposals in progress, and no list of the core ends a run with more than ${BOUNDS.listItems} items.`,
   ),
   'S22.log-growth': efficiency(
     'A member asks for a snapshot before its log grows by `maxLogBytes`.',
