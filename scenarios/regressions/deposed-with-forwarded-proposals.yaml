@@ -15,7 +15,15 @@ cluster:
     }
 network: { latency: { minimum: 10ms, mean: 15ms } }
 workload:
-  { clients: 40, rate: 400, mix: { put: 1 }, sessionless: 100%, timeout: 100ms, retries: 0, for: 2s }
+  {
+    clients: 40,
+    rate: 400,
+    mix: { put: 1 },
+    sessionless: 100%,
+    timeout: 100ms,
+    retries: 0,
+    for: 2s,
+  }
 blackBox: false
 faults:
   - { at: 0s, campaign: n1 }

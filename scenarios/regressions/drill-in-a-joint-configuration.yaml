@@ -17,20 +17,26 @@ cluster:
         maxLogBytes: 16384,
         snapshotChunkBytes: 1024,
         forwardProposals: true,
-        clockDriftBound: 5%
+        clockDriftBound: 5%,
       },
     mixed:
       [
-        { level: 1, leaseReads: true, electionTimeout: [ 150, 300 ] },
-        { level: 1, leaseReads: true, electionTimeout: [ 150, 300 ] },
-        { leaseReads: true, electionTimeout: [ 150, 300 ] }
+        { level: 1, leaseReads: true, electionTimeout: [150, 300] },
+        { level: 1, leaseReads: true, electionTimeout: [150, 300] },
+        { leaseReads: true, electionTimeout: [150, 300] },
       ],
     snapshot: { everyEntries: 30, keep: 3, storedBytes: 1000000 },
     limits: { maxStateBytes: 200 },
     turn: 1ms,
-    state: mixed
+    state: mixed,
   }
-network: { latency: { minimum: 83us, mean: 500us }, asymmetry: 4779915ppm, corrupt: 2110ppm, truncate: 7466ppm }
+network:
+  {
+    latency: { minimum: 83us, mean: 500us },
+    asymmetry: 4779915ppm,
+    corrupt: 2110ppm,
+    truncate: 7466ppm,
+  }
 disk: { fsync: { minimum: 1ms, mean: 5ms } }
 clocks:
   {
@@ -38,7 +44,7 @@ clocks:
     n2: { drift: 5% },
     n3: { drift: 33270ppm },
     n4: { drift: 5% },
-    n5: { drift: -5% }
+    n5: { drift: -5% },
   }
 workload:
   {
@@ -59,14 +65,18 @@ workload:
     sessionTimeout: 3s,
     clients: 8,
     rate: 80,
-    for: 4s
+    for: 4s,
   }
 bytes: false
 blackBox: false
 faults:
   - { at: 1182733us, promote: {} }
   - { id: 2, at: 3894490us, for: 105510us, partition: { shape: half } }
-  - { id: 4, at: 3899953us, joint-change: { add: [ new ], remove: [ leader, follower ], leave: 209414us } }
+  - {
+      id: 4,
+      at: 3899953us,
+      joint-change: { add: [new], remove: [leader, follower], leave: 209414us },
+    }
   - { id: 5, at: 700ms, for: 475ms, stranded: { count: 20 } }
   - { id: 6, at: 1175ms, for: 500ms, disk-slow: { target: leader } }
   - { id: 8, at: 1350ms, crash: { within: 500ms, restart: 20ms, when: rows-pending } }
