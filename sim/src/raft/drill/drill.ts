@@ -53,6 +53,8 @@ export class Drill {
     this.#requests = new Requests(this.#cluster);
     this.#draw = world.randomness.draw('drill', 0);
     this.#query = clients.validQuery();
+    // The drill's demands hold only if nobody else changes the membership.
+    faults.operators.cancelChanges();
     this.#healAll();
     this.#load = new Load(this.#cluster, clients);
   }
