@@ -102,6 +102,18 @@ describe('exit codes', () => {
     const verdict = campaignVerdict(resultOf({ verdicts: [] }), failures, vacuity);
     expect(verdict).toEqual({ exit: 10, message });
   });
+
+  test.each([
+    [['S22.memory'], 'an efficiency check failed in 1 run (S22)'],
+    [['S22.memory', 'S23.level'], 'safety was violated in 2 runs (S22, S23)'],
+  ])('a failed efficiency check is no violation of safety, and hides none: %j', (ids, message) => {
+    const failures = ids.map((check, unit) =>
+      unitResult(unit, { verdict: 'violation', rule: check.slice(0, 3), check }),
+    );
+    const vacuity = { runs: 0, isEnforced: false, gaps: [] };
+    const verdict = campaignVerdict(resultOf({ verdicts: [] }), failures, vacuity);
+    expect(verdict).toEqual({ exit: 10, message });
+  });
 });
 
 describe('vacuity', () => {

@@ -4,7 +4,7 @@
  */
 import { NO_SUCCESS } from '#simulator';
 import { EXIT } from '#support/exit-codes';
-import { compareRules } from '../rules.ts';
+import { brokenRule, compareRules } from '../rules.ts';
 import type { CampaignResult } from './campaign.ts';
 import { ENDLESS, type UnitResult, type UnitVerdict } from './unit.ts';
 import type { Vacuity } from './vacuity.ts';
@@ -75,6 +75,9 @@ export const untestedMessage = (count: number): string =>
 /** Describes failures for which the usual words of their verdict would be wrong. */
 function specialPrefix(failures: readonly UnitResult[]): string | null {
   if (failures[0]!.culprit === ENDLESS) return `${ENDLESS} in`;
+  if (failures.every((failure) => brokenRule(failure)?.kind === 'efficiency')) {
+    return 'an efficiency check failed in';
+  }
   const isUnmet = failures.every(({ rule }) => rule === 'EXPECT');
   return isUnmet ? 'an expected violation did not occur in' : null;
 }
