@@ -34,6 +34,16 @@ function problems(text: string): string[] {
 }
 
 describe('a scenario file', () => {
+  test.each([
+    ['backup: leader, pause: 2s', 'backup: { target: leader, pause: 2s }'],
+    ['pause: 2s, backup: leader', 'backup: { target: leader, pause: 2s }'],
+    ['joint-change: true, add: [new], remove: [n1]', 'joint-change: { add: [new], remove: [n1] }'],
+  ])('reads a parameter that has the name of a fault: %s', (beside, nested) => {
+    const fileOf = (line) => `name: x\nfaults:\n  - { at: 1s, ${line} }`;
+    expect(problems(fileOf(beside))).toEqual([]);
+    expect(parseScenario(fileOf(beside)).scenario).toEqual(parseScenario(fileOf(nested)).scenario);
+  });
+
   test('reads every kind of line', () => {
     const parsed = parseScenario(EXAMPLE);
     if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));

@@ -44,7 +44,6 @@ const ON_WIRE: ReadonlySet<string> = new Set([
 export class Operators {
   readonly #world: World;
   readonly #faults: RaftFaultWorld;
-  #areChangesCancelled = false;
 
   constructor(world: World, faults: RaftFaultWorld) {
     this.#world = world;
@@ -61,15 +60,6 @@ export class Operators {
     const request: ClientRequest = { type: 'ChangeMembership', changes, mode };
     // An explicitly requested change is made even if it is unsafe from the beginning.
     this.#retry(request, this.#world.now + TIMEOUT, isSafe() ? isSafe : () => true);
-  }
-
-  /**
-   * Ends all retries and replacements for good. Dropping their timers is not enough: a member that
-   * was cut off answers once it is healed, and that answer would cause another retry.
-   */
-  cancelChanges(): void {
-    this.#areChangesCancelled = true;
-    for (const member of this.#world.members) member.forgetOrders();
   }
 
   /** Sends a request to one member, once. */
@@ -114,7 +104,7 @@ export class Operators {
     let successor: SimMember | null = null;
     const check = (): void => {
       const role = this.#roleOf(lost);
-      if (role === null || this.#areChangesCancelled) return;
+      if (role === null) return;
       const joining: SimMember =
         successor === null || successor.gone ? this.#world.roster.spawn() : successor;
       successor = joining;
@@ -139,7 +129,6 @@ export class Operators {
   }
 
   #retry(request: ClientRequest, until: Micros, isSafe: () => boolean): void {
-    if (this.#areChangesCancelled) return;
     const world = this.#world;
     const again = (): void => {
       if (world.now + RETRY > until) world.note('operator:gave up');

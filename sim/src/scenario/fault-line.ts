@@ -61,8 +61,15 @@ export function faultLine() {
 
 type Context = z.core.$RefinementCtx;
 
+const hasParameter = (fault: string, key: string): boolean =>
+  keysOf(faultNamed(fault)!.schema).includes(key);
+
 function namedFault(line: Record<string, unknown>, context: Context) {
-  const named = Object.keys(line).filter((key) => faultNamed(key) !== null);
+  const candidates = Object.keys(line).filter((key) => faultNamed(key) !== null);
+  // A parameter may have the name of another fault, as `pause` of `backup` does.
+  const named = candidates.filter(
+    (key) => !candidates.some((other) => other !== key && hasParameter(other, key)),
+  );
   if (named.length === 1) return faultNamed(named[0] ?? '');
   if (named.length > 1) {
     context.addIssue({
