@@ -78,6 +78,33 @@ test('an empty directory that joins at the address of a lost member takes its pl
   expect(errors).toEqual([]);
 });
 
+test('the remedies work for a member that loses its disk while the others are down', async () => {
+  cluster = await NodeCluster.start(3);
+  await cluster.put('a', '1');
+  await cluster.bound();
+  const endpoints = [1, 2].map((id) => cluster.node(id).clientAddress);
+  const original = cluster.options(3);
+  const withJoin = { start: { ...original.start, unlessBegun: { endpoints } } };
+  for (const id of [1, 2, 3]) await cluster.node(id).stop();
+  cluster.nodes.find(({ id }) => id === 3).storage.wipe();
+
+  const wiped = await cluster.boot(3, withJoin);
+  for (const id of [1, 2]) await cluster.boot(id);
+  expect(await wiped.stopped).toMatchObject({
+    code: 'MEMBER_WIPED',
+    sentence: expect.stringContaining('start it again with the same settings'),
+  });
+  await cluster.put('b', '2');
+  const successor = await cluster.boot(3, withJoin);
+  expect(successor.id).toBe(4);
+  await successor.stop();
+
+  await expect(cluster.boot(3)).rejects.toThrow(
+    'leave out --bootstrap, --cluster, --members and --id',
+  );
+  expect((await cluster.boot(3, { start: { how: 'existing' } })).id).toBe(4);
+});
+
 test('a joiner that wrongly claims the address of a live member does not affect that member', async () => {
   cluster = await NodeCluster.start(3);
   await cluster.put('a', '1');

@@ -118,7 +118,7 @@ export class Member implements RunningNode {
   }
 
   #wire(): Wiring {
-    const expulsion = new Expulsion();
+    const expulsion = new Expulsion(joinRequestOf(this.#environment.options.start) !== null);
     return new Wiring({
       environment: this.#environment,
       storage: this.#storage,
@@ -132,7 +132,7 @@ export class Member implements RunningNode {
           this.#onAlone();
       },
       onRefused: (by, refusal) => {
-        const reason = expulsion.note(this.#replica.raft, by, refusal);
+        const reason = expulsion.note(this.#replica, by, refusal);
         if (reason !== null) this.fail(reason, null);
       },
       onRaftEvent: (event) => this.#monitor.onRaftEvent(event),

@@ -8,15 +8,24 @@
  */
 
 import type { Member, MemberId, Raft } from 'seedraft/core';
+import type { Replica } from 'seedraft/replica';
 import type { PeerRefusal } from 'seedraft/wire';
 import type { StopReason } from '../runtime/fatal-error.ts';
+
+const JOIN_AGAIN =
+  'This member was given --join, but found no cluster there when it started. Once a member answers there, start it again with the same settings and directory, and it joins.';
 
 export class Expulsion {
   /** Authenticated peers that have refused this member permanently. */
   readonly #refusedBy = new Set<MemberId>();
+  readonly #mayJoin: boolean;
+
+  constructor(mayJoin: boolean) {
+    this.#mayJoin = mayJoin;
+  }
 
   /** Records an authenticated peer's refusal. Returns the reason to stop, or null to continue. */
-  note(raft: Raft, by: MemberId, refusal: PeerRefusal): StopReason | null {
+  note({ raft, bootstrap }: Replica, by: MemberId, refusal: PeerRefusal): StopReason | null {
     const { code } = refusal;
     const message = `Member ${by} says: ${refusal.sentence}.`;
     if (code === 'TWO_PROCESSES') return { code, sentence: message };
@@ -27,7 +36,8 @@ export class Expulsion {
     const against = others.filter(({ id }) => this.#refusedBy.has(id)).length;
     const isFresh = raft.log.lastIndex === 0 && raft.snapshot === null;
     if (!isFresh && against * 2 <= others.length) return null;
-    return { code: code === 'MEMBER_WIPED' ? code : 'MEMBER_REMOVED', sentence: message };
+    const sentence = this.#mayJoin && bootstrap !== null ? `${message} ${JOIN_AGAIN}` : message;
+    return { code: code === 'MEMBER_WIPED' ? code : 'MEMBER_REMOVED', sentence };
   }
 }
 
