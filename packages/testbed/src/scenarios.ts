@@ -17,6 +17,7 @@ import { type ActiveConfig, NO_CONFIG } from './config/load.ts';
 import { parseScenario, type ScenarioFile } from './scenario-file.ts';
 
 const FILE = /\.(ya?ml|json)$/;
+const CODE_FILE = /\.[cm]?[jt]s$/;
 const MAX_MEBIBYTES = 1;
 const PROBLEMS_SHOWN = 10;
 
@@ -175,6 +176,10 @@ function problemsOf(source: ScenarioSource, hasConfig: boolean): string[] {
       `${source.file}: its workload needs ${what} of your own (kind: ${kind}), and there is no seedraft.config.ts here. ` +
         `Write one (${commandLine('init')}), or name it with --config.`,
     ];
+  }
+
+  if (source.origin === undefined && CODE_FILE.test(source.file)) {
+    return [`${source.file} is code, not a scenario. To test it, write --config before its name.`];
   }
 
   const lines = loaded.problems.slice(0, PROBLEMS_SHOWN).map((problem) => {

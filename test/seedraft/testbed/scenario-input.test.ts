@@ -64,6 +64,12 @@ describe('refused', () => {
     expect(refusal(path.join(place, 'nothing'))).toContain('No scenario files');
   });
 
+  test.each(['machine.ts', 'machine.mjs'])('code in place of a scenario: %s', (name) => {
+    const file = path.join(place, name);
+    writeFileSync(file, 'export default defineMachine({ state: () => ({}) });');
+    expect(refusal(file)).toMatch(/is code, not a scenario.* --config /);
+  });
+
   test('endless or oversized input', () => {
     expect(refusal('/dev/zero')).toBe('/dev/zero is larger than 1 MiB.');
   });
