@@ -1,10 +1,10 @@
 # An operator requests a joint change that must be left explicitly, but the leader dies before it
-# answers. After healing, the operator asks its successor, and the joint configuration comes into
-# force late. The liveness phase must ask to leave it whenever that happens (L4).
+# answers. A retry after healing would bring the joint configuration into force late, when nobody
+# asks to leave it any more (L4).
 #
 # Seeds: 155
 name: asked again when healed
-story: The leader dies before it answers a request for a joint change. After healing the next leader is asked, and the change completes.
+story: The leader dies before it answers a request for a joint change. No joint configuration may last after healing.
 cluster:
   {
     voters: 4,

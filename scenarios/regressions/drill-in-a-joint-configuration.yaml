@@ -1,8 +1,8 @@
-# The operator's retry begins an explicit joint change late in the liveness phase, and nobody ends
-# it. The leader then refuses other changes, so the drill must end it first.
+# An operator must not retry once the faults have ended. Here a retry would begin an explicit joint
+# change that nobody ends, and the leader would refuse the drill's changes.
 # Seeds: fresh-m/2248
 name: drill in a joint configuration
-story: A partition delays a joint change, which is still open when the drill begins.
+story: A partition delays the answer to a joint change until the faults have ended.
 drill: true
 cluster:
   {

@@ -1,9 +1,9 @@
-# An operator's late request removes the leader after healing, and the leader correctly hands over.
-# L6 must not count that as a lost leader.
+# A request to remove the leader is still open when the faults end. Whether or not it takes effect,
+# L6 must not report a lost leader.
 #
 # Seeds: 17638
 name: leader removed in the liveness phase
-story: An operator repeats a change that removes the leader, after the faults have ended.
+story: An operator asks to remove the leader shortly before the faults end.
 cluster:
   {
     voters: 3,

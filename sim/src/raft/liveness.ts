@@ -368,7 +368,7 @@ class LivenessPhase {
 
   /**
    * Waits until no joint configuration is in force, and acts as the operator who ends an explicit
-   * one. Such a configuration may take effect late, from a delayed message or a retried request.
+   * one. Such a configuration may take effect late, from a delayed message.
    */
   *#leaves(bound: Micros, left: () => boolean): Phase<boolean> {
     const world = this.#world;

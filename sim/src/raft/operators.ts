@@ -130,7 +130,10 @@ export class Operators {
 
   #retry(request: ClientRequest, until: Micros, isSafe: () => boolean): void {
     const world = this.#world;
+    const { faultEpoch } = world;
     const again = (): void => {
+      // An answer can arrive long after the faults have ended, and must not revive their request.
+      if (world.faultEpoch !== faultEpoch) return;
       if (world.now + RETRY > until) world.note('operator:gave up');
       else world.defer(RETRY, EventKind.Operator, 0, () => this.#retry(request, until, isSafe));
     };

@@ -53,8 +53,8 @@ export class Drill {
     this.#requests = new Requests(this.#cluster);
     this.#draw = world.randomness.draw('drill', 0);
     this.#query = clients.validQuery();
-    // The drill's demands hold only if nobody else changes the membership.
-    faults.operators.cancelChanges();
+    // An operator may still be replacing a member that was lost in the liveness phase.
+    faults.freezeFaults();
     this.#healAll();
     this.#load = new Load(this.#cluster, clients);
   }
@@ -62,6 +62,8 @@ export class Drill {
   /** Returns the number of checks by rule. */
   *run(work: WorkBounds): Phase<Readonly<Record<string, number>>> {
     const cluster = this.#cluster;
+    // A message that a fault has delayed, such as a TimeoutNow, may rightly cause an election.
+    yield* cluster.wait(this.#world.network.lastArrival - this.#world.now);
     yield* this.#tidyUp();
     this.#cluster.isStable = cluster.hasSlack;
     work.isOn = true;
@@ -117,7 +119,6 @@ export class Drill {
   *#tidyUp(): Phase<void> {
     const cluster = this.#cluster;
     yield* catchUp(cluster, this.#load, cluster.members);
-    yield* this.#leaveJoint();
     const { raft } = yield* cluster.leader();
     for (const { id, priority } of raft!.configuration.members) {
       if (!cluster.ids.includes(id)) {
@@ -132,21 +133,6 @@ export class Drill {
     yield* this.#write();
     yield* catchUp(cluster, this.#load, cluster.members);
     yield* this.#newLeader();
-  }
-
-  /**
-   * Ends an explicit joint configuration that a fault has left open. Until then, the leader rightly
-   * refuses every other change.
-   */
-  *#leaveJoint(): Phase<void> {
-    const cluster = this.#cluster;
-    const { outgoing, autoLeave } = (yield* cluster.leader()).raft!.configuration;
-    if (outgoing === null || autoLeave) return;
-    const request = { type: 'ChangeMembership', changes: [], mode: 'explicit' } as const;
-    yield* this.#requests.demand('the end of a joint configuration', request);
-    for (const member of cluster.members) {
-      if (!entryOf(this.#world.committedConfiguration, member.id)) cluster.stop(member);
-    }
   }
 
   // --- leaders
