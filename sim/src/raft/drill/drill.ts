@@ -259,6 +259,8 @@ export class Drill {
   *#addAndRemove(): Phase<void> {
     const cluster = this.#cluster;
     const draw = this.#draw;
+    // Once the only member has left, nobody could tell the client about its successor.
+    if (cluster.members.length === 1) yield* this.#load.connect();
     const member = this.#spawn();
     const { id } = member;
     const addition = { type: 'add', member: memberOf(member, 'learner') } as const;

@@ -31,6 +31,8 @@ export const EMPTY_WRITE = {
 const LIGHT = 16;
 /** Limits the cost of a heavy load on a very fast network. */
 const WRITES_PER_HEARTBEAT = 20;
+/** The client skips some of the operations that it draws, so it may need several draws. */
+const MAX_DRAWS = 100;
 
 export class Load {
   /** Whether the plan's limits let members work faster than a heavy load arrives. */
@@ -67,6 +69,13 @@ export class Load {
     if (operation === null) return;
     const failing = msg`has not answered ${ref.operation(operation.id)} under load`;
     yield* this.#cluster.demand('L9', failing, () => operation.outcome !== 'open');
+  }
+
+  /** Completes one operation of the client, which is then told about changes of the members. */
+  *connect(): Phase<void> {
+    for (let draws = 0; draws < MAX_DRAWS && this.#caller.operation() === null; draws += 1)
+      this.#caller.next();
+    yield* this.demandAnswer();
   }
 
   #schedule(delay: Micros, generation: number): void {
