@@ -205,6 +205,23 @@ describe('cluster bootstrap', () => {
     expect(one!.founding.isUnderWay).toBe(false);
   });
 
+  test.each([
+    ['a leader sent', incarnationOf(1), false],
+    ['was restored from a backup', '', true],
+    ['binds the id to another directory', incarnationOf(101), true],
+  ])('with an unfinished record and a snapshot that %s', (_, incarnation, isUnderWay) => {
+    const record = unbound(3);
+    const members = record.members.with(0, { ...record.members[0], incarnation });
+    const core = {
+      configuration: record,
+      hardState: { term: 9, votedFor: 0 },
+      snapshot: { lastIncludedTerm: 9, configuration: { ...record, members } },
+      entries: [],
+    };
+    const bootstrap = new Bootstrap(1, { core, incarnation: incarnationOf(1) }, SPACING, 0, {});
+    expect(bootstrap.isUnderWay).toBe(isUnderWay);
+  });
+
   test('nobody campaigns or votes until all have met; then a leader is elected as usual', () => {
     const cluster = new TestCluster({ unbound: true });
     cluster.crash(3);

@@ -172,11 +172,13 @@ export class Bootstrap {
 
 /**
  * Whether this is an initial member that has not recorded its own incarnation. A member that has
- * voted or holds an entry has bootstrapped whatever the record says, since damage may have restored
- * an older record.
+ * voted, or holds an entry or a leader's snapshot, has bootstrapped whatever the record says, since
+ * damage may have restored an older record.
  */
 function needsBootstrap(id: MemberId, { core, incarnation }: RecoveredMember): boolean {
   const { configuration, hardState, snapshot, entries } = core;
+  // The snapshot of a restored backup binds no member to a directory.
+  if (snapshot && memberOf(snapshot.configuration, id)?.incarnation === incarnation) return false;
   const isPristine =
     hardState.votedFor === 0 &&
     hardState.term === (snapshot?.lastIncludedTerm ?? 0) &&
