@@ -69,7 +69,7 @@ export class Network {
   readonly #members: MemberId[] = [];
   readonly #clients: number;
 
-  /** When all messages that were sent so far are due. */
+  /** The time by which all messages are due that were sent on a link before it was healed. */
   lastArrival: Micros = 0;
   /** Number of messages that arrived, by type number. */
   readonly delivered: Float64Array;
@@ -291,7 +291,7 @@ export class Network {
     if (!link.isClient && link.flights.length >= knobs.capacity) this.#evictOne(link, key);
     flight.position = link.flights.length;
     link.flights.push(flight);
-    if (arrival > this.lastArrival) this.lastArrival = arrival;
+    if (arrival > this.lastArrival && !link.healed) this.lastArrival = arrival;
     this.trace?.onSend(flight, arrival);
     this.#host.launch(flight, arrival);
   }

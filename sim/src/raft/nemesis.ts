@@ -191,10 +191,15 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
 
   freezeFaults(): void {
     this.#frozen = true;
-    this.stopFaults();
+    this.dropPendingActions();
     this.#oldCopies.giveUp();
-    for (const member of this.#world.members) member.forgetOrders();
     this.#clients.retire();
+  }
+
+  /** Drops all that faults and operators have scheduled, queued at a member, or would retry. */
+  dropPendingActions(): void {
+    this.stopFaults();
+    for (const member of this.#world.members) member.forgetOrders();
   }
 
   override clockStep(id: MemberId, forward: Micros): void {

@@ -54,7 +54,7 @@ export class Drill {
     this.#draw = world.randomness.draw('drill', 0);
     this.#query = clients.validQuery();
     // An operator may still be replacing a member that was lost in the liveness phase.
-    faults.freezeFaults();
+    faults.dropPendingActions();
     this.#healAll();
     this.#load = new Load(this.#cluster, clients);
   }
@@ -63,7 +63,8 @@ export class Drill {
   *run(work: WorkBounds): Phase<Readonly<Record<string, number>>> {
     const cluster = this.#cluster;
     // A message that a fault has delayed, such as a TimeoutNow, may rightly cause an election.
-    yield* cluster.wait(this.#world.network.lastArrival - this.#world.now);
+    const delay = this.#world.network.lastArrival - this.#world.now;
+    if (delay > 0) yield* cluster.wait(delay);
     yield* this.#tidyUp();
     this.#cluster.isStable = cluster.hasSlack;
     work.isOn = true;
