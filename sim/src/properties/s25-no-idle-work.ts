@@ -68,6 +68,8 @@ export class NoIdleWork extends Rule implements Hooks {
   onBoot({ id }: MemberShadow): void {
     this.#rounds[id] = undefined;
     this.#catchUps.forget(id);
+    // A restart discards a partial snapshot, so the leader has to send it again.
+    this.#snapshots.forget(id);
   }
 
   onReceive(step: Step, message: PeerMessage): void {
@@ -128,6 +130,10 @@ class Sendings {
 
   constructor(period: Micros) {
     this.#period = period;
+  }
+
+  forget(follower: MemberId): void {
+    for (const sendings of this.#last) if (sendings !== undefined) sendings[follower] = undefined;
   }
 
   count(leader: MemberId, follower: MemberId, index: Index, offset: number, now: Micros): Sending {

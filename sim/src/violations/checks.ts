@@ -137,7 +137,7 @@ const DEFINITIONS = {
   'S23.leaderless': efficiency('A member that knows no leader lets no request wait.'),
 
   'S25.resend': efficiency(
-    `A leader sends a follower the same data at most ${BOUNDS.resends} times per heartbeat (per election timeout for a snapshot).`,
+    `A leader sends a follower the same data at most ${BOUNDS.resends} times per heartbeat (for a snapshot, per election timeout and boot of the follower).`,
   ),
   'S25.catch-up': efficiency(
     `A leader that can keep its log on disk sends a follower that answers at most ${BOUNDS.workFactor} different snapshots before it has caught up.`,
