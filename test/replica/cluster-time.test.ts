@@ -17,6 +17,17 @@ describe('cluster time', () => {
     expect(time.stamp(time.dueAt(700))).toBe(700);
   });
 
+  test.each([
+    [400, 530],
+    [500, 510],
+    [600, 610],
+  ])('a snapshot of time %i restarts the estimate, unless the log is ahead', (restored, stamp) => {
+    const time = new ClusterTime(0);
+    time.follow(500, 100);
+    time.restore(restored, 120);
+    expect([time.now, time.stamp(130)]).toEqual([restored, stamp]);
+  });
+
   test('under a closed loop of commands a leader loses no time between stamp and apply', () => {
     const time = new ClusterTime(0);
     let stamp = time.stamp(0);

@@ -42,10 +42,13 @@ export class ClusterTime {
     if (!leading || this.stamp(at) < this.now) this.#anchor(this.now, at);
   }
 
-  /** Sets the time from a snapshot. */
+  /**
+   * Sets the time from a snapshot. The log may have taken later entries while the snapshot was
+   * being read, and the estimate then continues from those.
+   */
   restore(time: number, at: number): void {
     this.now = time;
-    this.#anchor(time, at);
+    if (this.#anchorTime <= time) this.#anchor(time, at);
   }
 
   /** Reading of the local clock at which timestamps reach `deadline`. */
