@@ -158,6 +158,12 @@ describe('an error is reported at its location', () => {
       'crash and pause',
     ],
     [
+      'a second fault with the name of a nested parameter',
+      'name: x\nfaults:\n  - { at: 1s, backup: { pause: 1s }, pause: n2 }',
+      '3:5 faults[0]: a line takes one fault',
+      'backup and pause',
+    ],
+    [
       'a duration without a unit',
       'name: x\nfaults:\n  - { at: 5, crash: n1 }',
       '3:7 faults[0].at: ',

@@ -69,7 +69,7 @@ export class Network {
   readonly #members: MemberId[] = [];
   readonly #clients: number;
 
-  /** The time by which all messages are due that were sent on a link before it was healed. */
+  /** When the last message that was sent on an unhealed link is due. */
   lastArrival: Micros = 0;
   /** Number of messages that arrived, by type number. */
   readonly delivered: Float64Array;

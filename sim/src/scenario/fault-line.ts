@@ -61,14 +61,15 @@ export function faultLine() {
 
 type Context = z.core.$RefinementCtx;
 
-const hasParameter = (fault: string, key: string): boolean =>
-  keysOf(faultNamed(fault)!.schema).includes(key);
+/** Whether `key` is a parameter of the fault that is not already nested in the fault's value. */
+const isParameter = (line: Record<string, unknown>, fault: string, key: string): boolean =>
+  keysOf(faultNamed(fault)!.schema).includes(key) && !Object.hasOwn(Object(line[fault]), key);
 
 function namedFault(line: Record<string, unknown>, context: Context) {
   const candidates = Object.keys(line).filter((key) => faultNamed(key) !== null);
   // A parameter may have the name of another fault, as `pause` of `backup` does.
   const named = candidates.filter(
-    (key) => !candidates.some((other) => other !== key && hasParameter(other, key)),
+    (key) => !candidates.some((other) => other !== key && isParameter(line, other, key)),
   );
   if (named.length === 1) return faultNamed(named[0] ?? '');
   if (named.length > 1) {
