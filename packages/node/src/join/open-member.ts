@@ -73,7 +73,7 @@ async function checkIdentity(
     await opened.close();
     return refused(
       'IDENTITY_MISMATCH',
-      `${directory} belongs to member ${id} of cluster "${clusterId}", not to member ${start.id} of "${start.clusterId}". To start the member in this directory, leave out --bootstrap, --cluster, --members and --id. To start another one, give it its own directory.`,
+      `${directory} belongs to member ${id} of cluster "${clusterId}", not to member ${start.id} of "${start.clusterId}". Give this member its own directory, or start the member that the directory belongs to: with serve, leave out --bootstrap, --cluster, --members and --id; with createNode, give its id and cluster.`,
     );
   }
 

@@ -13,7 +13,7 @@ import type { PeerRefusal } from 'seedraft/wire';
 import type { StopReason } from '../runtime/fatal-error.ts';
 
 const JOIN_AGAIN =
-  'This member was given --join, but found no cluster there when it started. Once a member answers there, start it again with the same settings and directory, and it joins.';
+  'This member already has --join, but found no running cluster there when it started. If one runs now, it is enough to start it again with the same settings and directory.';
 
 export class Expulsion {
   /** Authenticated peers that have refused this member permanently. */
@@ -36,7 +36,8 @@ export class Expulsion {
     const against = others.filter(({ id }) => this.#refusedBy.has(id)).length;
     const isFresh = raft.log.lastIndex === 0 && raft.snapshot === null;
     if (!isFresh && against * 2 <= others.length) return null;
-    const sentence = this.#mayJoin && bootstrap !== null ? `${message} ${JOIN_AGAIN}` : message;
+    const joinsAtNextStart = this.#mayJoin && isFresh && bootstrap !== null;
+    const sentence = joinsAtNextStart ? `${message} ${JOIN_AGAIN}` : message;
     return { code: code === 'MEMBER_WIPED' ? code : 'MEMBER_REMOVED', sentence };
   }
 }

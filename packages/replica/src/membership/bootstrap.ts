@@ -177,7 +177,7 @@ export class Bootstrap {
  */
 function needsBootstrap(id: MemberId, { core, incarnation }: RecoveredMember): boolean {
   const { configuration, hardState, snapshot, entries } = core;
-  // The snapshot of a restored backup binds no member to a directory.
+  // Only a running cluster's snapshot can name this directory. A restored backup names none.
   if (snapshot && memberOf(snapshot.configuration, id)?.incarnation === incarnation) return false;
   const isPristine =
     hardState.votedFor === 0 &&
