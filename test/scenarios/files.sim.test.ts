@@ -41,6 +41,10 @@ describe('regressions', () => {
   const seedsOf = (file: string): readonly string[] =>
     /^# Seeds: (.+)$/m.exec(textOf(file))?.[1]?.split(', ') ?? ['6'];
 
+  test('name their seeds at the start of a line, where they are read', () => {
+    expect(regressions.filter((file) => /^# .+ Seeds:/m.test(textOf(file)))).toEqual([]);
+  });
+
   test.each(regressions)('%s stays fixed', (file) => {
     for (const seed of seedsOf(file)) {
       const { verdict, rule, sentence } = run(scenarioToPlan(load(file), seed));
