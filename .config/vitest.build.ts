@@ -5,11 +5,7 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 export default function build(): void {
-  for (const program of [
-    ['node_modules/@typescript/native/bin/tsc', '-b'],
-    ['packages/viewer/build.mjs'],
-  ]) {
-    const { status } = spawnSync(process.execPath, program, { cwd: root, stdio: 'inherit' });
-    if (status !== 0) throw new Error(`${program.join(' ')} failed (above): no test was run.`);
-  }
+  const options = { cwd: root, stdio: 'inherit' } as const;
+  const { status } = spawnSync(process.execPath, ['test/tools/build.mjs'], options);
+  if (status !== 0) throw new Error('The build failed (above): no test was run.');
 }

@@ -1,6 +1,6 @@
 /**
- * Proves: the JavaScript that ships is what TypeScript 6 would emit. TypeScript 7 builds it, and
- * can miscompile without an error (see `S3Bucket`).
+ * Proves: the JavaScript that is linked is what TypeScript 6 would emit. TypeScript 7 builds it,
+ * and can miscompile without an error (see `S3Bucket`).
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -45,7 +45,7 @@ test('both compilers emit the same code', () => {
   expect(sources.length).toBeGreaterThan(900);
 
   const differing = sources.filter((file) => {
-    const shipped = read(file.replace('/src/', '/dist/').replace(/ts$/, 'js'));
+    const shipped = read(file.replace('/src/', '/dist/tsc/').replace(/ts$/, 'js'));
     const { outputText } = ts.transpileModule(read(file), { compilerOptions, fileName: file });
     if (roughly(shipped) === roughly(outputText)) return false;
     return normalised(shipped) !== normalised(outputText);

@@ -17,8 +17,9 @@ export interface Module {
   readonly places: readonly Place[];
 }
 
+/** A change to this file takes effect after `linkCopy`. */
 export const compiledFile = (file: string): string =>
-  file.replace(/\/src\/(.+)\.ts$/, '/dist/$1.js');
+  file.replace(/\/src\/(.+)\.ts$/, '/dist/tsc/$1.js');
 
 /** The viewer is left out, since it runs in a browser. */
 function sourceFiles(root: string): string[] {

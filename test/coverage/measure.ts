@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import path from 'node:path';
 import type { Reporter } from 'vitest/node';
 import { ROOT } from '../mutants/root.ts';
-import { copyRepository } from '../tools/repository-copy.ts';
+import { copyRepository, linkCopy } from '../tools/repository-copy.ts';
 import { compiledFile, type Module } from './build.ts';
 import { writeRecord } from './records.ts';
 
@@ -20,6 +20,7 @@ export async function measure(
   mkdirSync(logs);
   copyRepository(copy);
   for (const { file, code } of modules) writeFileSync(path.join(copy, compiledFile(file)), code);
+  await linkCopy(copy);
 
   const keys = modules.flatMap(({ places }) => places.map(({ key }) => key));
   const recorder: Reporter = {

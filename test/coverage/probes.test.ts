@@ -37,12 +37,13 @@ let reached;
 
 afterAll(() => rmSync(root, { recursive: true }));
 beforeAll(() => {
-  for (const name of ['packages', 'sim', 'sim/src', 'sim/dist']) mkdirSync(path.join(root, name));
+  for (const name of ['packages', 'sim', 'sim/src', 'sim/dist', 'sim/dist/tsc'])
+    mkdirSync(path.join(root, name));
   const compilerOptions = { target: 'ES2023', module: 'ESNext', sourceMap: true };
   const { outputText, sourceMapText } = ts.transpileModule(SOURCE, { compilerOptions });
   write(FILE, SOURCE);
-  write('sim/dist/sum.js', outputText);
-  write('sim/dist/sum.js.map', sourceMapText);
+  write('sim/dist/tsc/sum.js', outputText);
+  write('sim/dist/tsc/sum.js.map', sourceMapText);
   modules = readModules(root);
   write('run.mjs', modules[0].code);
 

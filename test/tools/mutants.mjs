@@ -8,9 +8,6 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const compiler = fileURLToPath(
-  new URL('../../node_modules/@typescript/native/bin/tsc', import.meta.url),
-);
 const args = process.argv.slice(2);
 const has = (flag) => args.some((word) => word.split('=')[0] === flag);
 const name = has('--since') ? 'change/main' : has('--generated') ? 'generated/main' : 'main';
@@ -21,6 +18,5 @@ const byHand = has('--plant') || has('--uproot');
 const run = (...nodeArgs) =>
   spawnSync(process.execPath, nodeArgs, { cwd: root, stdio: 'inherit' }).status ?? 1;
 
-const build = () => run(compiler, '-b') || (has('--since') ? run('packages/viewer/build.mjs') : 0);
-const compiled = byHand && existsSync(program) ? 0 : build();
+const compiled = byHand && existsSync(program) ? 0 : run('test/tools/build.mjs');
 process.exitCode = compiled === 0 ? run(program, ...args) : compiled;

@@ -160,7 +160,8 @@ async function checkContents(packed) {
   await step('it has the licence and what its pages link to, and no sources or maps', () => {
     const files = run(root, 'tar', 'tzf', mainTarball);
     expectText(files, /^package\/LICENSE$/m);
-    const needless = /^package\/(.*\.map|(packages\/\w+|sim)\/src\/.*\.ts)$/m.exec(files);
+    const needless =
+      /^package\/(.*\.map|.*\/dist\/tsc\/.*|(packages\/\w+|sim)\/src\/.*\.ts)$/m.exec(files);
     if (needless !== null) throw new Error(`${needless[0]} is in the package`);
     run(scratch, 'tar', 'xzf', mainTarball);
     for (const [page] of files.matchAll(/^package\/.*\.md$/gm)) {

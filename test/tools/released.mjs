@@ -17,6 +17,7 @@ import { homedir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { link } from './link/link.mjs';
 
 const RELEASES = {
   '0.1.0': 'cd545c33b1da1215e9a00adf64385cf3db92e858',
@@ -91,7 +92,7 @@ function archive() {
   return run(root, 'git', 'archive', COMMIT);
 }
 
-function build() {
+async function build() {
   const partial = mkdtempSync(`${folder}.part-`);
   try {
     execFileSync('tar', ['-x'], { cwd: partial, input: archive() });
@@ -105,6 +106,8 @@ function build() {
     const compiler = path.join(root, 'node_modules/@typescript/native/bin/tsc');
     run(partial, process.execPath, compiler, '-b', '--noCheck', 'packages/seedraft');
     rmSync(types);
+    // Up to 0.5.0, the compiler's output ran as it was.
+    if (existsSync(path.join(partial, 'sim/dist/tsc'))) await link(partial);
     renameSync(partial, folder);
   } finally {
     rmSync(partial, { recursive: true, force: true });
@@ -119,7 +122,7 @@ try {
       continue;
     }
     try {
-      if (!existsSync(folder)) build();
+      if (!existsSync(folder)) await build();
     } finally {
       rmSync(lock, { force: true });
     }

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { ROOT } from '../mutants/root.ts';
 
 const LEFT_OUT = ['.git', 'node_modules', 'runs', 'coverage', '.seedraft'];
@@ -18,4 +19,10 @@ export function copyRepository(copy: string): void {
   if (!isCopied) throw new Error(`cannot copy the repository to ${copy}. Is the disk full?`);
   // Tests build the released versions from the history.
   symlinkSync(path.join(ROOT, '.git'), path.join(copy, '.git'));
+}
+
+/** Makes the changes to the modules in a copy's `dist/tsc` take effect. */
+export async function linkCopy(copy: string): Promise<void> {
+  const linker = pathToFileURL(path.join(ROOT, 'test/tools/link/link.mjs')).href;
+  await ((await import(linker)) as { link(root: string): Promise<void> }).link(copy);
 }

@@ -6,7 +6,7 @@ const typed = ['--type-aware', '--ignore-pattern=*.js', ...code];
 export const STATIC_CHECKS = [
   ['format and lint', 'biome', 'check', '--error-on-warnings', '.'],
   ['format of comments', 'node', 'test/tools/comments.mjs'],
-  ['types', 'tsc', '-b'],
+  ['types', 'node', 'test/tools/build.mjs'],
   ['typed rules', 'oxlint', '-c', '.config/oxlint.json', ...typed],
   ['purity', 'eslint', '-c', '.config/eslint.config.js', ...code],
   ['boundaries', 'depcruise', '-c', '.config/dependency-cruiser.mjs', 'packages', 'sim'],

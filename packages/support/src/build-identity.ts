@@ -5,7 +5,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { readdirSync, readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { TOP, version } from './installation.ts';
 
@@ -33,24 +33,20 @@ const PACKAGES = [
   'testbed',
 ];
 
-/** The sorted compiled files, without leftovers of earlier builds whose source no longer exists. */
-function compiledFiles(dist: string): string[] {
-  const source = path.join(dist, '..', 'src');
-  return readdirSync(dist, { withFileTypes: true, recursive: true })
-    .filter((entry) => entry.isFile() && entry.name.endsWith('.js'))
-    .map((entry) => path.relative(dist, path.join(entry.parentPath, entry.name)))
-    .filter(
-      (file) => !existsSync(source) || existsSync(path.join(source, `${file.slice(0, -3)}.ts`)),
-    )
-    .sort();
-}
+/** `tsc` holds the input of the linker, which neither runs nor ships. */
+const LINKED_FILE = /^(?!tsc\/).*\.js$/;
 
+/** The hash is the same with the path separators and line endings of any platform. */
 function buildHash(): string {
   const hash = createHash('sha256');
   for (const name of PACKAGES) {
     const dist = path.join(TOP, name === 'sim' ? name : `packages/${name}`, 'dist');
-    for (const file of compiledFiles(dist)) {
-      hash.update(`${name}/${file}\0`).update(readFileSync(path.join(dist, file)));
+    const files = readdirSync(dist, { encoding: 'utf8', recursive: true })
+      .map((file) => file.replaceAll('\\', '/'))
+      .filter((file) => LINKED_FILE.test(file));
+    for (const file of files.sort()) {
+      const code = readFileSync(path.join(dist, file), 'latin1').replaceAll('\r\n', '\n');
+      hash.update(`${name}/${file}\0`).update(code, 'latin1');
     }
   }
   return hash.digest('hex').slice(0, 16);

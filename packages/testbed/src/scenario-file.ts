@@ -3,18 +3,10 @@
  * Never throws, whatever the file contains.
  */
 import { faultNamed, formatPath, type Problem, readScenario, type Scenario } from 'seedraft/sim';
-import {
-  type Document,
-  isMap,
-  isScalar,
-  isSeq,
-  LineCounter,
-  type Node,
-  type Pair,
-  parseDocument,
-} from 'yaml';
+import type { Document, LineCounter, Node, Pair } from 'yaml';
 import { commandLine } from '#support/shell';
 import { yamlProblem } from '#support/yaml-problem';
+import { loadYaml } from './load-yaml.ts';
 import { readPlan } from './run-folder/plan-file.ts';
 
 export interface FileProblem {
@@ -40,11 +32,16 @@ export type ScenarioFile =
 export function parseScenario(text: string, members?: readonly string[]): ScenarioFile {
   if (text.trim() === '') return { ok: false, problems: [atStart('the file is empty')] };
 
-  const lines = new LineCounter();
+  const yaml = loadYaml();
+  const lines = new yaml.LineCounter();
   let document: Document;
   let value: unknown;
   try {
-    document = parseDocument(text, { lineCounter: lines, prettyErrors: false, logLevel: 'error' });
+    document = yaml.parseDocument(text, {
+      lineCounter: lines,
+      prettyErrors: false,
+      logLevel: 'error',
+    });
     const problems = syntaxProblems(document, lines, text.split('\n'));
     if (problems.length > 0) return { ok: false, problems };
     // The number of aliases is limited, so that a small file cannot expand to a huge value.
@@ -120,6 +117,7 @@ function offsetOf(root: Node | null, path: Problem['path']): number {
 }
 
 function stepInto(node: unknown, part: string | number): { offset: number; node: unknown } | null {
+  const { isMap, isSeq } = loadYaml();
   if (isSeq(node) && typeof part === 'number') {
     const item = node.items[part] as Node | undefined;
     return item === undefined ? null : { offset: item.range?.[0] ?? 0, node: item };
@@ -135,7 +133,7 @@ function stepInto(node: unknown, part: string | number): { offset: number; node:
 }
 
 function keyOf({ key }: Pair): string | null {
-  return isScalar(key) ? String(key.value) : null;
+  return loadYaml().isScalar(key) ? String(key.value) : null;
 }
 
 function entryOf({ key, value }: Pair): { offset: number; node: unknown } {

@@ -7,7 +7,7 @@ import path from 'node:path';
 import ts from 'typescript';
 import { compiledFile } from '../../coverage/build.ts';
 import type { TestRecord } from '../../coverage/records.ts';
-import { copyRepository } from '../../tools/repository-copy.ts';
+import { copyRepository, linkCopy } from '../../tools/repository-copy.ts';
 import { applyMutant, type Planted } from '../mutant.ts';
 
 export type TestOutcome = 'passed' | 'failed' | 'timed out';
@@ -61,6 +61,7 @@ export class Sandbox {
   }
 
   async #vitest({ test, realSeconds }: TestRecord): Promise<TestOutcome> {
+    await linkCopy(this.#copy);
     const child = spawn(process.execPath, [...VITEST, '--bail=1', path.join(this.#copy, test)], {
       cwd: this.#copy,
       env: { ...process.env, USE_BUILD: '1', XDG_CACHE_HOME: this.#cache },

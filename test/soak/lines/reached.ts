@@ -21,7 +21,7 @@ export interface FileCoverage {
 }
 
 const PLACE = new RegExp(`(?:^|/)((?:${PACKAGES.join('|')})/src/.+\\.ts):(\\d+:\\d+)$`);
-const COMPILED = new RegExp(`^file:.*/packages/(${PACKAGES.join('|')})/dist/(.+)\\.js$`);
+const COMPILED = new RegExp(`^file:.*/packages/(${PACKAGES.join('|')})/dist/.+\\.js$`);
 
 const read = (file: string): string => readFileSync(file, 'utf8');
 
@@ -44,10 +44,7 @@ function tokensAt(url: string, ofThread: string): readonly Token[] {
   const [, number] = /^program:(\d+)$/.exec(url) ?? [];
   if (number !== undefined) return JSON.parse(read(`${ofThread}-${number}.json`));
 
-  const [, name, stem] = COMPILED.exec(url) ?? [];
-  if (name === undefined) return [];
-  const file = fileURLToPath(url);
-  return compiledTokens(read(file), read(`${file}.map`), `${name}/src/${stem}.ts`);
+  return COMPILED.test(url) ? compiledTokens(fileURLToPath(url)) : [];
 }
 
 /** Ranges are nested, and the innermost one counts. */

@@ -1,5 +1,7 @@
 /** Maps the tokens of generated code to their positions in the sources. */
+import { existsSync, readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
+import path from 'node:path';
 
 /**
  * An offset in the generated code, and its source position as `FILE:LINE:COLUMN`, both counted from
@@ -27,15 +29,15 @@ export function tokensOf(
   return tokens;
 }
 
-/**
- * The tokens of a file that the compiler has written to `dist`. Words in comments have no entry.
- */
-export function compiledTokens(code: string, mapText: string, source: string): Token[] {
-  const map = new SourceMap(JSON.parse(mapText));
-  return tokensOf(code, (line, column) => {
+/** The tokens of a file in `dist`. One that only re-exports has no source map, and no tokens. */
+export function compiledTokens(file: string): Token[] {
+  if (!existsSync(`${file}.map`)) return [];
+  const map = new SourceMap(JSON.parse(readFileSync(`${file}.map`, 'utf8')));
+  return tokensOf(readFileSync(file, 'utf8'), (line, column) => {
     const found = map.findEntry(line, column);
     if (!('originalLine' in found)) return null;
     if (found.generatedLine !== line || found.generatedColumn !== column) return null;
+    const source = path.join(file, '..', found.originalSource);
     return `${source}:${found.originalLine + 1}:${found.originalColumn + 1}`;
   });
 }

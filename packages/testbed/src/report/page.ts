@@ -21,7 +21,7 @@ export interface Page {
   readonly report: Report;
 }
 
-/** Reads the template. Returns null if it was not built: `tsc -b` alone does not build it. */
+/** Reads the template. Returns null if it was not built. */
 export function readTemplate(): string | null {
   return existsSync(TEMPLATE) ? readFileSync(TEMPLATE, 'utf8') : null;
 }

@@ -16,8 +16,8 @@ import {
   type Scenario,
   scenarioToPlan,
 } from 'seedraft/sim';
-import { Document, isMap, isSeq } from 'yaml';
 import { safeName } from '#support/shell';
+import { loadYaml } from '../load-yaml.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { testFile as unitTestFile } from '../reporters/search.ts';
 import { ruleDefinition } from '../rules.ts';
@@ -94,6 +94,7 @@ function verify(
 
 /** Formats a scenario as YAML, with one line for each fault and step. */
 function scenarioText(input: object, seed: string): string {
+  const { Document, isMap, isSeq } = loadYaml();
   const document = new Document(input);
   document.commentBefore = ` Fails under --seed ${seed}`;
   if (isMap(document.contents)) {

@@ -1,0 +1,84 @@
+// Bundles each chunk by itself. A bundler's own code splitting would move modules to other paths.
+import path, { posix } from 'node:path';
+import { build } from 'rolldown';
+import { chunksOf } from './chunks.mjs';
+import { graphOf, resolve } from './graph.mjs';
+
+const renamed = (from, to) => (from === to ? from : `${from} as ${to}`);
+const specifierOf = (file, importer) =>
+  posix.relative(`/${posix.dirname(importer)}`, `/${file}`).replace(/^(?!\.)/, './');
+
+/** Returns the text of each linked file and source map, by its path from `root`. */
+export async function bundle(root, manifest, modules) {
+  const graph = graphOf(manifest, modules);
+  const chunks = chunksOf(graph);
+  const homes = new Map([...chunks].flatMap(([file, names]) => names.map((name) => [name, file])));
+  const namesByFile = new Map([...modules].map(([name, { file }]) => [file, name]));
+  const aliases = new Map([...chunks.values()].flatMap((names) => aliasesIn(names, graph)));
+
+  /** Returns code for the file `importer` that exports what a module in a chunk does. */
+  const facadeOf = (name, importer) => {
+    const list = aliases.get(name).map(([own, alias]) => renamed(alias, own));
+    return `export { ${list.join(', ')} } from '${specifierOf(homes.get(name), importer)}';\n`;
+  };
+  const exportIntoChunk = (name) => {
+    const list = aliases.get(name).map(([own, alias]) => renamed(own, alias));
+    return `export { ${list.join()} } from ${JSON.stringify(modules.get(name).file)};`;
+  };
+
+  const pluginFor = (file) => ({
+    name: 'one chunk',
+    resolveId(specifier, importer) {
+      if (importer === undefined || namesByFile.has(specifier)) return specifier;
+      const name =
+        namesByFile.has(importer) && resolve(manifest, specifier, namesByFile.get(importer));
+      if (!name) return { id: specifier, external: true };
+      if (homes.get(name) === file) return modules.get(name).file;
+      // The facade is inlined, so that one chunk imports from the other directly.
+      return homes.get(name) === name ? { id: specifierOf(name, file), external: true } : name;
+    },
+    load(id) {
+      if (id === file) return chunks.get(file).map(exportIntoChunk).join('\n');
+      if (modules.has(id)) return facadeOf(id, file);
+      return { ...modules.get(namesByFile.get(id)), moduleSideEffects: 'no-treeshake' };
+    },
+  });
+
+  const files = new Map();
+  for (const file of chunks.keys()) {
+    const { output } = await build({
+      cwd: root,
+      input: modules.get(file)?.file ?? file,
+      plugins: [pluginFor(file)],
+      platform: 'neutral',
+      tsconfig: false,
+      makeAbsoluteExternalsRelative: false,
+      optimization: { inlineConst: false },
+      checks: { pluginTimings: false },
+      write: false,
+      output: {
+        file: path.join(root, file),
+        comments: { jsdoc: false },
+        keepNames: true,
+        minify: false,
+        sourcemap: true,
+        sourcemapExcludeSources: true,
+      },
+    });
+    for (const one of output)
+      files.set(posix.join(file, '..', one.fileName), one.code ?? one.source);
+  }
+  for (const [name, home] of homes) if (home !== name) files.set(name, facadeOf(name, name));
+  return files;
+}
+
+/** Pairs each export of a chunk's modules with a name that is unique in the chunk. */
+function aliasesIn(names, graph) {
+  const counts = new Map();
+  const withAlias = (own) => {
+    const count = counts.get(own) ?? 0;
+    counts.set(own, count + 1);
+    return [own, count === 0 ? own : `${own}$${count}`];
+  };
+  return names.map((name) => [name, graph.get(name).exports.map(withAlias)]);
+}

@@ -1,0 +1,76 @@
+// Decides which modules are joined into one file.
+
+/** These modules keep their code in their own file, because other code looks for it there. */
+const OWN_FILE = [
+  // code-cache.ts hashes the files that make cached code.
+  /^packages\/programs\/dist\/loader\//,
+  // stop-reason.ts skips its frames in a stack.
+  /^sim\/dist\/time\/host\.js$/,
+];
+
+/** No chunk crosses the border of these, because frames in a stack are recognised by their path. */
+const FOLDERS = [
+  // node/src/runtime/user-code.ts
+  /^packages\/machine\/dist\/tables\/(evaluation|effects|callers)\b/,
+  // programs/src/loader/stack-traces.ts
+  /^packages\/programs\/dist\/shims\//,
+  /^packages\/programs\/dist\/kernel\//,
+];
+
+const packageOf = (name) => name.split('/dist/')[0];
+
+/**
+ * Returns the modules of each file, by its path. A chunk is named after its last module.
+ *
+ * The modules of a chunk belong to one package and are reached by the same entries, so no import
+ * loads more code than it would without chunks.
+ */
+export function chunksOf(graph) {
+  const entries = entriesReaching(graph);
+  const groupOf = (name) => `${packageOf(name)} ${entries.get(name)}`;
+  const partOf = (name) => {
+    const { isEntry, usesImportMeta } = graph.get(name);
+    const staysAlone = isEntry || usesImportMeta || OWN_FILE.some((one) => one.test(name));
+    return staysAlone ? name : FOLDERS.findIndex((one) => one.test(name));
+  };
+
+  // A module is a level above those that it imports from another part of its group. Chunks then
+  // form no cycle, in which a module could run before one that it imports.
+  const levels = new Map();
+  const levelOf = (name, importers = []) => {
+    if (levels.has(name)) return levels.get(name);
+    if (importers.includes(name))
+      throw new Error(`these imports form a cycle: ${[...importers, name].join(' > ')}`);
+    const below = graph
+      .get(name)
+      .imports.filter((one) => groupOf(one) === groupOf(name))
+      .map((one) => levelOf(one, [...importers, name]) + (partOf(one) === partOf(name) ? 0 : 1));
+    return levels.set(name, Math.max(0, ...below)).get(name);
+  };
+  for (const name of graph.keys()) levelOf(name);
+
+  const chunks = new Map();
+  for (const [name, level] of levels) {
+    const key = `${groupOf(name)} ${partOf(name)} ${level}`;
+    chunks.set(key, [...(chunks.get(key) ?? []), name]);
+  }
+  return new Map(
+    [...chunks.values()].map((names) => [
+      names.length === 1 ? names[0] : names.at(-1).replace(/js$/, 'chunk.js'),
+      names,
+    ]),
+  );
+}
+
+/** Returns, for each module, a text that lists the entries whose static imports lead to it. */
+function entriesReaching(graph) {
+  const entries = new Map();
+  for (const [at, [entry, { isEntry }]] of [...graph].entries()) {
+    const reached = new Set(isEntry ? [entry] : []);
+    for (const name of reached) {
+      entries.set(name, `${entries.get(name) ?? ''},${at}`);
+      for (const one of graph.get(name).imports) reached.add(one);
+    }
+  }
+  return entries;
+}

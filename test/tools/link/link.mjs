@@ -1,0 +1,69 @@
+// Links the modules that tsc wrote to each package's `dist/tsc` into the files of `dist`, which run
+// and ship. Node spends longer on finding and linking a small module than on compiling it.
+//
+// Every module keeps a file at its own path. If its code went into a chunk, that file re-exports
+// it, so a process has one copy of the module however it is imported.
+import { createHash } from 'node:crypto';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import path from 'node:path';
+
+const STAMP = 'packages/seedraft/dist/tsc/linked';
+
+const withSlashes = (file) => file.replaceAll(path.sep, '/');
+const filesIn = (folder) => readdirSync(folder, { recursive: true }).map(withSlashes).sort();
+const textOf = (file) => (existsSync(file) ? readFileSync(file, 'utf8') : undefined);
+
+/** Links the checkout at `root`, unless nothing has changed since the last time. */
+export async function link(root) {
+  const manifest = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
+  const folders = manifest.files.filter((name) => /^[a-z/]+\/dist$/.test(name));
+  const modules = new Map(folders.flatMap((folder) => modulesIn(root, folder)));
+  const linked = () =>
+    folders.flatMap((folder) =>
+      filesIn(path.join(root, folder))
+        .filter((name) => /^(?!tsc\/).*\.js(\.map)?$/.test(name))
+        .map((name) => `${folder}/${name}`),
+    );
+
+  const inputs = createHash('sha256').update(JSON.stringify(manifest));
+  for (const tool of filesIn(new URL('.', import.meta.url)))
+    inputs.update(textOf(new URL(tool, import.meta.url)));
+  for (const [name, { code, map }] of modules) inputs.update(name).update(code).update(map);
+  const stamp = () => inputs.copy().update(linked().join()).digest('hex');
+  if (textOf(path.join(root, STAMP)) === stamp()) return;
+
+  rmSync(path.join(root, STAMP), { force: true });
+  const { bundle } = await import('./bundle.mjs');
+  const files = await bundle(root, manifest, modules);
+  for (const [name, text] of files) replaceFile(path.join(root, name), text);
+  for (const name of linked()) if (!files.has(name)) rmSync(path.join(root, name), { force: true });
+  writeFileSync(path.join(root, STAMP), stamp());
+}
+
+/** The list comes from the sources, since tsc does not delete the output of a removed file. */
+function modulesIn(root, folder) {
+  return filesIn(path.join(root, folder, '../src'))
+    .filter((name) => /(?<!\.d)\.ts$/.test(name))
+    .map((source) => {
+      const name = `${folder}/${source.replace(/ts$/, 'js')}`;
+      const file = path.join(root, name.replace('/dist/', '/dist/tsc/'));
+      const code = readFileSync(file, 'utf8').replaceAll('\r\n', '\n');
+      return [name, { file, code, map: readFileSync(`${file}.map`, 'utf8') }];
+    });
+}
+
+/** The file is replaced atomically, since a running test may be reading it. */
+function replaceFile(file, text) {
+  if (textOf(file) === text) return;
+  mkdirSync(path.dirname(file), { recursive: true });
+  writeFileSync(`${file}.${process.pid}`, text);
+  renameSync(`${file}.${process.pid}`, file);
+}

@@ -1,0 +1,202 @@
+/** Proves that linked modules behave like the compiled ones, and that a start loads few files. */
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import path from 'node:path';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { ROOT } from '../../mutants/root.ts';
+import { runProgram } from '../command.ts';
+import { temporaryFolder } from '../members.ts';
+import { chunksOf } from './chunks.mjs';
+import { link } from './link.mjs';
+
+const DIST = 'packages/seedraft/dist';
+
+function write(root, file, text) {
+  mkdirSync(path.join(root, file, '..'), { recursive: true });
+  writeFileSync(path.join(root, file), text);
+}
+
+/** Adds the modules to a checkout, as if they were compiled, and links it. */
+async function linked(modules, root = temporaryFolder()) {
+  const manifest = {
+    type: 'module',
+    files: [DIST],
+    exports: {},
+    imports: { '#own/*': `./${DIST}/*.js` },
+  };
+  write(root, 'package.json', JSON.stringify(manifest));
+  for (const [name, code] of Object.entries(modules)) {
+    write(root, `${DIST}/../src/${name}.ts`, code);
+    write(root, `${DIST}/tsc/${name}.js`, code);
+    write(
+      root,
+      `${DIST}/tsc/${name}.js.map`,
+      '{"version":3,"sources":[],"names":[],"mappings":""}',
+    );
+  }
+  await link(root);
+  return root;
+}
+
+async function outputOf(cwd, code) {
+  const { stdout, stderr } = await runProgram(
+    process.execPath,
+    ['--input-type=module', '-e', code],
+    { cwd },
+  );
+  expect(stderr).toBe('');
+  return stdout.trim();
+}
+
+const COUNTER = 'export let count = 0;\nexport class Counter { static add() { count += 1; } }\n';
+const MODULES = {
+  main: `export * from './a.js';
+    export { Counter as Other } from '#own/deep/b';
+    export { url } from './deep/placed.js';`,
+  a: `${COUNTER} export const later = () => import('./lazy.js');`,
+  'deep/b': `${COUNTER} export default \`two\nlines\`;`,
+  'deep/placed': 'export const { url } = import.meta;',
+  lazy: "console.log('lazy');",
+};
+
+test('a module keeps its path, its names and one copy of its state', async () => {
+  const root = await linked(MODULES);
+  expect(existsSync(path.join(root, DIST, 'deep/b.chunk.js'))).toBe(true);
+  const program = `
+    import { Counter, Other, later, url } from '#own/main';
+    import * as a from '#own/a';
+    import * as b from '#own/deep/b';
+    Other.add();
+    console.log(a.count, b.count, Counter.name, Other.name, Object.keys(b).join(), url.split('dist')[1]);
+    await later();`;
+  expect(await outputOf(root, program)).toBe(
+    '0 1 Counter Counter Counter,count,default /deep/placed.js\nlazy',
+  );
+});
+
+test('linking again follows an edit and a removal, and restores a lost file', async () => {
+  const root = await linked(MODULES);
+  rmSync(path.join(root, DIST, '../src/lazy.ts'));
+  await linked({ a: 'export const count = 6;' }, root);
+  expect(existsSync(path.join(root, DIST, 'lazy.js'))).toBe(false);
+  await linked({ a: 'export const count = 7;' }, root);
+  const program = "console.log((await import('#own/main')).count)";
+  expect(await outputOf(root, program)).toBe('7');
+  rmSync(path.join(root, DIST, 'main.js'));
+  await link(root);
+  expect(await outputOf(root, program)).toBe('7');
+});
+
+test('another folder and CRLF give the same bytes', async () => {
+  const withCrlf = Object.entries(MODULES).map(([name, code]) => [
+    name,
+    code.replaceAll('\n', '\r\n'),
+  ]);
+  const chunkIn = (root) => readFileSync(path.join(root, DIST, 'deep/b.chunk.js'), 'utf8');
+  const other = await linked(Object.fromEntries(withCrlf), path.join(temporaryFolder(), 'a b'));
+  expect(chunkIn(other)).toBe(chunkIn(await linked(MODULES)));
+});
+
+function reachedFrom(starts, next) {
+  const reached = new Set(starts);
+  for (const one of reached) for (const other of next(one)) reached.add(other);
+  return [...reached].sort();
+}
+
+test('chunks form no cycle, and no entry loads a module that it does not import', () => {
+  const rarely = fc.nat(4).map((number) => number === 0);
+  const module = fc.record({
+    picks: fc.array(fc.nat(), { maxLength: 3 }),
+    isEntry: rarely,
+    usesImportMeta: rarely,
+  });
+  const nameOf = (at) => `${DIST}/${at}.js`;
+  fc.assert(
+    fc.property(fc.array(module, { minLength: 10 }), (modules) => {
+      const graph = new Map(
+        modules.map((one, at) => [
+          nameOf(at),
+          { ...one, imports: at === 0 ? [] : one.picks.map((pick) => nameOf(pick % at)) },
+        ]),
+      );
+      const chunks = chunksOf(graph);
+      const importsOf = (name) => graph.get(name).imports;
+      const homeOf = (name) => [...chunks].find(([, names]) => names.includes(name))[0];
+      const below = (file) =>
+        chunks
+          .get(file)
+          .flatMap(importsOf)
+          .map(homeOf)
+          .filter((one) => one !== file);
+
+      for (const file of chunks.keys()) expect(reachedFrom(below(file), below)).not.toContain(file);
+      for (const [name] of [...graph].filter(([, { isEntry }]) => isEntry)) {
+        const loaded = reachedFrom([name], below).flatMap((file) => chunks.get(file));
+        expect(loaded.sort()).toEqual(reachedFrom([name], importsOf));
+      }
+    }),
+  );
+});
+
+test.each([
+  ['packages/machine/dist', /^tables\/(?=(evaluation|effects|callers)\b)/],
+  ['packages/programs/dist', /^(shims|kernel|loader\/.*)/],
+  ['packages/support/dist', /^(bundled|installation)\.js/],
+  ['sim/dist', /^time\/host\.js/],
+])('in %s, code stays where %s recognises it', (folder, pattern) => {
+  const files = readdirSync(path.join(ROOT, folder), { recursive: true }).filter((name) =>
+    /^(?!tsc).*\.js$/.test(name),
+  );
+  expect(files.some((name) => pattern.test(name))).toBe(true);
+  for (const name of files) {
+    const [, chunk] =
+      /^export .* from '(.*)';\n$/.exec(readFileSync(path.join(ROOT, folder, name), 'utf8')) ?? [];
+    const home = chunk === undefined ? name : path.join(name, '..', chunk);
+    expect(pattern.exec(home)?.[0], name).toBe(pattern.exec(name)?.[0]);
+  }
+});
+
+test("import 'seedraft' loads few of its files, and no library that it can do without", async () => {
+  const program = `
+    import 'seedraft';
+    import { Session } from 'node:inspector';
+    const urls = [];
+    const session = new Session().on('Debugger.scriptParsed', ({ params }) => urls.push(params.url));
+    session.connect();
+    session.post('Debugger.enable');
+    console.log(urls.join());`;
+  const urls = await outputOf(ROOT, program);
+  expect(urls.match(/(packages\/\w+|sim)\/dist\//g).length).toBeLessThan(130);
+  expect(urls).not.toMatch(/node_modules\/(yaml|esbuild|pino|piscina|classic-level)\//);
+});
+
+test("the build's hash covers the linked code, whatever the line endings and separators", async () => {
+  const root = temporaryFolder();
+  const filter = (file) => !/(\/src|\/tsc|\.ts|\.map)$/.test(file);
+  for (const name of ['package.json', 'packages', 'sim'])
+    cpSync(path.join(ROOT, name), path.join(root, name), { recursive: true, filter });
+  const print = "console.log((await import('#support/build-identity')).buildIdentity().build);";
+  const likeWindows = String.raw`
+    import fs from 'node:fs';
+    import { syncBuiltinESMExports } from 'node:module';
+    const { readdirSync } = fs;
+    fs.readdirSync = (...args) => readdirSync(...args).map((name) => name.replaceAll('/', '\\'));
+    syncBuiltinESMExports();`;
+  const original = await outputOf(ROOT, print);
+
+  const core = path.join(root, 'packages/core/dist');
+  const chunk = readdirSync(core, { recursive: true }).find((name) => name.endsWith('.chunk.js'));
+  const code = readFileSync(path.join(core, chunk), 'utf8');
+  write(core, chunk, code.replaceAll('\n', '\r\n'));
+  expect(await outputOf(root, likeWindows + print)).toBe(original);
+  write(core, chunk, `${code};`);
+  expect(await outputOf(root, print)).not.toBe(original);
+});
