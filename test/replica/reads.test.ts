@@ -98,3 +98,13 @@ describe('reads', () => {
     expect(String(cluster.member(leader).death)).toMatch(/returned a promise/);
   });
 });
+
+test('a member without a state refuses a stale read, instead of answering from an empty one', () => {
+  const cluster = new TestCluster();
+  cluster.passes = ({ type, to }) => type === 'Meet' || to !== 3;
+  cluster.add(cluster.leader(), 'x', 1);
+  expect(cluster.call(3, query('stale'))).toMatchObject({ type: 'Refused', code: 'NOT_READY' });
+  cluster.passes = () => true;
+  cluster.settle();
+  expect(cluster.call(3, query('stale'))).toMatchObject({ type: 'Ok', value: 1 });
+});

@@ -63,6 +63,8 @@ export class Directory {
 
   /** Addresses by member id, for members of the configuration as known to this member. */
   async addresses(): Promise<ReadonlyMap<number, string>> {
+    // A member without a state would keep the read waiting for a leader.
+    if (this.#gateway.status({ digest: false }).appliedIndex === 0) return new Map();
     const prefix = `${this.#protocol}/`;
     const query = scan(DIRECTORY_NAMESPACE, prefix, MAX_MEMBERS);
     const reply = await this.#gateway.ask({ type: 'Query', mode: 'stale', query });

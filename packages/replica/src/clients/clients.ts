@@ -71,6 +71,10 @@ const UNSTORABLE = {
   reason: "The state holds a value that cannot be stored; the member's log names it.",
 };
 
+const NO_STATE = {
+  reason: 'This member has no state until a leader has brought it up to date; ask another member.',
+};
+
 const DISK_FULL =
   'The disk of this member is full, so its state cannot catch up; free space, or ask another member.';
 
@@ -415,6 +419,7 @@ export class Clients {
   #query(at: number, requestId: number, mode: ReadMode, query: unknown): ClientReply | null {
     if (mode === 'stale') {
       if (!this.#snapshots.hasLoaded) return this.#refusal('NOT_READY');
+      if (!this.#hasState()) return { ...this.#refusal('NOT_READY'), ...NO_STATE };
       const read = { requestId, mode, query, readIndex: 0 };
       if (this.#member.state.disk === null && this.tableReads === null) return this.#serve(read);
       this.#reads.wait(read);
@@ -425,6 +430,14 @@ export class Clients {
     this.#reads.ask(id, requestId, mode, query);
     this.#member.put({ type: 'Read', at, id, mode: mode === 'lease' ? 'lease' : 'readIndex' });
     return null;
+  }
+
+  /**
+   * A new member replays the log from its beginning, and has a state once it reaches its addition.
+   */
+  #hasState(): boolean {
+    const { id, state } = this.#member;
+    return state.isComplete && id <= state.configuration.highestId;
   }
 
   /** Computes the reply to a read. Returns null while its rows are being loaded. */
