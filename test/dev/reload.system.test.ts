@@ -93,6 +93,12 @@ test('rows stay, and those that do not fit the code get a choice', async () => {
   await dev.choose('restore');
   expect(await client.queries.note(1)).toBe('tea');
 
+  await dev.save('last: 0', 'latest: 0', /keeps running[\s\S]*renamed: \{ last: 'latest' \}/);
+  await dev.save('latest: 0', 'last: 0, draft: 0');
+  await dev.save(', draft: 0', '', /the field draft is stored[\s\S]*loaded/);
+  await dev.save('invariants: {', 'invariants: { slow() { for (;;); },', /"slow" takes more/);
+  await dev.save(' slow() { for (;;); },', '');
+
   await dev.save('=== last', '=== 2 * last', /break an invariant. The saved code runs/);
   await dev.save("name: 'notes'", "name: 'other'", /belong to the machine notes/);
   const live = client.live.mine();

@@ -1,8 +1,8 @@
 /**
- * Proves that the simulator deploys and rolls back changes of indexes without a false alarm, and
- * that S22.unique notices a leader which drops a unique index.
+ * Proves that the simulator deploys and rolls back changes of indexes and fields without a false
+ * alarm, and that S22.unique notices a leader which drops a unique index.
  */
-import { simulate } from 'seedraft';
+import { defineMachine, simulate, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import added from './guests.ts';
 
@@ -34,4 +34,18 @@ test('a unique index outlasts the leaders of a deployment and a rollback', () =>
 test('the same passes under the faults of the swarm', () => {
   expect(simulate(added, 'swarm', 1)).toMatchObject(PASS);
   expect(simulate(removed, 'swarm', 2)).toMatchObject(PASS);
+});
+
+test('a deployment that loses a field is a finding, and one that renames it is none', () => {
+  const counting = (field, more) =>
+    defineMachine({
+      state: () => ({ rows: table(), [field]: 0 }),
+      commands: { add: (state) => void state.rows.set(++state[field], true) },
+      invariants: { 'each row is counted': (state) => state.rows.size === state[field] },
+      ...more,
+    });
+  const deploy = (more) =>
+    simulate({ before: counting('last'), machine: counting('count', more) }, ROLLING, 1);
+  expect(deploy({}).sentence).toContain('lacks the stored field last');
+  expect(deploy({ renamed: { last: 'count' } })).toMatchObject(PASS);
 });

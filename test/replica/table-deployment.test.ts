@@ -175,6 +175,18 @@ describe('if a transfer fails, the next one goes to another member', () => {
   });
 });
 
+test('a leader that cannot evaluate falls back to the earlier version if no switch succeeds', () => {
+  const cluster = start([1], { members: 5 });
+  cluster.passes = ({ type, to }) => type !== 'TimeoutNow' || to <= 2;
+  cluster.deploy(version(3), 2);
+  cluster.deploy(version(2), 3, 4, 5);
+  cluster.run(300);
+  cluster.lead(2);
+  expect(cluster.leader()).toBe(2);
+  cluster.until(() => cluster.replica(1).raft.role === 'leader');
+  cluster.until(() => cluster.command('set', []) === 'version 1');
+});
+
 test('sessions expire under a leader that cannot evaluate', () => {
   const cluster = start([-1], { members: 1 });
   cluster.openSession(1000);

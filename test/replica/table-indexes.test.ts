@@ -4,7 +4,7 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test, vi } from 'vitest';
-import { handlers } from '../tables/alone.ts';
+import { Alone, handlers } from '../tables/alone.ts';
 import { TableCluster } from './table-cluster.ts';
 
 const define = (declare, version = 1) =>
@@ -72,6 +72,44 @@ describe('a unique index', () => {
     expect([set(cluster, 2, 'Ada'), hasUnique(cluster, 2)]).toEqual(['set', false]);
   });
 
+  const UNABLE = [
+    ['has a full disk', (cluster, id) => Object.assign(cluster.member(id).disk, { full: true })],
+    [
+      'gets no entries',
+      (cluster, id) => {
+        cluster.passes = ({ type, to }) => type === 'About' || to !== id;
+      },
+    ],
+    [
+      'never gets the order to lead',
+      (cluster, id) => {
+        cluster.passes = ({ type, to }) => type !== 'TimeoutNow' || to !== id;
+      },
+    ],
+  ];
+
+  test.each(UNABLE)('waits for a bounded time for a voter that %s', (_, disable) => {
+    const cluster = start(unique);
+    cluster.deploy(plain, 2, 3);
+    cluster.run(100);
+    cluster.ask(1, { type: 'TransferLeadership', target: 2 });
+    disable(cluster, 1);
+    cluster.run(2900);
+    expect([targets(cluster).at(-1), hasUnique(cluster, 2)]).toEqual([1, true]);
+    cluster.run(1000);
+    expect([set(cluster, 2, 'Bob'), hasUnique(cluster, 2)]).toEqual(['set', false]);
+  });
+
+  test('is never given up while a majority declares it', () => {
+    const cluster = start(unique);
+    cluster.deploy(plain, 2);
+    cluster.run(100);
+    cluster.passes = ({ type, from }) => type !== 'TimeoutNow' || from !== 2;
+    cluster.lead(2);
+    cluster.run(6000);
+    expect([cluster.leader(), hasUnique(cluster, 2)]).toEqual([2, true]);
+  });
+
   test('does not move the leadership between members that each lack one', () => {
     const cluster = start(define((users) => users.unique('email', same).unique('name', same)));
     cluster.deploy(
@@ -119,6 +157,69 @@ describe('an index whose function was edited', () => {
     expect([answers(), followed]).toMatchObject([[{ rejected: 'TRY_AGAIN' }, true], [true]]);
     cluster.lead(1);
     expect(answers()).toMatchObject([false, { rejected: 'TRY_AGAIN' }]);
+  });
+
+  test.each([
+    ['throws', (email) => email.aliases[0]],
+    ['returns no key', () => ({})],
+    ['returns too long a key', () => 'x'.repeat(100_000)],
+  ])('accepts no duplicate if it %s for a stored row, and spares the other indexes', (_, fail) => {
+    const withName = (keyOf) =>
+      define((users) => users.unique('name', keyOf).index('email', toLower));
+    const cluster = start(withName(same), undefined, { members: 1 });
+    cluster.deploy(
+      withName((email) => (email === 'Ada' ? fail(email) : toLower(email))),
+      1,
+    );
+    cluster.run(500);
+    expect([set(cluster, 2, 'ADA'), cluster.query(1, 'hasAda')]).toEqual(['TRY_AGAIN', true]);
+
+    cluster.deploy(withName(toLower), 1);
+    cluster.run(500);
+    expect(set(cluster, 2, 'ADA')).toBe('DUPLICATE_KEY');
+  });
+
+  test('holds commands back until a function that hangs has failed the check', () => {
+    const alone = new Alone(unique);
+    alone.command('set', [[1, 'Ada']]);
+    alone.restart(unique);
+    const { executor, evaluation } = alone.machine;
+    const hardStop = new Error('a hard stop');
+    executor.around = (_, run) => {
+      run();
+      alone.clock += 1000;
+      alone.cpuTime += 1000;
+      throw hardStop;
+    };
+    alone.inTime = (action) => {
+      expect(action).toThrow(hardStop);
+      return false;
+    };
+    const check = evaluation.indexes.check();
+    while (check.isUrgent && check.edited.size === 0) check.step();
+    expect([[...check.edited], alone.clock]).toEqual([['users.email'], 3000]);
+  });
+
+  test('is rebuilt each time that only a follower has noticed a change', () => {
+    let keyOf = same;
+    const impure = uniqueBy((email) => keyOf(email));
+    const cluster = start(impure);
+    for (const next of [toLower, same]) {
+      cluster.run(10_000);
+      keyOf = next;
+      cluster.deploy(impure, 2);
+      cluster.until(() => cluster.evaluation(2).indexes.check()?.edited.size > 0);
+      cluster.run(1500);
+      expect(cluster.query(2, 'hasAda')).toBe(next === toLower);
+    }
+  });
+
+  test('is checked again by the leader less and less often while a follower differs', () => {
+    const cluster = start(unique, undefined, { members: 2 });
+    const recheck = vi.spyOn(cluster.evaluation(1).indexes.check(), 'recheck');
+    cluster.deploy(lower, 2);
+    cluster.run(29_000);
+    expect(recheck.mock.calls).toEqual([['users.email'], ['users.email']]);
   });
 
   test('is not rebuilt without end if its function is impure', () => {

@@ -88,7 +88,17 @@ describe('peer messages', () => {
         machine: { version: 2, commands: ['add', 'clear', '\0a.b'], tables },
       }),
     );
+    const withFacts = (facts) => ({
+      ...about,
+      machine: { ...machine, tables: { ...tables, ...facts } },
+    });
+    const differing = withFacts({ declared: ['a'], edited: ['a.b'], hasConflict: true });
+    // To a member of 0.5.0, the differences are further declarations.
+    expect(encodePeer(differing)).toEqual(
+      encodePeer(withFacts({ declared: ['a', '\0edited a.b', '\0conflict'] })),
+    );
     for (const message of [
+      differing,
       { ...about, machine },
       { ...about, limit, machine },
       { ...about, machine: { ...machine, tables } },

@@ -32,6 +32,9 @@ export interface Spec {
   readonly migrate: ((state: unknown, version: number) => object) | undefined;
   /** In place of `migrate` for a definition with tables: by the name of a table or field. */
   readonly migrations: ReadonlyMap<string, Migration>;
+  /** The current name of each renamed field, by its earlier name. */
+  readonly renamed: ReadonlyMap<string, string>;
+  readonly removed: readonly string[];
   readonly state: () => object;
   readonly commands: ReadonlyMap<string, Operation>;
   readonly queries: ReadonlyMap<string, Operation>;
@@ -68,7 +71,10 @@ export function publicNames(operations: ReadonlyMap<string, Operation>): string[
 }
 
 /** Throws TypeError if a definition without tables has what needs them. */
-export function assertReplayable({ migrations, effects, caller, commands, queries }: Spec): void {
+export function assertReplayable(spec: Spec): void {
+  const { migrations, renamed, removed, effects, caller, commands, queries } = spec;
+  if (renamed.size + removed.length > 0)
+    fail('without tables, migrate renames and removes fields: migrate: (state, version) => ...');
   if (migrations.size > 0)
     fail('without tables, migrate is one function: migrate: (state, version) => ...');
   const hasInternal = publicNames(commands).length < commands.size;
@@ -87,6 +93,7 @@ function validated(definition: unknown): Spec {
     name,
     version = 1,
     migrate,
+    removed = [],
     state,
     ...groups
   } = fieldsOf('the definition', definition, [
@@ -100,6 +107,8 @@ function validated(definition: unknown): Spec {
     'invariants',
     'effects',
     'caller',
+    'renamed',
+    'removed',
   ]);
   if (name !== undefined && (typeof name !== 'string' || !NAME.test(name))) {
     fail('name must have 1 to 64 letters, digits, dots, dashes or underscores');
@@ -108,6 +117,7 @@ function validated(definition: unknown): Spec {
     fail('version must be an integer from 1');
   }
   if (typeof state !== 'function') fail('state must be a function: state: () => ({ count: 0 })');
+  if (!Array.isArray(removed)) fail("removed must be a list of fields: removed: ['draft']");
 
   const isGroup = typeof migrate === 'object' && migrate !== null;
   const spec: Spec = {
@@ -115,6 +125,8 @@ function validated(definition: unknown): Spec {
     version: version as number,
     migrate: migrate === undefined || isGroup ? undefined : functionOf('migrate', migrate),
     migrations: groupOf('migrate', isGroup ? migrate : undefined, functionOf<Migration>),
+    renamed: groupOf('renamed', groups.renamed, fieldNameOf),
+    removed: removed.map((one, at) => fieldNameOf(`removed[${at}]`, one)),
     state: state as () => object,
     commands: groupOf('commands', groups.commands, operationOf),
     queries: groupOf('queries', groups.queries, operationOf),
@@ -216,6 +228,10 @@ function schemaOf(path: string, value: unknown): Schema {
 function examplesOf(path: string, value: unknown, noun: string): readonly unknown[] | undefined {
   if (value === undefined || (Array.isArray(value) && value.length > 0)) return value;
   return fail(`${path}.examples must be a list of at least one ${noun}`);
+}
+
+function fieldNameOf(path: string, value: unknown): string {
+  return typeof value === 'string' ? value : fail(`${path} must be the name of a field`);
 }
 
 function timerOf(path: string, value: unknown): Timer<object> {

@@ -155,6 +155,10 @@ export interface MachineOptions<State, Context = HandlerContext> {
    */
   // biome-ignore lint/suspicious/noExplicitAny: the type of an earlier state is gone.
   readonly migrate?: ((state: any, version: number) => NoInfer<State>) | NoInfer<Migrations<State>>;
+  /** With tables: maps the earlier name of a field to its current one, which keeps the value. */
+  readonly renamed?: Readonly<Record<string, NoInfer<keyof State>>>;
+  /** With tables: the fields that were removed, so that a new field is not taken for a rename. */
+  readonly removed?: readonly string[];
   /** Creates the initial state, an object. */
   readonly state: () => State;
   readonly timers?: Readonly<Record<string, Timer<NoInfer<State>, Context>>>;

@@ -9,7 +9,7 @@ import { type Configuration, type Member, quorumSize } from 'seedraft/core';
 import type { MachineInfo } from 'seedraft/replica';
 import type { MemberStatus, Problem } from 'seedraft/wire';
 import { commandLine, withLocalCommands } from '#support/shell';
-import { problemsOf } from './problems-of.ts';
+import { blocksWrites, problemsOf } from './problems-of.ts';
 
 /** The answer from an address, or the failure. */
 export type Answer =
@@ -78,10 +78,8 @@ export function combineAnswers(answers: readonly Answer[]): ClusterView {
   const rows = rowsOf(configuration, answers);
   const answered = new Set(rows.flatMap(({ id, status }) => (status === null ? [] : [id])));
 
-  const voters = configuration.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
-  const halves = [voters, configuration.outgoing ?? voters];
-  const spares = halves.map((half) => countIn(half, answered) - quorumSize(half.length));
-  const spare = Math.min(...spares);
+  const voters = votersOf(configuration);
+  const spare = spareAmong(configuration, answered);
   return {
     clusterId: best.clusterId,
     leader,
@@ -91,6 +89,38 @@ export function combineAnswers(answers: readonly Answer[]): ClusterView {
     hasMajority: spare >= 0,
     spare,
   };
+}
+
+const votersOf = ({ members }: Configuration): number[] =>
+  members.filter(({ role }) => role === 'voter').map(({ id }) => id);
+
+function spareAmong(configuration: Configuration, ids: ReadonlySet<number>): number {
+  const voters = votersOf(configuration);
+  const halves = [voters, configuration.outgoing ?? voters];
+  return Math.min(...halves.map((half) => countIn(half, ids) - quorumSize(half.length)));
+}
+
+/** Explains why a cluster with a leader and a majority accepts no write, or returns null. */
+function whyNoWrites({ leader, rows, hasMajority }: ClusterView): string | null {
+  if (leader === null || !hasMajority) return null;
+  const storing = rows.filter(
+    ({ status }) => status !== null && !problemsOf(status).some(blocksWrites),
+  );
+  const isStalled = problemsOf(leader).some(({ code }) => code === 'COMMITS_STALLED');
+  if (isStalled || spareAmong(leader.configuration, new Set(storing.map(({ id }) => id))) < 0)
+    return 'Nothing can be written until a majority of the voters can store entries again.';
+  return storing.some(
+    ({ member, status }) => member?.role === 'voter' && !status!.rows?.whyNoQueries,
+  )
+    ? null
+    : 'No command can run until a voter whose machine fits the rows can lead.';
+}
+
+export function isWell(view: ClusterView): boolean {
+  const { leader, hasMajority } = view;
+  return (
+    leader !== null && hasMajority && divergedIds(view).length === 0 && whyNoWrites(view) === null
+  );
 }
 
 function knowsMore(one: MemberStatus, other: MemberStatus): boolean {
@@ -321,7 +351,9 @@ export function advice(
   }
 
   const isElecting = leader === null && hasMajority;
-  if (isElecting && !rows.some((row) => mayBlockElection(row, view))) {
+  const blocked = whyNoWrites(view);
+  if (blocked !== null) lines.push(blocked);
+  else if (isElecting && !rows.some((row) => mayBlockElection(row, view))) {
     const answer = answering === voters ? 'All voters answer' : 'A majority of the voters answers';
     lines.push(`${answer}: a leader will be elected within seconds; run this again.`);
   } else if (answering < voters && !isElecting) {
@@ -338,7 +370,9 @@ function mayBlockElection({ status }: MemberRow, view: ClusterView): boolean {
   const { founding, damaged } = status;
   const mayBlock = (problem: Problem): boolean =>
     !isReportedElsewhere(problem, view) &&
-    !/^(BACKUP|MACHINE_OUTDATED|MIGRATION_FAILS|TIME_AHEAD)/.test(problem.code);
+    !/^(BACKUP|FIELDS_CONFLICT|INDEX_DIFFERS|MACHINE_OUTDATED|MIGRATION_FAILS|TIME_AHEAD)/.test(
+      problem.code,
+    );
   return founding !== null || damaged !== null || problemsOf(status).some(mayBlock);
 }
 

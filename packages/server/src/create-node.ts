@@ -108,7 +108,7 @@ export interface CreateNodeOptions {
   readonly stateCacheBytes?: number | string;
   /**
    * Size of the state, in bytes or as `2GiB`, above which writes are refused. Default: what fits
-   * into the memory of this process; on disk, no limit.
+   * on the volume, and for a state in memory also into the memory of this process.
    */
   readonly maxStateBytes?: number | string;
   /**

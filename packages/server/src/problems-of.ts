@@ -4,3 +4,7 @@ import type { MemberStatus, Problem } from 'seedraft/wire';
 export function problemsOf({ problems }: MemberStatus): readonly Problem[] {
   return (problems ?? []).filter(({ code }) => code !== 'DAMAGED' && code !== 'FOUNDING');
 }
+
+/** Whether a member that has this problem stores or commits no entries. */
+export const blocksWrites = ({ code }: Problem): boolean =>
+  code === 'DISK_FULL' || code === 'DISK_SLOW' || code === 'COMMITS_STALLED';

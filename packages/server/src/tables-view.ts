@@ -35,7 +35,7 @@ export function reportRows({ rows: members }: ClusterView): ReportedRows | null 
       ...answers
         .filter(({ status }) => status.machine?.version === version)
         .flatMap(({ name, rows }) => indexLines(name, rows)),
-      ...removedLines(tables, answers),
+      ...removedLines(furthest.rows, answers),
       ...effectsLines(furthest.rows),
       ...keysLines(furthest.rows),
       ...liveLines(answers),
@@ -66,17 +66,28 @@ function indexLines(member: string, { differences }: Rows): string[] {
 }
 
 function removedLines(
-  tables: Rows['tables'],
+  { tables, fields = [] }: Rows,
   answers: readonly { readonly rows: Rows }[],
 ): string[] {
-  return tables
-    .filter(({ name }) =>
-      answers.every(({ rows }) => rows.differences?.lackedTables.includes(name)),
-    )
-    .map(
-      ({ name }) =>
-        `no running member declares the table ${name}; to delete it: ${commandLine('rows', 'drop', name)}`,
-    );
+  const linesFor = (
+    kind: string,
+    names: readonly string[],
+    key: 'lackedTables' | 'lackedFields',
+  ): string[] =>
+    names
+      // A member that cannot serve may lack a name by mistake, so deleting it is not advised.
+      .filter((name) =>
+        answers.every(({ rows }) => !rows.whyNoQueries && rows.differences?.[key]?.includes(name)),
+      )
+      .map(
+        (name) =>
+          `no running member declares the ${kind} ${name}; to delete it: ${commandLine('rows', 'drop', name)}`,
+      );
+  const names = tables.map(({ name }) => name);
+  return [
+    ...linesFor('table', names, 'lackedTables'),
+    ...linesFor('field', fields, 'lackedFields'),
+  ];
 }
 
 function effectsLines({ effects, builtIn }: Rows): string[] {

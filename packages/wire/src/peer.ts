@@ -213,6 +213,9 @@ function peerTuple(m: Exclude<MemberMessage, Frequent>): unknown[] {
  * ignores further commands, but would close the connection at a further field.
  */
 const DECLARED = '\0';
+/** A member of 0.5.0 takes these for the names of tables that the rows do not have. */
+const EDITED = '\0\0edited ';
+const CONFLICT = '\0\0conflict';
 
 function aboutTuple(m: About): unknown[] {
   const { from, to, term, level, process, version, name, peerAddress, clientAddress } = m;
@@ -233,7 +236,12 @@ function aboutTuple(m: About): unknown[] {
   const limited = [...tuple, limit ? [limit.bytes, limit.heapBytes, limit.isFull === true] : null];
   if (machine === undefined) return limited;
   const { tables } = machine;
-  const names = [...machine.commands, ...(tables?.declared ?? []).map((name) => DECLARED + name)];
+  const names = [
+    ...machine.commands,
+    ...(tables?.declared ?? []).map((name) => DECLARED + name),
+    ...(tables?.edited ?? []).map((name) => EDITED + name),
+    ...(tables?.hasConflict ? [CONFLICT] : []),
+  ];
   return [...limited, [machine.version, names, ...(tables ? [tables.date, tables.isReady] : [])]];
 }
 
@@ -379,7 +387,11 @@ function readMachine(value: unknown): NonNullable<About['machine']> {
   const [version, commands, date, isReady] = field.tuple(value, hasTables ? 4 : 2, 'machine');
   const names = field.list(commands, 'commands').map((name) => field.text(name, 'a command'));
   const isDeclared = (name: string): boolean => hasTables && name.startsWith(DECLARED);
-  const declared = names.filter(isDeclared).map((name) => name.slice(DECLARED.length));
+  const isEdited = (name: string): boolean => name.startsWith(EDITED);
+  const declared = names
+    .filter((name) => isDeclared(name) && !isEdited(name) && name !== CONFLICT)
+    .map((name) => name.slice(DECLARED.length));
+  const edited = names.filter(isEdited).map((name) => name.slice(EDITED.length));
   return {
     version: field.identity(version, 'machine'),
     commands: names.filter((name) => !isDeclared(name)),
@@ -388,6 +400,8 @@ function readMachine(value: unknown): NonNullable<About['machine']> {
         date: field.natural(date, 'date'),
         isReady: field.flag(isReady, 'isReady'),
         ...(declared.length > 0 && { declared }),
+        ...(edited.length > 0 && { edited }),
+        ...(names.includes(CONFLICT) && { hasConflict: true as const }),
       },
     }),
   };

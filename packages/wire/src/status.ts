@@ -88,6 +88,8 @@ export interface MemberStatus {
     readonly whyNoQueries: string | null;
     /** Empty while the rows cannot be read. */
     readonly tables: readonly TableStatus[];
+    /** The names of the stored fields. Undefined before 0.6.0. */
+    readonly fields?: readonly string[];
     /** How its machine differs from the rows. Undefined before 0.5.0. */
     readonly differences?: {
       /** The unique indexes that it lacks, such as `users.email`. */
@@ -95,6 +97,8 @@ export interface MemberStatus {
       /** The indexes for which its functions give other keys than the rows have. */
       readonly editedIndexes: readonly string[];
       readonly lackedTables: readonly string[];
+      /** Undefined before 0.6.0. */
+      readonly lackedFields?: readonly string[];
     };
     /** Since this member started. Commands and timers run on the leader only. */
     readonly handlers: readonly HandlerStatus[];

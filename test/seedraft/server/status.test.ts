@@ -11,6 +11,7 @@ import {
   type Answer,
   advice,
   combineAnswers,
+  isWell,
   levelLine,
   title,
 } from '../../../packages/server/src/cluster-view.ts';
@@ -254,4 +255,26 @@ test('with tables, it names the members whose indexes differ from the rows of th
     'n1 lacks the unique index users.email, which stays while a running voter declares it',
     'n1 has another function for the index users.age, and rebuilds it when it leads',
   ]);
+});
+
+const having = (code) => ({ problems: [{ code, subject: '', since: 0, sentence: code }] });
+const UNFIT = { rows: { whyNoQueries: 'another version' } };
+
+test.each([
+  ['one full disk', [{}, having('DISK_FULL'), {}], true],
+  ['a full and a stuck disk', [{}, having('DISK_FULL'), having('DISK_SLOW')], false],
+  ['a full disk and a silent member', [{}, having('DISK_FULL')], false],
+  ['a leader that commits nothing', [having('COMMITS_STALLED'), {}, {}], false],
+  ['one machine that fits', [{}, UNFIT, UNFIT], true],
+  ['a full disk under the one machine that fits', [UNFIT, having('DISK_FULL'), UNFIT], false],
+])('whether three members are well with %s', (_, all, expected) => {
+  const view = combineAnswers(
+    all.map((more, at) =>
+      answers(status(at + 1, three, { ...more, role: at ? 'follower' : 'leader' })),
+    ),
+  );
+  const isExplained = /^(Nothing can be written|No command can run)/.test(
+    advice(view, nobody).at(-1),
+  );
+  expect([isWell(view), isExplained]).toEqual([expected, !expected]);
 });

@@ -39,6 +39,7 @@ import { MemoryStorage } from './rows/memory-storage.ts';
 import { chunksOfFrozen, snapshotEncoder, snapshotRestorer } from './rows/snapshot.ts';
 import type { Storage } from './rows/tree.ts';
 import { decodeCatalog } from './transactions/catalog.ts';
+import { lackedFields } from './transactions/fields.ts';
 
 /** The heap overhead of a row in memory, in bytes: its entry in a Map, and its array object. */
 const HEAP_PER_ROW = 260;
@@ -148,6 +149,8 @@ export class TableMachine implements StateMachine {
       dueAt: () =>
         this.#indexes.check()?.edited.size ? this.#leader.catalogDueAt : this.#leader.dueAt,
       indexes: this.#indexes,
+      conflict: () => this.#indexes.conflict(),
+      fields: () => this.#fields(),
       dryRun: () => this.#currentDryRun(),
       restartDryRun: () => {
         this.#dryRun = null;
@@ -207,6 +210,11 @@ export class TableMachine implements StateMachine {
   #changedIndexes(): ReadonlySet<string> {
     const check = this.#indexes.check();
     return check?.edited ?? this.#dryRun?.changedIndexes ?? NO_INDEXES;
+  }
+
+  #fields(): ReturnType<Evaluation['fields']> {
+    const catalog = this.executor.catalogOf(this.#applied);
+    return { stored: catalog.fields, lacked: lackedFields(this.executor.declarations, catalog) };
   }
 
   #tables(): TableStatus[] {

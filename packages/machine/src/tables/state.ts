@@ -20,7 +20,7 @@ export function hasTables(state: unknown): state is object {
 
 /** Throws TypeError if the state or its migrations are invalid. */
 export function declarationsOf(
-  { version, migrate, migrations }: Spec,
+  { version, migrate, migrations, renamed, removed }: Spec,
   state: object,
 ): Declarations {
   if (migrate !== undefined) {
@@ -44,7 +44,17 @@ export function declarationsOf(
     value instanceof Table ? declare(name, value) : [],
   );
   const initialFields = encodeRow(Object.fromEntries(fields), Infinity, () => 'state')!;
-  return { version, tables, fields: fields.map(([name]) => name), initialFields, migrations };
+  const names = fields.map(([name]) => name);
+  for (const [earlier, current] of renamed) {
+    if (names.includes(current)) continue;
+    throw new TypeError(
+      `renamed.${earlier} must name a field of the state that is not a table, as in renamed: { earlierName: 'currentName' }`,
+    );
+  }
+  const kept = [...renamed.keys(), ...removed].find((name) => Object.hasOwn(state, name));
+  if (kept !== undefined)
+    throw new TypeError(`${kept} is still in the state, so it cannot be in renamed or removed`);
+  return { version, tables, fields: names, renamed, removed, initialFields, migrations };
 }
 
 function declare(name: string, { indexes, initialRows }: Table): TableDeclaration {

@@ -1,7 +1,7 @@
 /** Logs the steps of a migration, as this member's rows go through them. */
 import type { Evaluation, FinishedWork, TableStatus } from 'seedraft/replica';
 import type { EventLog } from '../runtime/events.ts';
-import { ifReadable } from './tables.ts';
+import { editedIndexesOf, ifReadable } from './tables.ts';
 
 export class MigrationLog {
   readonly #evaluation: Evaluation;
@@ -12,6 +12,9 @@ export class MigrationLog {
   #version = 0;
   #hasPassed = false;
   readonly #edited = new Set<string>();
+  /** Such as `the field draft`. */
+  #lacked: readonly string[] = [];
+  #uniqueIndexes: readonly string[] = [];
   /** Such as `the migration of users`. */
   #running = new Set<string>();
 
@@ -37,7 +40,7 @@ export class MigrationLog {
     }
     this.#hasPassed = hasPassed;
 
-    for (const name of this.#evaluation.indexes.check()?.edited ?? []) {
+    for (const name of editedIndexesOf(this.#evaluation)) {
       if (this.#edited.has(name)) continue;
       this.#edited.add(name);
       this.#say(
@@ -52,6 +55,14 @@ export class MigrationLog {
     if (isSwitch) say(`the rows have switched from version ${this.#version} to ${version}`);
     this.#version = version;
 
+    const names = tables.map(({ name }) => name);
+    const unique = this.#evaluation.indexes.droppedBy(names);
+    for (const name of this.#uniqueIndexes)
+      if (!unique.includes(name))
+        say(`the unique index ${name} was removed, since the leader lacks it`);
+    this.#uniqueIndexes = unique;
+    this.#sayLacked(names);
+
     const before = this.#running;
     this.#running = new Set();
     for (const table of tables) {
@@ -64,6 +75,20 @@ export class MigrationLog {
       for (const work of running) this.#running.add(work);
     }
     for (const work of before) if (!this.#running.has(work)) say(`${work} has ended`);
+  }
+
+  #sayLacked(tables: readonly string[]): void {
+    const { indexes, fields } = this.#evaluation;
+    const lacked = [
+      ...tables
+        .filter((name) => !indexes.declared.includes(name))
+        .map((name) => `the table ${name}`),
+      ...fields().lacked.map((name) => `the field ${name}`),
+    ];
+    for (const one of lacked)
+      if (!this.#lacked.includes(one))
+        this.#say(`${one} is stored, but this file does not declare it. Its data stays, unused`);
+    this.#lacked = lacked;
   }
 
   #say(sentence: string): void {

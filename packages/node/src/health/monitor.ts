@@ -15,7 +15,10 @@ import { expiringCertificate } from './certificate-expiry.ts';
 import { Leaderless } from './leaderless.ts';
 import { describeDifferences, describeLargeState } from './machine-guards.ts';
 import { MigrationLog } from './migration-log.ts';
+import { watchCommits } from './stalled-commits.ts';
 import {
+  describeConflict,
+  describeEditedIndexes,
   describeFailingEffects,
   describeOutdated,
   describePausedEffects,
@@ -58,6 +61,7 @@ export class Monitor {
     const leaderless = new Leaderless(settings.raft.electionTimeoutMax);
     problems.watch('COMMITTED_DROPPED', () => this.#dropped);
     problems.watch('NO_LEADER', () => leaderless.check(this.#clusterView()));
+    problems.watch('COMMITS_STALLED', watchCommits(raft, clock, settings.raft.electionTimeoutMax));
     problems.watch('ADDRESS_DOUBTFUL', () => doubtfulAddresses(raft.configuration));
     problems.watch('MEMBER_TOO_OLD', () => describeTooOld(replica));
     problems.watch('STATE_DIVERGED', () => describeDifferences(replica));
@@ -74,6 +78,8 @@ export class Monitor {
       environment.supervisor.onMigration = (finished) => migrations.check(finished);
       migrations.check();
       problems.watch('MACHINE_OUTDATED', () => describeOutdated(environment));
+      problems.watch('FIELDS_CONFLICT', () => describeConflict(environment, replica));
+      problems.watch('INDEX_DIFFERS', () => describeEditedIndexes(environment));
       problems.watch('TIME_AHEAD', () => describeTimeAhead(environment));
       problems.watch('EFFECT_FAILS', () => describeFailingEffects(environment));
       problems.watch('EFFECTS_PAUSED', () => describePausedEffects(environment));

@@ -1,5 +1,5 @@
 /** What an operator is told about a definition with tables. */
-import type { Replica, StateMachine } from 'seedraft/replica';
+import type { Evaluation, Replica, StateMachine } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 import type { NodeEnvironment } from '../node-environment.ts';
 
@@ -9,22 +9,25 @@ const MAX_TIME_AHEAD = 10_000;
 /** Empty without tables. */
 export function rowsStatus(
   { machine: { evaluation }, supervisor }: NodeEnvironment,
-  { whyNoQueries }: Replica,
+  replica: Replica,
 ): Pick<MemberStatus, 'rows'> {
   if (evaluation === undefined) return {};
   const dryRun = evaluation.dryRun();
   const tables = ifReadable(evaluation.tables) ?? [];
+  const fields = ifReadable(evaluation.fields);
   const { declared, droppedBy } = evaluation.indexes;
   return {
     rows: {
       version: evaluation.head().version,
       dryRun: dryRun && { status: dryRun.status, rows: dryRun.rows },
-      whyNoQueries,
+      whyNoQueries: fields === null ? 'This member cannot read its rows.' : replica.whyNoQueries,
       tables,
+      fields: fields?.stored ?? [],
       differences: {
         lackedIndexes: ifReadable(() => droppedBy(declared)) ?? [],
-        editedIndexes: [...(evaluation.indexes.check()?.edited ?? [])],
+        editedIndexes: editedIndexesOf(evaluation),
         lackedTables: tables.map(({ name }) => name).filter((name) => !declared.includes(name)),
+        lackedFields: fields?.lacked ?? [],
       },
       handlers: supervisor!.metrics,
       effects: ifReadable(evaluation.effects.status),
@@ -76,6 +79,23 @@ export function describeOutdated({ machine }: NodeEnvironment): string | null {
   const own = machine.machineInfo!;
   if (version <= own.version) return null;
   return `The rows have version ${version}, and this member runs version ${own.version} of the machine. It stores and votes, but cannot lead or answer queries. The switch cannot be undone: start it with version ${version} or later.`;
+}
+
+export function describeConflict({ machine }: NodeEnvironment, replica: Replica): string | null {
+  return ifReadable(machine.evaluation!.conflict) && replica.whyNoQueries;
+}
+
+export function editedIndexesOf({ indexes }: Evaluation): string[] {
+  return [...(ifReadable(() => indexes.check())?.edited ?? [])];
+}
+
+export function describeEditedIndexes({ machine }: NodeEnvironment): Map<string, string> {
+  return new Map(
+    editedIndexesOf(machine.evaluation!).map((name) => [
+      name,
+      `This member cannot use the index ${name}: its function fails for a stored row, or gives other keys. If you have edited it, raise version. Otherwise make it depend on the row alone, and not on the clock, time zone or locale.`,
+    ]),
+  );
 }
 
 export function describeTimeAhead({ machine }: NodeEnvironment): string | null {

@@ -58,6 +58,7 @@ export const PROBLEMS = {
     level: 'warn',
     meaning: 'no leader has been known for longer than an election takes',
   },
+  COMMITS_STALLED: { level: 'error', meaning: "no majority stores the leader's entries" },
   // Each attempt was already logged.
   BACKUP_FAILED: { level: 'debug', meaning: 'the last scheduled backup failed' },
   BACKUP_STORE: {
@@ -90,6 +91,17 @@ export const PROBLEMS = {
   MACHINE_STUCK: { level: 'error', meaning: 'a command, query or timer does not return' },
   STRAY_ERROR: { level: 'warn', meaning: 'the machine has caused an error that nothing caught' },
   MACHINE_OUTDATED: { level: 'error', meaning: 'the rows have a later version than this member' },
+  // A member that replays its log passes through earlier fields and index entries.
+  FIELDS_CONFLICT: {
+    level: 'error',
+    meaning: "this member's fields would lose stored values",
+    patience: 1000,
+  },
+  INDEX_DIFFERS: {
+    level: 'warn',
+    meaning: 'this member computes other keys than an index has',
+    patience: 5000,
+  },
   MIGRATION_FAILS: { level: 'error', meaning: 'rows cannot be migrated or indexed' },
   EFFECT_FAILS: { level: 'error', meaning: 'an effect of the machine keeps failing' },
   EFFECTS_PAUSED: { level: 'warn', meaning: 'effects wait for an operator after a restore' },

@@ -40,6 +40,10 @@ export interface Evaluation {
   dryRun(): DryRun | null;
   restartDryRun(): void;
 
+  /** Explains why this machine's fields would lose stored data, or returns null. */
+  conflict(): string | null;
+  /** The names of the stored fields, and those of them that this machine does not declare. */
+  fields(): { readonly stored: readonly string[]; readonly lacked: readonly string[] };
   readonly indexes: Indexes;
   readonly live: LiveQueries;
   readonly effects: Effects;
@@ -174,7 +178,7 @@ interface Indexes {
   readonly declared: readonly string[];
   /** The unique indexes of the rows that a leader with these declarations would remove. */
   readonly droppedBy: (declared: readonly string[]) => readonly string[];
-  /** Null unless the rows have the version of this machine. */
+  /** Null unless the rows have the version of this machine, and no conflict with it. */
   check(): IndexCheck | null;
   /** The changes that follow come from another leader than the earlier ones. */
   noteLeader(isSelf: boolean): void;
@@ -187,6 +191,8 @@ interface IndexCheck {
   /** Whether commands should wait for the next step of the check. */
   readonly isUrgent: boolean;
   step(budget?: number): void;
+  /** Checks all rows against an index again, in the background. */
+  recheck(index: string): void;
 }
 
 /** The rows of one table of a definition. */

@@ -42,6 +42,10 @@ export interface TableFacts {
   readonly isReady: boolean;
   /** The names of its tables and unique indexes. Members before 0.5.0 omit them. */
   readonly declared?: readonly string[];
+  /** The indexes for which it computes other keys than the rows have, if there are any. */
+  readonly edited?: readonly string[];
+  /** Present if it runs no handler, because its fields conflict with the stored ones. */
+  readonly hasConflict?: true;
 }
 
 /** A member is at its limit when `machine.size` or `machine.heapBytes` exceeds these. */

@@ -10,7 +10,7 @@ import type { KnownPeers } from '../membership/known-peers.ts';
 
 const INTERVAL = 1000;
 /** A member that has been silent for longer is not counted on. */
-const MAX_SILENCE = 3 * INTERVAL;
+export const MAX_SILENCE = 3 * INTERVAL;
 /** How far the date of a command may be from the clocks of a majority, in ms. */
 const MAX_SKEW = 2000;
 
@@ -20,6 +20,7 @@ export interface Voter {
   /** Whether its dry run has passed. */
   readonly isReady: boolean;
   readonly declared: readonly string[] | undefined;
+  readonly hasConflict: boolean;
 }
 
 export class Announcements {
@@ -92,8 +93,8 @@ export class Announcements {
       const machine = this.#peers.get(id)?.machine;
       const isRecent = now - (this.#heard.get(id)?.at ?? -Infinity) <= MAX_SILENCE;
       if (!machine?.tables || !isRecent) continue;
-      const { isReady, declared } = machine.tables;
-      voters.push({ id, version: machine.version, isReady, declared });
+      const { isReady, declared, hasConflict = false } = machine.tables;
+      voters.push({ id, version: machine.version, isReady, declared, hasConflict });
     }
     return voters;
   }

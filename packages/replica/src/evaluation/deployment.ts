@@ -1,11 +1,12 @@
 /**
- * What a member may do while its code has another version or other indexes than the rows. It always
- * stores and votes, since it may be the only one that can win an election. But no handler runs on
- * rows of a later version, and the switch to a later version needs a majority with it and a dry
- * run.
+ * What a member may do while its code has another version, other fields or other indexes than the
+ * rows. It always stores and votes, since it may be the only one that can win an election. But no
+ * handler runs on rows of a later version, and the switch to a later version needs a majority with
+ * it and a dry run.
  */
 import { isVoterIn, type MemberId } from 'seedraft/core';
 import type { Evaluation } from '../contract/evaluation.ts';
+import type { TableFacts } from '../contract/messages.ts';
 import type { Member } from '../member.ts';
 import type { Announcements, Voter } from './announcements.ts';
 import { UniqueIndexes } from './unique-indexes.ts';
@@ -16,6 +17,12 @@ import { UniqueIndexes } from './unique-indexes.ts';
 const DRY_RUN_RETRY = 10_000;
 /** The ms between two steps of the check of indexes, unless commands wait for it. */
 const INDEX_CHECK_INTERVAL = 50;
+/**
+ * While another member reports an index as edited, the leader checks it again with exponential
+ * backoff between these bounds, in ms. Each check of an impure function ends in a rebuild.
+ */
+const FIRST_RECHECK = 10_000;
+const LAST_RECHECK = 3_600_000;
 
 export class Deployment {
   readonly #member: Member;
@@ -29,22 +36,45 @@ export class Deployment {
   #transferAt = 0;
   #transfers = 0;
   #transferId = 0;
+  #hasTransferFailed = false;
+  readonly #rechecks = new Map<string, { readonly at: number; readonly delay: number }>();
 
   constructor(member: Member, machine: Evaluation, version: number, announcements: Announcements) {
     this.#member = member;
     this.#machine = machine;
     this.#version = version;
     this.#announcements = announcements;
-    this.#uniqueIndexes = new UniqueIndexes(machine, announcements);
+    this.#uniqueIndexes = new UniqueIndexes(member, machine, announcements);
   }
 
   get #fits(): boolean {
+    if (this.#machine.conflict() !== null) return false;
     const { version } = this.#machine.head();
     return version === 0 || version === this.#version;
   }
 
   get hasPassed(): boolean {
-    return this.#machine.dryRun()?.status === 'passed';
+    return this.#machine.dryRun()?.status === 'passed' && this.#machine.conflict() === null;
+  }
+
+  /** What the other members are told of how this member's code differs from the rows. */
+  get differences(): Pick<TableFacts, 'edited' | 'hasConflict'> {
+    if (this.#machine.conflict() !== null) return { hasConflict: true };
+    const edited = this.#machine.indexes.check()?.edited;
+    return edited?.size ? { edited: [...edited] } : {};
+  }
+
+  /** A leader calls this with the indexes that another member has found edited. */
+  recheck(indexes: readonly string[]): void {
+    const { now } = this.#member;
+    for (const name of indexes) {
+      const last = this.#rechecks.get(name);
+      if (last !== undefined && now < last.at + last.delay) continue;
+      const isRepeat = last !== undefined && now < last.at + 2 * last.delay;
+      const delay = isRepeat ? Math.min(2 * last.delay, LAST_RECHECK) : FIRST_RECHECK;
+      this.#rechecks.set(name, { at: now, delay });
+      this.#machine.indexes.check()?.recheck(name);
+    }
   }
 
   get #maySwitch(): boolean {
@@ -71,6 +101,8 @@ export class Deployment {
   /** Null if it answers them. A later version does so by migrating the rows that it reads. */
   get whyNoQueries(): string | null {
     if (this.#fits || this.hasPassed) return null;
+    const conflict = this.#machine.conflict();
+    if (conflict !== null) return `This member runs no handler: ${conflict}.`;
     const { version } = this.#machine.head();
     const versions = `This member runs version ${this.#version} of the machine, and the rows have version ${version}.`;
     return version > this.#version
@@ -81,7 +113,9 @@ export class Deployment {
   #isOfMajority(version: number): boolean {
     const { id, raft } = this.#member;
     const isOwn = version === this.#version && isVoterIn(raft.configuration, id);
-    const others = this.#announcements.voters.filter((voter) => voter.version === version);
+    const others = this.#announcements.voters.filter(
+      (one) => one.version === version && !one.hasConflict,
+    );
     return others.length + Number(isOwn) >= this.#announcements.majority;
   }
 
@@ -96,8 +130,13 @@ export class Deployment {
     const switching = voters.filter(
       (one) => one.version > version && one.isReady && this.#isOfMajority(one.version),
     );
-    if (switching.length > 0) return switching;
-    if (!this.#fits) return voters.filter((one) => one.version === version);
+    if (switching.length > 0 && !this.#hasTransferFailed) return switching;
+    return [...switching, ...this.#fittingBetter(voters)];
+  }
+
+  #fittingBetter(voters: readonly Voter[]): Voter[] {
+    const { version } = this.#machine.head();
+    if (!this.#fits) return voters.filter((one) => one.version === version && !one.hasConflict);
     const unique = this.#uniqueIndexes;
     return unique.areKeptElsewhere ? voters.filter((one) => unique.keepsMore(one)) : [];
   }
@@ -106,6 +145,7 @@ export class Deployment {
   transferIfDue(): void {
     const member = this.#member;
     const { now: at, config } = member;
+    this.#uniqueIndexes.noteWait();
     if (at < this.#transferAt || this.#transferId !== 0) return;
     const successors = this.#successors();
     if (successors.length === 0) return;
@@ -117,9 +157,10 @@ export class Deployment {
   }
 
   /** Ends a request to the core, and returns whether it was this class's. */
-  ended(id: number): boolean {
+  ended(id: number, isRefused: boolean): boolean {
     if (id !== this.#transferId) return false;
     this.#transferId = 0;
+    this.#hasTransferFailed = isRefused;
     // Clients are refused during a transfer, so one that fails must leave time for them.
     if (this.#fits && !this.#uniqueIndexes.areKeptElsewhere)
       this.#transferAt = this.#member.now + 2 * this.#member.config.electionTimeoutMax;

@@ -60,6 +60,10 @@ export class Tables {
   #tickAt = Infinity;
   #tickId = 0;
   #notBefore = 0;
+  /**
+   * This is a copy, since a driver asks for announcements outside the loop, which reads the rows.
+   */
+  #differences: Deployment['differences'] = {};
 
   constructor(member: Member, options: TablesOptions) {
     const { machine, info, peers, wallClock, isFull } = options;
@@ -84,6 +88,7 @@ export class Tables {
       date: Math.max(0, Math.floor(wallClock())),
       isReady: this.#hasRows && this.#deployment.hasPassed,
       declared: machine.indexes.declared,
+      ...this.#differences,
     }));
   }
 
@@ -168,7 +173,10 @@ export class Tables {
   }
 
   runDue(at: number): void {
-    if (this.#announcements.dueAt <= at) this.#announcements.send();
+    if (this.#announcements.dueAt <= at) {
+      if (this.#hasRows) this.#differences = this.#deployment.differences;
+      this.#announcements.send();
+    }
     this.#budget.onTick(at);
     this.#hasTicked = true;
     this.#live.runDue(at);
@@ -234,6 +242,7 @@ export class Tables {
 
   onAbout(about: About, at: number): void {
     this.#announcements.note(about, at);
+    if (this.#isCurrentLeader) this.#deployment.recheck(about.machine?.tables?.edited ?? []);
   }
 
   forget(id: MemberId): void {
@@ -247,7 +256,8 @@ export class Tables {
 
   /** Ends a request to the core, and returns whether it came from here. */
   ended(id: number, isRefused: boolean): boolean {
-    if (id !== this.#tickId) return this.#deployment.ended(id) || this.#live.ended(id, isRefused);
+    if (id !== this.#tickId)
+      return this.#deployment.ended(id, isRefused) || this.#live.ended(id, isRefused);
     this.#tickId = 0;
     const { now, config } = this.#member;
     if (isRefused) this.#notBefore = now + config.heartbeatInterval;

@@ -46,6 +46,8 @@ export function checkRows(saved: TableMachine, { rows, spec }: TableMachine): Pr
     );
   const { version } = rows.head;
   if (saved.spec.version < version) return lowerVersion(saved.spec.version, version, false);
+  const conflict = saved.executor.conflictWith(saved.executor.catalogOf(rows));
+  if (conflict !== null) return misfit(`${conflict}.`, 'To keep the rows, do that and save again.');
 
   const { failure, invariants } = checkFit(
     saved,
@@ -64,8 +66,28 @@ export function checkRows(saved: TableMachine, { rows, spec }: TableMachine): Pr
     if (one.outcome !== 'broken') return [];
     return [`The invariant "${one.name}" does not hold. ${describeRows(one.rows, showValue)}`];
   });
-  if (broken.length === 0) return null;
+  if (broken.length === 0)
+    return unchecked(
+      invariants.flatMap(({ name, outcome }) => (outcome === 'timeout' ? name : [])),
+    );
   const problem = misfit(broken.join('\n'), remedy);
   // Without a new version this is only a warning, as the save may fix the bug that wrote the rows.
   return isSwitch ? problem : { ...problem, title: 'The rows break an invariant', isWarning: true };
+}
+
+function unchecked(invariants: readonly string[]): Problem | null {
+  if (invariants.length === 0) return null;
+  return {
+    ...misfit(
+      invariants
+        .map(
+          (name) =>
+            `The invariant "${name}" takes more than a second, or needs an index that is not built yet.`,
+        )
+        .join('\n'),
+      'The next save tries again.',
+    ),
+    title: 'An invariant could not be checked on the rows',
+    isWarning: true,
+  };
 }

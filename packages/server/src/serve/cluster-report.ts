@@ -11,7 +11,7 @@ import {
   ask,
   type ClusterView,
   combineAnswers,
-  divergedIds,
+  isWell,
   type MemberRow,
   machineLabel,
   nameOf,
@@ -60,7 +60,7 @@ export class ClusterReporter {
     const rows = reportRows(view);
     return {
       title: title(view),
-      isWell: view.leader !== null && view.hasMajority && divergedIds(view).length === 0,
+      isWell: isWell(view),
       hasWarnings: lines.length > 0,
       advice: lines,
       self: { name, clusterId, version, uptime },

@@ -15,6 +15,7 @@ import {
 import { withLocalCommands } from '#support/shell';
 import type { ClusterReport } from '#viewer';
 import { describeLag } from '../lag.ts';
+import { blocksWrites } from '../problems-of.ts';
 import type { BackupMetrics } from './backup-schedule.ts';
 import type { Answer, FromThread, ToThread } from './http-thread.ts';
 import type { MonitoredMember } from './monitored-member.ts';
@@ -150,6 +151,8 @@ export function whyNotReady(node: RunningNode): string | null {
   const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding, rows } = status;
   if (damaged !== null) return damaged;
   if (founding !== null) return founding;
+  const problem = status.problems?.find((one) => blocksWrites(one) || one.code === 'INDEX_DIFFERS');
+  if (problem !== undefined) return problem.sentence;
   if (leader === 0) return 'no leader is known';
   if (!configuration.members.some((member) => member.id === id)) {
     return 'this member is not yet in the configuration of the cluster';

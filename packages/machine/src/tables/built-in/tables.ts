@@ -45,6 +45,8 @@ const NO_DECLARATIONS: Declarations = {
   version: 0,
   tables: [],
   fields: [],
+  renamed: new Map(),
+  removed: [],
   initialFields: new Uint8Array(0),
   migrations: new Map(),
 };

@@ -1,4 +1,4 @@
-/** Compares the indexes of this member's code with those of the applied rows. */
+/** Compares the indexes and fields of this member's code with those of the applied rows. */
 import type { Evaluation } from 'seedraft/replica';
 import type { AppliedRows } from '../rows/applied-rows.ts';
 import type { Catalog } from '../transactions/catalog.ts';
@@ -16,6 +16,8 @@ export class DeployedIndexes implements Port {
   #check!: IndexCheck;
   /** The unique indexes of the catalog. They are cached, since a leader asks after each input. */
   #recorded: readonly (readonly [table: string, index: string])[] | null = null;
+  /** This is cached for the same reason. It is undefined until it is computed. */
+  #conflict: string | null | undefined;
 
   constructor(supervised: Supervised, onCleared: () => void) {
     this.#supervised = supervised;
@@ -27,7 +29,12 @@ export class DeployedIndexes implements Port {
   open(applied: AppliedRows): void {
     this.#applied = applied;
     this.#check = new IndexCheck(this.#supervised, applied, this.#onCleared);
+    this.#forgetCatalog();
+  }
+
+  #forgetCatalog(): void {
     this.#recorded = null;
+    this.#conflict = undefined;
   }
 
   readonly droppedBy = (declared: readonly string[]): readonly string[] => {
@@ -40,9 +47,21 @@ export class DeployedIndexes implements Port {
       .map(([, index]) => index);
   };
 
+  conflict(): string | null {
+    const { executor } = this.#supervised;
+    const { version } = this.#applied.head;
+    if (version === 0 || version > executor.declarations.version) return null;
+    if (this.#conflict === undefined)
+      this.#conflict = executor.conflictWith(executor.catalogOf(this.#applied));
+    return this.#conflict;
+  }
+
+  #hasOwnVersion(): boolean {
+    return this.#applied.head.version === this.#supervised.executor.declarations.version;
+  }
+
   check(): IndexCheck | null {
-    const { version } = this.#supervised.executor.declarations;
-    return this.#applied.head.version === version ? this.#check : null;
+    return this.#hasOwnVersion() && this.conflict() === null ? this.#check : null;
   }
 
   noteLeader(isSelf: boolean): void {
@@ -51,8 +70,8 @@ export class DeployedIndexes implements Port {
 
   /** Call this after a change is applied. `before` is the old catalog if the change replaced it. */
   noteChange(change: readonly unknown[], before: Catalog | null): void {
-    if (before !== null) this.#recorded = null;
-    this.check()?.noteChange(change, before);
+    if (before !== null) this.#forgetCatalog();
+    if (this.#hasOwnVersion()) this.#check.noteChange(change, before);
   }
 }
 

@@ -1,11 +1,13 @@
 /**
- * Deletes a table that the definition no longer declares. Each command deletes one batch of rows.
+ * Deletes a table or field that the definition no longer declares. Each command deletes one batch
+ * of rows.
  */
 import { decodeOrThrow, encode } from 'seedraft/codec';
 import { type Rejection, reject } from '../../rejection.ts';
 import { AFTER } from '../rows/keys.ts';
 import { CATALOG, layoutOf } from '../rows/layout.ts';
-import { decodeCatalog, recordOf } from '../transactions/catalog.ts';
+import { type Catalog, decodeCatalog, recordOf, withFields } from '../transactions/catalog.ts';
+import { lackedFields } from '../transactions/fields.ts';
 import { decodeStored } from '../transactions/stored-row.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 
@@ -23,12 +25,11 @@ export interface DroppedRows {
 /** Each command leaves a consistent table, in case a rollback declares it again. */
 export function dropRows(transaction: Transaction, table: string): DroppedRows | Rejection {
   const { declarations, maxBytes } = transaction.context;
-  if (declarations.tables.some(({ name }) => name === table)) {
-    const remedy = 'Remove it from state(), and deploy that to every member first';
-    return reject('INVALID_INPUT', `the leader still declares the table ${table}. ${remedy}`);
-  }
+  if (declarations.tables.some(({ name }) => name === table))
+    return stillDeclared(`table ${table}`);
   // An earlier command of this entry may have changed the catalog.
   const catalog = decodeCatalog(transaction.read(CATALOG));
+  if (catalog.fields.includes(table)) return dropField(transaction, catalog, table);
   if (recordOf(catalog, table) === undefined)
     return reject('INVALID_INPUT', `there is no table ${table}`);
 
@@ -62,4 +63,24 @@ export function dropRows(transaction: Transaction, table: string): DroppedRows |
     tables: catalog.tables.filter(({ name }) => name !== table),
   });
   return { deleted, left: 0 };
+}
+
+function dropField(
+  transaction: Transaction,
+  catalog: Catalog,
+  field: string,
+): DroppedRows | Rejection {
+  const lacked = lackedFields(transaction.context.declarations, catalog);
+  if (!lacked.includes(field)) return stillDeclared(`field ${field}`);
+  const isOther = (name: string): boolean => name !== field;
+  delete transaction.fields()[field];
+  transaction.writeCatalog(
+    withFields(catalog, catalog.fields.filter(isOther), lacked.filter(isOther)),
+  );
+  return { deleted: 0, left: 0 };
+}
+
+function stillDeclared(what: string): Rejection {
+  const remedy = 'Remove it from state(), and deploy that to every member first';
+  return reject('INVALID_INPUT', `the leader still declares the ${what}. ${remedy}`);
 }

@@ -114,8 +114,12 @@ export class DryRun {
 
   /** The scan has priority over newly written rows, which under load may never stop arriving. */
   #tryNext(job: Job, maxBytes: number): Outcome | null {
-    const [position] = this.#positions;
-    const [written] = this.#written;
+    const { executor } = this.#supervised;
+    // A conflict fails every task, and is reported for the fields instead of some row.
+    const hasConflict =
+      this.rows === 0 && executor.conflictWith(executor.catalogOf(this.#applied)) !== null;
+    const [position] = hasConflict ? [] : this.#positions;
+    const [written] = hasConflict ? [FIELDS] : this.#written;
     const name = position
       ? this.#applied.seek(position.from, position.table.layout.rows + AFTER, false)
       : written;
@@ -128,7 +132,7 @@ export class DryRun {
     const task = this.#taskFor(name, position);
     this.#task = task;
     const { outcome } = job.run(task, () =>
-      this.#supervised.executor.run(task, { view: this.#applied, maxBytes, changedIndexes: NONE }),
+      executor.run(task, { view: this.#applied, maxBytes, changedIndexes: NONE }),
     );
     // The position does not advance past a failed row, since a hard stop could lose the failure.
     if (outcome.failure !== null) return outcome;

@@ -10,6 +10,7 @@ import { CATALOG, type RowView } from '../rows/layout.ts';
 import { declarationsOf, stateFor } from '../state.ts';
 import { type Catalog, decodeCatalog } from '../transactions/catalog.ts';
 import type { Declarations } from '../transactions/declarations.ts';
+import { describeConflict } from '../transactions/fields.ts';
 import { isSameBytes } from '../transactions/stored-row.ts';
 import { type Change, Transaction, type TransactionContext } from '../transactions/transaction.ts';
 import { classifyFailure, type Failure } from './failure.ts';
@@ -81,6 +82,7 @@ export class Executor {
   readonly #state: object;
   #running: Transaction | null = null;
   #catalog = { bytes: undefined as Uint8Array | undefined, decoded: decodeCatalog(undefined) };
+  #compared: { readonly catalog: Catalog; readonly conflict: string | null } | null = null;
 
   /** `initial` is what `state()` has returned. Throws TypeError. */
   constructor(spec: Spec, initial: object) {
@@ -98,6 +100,13 @@ export class Executor {
     if (!isSameBytes(bytes, this.#catalog.bytes))
       this.#catalog = { bytes, decoded: decodeCatalog(bytes) };
     return this.#catalog.decoded;
+  }
+
+  /** Explains why this code must not run on rows with this catalog, or returns null. */
+  conflictWith(catalog: Catalog): string | null {
+    if (this.#compared?.catalog !== catalog)
+      this.#compared = { catalog, conflict: describeConflict(this.declarations, catalog) };
+    return this.#compared.conflict;
   }
 
   /** Throws MemberStopped if a row is damaged, even if the handler catches the error. */
@@ -123,7 +132,8 @@ export class Executor {
   #transact(task: Task, transaction: Transaction): Outcome {
     this.#running = transaction;
     try {
-      if (task.kind !== 'bookkeeping') assertSameKinds(transaction.context);
+      const conflict = this.conflictWith(transaction.context.catalog);
+      if (conflict !== null && task.kind !== 'bookkeeping') throw new TypeError(conflict);
       const returned = this.#call(task, transaction);
 
       const answer = isAnswered(task) ? answerFor(returned) : null;
@@ -161,17 +171,6 @@ export class Executor {
     this.#running?.close();
     this.#running = null;
   }
-}
-
-/** Throws if a table has become a field or the reverse, since its data would seem to be lost. */
-function assertSameKinds({ declarations, catalog }: TransactionContext): void {
-  const name =
-    declarations.tables.find(({ name }) => catalog.fields.includes(name))?.name ??
-    catalog.tables.find(({ name }) => declarations.fields.includes(name))?.name;
-  if (name === undefined) return;
-  throw new TypeError(
-    `state.${name} cannot change between a table and another field: give the new one another name, and move the data by a command`,
-  );
 }
 
 const answerFor = (returned: unknown): Answer =>

@@ -2,7 +2,8 @@
  * Detects an index whose function was edited without a new version, by recomputing the index
  * entries of stored rows. Comparing the function's source would not work: it may call other
  * functions, and a bundler rewrites it. The member does not use an edited index, and rebuilds it
- * when it is the leader.
+ * when it is the leader. A function that throws or hangs for a stored row counts as edited, since
+ * the one that indexed the row did not.
  *
  * All rows are checked once after the member starts or an index is built. The first rows that
  * another member writes as leader are checked too, since that member may run different code.
@@ -26,7 +27,7 @@ const WRITES_PER_LEADER = 10_000;
 /** Commands wait for the check for at most this many ms of CPU time after each change of leader. */
 const MAX_URGENT_TIME = 500;
 const ROWS_PER_STEP = 500;
-/** The check gives up after this many consecutive timeouts, since each one blocks the member. */
+/** An index fails the check after this many timeouts at one row. */
 const MAX_TIMEOUTS = 3;
 const NONE: ReadonlySet<string> = new Set();
 
@@ -51,6 +52,8 @@ export class IndexCheck {
   #isLeader = false;
   #writesLeft = WRITES_PER_LEADER;
   #timeouts = 0;
+  /** The index and the row that are being checked, which a timeout is blamed on. */
+  #current: readonly [index: string, row: string] | null = null;
   #urgentTime = 0;
 
   /** `onCleared` is called when an index no longer counts as edited. */
@@ -64,7 +67,7 @@ export class IndexCheck {
   }
 
   get hasWork(): boolean {
-    return this.#timeouts < MAX_TIMEOUTS && this.#scans.size + this.#written.size > 0;
+    return this.#scans.size + this.#written.size > 0;
   }
 
   get isUrgent(): boolean {
@@ -110,6 +113,22 @@ export class IndexCheck {
     }
   }
 
+  recheck(name: string): void {
+    const table = this.#tables.find((one) =>
+      one.indexes.some((index) => nameOfIndex(one, index) === name),
+    );
+    if (table === undefined) return;
+    this.#rebuilt.delete(name);
+    // The sample counts as taken, so that commands do not wait for this scan.
+    if (!this.#scans.has(table))
+      this.#scans.set(table, { from: table.layout.rows, rows: SAMPLED_ROWS });
+  }
+
+  #markEdited(index: string, row: string): void {
+    this.#witnesses.set(index, row);
+    this.edited.add(index);
+  }
+
   #beginScan(table: TableDeclaration): void {
     this.#scans.set(table, { from: table.layout.rows, rows: 0 });
   }
@@ -130,12 +149,18 @@ export class IndexCheck {
     const timeout = this.#supervised.runJob(budget, null, (job) => {
       for (let count = 0; count < ROWS_PER_STEP && this.hasWork; count += 1) {
         this.#checkNext(job);
+        this.#current = null;
+        this.#timeouts = 0;
         if (!job.hasBudget || isUrgent !== this.isUrgent) return;
       }
     });
-    if (isUrgent) this.#urgentTime += supervisor.cpuTime() - cpuTime;
-    if (timeout === null) this.#timeouts = 0;
-    else if (!isPostponed(timeout.outcome)) this.#timeouts += 1;
+    // Commands must not stop waiting before a function that hangs has been found out.
+    if (isUrgent && timeout === null) this.#urgentTime += supervisor.cpuTime() - cpuTime;
+    if (timeout !== null && !isPostponed(timeout.outcome)) this.#timeouts += 1;
+    if (this.#timeouts >= MAX_TIMEOUTS && this.#current !== null) {
+      this.#markEdited(...this.#current);
+      this.#timeouts = 0;
+    }
     if (this.edited.size > known) supervisor.onMigration?.();
   }
 
@@ -167,17 +192,19 @@ export class IndexCheck {
     if (indexes.length === 0) return false;
 
     const id = row.slice(table.layout.rows.length);
+    let isDecoded = false;
     const run: Task['run'] = (_, transaction) => {
       const rows = transaction.table(table);
       const cell = rows.cellAt(id);
-      const entries = rows.entriesOf(cell);
+      if (!cell.isThere) return;
       for (const index of indexes) {
-        if (hasSameEntries(index, entries, cell.entries)) continue;
-        this.#witnesses.set(nameOfIndex(table, index), row);
-        this.edited.add(nameOfIndex(table, index));
+        this.#current = [nameOfIndex(table, index), row];
+        rows.valueOf(cell);
+        isDecoded = true;
+        if (!hasSameEntries(index, rows.entriesOf(cell, index), cell.entries))
+          this.#markEdited(...this.#current);
       }
     };
-    // An exception from an index function is ignored here. Commands that write the row report it.
     const task: Task = {
       kind: 'dry run',
       name: table.name,
@@ -186,13 +213,16 @@ export class IndexCheck {
       mode: 'read',
       run,
     };
-    job.run(task, () =>
+    const { outcome } = job.run(task, () =>
       executor.run(
         task,
         { view: this.#applied, maxBytes: Infinity, changedIndexes: NONE },
         catalog,
       ),
     );
-    return true;
+    // If `migrate` throws, the migration reports the row, and indexes it anew once it can.
+    if (outcome.failure === null || !isDecoded) return true;
+    this.#markEdited(...this.#current!);
+    return this.#check(job, table, row);
   }
 }

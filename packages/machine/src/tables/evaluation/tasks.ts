@@ -8,6 +8,7 @@ import {
   nameOfIndex,
   type TableDeclaration,
 } from '../transactions/declarations.ts';
+import { areFieldsRecorded, withDeclaredFields } from '../transactions/fields.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { Emitter } from './emitter.ts';
 import type { Task } from './executor.ts';
@@ -42,7 +43,8 @@ export function migrationTask(table: TableDeclaration, id: string, time: number)
 }
 
 /** Whether the catalog has this version, all its fields and tables, and exactly their indexes. */
-export function isRecorded({ version, fields, tables }: Declarations, catalog: Catalog): boolean {
+export function isRecorded(declarations: Declarations, catalog: Catalog): boolean {
+  const { version, tables } = declarations;
   const hasIndexes = ({ name, indexes }: TableDeclaration): boolean => {
     const recorded = recordOf(catalog, name)?.indexes;
     const isRecorded = (index: (typeof indexes)[number]): boolean =>
@@ -51,7 +53,7 @@ export function isRecorded({ version, fields, tables }: Declarations, catalog: C
   };
   return (
     version === catalog.version &&
-    fields.every((name) => catalog.fields.includes(name)) &&
+    areFieldsRecorded(declarations, catalog) &&
     tables.every(hasIndexes)
   );
 }
@@ -67,13 +69,9 @@ export function needsRebuild({ tables }: Catalog, changedIndexes: ReadonlySet<st
 export function catalogTask(time: number): Task {
   const run: Task['run'] = (_, transaction) => {
     const { declarations, catalog } = transaction.context;
-    const { version, fields, tables } = declarations;
+    const { version, tables } = declarations;
     transaction.fields();
-    let next: Catalog = {
-      ...catalog,
-      version,
-      fields: [...new Set([...catalog.fields, ...fields])],
-    };
+    let next: Catalog = { ...withDeclaredFields(declarations, catalog), version };
     for (const record of catalog.tables) {
       // A table that the code no longer declares takes the new version without being migrated.
       if (record.version === catalog.version) next = withRecord(next, { ...record, version });

@@ -6,6 +6,7 @@ import { AFTER, decodeKey, type Key } from '../rows/keys.ts';
 import { FIELDS } from '../rows/layout.ts';
 import { recordOf } from '../transactions/catalog.ts';
 import type { TableDeclaration } from '../transactions/declarations.ts';
+import { storedNamesOf } from '../transactions/fields.ts';
 import { decodeStored, isSameBytes } from '../transactions/stored-row.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { lostValues } from './lost-values.ts';
@@ -68,12 +69,12 @@ export function previewMigration(
     return preview;
   };
 
-  const ofField = (name: string): Preview => {
+  const ofField = (name: string, storedName: string): Preview => {
     const preview = begin(name, true);
     const stored = decodeWritten(decodeStored(view.get(FIELDS)!).value) as Record<string, unknown>;
-    const encoded = (all: typeof stored): Uint8Array => encodeRow(all[name], Infinity, () => name)!;
+    const encoded = (value: unknown): Uint8Array => encodeRow(value, Infinity, () => name)!;
     inspect('', (transaction) =>
-      add(preview, null, encoded(stored), encoded(transaction.fields())),
+      add(preview, null, encoded(stored[storedName]), encoded(transaction.fields()[name])),
     );
     return preview;
   };
@@ -84,7 +85,9 @@ export function previewMigration(
     .sort((one, other) => (one.layout.rows < other.layout.rows ? -1 : 1));
   return [
     ...stored.map(ofTable),
-    ...fields.filter((name) => catalog.fields.includes(name)).map(ofField),
+    ...fields.flatMap((name) =>
+      storedNamesOf(executor.declarations, catalog, name).map((one) => ofField(name, one)),
+    ),
   ];
 }
 

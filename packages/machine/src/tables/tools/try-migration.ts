@@ -4,6 +4,7 @@ import { type CommittedRows, DryRun } from '../evaluation/dry-run.ts';
 import type { Executor } from '../evaluation/executor.ts';
 import { Supervised } from '../evaluation/supervised.ts';
 import type { TableMachine } from '../machine.ts';
+import { lackedFields } from '../transactions/fields.ts';
 import type { TimeLimit } from './in-time.ts';
 import { SnapshotRows } from './snapshot-rows.ts';
 
@@ -36,7 +37,8 @@ export function tryMigration(
   const onHardStop = (): void => void rows.rewind();
   const { dryRun, failure } = performDryRun(executor, rows, { maxBytes, limit, onHardStop });
 
-  const { tables, fields } = executor.catalogOf(rows);
+  const catalog = executor.catalogOf(rows);
+  const { tables } = catalog;
   const { declarations } = executor;
   const built = tables.flatMap(({ name, indexes }) =>
     indexes.filter(({ isBuilt }) => isBuilt).map((index) => `${name}.${index.name}`),
@@ -49,7 +51,7 @@ export function tryMigration(
       ...tables
         .map(({ name }) => name)
         .filter((name) => !declarations.tables.some((one) => one.name === name)),
-      ...fields.filter((name) => !declarations.fields.includes(name)),
+      ...lackedFields(declarations, catalog),
     ],
   };
 }

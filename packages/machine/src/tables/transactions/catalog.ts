@@ -25,6 +25,8 @@ export interface Catalog {
   readonly version: number;
   /** Fields and tables stay when a deployment drops them, so that a rollback finds them. */
   readonly fields: readonly string[];
+  /** Those of the fields that the last leader did not declare. It is absent if there are none. */
+  readonly unusedFields?: readonly string[];
   readonly tables: readonly TableRecord[];
 }
 
@@ -44,6 +46,14 @@ export function withRecord(catalog: Catalog, record: TableRecord): Catalog {
   const at = catalog.tables.findIndex(({ name }) => name === record.name);
   const tables = at === -1 ? [...catalog.tables, record] : catalog.tables.with(at, record);
   return { ...catalog, tables };
+}
+
+export function withFields(
+  { unusedFields: _, ...catalog }: Catalog,
+  fields: readonly string[],
+  unusedFields: readonly string[],
+): Catalog {
+  return { ...catalog, fields, ...(unusedFields.length > 0 && { unusedFields }) };
 }
 
 export function isIndexBuilt(catalog: Catalog, table: string, index: string): boolean {

@@ -34,6 +34,10 @@ export interface Declarations {
   readonly version: number;
   readonly tables: readonly TableDeclaration[];
   readonly fields: readonly string[];
+  /** The current name of each renamed field, by its earlier name. */
+  readonly renamed: ReadonlyMap<string, string>;
+  /** The fields that the definition says it has removed. */
+  readonly removed: readonly string[];
   /** The initial values of the fields, as one encoded object. */
   readonly initialFields: Uint8Array;
   /** The migration functions, by the name of their table or field. */

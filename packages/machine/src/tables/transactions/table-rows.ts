@@ -330,9 +330,10 @@ export class TableRows {
     }
   }
 
-  #indexKeysOf(cell: Cell, value: unknown): unknown[] {
+  #indexKeysOf(cell: Cell, value: unknown, only?: IndexDeclaration): unknown[] {
     cell.key ??= decodeKey(cell.id);
-    return this.#table.indexes.map(({ keyOf, isMulti }) => {
+    return this.#table.indexes.map(({ name, keyOf, isMulti }) => {
+      if (only !== undefined && only.name !== name) return undefined;
       const returned = keyOf(value, cell.key!);
       return isMulti && returned instanceof Set ? [...returned] : returned;
     });
@@ -370,10 +371,10 @@ export class TableRows {
     return [...entries].sort();
   }
 
-  /** Computes the index entries for the row's current value. */
-  entriesOf(cell: Cell): readonly string[] {
+  /** Computes the index entries for the row's current value, in all indexes or `only` in one. */
+  entriesOf(cell: Cell, only?: IndexDeclaration): readonly string[] {
     if (!cell.isThere || this.#table.indexes.length === 0) return [];
-    return this.#entriesOf(cell, this.#indexKeysOf(cell, this.valueOf(cell)));
+    return this.#entriesOf(cell, this.#indexKeysOf(cell, this.valueOf(cell), only));
   }
 
   // --- the commit

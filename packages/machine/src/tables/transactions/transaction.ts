@@ -8,6 +8,7 @@ import { CATALOG, countStep, EMPTY, FIELDS, type RowView, type Write } from '../
 import { Overlay } from '../rows/overlay.ts';
 import { type Catalog, encodeCatalog } from './catalog.ts';
 import { type Declarations, migrated, type TableDeclaration } from './declarations.ts';
+import { type Fields, renameFields, storedNamesOf } from './fields.ts';
 import * as limits from './limits.ts';
 import type { Scan } from './range.ts';
 import { decodeStored, encodeStored, isSameBytes } from './stored-row.ts';
@@ -34,8 +35,6 @@ export interface Change {
   /** The bytes that the writes add to the state. */
   readonly growth: number;
 }
-
-type Fields = Record<string, unknown>;
 
 /** What CBOR adds to the name and the value of a write, at most. */
 const WRITE_OVERHEAD = 8;
@@ -78,10 +77,11 @@ export class Transaction {
     this.assertOpen();
     this.#assertInTime();
     if (this.#fields !== null) return this.#fields.value;
-    const { version, migrations, fields, initialFields } = this.context.declarations;
+    const { version, migrations, fields, renamed, initialFields } = this.context.declarations;
     const bytes = this.read(FIELDS);
     const stored = bytes && decodeStored(bytes);
-    const value = (stored ? decodeWritten(stored.value) : {}) as Fields;
+    let value = (stored ? decodeWritten(stored.value) : {}) as Fields;
+    if (renamed.size > 0) value = renameFields(value, (name) => renamed.get(name));
 
     const isEarlier = stored !== undefined && stored.version < version;
     let initial: Fields | undefined;
@@ -204,6 +204,12 @@ export class Transaction {
     this.write(CATALOG, encodeCatalog(catalog), this.read(CATALOG)?.length);
   }
 
+  #underStoredNames(fields: Fields): Fields {
+    const { declarations, catalog } = this.context;
+    if (declarations.renamed.size === 0 || declarations.version > catalog.version) return fields;
+    return renameFields(fields, (name) => storedNamesOf(declarations, catalog, name)[0]);
+  }
+
   commit(): Change {
     this.assertOpen();
     for (const rows of this.#tables.values()) rows.commit();
@@ -212,7 +218,7 @@ export class Transaction {
       const { version } = this.context.declarations;
       const bytes = encodeStored({
         version,
-        value: this.encode(fields, () => 'state'),
+        value: this.encode(this.#underStoredNames(fields), () => 'state'),
         entries: [],
       });
       if (!isSameBytes(bytes, before)) this.write(FIELDS, bytes, before?.length);

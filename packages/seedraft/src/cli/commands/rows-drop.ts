@@ -1,5 +1,6 @@
-/** `seedraft rows drop`: deletes a table that the definition no longer declares. */
+/** `seedraft rows drop`: deletes a table or field that the definition no longer declares. */
 import type { Client } from 'seedraft/client';
+import type { MemberStatus } from 'seedraft/wire';
 import { type DroppedRows, dropRequest, RejectedError, resultOf, sendUntilRun } from '#machine';
 import { ask } from '#server/cluster-view';
 import { sanitizeLine } from '#support/escape';
@@ -11,9 +12,9 @@ import { addConnectOptions, type ConnectFlags, withClient } from '../shared/conn
 export function addRowsDrop(rows: CliCommand): void {
   rows
     .command('drop')
-    .summary('delete a table that the machine no longer declares')
+    .summary('delete a table or field that the machine no longer declares')
     .description(
-      'Deletes a table with all its rows, for good. It refuses a table that a running member ' +
+      'Deletes a table with all its rows, or a field, for good. It refuses one that a running member ' +
         'still declares. Requires the admin role. If it is interrupted, run it again.',
     )
     .argument('<table>')
@@ -21,33 +22,51 @@ export function addRowsDrop(rows: CliCommand): void {
     .examples(['rows drop drafts', 'after drafts was removed from state() on every member'])
     .runs((table: string, flags: ConnectFlags) =>
       withClient(flags, async (client, timeout) => {
-        await assertUndeclared(client, table, timeout);
-        return drop(client, table, timeout);
+        const status = await client.status();
+        const kind = status.rows?.fields?.includes(table) ? 'field' : 'table';
+        await assertUndeclared(client, status, table, timeout);
+        return drop(client, kind, table, timeout);
       }),
     );
 }
 
 /** During a deployment that adds a table, the leader may be the only member that lacks it. */
-async function assertUndeclared(client: Client, table: string, timeout: number): Promise<void> {
-  const first = await client.status();
+async function assertUndeclared(
+  client: Client,
+  first: MemberStatus,
+  table: string,
+  timeout: number,
+): Promise<void> {
   if (first.rows === undefined) throw new UsageError('the machine of this cluster has no tables.');
   const others = first.configuration.members.filter(
     ({ id, clientAddress }) => id !== first.id && clientAddress !== '',
   );
   const answers = await Promise.all(others.map((one) => ask(client, one.clientAddress, timeout)));
-  for (const { id, rows } of [first, ...answers.flatMap(({ status }) => status ?? [])]) {
+  // Only a refused connection shows that a member is not running.
+  const silent = answers.find((one) => one.status === null && one.systemCode !== 'ECONNREFUSED');
+  if (silent !== undefined)
+    throw new UsageError(
+      `the member at ${sanitizeLine(silent.address)} does not answer, and may still declare ${sanitizeLine(table)}. Run this again once it answers, or is removed from the cluster.`,
+    );
+  const statuses = [first, ...answers.flatMap(({ status }) => status ?? [])];
+  const isField = statuses.some(({ rows }) => rows?.fields?.includes(table));
+  for (const { id, rows } of statuses) {
     if (rows?.differences === undefined)
       throw new UsageError(`member ${id} cannot drop tables. Upgrade it to seedraft 0.5.0 first.`);
-    const exists = rows.tables.some(({ name }) => name === table);
-    if (!exists || rows.differences.lackedTables.includes(table)) continue;
+    const lacked = rows.differences[isField ? 'lackedFields' : 'lackedTables'];
+    if (lacked === undefined)
+      throw new UsageError(`member ${id} cannot drop fields. Upgrade its seedraft first.`);
+    const exists = rows.fields?.includes(table) || rows.tables.some(({ name }) => name === table);
+    if (!exists || lacked.includes(table)) continue;
     throw new UsageError(
-      `member ${id} still declares the table ${sanitizeLine(table)}. Remove it from state(), and deploy that to every member first.`,
+      `member ${id} still declares the ${isField ? 'field' : 'table'} ${sanitizeLine(table)}. Remove it from state(), and deploy that to every member first.`,
     );
   }
 }
 
 async function drop(
   client: Client,
+  kind: 'table' | 'field',
   table: string,
   timeout: number,
 ): ReturnType<Parameters<typeof withClient>[1]> {
@@ -67,6 +86,8 @@ async function drop(
     remark(`error: ${code}: ${message}. Run the command again to delete the remaining rows.`);
     return { text: '', json: { table, rows, error: { code, message } }, code: EXIT.missing };
   }
+  if (kind === 'field')
+    return { text: `Dropped the field ${sanitizeLine(table)}.`, json: { field: table } };
   const counted = rows === 1 ? '1 row' : `${rows.toLocaleString('en')} rows`;
   return { text: `Dropped ${sanitizeLine(table)} with ${counted}.`, json: { table, rows } };
 }

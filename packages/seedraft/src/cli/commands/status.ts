@@ -13,6 +13,7 @@ import {
   combineAnswers,
   divergedIds,
   hostLine,
+  isWell,
   levelLine,
   machineLine,
   nameOf,
@@ -42,7 +43,7 @@ export function addStatus(program: CliCommand): void {
     .command('status')
     .description(
       'Queries every member and shows why any is unreachable. Unknown values are shown as ?. ' +
-        'Exits with 1 if there is no leader, no majority of the voters answers, or states differ.',
+        'Exits with 1 if there is no leader, no majority of the voters answers, nothing can be written, or states differ.',
     )
     .use((command) => addConnectOptions(command, `${DEFAULT_TIMEOUT}, and 2s for each member`))
     .runs((given: Partial<ConnectFlags>) => {
@@ -69,11 +70,10 @@ async function status(client: Client, flags: ConnectFlags, within: number) {
     ...rowsLines(seen),
     ...advice(seen, startLine).map(sanitize),
   ];
-  const isWell = seen.leader !== null && seen.hasMajority && divergedIds(seen).length === 0;
   return {
     text: wrap(lines.join('\n')),
     json: asJson(seen),
-    code: isWell ? EXIT.pass : EXIT.missing,
+    code: isWell(seen) ? EXIT.pass : EXIT.missing,
   };
 }
 

@@ -44,6 +44,8 @@ interface Parts {
   readonly slowTasks: { checks: number };
 }
 
+const CHECK_OF_FIELDS: Task = { kind: 'catalog', name: '', time: 0, mode: 'read', run() {} };
+
 export class TableMember extends TableMachine implements DatedTimers, HostedMachine {
   readonly #reference: TableReference;
   readonly #effects: Effects;
@@ -59,6 +61,8 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   #maxBytes = Infinity;
   /** Until this date, due timers may be waiting for a retry. */
   #retriesUntil = -Infinity;
+  /** The true time of the last change, or of the boot. */
+  #writtenAt = 0;
 
   constructor({ reference, effects, results, slowTasks }: Parts, version: Version) {
     super(version.spec, version.spec.state());
@@ -75,7 +79,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     this.executor.around = (task, run) =>
       this.#slow?.around(task, () => this.#around(task, run)) ?? this.#around(task, run);
 
-    const { evaluate, query, write, live, effects: runner } = this.evaluation;
+    const { evaluate, query, write, conflict, live, effects: runner } = this.evaluation;
     const checked: Partial<Evaluation> = {
       evaluate: (proposals, context) => {
         this.#maxBytes = context.maxBytes - NUMBER_BYTES;
@@ -100,9 +104,20 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
         const [number, change] = numbered as [number, unknown];
         reference.follow(number, change, index, this.#host);
         write(change, index);
+        this.#writtenAt = this.#now();
         if (live.size === 0) return;
         this.#subscribers.written(change as unknown[]);
         if (!live.isDue(index)) this.#subscribers.settle(index);
+      },
+      // A member with a conflict runs no task that could fail, and would only seem to be stuck.
+      conflict: () => {
+        const found = conflict();
+        if (found !== null && !version.isEarlier)
+          reference.judge.checkFailure(version, CHECK_OF_FIELDS, {
+            kind: 'error',
+            thrown: new TypeError(found),
+          });
+        return found;
       },
       effects: {
         ...runner,
@@ -119,6 +134,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
 
   connect(host: MachineHost): void {
     this.#host = host;
+    this.#writtenAt = this.#now();
     this.#slow = host.time && new SlowHandlers(host.name, host.time, this.#slowTasks);
     this.evaluation.supervise({
       ...UNSUPERVISED,
@@ -126,6 +142,10 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
       wake: () => host.wake(),
       propose: (command, done) => host.propose(command, done),
     });
+  }
+
+  #now(): number {
+    return this.#host.time?.now() ?? 0;
   }
 
   get #place(): Place {
@@ -213,7 +233,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
       return outcome;
     }
     if (task.kind === 'catalog' && task.name === '')
-      checkUniqueIndexes(this.#host, this.rows, outcome.writes);
+      checkUniqueIndexes(this.#host, this.rows, outcome.writes, this.#now() - this.#writtenAt);
 
     const changedIndexes = this.#changedIndexes;
     this.#ran.set(task, { task, outcome, seed, maxBytes: this.#maxBytes, changedIndexes });

@@ -4,14 +4,18 @@ import { BrokenRule, type MachineHost, msg, ref } from '#simulator';
 
 /** The leader knows a voter to be running if it has heard from it within this many ms. */
 const HEARD_WITHIN = 2500;
+/** A voter gets at least these ms to take over. */
+const TAKEOVER_WITHIN = 3000;
 
 /**
- * `writes` come from the task that updates the catalog, and `rows` are the leader's applied rows.
+ * `writes` come from the task that updates the catalog, and `rows` are the leader's applied rows,
+ * which last changed `idleFor` ms ago.
  */
 export function checkUniqueIndexes(
   host: MachineHost,
   rows: RowView,
   writes: readonly Write[],
+  idleFor: number,
 ): void {
   const written = writes.find(([name]) => name === CATALOG)?.[1];
   if (!written) return;
@@ -20,12 +24,18 @@ export function checkUniqueIndexes(
   const kept = listUnique(after);
   const dropped = listUnique(before).filter((name) => !kept.includes(name));
 
-  for (const { from, machine } of host.votersHeard(HEARD_WITHIN)) {
-    const index = dropped.find((name) => machine?.tables?.declared?.includes(name));
-    if (index === undefined || machine!.version !== before.version) continue;
+  for (const index of dropped) {
+    const declaring = host
+      .votersHeard(HEARD_WITHIN)
+      .filter(
+        ({ machine }) =>
+          machine?.version === before.version && machine.tables?.declared?.includes(index),
+      );
+    const isMinority = 2 * declaring.length <= host.votersHeard(Infinity).length;
+    if (declaring.length === 0 || (isMinority && idleFor >= TAKEOVER_WITHIN)) continue;
     throw new BrokenRule(
       'S22.unique',
-      msg`${host.name} removes the unique index ${index}, which ${ref.member(from)} declares`,
+      msg`${host.name} removes the unique index ${index}, which ${ref.member(declaring[0]!.from)} declares`,
     );
   }
 }
