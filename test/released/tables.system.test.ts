@@ -1,6 +1,6 @@
 /**
- * Proves that members of 0.4.0 and of this version serve one definition with tables together, and
- * that each version opens the rows, indexes, log, waiting effects and idempotency keys that the
+ * Proves that members of a release and of this version serve one definition with tables together,
+ * and that each version opens the rows, indexes, log, waiting effects and idempotency keys that the
  * other wrote.
  */
 import path from 'node:path';
@@ -13,7 +13,8 @@ import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import { importReleased, releasedBuild } from './build.ts';
 
-const released = await releasedBuild('0.4.0');
+const builds = { '0.4.0': await releasedBuild('0.4.0'), '0.5.0': await releasedBuild('0.5.0') };
+const withReleases = test.skipIf(Object.values(builds).includes(null));
 
 const rowOf = (n) => ({ rank: -n, share: n + 0.5, at: new Date(n), tags: new Set([`tag ${n}`]) });
 
@@ -36,10 +37,10 @@ const definition = ({ defineMachine, table }) =>
     queries: { ranked: ({ rows }) => [...rows.by.rank] },
   });
 
-test.skipIf(released === null)(
-  'a cluster of 0.4.0 is upgraded and rolled back, one member at a time',
-  async () => {
-    const old = await importReleased(released, 'packages/seedraft/dist/index.js');
+withReleases.each(Object.keys(builds))(
+  'a cluster of %s is upgraded and rolled back, one member at a time',
+  async (release) => {
+    const old = await importReleased(builds[release], 'packages/seedraft/dist/index.js');
     expect(old.createNode).not.toBe(current.createNode);
     const places = [];
     for (const id of [1, 2, 3])
@@ -111,10 +112,10 @@ const shop = ({ defineMachine, table }, provider) =>
     },
   });
 
-test.skipIf(released === null)(
-  'effects and keys outlive an upgrade, a rollback, and the restore of a backup of 0.4.0',
-  async () => {
-    const old = await importReleased(released, 'packages/seedraft/dist/index.js');
+withReleases.each(Object.keys(builds))(
+  'effects and keys outlive an upgrade, a rollback, and the restore of a backup of %s',
+  async (release) => {
+    const old = await importReleased(builds[release], 'packages/seedraft/dist/index.js');
     const [address, clientAddress, http] = [
       await freeAddress(),
       await freeAddress(),
@@ -168,36 +169,50 @@ test.skipIf(released === null)(
   },
 );
 
-test.skipIf(released === null)(
-  '0.4.0 misreads neither a multi-index nor the data of a rejection',
-  async () => {
-    const old = await importReleased(released, 'packages/seedraft/dist/index.js');
-    const define = ({ defineMachine, table }, method, keyOf) =>
-      defineMachine({
-        state: () => ({
-          rows: table()
-            .unique('all', (tags) => tags)
-            [method]('tag', keyOf),
-        }),
-        commands: handlers({ add: ({ rows }, tags) => void rows.set(rows.size, tags) }),
-        queries: { keys: ({ rows }) => [...rows.by.tag.keys()] },
-      });
-    const before = define(old, 'index', (tags) => tags[0]);
-    const alone = new Alone(
-      define(current, 'multiIndex', (tags) => tags),
-      new Disk(),
-    );
-    alone.command('add', ['a', 'b']);
-    expect(alone.query('keys')).toEqual([0, 0]);
-    alone.evaluate([['add', ['a', 'b']]]);
-    const [answer] = alone.pending[0].results;
-    expect(answer).toHaveLength(3);
-    await expect(before.calls({ command: async () => answer }).commands.add([])).rejects.toThrow(
-      'add was rejected: DUPLICATE_KEY: the unique index',
-    );
+withReleases('0.4.0 misreads neither a multi-index nor the data of a rejection', async () => {
+  const old = await importReleased(builds['0.4.0'], 'packages/seedraft/dist/index.js');
+  const define = ({ defineMachine, table }, method, keyOf) =>
+    defineMachine({
+      state: () => ({
+        rows: table()
+          .unique('all', (tags) => tags)
+          [method]('tag', keyOf),
+      }),
+      commands: handlers({ add: ({ rows }, tags) => void rows.set(rows.size, tags) }),
+      queries: { keys: ({ rows }) => [...rows.by.tag.keys()] },
+    });
+  const before = define(old, 'index', (tags) => tags[0]);
+  const alone = new Alone(
+    define(current, 'multiIndex', (tags) => tags),
+    new Disk(),
+  );
+  alone.command('add', ['a', 'b']);
+  expect(alone.query('keys')).toEqual([0, 0]);
+  alone.evaluate([['add', ['a', 'b']]]);
+  const [answer] = alone.pending[0].results;
+  expect(answer).toHaveLength(3);
+  await expect(before.calls({ command: async () => answer }).commands.add([])).rejects.toThrow(
+    'add was rejected: DUPLICATE_KEY: the unique index',
+  );
 
-    alone.restart(before);
-    alone.settle();
-    expect(alone.query('keys')).toEqual([0]);
-  },
-);
+  alone.restart(before);
+  alone.settle();
+  expect(alone.query('keys')).toEqual([0]);
+});
+
+withReleases('0.5.0 finds renamed and removed fields after a rollback', async () => {
+  const old = await importReleased(builds['0.5.0'], 'packages/seedraft/dist/index.js');
+  const define = ({ defineMachine, table }, fields, more) =>
+    defineMachine({
+      state: () => ({ rows: table(), ...fields }),
+      commands: { next: (state) => Object.keys(fields).map((name) => ++state[name]) },
+      ...more,
+    });
+  const before = define(old, { last: 0, fee: 10 });
+  const alone = new Alone(before, new Disk());
+  expect(alone.command('next')).toEqual([1, 11]);
+  alone.restart(define(current, { count: 0 }, { renamed: { last: 'count' } }));
+  expect(alone.command('next')).toEqual([2]);
+  alone.restart(before);
+  expect(alone.command('next')).toEqual([3, 12]);
+});

@@ -24,6 +24,7 @@ const RELEASES = {
   '0.2.0': 'a116c6b51546419a02f8ed8ab863270a41b8bf4a',
   '0.3.0': '7ba6c9c1ee6645e2a3f4c883b8708102b842fa95',
   '0.4.0': '7bd073ae0db2d585b9aa84dbd1cc1caaf1487b4f',
+  '0.5.0': '2eafafd43353c099da9acebd824eddf036a1f262',
 };
 const asked = process.argv[2] ?? '0.1.0';
 const COMMIT = /^[0-9a-f]{7,40}$/.test(asked) ? asked : RELEASES[asked];

@@ -32,9 +32,11 @@ const CURRENT = fileURLToPath(new URL(`../../../${BIN}`, import.meta.url));
 const builds = {
   '0.1.0': await releasedBuild('0.1.0'),
   '0.2.0': await releasedBuild('0.2.0'),
+  '0.3.0': await releasedBuild('0.3.0'),
   '0.4.0': await releasedBuild('0.4.0'),
+  '0.5.0': await releasedBuild('0.5.0'),
 };
-const VERSIONS = ['0.1.0', '0.2.0', '0.4.0'] as const;
+const VERSIONS = ['0.1.0', '0.2.0', '0.4.0', '0.5.0'] as const;
 let cluster: LocalCluster | null = null;
 beforeEach((context) => {
   if (Object.values(builds).includes(null)) context.skip('the released version is not here');
@@ -249,7 +251,9 @@ test.each([
   ['0.1.0', 'memory'],
   ['0.2.0', 'memory'],
   ['0.2.0', 'disk'],
+  ['0.3.0', 'disk'],
   ['0.4.0', 'disk'],
+  ['0.5.0', 'disk'],
 ] as const)('directories and backups of %s (%s) open whole', async (version, state) => {
   const released = builds[version];
   const name = `kept-${version}-${state}`;
