@@ -219,3 +219,29 @@ test('a debugger stays attached across a save, and gets the source of the handle
   socket.close();
   expect(await written).toBe(3);
 });
+
+/** The greeting is wrong in modules where `loop` was terminated. */
+const FRAGILE_WORDS = `export let GREETING = 'hello';
+  globalThis.loop = () => { GREETING = 'damaged'; try { for (;;); } finally { GREETING = 'hello'; } };`;
+
+test.each([
+  ['dev --port 0 --no-fuzz', 'hello'],
+  ['dev --port 0 --no-fuzz --after-hard-stop continue', 'damaged'],
+])('after a hard stop in a handler or in a check of the rows, %s says %s', async (line, word) => {
+  const { dev, client } = await started(line);
+  dev.write('words.ts', FRAGILE_WORDS);
+  await dev.printed(/loaded machine/);
+  await dev.save('queries: {', 'queries: { loop,');
+  await expect(client.queries.loop()).rejects.toMatchObject({ code: 'LIMIT_EXCEEDED' });
+  await dev.printed(/The query loop was terminated by a hard stop/);
+  expect(await client.queries.greeting()).toBe(word);
+
+  await dev.save('invariants: {', 'invariants: { loop,', /hard stop.*loaded machine/s);
+  expect(await client.queries.greeting()).toBe(word);
+
+  // At a start, the rows are checked while the member already runs the code.
+  await dev.stop();
+  await dev.start(line);
+  await dev.printed(/hard stop/);
+  expect(await (await fetch(`${dev.api}/queries/greeting`)).json()).toEqual({ result: word });
+});

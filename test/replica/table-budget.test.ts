@@ -90,7 +90,10 @@ test.each(['stale', 'linearizable'])(
 
 test('the budget refills between runs, and its pause is at most a heartbeat interval', () => {
   let clock = 0;
-  const budget = new Budget({ electionTimeoutMin: 1000, heartbeatInterval: 200 }, () => clock);
+  const budget = new Budget(
+    { electionTimeoutMin: 1000, heartbeatInterval: 200 },
+    { now: () => clock, isReloading: () => false },
+  );
   const leftAfter = (idle, busy) => {
     let left;
     clock += idle;

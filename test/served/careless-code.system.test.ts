@@ -1,14 +1,7 @@
-/**
- * Proves that `serve` survives and names the errors that escape from a definition's code, still
- * ends for any other error, and names the code in which it hangs or dies.
- */
-import { symlinkSync, writeFileSync } from 'node:fs';
-import path from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
-import { ROOT } from '../mutants/root.ts';
+import { expect, test } from 'vitest';
 import { runSeedraft } from '../tools/command.ts';
-import { freeAddress, isReady, serve, statusAt, temporaryFolder } from '../tools/members.ts';
-import { until } from '../tools/until.ts';
+import { statusAt } from '../tools/members.ts';
+import { serveMachine } from './serve-machine.ts';
 
 const MACHINE = `
   import { pbkdf2Sync } from 'node:crypto';
@@ -58,37 +51,7 @@ const MACHINE = `
     }),
   });`;
 
-async function start(env = {}) {
-  const cwd = temporaryFolder();
-  writeFileSync(path.join(cwd, 'machine.mjs'), MACHINE);
-  symlinkSync(path.join(ROOT, 'node_modules'), path.join(cwd, 'node_modules'));
-  const [peer, client, http, api] = [
-    await freeAddress(),
-    await freeAddress(),
-    await freeAddress(),
-    await freeAddress(),
-  ];
-  const flags = `--bootstrap --cluster c --data data --machine machine.mjs --log-format json --peer-listen ${peer} --client-listen ${client} --http-listen ${http} --api http=${api}`;
-  const member = serve(flags.split(' '), cwd, env);
-  onTestFinished(() => member.end('SIGKILL'));
-  const ready = () =>
-    until(
-      'the member',
-      () => isReady(http),
-      () => member.output,
-    );
-  await ready();
-  const call = (name, input, headers = {}) =>
-    fetch(`http://${api}/commands/${name}`, {
-      method: 'POST',
-      body: JSON.stringify(input),
-      headers,
-    }).then(
-      ({ status }) => status,
-      () => null,
-    );
-  return { member, call, ready, cwd, http, client };
-}
+const start = (env) => serveMachine(MACHINE, env);
 
 const stray = (handler, error) =>
   new RegExp(`${handler} has caused an error that nothing caught: ${error}`);

@@ -170,6 +170,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('handlers'),
     smoke: '--seconds 20 --short',
   },
+  'hard-stops': {
+    title: 'answers and memory after hard stops',
+    command: program('hard-stops'),
+    smoke: '--stops 20 --members 1 --election-timeout 600ms',
+  },
   endurance: {
     title: 'writes at full speed, while a member catches up',
     command: program('endurance'),

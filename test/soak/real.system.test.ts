@@ -17,6 +17,12 @@ test('chaos-disk', async () => {
   expectKillsAndWrites((await smoke('chaos-disk', '--json', '--out', temporaryFolder())).json());
 });
 
+test('hard-stops', async () => {
+  const { stops, invoices, liveResults } = (await smoke('hard-stops', '--json')).json();
+  expect(stops).toBeGreaterThanOrEqual(20);
+  expect(Math.min(invoices, liveResults)).toBeGreaterThan(1);
+});
+
 test('frames', async () => {
   const { verdicts } = (await smoke('frames', '--json')).json();
   expect(Object.keys(verdicts)).toEqual(

@@ -48,6 +48,8 @@ test('600 stops leave all rows and keys as the answers say', () => {
   };
 
   while (stops < 600 || answered.length < 200) {
+    // No timeout of the test could end this synchronous loop.
+    expect(sent, 'hard stops no longer strike').toBeLessThan(100_000 * (stops + 1));
     // Earlier timeouts are forgotten, so no command is held back.
     alone.clock += 60_000;
     const proposals = Array.from({ length: 50 }, () => [next(), next()]);

@@ -86,12 +86,7 @@ export class NodeEnvironment {
     this.log = eventLog(options.log);
     this.problems = new Problems(this.clock, this.log);
     this.supervisor = evaluation
-      ? new TableSupervisor(
-          settings.raft.electionTimeoutMin,
-          this.problems,
-          this.log,
-          options.codeTracer,
-        )
+      ? new TableSupervisor(settings.raft.electionTimeoutMin, evaluation, this)
       : null;
     if (this.supervisor !== null) evaluation?.supervise(this.supervisor);
     const { directory, durability = 'default', state = 'memory' } = options;

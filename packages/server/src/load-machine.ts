@@ -2,9 +2,10 @@
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import type { StateMachine } from 'seedraft/replica';
-import { bundleConfig } from '#support/bundle';
+import { type Bundle, bundleConfig } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
-import { describeWithLocation, importDefault } from '#support/import-bundle';
+import { describeWithLocation } from '#support/import-bundle';
+import { importRepeatable } from '#support/repeatable-bundle';
 
 export interface LoadedMachine {
   /** The path, as shown to the user. */
@@ -15,24 +16,45 @@ export interface LoadedMachine {
   readonly form: 'tables' | 'replayed' | 'class';
 }
 
+export interface ReloadableMachine extends LoadedMachine {
+  /**
+   * Evaluates the bundle anew, and returns a machine of the new modules. `create` uses them from
+   * then on. Rejects with UsageError.
+   */
+  readonly reload: () => Promise<StateMachine>;
+}
+
 const METHODS = ['apply', 'query', 'snapshot', 'restore'] as const;
 
 /**
  * The default export may be a definition, a class, a function that creates the machine, or a config
  * with `machine`. Throws UsageError, also if the first machine cannot be created.
  */
-export async function loadMachine(written: string): Promise<LoadedMachine> {
+export async function loadMachine(written: string): Promise<ReloadableMachine> {
   const bundle = await bundleConfig(written, '--machine');
-  const { file } = bundle;
-  const exported = await importDefault(bundle);
+  const machine = await importMachine(bundle);
   // A member runs for months, and may be killed: it keeps neither the compiler nor its output.
   await (await import('esbuild')).stop();
   rmSync(path.dirname(bundle.module), { recursive: true, force: true });
-  return machineFrom(file, exported);
+  return machine;
 }
 
-/** Like `loadMachine`, for the default export of a file that is already imported. */
-export function machineFrom(file: string, exported: unknown): LoadedMachine {
+/** Like `loadMachine`, for a file that is already bundled. */
+export async function importMachine(
+  bundle: Pick<Bundle, 'file' | 'module'>,
+): Promise<ReloadableMachine> {
+  const { file } = bundle;
+  const evaluate = await importRepeatable(bundle);
+  let latest = machineFrom(file, await evaluate());
+  const create = (): StateMachine => latest.create();
+  const reload = async (): Promise<StateMachine> => {
+    latest = machineFrom(file, await evaluate());
+    return create();
+  };
+  return { ...latest, create, reload };
+}
+
+function machineFrom(file: string, exported: unknown): LoadedMachine {
   const source = typeof exported === 'function' ? exported : Object(exported).machine;
   if (typeof source !== 'function') {
     throw new UsageError(

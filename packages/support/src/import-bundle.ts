@@ -5,13 +5,20 @@ import { UsageError } from './exit-codes.ts';
 import { importBundle } from './link-bundle.ts';
 
 /** Returns the default export of a bundle. Throws UsageError if its code throws. */
-export async function importDefault(
+export function importDefault(
   { file, module }: Pick<Bundle, 'file' | 'module'>,
   instance = '',
 ): Promise<unknown> {
+  return loading(file, async () => defaultOf(await importBundle(module, instance)));
+}
+
+/**
+ * Runs a step of loading `file`. Its error becomes a UsageError with the position in the source.
+ */
+export async function loading<T>(file: string, step: () => Promise<T>): Promise<T> {
   process.setSourceMapsEnabled(true);
   try {
-    return defaultOf(await importBundle(module, instance));
+    return await step();
   } catch (error) {
     throw new UsageError(`${file} cannot be loaded: ${describeWithLocation(error, file)}`);
   }

@@ -102,6 +102,8 @@ export interface MemberStatus {
     };
     /** Since this member started. Commands and timers run on the leader only. */
     readonly handlers: readonly HandlerStatus[];
+    /** How often this member has terminated running code. Undefined before 0.6.0. */
+    readonly hardStops?: number;
     /** Null while the rows cannot be read. */
     readonly effects: EffectsStatus | null;
     /** Null while the rows cannot be read. Undefined before 0.5.0. */

@@ -8,7 +8,7 @@ import { Origins } from '../../../packages/server/src/serve/user-code/origins.ts
 test('a hard stop leaves no origin behind', () => {
   const origins = new Origins();
   onTestFinished(() => origins.stop());
-  const supervisor = new TableSupervisor(20, null, null, origins);
+  const supervisor = new TableSupervisor(20, null, { options: { codeTracer: origins } });
   const code = { kind: 'command', name: 'endless' };
   const seen = [];
   const endless = () => {

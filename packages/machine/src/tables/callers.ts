@@ -51,15 +51,15 @@ export interface Guard {
 }
 
 export class Callers {
-  readonly #spec: CallerSpec | undefined;
+  readonly #spec: () => CallerSpec | undefined;
   readonly #supervisor: () => Supervisor;
   /** For each token with open streams: its latest check, and the number of streams. */
   readonly #streams = new Map<string, { check: Check; count: number }>();
-  readonly #pacer = new Pacer(() => this.#supervisor().now());
+  readonly #pacer = new Pacer(() => this.#supervisor());
   /** Requests with the same token share a check that has not started, since it cannot be stale. */
   readonly #waiting = new Map<string, Promise<Caller | Refusal>>();
 
-  constructor(spec: CallerSpec | undefined, supervisor: () => Supervisor) {
+  constructor(spec: () => CallerSpec | undefined, supervisor: () => Supervisor) {
     this.#spec = spec;
     this.#supervisor = supervisor;
   }
@@ -83,14 +83,13 @@ export class Callers {
 
   /** Resolves to the token's caller or to a refusal. The promise never rejects. */
   of(token: unknown): Promise<Caller | Refusal> {
-    const spec = this.#spec;
-    if (spec === undefined) return Promise.resolve(NO_CALLERS);
+    if (this.#spec() === undefined) return Promise.resolve(NO_CALLERS);
     if (typeof token !== 'string' || token === '' || token.length > MAX_TOKEN_LENGTH)
       return Promise.resolve(INVALID);
-    return this.#waiting.get(token) ?? this.#enqueue(spec, token);
+    return this.#waiting.get(token) ?? this.#enqueue(token);
   }
 
-  #enqueue(spec: CallerSpec, token: string): Promise<Caller | Refusal> {
+  #enqueue(token: string): Promise<Caller | Refusal> {
     let resolve!: (found: Caller | Refusal) => void;
     const check = new Promise<Caller | Refusal>((given) => {
       resolve = given;
@@ -106,12 +105,13 @@ export class Callers {
     const code = { kind: 'caller', name: '', secret: token, fail: () => end(INVALID) } as const;
     this.#waiting.set(token, check);
     this.#pacer.run(() => {
-      if (dequeue()) void traced(this.#supervisor(), code, () => this.#find(spec, token)).then(end);
+      if (dequeue()) void traced(this.#supervisor(), code, () => this.#find(token)).then(end);
     });
     return check;
   }
 
-  async #find({ fromToken, schema }: CallerSpec, token: string): Promise<Caller | Refusal> {
+  async #find(token: string): Promise<Caller | Refusal> {
+    const { fromToken, schema } = this.#spec()!;
     try {
       const returned = await fromToken(token);
       if (returned === undefined || returned === null) return INVALID;

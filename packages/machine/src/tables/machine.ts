@@ -74,8 +74,8 @@ export class TableMachine implements StateMachine {
     this.machineInfo = { ...infoOf(spec), hasTables: true };
     this.#supervised = new Supervised(this.executor, () => this.#applied.clearCaches());
     const supervisor = (): Supervisor => this.#supervised.supervisor;
-    this.effects = new EffectRunner(spec, supervisor);
-    this.callers = new Callers(spec.caller, supervisor);
+    this.effects = new EffectRunner(() => this.spec, supervisor);
+    this.callers = new Callers(() => this.spec.caller, supervisor);
     this.#live = new LiveQueries(this.#supervised, () => this.#queriedRows());
     this.#queries = new Queries(this.#supervised, this.#live);
     // A live query that waits for an index runs again when the catalog is written.
@@ -92,7 +92,7 @@ export class TableMachine implements StateMachine {
       open: (rows) => this.#open(rows),
       save: () => this.#applied.save(),
       ranges: () => [],
-      encoder: () => snapshotEncoder(spec.name, () => this.#applied.damaged(TOTALS)),
+      encoder: () => snapshotEncoder(this.spec.name, () => this.#applied.damaged(TOTALS)),
       encodedAfter: (name) => (name < END ? `${name}\0` : AFTER),
       restorer: () => this.#restorer(this.#storage),
     };
@@ -101,6 +101,11 @@ export class TableMachine implements StateMachine {
   /** @internal */
   get spec(): Spec {
     return this.executor.spec;
+  }
+
+  /** @internal */
+  get supervisor(): Supervisor {
+    return this.#supervised.supervisor;
   }
 
   /** @internal The committed rows. */
@@ -169,6 +174,12 @@ export class TableMachine implements StateMachine {
       supervise: (supervisor) => {
         this.#supervised.supervisor = supervisor;
         if (supervisor.around) this.executor.around = supervisor.around;
+      },
+      isReloading: () => Boolean(this.supervisor.reloading),
+      replaceCode: (machine) => {
+        if (!(machine instanceof TableMachine))
+          throw new TypeError('the definition now has no tables');
+        this.executor.replaceCode(machine.executor);
       },
     };
   }

@@ -62,7 +62,12 @@ function declare(name: string, { indexes, initialRows }: Table): TableDeclaratio
     const path = (): string => `state${propertyStep(name)}.get(${JSON.stringify(key)})`;
     return [key, encodeRow(row, Infinity, path)!] as const;
   });
-  return { name, layout: layoutOf(name), indexes: [...indexes], initialRows: encoded };
+  return {
+    name,
+    layout: layoutOf(name),
+    indexes: indexes.map((index) => ({ ...index })),
+    initialRows: encoded,
+  };
 }
 
 /** All transactions share this object. It is not extensible, since added fields would be lost. */

@@ -4,16 +4,19 @@
  * set when the driver is created; no live query or effect can call them before that.
  */
 import {
+  type Evaluation,
   type Supervisor,
   type TransactionKind,
   type TransactionReport,
   timeLimitsOf,
+  type UserCode,
 } from 'seedraft/replica';
 import type { HandlerStatus } from 'seedraft/wire';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
 import { type TimeLimit, timeLimit } from '../runtime/time-limit.ts';
 import { type CodeTracer, describeCode, describeError } from '../runtime/user-code.ts';
+import { MachineReloader, type ReloaderContext } from './machine-reloader.ts';
 
 type HandlerMetrics = { -readonly [Key in keyof HandlerStatus]: HandlerStatus[Key] };
 
@@ -31,23 +34,30 @@ export class TableSupervisor implements Supervisor {
   wake!: Supervisor['wake'];
   propose!: Supervisor['propose'];
   onMigration?: NonNullable<Supervisor['onMigration']>;
+  hardStops = 0;
   readonly #metrics = new Map<string, HandlerMetrics>();
   readonly #problems: Problems;
   readonly #log: EventLog;
   readonly #tracer: CodeTracer | undefined;
   readonly #limit: TimeLimit;
+  readonly #reloader: MachineReloader;
 
-  constructor(electionTimeout: number, problems: Problems, log: EventLog, tracer?: CodeTracer) {
+  constructor(electionTimeout: number, machine: Evaluation, context: ReloaderContext) {
     const { timeout, hardStop } = timeLimitsOf(electionTimeout);
     this.#limit = timeLimit(timeout, hardStop);
-    this.#problems = problems;
-    this.#log = log;
-    this.#tracer = tracer;
-    this.around = tracer?.around;
+    this.#reloader = new MachineReloader(machine, context);
+    this.#problems = context.problems;
+    this.#log = context.log;
+    this.#tracer = context.options.codeTracer;
+    this.around = this.#tracer?.around;
   }
 
   get timeout(): number {
     return this.#limit.timeout;
+  }
+
+  get reloading(): Promise<void> | null {
+    return this.#reloader.pending;
   }
 
   get metrics(): readonly HandlerStatus[] {
@@ -59,6 +69,14 @@ export class TableSupervisor implements Supervisor {
     // The hard stop has skipped the cleanup in `around`, so it is done here.
     this.#tracer?.leave();
     return false;
+  }
+
+  onHardStop(code: UserCode | null): void {
+    this.hardStops += 1;
+    const handler = code === null ? 'Code of the machine' : describeCode(code.kind, code.name);
+    const sentence = `${handler} was terminated by a hard stop, which skips finally blocks. It ran for too long, or the host paused this member.`;
+    this.#log({ type: 'HardStop', code: 'HARD_STOP', handler, sentence });
+    this.#reloader.begin();
   }
 
   onTransaction({ kind, name, milliseconds, outcome, error }: TransactionReport): void {

@@ -2,6 +2,7 @@
 import type { Evaluation, Replica, StateMachine } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 import type { NodeEnvironment } from '../node-environment.ts';
+import { isInspectorOpen } from '../runtime/time-limit.ts';
 
 /** In ms. Well above the 2 s by which a leader may be ahead of the other clocks. */
 const MAX_TIME_AHEAD = 10_000;
@@ -30,6 +31,7 @@ export function rowsStatus(
         lackedFields: fields?.lacked ?? [],
       },
       handlers: supervisor!.metrics,
+      hardStops: supervisor!.hardStops,
       effects: ifReadable(evaluation.effects.status),
       builtIn: ifReadable(evaluation.builtIn),
       liveQueries: evaluation.live.size,
@@ -72,6 +74,11 @@ export function describeBuiltInSize(machine: StateMachine): string[] {
 export function describePausedEffects({ machine }: NodeEnvironment): string | null {
   if (ifReadable(machine.evaluation!.effects.status)?.isPaused !== true) return null;
   return 'Effects are paused since a restore or a forced configuration, because the old cluster may have run them. Look at them with `npx seedraft effects list`, then run `npx seedraft effects resume`.';
+}
+
+export function describeNoTimeLimit(): string | null {
+  if (!isInspectorOpen()) return null;
+  return 'Handlers have no time limit, because the inspector is open and a debugger may stop in them. An endless loop would block this member. Unless you are debugging, restart it without --inspect and without code that calls inspector.open(), as some error trackers do to read local variables.';
 }
 
 export function describeOutdated({ machine }: NodeEnvironment): string | null {

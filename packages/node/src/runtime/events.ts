@@ -53,6 +53,14 @@ type EventBody =
       /** With tables: what has failed, such as `The command book`. */
       readonly handler?: string;
     }
+  /** With tables: code was terminated at twice the time limit, by its own fault or the host's. */
+  | {
+      readonly type: 'HardStop';
+      readonly code: 'HARD_STOP';
+      readonly sentence: string;
+      /** What was running, such as `The command book`. */
+      readonly handler: string;
+    }
   | { readonly type: 'Raft'; readonly event: Event }
   | { readonly type: 'PeerConnected'; readonly id: MemberId; readonly address: string }
   | {
@@ -122,6 +130,7 @@ const LEVELS: Readonly<Record<Exclude<EventBody['type'], 'ProblemRaised'>, NodeE
   Migration: 'info',
   ProblemCleared: 'info',
   MachineFailed: 'warn',
+  HardStop: 'warn',
   Raft: 'info',
   PeerConnected: 'info',
   PeerDisconnected: 'info',

@@ -89,6 +89,11 @@ export const PROBLEMS = {
     patience: 1000,
   },
   MACHINE_STUCK: { level: 'error', meaning: 'a command, query or timer does not return' },
+  RESTART_NEEDED: {
+    level: 'error',
+    meaning: 'the machine still uses modules that a hard stop may have left half updated',
+  },
+  NO_TIME_LIMIT: { level: 'warn', meaning: 'an open inspector lifts the time limit of handlers' },
   STRAY_ERROR: { level: 'warn', meaning: 'the machine has caused an error that nothing caught' },
   MACHINE_OUTDATED: { level: 'error', meaning: 'the rows have a later version than this member' },
   // A member that replays its log passes through earlier fields and index entries.

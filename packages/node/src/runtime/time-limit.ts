@@ -16,6 +16,8 @@ const inspector = process.features.inspector
   ? (createRequire(import.meta.url)('node:inspector') as { url(): string | undefined })
   : null;
 
+export const isInspectorOpen = (): boolean => inspector?.url() !== undefined;
+
 /**
  * Node loads some internal modules on first use, and a module that is interrupted while loading
  * stays broken. This preloads those that transactions and printing need.
@@ -34,7 +36,7 @@ function loadLazyModules(): void {
 export function timeLimit(timeout: number, hardStop = timeout): TimeLimit {
   // Real time must not enter a simulated run.
   const isSimulated = process.env.SEEDRAFT_SIMULATION !== undefined;
-  const isOff = (): boolean => isSimulated || inspector?.url() !== undefined;
+  const isOff = (): boolean => isSimulated || isInspectorOpen();
   if (!isSimulated) loadLazyModules();
   const [script, context] = [new Script('action()'), createContext({ action: null })];
   return {

@@ -3,6 +3,8 @@
  * flushes every socket once, then starts disk operations. Batches thus grow with the load, without
  * a timer.
  */
+import { executionAsyncId } from 'node:async_hooks';
+import { unwindAsyncStack } from './async-stack.ts';
 
 export interface Flushable {
   flush(): void;
@@ -15,6 +17,7 @@ export class Turn {
   #isScheduled = false;
   #isRunning = false;
   readonly #run = (): void => {
+    const asyncId = executionAsyncId();
     this.#isScheduled = false;
     this.#isRunning = true;
     this.#work();
@@ -23,6 +26,7 @@ export class Turn {
     this.#flushes.length = 0;
     this.#afterwards();
     this.#isRunning = false;
+    if (executionAsyncId() !== asyncId) unwindAsyncStack();
   };
 
   /** `afterwards` is called once the kernel has been given everything that the turn sends. */

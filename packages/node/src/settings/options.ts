@@ -185,6 +185,8 @@ export interface NodeOptions {
   readonly skipEntries?: readonly string[];
   /** @internal `serve` sets this when the machine is a definition. */
   readonly codeTracer?: CodeTracer;
+  /** @internal Evaluates the modules of a definition anew, and returns a machine of those. */
+  readonly reloadMachine?: (() => Promise<StateMachine>) | undefined;
   readonly security?: Security;
   /** Replaces `security`, if certificates and tokens may change during the start or later. */
   readonly credentials?: Credentials;

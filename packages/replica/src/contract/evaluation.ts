@@ -57,6 +57,13 @@ export interface Evaluation {
   tables(): readonly TableStatus[];
   builtIn(): BuiltInStatus;
   supervise(supervisor: Supervisor): void;
+  /** See `Supervisor.reloading`. */
+  isReloading(): boolean;
+  /**
+   * Uses the functions of another machine of the same definition from now on. Throws TypeError, and
+   * changes nothing, if that machine declares something else.
+   */
+  replaceCode(machine: object): void;
 }
 
 /** @internal */
@@ -256,6 +263,10 @@ export interface Supervisor {
   readonly timeout: number;
   /** Returns false if `action` was ended by a hard stop, which may happen anywhere in it. */
   inTime(action: () => void): boolean;
+  /** `code` is null if the stop has struck between two tasks. */
+  onHardStop?(code: UserCode | null): void;
+  /** This is set while the definition is evaluated anew. None of the user's code may begin then. */
+  readonly reloading?: PromiseLike<void> | null;
   /** A monotonic clock, in ms. */
   readonly now: () => number;
   /** The CPU time that was used so far, in ms. */

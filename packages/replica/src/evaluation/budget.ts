@@ -1,8 +1,10 @@
 /**
  * The user's code shares a thread with Raft, so it gets a budget of time. Once that is spent, all
  * of it waits until the member has handled its messages, and then another kind of work goes first.
+ * The budget also counts as spent while the definition is reloaded after a hard stop.
  */
 import type { RaftConfig } from 'seedraft/core';
+import type { Evaluation } from '../contract/evaluation.ts';
 
 /** One kind of work that runs the user's code. */
 export interface Work {
@@ -16,6 +18,10 @@ const MAX_BUDGET = 20;
 const SHARE_OF_ELECTION_TIMEOUT = 1 / 16;
 /** Each ms in which no code of the user runs restores this many ms of the budget. */
 const REFILL_RATE = 8;
+/** A pause is extended by this many ms at a time until a reload has ended. */
+const RELOAD_POLL = 2;
+
+type Machine = Pick<Evaluation, 'now' | 'isReloading'>;
 
 export class Budget {
   /** Whether the user's code has to wait for a later tick. */
@@ -24,22 +30,23 @@ export class Budget {
   dueAt = Infinity;
   readonly #size: number;
   readonly #maxPause: number;
-  readonly #now: () => number;
+  readonly #machine: Machine;
   /** The part of the budget that was used at the time `#since`, in ms. */
   #used = 0;
   #since = 0;
   #isPausing = false;
 
-  /** `now` also advances during an input, which the local clock does not. */
-  constructor({ electionTimeoutMin, heartbeatInterval }: RaftConfig, now: () => number) {
+  /** The machine's clock also advances during an input, which the local clock does not. */
+  constructor({ electionTimeoutMin, heartbeatInterval }: RaftConfig, machine: Machine) {
     this.#size = Math.min(MAX_BUDGET, SHARE_OF_ELECTION_TIMEOUT * electionTimeoutMin);
     this.#maxPause = heartbeatInterval;
-    this.#now = now;
+    this.#machine = machine;
   }
 
   /** The ms that are left for the work that is running. */
   get left(): number {
-    return this.#size - this.#used - (this.#now() - this.#since);
+    if (this.#machine.isReloading()) return 0;
+    return this.#size - this.#used - (this.#machine.now() - this.#since);
   }
 
   /** Runs the work that is due. The work that exhausts the budget moves to the end of `queue`. */
@@ -50,9 +57,9 @@ export class Budget {
       if (!work.isDue()) continue;
       hasRun = true;
       this.#advance(-REFILL_RATE);
-      work.run();
+      if (!this.#machine.isReloading()) work.run();
       this.#advance(1);
-      if (this.#used < this.#size) continue;
+      if (this.#used < this.#size && !this.#machine.isReloading()) continue;
       this.isSpent = true;
       this.dueAt = at;
       queue.push(...queue.splice(queue.indexOf(work), 1));
@@ -62,7 +69,7 @@ export class Budget {
   }
 
   #advance(rate: number): void {
-    const now = this.#now();
+    const now = this.#machine.now();
     this.#used = Math.max(0, this.#used + rate * (now - this.#since));
     this.#since = now;
   }
@@ -73,6 +80,10 @@ export class Budget {
    */
   onTick(at: number): void {
     if (at < this.dueAt) return;
+    if (this.#isPausing && this.#machine.isReloading()) {
+      this.dueAt = at + RELOAD_POLL;
+      return;
+    }
     this.#isPausing = !this.#isPausing;
     this.isSpent = this.#isPausing;
     const pause = Math.max(1, Math.min(Math.floor(this.#used / REFILL_RATE), this.#maxPause));

@@ -72,7 +72,7 @@ export class Tables {
     this.#announcements = new Announcements(member, peers, wallClock);
     this.#deployment = new Deployment(member, machine, info.version, this.#announcements);
     this.machine = machine;
-    this.#budget = new Budget(member.config, () => machine.now());
+    this.#budget = new Budget(member.config, machine);
     this.#evaluator = new Evaluator(member, machine, this.#budget, {
       date: () => this.#dateToEvaluate(),
       isFull,

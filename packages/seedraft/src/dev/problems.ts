@@ -1,7 +1,7 @@
 /** Finds out whether saved code fits the stored rows, and describes the user's choices if not. */
 import { defaultConfig } from 'seedraft/core';
 import { checkFit, describeRows, type TableMachine } from '#machine';
-import { timeLimit } from '#time-limit';
+import { type TimeLimit, timeLimit } from '#time-limit';
 import type { DevProblem } from '#viewer';
 import { withoutOwnFrames } from './log.ts';
 import { showValue } from './show-value.ts';
@@ -37,8 +37,22 @@ export const lowerVersion = (saved: number, stored: number, hasCopy: boolean): P
   choices: hasCopy ? ['restore', 'reset'] : ['reset'],
 });
 
+function limitOfChecks(onHardStop: () => void): TimeLimit {
+  const limit = timeLimit(INDEXES_TIMEOUT, INVARIANT_TIMEOUT);
+  const inTime = (action: () => void): boolean => {
+    const isInTime = limit.inTime(action);
+    if (!isInTime) onHardStop();
+    return isInTime;
+  };
+  return { ...limit, inTime };
+}
+
 /** Checks the machine `saved` against the rows of the running one. `saved` must not be in use. */
-export function checkRows(saved: TableMachine, { rows, spec }: TableMachine): Problem | null {
+export function checkRows(
+  saved: TableMachine,
+  { rows, spec }: TableMachine,
+  onHardStop: () => void,
+): Problem | null {
   if (spec.name !== null && spec.name !== saved.spec.name)
     return misfit(
       `The rows belong to the machine ${spec.name}.`,
@@ -53,7 +67,7 @@ export function checkRows(saved: TableMachine, { rows, spec }: TableMachine): Pr
     saved,
     rows,
     defaultConfig.maxEntryBytes,
-    timeLimit(INDEXES_TIMEOUT, INVARIANT_TIMEOUT),
+    limitOfChecks(onHardStop),
   );
   const isSwitch = saved.spec.version > version;
   const remedy = isSwitch

@@ -14,9 +14,12 @@ import { UsageError } from '#support/exit-codes';
 import type { Choice } from '#viewer';
 import type { DataFolder } from './data-folder.ts';
 import { memberLog } from './log.ts';
-import { checkRows, lowerVersion, misfit, type Problem } from './problems.ts';
+import { checkRows, loadProblem, lowerVersion, misfit, type Problem } from './problems.ts';
 
-export type Definition = () => TableMachine;
+export interface Definition {
+  readonly create: () => TableMachine;
+  readonly reload: MemberOptions['reloadMachine'];
+}
 
 export interface Running {
   readonly node: RunningNode;
@@ -42,6 +45,8 @@ export class Reloader {
   readonly #parts: Parts;
   /** The version backed up since the last successful load, or 0. A retry reuses that backup. */
   #copiedVersion = 0;
+  /** A hard stop has struck these in a check, before any member ran them. */
+  readonly #interrupted = new WeakSet<Definition>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -51,10 +56,16 @@ export class Reloader {
    * Runs the definition, unless the rows do not fit it. Throws UsageError if no member can start.
    */
   async load(definition: Definition, choice?: Choice): Promise<Problem | null> {
-    const { api } = this.#parts;
-    const saved = definition();
-    const problem = choice === undefined ? this.#check(saved) : null;
+    const { api, logger } = this.#parts;
+    const saved = definition.create();
+    const onHardStop = (): void => {
+      logger.warn('A check of the rows ran for too long, and was terminated by a hard stop.');
+      this.#interrupted.add(definition);
+    };
+    const problem = choice === undefined ? this.#check(saved, onHardStop) : null;
     if (problem !== null && !problem.isWarning) return problem;
+    const failure = await this.#reloadIfInterrupted(definition);
+    if (failure !== null) return failure;
 
     const isChecked = this.running !== null && choice === undefined;
     try {
@@ -63,7 +74,8 @@ export class Reloader {
       const refusal = await this.#startMember(definition);
       if (refusal !== null || isChecked) return refusal ?? problem;
       // The check reads the rows through a member, and none was running until now.
-      const found = this.#check(saved);
+      const { supervisor } = this.running!.machine;
+      const found = this.#check(definition.create(), () => supervisor.onHardStop?.(null));
       if (found !== null && !found.isWarning) await this.#stopMember();
       return found;
     } finally {
@@ -80,11 +92,22 @@ export class Reloader {
     this.#parts.api.refuse(NOT_RUNNING);
   }
 
-  #check(saved: TableMachine): Problem | null {
+  async #reloadIfInterrupted(definition: Definition): Promise<Problem | null> {
+    if (!this.#interrupted.has(definition)) return null;
+    try {
+      await definition.reload?.();
+    } catch (error) {
+      return loadProblem((error as Error).message);
+    }
+    this.#interrupted.delete(definition);
+    return null;
+  }
+
+  #check(saved: TableMachine, onHardStop: () => void): Problem | null {
     const { data } = this.#parts;
     const { version } = saved.spec;
     if (version < data.version) return lowerVersion(version, data.version, data.hasCopy(version));
-    return this.running && checkRows(saved, this.running.machine);
+    return this.running && checkRows(saved, this.running.machine, onHardStop);
   }
 
   #prepareData(version: number, choice: Choice | undefined): void {
@@ -108,13 +131,19 @@ export class Reloader {
     if (running === null) return;
     // Without a snapshot, each reload would replay the same log entries.
     await running.node.request({ type: 'Snapshot' });
+    await running.machine.supervisor.reloading;
     await running.node.stop();
     this.#parts.data.version = running.machine.rows.head.version;
   }
 
   async #startMember(definition: Definition): Promise<Problem | null> {
     const { options, data, api, logger } = this.#parts;
-    const member = await startMember({ ...options, machine: definition, log: memberLog(logger) });
+    const member = await startMember({
+      ...options,
+      machine: definition.create,
+      reloadMachine: definition.reload,
+      log: memberLog(logger),
+    });
     if (!member.ok) {
       if (member.code !== 'IDENTITY_MISMATCH')
         throw new UsageError(`${member.code}: ${member.sentence}`);

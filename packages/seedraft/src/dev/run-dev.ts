@@ -89,7 +89,9 @@ export async function runDev({ file, port, ...given }: DevOptions): Promise<void
   };
   const options = { ...served, peerListen: null, codeTracer };
   const reloader = new Reloader({ options, data, api, logger });
-  const session = new Session(file, { source, reloader, trials, origins, logger, signal });
+  const reloadsAfterStop = merged.settings['after-hard-stop'] === 'reload';
+  const parts = { source, reloader, trials, origins, logger, signal, reloadsAfterStop };
+  const session = new Session(file, parts);
 
   await listening(address(0), (at) => api.listen(at));
   const routes = pageRoutes(session, `http://${http}`, log.events);

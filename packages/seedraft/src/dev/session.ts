@@ -2,11 +2,10 @@
  * Handles each save: bundles the code, reloads the member, starts fuzzing, and reports problems.
  */
 import { createInterface, type Interface } from 'node:readline';
-import { machineFrom } from '#server/load-machine';
+import { importMachine } from '#server/load-machine';
 import type { Logger } from '#server/serve/log';
 import { type Origins, TOP_LEVEL } from '#server/serve/user-code/origins';
 import { UsageError } from '#support/exit-codes';
-import { importDefault } from '#support/import-bundle';
 import { commandLine } from '#support/shell';
 import type { Choice, FuzzReport } from '#viewer';
 import { loadProblem, type Problem } from './problems.ts';
@@ -21,6 +20,8 @@ interface Parts {
   readonly origins: Origins;
   readonly logger: Logger;
   readonly signal: AbortSignal;
+  /** Whether the code is evaluated anew after a hard stop. */
+  readonly reloadsAfterStop: boolean;
 }
 
 const CHOICES: Readonly<Record<Choice, string>> = {
@@ -48,8 +49,10 @@ export class Session {
 
   /** Returns the running member, after waiting for any reload in progress. */
   async running(): Promise<Running | null> {
+    const { reloader } = this.#parts;
     await this.#reloads;
-    return this.#parts.reloader.running;
+    await reloader.running?.machine.supervisor.reloading;
+    return reloader.running;
   }
 
   /** Throws UsageError if the member cannot start for a reason that editing the code cannot fix. */
@@ -81,7 +84,7 @@ export class Session {
   }
 
   async #import(): Promise<Definition> {
-    const { source, trials, origins } = this.#parts;
+    const { source, trials, origins, reloadsAfterStop } = this.#parts;
     const { file } = this;
     const bundle = { file, module: await source.build() };
     // This import loads the simulator. It is deferred to overlap with the child process's start.
@@ -89,10 +92,11 @@ export class Session {
     const configFile = findDefaultConfig(false);
     if (configFile !== undefined) source.watch(configFile);
     await trials.load({ configFile, ...bundle });
-    const { create, form } = await origins.around(TOP_LEVEL, async () =>
-      machineFrom(file, await importDefault(bundle)),
-    );
-    if (form === 'tables') return create as Definition;
+    const { create, reload, form } = await origins.around(TOP_LEVEL, () => importMachine(bundle));
+    if (form === 'tables') {
+      const traced = reloadsAfterStop ? () => origins.around(TOP_LEVEL, reload) : undefined;
+      return { create: create as Definition['create'], reload: traced };
+    }
     throw new UsageError(
       `${file} has no tables. Give its state a table(), or run it with: ${commandLine('cluster', 'up', '--machine', file)}`,
     );

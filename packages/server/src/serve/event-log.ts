@@ -72,6 +72,7 @@ export function describeEvent(event: NodeEvent): string {
     case 'NameUnresolved':
     case 'StateMove':
     case 'Migration':
+    case 'HardStop':
     case 'MachineFailed':
       return event.sentence;
     case 'ProblemRaised':

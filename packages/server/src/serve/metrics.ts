@@ -154,6 +154,10 @@ function tables(page: Page, machine: MachineInfo, rows: NonNullable<MemberStatus
     effects_waiting: ['Effects that were emitted, and have no result yet.', effects?.waiting ?? 0],
     effects_failing: ['Those of them that keep failing.', effects?.failing ?? 0],
     live_queries: ['Subscribers of live queries at this member.', rows.liveQueries],
+    hard_stops_total: [
+      'Times that running code was terminated at twice the time limit.',
+      rows.hardStops ?? 0,
+    ],
   });
   page.labelled(
     'dry_run',

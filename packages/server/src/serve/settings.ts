@@ -53,6 +53,11 @@ const TABLE = {
     '',
     'TypeScript or JavaScript file that exports your state machine, or a config with it (default: the key-value store)',
   ),
+  'after-hard-stop': setting(
+    oneOf('reload', 'continue'),
+    'reload',
+    'with tables, after a handler was terminated: evaluate the modules of --machine anew, or continue with them as they are',
+  ),
   bootstrap: setting(
     toggle,
     false,

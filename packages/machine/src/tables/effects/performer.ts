@@ -16,20 +16,20 @@ export interface Run {
 export type Ending = { readonly result: unknown } | { readonly thrown: unknown };
 
 export class Performer {
-  readonly #effects: Spec['effects'];
+  readonly #spec: () => Spec;
   readonly #supervisor: () => Supervisor;
-  readonly #pacer = new Pacer(() => this.#supervisor().now());
+  readonly #pacer = new Pacer(() => this.#supervisor());
   readonly #running = new Set<() => void>();
 
-  constructor({ effects }: Spec, supervisor: () => Supervisor) {
+  constructor(spec: () => Spec, supervisor: () => Supervisor) {
     this.#supervisor = supervisor;
-    this.#effects = effects;
+    this.#spec = spec;
   }
 
   /** Runs an effect. `done` is called at most once, and never synchronously. */
   perform(run: Run, done: (ending: Ending) => void): void {
     const controller = new AbortController();
-    const timeout = this.#effects.get(run.name)?.timeout;
+    const timeout = this.#spec().effects.get(run.name)?.timeout;
     let timer: NodeJS.Timeout | undefined;
     const end = (ending: Ending): void => {
       clearTimeout(timer);
@@ -66,7 +66,7 @@ export class Performer {
 
   /** The result is awaited here, since a lazy query builder starts its work only in `then`. */
   async #call({ name, key, input, computed }: Run, signal: AbortSignal): Promise<unknown> {
-    const effect = this.#effects.get(name);
+    const effect = this.#spec().effects.get(name);
     if (effect === undefined) throw new Error(`this version of the machine has no effect ${name}`);
     const parsed = parseInput(effect.input, input);
     if (!parsed.ok) throw new TypeError(`it was emitted with an invalid ${parsed.message}`);

@@ -39,14 +39,14 @@ export class EffectRunner {
   perform: (run: Run, done: (ending: Ending) => void) => void;
   /** The date from which `start` has something to do. */
   dueAt = -Infinity;
-  readonly #spec: Spec;
+  readonly #spec: () => Spec;
   readonly #supervisor: () => Supervisor;
   readonly #performer: Performer;
   readonly #started = new Map<string, Started>();
   /** The date of the last `start`. */
   #date = 0;
 
-  constructor(spec: Spec, supervisor: () => Supervisor) {
+  constructor(spec: () => Spec, supervisor: () => Supervisor) {
     this.#spec = spec;
     this.#supervisor = supervisor;
     this.#performer = new Performer(spec, supervisor);
@@ -64,7 +64,7 @@ export class EffectRunner {
     for (const name of waitingNames(rows)) {
       // An effect that this version does not define is still started, so that its failure shows in
       // the status.
-      let free = this.#spec.effects.get(name)?.concurrency ?? 1;
+      let free = this.#spec().effects.get(name)?.concurrency ?? 1;
       for (const started of this.#started.values()) if (started.name === name) free -= 1;
 
       for (const [key, dueAt] of free > 0 ? inOrderOfDue(rows, name) : []) {
@@ -102,7 +102,7 @@ export class EffectRunner {
     row: EffectRow,
     ending: Ending,
   ): [Call | EndOfRun, { readonly thrown: unknown } | null] {
-    const onResult = this.#spec.effects.get(row.name)?.onResult;
+    const onResult = this.#spec().effects.get(row.name)?.onResult;
     try {
       if ('thrown' in ending) throw ending.thrown;
       if (onResult === undefined) return [{ effect: key }, null];

@@ -14,6 +14,7 @@ import { describeConflict } from '../transactions/fields.ts';
 import { isSameBytes } from '../transactions/stored-row.ts';
 import { type Change, Transaction, type TransactionContext } from '../transactions/transaction.ts';
 import { classifyFailure, type Failure } from './failure.ts';
+import { assertSameDefinition } from './same-definition.ts';
 
 export interface Task {
   readonly kind: TransactionKind;
@@ -73,8 +74,9 @@ export function failed(thrown: unknown, rowsRead = 0): Outcome {
 }
 
 export class Executor {
-  readonly spec: Spec;
-  readonly declarations: Declarations;
+  /** `replaceCode` replaces these two, so nothing may keep their functions beyond a job. */
+  spec: Spec;
+  declarations: Declarations;
   /** This hook wraps each task. The simulator uses it to seed the clock and randomness. */
   around: (task: Task, run: () => Outcome) => Outcome = (_, run) => run();
   /** Tells whether the running task has passed its deadline. It is set only during a job. */
@@ -92,6 +94,17 @@ export class Executor {
       if (this.#running !== null) return this.#running;
       throw new Error('the state can be used only until its handler returns');
     });
+  }
+
+  /** See `Evaluation.replaceCode`. */
+  replaceCode({ spec, declarations }: Executor): void {
+    assertSameDefinition(this, { spec, declarations });
+    // The declarations of tables keep their identity, since scans in progress refer to them.
+    for (const [at, { indexes }] of this.declarations.tables.entries())
+      for (const [n, index] of indexes.entries())
+        index.keyOf = declarations.tables[at]!.indexes[n]!.keyOf;
+    this.declarations = { ...declarations, tables: this.declarations.tables };
+    this.spec = spec;
   }
 
   /** Returns the decoded catalog, which is the same object until the catalog's row changes. */

@@ -52,6 +52,7 @@ export class Supervised {
       // A hard stop skips `finally`, and can strike in the middle of an update of a cache.
       this.executor.abort();
       this.#clearCaches();
+      this.supervisor.onHardStop?.(job.runningTask);
     }
     return job.end(isStopped, share);
   }

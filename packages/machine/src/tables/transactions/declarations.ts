@@ -14,7 +14,8 @@ export interface IndexDeclaration {
   readonly name: string;
   /** The encoded name, which is the prefix of all entries of this index. */
   readonly prefix: string;
-  readonly keyOf: (row: unknown, key: Key) => unknown;
+  /** A reload of the definition replaces this. */
+  keyOf: (row: unknown, key: Key) => unknown;
   readonly isUnique: boolean;
   /** Whether `keyOf` returns a list of keys. */
   readonly isMulti: boolean;

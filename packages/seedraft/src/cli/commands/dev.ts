@@ -15,6 +15,7 @@ interface DevFlags {
   readonly data: string;
   readonly apiOrigin?: string;
   readonly tokensFile?: string;
+  readonly afterHardStop?: string;
   readonly inspect?: string;
   readonly fuzz: boolean;
 }
@@ -40,6 +41,7 @@ export function addDev(program: CliCommand): void {
       (text: string, before?: string) => (before ? `${before},${text}` : text),
     )
     .option('--tokens-file <file>', "operators' tokens, as for serve")
+    .option('--after-hard-stop <reload|continue>', 'as for serve')
     .addOption(
       new Option(
         '--inspect [port]',
@@ -80,6 +82,7 @@ async function dev(written: string | undefined, flags: DevFlags): Promise<number
       serveFlags: {
         ...(flags.apiOrigin !== undefined && { 'api-origin': flags.apiOrigin }),
         ...(flags.tokensFile !== undefined && { 'tokens-file': flags.tokensFile }),
+        ...(flags.afterHardStop !== undefined && { 'after-hard-stop': flags.afterHardStop }),
       },
       onReady(places) {
         const lines = Object.entries(places).map(

@@ -13,7 +13,9 @@ import { describeOrigin, Origins, TOP_LEVEL } from './origins.ts';
 import { StrayErrors } from './stray-errors.ts';
 
 export interface TracedMachine {
-  readonly options: Pick<NodeOptions, 'codeTracer'> & { readonly machine: () => StateMachine };
+  readonly options: Pick<NodeOptions, 'codeTracer' | 'reloadMachine'> & {
+    readonly machine: () => StateMachine;
+  };
   stop(): Promise<void>;
 }
 
@@ -39,7 +41,7 @@ export async function loadTraced(settings: ServeSettings, logger: Logger): Promi
 
   try {
     const { around, leave } = origins;
-    const { create, form } = await around(TOP_LEVEL, () => loadMachine(settings.machine));
+    const { create, reload, form } = await around(TOP_LEVEL, () => loadMachine(settings.machine));
     // A class may call back into the member, so its errors cannot be told from the member's.
     if (form === 'class') {
       await stop();
@@ -55,7 +57,9 @@ export async function loadTraced(settings: ServeSettings, logger: Logger): Promi
       origins.observer = longRuns;
     };
     const codeTracer = { around, leave, begin, problems: () => strayErrors.problems() };
-    return { options: { machine: create, codeTracer }, stop };
+    const reloadMachine =
+      settings['after-hard-stop'] === 'reload' ? () => around(TOP_LEVEL, reload) : undefined;
+    return { options: { machine: create, codeTracer, reloadMachine }, stop };
   } catch (thrown) {
     await stop();
     throw thrown;

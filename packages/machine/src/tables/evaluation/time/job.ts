@@ -59,6 +59,12 @@ export class Job {
     return this.#elapsed < this.#limit / 2;
   }
 
+  /** The task that has begun and not ended, or null. */
+  get runningTask(): Task | null {
+    const last = this.#attempts.at(-1);
+    return last === undefined || last.milliseconds !== undefined ? null : last.task;
+  }
+
   /** Returns false after a hard stop. */
   perform(executor: Executor, work: (job: Job) => void): boolean {
     // Do not inline this constant. V8 allocates a function literal that is assigned directly to a
@@ -109,10 +115,9 @@ export class Job {
     }
     if (!isStopped && !this.#isLate) return null;
 
-    const last = this.#attempts.at(-1);
-    if (last === undefined || last.milliseconds !== undefined)
+    if (this.runningTask === null)
       return { outcome: failed(new Postponed('the member was delayed')), milliseconds: 0 };
-    const { task, operation, began } = last;
+    const { task, operation, began } = this.#attempts.at(-1)!;
     // CPU time is not read per task, since that takes a system call. The earlier tasks are assumed
     // to have been on the CPU for their whole duration.
     const cpuTime = Math.max(

@@ -1,0 +1,56 @@
+/**
+ * Compares two evaluations of one definition, whose top level may depend on the time or on a file.
+ * A running member has told its peers and its HTTP API what it declares, so that cannot change.
+ */
+import type { Operation, Spec } from '../../spec.ts';
+import { type Declarations, nameOfIndex } from '../transactions/declarations.ts';
+
+interface Definition {
+  readonly spec: Spec;
+  readonly declarations: Declarations;
+}
+
+/** Throws TypeError, which names the first difference. */
+export function assertSameDefinition(running: Definition, loaded: Definition): void {
+  const [before, now] = [partsOf(running), partsOf(loaded)];
+  const added = now.find((part) => !before.includes(part));
+  if (added !== undefined) throw new TypeError(`the definition now declares ${added}`);
+  const lost = before.find((part) => !now.includes(part));
+  if (lost !== undefined) throw new TypeError(`the definition no longer declares ${lost}`);
+  if (now.some((part, at) => part !== before[at]))
+    throw new TypeError('the definition now declares its parts in another order');
+}
+
+function partsOf({ spec, declarations }: Definition): string[] {
+  return [
+    `the name ${spec.name}`,
+    `the version ${spec.version}`,
+    ...operations('command', spec.commands),
+    ...operations('query', spec.queries),
+    ...named('timer', spec.timers.keys()),
+    ...named('effect', spec.effects.keys()),
+    ...named('migration of', spec.migrations.keys()),
+    ...named('field', declarations.fields),
+    ...named(
+      'renamed field',
+      Array.from(spec.renamed, (names) => names.join(' as ')),
+    ),
+    ...named('removed field', spec.removed),
+    ...(spec.caller ? ['a caller'] : []),
+    ...declarations.tables.flatMap((table) => [
+      `the table ${table.name}`,
+      ...table.indexes.map(
+        (index) => `the ${index.isUnique ? 'unique index' : 'index'} ${nameOfIndex(table, index)}`,
+      ),
+    ]),
+  ];
+}
+
+const named = (kind: string, names: Iterable<string>): string[] =>
+  Array.from(names, (name) => `the ${kind} ${name}`);
+
+function operations(kind: string, all: ReadonlyMap<string, Operation>): string[] {
+  return Array.from(all, ([name, { isInternal, access }]) =>
+    ['the', isInternal ? 'internal' : access, kind, name].filter(Boolean).join(' '),
+  );
+}
