@@ -34,7 +34,6 @@ export class HostUses {
     const { listener, handler: outer } = current;
     current.listener = this.#listener;
     current.handler = handler;
-    current.calls += 1;
     try {
       return action();
     } finally {

@@ -56,14 +56,12 @@ export type HostListener = (use: HostUse) => void;
 
 /**
  * Callers set these around the code that they run. Without a host the real zone and locale apply.
- * `calls` counts the calls of handlers, by which another thread sees that one does not return.
  */
 export const current: {
   host: Host | null;
   listener: HostListener | null;
   handler: string | null;
-  calls: number;
-} = { host: null, listener: null, handler: null, calls: 0 };
+} = { host: null, listener: null, handler: null };
 
 export function onHost<T>(host: Host, action: () => T): T {
   const before = current.host;

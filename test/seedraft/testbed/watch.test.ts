@@ -4,6 +4,10 @@
  */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { UnitWatch } from '../../../packages/testbed/src/campaign/watch.ts';
+import {
+  PublishedHandler,
+  publishHandler,
+} from '../../../packages/testbed/src/endless/published-handler.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -26,6 +30,25 @@ describe('a run', () => {
     expect([named, signal.aborted]).toEqual([[[10, 60]], false]);
     pass(30);
     expect([named.length, signal.aborted]).toEqual([1, true]);
+  });
+
+  test('is probed only in an endless call, and aborted even if the probe gets no answer', () => {
+    const [current, running] = [{ handler: null }, new PublishedHandler()];
+    publishHandler(current, running.memory);
+    const options = { unitMilliseconds: 300_000, hasHandlers: true };
+    const watch = new UnitWatch({ ...options, isOver: () => false, onLong() {} });
+    const run = watch.begin(1, { id: -1, running });
+    pass(20);
+    for (let call = 0; call < 5; call += 1) {
+      current.handler = 'the command split';
+      pass(8);
+    }
+    expect([run.probe, run.endless]).toEqual([null, null]);
+    pass(1);
+    expect([run.endless, run.overdue.signal.aborted]).toEqual(['the command split', false]);
+    pass(5);
+    expect(run.overdue.signal.aborted).toBe(true);
+    watch.close();
   });
 
   test('is never aborted without a timeout', () => {

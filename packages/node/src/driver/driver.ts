@@ -18,7 +18,7 @@ import {
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import { Histogram } from '../runtime/histogram.ts';
-import { beginTurn, endTurn, type Watched } from '../runtime/watchdog.ts';
+import { beginCall, endCall, type Watched } from '../runtime/watchdog.ts';
 import type { ReplayFile } from '../storage/replay-file.ts';
 import { describeBootstrap } from './bootstrap-progress.ts';
 import { FlightRecorder } from './flight-recorder.ts';
@@ -189,7 +189,6 @@ export class ReplicaDriver implements Transport, Tracer {
     if (this.#isStopped) return;
     this.#turnStartedAt = performance.now();
     this.metrics.turns += 1;
-    if (this.#watched !== undefined) beginTurn(this.#watched);
     try {
       this.#deliver(this.#inbox.take());
       this.#notePersisted(this.#inbox.persistedSeq);
@@ -208,7 +207,7 @@ export class ReplicaDriver implements Transport, Tracer {
     } catch (thrown) {
       this.#fail(thrown);
     } finally {
-      endTurn();
+      endCall();
     }
   }
 
@@ -335,6 +334,12 @@ export class ReplicaDriver implements Transport, Tracer {
       if (event.type === 'ConfigurationInForce') this.#isConfigurationNew = true;
       this.#log({ type: 'Raft', event });
     }
+  }
+
+  onMachineCall(isRunning: boolean): void {
+    if (this.#watched === undefined) return;
+    if (isRunning) beginCall(this.#watched);
+    else endCall();
   }
 
   onQueryError(thrown: unknown): void {

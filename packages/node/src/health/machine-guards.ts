@@ -4,13 +4,11 @@ import { type MemberId, memberOf } from 'seedraft/core';
 import type { Replica } from 'seedraft/replica';
 import type { NodeEnvironment } from '../node-environment.ts';
 import type { StopReason } from '../runtime/fatal-error.ts';
-import type { Watched } from '../runtime/watchdog.ts';
+import { STUCK_AFTER_SECONDS, type Watched } from '../runtime/watchdog.ts';
 import { REPLAY_FILE } from '../storage/replay-file.ts';
 
 /** Above this size a snapshot of a definition takes a good part of an election timeout. */
 const LARGE_STATE_BYTES = 5 * 1024 * 1024;
-/** Counted in interrupts and not by a clock, so that a paused process does not look stuck. */
-const STUCK_AFTER_SECONDS = 3;
 
 const MEMBER_FRAME = /^ +at (DefinedMachine\.|.*#applyCommand )/m;
 
@@ -94,16 +92,7 @@ function skipRemedy({ running }: Replica, skipped: readonly string[] = []): stri
 
 export function stuckWatch(environment: NodeEnvironment, replica: () => Replica): Watched {
   const { problems, options } = environment;
-  let last: Replica['running'] = { entry: null, operation: undefined };
-  let seconds = 0;
   return {
-    isStuck() {
-      const { entry, operation } = replica().running;
-      // A turn can also be long because it applies many entries.
-      seconds = entry === last.entry && operation === last.operation ? seconds + 1 : 0;
-      last = { entry, operation };
-      return seconds >= STUCK_AFTER_SECONDS && (entry !== null || operation !== undefined);
-    },
     onStuck(stack) {
       const remedy = skipRemedy(replica(), options.skipEntries) ?? '';
       problems.raise(

@@ -1,70 +1,76 @@
 /**
- * Notices a turn that does not end. No timer or signal handler runs then, so another thread
- * interrupts the main one through the inspector, as a debugger would.
+ * Notices a call of the state machine that does not return. No timer or signal handler runs then,
+ * so another thread interrupts the main one through the inspector, as a debugger would. V8 can
+ * crash when it resumes interrupted code, so that happens only once, and only for a call that is
+ * stuck.
  */
 import { isMainThread, Worker } from 'node:worker_threads';
 
 const HOOK = 'seedraft.watchdog';
 const MAX_FRAMES = 20;
+const MAX_CALL = 2 ** 30;
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
-/** Interrupts a long turn every second. */
+/** The thread counts samples and reads no clock, so that a paused process does not look stuck. */
+export const STUCK_AFTER_SECONDS = 3;
+
 const THREAD = `
   const { Session } = require('node:inspector');
-  const { workerData: turns } = require('node:worker_threads');
-  let last = 0;
+  const { workerData: running } = require('node:worker_threads');
+  let [last, seconds] = [0, 0];
   setInterval(() => {
-    const turn = Atomics.load(turns, 0);
-    const isLong = turn % 2 !== 0 && turn === last;
-    last = turn;
-    if (!isLong) return;
+    const call = Atomics.load(running, 0);
+    seconds = call !== 0 && call === last ? seconds + 1 : 0;
+    last = call;
+    if (seconds !== ${STUCK_AFTER_SECONDS}) return;
     const session = new Session();
     session.connectToMainThread();
-    const expression = 'globalThis[Symbol.for("${HOOK}")]()';
+    const expression = 'globalThis[Symbol.for("${HOOK}")](' + call + ')';
     session.post('Runtime.evaluate', { expression }, () => session.disconnect());
   }, 1000);`;
 
 export interface Watched {
-  /** Called at each interrupt, until it returns true. */
-  isStuck(): boolean;
   /** Gets the stack of the interrupted code. */
   onStuck(stack: string): void;
   onResumed(): void;
 }
 
-/** Odd during a turn. One thread watches all members of a process, since their turns alternate. */
-let turns: Int32Array | null = null;
+/** The number of the running call, or 0. One thread watches all members of a process. */
+let running: Int32Array | null = null;
+let lastCall = 0;
 let current: Watched | null = null;
 let resume: (() => void) | null = null;
 
 /** Does nothing where the inspector cannot reach the member: in a worker, and in the simulator. */
 export function startWatchdog(): void {
-  if (turns !== null || !isMainThread || process.env.SEEDRAFT_SIMULATION !== undefined) return;
-  turns = new Int32Array(new SharedArrayBuffer(4));
+  if (running !== null || !isMainThread || process.env.SEEDRAFT_SIMULATION !== undefined) return;
+  running = new Int32Array(new SharedArrayBuffer(4));
   Object.defineProperty(globalThis, Symbol.for(HOOK), { value: interrupt, configurable: true });
   try {
-    const thread = new Worker(THREAD, { eval: true, workerData: turns, execArgv: [] });
+    const thread = new Worker(THREAD, { eval: true, workerData: running, execArgv: [] });
     // A member works without it, as under Node's permission model.
     thread.on('error', () => {}).unref();
   } catch {}
 }
 
-export function beginTurn(watched: Watched): void {
-  if (turns === null) return;
+export function beginCall(watched: Watched): void {
+  if (running === null) return;
+  resume?.();
   current = watched;
-  Atomics.add(turns, 0, 1);
+  lastCall = (lastCall % MAX_CALL) + 1;
+  running[0] = lastCall;
 }
 
-export function endTurn(): void {
+export function endCall(): void {
   if (current === null) return;
   current = null;
-  Atomics.add(turns!, 0, 1);
+  running![0] = 0;
   resume?.();
 }
 
-function interrupt(): void {
+function interrupt(call: number): void {
   const watched = current;
-  if (watched === null || resume !== null || !watched.isStuck()) return;
+  if (watched === null || call !== lastCall) return;
   const { stackTraceLimit } = Error;
   // The user's line may lie below the frames of a library.
   Error.stackTraceLimit = MAX_FRAMES;

@@ -328,6 +328,8 @@ export interface Tracer {
     result: unknown,
     digest: { readonly hi: number; readonly lo: number },
   ): void;
+  /** @internal The state machine begins an entry, a command or a query, or has returned. */
+  onMachineCall?(isRunning: boolean): void;
   /** A snapshot replaced the state. */
   onRestore?(
     snapshot: SnapshotMetadata,

@@ -3,7 +3,7 @@
  * turns an exception or a promise into a MachineError.
  */
 import type { Index } from 'seedraft/core';
-import type { ApplyContext, Definition, StateMachine } from '../contract/ports.ts';
+import type { ApplyContext, Definition, StateMachine, Tracer } from '../contract/ports.ts';
 import { MachineError, MemberStopped } from '../contract/stopped.ts';
 import type { StateOnDisk } from '../rows/state-on-disk.ts';
 import type { ClusterTime } from '../sessions/cluster-time.ts';
@@ -20,19 +20,37 @@ export class MachineCalls {
   readonly #definition: Definition | undefined;
   readonly #time: ClusterTime;
   readonly #disk: StateOnDisk | null;
+  readonly #tracer: Tracer | undefined;
 
-  constructor(machine: StateMachine, time: ClusterTime, disk: StateOnDisk | null) {
+  constructor(
+    machine: StateMachine,
+    time: ClusterTime,
+    disk: StateOnDisk | null,
+    tracer: Tracer | undefined,
+  ) {
     this.#machine = machine;
     this.#definition = machine.definedMachine;
     this.#time = time;
     this.#disk = disk;
+    this.#tracer = tracer;
+  }
+
+  /** The operation is undefined for the timers of an entry. */
+  begin(operation: unknown): void {
+    this.runningOperation = operation;
+    this.#tracer?.onMachineCall?.(true);
+  }
+
+  end(): void {
+    this.runningOperation = undefined;
+    this.#tracer?.onMachineCall?.(false);
   }
 
   /** Returns what the entry of a definition's command is to record about it. */
   validate(command: unknown, whoLacks: (name: string) => string | null): unknown {
-    this.runningOperation = command;
+    this.begin(command);
     const validation = this.#definition!.validate(command, whoLacks);
-    this.runningOperation = undefined;
+    this.end();
     return validation;
   }
 
@@ -41,7 +59,7 @@ export class MachineCalls {
     let result: unknown;
     try {
       if (!this.hasRowsFor(command)) return WAITS;
-      this.runningOperation = command;
+      this.begin(command);
       result =
         this.#definition === undefined
           ? this.#machine.apply(command, context)
@@ -74,14 +92,14 @@ export class MachineCalls {
    * are passed on. On disk, `hasRowsFor` must have returned true.
    */
   query(query: unknown, index: Index): unknown {
-    this.runningOperation = query;
+    this.begin(query);
     this.hasReadTime = false;
     try {
       const value = this.#machine.query(query, this.#queryContext(index));
       if (isPromise(value)) throw new MachineError(0, PROMISE);
       return value === undefined ? null : value;
     } finally {
-      this.runningOperation = undefined;
+      this.end();
       this.#disk?.rows.unload();
     }
   }

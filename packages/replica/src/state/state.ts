@@ -103,7 +103,7 @@ export class ReplicatedState {
     this.time = time;
     this.configuration = configuration;
     this.#tracer = tracer;
-    this.calls = new MachineCalls(machine, time, disk);
+    this.calls = new MachineCalls(machine, time, disk, tracer);
     this.#execution = new Execution(this.calls, machine.evaluation, this.sessions, time, tracer);
   }
 
@@ -183,6 +183,7 @@ export class ReplicatedState {
       if (envelope.validations !== undefined) this.#raiseLevel(VALIDATION_LEVEL);
       if (envelope.evaluated !== undefined) this.#raiseLevel(EVALUATION_LEVEL);
       this.runningEntry = entry;
+      this.calls.begin(undefined);
       if (!this.#execution.expire(entry.index)) outcome = null;
       else if (this.isSkipped(entry)) outcome = this.#execution.skip(envelope);
       else if (envelope.kind === RAISE_LEVEL) {
@@ -190,7 +191,7 @@ export class ReplicatedState {
         outcome = { refused: null, value: this.level };
       } else outcome = this.#execution.execute(envelope, entry.index, this.#partial?.results);
       this.runningEntry = null;
-      this.calls.runningOperation = undefined;
+      this.calls.end();
       if (outcome === null) return null;
       this.#partial = null;
       if (envelope.kind === JUMP) {

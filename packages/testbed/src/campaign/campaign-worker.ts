@@ -1,4 +1,6 @@
 /** One worker thread of a campaign, as the main thread sees it. It has one task at a time. */
+
+import { describeEndless } from '../endless/endless-call.ts';
 import { failedUnit } from './runner.ts';
 import type { CampaignTask, CampaignWork } from './task.ts';
 import type { TaskThread } from './threads.ts';
@@ -32,7 +34,7 @@ export class CampaignWorker {
       if (this.isClosed) return null;
       this.#isLoaded = true;
 
-      watched = this.#watch.begin(task.unit, this.#thread.id);
+      watched = this.#watch.begin(task.unit, this.#thread);
       return await this.#thread.run(task, watched.overdue.signal);
     } catch (error) {
       if (this.isClosed) return null;
@@ -40,14 +42,15 @@ export class CampaignWorker {
 
       const campaign = this.#work;
       if (!watched?.overdue.signal.aborted) {
-        const { handler } = this.#thread;
+        const handler = this.#thread.running?.name;
         if (!handler || watched === undefined)
           return failedUnit(campaign, task, `its worker died: ${String(error)}`);
         const message = `its worker died in ${handler}: ${String(error)}. That would end a member too`;
         return { ...failedUnit(campaign, task, message, 'unfinished'), culprit: ENDLESS };
       }
       if (watched.endless !== null) {
-        return { ...failedUnit(campaign, task, watched.endless, 'unfinished'), culprit: ENDLESS };
+        const message = describeEndless(watched.endless, watched.position);
+        return { ...failedUnit(campaign, task, message, 'unfinished'), culprit: ENDLESS };
       }
       const at = watched.position === undefined ? '' : ` at ${watched.position}`;
       const message = `it had not ended after ${watched.seconds} s of real time, and was aborted${at}`;

@@ -11,7 +11,7 @@ import type { MeasuredResult } from './unit.ts';
 export interface TaskThread {
   readonly id: number | undefined;
   /** The user's function that is running, or in which the thread has died. */
-  readonly handler?: string | null;
+  readonly running?: RunningHandler;
   /** Resolves once the thread has loaded its code. */
   load(): Promise<unknown>;
   /** Rejects if the thread dies, or the task is aborted. */
@@ -31,9 +31,7 @@ export async function simulatorThread(data: Omit<WorkerData, 'running'>): Promis
     get id() {
       return pool.threads[0]?.threadId;
     },
-    get handler() {
-      return running.name;
-    },
+    running,
     load: () => pool.run(null),
     run: (task, signal) => pool.run(task, { signal }),
     close() {

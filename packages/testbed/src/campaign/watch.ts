@@ -3,16 +3,17 @@
  * limit. Only time during which this process was running counts, so that a sleeping machine causes
  * no false reports.
  */
-import { EndlessCall, type Sample } from '../endless/probe.ts';
-import { WorkerProbes } from '../endless/workers.ts';
+import { EndlessCall } from '../endless/endless-call.ts';
+import { probeWorker } from '../endless/workers.ts';
+import type { TaskThread } from './threads.ts';
 
 /** Seconds after which a run is reported as slow: normally, and once the campaign is ending. */
 const SLOW_SECONDS = 60;
 const SLOW_SECONDS_AT_END = 5;
 /** A run that takes so many times as long as any other may never end. */
 const SUSPECT_FACTOR = 10;
-/** Shorter runs are not probed, so that most campaigns need no inspector. */
-const PROBED_SECONDS = 2;
+/** A run is aborted without its line if its worker has not answered the probe by then. */
+const PROBE_SECONDS = 5;
 
 export interface WatchOptions {
   /** Time limit of a unit, or Infinity. */
@@ -27,12 +28,14 @@ export interface WatchOptions {
 
 export class WatchedRun {
   readonly unit: number;
-  readonly threadId: number | undefined;
+  readonly thread: TaskThread | undefined;
   readonly call = new EndlessCall();
   /** Names the handler that did not return, if the run was aborted for that. */
   endless: string | null = null;
-  /** The line of the user's code at the latest sample. */
+  /** The line of the user's code at which the run was aborted. */
   position: string | undefined;
+  /** This is set once the run is to be aborted, and waits only for its position. */
+  probe: { readonly untilSeconds: number; readonly cancel: () => void } | null = null;
   /** Aborted when the run exceeds its time limit. */
   readonly overdue = new AbortController();
   readonly began = performance.now();
@@ -40,9 +43,9 @@ export class WatchedRun {
   seconds = -1;
   isReported = false;
 
-  constructor(unit: number, threadId: number | undefined) {
+  constructor(unit: number, thread: TaskThread | undefined) {
     this.unit = unit;
-    this.threadId = threadId;
+    this.thread = thread;
   }
 }
 
@@ -51,7 +54,6 @@ export class UnitWatch {
   readonly #watched = new Set<WatchedRun>();
   readonly #timer: NodeJS.Timeout;
   #longestSeconds = 0;
-  #probes: WorkerProbes | null = null;
 
   constructor(options: WatchOptions) {
     this.#options = options;
@@ -59,8 +61,8 @@ export class UnitWatch {
     this.#timer.unref();
   }
 
-  begin(unit: number, threadId?: number): WatchedRun {
-    const watched = new WatchedRun(unit, threadId);
+  begin(unit: number, thread?: TaskThread): WatchedRun {
+    const watched = new WatchedRun(unit, thread);
     this.#watched.add(watched);
     return watched;
   }
@@ -69,6 +71,7 @@ export class UnitWatch {
   end(watched: WatchedRun): number {
     const milliseconds = performance.now() - watched.began;
     this.#watched.delete(watched);
+    watched.probe?.cancel();
     this.#longestSeconds = Math.max(this.#longestSeconds, milliseconds / 1000);
     return milliseconds;
   }
@@ -82,8 +85,8 @@ export class UnitWatch {
   /** Reports the long runs among those that are abandoned. */
   close(): void {
     clearInterval(this.#timer);
-    this.#probes?.close();
     for (const watched of this.#watched) {
+      watched.probe?.cancel();
       if (watched.seconds >= SLOW_SECONDS_AT_END) this.#reportSlow(watched);
     }
   }
@@ -94,23 +97,26 @@ export class UnitWatch {
     for (const watched of this.#watched) {
       watched.seconds += 1;
       if (watched.seconds >= slow) this.#reportSlow(watched);
-      if (watched.seconds * 1000 >= unitMilliseconds) watched.overdue.abort();
+      if (unitMilliseconds === Infinity) continue;
+      const running = watched.thread?.running;
+      if (running !== undefined) watched.endless ??= watched.call.take(running);
+      if (watched.endless !== null || watched.seconds * 1000 >= unitMilliseconds)
+        this.#abort(watched);
     }
-
-    const isLong = [...this.#watched].some(
-      ({ seconds }) => seconds >= Math.min(PROBED_SECONDS, unitMilliseconds / 1000 - 2),
-    );
-    if (!isLong || !this.#options.hasHandlers || unitMilliseconds === Infinity) return;
-    this.#probes ??= new WorkerProbes((sample) => this.#sampled(sample));
-    this.#probes.ask();
   }
 
-  #sampled(sample: Sample): void {
-    const watched = [...this.#watched].find(({ threadId }) => threadId === sample.threadId);
-    if (watched === undefined) return;
-    watched.position = sample.position;
-    watched.endless ??= watched.call.take(sample);
-    if (watched.endless !== null) watched.overdue.abort();
+  #abort(watched: WatchedRun): void {
+    const { thread, seconds, overdue } = watched;
+    if (thread?.id !== undefined && this.#options.hasHandlers) {
+      watched.probe ??= {
+        untilSeconds: seconds + PROBE_SECONDS,
+        cancel: probeWorker(thread.id, (sample) => {
+          watched.position = sample?.position;
+          overdue.abort();
+        }),
+      };
+    }
+    if (seconds >= (watched.probe?.untilSeconds ?? 0)) overdue.abort();
   }
 
   #reportSlow(watched: WatchedRun): void {

@@ -16,8 +16,8 @@ const { UnitRunner } = await import('./runner.ts');
 
 async function loadSystem(bundle: NonNullable<typeof campaign.config>) {
   const { current } = await import('#simulator');
-  (await import('../endless/probe.ts')).installProbe(current);
-  (await import('../endless/running-handler.ts')).publishHandler(current, running);
+  (await import('../endless/probe.ts')).installProbe();
+  (await import('../endless/published-handler.ts')).publishHandler(current, running);
   const { systemOf, planOptions } = await import('../config/define.ts');
   const config = await (await import('../config/load.ts')).runBundle(bundle);
   return { own: systemOf(config), planned: planOptions(config) };

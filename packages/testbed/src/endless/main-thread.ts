@@ -4,7 +4,9 @@ import { Worker } from 'node:worker_threads';
 import { current } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { EXIT } from '#support/exit-codes';
+import { describeEndless } from './endless-call.ts';
 import { installProbe } from './probe.ts';
+import { PublishedHandler, publishHandler } from './published-handler.ts';
 
 export async function withWatchdog<T>(action: () => T): Promise<T> {
   // A handler that rests at a breakpoint is not endless.
@@ -12,16 +14,18 @@ export async function withWatchdog<T>(action: () => T): Promise<T> {
     return action();
   }
 
-  installProbe(current);
-  const exit = (sentence: string): never => {
+  const { memory } = new PublishedHandler();
+  publishHandler(current, memory);
+  installProbe(({ position }) => {
+    const sentence = describeEndless(current.handler ?? 'a handler', position);
     writeSync(process.stderr.fd, `FAIL ${sanitizeLine(sentence)}\n`);
     // Node would add that it waits for a debugger.
     closeSync(process.stderr.fd);
     process.exit(EXIT.unfinished);
-  };
-  Object.assign(globalThis, { [Symbol.for('seedraft.exit')]: exit });
+  });
   // Without the watchdog, as on a Node without an inspector, the command still works.
-  const watchdog = new Worker(new URL('./watchdog.js', import.meta.url)).on('error', () => {});
+  const watchdog = new Worker(new URL('./watchdog.js', import.meta.url), { workerData: memory });
+  watchdog.on('error', () => {});
   try {
     return action();
   } finally {

@@ -1,28 +1,18 @@
-/** The thread that samples the main thread for main-thread.ts. */
-import { Session } from 'node:inspector/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { EndlessCall, PROBE, type Sample } from './probe.ts';
+/** The thread that watches the main thread for main-thread.ts, and probes it once it is stuck. */
+import { Session } from 'node:inspector';
+import { workerData } from 'node:worker_threads';
+import { EndlessCall, SAMPLE_MS } from './endless-call.ts';
+import { PROBE } from './probe.ts';
+import { PublishedHandler } from './published-handler.ts';
 
-/** Connects only briefly, since a process that ends with a session open says that it waits. */
-async function evaluate(parameters: { expression: string }): Promise<unknown> {
-  const session = new Session();
-  session.connectToMainThread();
-  try {
-    const answer: unknown = await session.post('Runtime.evaluate', parameters);
-    return (answer as { readonly result: { readonly value: unknown } }).result.value;
-  } finally {
-    session.disconnect();
-  }
-}
-
-// An open session does not keep a thread alive.
-setInterval(() => {}, 60_000);
+const running = new PublishedHandler(workerData as SharedArrayBuffer);
 const call = new EndlessCall();
-for (;;) {
-  await sleep(1_000);
-  const sentence = call.take((await evaluate(PROBE)) as Sample);
-  if (sentence !== null)
-    await evaluate({
-      expression: `globalThis[Symbol.for('seedraft.exit')](${JSON.stringify(sentence)})`,
-    });
-}
+let session: Session | undefined;
+
+// The timer goes on after the probe, since an open session does not keep a thread alive.
+setInterval(() => {
+  if (session !== undefined || call.take(running) === null) return;
+  session = new Session();
+  session.connectToMainThread();
+  session.post('Runtime.evaluate', PROBE);
+}, SAMPLE_MS);

@@ -1,0 +1,17 @@
+/** Proves that the watchdog of `run` and `dev` never interrupts a thread whose handlers return. */
+import { expect, test, vi } from 'vitest';
+import { current } from '#simulator';
+import { withWatchdog } from '#testbed/endless/main-thread';
+
+test('handlers that return are not probed', async () => {
+  const probe = vi.fn();
+  await withWatchdog(() => {
+    globalThis[Symbol.for('seedraft.probe')] = probe;
+    for (let call = 0; call < 100; call += 1) {
+      current.handler = 'the command add';
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 30);
+      current.handler = null;
+    }
+  });
+  expect(probe).not.toHaveBeenCalled();
+});
