@@ -6,7 +6,7 @@ import { faultNamed, formatPath, type Problem, readScenario, type Scenario } fro
 import type { Document, LineCounter, Node, Pair } from 'yaml';
 import { commandLine } from '#support/shell';
 import { yamlProblem } from '#support/yaml-problem';
-import { loadYaml } from './load-yaml.ts';
+import { loadYaml } from '#yaml';
 import { readPlan } from './run-folder/plan-file.ts';
 
 export interface FileProblem {

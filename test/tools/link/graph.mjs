@@ -5,9 +5,11 @@ import { parseSync } from 'rolldown/utils';
 
 /**
  * Returns the path of an imported module, or undefined if the import stays as it is. That includes
- * `seedraft/NAME`, since simulated machines share modules by such names.
+ * `seedraft/NAME`, since simulated machines share modules by such names, and an import that leads
+ * bundlers to another file than Node.
  */
 export function resolve(manifest, specifier, importer) {
+  if (manifest.imports[specifier]?.module !== undefined) return undefined;
   if (specifier.startsWith('#')) return posix.normalize(imports(manifest, specifier)[0]);
   return specifier.startsWith('.') ? posix.join(importer, '..', specifier) : undefined;
 }

@@ -9,6 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
+import { build } from 'esbuild';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ROOT } from '../../mutants/root.ts';
@@ -176,6 +177,22 @@ test("import 'seedraft' loads few of its files, and no library that it can do wi
   const urls = await outputOf(ROOT, program);
   expect(urls.match(/(packages\/\w+|sim)\/dist\//g).length).toBeLessThan(130);
   expect(urls).not.toMatch(/node_modules\/(yaml|esbuild|pino|piscina|classic-level)\//);
+});
+
+test('a bundle has the libraries that Node loads lazily', async () => {
+  const folder = temporaryFolder();
+  await build({
+    stdin: { contents: "export { parseScenario } from 'seedraft';", resolveDir: ROOT },
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    banner: {
+      js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url);",
+    },
+    outfile: path.join(folder, 'bundle.mjs'),
+  });
+  const program = "console.log((await import('./bundle.mjs')).parseScenario('name: calm').ok)";
+  expect(await outputOf(folder, program)).toBe('true');
 });
 
 test("the build's hash covers the linked code, whatever the line endings and separators", async () => {

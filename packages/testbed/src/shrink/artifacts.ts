@@ -17,7 +17,7 @@ import {
   scenarioToPlan,
 } from 'seedraft/sim';
 import { safeName } from '#support/shell';
-import { loadYaml } from '../load-yaml.ts';
+import { loadYaml } from '#yaml';
 import { recordFailure } from '../report/record-run.ts';
 import { testFile as unitTestFile } from '../reporters/search.ts';
 import { ruleDefinition } from '../rules.ts';
