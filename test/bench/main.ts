@@ -1,8 +1,8 @@
 /**
  * `npm run bench [-- --json] [core|simulator|programs|servers|check|store|client|machine]` measures
  * each speed beside another implementation or a baseline in the same run. It only prints, and never
- * fails for being slow. `campaigns`, `services`, `search`, `tables`, `live` and `failover` take
- * minutes, and run only if they are named.
+ * fails for being slow. `campaigns`, `services`, `search`, `tables`, `live`, `start` and `failover`
+ * take minutes, and run only if they are named.
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -17,6 +17,7 @@ import { benchPrograms } from './programs.ts';
 import { percentile } from './rounds.ts';
 import { benchServers } from './servers.ts';
 import { type ByKind, benchSimulator, type Speed } from './simulator.ts';
+import { benchStart } from './start.ts';
 import { benchStore } from './store.ts';
 import { benchTables } from './tables/calls.ts';
 import { benchLive } from './tables/live.ts';
@@ -51,6 +52,7 @@ if (positionals.includes('services')) report.services = await reportServices(val
 if (positionals.includes('search')) report.search = await benchSearch(values, say);
 if (positionals.includes('tables')) report.tables = await benchTables(rounds, values, say);
 if (positionals.includes('live')) report.live = await benchLive(rounds, say);
+if (positionals.includes('start')) report.start = await benchStart(rounds, values, say);
 if (positionals.includes('failover')) {
   say(`\nsimulated ms until writes resume, election timeout 1 s, ${values.trials} trials each`);
   const all: Record<string, number[]> = {};
