@@ -15,6 +15,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { RECORDED, readCosts } from '../test/tools/costs.mjs';
 import { CostReporter } from './vitest.costs.ts';
 import { replaceableForks } from './vitest.pool.ts';
 
@@ -118,7 +119,12 @@ class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number =>
       ORDER.findIndex((part) => path.relative(root, moduleId).includes(part));
-    return (await super.sort(files)).toSorted((one, other) => rank(one) - rank(other));
+    const costs = readCosts(root, RECORDED);
+    const cost = ({ moduleId }: TestSpecification): number =>
+      costs[path.relative(root, moduleId)] ?? 0;
+    return (await super.sort(files)).toSorted(
+      (one, other) => rank(one) - rank(other) || cost(other) - cost(one),
+    );
   }
 }
 
@@ -133,7 +139,7 @@ export default defineConfig({
       compiledTier('system', ['test/**/*.system.test.ts'], ['**/*.alone.system.test.ts']),
       afterAllOthers(compiledTier('alone', ['test/**/*.alone.system.test.ts'])),
     ],
-    reporters: ['default', new CostReporter()],
+    reporters: ['default', new CostReporter({ keepsCosts: !usesBuild })],
     sequence: { sequencer: LongestFirst },
     // More workers than cores: files wait for processes, elections and disks a third of the time.
     maxWorkers: Math.ceil(1.5 * availableParallelism()),
