@@ -1,8 +1,9 @@
 /** Proves who may call public operations and those of the server, on every route. */
-import { defineMachine, table } from 'seedraft';
+import { defineMachine, table, testMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { encodeRequest, encodeState } from '#machine';
 import { Alone, anything, resultOf } from '../tables/alone.ts';
+import { startMembers } from '../tools/members.ts';
 import { bearer, MachineServer } from './machine-server.ts';
 
 const KINDS = ['public', undefined, 'server'];
@@ -57,6 +58,64 @@ test('a visitor learns only the public names, and a reader still cannot write', 
   expect([security, paths['/live/count-public'].post.security]).toEqual([
     [{ token: [] }],
     [{}, { token: [] }],
+  ]);
+});
+
+test.each(['GET /', 'GET /openapi.json'])(
+  "%s shows the server's operations only to operators",
+  async (line) => {
+    const server = start('admin');
+    for (const token of ['reader', 'ada', '', 'writer']) {
+      const { text } = await server.send(line, '', bearer(token));
+      const isOperator = token.endsWith('er');
+      const shown = ['add-server', 'count-server', 'add-undefined'].map((name) =>
+        text.includes(name),
+      );
+      expect(shown, token).toEqual([isOperator, isOperator, true]);
+    }
+  },
+);
+
+test.each(['null', 'file://', '*', 'https://a.example --insecure'])(
+  'nobody is advised to allow the origin %s',
+  async (origin) => {
+    const { status, text } = await start('admin').send('GET /', '', { origin });
+    expect([status, text]).toEqual([403, expect.not.stringContaining(origin)]);
+  },
+);
+
+test("no form of a missing token opens the server's operations, in a client or a member", async () => {
+  const { client, nodes } = await startMembers(define(), 1);
+  const missing = [
+    [{ token: undefined }, 'UNKNOWN_OPERATION'],
+    [Object.create({ token: undefined }), 'UNKNOWN_OPERATION'],
+    ...[null, '', false].map((token) => [{ token }, 'UNAUTHORIZED']),
+  ];
+  for (const { commands, queries, live } of [client, nodes[0]]) {
+    const calls = [
+      (kind, options) => commands[`add-${kind}`](undefined, options),
+      (kind, options) => queries[`count-${kind}`](undefined, options),
+      async (kind, options) => {
+        for await (const count of live[`count-${kind}`](undefined, options)) return count;
+      },
+    ];
+    for (const call of calls) {
+      for (const [options, code] of missing)
+        await expect(call('server', options)).rejects.toMatchObject({ code });
+      await call('server', {});
+      await call(undefined, { token: undefined });
+    }
+  }
+  expect(await client.queries['count-server']()).toBe(4);
+});
+
+test("a missing caller does not open the server's operations in a unit test", () => {
+  const app = testMachine(define());
+  expect(app.as(undefined).commands['add-server']).toThrow('UNKNOWN_OPERATION');
+  expect(app.as(undefined).queries['count-server']).toThrow('UNKNOWN_OPERATION');
+  expect(app.as(null).commands['add-server']).toThrow('a caller must be an object');
+  expect([app.as(undefined).commands['add-undefined'](), app.commands['add-server']()]).toEqual([
+    1, 2,
   ]);
 });
 

@@ -21,6 +21,10 @@ export function validateOrigin(
   if (origin === undefined || isAllowed(origin, allowed)) return null;
   if (host !== undefined && (origin === `http://${host}` || origin === `https://${host}`))
     return null;
+  // Any site can send the origin `null` from a sandboxed frame, so allowing it would admit them
+  // all.
+  if (!URL.canParse(origin) || new URL(origin).origin !== origin)
+    return 'Web pages without an origin of their own, such as files and sandboxed frames, have no access. Serve the page over HTTP, and give its origin to --api-origin.';
   return `Web pages of ${origin} have no access: start the member with --api-origin ${origin} to allow them.`;
 }
 

@@ -1,4 +1,5 @@
 /** Decides who may call an operation. Members and simulated clients apply the same rule. */
+import { RejectedError, reject } from './rejection.ts';
 
 export type Access = 'public' | 'server';
 
@@ -22,3 +23,13 @@ export function mayCall({ isInternal, access }: Restricted, requester: Requester
 
 export const onlyForServer = (name: string): string =>
   `${name} is only for your own server. Call it without a caller's token: with connect() of seedraft/client, or over HTTP with a token of the tokens file`;
+
+/**
+ * Throws RejectedError if the operation is only for the server. Clients call this on behalf of a
+ * user whose token is missing, since a member cannot tell that request from the server's own.
+ */
+export function assertNotServerOnly(name: string, operation: Restricted | undefined): void {
+  if (operation?.access !== 'server') return;
+  const details = `${name} is only for your own server, and this call is for a user who is not logged in. For the server's own call, leave out the key token, or as() in a test`;
+  throw new RejectedError(name, reject('UNKNOWN_OPERATION', details));
+}

@@ -1,4 +1,5 @@
 /** The typed methods of a client or a member: one for each operation of a definition. */
+import { assertNotServerOnly } from './access.ts';
 import { type LivePort, LiveQuery } from './live-query.ts';
 import { DONE, PendingReads } from './pending-reads.ts';
 import { encodeRequest, type Request, resultOf, retryDelayOf } from './protocol.ts';
@@ -64,17 +65,26 @@ export async function callOperation<Options extends CallOptions>(
 }
 
 export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
-  function tokenOf({ token }: LiveOptions = {}): string | undefined {
+  function tokenOf({ name }: Named, options: LiveOptions = {}): string | undefined {
+    const { token } = options;
+    if (token === undefined && 'token' in Object(options))
+      assertNotServerOnly(name, spec.commands.get(name) ?? spec.queries.get(name));
     if (token === undefined || spec.caller !== undefined) return token;
     throw new TypeError('this definition has no caller, so its calls take no token');
   }
 
-  const sentBy = (send: Transport['query']) => (operation: Named) => {
-    const sendWithToken = (request: Request, options?: QueryOptions): Promise<unknown> =>
-      send(withToken(request, tokenOf(options)), options);
-    return (input: unknown, options?: QueryOptions) =>
-      callOperation(operation, input, sendWithToken, options, transport.timeout);
-  };
+  const sentBy =
+    (send: Transport['query']) =>
+    (operation: Named) =>
+    (input: unknown, options?: QueryOptions) => {
+      // A retry keeps the token, even if the options have lost it meanwhile.
+      let token: string | undefined;
+      const sendWithToken = (request: Request, left?: QueryOptions): Promise<unknown> => {
+        token ??= tokenOf(operation, options);
+        return send(withToken(request, token), left);
+      };
+      return callOperation(operation, input, sendWithToken, options, transport.timeout);
+    };
 
   let isShared: boolean | undefined;
   /** The check of a token may take long, and must not delay the commands of other callers. */
@@ -92,7 +102,7 @@ export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
     return new LiveResults(
       transport.live!,
       requestOf(operation, input),
-      tokenOf(options),
+      tokenOf(operation, options),
       options?.signal,
     );
   };

@@ -1,4 +1,4 @@
-export { mayCall, onlyForServer, type Requester } from './access.ts';
+export { assertNotServerOnly, mayCall, onlyForServer, type Requester } from './access.ts';
 export {
   type Base,
   type DefinedHandler,

@@ -191,8 +191,11 @@ export interface CallOptions {
   /** Milliseconds. */
   readonly timeout?: number;
   readonly signal?: AbortSignal;
-  /** The token of the caller on whose behalf this is called. */
-  readonly token?: string;
+  /**
+   * The token of the caller on whose behalf this is called. If the key is there and undefined, the
+   * call has no caller, and an operation with `access: 'server'` is refused.
+   */
+  readonly token?: string | undefined;
 }
 
 export type LiveOptions = Omit<CallOptions, 'timeout'>;

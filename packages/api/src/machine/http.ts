@@ -9,7 +9,9 @@ import {
   type Caller,
   callOperation,
   DefinedMachine,
+  publicNames,
   type Request,
+  type Spec,
   TableMachine,
 } from '#machine';
 import { defaultGatewayLimits, type Gateway } from '../gateway.ts';
@@ -27,7 +29,7 @@ import { type Handler, type Routes, router } from '../routes.ts';
 import { ask, describeError, error, refused, resultBody } from './answers.ts';
 import { type Context, type HttpKind, replayedKind, tablesKind } from './kinds.ts';
 import { errorStream, isFromEventSource } from './live-streams.ts';
-import { assertOperation, identifyRequester } from './permissions.ts';
+import { assertOperation, identifyRequester, specForCallers } from './permissions.ts';
 import { inputOf, modeOf } from './requests.ts';
 
 const ROUTE_ERRORS = { 401: 'UNAUTHORIZED', 404: 'NOT_FOUND', 405: 'METHOD_NOT_ALLOWED' } as const;
@@ -139,15 +141,25 @@ function definitionRoutes(
     async ([name], caller, request) =>
       kind.streams.open(one ? name : null, caller, request);
 
-  /** A description names every operation, so visitors need the role `read` to get it. */
-  const describe =
-    (description: () => HttpAnswer): Handler<Caller | null> =>
-    async (_, caller, { token }) => {
-      if (caller !== null || mayDo(access(token), 'read')) return description();
-      throw refused('UNAUTHORIZED', roleNeeded('read'));
+  /**
+   * A description names more than the public operations, so visitors need the role `read` to get
+   * it. Only an operator's token shows those of the server.
+   */
+  function describe(description: (visible: Spec) => object): Handler<Caller | null> {
+    let forServer: HttpAnswer | undefined;
+    let forUsers: HttpAnswer | undefined;
+    return async (_, caller, request) => {
+      if (caller === null && !mayDo(access(request.token), 'read'))
+        throw refused('UNAUTHORIZED', roleNeeded('read'));
+      if (identifyRequester(spec, caller, request) === 'server') {
+        forServer ??= json(200, description(spec));
+        return forServer;
+      }
+      forUsers ??= json(200, description(specForCallers(spec)));
+      return forUsers;
     };
+  }
 
-  let document: HttpAnswer | undefined;
   return {
     read: {
       'GET /queries/:name': call('queries'),
@@ -155,8 +167,12 @@ function definitionRoutes(
       'GET /live/:name': live(true),
       'POST /live/:name': live(true),
       'POST /live': live(false),
-      'GET /openapi.json': describe(() => (document ??= json(200, kind.openApi(spec)))),
-      'GET /': describe(() => json(200, machineInfo)),
+      'GET /openapi.json': describe(kind.openApi),
+      'GET /': describe(({ commands, queries }) => ({
+        ...machineInfo,
+        commands: publicNames(commands),
+        queries: publicNames(queries),
+      })),
     },
     write: { 'POST /commands/:name': call('commands') },
     admin: {},

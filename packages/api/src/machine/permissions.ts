@@ -43,3 +43,10 @@ export function assertOperation(
       : `The ${group} of the machine are: ${known}.`;
   throw new Failure(404, 'UNKNOWN_OPERATION', message);
 }
+
+/** Returns the definition without the operations that no caller may use. */
+export function specForCallers(spec: Spec): Spec {
+  const allowed = (group: Spec['commands']): Spec['commands'] =>
+    new Map([...group].filter(([, one]) => mayCall(one, 'caller')));
+  return { ...spec, commands: allowed(spec.commands), queries: allowed(spec.queries) };
+}

@@ -1,5 +1,12 @@
 /** Unit tests of a definition with tables, on the runner of the search. */
-import { type Input, type MachineDefinition, publicNames, type Result, resultOf } from '#machine';
+import {
+  assertNotServerOnly,
+  type Input,
+  type MachineDefinition,
+  publicNames,
+  type Result,
+  resultOf,
+} from '#machine';
 import { MachineFailure, withoutAmbient } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { configOf, hasDefinition } from '../config/define.ts';
@@ -46,8 +53,11 @@ export interface TestEffect {
 /** What `testMachine` returns. Its own `commands` and `queries` have no caller. */
 export interface TestMachine<State = Any, Commands = Any, Queries = Any>
   extends TestCalls<Commands, Queries> {
-  /** The same operations, for a caller as handlers get it. No token is needed. */
-  as(caller: AnyCaller): TestCalls<Commands, Queries>;
+  /**
+   * The same operations, for a caller as handlers get it. No token is needed. Undefined stands for
+   * a user without a token, who cannot call what is only for the server.
+   */
+  as(caller: AnyCaller | undefined): TestCalls<Commands, Queries>;
   /** Returns what `read` returns for the current rows. */
   read<T>(read: (state: State) => T): T;
   /**
@@ -99,9 +109,14 @@ export function testMachine(
   const take = (step: Step): Taken => checked(runner, () => runner.take(step, CHECKS));
   const specs = [application.spec, ...(before ? [application.earlier!] : [])];
 
-  function callsBy(caller: unknown): TestCalls<Any, Any> {
-    const method = (f: string) => (input: unknown) =>
-      resultOf(f, take({ f, input, caller }).answer);
+  function callsBy(requester: 'server' | 'user', caller?: unknown): TestCalls<Any, Any> {
+    const method = (f: string) => (input: unknown) => {
+      if (requester === 'user' && caller === undefined) {
+        const { commands, queries } = runner.version.spec;
+        assertNotServerOnly(f, commands.get(f) ?? queries.get(f));
+      }
+      return resultOf(f, take({ f, input, caller }).answer);
+    };
     const methods = (group: 'commands' | 'queries'): object =>
       Object.fromEntries(
         specs.flatMap((spec) => publicNames(spec[group])).map((f) => [f, method(f)]),
@@ -111,9 +126,9 @@ export function testMachine(
 
   checked(runner, () => runner.start(CHECKS));
   return {
-    ...callsBy(undefined),
+    ...callsBy('server'),
     as(caller) {
-      if (specs.some((spec) => spec.caller !== undefined)) return callsBy(caller);
+      if (specs.some((spec) => spec.caller !== undefined)) return callsBy('user', caller);
       throw new UsageError('this definition has no caller: call commands and queries without as()');
     },
     read: (read) =>
