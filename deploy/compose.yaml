@@ -17,6 +17,8 @@ x-environment: &environment
   SEEDRAFT_CLUSTER: compose
   SEEDRAFT_MEMBERS: 1=n1:7400/127.0.0.1:7401,2=n2:7400/127.0.0.1:7411,3=n3:7400/127.0.0.1:7421
   SEEDRAFT_JOIN: n1:7401,n2:7411,n3:7421
+  # Scheduled backups. Without them, members that have all lost their volumes create an empty cluster.
+  # SEEDRAFT_BACKUP: s3://backups/seedraft/
   SEEDRAFT_PEER_LISTEN: 0.0.0.0:7400
   SEEDRAFT_HTTP_LISTEN: 0.0.0.0:7402
   SEEDRAFT_SECRET_FILE: /run/secrets/secret

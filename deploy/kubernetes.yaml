@@ -3,6 +3,7 @@
 # The same settings serve every start. The first three pods bootstrap the cluster, and pods that
 # are added later (kubectl scale) join it. A pod keeps its name and volume, so it is the same member
 # on any host. A pod that has lost its volume joins as a new member and replaces the old one.
+# If all volumes are lost, the pods create an empty cluster, unless SEEDRAFT_BACKUP is set below.
 # To scale down, remove the last member (seedraft member remove ID), scale, then delete its claim.
 apiVersion: v1
 kind: Service
@@ -84,6 +85,10 @@ spec:
                 1=seedraft-0.seedraft-members.$(NAMESPACE).svc:7400/seedraft-0.seedraft-members.$(NAMESPACE).svc:7401,2=seedraft-1.seedraft-members.$(NAMESPACE).svc:7400/seedraft-1.seedraft-members.$(NAMESPACE).svc:7401,3=seedraft-2.seedraft-members.$(NAMESPACE).svc:7400/seedraft-2.seedraft-members.$(NAMESPACE).svc:7401
             # Only ready members answer there, so nothing does before the cluster is bootstrapped.
             - { name: SEEDRAFT_JOIN, value: "seedraft:7401" }
+            # Scheduled backups, which need @aws-sdk/client-s3 in the image and AWS credentials. Once
+            # there is one, pods that have all lost their volumes wait for a restore
+            # (docs/operating/disaster-recovery.md, After the loss of all disks).
+            # - { name: SEEDRAFT_BACKUP, value: "s3://backups/seedraft/" }
             - { name: SEEDRAFT_DATA, value: /data }
             - { name: SEEDRAFT_PEER_LISTEN, value: "0.0.0.0:7400" }
             - { name: SEEDRAFT_CLIENT_LISTEN, value: "0.0.0.0:7401" }

@@ -9,6 +9,8 @@ members:
   - 3=10.0.0.3:7400/10.0.0.3:7401
 # Lets an empty directory join the cluster and replace the member whose data was lost:
 # join: [10.0.0.2:7401, 10.0.0.3:7401]
+# Scheduled backups. Without them, members that have all lost their data create an empty cluster:
+# backup: s3://backups/seedraft/
 # Your state machine, in place of the key-value store:
 # machine: /opt/seats/machine.ts
 # Its HTTP API, which needs the certificate that is named below, and the web pages that may use it:

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { freePort } from '../node/free-ports.ts';
+import { S3Server } from '../seedraft/server/s3-server.ts';
 import { launch } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import { ask } from './http-client.ts';
@@ -25,6 +26,7 @@ function launching(name: string, story): void {
     await story({
       folder,
       lines,
+      onTestFinished,
       start(words, env) {
         members.push(launch(words, folder, env));
         return members.at(-1);
@@ -44,43 +46,49 @@ const threePorts = () => Promise.all([freePort(), freePort(), freePort()]);
 
 const at = (port: number) => `127.0.0.1:${port}`;
 
-launching(
-  'raftnode: three by --ip and --peers; a wiped one comes back as another member; all killed at once lose nothing',
-  async (launchers) => {
-    const ports = await threePorts();
-    const start = (port: number) => {
-      const others = ports.filter((one) => one !== port).map(at);
-      return launchers.start(['raftnode', '--ip', at(port), '--peers', others.join(',')]);
-    };
-    const members = ports.map(start);
-    const put = { type: 'put', key: 'name', value: 'Fred', namespace: 'people' };
-    await launchers.until('a put', async () => (await exchange(ports[1]!, put)).success === true);
-    const warnings = () => launchers.lines().filter((line) => line.includes('NO AUTHENTICATION'));
-    await expect.poll(warnings).toHaveLength(3);
-    await members[2]!.end('SIGKILL');
-    rmSync(path.join(launchers.folder, '.seedraft', 'raftnode', `127.0.0.1-${ports[2]}`), {
-      recursive: true,
-    });
-    const again = start(ports[2]!);
-    const get = { type: 'get', key: 'name', namespace: 'people' };
-    await launchers.until('the third knows all', async () => {
-      const { data } = (await exchange(ports[2]!, get)) as { data?: { value: unknown } };
-      return data?.value === 'Fred';
-    });
-    await launchers.until('its old place is given up', async () => {
-      const { peers } = (await exchange(ports[0]!, { type: 'peers' })) as { peers: string[] };
-      return launchers.lines().some((line) => /a voter$/.test(line)) && peers.length === 2;
-    });
-    expect(await again.end('SIGTERM')).toBe(0);
-    // Restart all at once with the same commands: nothing is lost, and the third keeps its role.
-    await Promise.all([members[0]!, members[1]!].map((member) => member.end('SIGKILL')));
-    for (const port of ports) start(port);
-    await launchers.until('all is there again', async () => {
-      const { data } = (await exchange(ports[2]!, get)) as { data?: { value: unknown } };
-      return data?.value === 'Fred';
-    });
-  },
-);
+for (const hasBackups of [false, true])
+  launching(
+    `raftnode${hasBackups ? ' with backups' : ''}: three by --ip and --peers; a wiped one comes back as another member; all killed at once lose nothing`,
+    async (launchers) => {
+      const store = new S3Server('bucket');
+      await store.start();
+      launchers.onTestFinished(() => store.stop());
+      const env = hasBackups ? { ...store.environment, SEEDRAFT_BACKUP: 's3://bucket/' } : {};
+      const ports = await threePorts();
+      const start = (port: number) => {
+        const others = ports.filter((one) => one !== port).map(at);
+        return launchers.start(['raftnode', '--ip', at(port), '--peers', others.join(',')], env);
+      };
+      const members = ports.map(start);
+      const put = { type: 'put', key: 'name', value: 'Fred', namespace: 'people' };
+      await launchers.until('a put', async () => (await exchange(ports[1]!, put)).success === true);
+      const warnings = () => launchers.lines().filter((line) => line.includes('NO AUTHENTICATION'));
+      await expect.poll(warnings).toHaveLength(3);
+      if (hasBackups) await until('a backup', () => store.keys('bucket').length > 0);
+      await members[2]!.end('SIGKILL');
+      rmSync(path.join(launchers.folder, '.seedraft', 'raftnode', `127.0.0.1-${ports[2]}`), {
+        recursive: true,
+      });
+      const again = start(ports[2]!);
+      const get = { type: 'get', key: 'name', namespace: 'people' };
+      await launchers.until('the third knows all', async () => {
+        const { data } = (await exchange(ports[2]!, get)) as { data?: { value: unknown } };
+        return data?.value === 'Fred';
+      });
+      await launchers.until('its old place is given up', async () => {
+        const { peers } = (await exchange(ports[0]!, { type: 'peers' })) as { peers: string[] };
+        return launchers.lines().some((line) => /a voter$/.test(line)) && peers.length === 2;
+      });
+      expect(await again.end('SIGTERM')).toBe(0);
+      // Restart all at once with the same commands: nothing is lost, and the third keeps its role.
+      await Promise.all([members[0]!, members[1]!].map((member) => member.end('SIGKILL')));
+      for (const port of ports) start(port);
+      await launchers.until('all is there again', async () => {
+        const { data } = (await exchange(ports[2]!, get)) as { data?: { value: unknown } };
+        return data?.value === 'Fred';
+      });
+    },
+  );
 
 launching('distraft: three by environment; stop and start; whoever leads', async (launchers) => {
   const peers = await threePorts();

@@ -18,10 +18,8 @@ import { machineChunksIn, type StateMachine, snapshotFits } from 'seedraft/repli
 import { type BackupFile, restoreDirectory, writeMachineMark } from 'seedraft/store/level';
 import { assertRestorable, writerOf } from '#machine';
 import { UsageError } from '#support/exit-codes';
+import { originalName } from './cluster-name.ts';
 import type { LoadedMachine } from './load-machine.ts';
-
-/** The suffix of a restored cluster; it is replaced if that cluster is restored again. */
-const SUFFIX = /-(restored|forced)-[0-9a-f]{8}$/;
 
 /**
  * The name of a restored cluster. It depends only on the backup and the `occasion`, so hosts that
@@ -31,11 +29,11 @@ export function restoredClusterId({ about, chunks }: BackupFile, occasion: strin
   const { clusterId, index, term, takenAt } = about;
   const what = JSON.stringify([clusterId, index, term, takenAt, chunks.checksum, occasion]);
   const hash = createHash('sha256').update(what).digest('hex').slice(0, 8);
-  return `${clusterId.replace(SUFFIX, '')}-restored-${hash}`;
+  return `${originalName(clusterId)}-restored-${hash}`;
 }
 
 export function forcedClusterId(clusterId: string): string {
-  return `${clusterId.replace(SUFFIX, '')}-forced-${randomBytes(4).toString('hex')}`;
+  return `${originalName(clusterId)}-forced-${randomBytes(4).toString('hex')}`;
 }
 
 export function* partsOf(backup: BackupFile): Generator<Uint8Array> {

@@ -64,6 +64,7 @@ async function startNodeAndApis(
   let machine!: StateMachine;
   const started = await startNode({
     ...options,
+    start: backups?.guarded(options.start, options.signal) ?? options.start,
     machine: () => {
       machine = options.machine?.() ?? new KvMachine();
       return machine;

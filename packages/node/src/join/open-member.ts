@@ -138,8 +138,13 @@ async function createAndOpen(context: OpeningContext): Promise<OpenedStorage | S
       `${directory} holds no member. Use --bootstrap to create a new cluster, or --join to enter an existing one. If data was here before, it is lost: use --join with the same peer address, and the new member replaces the old one.`,
     );
   }
-  if (joinRequestOf(start) !== null && (await context.findCluster())?.hasBegun) {
-    return joinAndOpen(context, null);
+  for (;;) {
+    if (joinRequestOf(start) !== null && (await context.findCluster())?.hasBegun) {
+      return joinAndOpen(context, null);
+    }
+    const verdict = (await start.guard?.()) ?? 'proceed';
+    if (verdict === 'proceed') break;
+    if (verdict !== 'retry') return verdict;
   }
 
   const incarnation = randomBytes(16).toString('hex');

@@ -6,7 +6,7 @@ import type { Address } from '../net/address.ts';
 import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
 import type { NodeEvent } from '../runtime/events.ts';
 import type { CodeTracer } from '../runtime/user-code.ts';
-import type { Storage } from '../storage/storage.ts';
+import type { Storage, StorageRefusal } from '../storage/storage.ts';
 import { Credentials, type Security } from './credentials.ts';
 import { stateLimitOfVolume } from './disk-limit.ts';
 import { stateLimits } from './memory-limits.ts';
@@ -41,6 +41,11 @@ export type Start =
        * joins it instead.
        */
       readonly unlessBegun?: JoinRequest;
+      /**
+       * This is asked before an empty directory becomes an initial member, and so never at a
+       * restart or a join. After `retry`, the member looks for the cluster again.
+       */
+      readonly guard?: () => Promise<'proceed' | 'retry' | StorageRefusal>;
     }
   | ({ readonly how: 'join' } & JoinRequest);
 

@@ -32,6 +32,7 @@ export type StartCode =
   | ListenRefusal['code']
   | 'INVALID_OPTIONS'
   | 'INTERRUPTED'
+  | 'BACKUPS_EXIST'
   | 'JOIN_FAILED'
   | 'JOIN_UNFINISHED'
   | 'STORE_FAILED'

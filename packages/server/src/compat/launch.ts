@@ -158,13 +158,15 @@ export async function launch(plan: Launch): Promise<number> {
 
   const begin: Launched['begin'] = async (start) => {
     const next = await openSchedule();
+    // Backups prevent the bootstrap, in which a member would learn that it has lost its data.
+    const mayJoin = next !== null && start.how === 'bootstrap' && others.length > 0;
     const started = await startMember({
       directory,
       // The ports are open already, since they also answer while there is no member.
       peerListen: null,
       clientListen: null,
       advertise: advertised,
-      start,
+      start: mayJoin ? { ...start, unlessBegun: joining } : start,
       signal,
       raft: { ...TIMEOUTS, ...plan.raft },
       credentials,

@@ -13,6 +13,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Configuration } from 'seedraft/core';
 import { type BackupAbout, BackupCheck, type CheckedBackup } from 'seedraft/store';
 import { encodeBackup } from 'seedraft/store/level';
+import { originalName } from '../cluster-name.ts';
 import type { ListedObject, S3Bucket } from './bucket.ts';
 import { S3Failure } from './failure.ts';
 import { type BackupName, folderOf, nameOf, readName, urlOf } from './location.ts';
@@ -43,13 +44,13 @@ export function lineageOf(configuration: Configuration, own = ''): readonly stri
 
 export class S3Backups {
   readonly bucket: S3Bucket;
-  readonly #prefix: string;
+  readonly prefix: string;
   /** The ETags of verified objects by key, so that they are not read again after every backup. */
   readonly #whole = new Map<string, string>();
 
   constructor(bucket: S3Bucket, prefix: string) {
     this.bucket = bucket;
-    this.#prefix = prefix;
+    this.prefix = prefix;
   }
 
   url(key: string): string {
@@ -61,7 +62,7 @@ export class S3Backups {
    * ignored.
    */
   async list(clusterId?: string, signal?: AbortSignal): Promise<StoredBackup[]> {
-    const within = clusterId === undefined ? this.#prefix : folderOf(this.#prefix, clusterId);
+    const within = clusterId === undefined ? this.prefix : folderOf(this.prefix, clusterId);
     const found: StoredBackup[] = [];
     for await (const object of this.bucket.list(within, signal)) {
       const name = readName(object.key);
@@ -72,6 +73,23 @@ export class S3Backups {
       if (clusterId === undefined || isOf(clusterId)) found.push({ ...object, name });
     }
     return found;
+  }
+
+  /** Whether a cluster of this name has a backup, from before or after a recovery. */
+  async hasBackupOf(clusterId: string, signal?: AbortSignal): Promise<boolean> {
+    const original = originalName(clusterId);
+    const start = this.prefix + encodeURIComponent(original);
+    for await (const { key } of this.bucket.list(start, signal)) {
+      const name = readName(key);
+      if (name === null || originalName(name.clusterId) !== original) continue;
+      if (key === folderOf(this.prefix, name.clusterId) + nameOf(name)) return true;
+    }
+    return false;
+  }
+
+  /** The index of the backup's last entry; NaN if the store does not keep metadata. */
+  async lastIndex(key: string): Promise<number> {
+    return Number((await this.bucket.metadata(key))?.['seedraft-entry']);
   }
 
   /** The members that made the backup; empty if the store does not keep metadata. */
@@ -95,7 +113,7 @@ export class S3Backups {
     },
   ): Promise<{ readonly key: string; readonly bytes: number }> {
     const { lineage, signal } = options;
-    const key = options.key ?? folderOf(this.#prefix, about.clusterId) + nameOf(about);
+    const key = options.key ?? folderOf(this.prefix, about.clusterId) + nameOf(about);
     const metadata = {
       'seedraft-cluster': encodeURIComponent(about.clusterId),
       'seedraft-entry': `${about.index}`,

@@ -65,7 +65,7 @@ export function nameOf({ takenAt, index }: Omit<BackupName, 'clusterId'>): strin
 }
 
 const NAME =
-  /(?:^|\/)([^/]+)\/(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z-entry-(\d{1,15})\.backup$/;
+  /(?:^|\/)([^/]+)\/(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z-entry-(\d{1,16})\.backup$/;
 
 /** Parses a generated backup name. Returns null for any other key. */
 export function readName(key: string): BackupName | null {

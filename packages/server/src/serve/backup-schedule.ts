@@ -6,7 +6,7 @@
  * back, and older ones are deleted only after that.
  */
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
-import type { NodeEvent, RunningNode } from 'seedraft/node';
+import type { NodeEvent, RunningNode, Start } from 'seedraft/node';
 import {
   isInvalidBackup,
   lineageOf,
@@ -15,6 +15,7 @@ import {
   type StoredBackup,
 } from '../s3/backups.ts';
 import { S3Failure } from '../s3/failure.ts';
+import { bootstrapGuard } from './bootstrap-guard.ts';
 import type { Logger } from './log.ts';
 
 /**
@@ -44,6 +45,8 @@ export interface BackupPlan {
   readonly every: number;
   /** How many backups to keep, or 0 for all. */
   readonly keep: number;
+  /** Whether a cluster may be created although its name has backups. */
+  readonly ignoresBackups?: boolean;
 }
 
 /** Longest wait before the bucket is listed again, since it may have gained a manual backup. */
@@ -80,6 +83,17 @@ export class BackupSchedule {
 
   get metrics(): BackupMetrics {
     return this.#metrics;
+  }
+
+  /** Returns a start that creates no cluster whose name has backups. */
+  guarded(start: Start, signal?: AbortSignal): Start {
+    if (start.how !== 'bootstrap') return start;
+    if (!this.#plan.ignoresBackups)
+      return { ...start, guard: bootstrapGuard(this.#backups, start, this.#logger, signal) };
+    this.#logger.warn(
+      'with --ignore-backups, a cluster that loses all its disks begins again empty. Remove the setting once the cluster exists',
+    );
+    return start;
   }
 
   /** Receives the member's events, possibly before `begin`. */

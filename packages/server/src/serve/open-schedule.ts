@@ -40,7 +40,11 @@ export async function openSchedule(
       `backups go to ${where} unencrypted: anyone on the network path can read them. Use an https:// endpoint`,
     );
   }
-  const plan = { every: settings['backup-every'], keep: settings['backup-keep'] };
+  const plan = {
+    every: settings['backup-every'],
+    keep: settings['backup-keep'],
+    ignoresBackups: settings['ignore-backups'],
+  };
   return new BackupSchedule(backups, plan, logger);
 }
 

@@ -190,6 +190,11 @@ const TABLE = {
     0,
     'with --backup: keep the newest n complete backups of this cluster and delete older ones (default, or 0: keep all)',
   ),
+  'ignore-backups': setting(
+    toggle,
+    false,
+    'with --backup and --bootstrap: create an empty cluster even if its name has backups, or the store is unreachable',
+  ),
   's3-endpoint': setting(
     endpoint,
     '',
@@ -239,6 +244,7 @@ export const BACKUP_SETTINGS = [
   'backup',
   'backup-every',
   'backup-keep',
+  'ignore-backups',
   's3-endpoint',
   's3-encryption',
 ] as const;

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { expect, type MockInstance, onTestFinished, vi } from 'vitest';
 import { runInProcess } from '../../../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder, untilBound } from '../../../tools/members.ts';
+import { until } from '../../../tools/until.ts';
 import { S3Server } from '../../server/s3-server.ts';
 
 /** Lines are split at white space, without quoting. Each command may override the `options`. */
@@ -46,6 +47,26 @@ export async function terminalWithMember(options = {}, env = {}) {
   const node = await startMember({ data, config: PATIENT, ...options });
   if (!options.peers && !options.join) await untilBound(node);
   return { node, data, ...terminal({ env: { SEEDRAFT_ENDPOINTS: node.clientAddress, ...env } }) };
+}
+
+/**
+ * Like `terminalWithMember`, on a restored cluster. Its log index has 16 digits, and its term 7.
+ */
+export async function terminalWithRestoredMember(options = {}, env = {}) {
+  const old = await terminalWithMember({ machine: options.machine });
+  await old.text('backup saved');
+  await old.node.stop();
+  const [address, clientAddress] = [await freeAddress(), await freeAddress()];
+  const { clusterId } = await old.json(
+    `restore saved --data new --members 1=${address}/${clientAddress} --json`,
+  );
+  const data = old.file('new');
+  const opened = await terminalWithMember(
+    { ...options, data, address, clientAddress, cluster: clusterId },
+    env,
+  );
+  await until('the jump', () => opened.node.status({ digest: false }).commitIndex > 1e15);
+  return { ...opened, data };
 }
 
 /** The other voter of this member is never started. */

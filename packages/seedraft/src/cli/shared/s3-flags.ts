@@ -6,6 +6,7 @@
 import { S3Backups } from '#server/s3/backups';
 import { S3Bucket } from '#server/s3/bucket';
 import { ENCRYPTION_FORM, parseEncryption } from '#server/s3/encryption';
+import { selectLatest } from '#server/s3/latest';
 import { parseLocation, type S3Location, urlOf } from '#server/s3/location';
 import { UsageError } from '#support/exit-codes';
 import type { CliCommand } from '../command.ts';
@@ -73,19 +74,5 @@ export async function selectBackup(
     throw new UsageError(
       `${prefix} is a prefix: name a backup, such as ${example}, or give --latest.`,
     );
-  assertOneCluster(
-    found.map((one) => backups.url(one.key)),
-    prefix,
-  );
-  return newest.key;
-}
-
-/** Two clusters in different folders may have the same name. */
-function assertOneCluster(found: readonly string[], prefix: string): void {
-  const folders = new Set(found.map((url) => url.slice(0, url.lastIndexOf('/') + 1)));
-  if (folders.size < 2) return;
-  const names = [...folders].sort().join(', ');
-  throw new UsageError(
-    `--latest: several clusters have backups below ${prefix}: name one (${names}).`,
-  );
+  return (await selectLatest(backups, found)).key;
 }

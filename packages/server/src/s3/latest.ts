@@ -1,0 +1,62 @@
+/**
+ * Selects the backup for `--latest`. A wrong choice would lose data unnoticed, so the operator must
+ * choose unless the backups are those of one cluster and of the recoveries that followed it.
+ */
+import { UsageError } from '#support/exit-codes';
+import { originalName } from '../cluster-name.ts';
+import type { S3Backups, StoredBackup } from './backups.ts';
+
+const folderOfKey = (key: string): string => key.slice(0, key.lastIndexOf('/') + 1);
+
+/**
+ * Clusters below different prefixes may have the same name, so the prefix is part of the result.
+ */
+const originalFolder = ({ key }: StoredBackup): string =>
+  originalName(folderOfKey(key).slice(0, -1));
+
+/** `found` must be sorted newest first, and not be empty. Throws UsageError if it is ambiguous. */
+export async function selectLatest(
+  backups: S3Backups,
+  found: readonly StoredBackup[],
+): Promise<StoredBackup> {
+  const folders = new Map<string, StoredBackup[]>();
+  for (const backup of found) {
+    const folder = folderOfKey(backup.key);
+    if (!folders.has(folder)) folders.set(folder, []);
+    folders.get(folder)!.push(backup);
+  }
+  const [current, ...earlier] = [...folders.values()];
+  const latest = await latestInFolder(backups, current!);
+
+  // A cluster that went on beside the restored one, as during a rehearsal, was not replaced by it.
+  const isReplaced = (backup: StoredBackup): boolean =>
+    originalFolder(backup) === originalFolder(latest) &&
+    backup.name.takenAt < current!.at(-1)!.name.takenAt &&
+    backup.name.index <= latest.name.index;
+  const lastOfOthers = earlier.map(([last]) => last!);
+  if (lastOfOthers.every(isReplaced)) return latest;
+  throw ambiguous(backups, [latest, ...lastOfOthers]);
+}
+
+/** The log index decides, since a clock may be wrong, and a `--stale` backup may lag. */
+async function latestInFolder(
+  backups: S3Backups,
+  all: readonly StoredBackup[],
+): Promise<StoredBackup> {
+  const newest = all[0]!;
+  const highest = all.reduce((best, one) => (one.name.index > best.name.index ? one : best));
+  if (highest === newest) return newest;
+
+  const members = await backups.madeBy(newest.key);
+  if (!(await backups.madeBy(highest.key)).some((one) => members.includes(one)))
+    throw ambiguous(backups, [newest, highest]);
+  // The name of an object that was copied by hand may have a wrong index.
+  return (await backups.lastIndex(highest.key)) > newest.name.index ? highest : newest;
+}
+
+function ambiguous(backups: S3Backups, candidates: readonly StoredBackup[]): UsageError {
+  const lines = candidates.map(({ key, bytes }) => `\n  ${backups.url(key)} (${bytes} bytes)`);
+  return new UsageError(
+    `--latest: several clusters have backups there. Leave out --latest, and name the last backup of the right one:${lines.join('')}`,
+  );
+}

@@ -1,0 +1,81 @@
+/**
+ * Keeps a cluster that has lost all its disks from beginning again empty. Its members would accept
+ * writes under the old name, and their first backup would be the newest.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Start } from 'seedraft/node';
+import { commandLine } from '#support/shell';
+import type { S3Backups } from '../s3/backups.ts';
+import type { Logger } from './log.ts';
+
+type Bootstrap = Extract<Start, { how: 'bootstrap' }>;
+
+interface Obstacle {
+  readonly code: 'BACKUPS_EXIST' | 'BACKUPS_UNCHECKED';
+  readonly sentence: string;
+}
+
+const LIST_TIMEOUT_MS = 10_000;
+const FIRST_PAUSE_MS = 250;
+const LAST_PAUSE_MS = 10_000;
+const REMINDER_MS = 60_000;
+const OVERRIDE =
+  'start each initial member once with --ignore-backups (SEEDRAFT_IGNORE_BACKUPS=true)';
+
+export function bootstrapGuard(
+  backups: S3Backups,
+  start: Bootstrap,
+  logger: Logger,
+  signal = new AbortController().signal,
+): NonNullable<Bootstrap['guard']> {
+  let attempts = 0;
+  let logged = { code: '', at: 0 };
+  return async () => {
+    const obstacle = await findObstacle(backups, start, signal);
+    if (signal.aborted)
+      return { outcome: 'refused', code: 'INTERRUPTED', sentence: 'The start was interrupted.' };
+    if (obstacle === null) return 'proceed';
+
+    const { code, sentence } = obstacle;
+    // A member that may join waits instead, since the others may only be restarting.
+    if (code === 'BACKUPS_EXIST' && start.unlessBegun === undefined)
+      return { outcome: 'refused', code, sentence };
+    if (code !== logged.code || performance.now() - logged.at >= REMINDER_MS) {
+      logged = { code, at: performance.now() };
+      logger.error({ code }, sentence);
+    }
+    const delay = Math.min(FIRST_PAUSE_MS * 2 ** attempts++, LAST_PAUSE_MS);
+    // The next attempt reports an interruption.
+    await pause(delay, undefined, { signal }).catch(() => {});
+    return 'retry';
+  };
+}
+
+async function findObstacle(
+  backups: S3Backups,
+  { clusterId, unlessBegun }: Bootstrap,
+  signal: AbortSignal,
+): Promise<Obstacle | null> {
+  const url = backups.url(backups.prefix);
+  const timeout = AbortSignal.timeout(LIST_TIMEOUT_MS);
+  try {
+    if (!(await backups.hasBackupOf(clusterId, AbortSignal.any([signal, timeout])))) return null;
+  } catch (error) {
+    const cause = timeout.aborted
+      ? `${backups.bucket.where} does not answer`
+      : (error as Error).message;
+    return {
+      code: 'BACKUPS_UNCHECKED',
+      sentence: `the cluster "${clusterId}" is not created until ${url} can be checked for its backups: ${cause}. To create it without that check, ${OVERRIDE}.`,
+    };
+  }
+  const joining = unlessBegun
+    ? 'This member waits, and joins if the others return.'
+    : 'If the others still have their data, add --join with their client addresses.';
+  return {
+    code: 'BACKUPS_EXIST',
+    sentence:
+      `the data directory is empty, but ${url} has backups of the cluster "${clusterId}", so it is not created again. ${joining} ` +
+      `If all disks are lost, restore the backup that \`${commandLine('backup', '--check', url, '--latest')}\` names. To begin without that data, ${OVERRIDE}.`,
+  };
+}
