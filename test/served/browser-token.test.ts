@@ -204,3 +204,14 @@ test('the stream for a new user asks for the same queries with their inputs', as
   await page.next();
   expect(page.asked).toEqual([{ name: 'mine' }, { name: 'search', input: { word: 'tea' } }]);
 });
+
+test("a call with the key token never gets the rights of the client's token", async () => {
+  const { client, calls, streams } = await openPage();
+  for (const token of ['bob', undefined, null]) {
+    await client.commands.pay(undefined, { token });
+    await client.queries.mine(undefined, { token });
+    expect(() => client.live.mine(undefined, { token })).toThrow('connect() for each user');
+  }
+  expect(calls).toEqual(['bob', 'bob', ...Array(4).fill('nobody')]);
+  expect(streams).toHaveLength(1);
+});

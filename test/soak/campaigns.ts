@@ -150,6 +150,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('protocols'),
     smoke: '--short',
   },
+  typing: {
+    title: 'typing in a page that goes offline, while the leader is killed',
+    command: program('typing'),
+    smoke: '--rounds 1 --short',
+  },
   'snapshot-gap': {
     title: 'heartbeats while a large state is snapshotted and sent',
     command: program('snapshot-gap'),

@@ -1,5 +1,6 @@
 /** Proves that the campaigns on real members still start, do their work and pass. */
 import { expect, test } from 'vitest';
+import { findChromium } from '../tools/chromium.ts';
 import { temporaryFolder } from '../tools/members.ts';
 import { smoke } from '../tools/smoke.ts';
 
@@ -34,6 +35,10 @@ test('snapshot-gap', async () => {
   const { stateBytes, sending } = (await smoke('snapshot-gap', '--json')).json();
   expect(stateBytes).toBeGreaterThan(2e6);
   expect(sending.gaps).toBeGreaterThan(0);
+});
+
+test.skipIf(findChromium() === null)('typing', async () => {
+  expect((await smoke('typing', '--json')).json().inOrder).toBe(1);
 });
 
 test('join', async () => {

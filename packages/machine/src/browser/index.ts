@@ -22,7 +22,7 @@ import { type ConnectOptions, Members } from './members.ts';
 export { RejectedError } from '../rejection.ts';
 export { type ConnectOptions, RequestError } from './members.ts';
 
-export interface CommandOptions extends Omit<CallOptions, 'token'> {
+export interface CommandOptions extends CallOptions {
   /** Default: a random one for each call. Give your own to repeat a call after a reload. */
   readonly idempotencyKey?: string;
 }
@@ -39,8 +39,9 @@ type Queries<Definition> = ForPages<Operations<Definition>['queries']>;
 
 /** What `connect` returns. It lacks the operations that are only for your own server. */
 export interface Client<Definition> {
+  /** Commands take effect in the order of the calls; see the option `ordered`. */
   readonly commands: Methods<Commands<Definition>, CommandOptions>;
-  readonly queries: Methods<Queries<Definition>, Omit<QueryOptions, 'token'>>;
+  readonly queries: Methods<Queries<Definition>, QueryOptions>;
   /** Yields the result of a query, and then each new one. Leave the loop to end it. */
   readonly live: LiveMethods<Queries<Definition>, Pick<CallOptions, 'signal'>>;
   /**
@@ -80,8 +81,14 @@ export function connect<Definition>(options: ConnectOptions): Client<Definition>
       (name) => (input: unknown, given?: QueryOptions) => members.query(name, input, given),
     ),
     live: methods((operation): LiveMethod => {
-      const follow = (input: unknown, given?: CallOptions): AsyncIterable<unknown> =>
-        stream.follow(operation, input, given?.signal);
+      const follow = (input: unknown, given?: CallOptions): AsyncIterable<unknown> => {
+        // If the key were ignored, a user's query would run with the rights of the client's token.
+        if ('token' in Object(given))
+          throw new TypeError(
+            'live queries share the token of their client: call connect() for each user',
+          );
+        return stream.follow(operation, input, given?.signal);
+      };
       return Object.assign(follow, { operation, members });
     }),
     userChanged(): void {

@@ -2,6 +2,7 @@
 import { type Culprit, culpritIn, RejectedError, Rejection } from '../rejection.ts';
 import type { CallOptions, QueryOptions } from '../types.ts';
 import { fromJson, toJson } from '../values/json.ts';
+import { CommandQueue, type Place } from './command-queue.ts';
 
 export interface ConnectOptions {
   /** The HTTP ports of the members, or a load balancer in front of them. */
@@ -13,6 +14,11 @@ export interface ConnectOptions {
   readonly token?: string | (() => string | undefined | Promise<string | undefined>);
   /** The timeout of a call including all its retries, in milliseconds. Default 30,000. */
   readonly timeout?: number;
+  /**
+   * Whether commands are sent one at a time, and so take effect in the order of the calls. By
+   * default they are, unless `token` returns the tokens of several users at the same time.
+   */
+  readonly ordered?: boolean;
 }
 
 type Outcome = 'not applied' | 'unknown';
@@ -43,6 +49,23 @@ export interface Body {
     readonly details?: unknown;
   };
 }
+
+/** A command or query, with what all its attempts share. */
+interface Call {
+  readonly name: string;
+  readonly path: string;
+  readonly body: string;
+  /** Only a command has an idempotency key. */
+  readonly key: string | undefined;
+  readonly place: Place | null;
+  /** This is aborted by the caller's signal, by `close()`, or with the reason `TIMED_OUT`. */
+  readonly signal: AbortSignal;
+  readonly firstToken: Promise<string>;
+  nextToken(): Promise<string>;
+  timeLeft(): number;
+}
+
+const TIMED_OUT = 'timed out';
 
 /** A member gives up after 5 s, so one that takes longer is gone. In ms. */
 const ATTEMPT = 7000;
@@ -90,6 +113,20 @@ export function sleep(milliseconds: number, signal?: AbortSignal): Promise<void>
   });
 }
 
+async function unlessAborted<T>(promise: T | Promise<T>, signal?: AbortSignal): Promise<T> {
+  let abort!: () => void;
+  const aborted = new Promise<never>((_, reject) => {
+    abort = () => reject(signal?.reason);
+  });
+  if (signal?.aborted) abort();
+  signal?.addEventListener('abort', abort);
+  try {
+    return await Promise.race([promise, aborted]);
+  } finally {
+    signal?.removeEventListener('abort', abort);
+  }
+}
+
 /** Throws for a token or key that no header can hold, which must not count as a lost request. */
 export function requestHeaders(token: string, key?: string): Headers {
   return new Headers({
@@ -111,6 +148,8 @@ export class Members {
   readonly #options: ConnectOptions;
   /** Each function aborts one call in flight. */
   readonly #aborts = new Set<() => void>();
+  readonly #queue: CommandQueue;
+  #isInTokenFunction = false;
   #userChanges = 0;
   /** This counter selects the member. Requests stay with one member for as long as it answers. */
   #current: number;
@@ -122,7 +161,10 @@ export class Members {
     const wrong = options.urls.findIndex((url) => !/^(https?:\/\/[^/]|\/|$)/i.test(url));
     if (wrong >= 0)
       throw new TypeError(`urls: ${options.urls[wrong]} must begin with http://, https:// or /`);
+    if (options.ordered !== undefined && typeof options.ordered !== 'boolean')
+      throw new TypeError('ordered: give true or false, or leave it out');
     this.#options = options;
+    this.#queue = new CommandQueue(options.ordered);
     this.#current = Math.floor(Math.random() * options.urls.length);
   }
 
@@ -132,15 +174,12 @@ export class Members {
   async token(signal?: AbortSignal): Promise<string> {
     const { token } = this.#options;
     if (typeof token !== 'function') return token || '';
-    let abort: () => void;
-    const aborted = new Promise<never>((_, reject) => {
-      abort = () => reject(signal?.reason);
-      signal?.addEventListener('abort', abort);
-    });
+    const wasInside = this.#isInTokenFunction;
+    this.#isInTokenFunction = true;
     try {
-      return (await Promise.race([token(), aborted])) || '';
+      return unlessAborted(token(), signal).then((given) => given || '');
     } finally {
-      signal?.removeEventListener('abort', abort!);
+      this.#isInTokenFunction = wasInside;
     }
   }
 
@@ -194,21 +233,65 @@ export class Members {
     options: CallOptions,
     key?: string,
   ): Promise<unknown> {
+    const body = input === undefined ? '' : JSON.stringify(toJson(input));
     const controller = new AbortController();
+    const { signal } = controller;
     const abort = (): void => controller.abort();
     if (this.isClosed || options.signal?.aborted) abort();
     options.signal?.addEventListener('abort', abort);
     this.#aborts.add(abort);
+
+    const hasOwnToken = 'token' in Object(options);
+    const ownToken = options.token || '';
+    const nextToken = hasOwnToken ? async () => ownToken : this.#tokensOfCall(key, signal);
+    // The token is taken now, since the user may have changed by the command's turn.
+    const firstToken = signal.aborted ? Promise.resolve('') : nextToken();
+    // A command that renews the token must not wait for the one that needs the token.
+    const isQueued =
+      key !== undefined && !this.#isInTokenFunction && (!hasOwnToken || this.#options.ordered);
+    const place = isQueued ? this.#queue.enter(firstToken, () => this.token(signal)) : null;
+
+    const timeLeft = this.#countdown(options.timeout, place);
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const checkTime = (): void => {
+      if (timeLeft() > 0) timer = setTimeout(checkTime, Math.min(timeLeft(), DEFAULT_TIMEOUT));
+      else controller.abort(TIMED_OUT);
+    };
+    checkTime();
     try {
-      return await this.#retry(name, path, input, { ...options, signal: controller.signal }, key);
+      return await this.#retry({
+        name,
+        path,
+        body,
+        key,
+        place,
+        signal,
+        firstToken,
+        nextToken,
+        timeLeft,
+      });
     } finally {
+      clearTimeout(timer);
+      place?.leave();
       this.#aborts.delete(abort);
       options.signal?.removeEventListener('abort', abort);
     }
   }
 
-  /** Returns a function that makes the headers of each attempt of one call. */
-  #headersOfCall(key: string | undefined, signal?: AbortSignal): () => Promise<Headers> {
+  /**
+   * Returns a function for the ms that a call has left. The client's timeout begins again whenever
+   * the queue advances, or else a long queue on a slow network would lose its last commands.
+   */
+  #countdown(own: number | undefined, place: Place | null): () => number {
+    const began = performance.now();
+    const timeout = own ?? this.#options.timeout ?? DEFAULT_TIMEOUT;
+    const restarts = own === undefined && place !== null;
+    return () =>
+      (restarts ? Math.max(began, this.#queue.answeredAt) : began) + timeout - performance.now();
+  }
+
+  /** Returns a function that gives the token for each attempt of one call. */
+  #tokensOfCall(key: string | undefined, signal: AbortSignal): () => Promise<string> {
     const userChanges = this.#userChanges;
     // With the next user's token, an attempt would run the command in that user's name.
     const isSameUser = (): boolean => userChanges === this.#userChanges;
@@ -219,24 +302,23 @@ export class Members {
         this.onToken?.(current);
         if (isSameUser()) token = current;
       }
-      if (token !== undefined) return requestHeaders(token, key);
+      if (token !== undefined) return token;
       const message =
         'the user changed before the call had its token. Await it before userChanged()';
       throw new RequestError('ABORTED', message, 'not applied', key);
     };
   }
 
-  async #retry(
-    name: string,
-    path: string,
-    input: unknown,
-    options: CallOptions,
-    key?: string,
-  ): Promise<unknown> {
-    const { timeout = this.#options.timeout ?? DEFAULT_TIMEOUT, signal } = options;
-    const deadline = performance.now() + timeout;
-    const body = input === undefined ? '' : JSON.stringify(toJson(input));
-    const nextHeaders = this.#headersOfCall(key, signal);
+  async #retry(call: Call): Promise<unknown> {
+    const { name, path, body, key, place, signal } = call;
+    const memberAtCall = this.#current;
+    try {
+      await call.firstToken;
+      if (place?.turn) await unlessAborted(place.turn, signal);
+    } catch (thrown) {
+      if (!signal.aborted) throw thrown;
+    }
+    const hasWaitedInOutage = Boolean(place?.turn) && this.#current !== memberAtCall;
     let outcome: Outcome = 'not applied';
     let last: NonNullable<Body['error']> = {
       code: 'TIMEOUT',
@@ -244,27 +326,27 @@ export class Members {
       outcome,
     };
 
-    for (let failures = 1; !signal?.aborted && performance.now() < deadline; failures += 1) {
-      const headers = await nextHeaders().catch((thrown: unknown) => {
-        if (signal?.aborted) return null;
-        if (outcome === 'not applied') throw thrown;
-        // An earlier attempt may have run, so the caller needs its key.
-        throw new RequestError('UNAUTHORIZED', `no token: ${String(thrown)}`, outcome, key);
-      });
-      if (headers === null || signal?.aborted) break;
+    for (let failures = 1; !signal.aborted && call.timeLeft() > 0; failures += 1) {
+      const headers = await (failures === 1 ? call.firstToken : call.nextToken())
+        .then((token) => requestHeaders(token, key))
+        .catch((thrown: unknown) => {
+          if (signal.aborted) return null;
+          if (outcome === 'not applied') throw thrown;
+          // An earlier attempt may have run, so the caller needs its key.
+          throw new RequestError('UNAUTHORIZED', `no token: ${String(thrown)}`, outcome, key);
+        });
+      if (headers === null || signal.aborted) break;
       const { url, leave } = this.choose();
-      const answer = await attempt(
-        url + path,
-        { method: 'POST', headers, body },
-        Math.min(ATTEMPT, deadline - performance.now()),
-        signal,
-      );
+      const answer = await attempt(url + path, { method: 'POST', headers, body }, signal);
+      // The token may have expired in the queue, and the next attempt asks for a new one.
+      if (answer?.status === 401 && failures === 1 && hasWaitedInOutage) continue;
       if (answer !== null && !isTransient(answer.status, answer.body)) {
         const {
           status,
           index,
           body: { result, error },
         } = answer;
+        if (place !== null) this.#queue.answeredAt = performance.now();
         if (key !== undefined && index > this.lastIndex) {
           this.lastIndex = index;
           this.onCommand?.();
@@ -278,11 +360,11 @@ export class Members {
       last = answer?.body.error ?? last;
       if (key !== undefined && answer?.body.error?.outcome !== 'not applied') outcome = 'unknown';
       leave();
-      await sleep(Math.min(this.backoff(failures), deadline - performance.now()), signal);
+      await sleep(this.backoff(failures), signal);
     }
     if (this.isClosed)
       throw new RequestError('ABORTED', 'the client is closed. Call connect() again', outcome, key);
-    if (signal?.aborted)
+    if (signal.aborted && signal.reason !== TIMED_OUT)
       throw new RequestError('ABORTED', 'the call was aborted by its signal', outcome, key);
     throw errorOf(name, last, outcome, key);
   }
@@ -292,13 +374,12 @@ export class Members {
 async function attempt(
   url: string,
   init: RequestInit,
-  timeout: number,
-  signal: AbortSignal | undefined,
+  signal: AbortSignal,
 ): Promise<{ status: number; index: number; body: Body } | null> {
   const controller = new AbortController();
   const abort = (): void => controller.abort();
-  const timer = setTimeout(abort, timeout);
-  signal?.addEventListener('abort', abort);
+  const timer = setTimeout(abort, ATTEMPT);
+  signal.addEventListener('abort', abort);
   try {
     const response = await fetch(url, { ...init, signal: controller.signal });
     const index = Number(response.headers.get('seedraft-index') ?? -1);
@@ -309,7 +390,7 @@ async function attempt(
     return null;
   } finally {
     clearTimeout(timer);
-    signal?.removeEventListener('abort', abort);
+    signal.removeEventListener('abort', abort);
   }
 }
 

@@ -1,0 +1,236 @@
+/**
+ * Proves that a page's commands take effect in the order of its calls, whatever the network does,
+ * and that a server's commands for many users do not wait for each other. Time is virtual.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import fc from 'fast-check';
+import { connect } from 'seedraft/browser';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  vi.spyOn(Math, 'random').mockReturnValue(0.5);
+});
+afterEach(() => {
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
+  vi.restoreAllMocks();
+});
+
+const after = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+const range = (length) => Array.from({ length }, (_, at) => at);
+const refusal = (status, code, outcome = 'not applied') =>
+  Response.json({ error: { code, message: '', outcome } }, { status });
+const fail = () => Promise.reject(new TypeError('fetch failed'));
+
+/** `run` applies the command after the request's delay, and resolves with the member's answer. */
+const FAULTS = {
+  none: (run) => run(),
+  offline: fail,
+  lostAnswer: (run) => run().then(fail),
+  lateRequest: (run) => run() && fail(),
+  silence: () => new Promise(() => {}),
+  noLeader: async () => refusal(503, 'NO_LEADER'),
+  deposedLeader: async (run) => run() && refusal(504, 'TIMEOUT', 'unknown'),
+  proxyError: async (run) => run() && new Response('', { status: 502 }),
+  expiredToken: async () => refusal(401, 'UNAUTHORIZED'),
+};
+
+/** Replaces `fetch` with a cluster that runs each idempotency key once, and returns its log. */
+function network(faultFor = () => ({})) {
+  const [log, indexes] = [[], new Map()];
+  vi.stubGlobal('fetch', (_, { headers, body, signal }) => {
+    const token = headers.get('authorization')?.split(' ')[1];
+    const { fault = 'none', delay = 100 } = faultFor(token) ?? {};
+    const run = async () => {
+      await after(delay);
+      const key = headers.get('idempotency-key');
+      if (!indexes.has(key)) indexes.set(key, log.push([JSON.parse(body), token]));
+      return Response.json({}, { headers: { 'seedraft-index': indexes.get(key) } });
+    };
+    return new Promise((resolve, reject) => {
+      signal.addEventListener('abort', reject);
+      FAULTS[fault](run).then(resolve, reject);
+    });
+  });
+  return log;
+}
+
+const open = (options) => connect({ urls: ['/a', '/b', '/c'], ...options });
+
+/** Runs all timers, and returns how and when each call has ended. */
+async function finish(calls) {
+  const began = performance.now();
+  const end = ({ code = 'ok', outcome } = {}) => ({ code, outcome, at: performance.now() - began });
+  const ends = Promise.all(calls.map((call) => call.then(end, end)));
+  await vi.runAllTimersAsync();
+  return ends;
+}
+
+const TOKENS = {
+  none: () => undefined,
+  renewed: () => `t${Math.floor(performance.now() / 150)}`,
+  signedEachTime: (serial) => `t${serial}`,
+  slow: (serial) => after((serial * 370) % 1000).then(TOKENS.renewed),
+  failing: (serial) => (serial % 4 === 1 ? fail() : 'ada'),
+};
+
+const delay = fc.oneof(fc.nat(200), fc.nat(10_000));
+const rarely = (value) => fc.oneof({ weight: 4, arbitrary: fc.constant(undefined) }, value);
+const story = fc.record({
+  token: fc.constantFrom(...Object.keys(TOKENS)),
+  faults: fc.array(fc.record({ fault: fc.constantFrom(...Object.keys(FAULTS)), delay }), {
+    maxLength: 40,
+    size: 'max',
+  }),
+  calls: fc.array(
+    fc.record({
+      gap: fc.nat(200),
+      timeout: rarely(delay),
+      abortAfter: rarely(delay),
+      logsIn: rarely(fc.constant(true)),
+    }),
+    { minLength: 2 },
+  ),
+});
+
+const inOrder = (options, seen = new Set()) =>
+  fc.asyncProperty(story, async ({ token, faults, calls }) => {
+    let [requests, tokens, time] = [0, 0, 0];
+    const log = network(() => faults[requests++]);
+    const client = open({ ...options, token: () => TOKENS[token](tokens++) });
+    const ends = await finish(
+      calls.map(async ({ gap, timeout, abortAfter, logsIn }, at) => {
+        time += gap;
+        await after(time);
+        const controller = new AbortController();
+        if (abortAfter !== undefined) setTimeout(() => controller.abort(), abortAfter);
+        if (logsIn) client.userChanged();
+        return client.commands.save(at, { timeout, signal: controller.signal }).catch((error) => {
+          throw error instanceof TypeError ? { code: 'no token' } : error;
+        });
+      }),
+    );
+    const applied = log.map(([at]) => at).filter((at) => ends[at].outcome !== 'unknown');
+    expect(applied).toEqual(range(calls.length).filter((at) => ends[at].code === 'ok'));
+    for (const { fault } of faults.slice(0, requests)) seen.add(fault);
+    for (const { code, outcome } of ends) seen.add(code).add(outcome);
+  });
+
+test('exactly the commands that succeed take effect, in order, apart from unknown ones', async () => {
+  const seen = new Set();
+  await fc.assert(inOrder({}, seen), { numRuns: 200 });
+  expect([...seen]).toEqual(
+    expect.arrayContaining([...Object.keys(FAULTS), 'ok', 'ABORTED', 'TIMEOUT', 'unknown']),
+  );
+});
+
+test('with ordered: false, the same faults reorder them', async () => {
+  expect((await fc.check(inOrder({ ordered: false }), { endOnFailure: true })).failed).toBe(true);
+  expect(() => open({ ordered: 'false' })).toThrow('give true or false');
+});
+
+const request = new AsyncLocalStorage();
+const ofRequest = { token: async () => request.getStore() };
+const inRequest = ({ commands }, user) => request.run(user, () => commands.save(user));
+const withToken = ({ commands }, user) => commands.save(user, { token: user });
+let current: string;
+function inVariable({ commands }, user) {
+  current = user;
+  return commands.save(user);
+}
+
+test.each([
+  ['the token of each request', 1, ofRequest, inRequest],
+  ['a token in each call', 1, {}, withToken],
+  ['ordered: false', 1, { token: () => current, ordered: false }, inVariable],
+  ['a token that looks renewed', 64, { token: () => current }, inVariable],
+  ['ordered: true', 64, { ...ofRequest, ordered: true }, inRequest],
+  ['ordered: true and a token in each call', 64, { ordered: true }, withToken],
+])(
+  'with %s, 64 users take %i round trips, each in their own name',
+  async (_, trips, options, call) => {
+    const log = network();
+    const client = open(options);
+    const users = range(64).map((at) => `user-${at}`);
+    const ends = await finish(users.map((user) => call(client, user)));
+    expect(Math.max(...ends.map(({ at }) => at))).toBe(100 * trips);
+    expect(log.sort()).toEqual(users.map((user) => [user, user]).sort());
+  },
+);
+
+test('a waiting command keeps the input and the user of its call, and delays no query', async () => {
+  const log = network();
+  const page = { user: 'ada' };
+  const client = open({ token: () => page.user });
+  const calls = [client.commands.save(0), client.commands.save(page), client.queries.read(1)];
+  await vi.advanceTimersByTimeAsync(0);
+  page.user = 'bob';
+  client.userChanged();
+  expect((await finish(calls)).map(({ at }) => at)).toEqual([100, 200, 100]);
+  expect(log.at(-1)).toEqual([{ user: 'ada' }, 'ada']);
+});
+
+test('a token that expires during an outage is renewed for the waiting commands', async () => {
+  const isOver = () => performance.now() > 1000;
+  const log = network(
+    (token) => token === 'old' && { fault: isOver() ? 'expiredToken' : 'offline' },
+  );
+  const { commands } = open({ token: () => (isOver() ? 'new' : 'old') });
+  await finish(range(3).map((at) => commands.save(at)));
+  expect(log).toEqual(range(3).map((at) => [at, 'new']));
+});
+
+test("a queue that advances outlasts the client's timeout, but not that of a call", async () => {
+  network();
+  const { commands } = open({ timeout: 250 });
+  const ends = await finish([
+    ...range(9).map((at) => commands.save(at)),
+    commands.save(9, { timeout: 250 }),
+  ]);
+  expect(ends.slice(-2)).toEqual([
+    { code: 'ok', at: 900 },
+    { code: 'TIMEOUT', outcome: 'not applied', at: 250 },
+  ]);
+});
+
+test.each([
+  ['TIMEOUT', 1000, () => {}],
+  ['ABORTED', 500, (client) => client.close()],
+])('offline, all commands end with %s, and only the first is unknown', async (code, at, act) => {
+  network(() => ({ fault: 'offline' }));
+  const client = open({ timeout: 1000 });
+  setTimeout(act, 500, client);
+  expect(await finish(range(3).map((one) => client.commands.save(one)))).toEqual(
+    ['unknown', 'not applied', 'not applied'].map((outcome) => ({ code, outcome, at })),
+  );
+});
+
+test('a token that never comes blocks the queue only until its timeout', async () => {
+  network();
+  const tokens = [new Promise(() => {})];
+  const { commands } = open({ token: () => tokens.pop(), timeout: Infinity });
+  const ends = await finish([commands.save(0, { timeout: 500 }), commands.save(1)]);
+  expect(ends).toMatchObject([{ code: 'TIMEOUT' }, { code: 'ok', at: 600 }]);
+});
+
+test('the token function can renew the token with a command', async () => {
+  const log = network((token) => token === 'old' && { fault: 'offline' });
+  const steps = [
+    () => 'old',
+    () => commands.renew(1).then(() => 'new'),
+    () => undefined,
+    () =>
+      after(10)
+        .then(() => commands.renew(3, { token: 'refresh' }))
+        .then(() => 'newer'),
+  ];
+  const { commands } = open({ token: () => steps.shift()() });
+  await finish([commands.save(2).then(() => commands.save(4))]);
+  expect(log).toEqual([
+    [1, undefined],
+    [2, 'new'],
+    [3, 'refresh'],
+    [4, 'newer'],
+  ]);
+});
