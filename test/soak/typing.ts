@@ -144,8 +144,12 @@ site.close();
 
 await findLeader();
 const ratios: number[] = [];
-while (ratios.length < (values.short ? 1 : 15))
-  ratios.push((await serverRate({})) / (await serverRate({ ordered: false })));
+// The members get faster as they warm up, so each side runs as often first as last.
+while (ratios.length < (values.short ? 1 : 15)) {
+  const first = await serverRate({});
+  const unordered = (await serverRate({ ordered: false })) + (await serverRate({ ordered: false }));
+  ratios.push((first + (await serverRate({}))) / unordered);
+}
 const ratio = quantile(ratios, 0.5);
 await Promise.all(members.map((member) => member.process.end('SIGKILL')));
 
