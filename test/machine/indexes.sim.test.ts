@@ -49,3 +49,14 @@ test('a deployment that loses a field is a finding, and one that renames it is n
   expect(deploy({}).sentence).toContain('lacks the stored field last');
   expect(deploy({ renamed: { last: 'count' } })).toMatchObject(PASS);
 });
+
+test('an edited index that throws for earlier rows is a finding', () => {
+  const storing = (row, keyOf) =>
+    defineMachine({
+      state: () => ({ rows: table().index('tag', keyOf) }),
+      commands: { add: ({ rows }) => void rows.set(rows.size, row) },
+    });
+  const before = storing({ tag: 'a' }, ({ tag }) => tag);
+  const machine = storing({ tag: 'a', tags: ['a'] }, ({ tags }) => tags[0]);
+  expect(simulate({ before, machine }, ROLLING, 1).sentence).toMatch(/index rows.tag .* or throws/);
+});

@@ -39,12 +39,10 @@ export function misindexed(
       for (const id of ids) {
         const key = decodeKey(id);
         const all = (state as Record<string, Table>)[table]!;
-        const wanted = all.has(key) ? index.keyOf(all.get(key), key) : null;
-        const keys = index.isMulti ? [...((wanted ?? []) as Iterable<unknown>)] : [wanted];
-        const encoded = keys.flatMap((one) => (one == null ? [] : encodeKey(one as Key)));
-        const expected = [...new Set(encoded)].sort().map((one) => prefix + one + id);
+        const wanted = all.has(key) ? encodedKeysOf(index, all.get(key), key) : [];
+        const expected = wanted?.map((one) => prefix + one + id);
         const actual = entries.filter((name) => name.endsWith(id) && idOfEntry(name) === id);
-        if (actual.length === expected.length && actual.every((one, at) => one === expected[at]))
+        if (actual.length === expected?.length && actual.every((one, at) => one === expected[at]))
           continue;
         const keysOf = (some: string[]): string =>
           some.map((name) => shown(decodeKey(name, prefix.length))).join(' and ') || 'no key';
@@ -52,11 +50,22 @@ export function misindexed(
         return {
           index: `${table}.${index.name}`,
           path,
-          expected: keysOf(expected),
+          expected: expected ? keysOf(expected) : 'no valid key, or throws',
           actual: keysOf(actual),
         };
       }
     }
   }
   return null;
+}
+
+/** Returns null if the function of the index fails for this row. */
+function encodedKeysOf(index: Table['indexes'][number], row: unknown, key: Key): string[] | null {
+  try {
+    const returned = index.keyOf(row, key);
+    const keys = index.isMulti ? [...((returned ?? []) as Iterable<unknown>)] : [returned];
+    return [...new Set(keys.flatMap((one) => (one == null ? [] : encodeKey(one as Key))))].sort();
+  } catch {
+    return null;
+  }
 }

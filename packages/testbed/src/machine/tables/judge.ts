@@ -302,7 +302,7 @@ export class Judge {
         (one) => one !== version && one.spec.version === current.spec.version,
       ),
       misindexed: () => {
-        // An exception from an index function is ignored here. The row's next write reports it.
+        // An exception from `migrate` is ignored here, since the migration reports it.
         const { returned } = version.inspect('the function of an index', rows, date, (state) =>
           misindexed(version, rows, names, state),
         );

@@ -227,7 +227,8 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     if (outcome.failure?.thrown === TIME_IS_OVER) return outcome;
     if (task.kind === 'dry run') {
       const check = this.evaluation.indexes.check();
-      if (check?.edited.size) reference.checkIndexes(this.#version, this.rows.head.index);
+      if (check !== null && (check.edited.size > 0 || outcome.failure !== null))
+        reference.checkIndexes(this.#version, this.rows.head.index);
       if (check === null && outcome.failure !== null)
         reference.judge.checkFailure(this.#version, task, outcome.failure);
       return outcome;
