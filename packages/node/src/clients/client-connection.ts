@@ -344,7 +344,8 @@ export class ClientConnection implements SocketOwner, Asker {
     const leaderAddress = this.#context.clientAddressOf(reply.leader);
     const { code } = reply;
     // If something prevents an election, retrying does not help, so the reason names it.
-    const isLeaderless = code === 'NO_LEADER' || code === 'NOT_LEADER';
+    const isLeaderless =
+      code === 'NO_LEADER' || code === 'NOT_LEADER' || (code === 'NOT_READY' && reply.leader === 0);
     const obstacle = isLeaderless ? this.#context.whyNoLeader() : null;
     const reason = obstacle ?? reply.reason ?? refusalMessage(code);
     return { type: 'reply', requestId, reply, reason, leaderAddress };

@@ -1,5 +1,6 @@
 /** Proves what each `kv` command and flag does to the store, and what it prints. */
 import { expect, test } from 'vitest';
+import { startMembers } from '../../../tools/members.ts';
 import { spyOn, terminal, terminalWithMember, terminalWithoutLeader } from './terminal.ts';
 
 test('every command keeps to its namespace', async () => {
@@ -77,10 +78,19 @@ test('a watch prints the keys and then each change, until Ctrl-C', async () => {
 });
 
 test('only stale reads are answered without a leader', async () => {
-  const { text, json } = await terminalWithoutLeader();
+  const { nodes, endpoints } = await startMembers(undefined, 2);
+  const { text, json } = terminal({ env: { SEEDRAFT_ENDPOINTS: endpoints[0] } });
+  await expect.poll(() => nodes[0].status().appliedIndex).toBeGreaterThan(1);
+  await nodes[1].stop();
   expect(await json('kv get k --consistency stale --json', 1)).toEqual({ key: 'k', found: false });
   expect(await text('kv scan --consistency stale')).toBe('');
+  await expect.poll(() => nodes[0].status().leader).toBe(0);
   await text('kv get k --timeout 100ms', 69);
+});
+
+test('a member that has never had a leader answers no stale read', async () => {
+  const { text } = await terminalWithoutLeader();
+  await text('kv get k --consistency stale --timeout 100ms', 69);
 });
 
 test.each([
