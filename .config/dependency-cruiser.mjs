@@ -15,7 +15,7 @@ const ALLOWED = {
   viewer: ['core', 'replica', 'kv', 'check', 'sim'],
   machine: ['codec', 'replica'],
   programs: ['core', 'codec', 'check', 'replica', 'kv', 'store', 'node', 'api', 'sim'],
-  support: ['codec', 'node', 'sim', 'programs'],
+  support: ['codec', 'store', 'node', 'sim', 'programs'],
   server: [
     'core',
     'codec',

@@ -24,3 +24,18 @@ jobs:
       # The image has npm 10, and the lock file and `npm run packing` are kept with npm 11.
       - run: npm install --global npm@11
       - run: .ci/run
+  platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with: { node-version: 24 }
+      - run: npm ci
+      - run: npm run soak -- platforms --on host
+      # The hashes of these seeds were recorded on Linux.
+      - run: npm test -- test/known-answers

@@ -180,6 +180,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('hard-stops'),
     smoke: '--stops 20 --members 1 --election-timeout 600ms',
   },
+  platforms: {
+    title: "a user's first steps on Windows, and a replay on arm64",
+    command: program('platforms'),
+    smoke: '--on host',
+  },
   endurance: {
     title: 'writes at full speed, while a member catches up',
     command: program('endurance'),

@@ -24,6 +24,11 @@ test('hard-stops', async () => {
   expect(Math.min(invoices, liveResults)).toBeGreaterThan(1);
 });
 
+test('platforms', async () => {
+  const { passed } = (await smoke('platforms', '--json')).json();
+  expect(passed).toEqual(expect.arrayContaining(['replay on host', 'cluster on host']));
+});
+
 test('frames', async () => {
   const { verdicts } = (await smoke('frames', '--json')).json();
   expect(Object.keys(verdicts)).toEqual(

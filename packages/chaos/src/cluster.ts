@@ -183,7 +183,7 @@ export class ChaosCluster {
 
     const { stopWithin = STOP_TIMEOUT_MS } = this.#options;
     const process = this.#local.processOf(member.local);
-    process?.signal('SIGTERM');
+    process?.requestStop();
     const timer = setTimeout(() => {
       if (this.#isStopping || member.status === 'gone') return;
       this.#addFinding(`${member.name} was told to stop, and runs ${stopWithin / 1000} s later`);

@@ -40,6 +40,9 @@ const network: Support = (parameters) => {
   return given === undefined ? null : `${given}: TCP does not duplicate, reorder or corrupt data`;
 };
 
+export const whyNoPause = (): string | null =>
+  process.platform === 'win32' ? 'Windows has no signal that pauses a process' : null;
+
 /** The supported faults, by their names in the simulator. */
 const SUPPORTED: Readonly<Record<string, Support>> = {
   network,
@@ -49,7 +52,7 @@ const SUPPORTED: Readonly<Record<string, Support>> = {
   partition,
   crash: killed,
   'crash-all': killed,
-  pause: always,
+  pause: whyNoPause,
   wipe: always,
   add: always,
   remove: always,

@@ -7,7 +7,7 @@
  * again.
  */
 import { createHash } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -53,7 +53,7 @@ export async function bundleConfig(file: string, flag = '--config'): Promise<Bun
   const source = readText(file, { name: `${flag} ${file}` });
   const isSavedBundle = source.startsWith(HEADER);
   const text = isSavedBundle
-    ? source
+    ? source.replaceAll('\r\n', '\n')
     : `${HEADER}\n${await build(file, { plugins: [projectFiles(false), externalSeedraft((name) => name)], minifyWhitespace: true })}`;
 
   const module = path.join(temporaryFolder(), 'seedraft.config.mjs');
@@ -92,7 +92,8 @@ function temporaryFolder(): string {
       for (const folder of temporary) rmSync(folder, { recursive: true, force: true });
     });
   }
-  const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-config-'));
+  // Paths in the source map are relative to the real folder, and that of macOS is behind a link.
+  const folder = realpathSync(mkdtempSync(path.join(tmpdir(), 'seedraft-config-')));
   temporary.push(folder);
   return folder;
 }

@@ -33,7 +33,7 @@ export function environmentFailure(error: unknown): EnvironmentFailure | null {
   }
   if (syscall === 'mkdtemp') {
     return usage(
-      `the folder for temporary files ${writeProblem(error)} (${path}); name another one in the variable TMPDIR.`,
+      `the folder for temporary files ${writeProblem(error)} (${path}); name another one in the variable ${process.platform === 'win32' ? 'TEMP' : 'TMPDIR'}.`,
     );
   }
   if (syscall === 'listen') {

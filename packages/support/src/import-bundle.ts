@@ -1,5 +1,7 @@
 /** Imports a user's bundled code, and describes errors in it with file and position. */
+import { existsSync, realpathSync } from 'node:fs';
 import path from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { Bundle } from './bundle.ts';
 import { UsageError } from './exit-codes.ts';
 import { importBundle } from './link-bundle.ts';
@@ -30,8 +32,8 @@ export function defaultOf({ default: given }: { readonly default?: unknown }): u
   return isCompiled ? (given as { readonly default?: unknown }).default : given;
 }
 
-const POSITION = /\(?(?:file:\/\/)?((?:\/|[A-Z]:\\)[^()\s]*:\d+:\d+)\)?$/gm;
-const NODE_FRAME = /^ +at (.* \()?node:.*/gm;
+/** A frame with an absolute path or a file URL, either of which may hold spaces and parentheses. */
+const FRAME = /^ +at (?:async |.*? \()??((?:file:|[/\\]|[A-Za-z]:[/\\]).*?)(:\d+:\d+)\)?$/gm;
 /** Code of seedraft or of a library, which the user only called. */
 const FOREIGN = /[/\\](node_modules|(packages[/\\]\w+|sim)[/\\]dist)[/\\]/;
 
@@ -42,12 +44,22 @@ export function userPositionOf({ stack }: Error): string | undefined {
 }
 
 const positionsIn = (stack = ''): string[] =>
-  Array.from(stack.replace(NODE_FRAME, '').matchAll(POSITION), ([, position]) => position!);
+  Array.from(stack.matchAll(FRAME), ([, file, at]) => pathOf(file!) + at!);
+
+function pathOf(file: string): string {
+  try {
+    return file.startsWith('file:') ? fileURLToPath(file) : file;
+  } catch {
+    // The message of an error may have a line that only looks like a frame.
+    return file;
+  }
+}
 
 /** Formats an error with the first position of its stack in the user's code, or else in any. */
 export function describeWithLocation(error: unknown, file: string): string {
   if (!(error instanceof Error)) return String(error);
-  const folder = path.dirname(path.resolve(file));
+  // Stack traces have real paths.
+  const folder = path.dirname(existsSync(file) ? realpathSync(file) : path.resolve(file));
   const positions = positionsIn(error.stack);
   const location = positions.find((position) => !FOREIGN.test(position)) ?? positions[0];
   const at = location === undefined ? '' : ` (${path.relative(folder, location)})`;

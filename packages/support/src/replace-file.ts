@@ -1,4 +1,5 @@
-import { renameSync, statSync, writeFileSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
+import { renameWithRetries } from '#rename';
 import { removePartialFile } from './write-problem.ts';
 
 /** Replaces a file atomically: readers see the old or the new text, even after a kill. */
@@ -6,7 +7,7 @@ export function replaceFile(file: string, text: string): void {
   const draft = `${file}.${process.pid}`;
   try {
     writeFileSync(draft, text, { mode: statSync(file, { throwIfNoEntry: false })?.mode });
-    renameSync(draft, file);
+    renameWithRetries(draft, file);
   } catch (error) {
     removePartialFile(draft);
     throw error;

@@ -5,46 +5,27 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { sanitizeLine } from './escape.ts';
 import { TOP } from './installation.ts';
 import { foldersUp, packageManager } from './package-manager.ts';
+import { shellWord } from './shell-word.ts';
 
-const PLAIN = /^[\w@%+=:,./-]+$/;
-
-/**
- * Quotes the text as one word of a POSIX shell. Unsafe characters (escape.ts) are escaped, except
- * trailing line breaks.
- */
-export function shellWord(text: string): string {
-  if (PLAIN.test(text)) return text;
-  const [, body = '', breaks = ''] = /^(.*?)(\n*)$/su.exec(text) ?? [];
-  return isPrintable(body)
-    ? quoted(text)
-    : `"$(printf '${printed(body)}')"${breaks && quoted(breaks)}`;
-}
-
-const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
-const isPrintable = (text: string): boolean => sanitizeLine(text) === text;
-
-/** For printf, in single quotes: escapes all but plain characters. */
-function printed(text: string): string {
-  const octal = (byte: number): string => `\\${byte.toString(8).padStart(3, '0')}`;
-  const bytes = (character: string): string => [...Buffer.from(character)].map(octal).join('');
-  return text.replaceAll(/[^\w@+=,./ ]/gu, bytes);
-}
+export { shellWord };
 
 /** The text as part of a file name, safe on all systems. */
 export function safeName(text: string): string {
   return text.replaceAll(/[^A-Za-z0-9._-]+/g, '-').slice(0, 80);
 }
 
+/** Slashes work on every platform and in every shell, so paths are printed and stored with them. */
+export const withSlashes = (file: string): string => file.replaceAll(path.sep, '/');
+
 /** Relative to the working directory if inside it, otherwise absolute. */
 export function shownPath(file: string, cwd: string = process.cwd()): string {
   const relative = path.relative(cwd, path.resolve(cwd, file));
   if (relative === '') return '.';
   const isBelow = relative !== '..' && !relative.startsWith(`..${path.sep}`);
-  if (!isBelow || path.isAbsolute(relative)) return path.resolve(cwd, file);
-  return relative.startsWith('-') ? `.${path.sep}${relative}` : relative;
+  if (!isBelow || path.isAbsolute(relative)) return withSlashes(path.resolve(cwd, file));
+  return withSlashes(relative.startsWith('-') ? `./${relative}` : relative);
 }
 
 /**
@@ -59,7 +40,7 @@ function program(): string {
     .find((folder) => existsSync(path.join(folder, '.bin', 'seedraft')));
   if (modules === undefined ? isWithoutModules(bin) : isLinked(modules, bin))
     return `${runs} seedraft`;
-  return isGlobal(bin) ? 'seedraft' : `node ${shellWord(bin)}`;
+  return isGlobal(bin) ? 'seedraft' : `node ${shellWord(withSlashes(bin))}`;
 }
 
 /** True for Yarn's Plug'n'Play, and for the cache of npx. */

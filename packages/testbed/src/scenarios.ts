@@ -10,7 +10,7 @@ import { TOP } from '#support/installation';
 import { nearestNames } from '#support/nearest-names';
 import { fileProblem } from '#support/read-input';
 import { readText } from '#support/read-text';
-import { commandLine, shownPath } from '#support/shell';
+import { commandLine, shownPath, withSlashes } from '#support/shell';
 import type { ScenarioSource } from './campaign/task.ts';
 import { type Config, fixedMembers, hasDefinition } from './config/define.ts';
 import { type ActiveConfig, NO_CONFIG } from './config/load.ts';
@@ -34,7 +34,7 @@ function filesBelow(folder: string): string[] {
     if (entry.name.startsWith('.') || entry.name === 'node_modules') continue;
     const at = path.join(folder, entry.name);
     if (entry.isDirectory()) files.push(...filesBelow(at));
-    else if (FILE.test(entry.name) && entry.name !== 'schema.json') files.push(at);
+    else if (FILE.test(entry.name) && entry.name !== 'schema.json') files.push(withSlashes(at));
   }
   return files.sort();
 }
@@ -43,7 +43,7 @@ function filesBelow(folder: string): string[] {
 function nameOf(file: string): string {
   const relative = path.relative(shippedFolder(), path.resolve(file));
   const isShipped = !relative.startsWith('..') && !path.isAbsolute(relative);
-  return isShipped ? relative.replace(FILE, '') : shownPath(file);
+  return isShipped ? withSlashes(relative).replace(FILE, '') : shownPath(file);
 }
 
 function filesAt(location: string): string[] {

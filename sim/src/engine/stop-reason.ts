@@ -97,10 +97,13 @@ export function describeThrown(thrown: unknown): string {
   return `${thrown.name}: ${thrown.message}${location === null ? '' : ` (at ${location})`}`;
 }
 
+/** The name of a file may have spaces, and that of a folder may be `trap`. */
+const FRAME = /^\s*at (?![^/\\]*\btrap\b).*?((?:(?<=[/\\])[^/\\:]+|[^\s(/\\]+):\d+:\d+)\)?$/;
+
 /** Returns the first stack frame outside our traps and, if possible, outside dependencies. */
 export function locationOf({ stack }: Error): string | null {
   const frames = (stack ?? '').split('\n').flatMap((line) => {
-    const [, location] = /^\s*at (?!.*\btrap\b).*?([^\s(/\\]+:\d+:\d+)\)?$/.exec(line) ?? [];
+    const [, location] = FRAME.exec(line) ?? [];
     return location === undefined || /[/\\]time[/\\]host\.[jt]s:/.test(line)
       ? []
       : [{ location, isForeign: /[/\\]node_modules[/\\]|\bnode:|<anonymous>:/.test(line) }];

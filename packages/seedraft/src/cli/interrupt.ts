@@ -1,7 +1,7 @@
 /** Handles the signals that ask a command to end. */
 
-/** Ctrl-C, a supervisor, a closed terminal, and Ctrl-\. */
-export const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
+/** Ctrl-C, a supervisor, a closed terminal, Ctrl-\, and Ctrl-Break on Windows. */
+export const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGBREAK'] as const;
 
 /**
  * Runs the action with a signal that is aborted by an interruption. A second interruption ends the

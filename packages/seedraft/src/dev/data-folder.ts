@@ -2,16 +2,9 @@
  * Manages the folder given by `--data`. Rows are only ever copied or moved, never deleted. The
  * member must be stopped while that happens.
  */
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { renameWithRetries } from '#rename';
 import { UsageError } from '#support/exit-codes';
 import { replaceFile } from '#support/replace-file';
 import { writeProblem } from '#support/write-problem';
@@ -55,7 +48,7 @@ export class DataFolder {
     const unfinished = mkdtempSync(`${copy}-`);
     cpSync(this.current, unfinished, { recursive: true });
     this.setAside(copy);
-    renameSync(unfinished, copy);
+    renameWithRetries(unfinished, copy);
     return copy;
   }
 
@@ -65,14 +58,14 @@ export class DataFolder {
 
   /** The current rows must have been set aside. */
   restore(version: number): void {
-    renameSync(this.#pathOfCopy(version), this.current);
+    renameWithRetries(this.#pathOfCopy(version), this.current);
   }
 
   /** Returns the new path of the directory, or null if it does not exist. */
   setAside(directory = this.current): string | null {
     if (!existsSync(directory)) return null;
     const target = path.join(this.#root, `old-${new Date().toISOString().replace(/[:.]/g, '-')}`);
-    renameSync(directory, target);
+    renameWithRetries(directory, target);
     return target;
   }
 

@@ -41,7 +41,7 @@ const CLUSTER = 'dev';
 
 /** This takes over the process's listeners and output, so the process must exit afterwards. */
 export async function runDev({ file, port, ...given }: DevOptions): Promise<void> {
-  const { signal } = listenForStop();
+  const { signal } = listenForStop('SIGHUP');
   const ports = port === 0 ? await freePorts(3) : [port, port + 1, port + 2];
   const address = (at: number): Address => ({ host: '127.0.0.1', port: ports[at]! });
   const [http, client] = [formatAddress(address(0)), formatAddress(address(2))];
@@ -107,7 +107,7 @@ export async function runDev({ file, port, ...given }: DevOptions): Promise<void
     apis: { http },
     data: data.current,
   };
-  writeClusterFile({ version: 1, cluster: CLUSTER, pid, members: [member] });
+  await writeClusterFile({ version: 1, cluster: CLUSTER, pid, members: [member] });
   try {
     await session.loadSaved();
     // Requests have waited for the first load. If it has failed, they are refused from now on.

@@ -2,7 +2,9 @@
  * `.seedraft/cluster.json`: the addresses of the local cluster in this directory, so that other
  * commands need none.
  */
+import { once } from 'node:events';
 import { accessSync, constants, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import path from 'node:path';
 import { UsageError } from '#support/exit-codes';
 import { replaceFile } from '#support/replace-file';
@@ -27,20 +29,27 @@ export interface ClusterFile {
   readonly cluster: string;
   /** Process id of `cluster up` or `dev`. */
   readonly pid: number;
+  /**
+   * That process keeps this loopback port open as a sign of life, since another process may have
+   * its id after a kill or a reboot. Undefined before 0.6.0.
+   */
+  readonly livenessPort?: number;
   readonly members: readonly ClusterMember[];
 }
 
 export const CLUSTER_FILE = path.join('.seedraft', 'cluster.json');
+const LOOPBACK = '127.0.0.1';
+const CONNECT_TIMEOUT_MS = 5000;
 
 /**
  * Throws UsageError if a cluster already runs in the directory, or if the cluster file cannot be
  * written. In the second case the message includes `remedy`.
  */
-export function claimDirectory(directory: string, remedy: string): void {
+export async function claimDirectory(directory: string, remedy: string): Promise<void> {
   const running = readClusterFile(directory);
-  if (running !== null && isAlive(running)) {
+  if (running !== null && (await isAlive(running))) {
     throw new UsageError(
-      `a cluster is already running in this directory (process ${running.pid}, ${CLUSTER_FILE}): stop it, or start this one elsewhere.`,
+      `a cluster is already running in this directory (process ${running.pid}, ${CLUSTER_FILE}): stop it, or start this one elsewhere. If that process is something else, delete the file.`,
     );
   }
   try {
@@ -52,11 +61,13 @@ export function claimDirectory(directory: string, remedy: string): void {
   }
 }
 
-export function writeClusterFile(file: ClusterFile, folder = process.cwd()): string {
-  const target = path.join(folder, CLUSTER_FILE);
+export async function writeClusterFile(file: ClusterFile, folder = process.cwd()): Promise<void> {
+  const server = createServer((socket) => socket.destroy()).listen(0, LOOPBACK);
+  await once(server, 'listening');
+  const livenessPort = (server.unref().address() as AddressInfo).port;
+  const text = `${JSON.stringify({ ...file, livenessPort }, null, 2)}\n`;
   // Another command may be reading the file.
-  replaceFile(target, `${JSON.stringify(file, null, 2)}\n`);
-  return target;
+  replaceFile(path.join(folder, CLUSTER_FILE), text);
 }
 
 /** Reads the file. Returns null if it is missing or invalid. */
@@ -77,7 +88,27 @@ export function removeClusterFile(folder = process.cwd()): void {
 }
 
 /** Whether the process that wrote it still runs. */
-export function isAlive({ pid }: ClusterFile): boolean {
+export async function isAlive({ pid, livenessPort }: ClusterFile): Promise<boolean> {
+  return hasProcess(pid) && (livenessPort === undefined || (await isOpen(livenessPort)));
+}
+
+/** The kernel accepts connections for a suspended process too, and lets further ones wait. */
+async function isOpen(port: number): Promise<boolean> {
+  try {
+    const socket = connect({
+      host: LOOPBACK,
+      port,
+      signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS),
+    });
+    await once(socket, 'connect');
+    socket.destroy();
+    return true;
+  } catch (error) {
+    return (error as Error).name === 'AbortError';
+  }
+}
+
+function hasProcess(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;

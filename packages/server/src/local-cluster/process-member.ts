@@ -6,6 +6,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { STOP_MESSAGE } from '../serve/stop-request.ts';
 import { formatLogRecord, type LogRecord, parseLogRecord } from './log-record.ts';
 
 const BIN = fileURLToPath(new URL('../../../seedraft/bin/seedraft.js', import.meta.url));
@@ -65,6 +66,7 @@ export class ProcessMember {
       [SMALL_YOUNG_GENERATION, program, 'serve', ...flags, ...format],
       {
         detached: true,
+        windowsHide: true,
         stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
         env: { ...process.env, ...environment },
       },
@@ -103,10 +105,19 @@ export class ProcessMember {
     if (this.isRunning) this.#child.kill(name);
   }
 
-  /** Sends SIGTERM, and SIGKILL if the process still runs after `timeout` ms. */
+  /** Asks the member to stop gracefully. On Windows, any signal would kill it. */
+  requestStop(): void {
+    // The callback takes the error of a channel that the member has closed already.
+    if (process.platform === 'win32') this.#child.send(STOP_MESSAGE, () => {});
+    else {
+      this.signal('SIGCONT');
+      this.signal('SIGTERM');
+    }
+  }
+
+  /** Requests a stop, and sends SIGKILL if the process still runs after `timeout` ms. */
   async stop(timeout: number): Promise<Exit> {
-    this.signal('SIGCONT');
-    this.signal('SIGTERM');
+    this.requestStop();
     const timer = setTimeout(() => this.signal('SIGKILL'), timeout);
     try {
       return await this.exited;

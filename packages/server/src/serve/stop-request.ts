@@ -1,4 +1,11 @@
-/** Waits for a request to stop: a signal, or the exit of the parent process. */
+/** Waits for a request to stop: a signal, or a message or the exit of the parent process. */
+
+/** A parent on Windows sends this in place of SIGTERM, as pm2 does. */
+export const STOP_MESSAGE = 'shutdown';
+/**
+ * These are Ctrl-Break and a closed console. Elsewhere, SIGHUP makes a member reload its tokens.
+ */
+const WINDOWS_SIGNALS = ['SIGBREAK', 'SIGHUP'] as const;
 
 export interface StopRequest {
   /** Aborts a start in progress. */
@@ -11,15 +18,17 @@ export interface StopRequest {
  * The listeners remain, because a stop takes at most 10 s, and a second signal must not interrupt
  * it (npx passes on the Ctrl-C that the terminal has already sent).
  */
-export function listenForStop(): StopRequest {
+export function listenForStop(...further: NodeJS.Signals[]): StopRequest {
   const controller = new AbortController();
   const requested = new Promise<'interrupted'>((resolve) => {
     const stop = (): void => {
       controller.abort();
       resolve('interrupted');
     };
-    for (const name of ['SIGINT', 'SIGTERM'] as const) process.on(name, stop);
+    const own = process.platform === 'win32' ? WINDOWS_SIGNALS : [];
+    for (const name of ['SIGINT', 'SIGTERM', ...own, ...further]) process.on(name, stop);
     process.once('disconnect', stop);
+    process.on('message', (message) => message === STOP_MESSAGE && stop());
   });
   return { signal: controller.signal, requested };
 }

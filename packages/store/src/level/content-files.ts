@@ -4,6 +4,7 @@
  */
 import {
   close,
+  closeSync,
   fdatasync,
   fstatSync,
   ftruncateSync,
@@ -232,7 +233,9 @@ export class ContentFiles {
       // The last close frees the space, in the thread pool. It waits for reads in flight, since
       // the descriptor's number is reused at once.
       this.#files.remove(file);
-      void Promise.all(this.#reads).then(() => close(descriptor));
+      // Windows reserves the name until that close, and the next append may need it.
+      if (process.platform === 'win32' && this.#reads.size === 0) closeSync(descriptor);
+      else void Promise.all(this.#reads).then(() => close(descriptor));
     }
   }
 }

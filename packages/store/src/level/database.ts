@@ -54,7 +54,7 @@ export async function openDatabase(
   which: 'existing' | 'fresh' | 'either',
   tuning: Tuning = {},
 ): Promise<Database> {
-  const { ClassicLevel } = await import('classic-level');
+  const { ClassicLevel } = await import('classic-level').catch(withCodeOfMissingBinary);
   const level: Level = new ClassicLevel(location, {
     keyEncoding: 'utf8',
     valueEncoding: 'view',
@@ -83,6 +83,15 @@ export async function openDatabase(
     sizeOf: (from, before) => level.approximateSize(from, before),
     close: () => level.close(),
   };
+}
+
+/** classic-level ships no binary for Windows or Alpine on arm64. */
+function withCodeOfMissingBinary(thrown: unknown): never {
+  const isMissing =
+    codeOf(thrown) === 'ERR_DLOPEN_FAILED' || /No native build/.test(String(thrown));
+  if (!isMissing) throw thrown;
+  const message = `LevelDB has no binary that loads on ${process.platform} with ${process.arch}`;
+  throw Object.assign(new Error(message, { cause: thrown }), { code: 'LEVEL_NO_BINARY' });
 }
 
 /** A larger batch is handed to LevelDB over several turns. It is written as a whole. */

@@ -5,7 +5,7 @@
  * when the process ends, however that happens, and it works across containers; a file with a
  * process id does neither.
  */
-import { readdirSync } from 'node:fs';
+import { readdirSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { type Database, isLocked, openDatabase } from './database.ts';
 import type { DurableFiles } from './files.ts';
@@ -29,9 +29,12 @@ export async function takeExclusively(
 ): Promise<Exclusive | Refused> {
   const location = path.join(directory, LOCK_DIRECTORY);
   files.makeDirectory(location);
+  // Within one process, LevelDB tells locks apart by their paths. Only the native function gives
+  // each path one case, but it fails on some volumes of Windows.
+  const canonical = (process.platform === 'darwin' ? realpathSync.native : realpathSync)(location);
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const database: Database = await openDatabase(location, 'either');
+      const database: Database = await openDatabase(canonical, 'either');
       return { release: () => database.close() };
     } catch (thrown) {
       if (isLocked(thrown)) return lockedRefusal(directory);

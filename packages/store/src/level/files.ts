@@ -5,6 +5,7 @@
  */
 import {
   closeSync,
+  existsSync,
   fstatSync,
   fsyncSync,
   ftruncateSync,
@@ -12,7 +13,6 @@ import {
   openSync,
   readdirSync,
   readSync,
-  renameSync,
   rmSync,
   statSync,
   writeSync,
@@ -20,6 +20,7 @@ import {
 import path from 'node:path';
 import type { Directory } from '../leveldb-reader/directory.ts';
 import { codeOf } from './refusal.ts';
+import { renameWithRetries } from './rename.ts';
 
 /**
  * The directory port of recovery, for a real directory. It opens only the files that are read,
@@ -68,12 +69,14 @@ export class DurableFiles {
   /** Creates the parents too. New directories are durable, and readable only by their owner. */
   makeDirectory(directory: string): void {
     this.#before(`mkdir ${directory}`);
-    const first = mkdirSync(directory, { recursive: true, mode: 0o700 });
-    if (first === undefined) return;
-    for (let made = path.resolve(directory); ; made = path.dirname(made)) {
-      this.syncDirectory(path.dirname(made));
-      if (made === path.resolve(first)) return;
+    // The path that `mkdirSync` returns is of no use, since Windows spells it in another way.
+    const parents: string[] = [];
+    for (let at = path.resolve(directory); at !== path.dirname(at) && !existsSync(at); ) {
+      at = path.dirname(at);
+      parents.push(at);
     }
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    for (const parent of parents) this.syncDirectory(parent);
   }
 
   /** Writes a new file, or one that is not in use yet. Its bytes are durable, but not its name. */
@@ -114,13 +117,13 @@ export class DurableFiles {
   /** Atomic, and durable on return. Both names must be in the same directory. */
   rename(from: string, to: string): void {
     this.#before(`rename ${from}`);
-    renameSync(from, to);
+    renameWithRetries(from, to);
     this.syncDirectory(path.dirname(to));
   }
 
   remove(name: string): void {
     this.#before(`remove ${name}`);
-    rmSync(name, { recursive: true, force: true });
+    rmSync(name, { recursive: true, force: true, maxRetries: 5 });
     this.syncDirectory(path.dirname(name));
   }
 
@@ -136,7 +139,7 @@ export class DurableFiles {
   }
 
   syncDirectory(directory: string): void {
-    // Windows has no sync of directories: a rename is durable by itself, or not at all.
+    // Windows documents no way to sync a directory, so a power loss may undo a change of names.
     if (process.platform === 'win32') return;
     this.#before(`sync ${directory}`);
     const descriptor = openSync(directory, 'r');

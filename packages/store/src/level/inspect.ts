@@ -111,7 +111,10 @@ function rowsIfAtRest(
  * replaced, and the copy starts again.
  */
 function copyFiles(from: string, to: string): void {
-  const names = readdirSync(from).filter((name) => statSync(path.join(from, name)).isFile());
+  // Windows lets nobody read the LOCK of a running member.
+  const names = readdirSync(from).filter(
+    (name) => name !== 'LOCK' && statSync(path.join(from, name)).isFile(),
+  );
   const rank = (name: string) => {
     if (name === TAIL_MARKER_FILE || name === IDENTITY_FILE) return 0;
     return name === 'CURRENT' || name.startsWith('MANIFEST') ? 1 : 2;

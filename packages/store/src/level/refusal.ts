@@ -55,6 +55,9 @@ const ADVICE: Readonly<Record<string, string>> = {
   ENOSPC: 'free space on that disk',
   EDQUOT: 'raise the quota or free space',
   EIO: "the disk is failing: replace it, then let a new member take this one's place: `npx seedraft serve --join ADDRESS --data NEW_DIRECTORY`",
+  EBUSY: 'end the program that has it open, or exclude it from the virus scanner',
+  LEVEL_NO_BINARY:
+    'use Node for x64 on Windows, or an image with glibc in place of Alpine, or compile it with `npm rebuild classic-level`',
   EMFILE: 'raise the limit of open files',
   ENFILE: 'raise the limit of open files',
 };
@@ -73,7 +76,7 @@ export function refusalOf(thrown: unknown, directory: string): Refused {
     const reason = `${directory} passed all checks, but LevelDB cannot open it (${message}): check the memory and disk of this machine, then let a new member take this one's place: \`npx seedraft serve --join ADDRESS --data NEW_DIRECTORY\``;
     return refused('DIRECTORY_DAMAGED', reason);
   }
-  const isFull = message.includes('No space left');
+  const isFull = /No space left|not enough space on the disk/.test(message);
   const advice = adviceOn(isFull ? 'ENOSPC' : code);
   return refused('DIRECTORY_UNUSABLE', `${directory} cannot be used (${message}): ${advice}`);
 }

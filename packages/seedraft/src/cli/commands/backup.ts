@@ -80,7 +80,7 @@ export function addBackup(program: CliCommand): void {
 async function backup(file: string, flags: BackupFlags): Promise<number> {
   if (flags.latest) throw new UsageError('--latest requires --check.');
   const timeout = parseTime('--timeout', flags.timeout);
-  const endpoints = findEndpoints(flags.at === undefined ? flags : { endpoints: flags.at });
+  const endpoints = await findEndpoints(flags.at === undefined ? flags : { endpoints: flags.at });
 
   try {
     return await interruptible(async (signal) => {

@@ -21,7 +21,7 @@ import { sanitize, sanitizeJson, sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { didYouMean } from '#support/nearest-names';
 import { readText } from '#support/read-text';
-import { commandLine } from '#support/shell';
+import { commandLine, shellWord } from '#support/shell';
 import type { CliCommand } from '../command.ts';
 import { remark } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
@@ -51,10 +51,10 @@ export function addCall(program: CliCommand): void {
         .default('linearizable'),
     )
     .examples(
-      [`call book '{"seat": 7, "guest": "Ada"}'`, 'a command with its input'],
+      [`call book ${shellWord('{"seat": 7, "guest": "Ada"}')}`, 'a command with its input'],
       ['call free', 'a query without input'],
-      [`call due '{"$date": "2030-01-01"}'`, 'a value that JSON lacks'],
-      [`call command '["add", 5]'`, 'a command of a class'],
+      [`call due ${shellWord('{"$date": "2030-01-01"}')}`, 'a value that JSON lacks'],
+      [`call command ${shellWord('["add", 5]')}`, 'a command of a class'],
     )
     .runs((name: string | undefined, text: string | undefined, flags: CallFlags) => {
       const input = text === undefined ? undefined : parseInput(text);

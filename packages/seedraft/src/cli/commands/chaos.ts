@@ -18,7 +18,7 @@ import { ChaosFolder } from '#chaos/folder';
 import { type ChaosMachine, chaosMachineOf } from '#chaos/machine';
 import { type ChaosReport, chaosJson, chaosProgress, chaosText } from '#chaos/report';
 import { type ChaosResult, runChaos } from '#chaos/run';
-import { chaosPlan, flagScenario, refusalsOf } from '#chaos/scenario';
+import { chaosPlan, flagScenario, refusalsOf, whyNoPause } from '#chaos/scenario';
 import { SLOW_CLASS, SLOW_SUMMARY } from '#chaos/slow-callers';
 import type { LoadedMachine } from '#server/load-machine';
 import { UserMistake } from '#simulator';
@@ -33,7 +33,7 @@ import { assertWritable } from '#testbed/run-folder/write';
 import { findScenarios, loadScenario } from '#testbed/scenarios';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
-import { out } from '../output.ts';
+import { note, out } from '../output.ts';
 import { givenMachine, type MachineFlag } from '../shared/machine-flag.ts';
 import { parseTime } from '../shared/time.ts';
 
@@ -236,9 +236,15 @@ function parseClasses(
   hasTables: boolean,
 ): readonly (ChaosClassName | typeof SLOW_CLASS)[] {
   const all = [...CHAOS_CLASS_NAMES, SLOW_CLASS] as const;
-  if (text === undefined) return hasTables ? all : CHAOS_CLASS_NAMES;
+  const noPause = whyNoPause();
+  if (text === undefined) {
+    if (noPause !== null) note(`${noPause}, so the fault stop is left out.`);
+    return all.filter((name) => (name === SLOW_CLASS ? hasTables : name !== 'stop' || !noPause));
+  }
   if (text === 'none') return [];
   const classes = parseNames('--faults', 'class', text, all);
+  if (noPause !== null && classes.includes('stop'))
+    throw new UsageError(`--faults: ${noPause}; leave stop out, or run this in WSL.`);
   if (hasTables || !classes.includes(SLOW_CLASS)) return classes;
   throw new UsageError(
     '--faults: slow needs a definition with tables; give one with --machine, or leave slow out.',

@@ -116,7 +116,7 @@ export function addCluster(program: CliCommand): void {
 
 async function up(flags: UpFlags): Promise<number> {
   const directory = path.resolve(flags.directory ?? '.');
-  claimDirectory(
+  await claimDirectory(
     directory,
     `name another folder for ${CLUSTER_FILE}, by which other commands find the cluster: --directory DIR`,
   );
@@ -177,7 +177,7 @@ async function start(
 
     const stopped = untilInterrupted();
     const ready = cluster.members.map((member) => cluster.start(member).ready);
-    writeClusterFile(clusterFile(cluster, kept.cluster), directory);
+    await writeClusterFile(clusterFile(cluster, kept.cluster), directory);
     try {
       await Promise.race([Promise.all(ready), stopped]);
     } catch (error) {

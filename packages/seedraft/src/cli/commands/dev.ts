@@ -66,7 +66,7 @@ async function dev(written: string | undefined, flags: DevFlags): Promise<number
       `there is no machine.ts here. Name your definition, or create one: ${commandLine('init')}`,
     );
   readText(file, { name: file });
-  claimDirectory('.', 'start in a folder that you may write to');
+  await claimDirectory('.', 'start in a folder that you may write to');
   if (inspectPort !== null) {
     const inspector = await import('node:inspector');
     if (inspector.url() === undefined) inspector.open(inspectPort, '127.0.0.1');

@@ -37,7 +37,7 @@ export function addReplay(program: CliCommand): void {
     .use(addScenarioFlags)
     .examples(
       ['replay runs/swarm-seed-17', 'the same failure again, event for event'],
-      ['replay runs/swarm-seed-17 --trace | tail -50', 'what happened just before it'],
+      ['replay runs/swarm-seed-17 --trace > trace.txt', 'all that happened before it'],
     )
     .runs((folder: string, flags: ReplayFlags) => replay(folder, flags));
 }

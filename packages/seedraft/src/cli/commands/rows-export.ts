@@ -71,7 +71,7 @@ async function fromBackup(reader: TableReader, file: string, flags: ExportFlags)
 async function fromCluster(reader: TableReader, flags: ExportFlags): Promise<number> {
   if (flags.latest) throw new UsageError('--latest requires --backup with an s3:// prefix.');
   const timeout = parseTime('--timeout', flags.timeout);
-  const endpoints = findEndpoints(flags);
+  const endpoints = await findEndpoints(flags);
   try {
     const opened = await openBackup({
       endpoints,

@@ -58,7 +58,7 @@ async function status(client: Client, flags: ConnectFlags, within: number) {
   const one = await client.status();
   const known = one.configuration.members.map(({ clientAddress }) => clientAddress);
   const addresses = [
-    ...new Set([...known.filter((address) => address !== ''), ...findEndpoints(flags)]),
+    ...new Set([...known.filter((address) => address !== ''), ...(await findEndpoints(flags))]),
   ];
   const answers = await Promise.all(addresses.map((address) => ask(client, address, within)));
 

@@ -41,7 +41,9 @@ export function addConnectOptions(command: CliCommand, withoutTimeout?: string):
 }
 
 /** Returns the addresses from `--endpoints`, else SEEDRAFT_ENDPOINTS, else the local cluster. */
-export function findEndpoints(flags: Pick<ConnectFlags, 'endpoints'>): readonly string[] {
+export async function findEndpoints(
+  flags: Pick<ConnectFlags, 'endpoints'>,
+): Promise<readonly string[]> {
   const written = flags.endpoints ?? process.env.SEEDRAFT_ENDPOINTS;
   if (written !== undefined) {
     const endpoints = written.split(',').map((one) => one.trim());
@@ -51,7 +53,7 @@ export function findEndpoints(flags: Pick<ConnectFlags, 'endpoints'>): readonly 
   }
 
   const file = readClusterFile();
-  if (file !== null && isAlive(file)) return file.members.map(({ client }) => client);
+  if (file !== null && (await isAlive(file))) return file.members.map(({ client }) => client);
   throw new UsageError(
     `which cluster? Give --endpoints HOST:PORT,..., set SEEDRAFT_ENDPOINTS, or start one here: ${commandLine('cluster', 'up')}` +
       `${file === null ? '' : ` (${CLUSTER_FILE} belongs to a cluster that has stopped)`}.`,
@@ -72,7 +74,7 @@ export async function withClient(
   connectUntil = 0,
 ): Promise<number> {
   const timeout = parseTime('--timeout', flags.timeout);
-  const endpoints = findEndpoints(flags);
+  const endpoints = await findEndpoints(flags);
 
   let client: Client | null = null;
   try {

@@ -7,6 +7,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import type { Sampled } from './long-runs.ts';
 
 const SAMPLE_MS = 40;
+const KILL = process.platform === 'win32' ? 'taskkill /F /PID' : 'kill -KILL';
 
 const { running, progress, file, stuckAfter, settings } = workerData as Sampled;
 const handlers = new Map<number, string>();
@@ -53,7 +54,7 @@ async function logStuck(handler: string): Promise<void> {
   const stderr = { write: (line: string) => writeSync(2, line) };
   createLogger(settings.name || 'seedraft', settings, stderr).error(
     { code: 'MACHINE_STUCK', handler },
-    `${handler} has blocked this member for ${stuckAfter / 1000} s, and no time limit can end it. If the member stays silent, end it with \`kill -KILL ${process.pid}\`, and correct this code or limit its input.`,
+    `${handler} has blocked this member for ${stuckAfter / 1000} s, and no time limit can end it. If the member stays silent, end it with \`${KILL} ${process.pid}\`, and correct this code or limit its input.`,
   );
 }
 

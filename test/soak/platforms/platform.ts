@@ -1,0 +1,51 @@
+/** A Node of some platform, and the processes that it runs. */
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { stripVTControlCharacters } from 'node:util';
+
+export interface Platform {
+  /** The flags with which npm installs packages for it, or null for the host. */
+  readonly npmFlags: readonly string[] | null;
+  start(cwd: string, args: readonly string[]): Started;
+}
+
+export const ENVIRONMENT = { ...process.env, NO_COLOR: '1' };
+
+/** A terminal gets a run of spaces as one movement of the cursor. */
+const CURSOR_FORWARD = new RegExp(`${String.fromCharCode(27)}\\[\\d*C`, 'g');
+
+export class Started {
+  readonly exited: Promise<number | null>;
+  readonly interrupt: () => void;
+  #raw = '';
+
+  constructor(child: ChildProcess, interrupt: () => void = () => child.kill('SIGINT')) {
+    this.interrupt = interrupt;
+    for (const stream of [child.stdout, child.stderr])
+      stream!.setEncoding('utf8').on('data', (text: string) => {
+        this.#raw += text;
+      });
+    const kill = (): void => void child.kill();
+    process.on('exit', kill);
+    this.exited = new Promise((resolve) => child.on('close', resolve));
+    void this.exited.then(() => process.off('exit', kill));
+  }
+
+  get output(): string {
+    return stripVTControlCharacters(this.#raw.replace(CURSOR_FORWARD, ' ')).replaceAll('\r', '');
+  }
+}
+
+export const HOST: Platform = {
+  npmFlags: null,
+  start: (cwd, args) => new Started(spawn(process.execPath, args, { cwd, env: ENVIRONMENT })),
+};
+
+/** Runs a tool of the host, and returns its output. Throws if it fails. */
+export const tool = (cwd: string, program: string, ...args: string[]): string =>
+  execFileSync(program, args, { cwd, encoding: 'utf8', stdio: 'pipe' });
+
+/** Unpacks conda-forge's Node for another platform into `prefix`. */
+export function installNode(prefix: string, platform: string, ...more: string[]): void {
+  const channel = ['--override-channels', '--channel', 'conda-forge', '--platform', platform];
+  tool('.', 'micromamba', 'create', '--yes', '--prefix', prefix, ...channel, 'nodejs=22', ...more);
+}
