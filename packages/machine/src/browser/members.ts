@@ -113,18 +113,13 @@ export function sleep(milliseconds: number, signal?: AbortSignal): Promise<void>
   });
 }
 
-async function unlessAborted<T>(promise: T | Promise<T>, signal?: AbortSignal): Promise<T> {
-  let abort!: () => void;
-  const aborted = new Promise<never>((_, reject) => {
-    abort = () => reject(signal?.reason);
+function unlessAborted<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal?.reason);
+    if (signal?.aborted) abort();
+    signal?.addEventListener('abort', abort);
+    void promise.then(resolve, reject).then(() => signal?.removeEventListener('abort', abort));
   });
-  if (signal?.aborted) abort();
-  signal?.addEventListener('abort', abort);
-  try {
-    return await Promise.race([promise, aborted]);
-  } finally {
-    signal?.removeEventListener('abort', abort);
-  }
 }
 
 /** Throws for a token or key that no header can hold, which must not count as a lost request. */
@@ -172,12 +167,18 @@ export class Members {
    * Returns the current token, which is empty if there is none. The signal ends the wait for it.
    */
   async token(signal?: AbortSignal): Promise<string> {
+    const token = this.#askForToken();
+    if (typeof token === 'string') return token;
+    return (await unlessAborted(Promise.resolve(token), signal)) || '';
+  }
+
+  #askForToken(): string | Promise<string | undefined> {
     const { token } = this.#options;
     if (typeof token !== 'function') return token || '';
     const wasInside = this.#isInTokenFunction;
     this.#isInTokenFunction = true;
     try {
-      return unlessAborted(token(), signal).then((given) => given || '');
+      return token() || '';
     } finally {
       this.#isInTokenFunction = wasInside;
     }
@@ -312,8 +313,9 @@ export class Members {
   async #retry(call: Call): Promise<unknown> {
     const { name, path, body, key, place, signal } = call;
     const memberAtCall = this.#current;
+    let firstToken = '';
     try {
-      await call.firstToken;
+      firstToken = await call.firstToken;
       if (place?.turn) await unlessAborted(place.turn, signal);
     } catch (thrown) {
       if (!signal.aborted) throw thrown;
@@ -327,15 +329,16 @@ export class Members {
     };
 
     for (let failures = 1; !signal.aborted && call.timeLeft() > 0; failures += 1) {
-      const headers = await (failures === 1 ? call.firstToken : call.nextToken())
-        .then((token) => requestHeaders(token, key))
-        .catch((thrown: unknown) => {
-          if (signal.aborted) return null;
-          if (outcome === 'not applied') throw thrown;
-          // An earlier attempt may have run, so the caller needs its key.
-          throw new RequestError('UNAUTHORIZED', `no token: ${String(thrown)}`, outcome, key);
-        });
-      if (headers === null || signal.aborted) break;
+      let headers: Headers;
+      try {
+        headers = requestHeaders(failures === 1 ? firstToken : await call.nextToken(), key);
+      } catch (thrown) {
+        if (signal.aborted) break;
+        if (outcome === 'not applied') throw thrown;
+        // An earlier attempt may have run, so the caller needs its key.
+        throw new RequestError('UNAUTHORIZED', `no token: ${String(thrown)}`, outcome, key);
+      }
+      if (signal.aborted) break;
       const { url, leave } = this.choose();
       const answer = await attempt(url + path, { method: 'POST', headers, body }, signal);
       // The token may have expired in the queue, and the next attempt asks for a new one.
