@@ -43,7 +43,7 @@ jobs:
       - if: matrix.campaign == 'newest'
         run: echo "$HOME/.cache/seedraft/node24/bin" >>"$GITHUB_PATH"
       - if: matrix.campaign == 'platforms'
-        run: apt-get install -y --no-install-recommends wine wine64 binutils qemu-user libc6-arm64-cross
+        run: apt-get install -y --no-install-recommends wine wine64 binutils qemu-user mmdebstrap
       - run: npm run soak -- ${{ matrix.campaign }}
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -43,9 +43,3 @@ export const HOST: Platform = {
 /** Runs a tool of the host, and returns its output. Throws if it fails. */
 export const tool = (cwd: string, program: string, ...args: string[]): string =>
   execFileSync(program, args, { cwd, encoding: 'utf8', stdio: 'pipe' });
-
-/** Unpacks conda-forge's Node for another platform into `prefix`. */
-export function installNode(prefix: string, platform: string, ...more: string[]): void {
-  const channel = ['--override-channels', '--channel', 'conda-forge', '--platform', platform];
-  tool('.', 'micromamba', 'create', '--yes', '--prefix', prefix, ...channel, 'nodejs=22', ...more);
-}

@@ -1,9 +1,9 @@
-/** Node for Windows under wine 8. It needs Debian's wine, wine64 and binutils. */
+/** Node for Windows under wine 8. It needs micromamba, and Debian's wine, wine64 and binutils. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { shellWord } from '#support/shell';
-import { ENVIRONMENT, installNode, type Platform, Started, tool } from './platform.ts';
+import { ENVIRONMENT, type Platform, Started, tool } from './platform.ts';
 
 const CTRL_C = '\x03';
 
@@ -20,7 +20,13 @@ export function wine(folder: string): Platform {
     WINEDLLOVERRIDES: 'mscoree=;mshtml=;winemenubuilder.exe=',
   };
   if (!existsSync(preload)) {
-    installNode(path.dirname(node), 'win-64', '--no-deps');
+    const source = [
+      '--override-channels',
+      '--channel=conda-forge',
+      '--platform=win-64',
+      '--no-deps',
+    ];
+    tool(folder, 'micromamba', 'create', '--yes', '--prefix=./node', ...source, 'nodejs=22');
     execFileSync('wine', ['winecfg', '-v', 'win10'], { env, stdio: 'ignore' });
     addProcessPrng(folder, path.join(prefix, 'drive_c/windows/system32'));
     // wine fails to connect a socket that has keep-alive.

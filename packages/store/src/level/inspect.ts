@@ -127,6 +127,8 @@ function copyFiles(from: string, to: string): void {
 }
 
 function tryLink(source: string, target: string): boolean {
+  // Windows may refuse to delete a link to a table that a running member has open.
+  if (process.platform === 'win32') return false;
   try {
     linkSync(source, target);
     return true;
