@@ -2,7 +2,8 @@
  * Manages the folder given by `--data`. Rows are only ever copied or moved, never deleted. The
  * member must be stopped while that happens.
  */
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { cp } from 'node:fs/promises';
 import path from 'node:path';
 import { renameWithRetries } from '#rename';
 import { UsageError } from '#support/exit-codes';
@@ -43,10 +44,11 @@ export class DataFolder {
   /**
    * Backs up the rows before a migration, since the user may have saved a half-written `migrate`.
    */
-  keepCopy(): string {
+  async keepCopy(): Promise<string> {
     const copy = this.#pathOfCopy(this.version);
     const unfinished = mkdtempSync(`${copy}-`);
-    cpSync(this.current, unfinished, { recursive: true });
+    // On Windows, `cpSync` of Node 22 garbles a path that is not ASCII, and ends the process.
+    await cp(this.current, unfinished, { recursive: true });
     this.setAside(copy);
     renameWithRetries(unfinished, copy);
     return copy;

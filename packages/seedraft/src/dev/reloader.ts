@@ -70,7 +70,7 @@ export class Reloader {
     const isChecked = this.running !== null && choice === undefined;
     try {
       await this.#stopMember();
-      this.#prepareData(saved.spec.version, choice);
+      await this.#prepareData(saved.spec.version, choice);
       const refusal = await this.#startMember(definition);
       if (refusal !== null || isChecked) return refusal ?? problem;
       // The check reads the rows through a member, and none was running until now.
@@ -110,7 +110,7 @@ export class Reloader {
     return this.running && checkRows(saved, this.running.machine, onHardStop);
   }
 
-  #prepareData(version: number, choice: Choice | undefined): void {
+  async #prepareData(version: number, choice: Choice | undefined): Promise<void> {
     const { data, logger } = this.#parts;
     const old = choice && data.setAside();
     if (old) logger.info(`the previous rows are kept in ${old}`);
@@ -119,7 +119,7 @@ export class Reloader {
     const stored = data.version;
     if (stored === 0 || version <= stored || stored === this.#copiedVersion) return;
     logger.info(
-      `the rows of version ${stored} are kept in ${data.keepCopy()}. A migration runs once: to return to them, write version: ${stored} again`,
+      `the rows of version ${stored} are kept in ${await data.keepCopy()}. A migration runs once: to return to them, write version: ${stored} again`,
     );
     this.#copiedVersion = stored;
   }
