@@ -60,7 +60,8 @@ export async function bundle(root, manifest, modules) {
         file: path.join(root, file),
         comments: { jsdoc: false },
         keepNames: true,
-        minify: false,
+        // V8 parses a file faster, and keeps it in half the memory, if it is all ASCII.
+        minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
         sourcemap: true,
         sourcemapExcludeSources: true,
       },
