@@ -12,14 +12,14 @@ function onNode(version, name, command) {
 
 for (const version of [22, 24]) onNode(version, 'known answers', 'test/dist/known-answers/main.js');
 
-for (const file of [
+const files = [
   'seedraft/server/v8-flags',
   'node/processes',
   'node/level',
   'node/time-limit',
   'programs/environment',
   'programs/fs/like-node',
-]) {
-  const vitest = 'node_modules/vitest/vitest.mjs run -c .config/vitest.config.ts';
-  onNode(24, file, `${vitest} test/${file}.system.test.ts`);
-}
+].map((file) => `test/${file}.system.test.ts`);
+const vitest = 'node_modules/vitest/vitest.mjs run -c .config/vitest.config.ts --maxWorkers 1';
+// Vitest ignores a name that matches no file, and `ls` does not.
+onNode(24, 'members and shims', `${vitest} ${files.join(' ')} && ls ${files.join(' ')}`);

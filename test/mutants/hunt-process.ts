@@ -42,7 +42,9 @@ export class HuntProcess {
       execArgv: ['--max-old-space-size=1024'],
       stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
     });
-    this.#ended = text(this.#process.stderr!);
+    // The CPU time of a child is added to that of its parent only after its exit.
+    const exited = new Promise((resolve) => this.#process.once('exit', resolve));
+    this.#ended = Promise.all([text(this.#process.stderr!), exited]).then(([stderr]) => stderr);
   }
 
   static async plant(mutants: readonly Planted[], folder: string): Promise<HuntProcess> {

@@ -4,6 +4,8 @@
  */
 import { parseScenario, shrinkRun } from 'seedraft';
 import { type Plan, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
+import { SIMULATOR_FLAGS } from '#support/simulator-flags';
+import { setV8Flags } from '#support/v8-flags';
 import { probes } from './probed.ts';
 
 export interface Target {
@@ -204,4 +206,5 @@ function answerTo(task: Task): unknown {
   return task.type === 'hunt' ? hunt(task) : shrink(task);
 }
 
+setV8Flags(SIMULATOR_FLAGS);
 process.on('message', (task: Task) => process.send?.({ answer: answerTo(task) }));

@@ -6,11 +6,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
+import { runInProcess } from '../tools/in-process.ts';
 import { simulate } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
 
 const folder = new TempProject('test/programs/shop');
 afterAll(() => folder.remove());
+const seedraft = (...words) => runInProcess({ cwd: folder.path }, ...words);
 
 const faults = [
   { at: '1ms', 'clock-step': 'shop-1', by: '1ms' },
@@ -21,24 +23,15 @@ const scenario = { name: 'hang', workload: { for: '2s', clients: 2, rate: 20 }, 
 writeFileSync(path.join(folder.path, 'hang.json'), JSON.stringify(scenario));
 
 test('a double charge is found, shrunk to one fault, and explained', async () => {
-  const found = await folder.seedraft(['fuzz', 'hang.json', '--seeds', '2..2']);
-  expect(found.text).toMatch(/^FAIL order \d-\d+ was charged 2 times/m);
+  const found = await seedraft('fuzz', 'hang.json', '--seeds', '2..2');
+  expect(found.stdout).toMatch(/^FAIL order \d-\d+ was charged 2 times/m);
   expect(found.code).toBe(10);
 
   // A number of runs, unlike the default time limit, gives the same result on a busy machine.
-  const small = await folder.seedraft([
-    'shrink',
-    'runs/hang-seed-2',
-    '--runs',
-    '15',
-    '--for',
-    '1h',
-  ]);
-  expect(small.text).toMatch(/3 hosts, \d clients?, 1 fault/);
-  const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.text) ?? [];
-  const { paragraph, steps } = JSON.parse(
-    (await folder.seedraft(['explain', shrunk, '--json'])).text,
-  );
+  const small = await seedraft('shrink', 'runs/hang-seed-2', '--runs', '15', '--for', '1h');
+  expect(small.stdout).toMatch(/3 hosts, \d clients?, 1 fault/);
+  const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.stdout) ?? [];
+  const { paragraph, steps } = JSON.parse((await seedraft('explain', shrunk, '--json')).stdout);
   const story = steps.map(({ why }) => why).join('\n');
   const [, order] = /order (\S+) was charged/.exec(paragraph)!;
   expect(story).toMatch(new RegExp(`client-\\d begins operation \\d+ \\(order "${order}"`));

@@ -8,12 +8,14 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { loadConfig } from 'seedraft';
 import { afterAll, describe, expect, test } from 'vitest';
+import { runInProcess } from '../tools/in-process.ts';
 import { simulate } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
 const folder = new TempProject('test/programs/bank');
 afterAll(() => folder.remove());
+const seedraft = (...words) => runInProcess({ cwd: folder.path }, ...words);
 
 /** Writes a scenario into the project, and returns the name of its file. */
 function scenarioFile(scenario: { name: string; [key: string]: unknown }): string {
@@ -69,15 +71,15 @@ describe('a bank whose client retries a charge', async () => {
       { at: '200ms', hang: 'bank-1', for: '900ms' },
     ];
     const file = scenarioFile({ name: 'hang', workload: { for: '2s', rate: 40 }, faults });
-    const found = await folder.seedraft(['fuzz', file, '--seeds', '2..2']);
-    expect(found.text).toContain('nobody is charged twice');
+    const found = await seedraft('fuzz', file, '--seeds', '2..2');
+    expect(found.stdout).toContain('nobody is charged twice');
     expect(found.code).toBe(10);
 
     // A number of runs, unlike the default time limit, gives the same result on a busy machine.
     const limits = ['--runs', '16', '--for', '1h'];
-    const small = await folder.seedraft(['shrink', 'runs/hang-seed-2', ...limits]);
-    const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.text) ?? [];
-    expect(small.text).toMatch(/1 host, \d clients?, 1 fault/);
+    const small = await seedraft('shrink', 'runs/hang-seed-2', ...limits);
+    const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.stdout) ?? [];
+    expect(small.stdout).toMatch(/1 host, \d clients?, 1 fault/);
     writeFileSync(path.join(folder.path, 'bank.ts'), 'throw new Error("changed")');
     const kept = path.join(shrunk, 'config.mjs');
     const { code, text } = await folder.seedraft(['replay', shrunk, '--config', kept]);
@@ -123,15 +125,8 @@ describe('a model', () => {
     ];
     const workload = { for: '3s', clients: 6, rate: 60 };
     const file = scenarioFile({ name: 'operators', workload, faults });
-    const { code, text } = await folder.seedraft([
-      'fuzz',
-      'members',
-      file,
-      '--seeds',
-      '2..2',
-      '--json',
-    ]);
-    const report = JSON.parse(text);
+    const { code, stdout } = await seedraft('fuzz', 'members', file, '--seeds', '2..2', '--json');
+    const report = JSON.parse(stdout);
     expect(report).toMatchObject({
       passed: 1,
       faults: { 'own:SIGTERM': 2, 'own:SIGHUP': 1 },

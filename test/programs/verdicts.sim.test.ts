@@ -5,15 +5,18 @@
 import { relevantPast } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
 import { caveatLines, outcomeLines } from '../../packages/testbed/src/reporters/outcomes.ts';
+import { runInProcess } from '../tools/in-process.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { recorderOf } from './recorded.ts';
 
 const folder = new TempProject('test/programs/notes');
 afterAll(() => folder.remove());
+const seedraft = (...words) => runInProcess({ cwd: folder.path }, ...words);
 
 test('a campaign says that nothing works without faults, stops, and names the errors', async () => {
   const flags = ['--config', 'broken.config.ts', '--workers', '1', '--results', 'all.ndjson'];
-  const { code, text } = await folder.seedraft(['fuzz', '--seeds', '2..1000', ...flags]);
+  const { code, stdout, stderr } = await seedraft('fuzz', '--seeds', '2..1000', ...flags);
+  const text = stdout + stderr;
   expect(text).toContain('The service does not work even without faults: no operation succeeded');
   expect(text).toMatch(/save: never succeeded, (\d+) failed \(\1x HTTP 500\)/);
   expect(text).toMatch(/load: never succeeded, (\d+) failed \(\1x no note 1\)/);
@@ -21,8 +24,8 @@ test('a campaign says that nothing works without faults, stops, and names the er
   expect(text).toContain('note: "save" is answered with HTTP 500');
   expect(code).toBe(13);
 
-  const merged = await folder.seedraft(['corpus', 'merge', 'all.ndjson', '--json']);
-  expect(JSON.parse(merged.text).outcomes).toMatchObject([
+  const merged = await seedraft('corpus', 'merge', 'all.ndjson', '--json');
+  expect(JSON.parse(merged.stdout).outcomes).toMatchObject([
     { operation: 'load', ok: 0 },
     { operation: 'save', ok: 0, errors: [{ message: 'HTTP 500' }] },
   ]);

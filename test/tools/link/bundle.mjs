@@ -61,7 +61,11 @@ export async function bundle(root, manifest, modules) {
         comments: { jsdoc: false },
         keepNames: true,
         // V8 parses a file faster, and keeps it in half the memory, if it is all ASCII.
-        minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
+        minify: {
+          compress: false,
+          mangle: false,
+          codegen: { removeWhitespace: false, asciiOnly: true },
+        },
         sourcemap: true,
         sourcemapExcludeSources: true,
       },

@@ -12,6 +12,7 @@ import path from 'node:path';
 import { build } from 'esbuild';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { instrument } from '../../coverage/probes.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { runProgram } from '../command.ts';
 import { temporaryFolder } from '../members.ts';
@@ -51,7 +52,7 @@ async function outputOf(cwd, code) {
   const { stdout, stderr } = await runProgram(
     process.execPath,
     ['--input-type=module', '-e', code],
-    { cwd },
+    { cwd, env: { PROBE_LOG: undefined } },
   );
   expect(stderr).toBe('');
   return stdout.trim();
@@ -94,6 +95,17 @@ test('linking again follows an edit and a removal, and restores a lost file', as
   rmSync(path.join(root, DIST, 'main.js'));
   await link(root);
   expect(await outputOf(root, program)).toBe('7');
+});
+
+test('the probes of coverage work in a chunk', async () => {
+  const probed = Object.entries(MODULES).map(([name, code], at) => [
+    name,
+    instrument(name, code, 10 * at).code,
+  ]);
+  const program = `
+    (await import('#own/main')).Other.add();
+    console.log([...$probes.reached.keys()].filter((probe) => $probes.reached[probe]).join());`;
+  expect(await outputOf(await linked(Object.fromEntries(probed)), program)).toBe('20,21');
 });
 
 test('another folder and CRLF give the same bytes', async () => {
