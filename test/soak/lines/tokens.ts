@@ -35,7 +35,7 @@ export function compiledTokens(file: string): Token[] {
   const map = new SourceMap(JSON.parse(readFileSync(`${file}.map`, 'utf8')));
   return tokensOf(readFileSync(file, 'utf8'), (line, column) => {
     const found = map.findEntry(line, column);
-    if (!('originalLine' in found)) return null;
+    if (!('originalSource' in found) || found.originalSource === undefined) return null;
     if (found.generatedLine !== line || found.generatedColumn !== column) return null;
     const source = path.join(file, '..', found.originalSource);
     return `${source}:${found.originalLine + 1}:${found.originalColumn + 1}`;

@@ -52,7 +52,9 @@ function sourcePosition(script: string, line: number, column: number): string {
 
   const isBundle = script.startsWith('program:');
   const found = map.findEntry(line - 1 - (isBundle ? HEADER_LINES : 0), column - 1);
-  if (!('originalSource' in found)) return `${isBundle ? 'program' : script}:${line}:${column}`;
+  // The helpers that a bundler adds have entries without a source.
+  if (!('originalSource' in found) || found.originalSource === undefined)
+    return `${isBundle ? 'program' : script}:${line}:${column}`;
   // A bundle's paths lead from wherever it was built to the installation.
   const file = isBundle ? found.originalSource.replace(/^(\.\.\/)+/, '') : script;
   return `${file}:${found.originalLine + 1}:${found.originalColumn + 1}`;
