@@ -2,6 +2,7 @@
 import { firstConfiguration, type MemberId, newMember } from './configuration.ts';
 import type { Entry, HardState, Index, SnapshotMetadata } from './message.ts';
 import { defaultConfig, type RaftConfig, type RaftOptions, validateConfig } from './options.ts';
+import { validateRecovered, validateStoredKeys, validateStoredLog } from './validate-stored.ts';
 
 export interface CreateOptions {
   readonly id: MemberId;
@@ -48,6 +49,7 @@ export function completeOptions(options: CreateOptions): RaftOptions {
   if (!Number.isSafeInteger(seed)) errors.push(`seed must be an integer, not ${seed}.`);
   if (errors.length > 0) throw new TypeError(errors.join(' '));
 
+  validateStoredKeys(stored);
   const { hardState = { term: 0, votedFor: 0 }, entries = [], snapshot = null } = stored;
   const recovered = {
     hardState,
@@ -57,6 +59,8 @@ export function completeOptions(options: CreateOptions): RaftOptions {
     applied: snapshot?.lastIncludedIndex ?? 0,
     repairUntil: stored.repairUntil ?? 0,
   };
+  validateRecovered(recovered);
+  validateStoredLog(recovered);
   return { id, config, recovered, at, seed: [seed, id, hardState.term, 0] };
 }
 

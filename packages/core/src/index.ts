@@ -34,6 +34,8 @@ export type { FollowerStatus, Status } from './status.ts';
 /** @internal */
 export { changedMember } from './configuration.ts';
 /** @internal */
+export { completeOptions } from './create.ts';
+/** @internal */
 export { digestOf } from './digest.ts';
 /** @internal */
 export { entrySize } from './log.ts';

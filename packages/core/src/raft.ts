@@ -40,6 +40,7 @@ import { RaftState } from './state.ts';
 import { type Status, statusOf } from './status.ts';
 import * as tracker from './tracker.ts';
 import * as transfer from './transfer.ts';
+import { validateInput } from './validate-input.ts';
 
 /**
  * One member. Deterministic: the same construction and the same messages give the same effects, on
@@ -67,9 +68,13 @@ export class Raft {
     return new Raft(restoreState(state));
   }
 
-  /** Processes one message and returns all effects. */
+  /**
+   * Processes one message and returns all effects.
+   * @throws TypeError if the message has the wrong shape. Nothing has changed then.
+   */
   step(message: Message): Effects {
     const raft = this.#raft;
+    validateInput(message);
     beginStep(raft, message.at);
     if (raft.stopped) refuseStopped(raft, message);
     else {
@@ -212,8 +217,6 @@ function dispatch(raft: RaftState, message: Message): void {
       noteApplied(raft, message.index);
       break;
     case 'Tick':
-      if (message.at === undefined)
-        throw new TypeError("Tick needs the time: { type: 'Tick', at }");
       tick(raft);
       break;
     case 'Read':
@@ -248,15 +251,7 @@ function dispatch(raft: RaftState, message: Message): void {
     case 'Resize':
       resize(raft, message.limits);
       break;
-    default:
-      throw notAnInput(message);
   }
-}
-
-function notAnInput({ type }: { readonly type: string }): TypeError {
-  return new TypeError(
-    `${type} is not an input of step. Wrap a message from a peer: { type: 'Receive', at, rpc }`,
-  );
 }
 
 function resize(raft: RaftState, limits: Partial<Limits>): void {

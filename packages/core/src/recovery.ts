@@ -11,10 +11,12 @@ import { assertUsable, type RaftOptions, type Recovered } from './options.ts';
 import { resetElectionTimer } from './role.ts';
 import { RaftState } from './state.ts';
 import { adoptConfiguration } from './tracker.ts';
+import { validateRecovered } from './validate-stored.ts';
 
 export function recover(options: RaftOptions): RaftState {
   const { id, config, seed, at, recovered } = options;
   assertUsable(config);
+  validateRecovered(recovered);
   const raft = new RaftState(id, config, seed, at);
   raft.currentTerm = recovered.hardState.term;
   raft.votedFor = recovered.hardState.votedFor;
