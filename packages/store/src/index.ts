@@ -2,6 +2,7 @@ export type { BackupAbout } from './backup/backup.ts';
 export type { Put } from './format/engine.ts';
 export type { StoreEvents } from './format/store-events.ts';
 export type { Slot } from './format/tail-marker.ts';
+export { decodeWrites, encodeWrites } from './format/writes.ts';
 export type { FreshDirectory } from './log/fresh.ts';
 export type { Resumption } from './log/resumption.ts';
 export type { IndexRange } from './recovery/log-segment.ts';

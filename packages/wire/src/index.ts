@@ -1,3 +1,4 @@
+export { decodeMessage, encodeMessage, MessageDecoder } from './core-messages.ts';
 export type { PeerRefusalCode } from './handshake.ts';
 
 export type { HandlerStatus, MemberProgress, MemberStatus, Problem } from './status.ts';
