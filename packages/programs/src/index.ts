@@ -3,7 +3,6 @@ export { withAddonsSummarized } from './loader/packages.ts';
 export { realPathOf } from './loader/paths.ts';
 export { Program, type ProjectProgram } from './loader/program.ts';
 export { Project } from './loader/project.ts';
-export { repeatable } from './loader/repeatable.ts';
 export { ScriptCache } from './loader/script-cache.ts';
 export { ProjectCode } from './loader/sources.ts';
 export { withProjectPaths } from './loader/stack-traces.ts';

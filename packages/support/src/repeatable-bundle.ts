@@ -20,17 +20,18 @@ export async function importRepeatable({
   file,
   module,
 }: Pick<Bundle, 'file' | 'module'>): Promise<() => Promise<unknown>> {
-  const text = asFunction(readFileSync(module, 'utf8'));
+  const text = repeatable(readFileSync(module, 'utf8'));
   const imported = await loading(file, () => importBundle(module, '', text));
   const evaluate = imported.default as () => Promise<object>;
   return () => loading(file, async () => defaultOf(await evaluate()));
 }
 
 /**
- * This relies on the layout of `bundleModule`: a banner on the first line, one export statement
- * after all code, and then the source map. The code keeps its lines and columns.
+ * Returns a module whose default export evaluates the bundle, and resolves to `{ default }`. This
+ * relies on the layout of `bundleModule`: a banner on the first line, one export statement after
+ * all code, and then the source map. The code keeps its lines and columns.
  */
-function asFunction(text: string): string {
+export function repeatable(text: string): string {
   const [imports, exports] = parse(text);
   const mapAt = text.lastIndexOf('\n//# sourceMappingURL=');
   const exportAt = exports[0] ? text.lastIndexOf('\nexport ', exports[0].s) : mapAt;

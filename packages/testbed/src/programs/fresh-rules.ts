@@ -4,9 +4,9 @@
  */
 import { readFileSync } from 'node:fs';
 import type { ProgramsConfig } from 'seedraft/programs';
-import { repeatable } from '#programs';
 import { defaultOf } from '#support/import-bundle';
 import { importBundle } from '#support/link-bundle';
+import { repeatable } from '#support/repeatable-bundle';
 
 /** What `withPrograms` has appended to the module. */
 const ADDED = /\nexport const seedraftLocation = (?![\s\S]*\n\/\/# sourceMappingURL=)[\s\S]*$/;
