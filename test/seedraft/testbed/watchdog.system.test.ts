@@ -7,7 +7,8 @@ test('handlers that return are not probed', async () => {
   const probe = vi.fn();
   await withWatchdog(() => {
     globalThis[Symbol.for('seedraft.probe')] = probe;
-    for (let call = 0; call < 100; call += 1) {
+    // Together these calls take longer than an endless one may.
+    for (let call = 0; call < 350; call += 1) {
       current.handler = 'the command add';
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 30);
       current.handler = null;

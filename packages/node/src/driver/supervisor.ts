@@ -27,6 +27,9 @@ const CONSEQUENCES: Partial<Record<Kind, string>> = {
   caller: 'threw, so a token was refused',
 };
 
+const RELOADS =
+  " The top level of the machine's files now runs again: keep pools, timers and open files on globalThis, or each stop leaks them.";
+
 export class TableSupervisor implements Supervisor {
   readonly now = (): number => this.#limit.now();
   readonly cpuTime = (): number => this.#limit.cpuTime();
@@ -74,9 +77,9 @@ export class TableSupervisor implements Supervisor {
   onHardStop(code: UserCode | null): void {
     this.hardStops += 1;
     const handler = code === null ? 'Code of the machine' : describeCode(code.kind, code.name);
-    const sentence = `${handler} was terminated by a hard stop, which skips finally blocks. It ran for too long, or the host paused this member.`;
-    this.#log({ type: 'HardStop', code: 'HARD_STOP', handler, sentence });
     this.#reloader.begin();
+    const sentence = `${handler} was terminated by a hard stop, which skips finally blocks. It ran for too long, or the host paused this member.${this.reloading ? RELOADS : ''}`;
+    this.#log({ type: 'HardStop', code: 'HARD_STOP', handler, sentence });
   }
 
   onTransaction({ kind, name, milliseconds, outcome, error }: TransactionReport): void {
