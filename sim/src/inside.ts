@@ -70,6 +70,8 @@ export {
 export { largestDrift } from './plan/settings.ts';
 export { isSoloSeed, soloSeeds } from './plan/solo-seeds.ts';
 export { FIRST_DATE } from './plan/wall-clocks.ts';
+export { DrivenGroup } from './properties/driver/driven-group.ts';
+export type { DrivenMember } from './properties/driver/driven-member.ts';
 export { hasSameBytes } from './properties/equality.ts';
 export { seconds } from './properties/rule.ts';
 export { TABLE_RULES } from './properties/table-rules.ts';
@@ -81,6 +83,7 @@ export { messageLine, recordEvents } from './recording/recorder/events.ts';
 export { FaultLog } from './recording/recorder/fault-log.ts';
 export { headerOf } from './recording/recorder/header.ts';
 export { type Contents, MessageLog, type Moment } from './recording/recorder/message-log.ts';
+export { changeOf, wholeState } from './recording/recorder/raft-state.ts';
 export { StateLog } from './recording/recorder/state-log.ts';
 export { withSubject } from './recording/subject/about.ts';
 export { fieldsIn, fieldValue, mentions, wordsOf } from './recording/subject/matcher.ts';

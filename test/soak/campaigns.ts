@@ -49,6 +49,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     smoke: `paper/figure-8 ${ONE_SEED}`,
   },
   counter: example('counter'),
+  driver: { ...example('driver'), full: '--seeds 1000' },
   'job-queue': example('job-queue'),
   'two-phase-commit': example('two-phase-commit'),
   tests: {

@@ -24,6 +24,7 @@ async function expectPassedRuns(campaign) {
 test('swarm', () => expectPassedRuns(smoke('swarm', '--json')));
 test('scenarios', () => expectPassedRuns(smoke('scenarios', '--json')));
 test('counter', () => expectPassedRuns(smoke('counter', '--json')));
+test('driver', () => expectPassedRuns(smoke('driver', '--json')));
 test('job-queue', () => expectPassedRuns(smoke('job-queue', '--json')));
 test('two-phase-commit', () => expectPassedRuns(smoke('two-phase-commit', '--json')));
 test('tables', () => expectPassedRuns(smoke('tables', '--json')));

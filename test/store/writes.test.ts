@@ -91,7 +91,9 @@ test('a repair lasts until the log has reached its index', () => {
   expect(decodeWrites(Buffer.concat(file)).stored.repairUntil).toBe(1);
   file.push(encodeWrites([{ ...empty, entries: [entry] }]));
   expect(decodeWrites(Buffer.concat(file)).stored.repairUntil).toBe(0);
-  expect(Buffer.from(file[2]).toString('hex')).toMatchInlineSnapshot(`"5d0140000000001aeaf02e7fb6d6aab6018900000060010000008183000081860101014000f6"`);
+  expect(Buffer.from(file[2]).toString('hex')).toMatchInlineSnapshot(
+    `"5d0140000000001aeaf02e7fb6d6aab6018900000060010000008183000081860101014000f6"`,
+  );
   expect(() => encodeWrites(empty)).toThrow('a list of writes');
   expect(() => decodeWrites(String(file[0]))).toThrow('bytes');
 });

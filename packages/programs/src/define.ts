@@ -327,6 +327,18 @@ export interface ProgramsConfig {
   readonly eventually?: ServiceRules;
   /** Must hold at some moment of some run; a campaign reports the rules that never held. */
   readonly sometimes?: ServiceRules;
+  /**
+   * Checks every `Raft` of `seedraft/core` that a program creates against Raft's rules and the
+   * duties of a driver. With `true` all are one group. A function names the group of each, where
+   * `position` counts the cores of a process from 0.
+   */
+  readonly raft?:
+    | boolean
+    | ((core: {
+        readonly machine: string;
+        readonly id: number;
+        readonly position: number;
+      }) => string | number);
   readonly races?: RacesOptions;
   /** Time for `eventually`, in milliseconds. Default 30,000. */
   readonly settles?: number;

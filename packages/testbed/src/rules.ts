@@ -29,6 +29,12 @@ export const RULE_DEFINITIONS: readonly Definition[] = [
 /** Further reasons for which a run can fail. */
 const OTHERS: readonly Definition[] = [
   {
+    id: 'DRIVER',
+    name: "Your driver's duties",
+    definition:
+      'A driver carries out the effects of the core, and starts it again with what it has stored.',
+  },
+  {
     id: 'MACHINE',
     name: "Your machine's contract",
     definition: 'A machine of `defineMachine` keeps its invariants, and is deterministic.',

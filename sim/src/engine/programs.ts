@@ -17,6 +17,8 @@ export interface SimulatedPrograms {
   readonly without?: readonly string[];
   /** Default: true. */
   readonly hasClient?: boolean;
+  /** @internal Whether they drive cores, at whose steps crashes can be aimed. */
+  readonly hasCores?: boolean;
   /** The rules that must hold, and the points that should be seen, by name. */
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];

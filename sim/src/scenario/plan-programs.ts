@@ -15,6 +15,21 @@ const MAX_DROPPED = 30_000;
  * take many more events than those of a state machine.
  */
 const PROGRAM_LOAD_DIVISOR = 4;
+/**
+ * Every other crash of a driver comes at once, since a driver may never be in a given situation.
+ */
+const DRIVER_SITES = [
+  'persist-pending',
+  'snapshot-sealing',
+  'deleting',
+  'uncommitted',
+  'persist-pending',
+  'snapshot-partial',
+  'deleting',
+  'candidate',
+].flatMap((site) => [undefined, site]);
+/** In µs. Other faults have to bring about most of these situations first. */
+const SITE_TIMEOUT = 10_000_000;
 
 export function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms): Plan {
   const scenario = withNumbers(named, programs.machines);
@@ -40,7 +55,12 @@ export function planPrograms(named: Scenario, seed: string, programs: SimulatedP
 
   const explicitCount = scenario.faults.length;
   const faults = plan.faults.map((fault, position) =>
-    position < explicitCount ? fault : withoutCrashSite(fault),
+    position < explicitCount
+      ? fault
+      : withCrashSite(
+          fault,
+          programs.hasCores ? DRIVER_SITES[position % DRIVER_SITES.length] : undefined,
+        ),
   );
   const drop = scenario.network.drop ?? Math.min(network.drop, MAX_DROPPED);
   // Faults that the scenario has placed keep their times.
@@ -70,9 +90,12 @@ function withNumbers(scenario: Scenario, machines: readonly string[]): Scenario 
   return { ...scenario, faults, clocks: Object.fromEntries(clocks) as Scenario['clocks'] };
 }
 
-/** Removes the `when` of a crash, since the simulator cannot tell when a program is writing. */
-function withoutCrashSite(planned: FaultPlan): FaultPlan {
+/** Replaces the drawn `when` of a crash, since most programs are never in such a situation. */
+function withCrashSite(planned: FaultPlan, when: string | undefined): FaultPlan {
   if (planned.fault !== 'crash') return planned;
   const { when: _, ...parameters } = planned.parameters;
-  return { ...planned, parameters };
+  return {
+    ...planned,
+    parameters: when ? { ...parameters, when, target: 'random', within: SITE_TIMEOUT } : parameters,
+  };
 }

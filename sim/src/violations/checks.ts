@@ -210,6 +210,34 @@ const DEFINITIONS = {
   'S32.work': efficiency('A commit runs only the live queries whose rows or ranges it wrote.'),
   'S33.budget': safety('Handlers never keep a member from its timers for an election timeout.'),
   'S33.blame': safety('A handler that was only delayed does not fail with a timeout.'),
+
+  // These are the duties of a user's own driver of the core.
+  'DRIVER.input': safety(
+    'Every input has the right shape, and answers only what the core has handed out.',
+  ),
+  'DRIVER.clock': safety('`at` comes from a monotonic clock, and never decreases.'),
+  'DRIVER.transport': safety(
+    'A message arrives as it was sent, or not at all. Nothing changes the bytes of an entry.',
+  ),
+  'DRIVER.durable': safety(
+    'What a member has reported by `Persisted`, or has started with, survives a power loss.',
+  ),
+  'DRIVER.restart': safety(
+    'A member starts with the sum of its writes, its own `id`, the same `voters` and a new `seed`.',
+  ),
+  'DRIVER.snapshot': safety(
+    '`InstallSnapshot` carries the bytes that it names, and `SnapshotStored` reports only bytes that have arrived.',
+  ),
+  'DRIVER.failure': safety('A member whose write has failed is restarted from its storage.'),
+  'DRIVER.tick': safety('The core gets a `Tick` at its `deadline`.'),
+  'DRIVER.persist': safety(
+    'Each write is answered by `Persisted`, and each chunk by `SnapshotStored`.',
+  ),
+  'DRIVER.apply': safety('Commits and installed snapshots are answered by `Applied`.'),
+  'DRIVER.compact': safety('The event `SnapshotNeeded` is answered by `Compact`.'),
+  'DRIVER.send': safety(
+    'Once the network works, messages arrive, so that a leader brings every member up to date.',
+  ),
 } as const;
 
 export type CheckId = keyof typeof DEFINITIONS;

@@ -25,6 +25,8 @@ export interface LoaderHost {
   cwd(): string;
   /** Returns a module of Node, or another that the machine replaces. Undefined for other names. */
   builtin(name: string): unknown;
+  /** Returns what the program gets as `seedraft/core`. */
+  core(module: unknown): unknown;
 }
 
 /** Packages that the simulator replaces. */
@@ -187,10 +189,8 @@ export class Loader implements CommonHost {
       const require = (name: string): unknown =>
         this.#host.builtin(name) ?? this.Module._load(name, null);
       const entry = this.#sources?.project.ownModules[specifier];
-      this.#own.set(
-        specifier,
-        this.loading(() => loadOwnModule(specifier, require, entry)),
-      );
+      const module = this.loading(() => loadOwnModule(specifier, require, entry));
+      this.#own.set(specifier, specifier === 'seedraft/core' ? this.#host.core(module) : module);
     }
     return this.#own.get(specifier);
   }

@@ -6,7 +6,7 @@
 import { isIP } from 'node:net';
 import { constants } from 'node:os';
 import { type CrashFate, EventKind, type Flight, type MemberView, type Stream } from 'seedraft/sim';
-import { type DnsFault, Process, resolveCrash } from '#simulator';
+import { type DnsFault, type DrivenMember, Process, resolveCrash } from '#simulator';
 import { Backlog } from '../kernel/backlog.ts';
 import { SimulatedFileSystem } from '../kernel/file-system.ts';
 import { addressOf, HTTPS_PORT } from '../kernel/ports.ts';
@@ -19,6 +19,7 @@ import { notSimulated } from '../loader/refusal.ts';
 import { ServerMachine, ServerProgram } from '../servers/machine.ts';
 import { EPOCH_MS } from '../shims/realm/date.ts';
 import type { InstalledFiles } from './installed-files.ts';
+import type { CoreModule } from './observed-core.ts';
 import { ProgramThread } from './program-thread.ts';
 import type { Startup } from './startup.ts';
 import type { ProgramWorld } from './world.ts';
@@ -41,6 +42,8 @@ export interface HostOptions {
   readonly startup?: () => Pick<Startup, 'isStarting' | 'exits'>;
   /** Called with the exports of the program's file once it has loaded. */
   readonly loaded?: (host: Host, exports: unknown) => void;
+  /** Returns what its program gets as `seedraft/core`. */
+  readonly core?: (host: Host, module: CoreModule) => CoreModule | undefined;
   /** Returns additional names for a bundle's scope. `SEEDRAFT` has `operation` and `expose`. */
   readonly extras: (host: Host) => Readonly<Record<string, unknown>>;
 }
@@ -120,6 +123,9 @@ export class Host extends Process implements MemberView {
   readonly metDamage = false;
   /** Reads the Raft state by which faults choose their targets. Null if the program has none. */
   readRaft: (() => MemberView['raft']) | null = null;
+  /** The first core that its program drives, if the config has `raft`. */
+  driven: DrivenMember | null = null;
+  readonly isAt: DrivenMember['isAt'] = (step) => this.driven?.isAt(step) === true;
 
   constructor(world: ProgramWorld, id: number, options: HostOptions) {
     super(world, id, options.name, world.clockOf(id));
@@ -309,6 +315,7 @@ export class Host extends Process implements MemberView {
     this.release();
     this.backlog.clear();
     this.readRaft = null;
+    this.driven = null;
   }
 
   /** Ends all threads, and frees what they hold of the real process. */

@@ -115,6 +115,7 @@ const KNOWN_KEYS = Object.keys({
   always: true,
   eventually: true,
   sometimes: true,
+  raft: true,
   races: true,
   settles: true,
   model: true,
@@ -200,6 +201,8 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
   if (model !== undefined && typeof model.step !== 'function') {
     return 'model must be a model of seedraft/check: model: kv()';
   }
+  if (!['undefined', 'boolean', 'function'].includes(typeof config.raft))
+    return "raft must be true, or name the group of each core: raft: ({ machine, id, position }) => 'name'";
 
   const ofRaces = validateRaces(config.races);
   if (ofRaces !== null) return ofRaces;

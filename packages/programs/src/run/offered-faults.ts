@@ -40,6 +40,16 @@ const OFFERED: readonly string[] = [
 
 /** The values of `when` that a host, or the status of a member, can show. */
 const CRASH_SITES: readonly unknown[] = [undefined, 'persist-pending', 'candidate', 'uncommitted'];
+const DRIVER_SITES = [
+  ...CRASH_SITES,
+  'elected',
+  'joint',
+  'unapplied',
+  'behind-snapshot',
+  'snapshot-partial',
+  'snapshot-sealing',
+  'deleting',
+];
 
 const NEEDS: Readonly<Record<string, string>> = {
   'commit-cut': 'postgres() or redis()',
@@ -53,12 +63,16 @@ export function refuseIdleFaults(faults: readonly FaultPlan[], config: ProgramsC
     const lacksClient = config.client === undefined && OF_CLIENTS.includes(planned.fault);
     const reason = lacksClient
       ? "needs a client; add client: './client.ts' to the config, or remove the fault"
-      : whyIdle(planned, machines);
+      : whyIdle(planned, machines, config.raft ? DRIVER_SITES : CRASH_SITES);
     if (reason !== null) throw new UserMistake(`the fault ${planned.fault} ${reason}`);
   }
 }
 
-function whyIdle({ fault, parameters }: FaultPlan, machines: readonly Machine[]): string | null {
+function whyIdle(
+  { fault, parameters }: FaultPlan,
+  machines: readonly Machine[],
+  sites: readonly unknown[],
+): string | null {
   const offered = OFFERED.filter((name) => !impossibleFaults(machines).includes(name));
   if (!offered.includes(fault)) {
     return fault in NEEDS
@@ -70,8 +84,8 @@ function whyIdle({ fault, parameters }: FaultPlan, machines: readonly Machine[])
   const named = machines.find((_, at) => target === `n${at + 1}`);
   if (named?.server !== undefined && OF_FILES.includes(fault))
     return `does not apply to ${named.name}, whose files are real; use crash, disk-slow or disk-stall`;
-  if (fault === 'crash' && !CRASH_SITES.includes(when))
-    return `with when: ${when} does not apply to programs; remove when, or use one of ${CRASH_SITES.slice(1).join(', ')}`;
+  if (fault === 'crash' && !sites.includes(when))
+    return `with when: ${when} does not apply to programs; remove when, or use one of ${sites.slice(1).join(', ')}`;
   if (operation === 'read')
     return 'with operation: read does not apply to programs; remove operation';
   return types === undefined ? null : 'with types does not apply to programs; remove types';

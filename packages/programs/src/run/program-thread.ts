@@ -16,6 +16,7 @@ import { CATCH, type SimulatedProcess } from '../shims/process.ts';
 import { Settings } from '../shims/realm/realm.ts';
 import type { ProcessState, ThreadHost, WorkerStart } from '../shims/thread-host.ts';
 import type { Host } from './host.ts';
+import type { CoreModule } from './observed-core.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -94,7 +95,12 @@ export class ProgramThread implements ThreadHost, TimerScope {
     this.#environment = new Environment(this, (extras.SEEDRAFT ?? {}) as Values);
     this.globals = this.#environment.globals;
     this.loader = new Loader(
-      { addons, cwd: () => this.state.cwd, builtin: (name) => this.builtin(name) },
+      {
+        addons,
+        cwd: () => this.state.cwd,
+        builtin: (name) => this.builtin(name),
+        core: (module) => host.options.core?.(host, module as CoreModule) ?? module,
+      },
       own && new Sources(own.project, host.files),
     );
   }

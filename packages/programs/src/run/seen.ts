@@ -55,8 +55,12 @@ export class SeenRun implements Seen {
   /** The last status of HTTP that an operation was answered with. */
   readonly #statuses = new Map<SeenOperation, number>();
   readonly #world: ProgramWorld;
+  /** The values that the rules have not seen yet, each as its machine and its name. */
+  readonly #unchecked = new Set<string>();
+  readonly #checkRules: () => void;
 
-  constructor(world: ProgramWorld) {
+  constructor(world: ProgramWorld, checkRules: () => void) {
+    this.#checkRules = checkRules;
     this.#world = world;
     this.clockDrift = largestDrift(world.plan) / 1_000_000;
     const steps = world.plan.faults.filter(({ fault }) => fault === 'wall-clock-step');
@@ -111,7 +115,19 @@ export class SeenRun implements Seen {
   takeNew(): boolean {
     const isNew = this.#isNew;
     this.#isNew = false;
+    if (isNew) this.#unchecked.clear();
     return isNew;
+  }
+
+  /** Values of one event are checked together, but none may be replaced before its check. */
+  #beforeExposing(key: string): void {
+    try {
+      if (this.#unchecked.has(key)) this.#checkRules();
+    } catch (thrown) {
+      // The program could catch the violation.
+      this.#world.fail(thrown as Error);
+    }
+    this.#unchecked.add(key);
   }
 
   /** Returns the implementations of `operation` and `expose` (define.ts) for one machine. */
@@ -128,6 +144,7 @@ export class SeenRun implements Seen {
       },
       expose: (name: string, value: unknown) => {
         onCall();
+        this.#beforeExposing(`${machine} ${name}`);
         this.exposed[machine] = { ...this.exposed[machine], [name]: copyOf(name, value) };
         this.#isNew = true;
         this.earlyObserver?.onExpose(machine, name, this.exposed[machine][name]);

@@ -27,6 +27,7 @@ import { ServerProgram } from '../servers/machine.ts';
 import { Causes } from './causes/causes.ts';
 import { assertClient, ClientIterations, type ClientModule } from './client-iterations.ts';
 import { databasesOf } from './databases.ts';
+import { DRIVER, Drivers, NO_CORE } from './drivers.ts';
 import type { Host } from './host.ts';
 import { type Copies, InstalledFiles } from './installed-files.ts';
 import { balance } from './load-balancer.ts';
@@ -109,6 +110,7 @@ export class ProgramsSystem implements System {
   readonly trace = null;
   /** Takes the place of the clients' loops, the faults and the user's rules. */
   readonly races: RaceSearch | null;
+  readonly drivers: Drivers | null;
   readonly clients: System['clients'];
   readonly #config: ProgramsConfig;
   readonly #iterations: ClientIterations;
@@ -132,7 +134,8 @@ export class ProgramsSystem implements System {
   constructor(plan: Plan, loaded: LoadedPrograms, { record, onProgress }: PlayOptions) {
     const { config, copies = {} } = loaded;
     this.#config = config;
-    if (config.client === undefined && !hasRules(config)) this.#warnings.push(NO_RULES);
+    if (config.client === undefined && !hasRules(config) && !config.raft)
+      this.#warnings.push(NO_RULES);
     this.#hidesMembers = loaded.hidesMembers === true;
     const machines = machinesOf(config);
     const all = [...machines, ...clientMachines(config, plan.workload.clients)];
@@ -156,6 +159,7 @@ export class ProgramsSystem implements System {
           // A bundle passes its exports to `began` instead.
           loaded: (host, exports) => exports && this.#addClient(host, clientIn(exports)),
         }),
+        core: (host, module) => this.drivers?.coreFor(host, module),
         extras: (host) => ({
           SEEDRAFT: {
             ...this.#functionsFor(host),
@@ -174,7 +178,9 @@ export class ProgramsSystem implements System {
       keepChoices: record?.choices === true,
     });
 
-    this.seen = new SeenRun(this.world);
+    this.seen = new SeenRun(this.world, () => this.#checkNew());
+    // A search for races restores the data of programs, which looks like lost writes.
+    this.drivers = config.raft && !plan.races ? new Drivers(this.world, config.raft) : null;
     this.#iterations = new ClientIterations(this.world);
     this.#always = new RuleSet(config.always);
     this.#eventually = new RuleSet(config.eventually);
@@ -295,11 +301,14 @@ export class ProgramsSystem implements System {
   advance(wait: Wait): boolean | null {
     // Promises have settled since the last event.
     for (const startup of this.#startups) startup.update();
-    if (this.seen.takeNew() && this.races === null) {
-      this.#always.assertAll(this.seen);
-      this.#sometimes.note(this.seen);
-    }
+    this.#checkNew();
     return this.world.advance(wait);
+  }
+
+  #checkNew(): void {
+    if (!this.seen.takeNew() || this.races !== null) return;
+    this.#always.assertAll(this.seen);
+    this.#sometimes.note(this.seen);
   }
 
   *heal(): Phase<RunOutcome> {
@@ -317,6 +326,7 @@ export class ProgramsSystem implements System {
     world.reportFault('healed', 'every fault is over; clients begin nothing new');
 
     yield* awaitRecovery(world, this.#startups);
+    if (this.drivers !== null) yield* this.drivers.awaitProgress();
     if (!(yield { until: world.now + DRAIN_TIMEOUT, isMet: () => !this.#iterations.areBusy })) {
       const [open] = seen.open;
       const what =
@@ -375,6 +385,8 @@ export class ProgramsSystem implements System {
   checkHistory(): RunOutcome {
     if (this.races !== null) return PASS;
     const outcome = this.#checkOperations();
+    if (outcome.verdict === 'pass' && this.drivers?.hasCores === false)
+      return inconclusive(NO_CORE);
     return this.#hidesMembers && outcome.verdict === 'pass' ? inconclusive(HIDDEN) : outcome;
   }
 
@@ -397,7 +409,8 @@ export class ProgramsSystem implements System {
   outcomeOfError(thrown: unknown): RunOutcome {
     this.#isBroken = this.#awaited.some(({ isAwaited }) => isAwaited);
     const { eventually = {} } = this.#config;
-    const isEventual = (rule: string): boolean => Object.hasOwn(eventually, rule);
+    const isEventual = (rule: string): boolean =>
+      Object.hasOwn(eventually, rule) || (rule === DRIVER && this.drivers?.hasStalled === true);
     return this.#unlessLimited(
       outcomeOfError(thrown, (rule) => rule === ANSWERED || rule === SAME || isEventual(rule)),
     );
@@ -413,6 +426,8 @@ export class ProgramsSystem implements System {
 
   definitionOf(rule: string | null): string | undefined {
     if (rule === null || rule === 'LIN') return undefined;
+    // Raft's rules and the duties have their definitions in the simulator.
+    if (rule in (this.drivers?.counts() ?? {})) return undefined;
     if (PROGRAM_RULES.has(rule)) return PROGRAM_RULES.get(rule);
     const isEventual = Object.hasOwn(this.#config.eventually ?? {}, rule);
     return isEventual
@@ -431,6 +446,7 @@ export class ProgramsSystem implements System {
       faults: Object.fromEntries(this.#nemesis.counts),
       missedFaults: this.#nemesis.missedFaults,
       rules: {
+        ...this.drivers?.counts(),
         ...this.#always.counts,
         ...this.#eventually.counts,
         ...(this.#config.model !== undefined && { LIN: this.#checkedOperations }),

@@ -25,6 +25,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly spared: readonly string[];
   readonly without: readonly string[];
   readonly hasClient: boolean;
+  readonly hasCores: boolean;
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];
   readonly #bundle: Work['bundle'];
@@ -39,6 +40,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
     this.spared = machinesOf(config).flatMap(({ name, isSpared }) => (isSpared ? [name] : []));
     this.without = impossibleFaults(machinesOf(config));
     this.hasClient = config.client !== undefined;
+    this.hasCores = Boolean(config.raft);
     this.#needsPreparing = machinesOf(config).some(({ server }) => server !== undefined);
     this.rules = Object.keys({ ...always, ...eventually });
     this.sometimes = Object.keys(sometimes);

@@ -60,15 +60,22 @@ export function roleText({ status, role }: Pick<MemberState, 'status' | 'role'>)
   return status === 'up' ? role : status;
 }
 
+type Kind = Pick<RecordingHeader, 'protocol' | 'hasCores'>;
+
+export const hasTerms = ({ protocol, hasCores }: Kind): boolean =>
+  protocol === undefined || hasCores === true;
+
 /**
  * `leader T3`, or `L T3` in narrow lanes; followers show only the term. A protocol has no terms.
  */
 export function statusLabel(
   { status, role, term }: Pick<MemberState, 'status' | 'role' | 'term'>,
   isNarrow: boolean,
-  { protocol }: Pick<RecordingHeader, 'protocol'>,
+  header: Kind,
 ): string {
-  if (protocol !== undefined) return status === 'up' ? (role === 'leader' ? 'leads' : '') : status;
+  // The hosts of clients have no core, and so stay in term 0.
+  if (!hasTerms(header) || (header.hasCores && term === 0))
+    return status === 'up' ? (role === 'leader' ? 'leads' : '') : status;
   if (status === 'up' && role === 'follower') return `T${term}`;
   const word = roleText({ status, role });
   return `${isNarrow && status === 'up' ? word.slice(0, 1).toUpperCase() : word} T${term}`;
@@ -77,11 +84,8 @@ export function statusLabel(
 const TERM_HUES = ['grey', 'sky', 'orange', 'green', 'yellow', 'blue', 'vermillion', 'pink'];
 
 /** Terms rotate through eight colours; the members of a protocol all have one. */
-export function termHue(
-  term: number,
-  { protocol }: Pick<RecordingHeader, 'protocol'> = {},
-): string {
-  if (protocol !== undefined) return 'var(--sky)';
+export function termHue(term: number, header: Kind = {}): string {
+  if (!hasTerms(header)) return 'var(--sky)';
   return `var(--${term === 0 ? 'line' : TERM_HUES[term % TERM_HUES.length]})`;
 }
 

@@ -2,7 +2,7 @@
 
 import { useEffect, useRef } from 'preact/hooks';
 import type { RecordingHeader } from 'seedraft/sim';
-import { termHue, userHue } from './format.ts';
+import { hasTerms, termHue, userHue } from './format.ts';
 import { KEYS } from './keys.ts';
 
 type Legends = readonly (readonly [classes: string, what: string])[];
@@ -85,9 +85,10 @@ export function Help(props: { readonly header: RecordingHeader; readonly onClose
   );
 }
 
-function Legend({ header: { protocol } }: { readonly header: RecordingHeader }) {
+function Legend({ header }: { readonly header: RecordingHeader }) {
+  const { protocol } = header;
   const lines = protocol === undefined ? LINES : userLines(protocol.messages);
-  const bands = protocol === undefined ? BANDS : USER_BANDS;
+  const bands = hasTerms(header) ? BANDS : USER_BANDS;
   return (
     <div class="legend">
       <ul>

@@ -4,6 +4,7 @@ import { milestonesOf } from '../model/milestones.ts';
 import { invocationText, placedOperations, resultText } from '../model/operations.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
 import { EventDetails } from './event-details.tsx';
+import { hasTerms } from './format.ts';
 import { LogPanel } from './log-panel.tsx';
 import { Members } from './members.tsx';
 import { Prose } from './prose.tsx';
@@ -27,12 +28,13 @@ export function Panel(props: PanelProps) {
         <States comparisons={model.run.recording.header.diagnosis?.states ?? []} />
       )}
       <EventDetails {...props} />
-      {model.run.recording.header.protocol === undefined ? (
+      {hasTerms(model.run.recording.header) && (
         <>
           <Members model={model} states={states} before={before} />
           <LogPanel model={model} states={states} />
         </>
-      ) : (
+      )}
+      {model.run.recording.header.protocol !== undefined && (
         <UserMembers model={model} states={states} before={before} />
       )}
       <ClientOperations {...props} />

@@ -26,6 +26,7 @@ export interface Entry extends Instant {
     | 'print'
     | 'expose'
     | 'start'
+    | 'raft'
     | 'operation';
   readonly host: string;
   readonly line: string;

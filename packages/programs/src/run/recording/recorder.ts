@@ -25,6 +25,7 @@ import type { SeenOperation } from '../../define.ts';
 import type { Segment } from '../../kernel/tcp.ts';
 import { RACE } from '../races/search.ts';
 import type { ProgramsSystem } from '../system.ts';
+import { coreNotes } from './core-notes.ts';
 import { type Entry, Journal, type Message } from './journal.ts';
 import { raceDiagnosis } from './race-diagnosis.ts';
 import { preview, RequestTrace } from './request-trace.ts';
@@ -114,9 +115,10 @@ export class ProgramRecorder {
   }
 
   observers(): readonly Observer[] {
-    const { world, seen } = this.#system;
+    const { world, seen, drivers } = this.#system;
     const [notes, journal] = [this.#notes, this.#journal];
 
+    if (drivers !== null) drivers.earlyObserver = coreNotes(this.#states, journal);
     world.network.trace = this.#segments;
     world.tcpObservers.push((host, connection, did) => journal.onTcp(host, connection, did));
     for (const { files, name } of world.members)
@@ -206,7 +208,7 @@ export class ProgramRecorder {
     const header = headerOf(this.#plan, result, notes, { members, protocol });
 
     const recording = {
-      header: { ...header, clients: 0 },
+      header: { ...header, clients: 0, ...(this.#system.drivers && { hasCores: true }) },
       events,
       messages,
       states: this.#states.changes,
@@ -296,7 +298,14 @@ const MAX_OPERATIONS = 6;
 const SMALL_NUMBER = /^\d{1,2}$/;
 
 /** Entries that no other action of an event tells. */
-const NOTED: ReadonlySet<Entry['kind']> = new Set(['dial', 'close', 'cleanup', 'file', 'loss']);
+const NOTED: ReadonlySet<Entry['kind']> = new Set([
+  'dial',
+  'close',
+  'cleanup',
+  'file',
+  'loss',
+  'raft',
+]);
 
 function factsOf(message: Message, transactions: Transactions): RecordedMessage['facts'] {
   const { number: connection, server: database } = message.connection;

@@ -75,7 +75,7 @@ export class RequestTrace {
   addHost(host: string): void {
     this.#hosts.add(host);
     const own = this.#journal.entries.filter((entry) => entry.host === host);
-    for (const kind of ['expose', 'print', 'file', 'close']) {
+    for (const kind of ['expose', 'print', 'file', 'close', 'raft']) {
       this.#add(own.filter((entry) => entry.kind === kind).slice(1 - MAX_ENTRIES));
     }
     const taken = this.#journal.messages.findLast(({ to, read }) => to === host && read !== null);

@@ -1,0 +1,198 @@
+/**
+ * With `raft` in the config: sorts the cores that programs create into groups, which check them.
+ */
+import type { Effects, Message, Raft, RaftOptions } from 'seedraft/core';
+import { Violation } from 'seedraft/sim';
+import { DrivenGroup, type DrivenMember, msg, type Phase, UserMistake } from '#simulator';
+import type { ProgramsConfig } from '../define.ts';
+import type { Host } from './host.ts';
+import { type CoreModule, observedCore } from './observed-core.ts';
+import { describe } from './seen.ts';
+import type { ProgramWorld } from './world.ts';
+
+export const DRIVER = 'DRIVER';
+
+/** In µs. A connection may take minutes to notice that its peer has lost power. */
+const PROGRESS_TIMEOUT = 180_000_000;
+/** The rules keep their members in lists by id. */
+const MAX_ID = 65_535;
+const NAME_GROUPS =
+  "If they belong to different groups, name those in the config: raft: ({ machine, id, position }) => 'name'";
+
+export const NO_CORE =
+  "the config has raft, but no program has created a Raft of 'seedraft/core'. If your build bundles seedraft, mark it as external";
+
+/** Observes the cores for the recording of a run. */
+export interface DriversObserver {
+  onBoot(host: Host, raft: Raft): void;
+  onStep(host: Host, raft: Raft, message: Message, effects: Effects): void;
+}
+
+interface Driven {
+  readonly group: DrivenGroup;
+  readonly member: DrivenMember;
+  readonly host: Host;
+  /** The start of the host's program that has created this core. */
+  readonly boots: number;
+}
+
+export class Drivers {
+  earlyObserver: DriversObserver | null = null;
+  /** Whether the run has ended because a group made no progress. */
+  hasStalled = false;
+  readonly #world: ProgramWorld;
+  readonly #option: ProgramsConfig['raft'];
+  readonly #groups = new Map<string, DrivenGroup>();
+  /** The cores of the running programs. */
+  readonly #cores = new Map<Raft, Driven>();
+  #steps = 0;
+
+  constructor(world: ProgramWorld, option: ProgramsConfig['raft']) {
+    this.#world = world;
+    this.#option = option;
+  }
+
+  get hasCores(): boolean {
+    return this.#groups.size > 0;
+  }
+
+  /** Returns the module that the running program of a host gets. */
+  coreFor(host: Host, core: CoreModule): CoreModule {
+    const { boots } = host;
+    // A violation must not reach the program, which could catch it.
+    const guarded =
+      <Given extends unknown[]>(check: (...given: Given) => void) =>
+      (...given: Given): void => {
+        try {
+          if (host.isAlive && host.boots === boots) check(...given);
+        } catch (thrown) {
+          this.#world.fail(thrown as Error);
+        }
+      };
+    return observedCore(core, {
+      onBoot: guarded((raft, options, seed) => this.#onBoot(host, raft, options, seed)),
+      onStep: guarded((raft, message, effects) => this.#onStep(raft, message, effects)),
+      onError: guarded((call, thrown) => {
+        const duty = call === 'start' ? 'DRIVER.restart' : 'DRIVER.input';
+        throw new Violation(duty, msg`the core of ${host} refused a ${call}: ${describe(thrown)}`);
+      }),
+    });
+  }
+
+  /** Tells the groups of the cores whose programs have ended. */
+  #dropEnded(): void {
+    for (const [raft, { group, member, host, boots }] of this.#cores) {
+      if (host.isAlive && host.boots === boots) continue;
+      this.#cores.delete(raft);
+      if (member.raft === raft) group.onCrash(member);
+    }
+  }
+
+  #onBoot(host: Host, raft: Raft, options: RaftOptions, seed: string): void {
+    this.#dropEnded();
+    const { id } = options;
+    if (id > MAX_ID)
+      throw new UserMistake(`${host.name} has the id ${id}: simulate ids up to ${MAX_ID}`);
+    const earlier = [...this.#cores.values()].filter((one) => one.host === host);
+    const group = this.#groupOf(host, id, earlier.length);
+    const owner = group.members.get(id)?.name ?? host.name;
+    if (owner !== host.name)
+      throw new Violation(
+        'DRIVER.restart',
+        msg`${host} and ${{ name: owner }} have both started member ${id}. ${NAME_GROUPS}`,
+      );
+
+    this.earlyObserver?.onBoot(host, raft);
+    const isSecond = earlier.some((one) => one.member === group.members.get(id));
+    const boot = (): DrivenMember => group.onBoot(host.name, raft, options, seed);
+    const member = isSecond ? withHintAtGroups(boot) : boot();
+    this.#cores.set(raft, { group, member, host, boots: host.boots });
+    if (earlier.length > 0) return;
+    host.driven = member;
+    host.readRaft = () => this.#withHostIds(member.raft!, group);
+  }
+
+  #groupOf({ name: machine }: Host, id: number, position: number): DrivenGroup {
+    let name = '';
+    try {
+      if (typeof this.#option === 'function')
+        name = String(this.#option({ machine, id, position }));
+    } catch (thrown) {
+      throw new UserMistake('raft of the config threw', thrown);
+    }
+    if (!this.#groups.has(name)) this.#groups.set(name, new DrivenGroup(this.#world));
+    return this.#groups.get(name)!;
+  }
+
+  /** Returns what faults choose their targets by. They know members by the ids of their hosts. */
+  #withHostIds(raft: Raft, group: DrivenGroup): Raft {
+    const { role, currentTerm, commitIndex, lastApplied, log, configuration } = raft;
+    const members = configuration.members.flatMap((one) => {
+      const name = group.members.get(one.id)?.name;
+      return name === undefined ? [] : { ...one, id: this.#world.hostNamed(name)!.id };
+    });
+    const state: Partial<Raft> = {
+      role,
+      currentTerm,
+      commitIndex,
+      lastApplied,
+      log,
+      configuration: { ...configuration, members },
+    };
+    return state as Raft;
+  }
+
+  #onStep(raft: Raft, message: Message, effects: Effects): void {
+    this.#dropEnded();
+    const { group, member, host } = this.#cores.get(raft)!;
+    if (member.raft !== raft) {
+      // After a restart within the process, a late answer to the earlier core does no harm.
+      if (message.type !== 'Receive' && effects.messages.length === 0) return;
+      throw new Violation(
+        'DRIVER.restart',
+        msg`${host} runs two cores as member ${member.id}. ${NAME_GROUPS}`,
+      );
+    }
+    this.#steps += 1;
+    this.earlyObserver?.onStep(host, raft, message, effects);
+    group.onStep(member, message, effects);
+  }
+
+  /** Throws a Violation unless every group works soon. All faults must be over. */
+  *awaitProgress(): Phase<void> {
+    for (const group of this.#groups.values()) {
+      const neglect = (): ReturnType<DrivenGroup['neglect']> => {
+        this.#dropEnded();
+        return group.neglect();
+      };
+      yield { until: this.#world.now + PROGRESS_TIMEOUT, isMet: () => neglect() === null };
+      const [duty, what] = neglect() ?? [];
+      if (duty === undefined) continue;
+      this.hasStalled = true;
+      throw new Violation(
+        duty,
+        msg`${what!}, ${PROGRESS_TIMEOUT / 1e6} s after every fault was over`,
+      );
+    }
+  }
+
+  /** The number of relevant cases by rule. */
+  counts(): Record<string, number> {
+    const sums: Record<string, number> = { [DRIVER]: this.#steps };
+    for (const group of this.#groups.values())
+      for (const [rule, count] of Object.entries(group.checks()))
+        sums[rule] = (sums[rule] ?? 0) + count;
+    return sums;
+  }
+}
+
+/** A further core with the same id in one process is taken for a restart, which it need not be. */
+function withHintAtGroups(boot: () => DrivenMember): DrivenMember {
+  try {
+    return boot();
+  } catch (thrown) {
+    if (thrown instanceof Violation)
+      thrown.message += `. This process has created two cores with that id. ${NAME_GROUPS}`;
+    throw thrown;
+  }
+}

@@ -1,0 +1,95 @@
+/** A core that a user's program drives, as the rules see it. The object outlasts its restarts. */
+import type { Effects, MemberId, Message, Raft, RaftOptions } from 'seedraft/core';
+import type { MemberView, StoreStep } from '../../plan/observer.ts';
+import { msg } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+
+export class DrivenMember implements MemberView {
+  readonly id: MemberId;
+  readonly incarnation = '';
+  readonly replica = null;
+  readonly metDamage = false;
+  /** The rules cannot see the driver's reads, so any of them may have failed. */
+  readonly diskFaults = 'damaged';
+  /** This is the name of its host. */
+  readonly name: string;
+  readonly seeds = new Set<string>();
+  /** The voters of its first start. */
+  voters: string | null = null;
+  raft: Raft | null = null;
+  /** The seq of the last write that the core has issued, and of the last that was answered. */
+  issued = 0;
+  persisted = 0;
+  hasFailed = false;
+  needsSnapshot = false;
+  /** The snapshot that is arriving, and how many bytes were handed out and reported as stored. */
+  incoming: { readonly id: string; readonly size: number; handed: number; stored: number } | null =
+    null;
+  #at = 0;
+  #sealing = false;
+  /** The seq of the last write that has truncated the log, until a snapshot hides its outcome. */
+  #truncation = Infinity;
+
+  constructor(id: MemberId, name: string) {
+    this.id = id;
+    this.name = name;
+  }
+
+  get status(): MemberView['status'] {
+    return this.raft === null ? 'down' : 'up';
+  }
+
+  clock(): number {
+    return this.#at;
+  }
+
+  isAt(step: StoreStep): boolean {
+    if (step === 'deleting') return this.persisted >= this.#truncation;
+    return step === 'snapshot-partial' ? this.incoming !== null : this.#sealing;
+  }
+
+  boot(raft: Raft, { at }: RaftOptions): void {
+    this.raft = raft;
+    this.#at = at;
+    this.#truncation = Infinity;
+    [this.issued, this.persisted, this.incoming] = [0, 0, null];
+    [this.hasFailed, this.needsSnapshot, this.#sealing] = [false, false, false];
+  }
+
+  /** Throws a Violation if the input claims what cannot be true. */
+  noteInput(message: Message): void {
+    if (message.at < this.#at)
+      throw violated(
+        'DRIVER.clock',
+        msg`${this} stepped ${message.type} at ${message.at} ms, after ${this.#at} ms. Read performance.now() right before each step, since the date can jump`,
+      );
+    this.#at = message.at ?? this.#at;
+
+    if (message.type === 'Persisted') this.persisted = Math.max(this.persisted, message.seq);
+    if (message.type === 'PersistFailed') this.hasFailed ||= message.code !== 'NO_SPACE';
+    const { incoming } = this;
+    if (incoming === null || !('snapshotId' in message) || message.snapshotId !== incoming.id)
+      return;
+    if (message.type === 'SnapshotUnavailable' || message.complete) this.incoming = null;
+    if (message.type === 'SnapshotUnavailable') return;
+    incoming.stored = message.complete ? incoming.size : message.offset;
+    if (incoming.stored > incoming.handed)
+      throw violated(
+        'DRIVER.snapshot',
+        msg`${this} reported ${incoming.stored} bytes of a snapshot as stored, but has received only ${incoming.handed}`,
+      );
+  }
+
+  noteEffects({ type }: Message, { persist, snapshotChunk, events }: Effects): void {
+    this.issued = persist?.seq ?? this.issued;
+    this.#sealing = type === 'Compact' || Boolean(persist?.snapshot);
+    if (this.#sealing) [this.needsSnapshot, this.#truncation] = [false, Infinity];
+    if (persist?.truncateFrom) this.#truncation = persist.seq;
+    this.needsSnapshot ||= events.some((event) => event.type === 'SnapshotNeeded');
+    if (snapshotChunk === null) return;
+    const { snapshot, offset, data } = snapshotChunk;
+    // A report on an earlier transfer of the same bytes may still be under way.
+    if (this.incoming?.id !== snapshot.id) this.incoming = { ...snapshot, handed: 0, stored: 0 };
+    this.incoming.handed = Math.max(this.incoming.handed, offset + data.length);
+  }
+}

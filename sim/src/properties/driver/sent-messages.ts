@@ -1,0 +1,79 @@
+/** Checks that each message which a driver delivers is one that a core has sent. */
+import { crc32c } from 'seedraft/codec';
+import type { InstallSnapshot, PeerMessage } from 'seedraft/core';
+import { msg, ref } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import { hasSameBytes } from '../equality.ts';
+import type { DrivenMember } from './driven-member.ts';
+
+const keyOf = ({ from, to, type, term }: PeerMessage): string => `${from} ${to} ${type} ${term}`;
+
+export class SentMessages {
+  readonly #sent = new Map<string, object[]>();
+  /** The checksum of each part of a snapshot, as it first arrived anywhere. */
+  readonly #chunks = new Map<string, number>();
+
+  add(message: PeerMessage): void {
+    const earlier = this.#sent.get(keyOf(message)) ?? [];
+    earlier.push(withoutFilledIn(message));
+    this.#sent.set(keyOf(message), earlier);
+  }
+
+  check(receiver: DrivenMember, message: PeerMessage): void {
+    const { type, from, term } = message;
+    const sent = this.#sent.get(keyOf(message)) ?? [];
+    if (sent.findLast((one) => firstDifference(one, message) === null) === undefined) {
+      const closest =
+        sent.length === 0
+          ? ''
+          : `: ${firstDifference(sent.at(-1), message)!.slice(1)} differs from the latest one`;
+      throw violated(
+        'DRIVER.transport',
+        msg`${receiver} received a message ${type} of term ${ref.term(term)} that member ${from} has not sent${closest}`,
+      );
+    }
+    if (message.type === 'InstallSnapshot') this.#checkChunk(receiver, message);
+  }
+
+  #checkChunk(
+    receiver: DrivenMember,
+    { from, snapshot, offset, length, data }: InstallSnapshot,
+  ): void {
+    const [part, checksum] = [
+      `${length} bytes from offset ${offset} of the snapshot ${snapshot.id}`,
+      crc32c(data!),
+    ];
+    if (!this.#chunks.has(part)) this.#chunks.set(part, checksum);
+    if (data!.length === length && this.#chunks.get(part) === checksum) return;
+    const found =
+      data!.length === length ? 'other bytes than were sent before' : `${data!.length} bytes`;
+    throw violated(
+      'DRIVER.snapshot',
+      msg`${receiver} received ${found} from member ${from}, in place of ${part}`,
+    );
+  }
+}
+
+/** Removes the fields that the sending driver has to set. */
+function withoutFilledIn(message: PeerMessage): object {
+  const isStored = message.type === 'AppendEntries' && message.stored === true;
+  if (!isStored && message.type !== 'InstallSnapshot') return message;
+  const filled = ['data', 'stored', 'entries', 'prevLogTerm'];
+  return Object.fromEntries(Object.entries(message).filter(([key]) => !filled.includes(key)));
+}
+
+/**
+ * Returns a path such as `.entries.0.data`, or null. An encoding may add keys, and drop empty ones.
+ */
+export function firstDifference(original: unknown, copy: unknown): string | null {
+  if (original === copy || (!original && !copy) || (original === true && copy === 1)) return null;
+  if (typeof original !== 'object' || typeof copy !== 'object' || !original || !copy) return '';
+  if (ArrayBuffer.isView(original))
+    return hasSameBytes(original as Uint8Array, copy as Uint8Array) ? null : '';
+  if (Array.isArray(original) && original.length !== (copy as unknown[]).length) return '.length';
+  for (const [key, value] of Object.entries(original)) {
+    const below = firstDifference(value, Reflect.get(copy, key));
+    if (below !== null) return `.${key}${below}`;
+  }
+  return null;
+}

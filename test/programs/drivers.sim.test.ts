@@ -1,0 +1,187 @@
+/**
+ * Plants mistakes in examples/driver. Proves that the default campaign names the duty that each one
+ * breaks, and that correct drivers pass, also with changes of members and with several groups.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { loadConfig, simulate } from 'seedraft';
+import { CHECKS } from 'seedraft/sim';
+import { expect, onTestFinished, test } from 'vitest';
+import { TempProject } from '../tools/temp-project.ts';
+
+/** Each edit is a file, a text in it, and the replacement. */
+function edited(...edits) {
+  const project = new TempProject('examples/driver');
+  onTestFinished(() => project.remove());
+  for (const [name, before, after] of edits) {
+    const file = path.join(project.path, name);
+    const text = readFileSync(file, 'utf8');
+    expect(text).toContain(before);
+    writeFileSync(file, text.replace(before, after));
+  }
+  return project;
+}
+
+const configOf = (...edits) => loadConfig(path.join(edited(...edits).path, CONFIG));
+const [CONFIG, MEMBER, STORAGE] = ['seedraft.config.ts', 'member.js', 'storage.js'];
+const NO_SYNC = [STORAGE, 'await this.#log.datasync();', ''];
+const CALM = { name: 'calm', workload: { for: '1s', clients: 2, rate: 20 } };
+
+/** The number is a seed that finds the mistake, at which the search begins to save time. */
+const MISTAKES = [
+  [
+    'input',
+    /entry's data must be a Uint8Array/,
+    1,
+    ['transport.js', 'onMessage(rpc);', 'onMessage(JSON.parse(JSON.stringify(rpc)));'],
+  ],
+  ['clock', /since the date can jump/, 1, [MEMBER, 'performance.now()', 'Date.now()']],
+  [
+    'transport',
+    /leaderCommit differs/,
+    1,
+    ['transport.js', 'onMessage(rpc);', 'onMessage({ ...rpc, leaderCommit: 0 });'],
+  ],
+  [
+    'transport',
+    /entries.0.data differs/,
+    1,
+    [
+      MEMBER,
+      'value]));',
+      'value])); if (this.raft.leader === this.raft.id) setImmediate(() => data.fill(32));',
+    ],
+  ],
+  [
+    'durable',
+    /and no vote, but had reported/,
+    1,
+    [STORAGE, 'return stored;', 'stored.hardState.votedFor = 0; return stored;'],
+  ],
+  ['durable', /Sync each write/, 2, NO_SYNC],
+  [
+    'durable',
+    /Sync each write/,
+    4,
+    [STORAGE, 'await this.#log.datasync();', 'this.#log.datasync().catch(() => process.exit(1));'],
+  ],
+  [
+    'restart',
+    /Apply the snapshot and truncateFrom/,
+    55,
+    [STORAGE, 'push(persist)', 'push({ ...persist, truncateFrom: 0 })'],
+  ],
+  ['restart', /started twice with the seed 7/, 1, [MEMBER, 'stored, at', 'stored, seed: 7, at']],
+  ['snapshot', /in place of 32 bytes/, 1, [MEMBER, 'rpc.offset + rpc.length', 'rpc.length']],
+  [
+    'failure',
+    /was not restarted/,
+    2,
+    [
+      MEMBER,
+      'seq }), stop)',
+      "seq }), ({ code }) => this.step({ type: 'PersistFailed', seq, code }))",
+    ],
+  ],
+  ['tick', /has had no Tick/, 1, [MEMBER, "this.step({ type: 'Tick' })", '{}']],
+  [
+    'persist',
+    /Persisted for its write 1/,
+    1,
+    [MEMBER, 'if (persist) this', 'if (persist?.entries.length) this'],
+  ],
+  ['apply', /has not stepped Applied/, 1, [MEMBER, 'commits.length > 0', 'false']],
+  ['compact', /has not stepped Compact/, 1, [MEMBER, "=== 'SnapshotNeeded'", "=== 'Snapshot'"]],
+  [
+    'send',
+    /has no leader|has committed only/,
+    1,
+    ['transport.js', 'this.#sockets.delete(id)', '{}'],
+  ],
+];
+
+test('each duty has a mistake', () => {
+  const duties = CHECKS.filter(({ rule }) => rule === 'DRIVER').map(({ id }) => id);
+  expect([...new Set(MISTAKES.map(([duty]) => `DRIVER.${duty}`))]).toEqual(duties);
+});
+
+test.each(MISTAKES)('DRIVER.%s: %s', async (duty, sentence, first, edit) => {
+  const config = await configOf(edit);
+  let result;
+  for (let seed = first; seed < first + 200 && !result?.rule; seed += 1)
+    result = simulate(config, 'swarm', seed);
+  expect([result.check, result.sentence]).toEqual([
+    `DRIVER.${duty}`,
+    expect.stringMatching(sentence),
+  ]);
+});
+
+test("changes of members pass, and Raft's rules check them", async () => {
+  const changing = `setInterval(() => member.request((id) => {
+    const third = member.raft.configuration.members.find((one) => one.id === 3);
+    const change = third ? { type: third.role === 'voter' ? 'demote' : 'promote', id: 3 } : { type: 'add', member: newMember(3, 'learner') };
+    return { type: 'ChangeMembership', id, changes: [change], mode: id % 2 ? 'joint' : 'single' };
+  }), 300);
+  import { newMember } from 'seedraft/core';`;
+  const config = await configOf(
+    ['main.js', '[...addresses.keys()]', 'id === 3 ? [] : [1, 2]'],
+    ['main.js', 'async function answer', `${changing} async function answer`],
+  );
+  const results = [1, 2, 3, 4].map((seed) => simulate(config, 'swarm', seed));
+  expect(results.map(({ sentence }) => sentence)).toEqual([null, null, null, null]);
+  for (const rule of ['S3', 'S6', 'S10', 'S14', 'DRIVER'])
+    expect(
+      results.some(({ rules }) => rules[rule] > 0),
+      rule,
+    ).toBe(true);
+});
+
+test('a second core in each process needs the name of its group', async () => {
+  const second = `const own = new Storage('/own');
+    new Member({ ...options, voters: [id], storage: own, transport, ...(await own.open()) });`;
+  const edit = ['main.js', 'transport.listen', `${second} transport.listen`];
+  expect(simulate(await configOf(edit), CALM, 1).sentence).toContain('name those in the config');
+  const named = [
+    CONFIG,
+    'raft: true',
+    "raft: ({ machine, position }) => (position ? machine : 'all')",
+  ];
+  expect(simulate(await configOf(edit, named), CALM, 1).verdict).toBe('pass');
+});
+
+test('programs without a core are no pass', async () => {
+  const config = await configOf(
+    [CONFIG, "client: './client.js',", ''],
+    [CONFIG, 'model: kv(),', ''],
+    [CONFIG, 'main.js', 'storage.js'],
+  );
+  expect(simulate(config, { name: 'idle', workload: { for: '1s' } }, 1).reason).toContain(
+    'no program has created a Raft',
+  );
+});
+
+test('a lost write is shrunk and explained with terms and logs', async () => {
+  const project = edited(NO_SYNC);
+  const faults = [
+    { at: '100ms', 'clock-step': 'node-1', by: '1ms' },
+    { at: '600ms', crash: 'leader', when: 'uncommitted', disk: 'dropped', restart: '10ms' },
+  ];
+  writeFileSync(path.join(project.path, 'cut.json'), JSON.stringify({ ...CALM, faults }));
+  const shrunk = await project.seedraft('shrink cut.json --seed 1 --runs 5 --for 1h'.split(' '));
+  expect(shrunk.text).toMatch(/Shrunk: +DRIVER.durable/);
+  const { text } = await project.seedraft(['explain', 'runs/calm-seed-1/shrunk']);
+  expect(text).toMatch(/steps Persisted for write \d+.*starts member \d with term 0/s);
+  expect(text).toContain('DRIVER.durable');
+});
+
+test('a rule sees a value that is replaced within its event, beside those exposed with it', async () => {
+  const exposing =
+    "import { expose } from 'seedraft/programs'; for (const n of [1, -5, 2]) { expose('a', n); expose('b', n); }";
+  const rule =
+    'always: { rule: ({ exposed }) => Object.values(exposed).map(({ a, b }) => (a === b && a > 0) || [a, b].join())[0] },';
+  const config = await configOf(
+    ['main.js', 'const peers', `${exposing} const peers`],
+    [CONFIG, 'raft: true,', rule],
+  );
+  expect(simulate(config, CALM, 1).sentence).toBe('-5,-5');
+});
