@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { freePort } from '../node/free-ports.ts';
-import { S3Server } from '../seedraft/server/s3-server.ts';
+import { S3Server } from '../server/s3-server.ts';
 import { launch } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import { ask } from './http-client.ts';

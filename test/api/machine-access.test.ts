@@ -2,7 +2,7 @@
 import { defineMachine, table, testMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { encodeRequest, encodeState } from '#machine';
-import { Alone, anything, resultOf } from '../tables/alone.ts';
+import { Alone, anything, resultOf } from '../machine/tables/alone.ts';
 import { startMembers } from '../tools/members.ts';
 import { bearer, MachineServer } from './machine-server.ts';
 

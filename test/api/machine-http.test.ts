@@ -5,8 +5,8 @@ import { defineMachine, reject, table } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { tryAgain } from '../../packages/machine/src/protocol.ts';
+import { anything } from '../machine/tables/alone.ts';
 import { Ledger } from '../replica/ledger.ts';
-import { anything } from '../tables/alone.ts';
 import { bearer, MachineServer, refusal } from './machine-server.ts';
 
 const operations = {

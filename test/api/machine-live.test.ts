@@ -4,7 +4,7 @@
 import { defineMachine, reject, table } from 'seedraft';
 import { describe, expect, test, vi } from 'vitest';
 import { LiveStreams } from '../../packages/api/src/machine/live-streams.ts';
-import { anything, handlers } from '../tables/alone.ts';
+import { anything, handlers } from '../machine/tables/alone.ts';
 import { bearer, MachineServer, refusal } from './machine-server.ts';
 
 function start() {

@@ -3,7 +3,7 @@ import { defineMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { openApiDocument } from '../../packages/api/src/machine/openapi-document.ts';
-import { anything } from '../tables/alone.ts';
+import { anything } from '../machine/tables/alone.ts';
 
 const run = () => {};
 const documentFor = (parts, hasTables = true) =>

@@ -6,7 +6,7 @@ import { mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'no
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { loadConfig, simulate } from 'seedraft';
-import { CASES, CaseProject } from '../servers/cases.ts';
+import { CASES, CaseProject } from '../programs/servers/cases.ts';
 
 export interface ServersResults {
   /** Compiling, making the template and the first run, with an empty cache. */

@@ -7,7 +7,7 @@ import path from 'node:path';
 import * as current from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { Alone, Disk, handlers } from '../tables/alone.ts';
+import { Alone, Disk, handlers } from '../machine/tables/alone.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';

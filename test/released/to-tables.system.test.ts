@@ -9,7 +9,7 @@ import * as current from 'seedraft';
 import { expect, onTestFinished, test } from 'vitest';
 import { convertToTables } from '#machine';
 import { timeLimit } from '../../packages/support/src/time-limit.ts';
-import { documented } from '../served/documented.ts';
+import { documented } from '../server/machines/documented.ts';
 import { runProgram } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';

@@ -5,7 +5,7 @@ import { defineMachine, table } from 'seedraft';
 import { expect, test, vi } from 'vitest';
 import { encodeRequest } from '#machine';
 import { Budget } from '../../packages/replica/src/evaluation/budget.ts';
-import { handlers } from '../tables/alone.ts';
+import { handlers } from '../machine/tables/alone.ts';
 import { CONFIG } from './cluster.ts';
 import { command, TableCluster } from './table-cluster.ts';
 

@@ -4,7 +4,7 @@
  */
 import { encodeRequest } from '#machine';
 import { UNSUPERVISED } from '../../packages/machine/src/tables/evaluation/supervised.ts';
-import { resultOf, START } from '../tables/alone.ts';
+import { resultOf, START } from '../machine/tables/alone.ts';
 import { TestCluster } from './cluster.ts';
 
 export const NO_SESSION = { sessionId: 0, sequence: 0, firstIncomplete: 0 };

@@ -3,7 +3,7 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test, vi } from 'vitest';
-import { handlers } from '../tables/alone.ts';
+import { handlers } from '../machine/tables/alone.ts';
 import { CONFIG } from './cluster.ts';
 import { intervals, TableCluster } from './table-cluster.ts';
 

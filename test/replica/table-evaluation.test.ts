@@ -5,7 +5,7 @@
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test, vi } from 'vitest';
 import { decodeEnvelope } from '../../packages/replica/src/contract/envelope.ts';
-import { handlers, resultOf } from '../tables/alone.ts';
+import { handlers, resultOf } from '../machine/tables/alone.ts';
 import { CONFIG } from './cluster.ts';
 import { command, NO_SESSION, TableCluster } from './table-cluster.ts';
 

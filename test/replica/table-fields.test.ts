@@ -2,7 +2,7 @@
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { dropRequest } from '#machine';
-import { Alone } from '../tables/alone.ts';
+import { Alone } from '../machine/tables/alone.ts';
 import { TableCluster } from './table-cluster.ts';
 
 const define = (field, more = {}, others = {}) =>

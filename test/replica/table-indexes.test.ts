@@ -4,7 +4,7 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test, vi } from 'vitest';
-import { Alone, handlers } from '../tables/alone.ts';
+import { Alone, handlers } from '../machine/tables/alone.ts';
 import { TableCluster } from './table-cluster.ts';
 
 const define = (declare, version = 1) =>

@@ -4,7 +4,7 @@
 import { defineMachine, table } from 'seedraft';
 import { MIN_JUMP } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
-import { anything, handlers } from '../tables/alone.ts';
+import { anything, handlers } from '../machine/tables/alone.ts';
 import { CONFIG } from './cluster.ts';
 import { command, intervals, NO_SESSION, TableCluster } from './table-cluster.ts';
 

@@ -3,7 +3,7 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { handlers } from '../tables/alone.ts';
+import { handlers } from '../machine/tables/alone.ts';
 import { incarnationOf } from './cluster.ts';
 import { command, TableCluster } from './table-cluster.ts';
 

@@ -1,13 +1,13 @@
 /**
  * `npm run soak -- servers [--seeds 200] [--once] [CASE...]`: finds each bug of
- * test/servers/cases.ts, and runs its fix under random faults, twice. The second pass has another
- * thread, other server processes and the reverse order, and must give the same hashes, which cover
- * every byte on the network and in the logs. The servers are the first in PATH.
+ * test/programs/servers/cases.ts, and runs its fix under random faults, twice. The second pass has
+ * another thread, other server processes and the reverse order, and must give the same hashes,
+ * which cover every byte on the network and in the logs. The servers are the first in PATH.
  */
 import { createHash } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { simulate } from 'seedraft';
-import { CASES, type Case, CaseProject } from '../servers/cases.ts';
+import { CASES, type Case, CaseProject } from '../programs/servers/cases.ts';
 
 const options = { seeds: { type: 'string', default: '200' }, once: { type: 'boolean' } } as const;
 const { values, positionals } = parseArgs({ options, allowPositionals: true });

@@ -1,7 +1,7 @@
 /** Proves that the campaigns in the simulator still start, do their work and pass. */
 import { expect, test } from 'vitest';
 import { ROOT } from '../mutants/root.ts';
-import { hasServer } from '../servers/installed.ts';
+import { hasServer } from '../programs/servers/installed.ts';
 import { runProgram } from '../tools/command.ts';
 import { smoke } from '../tools/smoke.ts';
 import { CAMPAIGNS } from './campaigns.ts';

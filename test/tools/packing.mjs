@@ -292,7 +292,10 @@ async function testOtherPackageManagers() {
   }
   await step('the assertions hold in Jest', () => {
     const folder = path.join(scratch, 'yarn');
-    cpSync(path.join(root, 'test/testing/any-runner.mjs'), path.join(folder, 'any-runner.mjs'));
+    cpSync(
+      path.join(root, 'test/testbed/testing/any-runner.mjs'),
+      path.join(folder, 'any-runner.mjs'),
+    );
     writeFileSync(
       path.join(folder, 'assertions.test.mjs'),
       "import { tests } from './any-runner.mjs';\nfor (const { name, run } of tests) test(name, run);\n",

@@ -19,7 +19,7 @@ import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ReportedRun } from '#viewer';
 import { MAX_PAGE_BYTES, pageOf, readTemplate } from '../../packages/testbed/src/report/page.ts';
 import { recordRun } from '../../packages/testbed/src/report/record-run.ts';
-import { hastyPlan, hastyProtocol } from '../seedraft/testbed/hasty.ts';
+import { hastyPlan, hastyProtocol } from '../testbed/hasty.ts';
 import { findChromium, silentPages } from './browser.ts';
 
 const executablePath = findChromium();

@@ -6,7 +6,7 @@ import { type Fuzzed, fuzz, inTemporaryFolder } from './command.ts';
 import { type CampaignFlags, folderOf } from './report.ts';
 
 const BASELINE = '0.4.0';
-const REPORTS = path.join(ROOT, 'test/search/reports');
+const REPORTS = path.join(ROOT, 'test/testbed/search/reports');
 const SECONDS = 30;
 /** The corrected applications whose whole campaigns are compared. */
 const CORRECTED = ['forum', 'shop'];

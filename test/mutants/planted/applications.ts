@@ -4,7 +4,7 @@
  */
 import type { ProgramMutant } from '../mutant.ts';
 
-const file = 'test/machine/applications.sim.test.ts';
+const file = 'test/testbed/machine/applications.sim.test.ts';
 const CHANGING = { file, name: 'effects, keys and live queries hold while leaders change' };
 const CUT_OFF = {
   file,

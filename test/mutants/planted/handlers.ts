@@ -1,7 +1,7 @@
 /** Bugs in how a member shares its time among handlers, and in what it does after a timeout. */
 import type { ProgramMutant } from '../mutant.ts';
 
-const file = 'test/machine/slow-handlers.sim.test.ts';
+const file = 'test/testbed/machine/slow-handlers.sim.test.ts';
 const EVALUATION = 'packages/machine/src/tables/evaluation';
 const PAUSE = { file, name: 'a pause fails no call, and holds nobody back' };
 
@@ -29,7 +29,7 @@ export const HANDLERS: readonly ProgramMutant[] = [
     find: '  idle = null;\n',
     replace: '  idle ??= codec;\n',
     test: {
-      file: 'test/tables/hard-stops.system.test.ts',
+      file: 'test/machine/tables/hard-stops.system.test.ts',
       name: '600 stops leave all rows and keys as the answers say',
     },
   },

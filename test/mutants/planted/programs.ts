@@ -92,7 +92,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: "const path = new URL(url, 'http://member').pathname;",
     rule: 'every member is ready',
     test: {
-      file: 'test/seedraft/server/http-listeners.system.test.ts',
+      file: 'test/server/http-listeners.system.test.ts',
       name: 'every listener answers every request line in HTTP',
     },
   },
@@ -181,7 +181,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: "if (IsTruncated === false || token === '') return;",
     replace: 'if (IsTruncated === false && NextContinuationToken === undefined) return;',
     test: {
-      file: 'test/seedraft/server/s3-stores.system.test.ts',
+      file: 'test/server/s3-stores.system.test.ts',
       name: 'a list ends with an empty token; one that repeats itself or never ends is refused',
     },
   },
@@ -273,7 +273,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'if (sockets.size > MAX_CONNECTIONS) socket.destroy();',
     rule: 'idle connections keep no probe waiting',
     test: {
-      file: 'test/seedraft/server/metrics-listener.system.test.ts',
+      file: 'test/server/metrics-listener.system.test.ts',
       name: 'idle connections do not block liveness probes',
     },
   },
@@ -284,7 +284,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: 'await this.#client.send(abort).catch(() => {});',
     replace: 'void abort;',
     test: {
-      file: 'test/seedraft/server/s3-backups.system.test.ts',
+      file: 'test/server/s3-backups.system.test.ts',
       name: 'a refused part leaves no object and no partial upload, and releases the state',
     },
   },
@@ -309,7 +309,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     ],
     rule: 'ALIVE',
     test: {
-      file: 'test/seedraft/server/signals.system.test.ts',
+      file: 'test/server/signals.system.test.ts',
       name: 'signals are handled at every stage of a member process',
     },
   },
@@ -376,7 +376,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'this.#staleAddress === this.#known[0] && this.#isStopped ? this.#address',
     rule: 'the list of members leads to each of them',
     test: {
-      file: 'test/seedraft/server/moves.system.test.ts',
+      file: 'test/server/moves.system.test.ts',
       name: 'members can move to new addresses one by one, and all at once',
     },
   },
@@ -435,7 +435,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'if (raft.commitIndex < 0 * this.#configurationAt) peers.recorded();',
     rule: 'what an operator changes in the list of members stays',
     test: {
-      file: 'test/seedraft/server/recipes.system.test.ts',
+      file: 'test/server/recipes.system.test.ts',
       name: 'moves all members to new addresses',
     },
   },

@@ -1,7 +1,7 @@
 /** Bugs in tables. Swarm seeds have none, so the runs of a definition with tables catch these. */
 import type { ProgramMutant } from '../mutant.ts';
 
-const file = 'test/machine/tables.sim.test.ts';
+const file = 'test/testbed/machine/tables.sim.test.ts';
 const LOST_ENTRIES = {
   file,
   name: 'a leader that is cut off leaves no trace of what it has evaluated',
@@ -104,7 +104,7 @@ export const TABLES: readonly ProgramMutant[] = [
     find: '    if (this.#lacking.length === 0) return false;',
     replace: '    if (this.#lacking.length >= 0) return false;',
     test: {
-      file: 'test/machine/indexes.sim.test.ts',
+      file: 'test/testbed/machine/indexes.sim.test.ts',
       name: 'a unique index outlasts the leaders of a deployment and a rollback',
     },
   },

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
-import { hasServer } from '../../servers/installed.ts';
 import type { TempProject } from '../../tools/temp-project.ts';
+import { hasServer } from '../servers/installed.ts';
 
 const QUICK = "{ 'election-timeout': '100ms', 'heartbeat-interval': '40ms' }";
 const DURABLE = "{ appendonly: true, appendfsync: 'always' }";

@@ -34,7 +34,9 @@ const WAITS_WITHOUT_TIMEOUT = `await new Promise((resolve) => open().on('data', 
 const IDLE = "{ 'election-timeout': '100s', 'heartbeat-interval': '30s' }";
 const crash = (at: number) => [{ at: `${at}ms`, crash: 'db-1', restart: '10ms' }];
 
-/** `db` and `client` replace the correct ones. SAME has its bugs below, RACE in test/races. */
+/**
+ * `db` and `client` replace the correct ones. SAME has its bugs below, RACE in test/programs/races.
+ */
 const BUGS = {
   programs: {
     ALIVE: { client: "open().write('UNKNOWN\\r\\n')" },

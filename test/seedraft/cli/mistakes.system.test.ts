@@ -5,8 +5,8 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { shopWith } from '../../races/shop.ts';
-import { hasServer } from '../../servers/installed.ts';
+import { shopWith } from '../../programs/races/shop.ts';
+import { hasServer } from '../../programs/servers/installed.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 
 const ASKS = `import { operation } from 'seedraft/programs';

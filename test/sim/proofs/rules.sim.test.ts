@@ -1,7 +1,7 @@
 /**
  * Proves that every built-in rule fails in a real run of every kind that offers it: it catches a
  * planted bug, and passes the same run without the bug. A new rule needs a proof in rules.ts. The
- * checks of MACHINE have theirs in test/machine/mistakes.sim.test.ts.
+ * checks of MACHINE have theirs in test/testbed/machine/mistakes.sim.test.ts.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -71,7 +71,7 @@ function expectCaught(id, proof, own, changes = {}) {
 test('every rule and every check has a proof, and every proof a rule', () => {
   // Each violation of these names one of their checks.
   const rules = EVERYTHING.rules.filter((id) => !['S22', 'S23', 'S25'].includes(id));
-  // These have theirs in test/machine, and in test/mutants/planted/applications.ts.
+  // These have theirs in test/testbed/machine, and in test/mutants/planted/applications.ts.
   // Those of DRIVER are in test/programs/drivers.sim.test.ts.
   const others = ['DRIVER', 'MACHINE', 'S30', 'S31', 'S32', 'S33'];
   // The first needs a protocol, and the second tables (test/mutants/planted/tables.ts).

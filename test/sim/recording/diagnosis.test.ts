@@ -13,7 +13,7 @@ import { CampaignTally } from '../../../packages/testbed/src/campaign/tally.ts';
 import { checkVacuity } from '../../../packages/testbed/src/campaign/vacuity.ts';
 import { differencesOf, pathText } from '../../../sim/src/values/compare.ts';
 import { copyOf } from '../../../sim/src/values/copy.ts';
-import { unitResult } from '../../seedraft/testbed/unit-results.ts';
+import { unitResult } from '../../testbed/unit-results.ts';
 import {
   doubleBooking,
   gossipWith,

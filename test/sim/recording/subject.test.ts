@@ -4,7 +4,7 @@
 import { relevantPast } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { fieldsIn, mentionedFields, mentions } from '../../../sim/src/recording/subject/matcher.ts';
-import { soundProtocol } from '../../seedraft/testbed/hasty.ts';
+import { soundProtocol } from '../../testbed/hasty.ts';
 import { hasty } from '../counter-protocol.ts';
 import { recordingOf } from './mistakes.ts';
 

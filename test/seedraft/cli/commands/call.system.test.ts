@@ -4,8 +4,8 @@
  */
 import { expect, test } from 'vitest';
 import { Client } from '../../../../packages/client/src/client.ts';
-import { ADA, notesOf, worldOf } from '../../../served/applications.ts';
-import { Counter } from '../../../served/counter.ts';
+import { ADA, notesOf, worldOf } from '../../../server/machines/applications.ts';
+import { Counter } from '../../../server/machines/counter.ts';
 import { spyOn, terminalWithMember } from './terminal.ts';
 
 const withNotes = () => terminalWithMember({ machine: notesOf(worldOf()) });

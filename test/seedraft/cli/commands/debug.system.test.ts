@@ -7,7 +7,7 @@ import path from 'node:path';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { Client } from '../../../../packages/client/src/client.ts';
-import { ADA, notesOf, worldOf } from '../../../served/applications.ts';
+import { ADA, notesOf, worldOf } from '../../../server/machines/applications.ts';
 import { spyOn, terminalWithMember } from './terminal.ts';
 
 test('entries show the rows that they change, from a member and from its directory', async () => {

@@ -2,10 +2,10 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, type MockInstance, onTestFinished, vi } from 'vitest';
+import { S3Server } from '../../../server/s3-server.ts';
 import { runInProcess } from '../../../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder, untilBound } from '../../../tools/members.ts';
 import { until } from '../../../tools/until.ts';
-import { S3Server } from '../../server/s3-server.ts';
 
 /** Lines are split at white space, without quoting. Each command may override the `options`. */
 export function terminal(options = {}) {

@@ -1,7 +1,7 @@
 /**
  * Simulates the clocks and the hard stop of a member's supervisor. Under the fault `slow-handlers`,
  * it gives tasks random durations and checks S33.blame. A simulated stop cannot skip `finally`
- * blocks, so test/tables/hard-stops.system.test.ts covers real ones.
+ * blocks, so test/machine/tables/hard-stops.system.test.ts covers real ones.
  */
 import { type Supervisor, type TransactionReport, timeLimitsOf } from 'seedraft/replica';
 import { type Answer, decodeAnswer, isRequest, type Outcome, Rejection, type Task } from '#machine';

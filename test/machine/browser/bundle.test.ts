@@ -1,0 +1,28 @@
+/**
+ * Proves: a page that uses the client ships neither Node's modules nor the definition, and is
+ * small.
+ */
+import { gzipSync } from 'node:zlib';
+import { build } from 'esbuild';
+import { expect, test } from 'vitest';
+
+test('the client for browsers has less than 10 kB gzipped', async () => {
+  const contents = `
+    import { connect } from 'seedraft/browser';
+    import type seats from '../../server/machines/seats.ts';
+    globalThis.client = connect<typeof seats>({ urls: ['/'] });`;
+  const { outputFiles, metafile } = await build({
+    stdin: { contents, loader: 'ts', resolveDir: import.meta.dirname },
+    conditions: ['@seedraft/source'],
+    platform: 'browser',
+    bundle: true,
+    minify: true,
+    write: false,
+    metafile: true,
+  });
+  expect(Object.keys(metafile.inputs).filter((file) => /seats|node_modules/.test(file))).toEqual(
+    [],
+  );
+  expect(outputFiles[0].text).not.toMatch(/\b(Buffer|process)\b/);
+  expect(gzipSync(outputFiles[0].contents).length).toBeLessThan(10_000);
+});

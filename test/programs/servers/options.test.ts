@@ -1,0 +1,34 @@
+/** Proves: wrong options of a server are refused with a remedy, and its faults need a server. */
+import { postgres, program, redis } from 'seedraft/programs';
+import { expect, test } from 'vitest';
+import {
+  impossibleFaults,
+  machinesOf,
+  validatePrograms,
+} from '../../../packages/programs/src/run/machines.ts';
+
+test.each([
+  [postgres({ replicas: 2 }), 'replicas is not an option of postgres(); use one of bin,'],
+  [redis({ database: 'shop' }), 'database is not an option of redis()'],
+  [postgres({ replica: 1 }), 'replica must be true or false, not 1'],
+  [postgres({ user: '' }), 'user must be a name'],
+  [postgres({ setup: './migrate.ts' }), "setup: program('./migrate.ts')"],
+  [postgres({ setup: [null] }), "setup: './schema.sql'"],
+  [redis({ setup: './schema.sql' }), "setup: program('./fill.js')"],
+  [postgres({ settings: 'fsync=off' }), 'settings must hold values by name'],
+  [postgres({ settings: ['fsync=off'] }), 'settings must hold values by name'],
+  [postgres({ settings: { 'Listen-Addresses': '*' } }), 'needs its own value of Listen-Addresses'],
+  [redis({ settings: { dir: '/' } }), 'needs its own value of dir'],
+  [redis({ settings: { 'save 1': 1 } }), 'is not the name of a setting'],
+  [redis({ settings: { save: '1 1\ndir /' } }), 'must be one line of text'],
+])('%j is refused', (db, message) => {
+  expect(validatePrograms({ programs: { db }, client: './client.js' })).toContain(message);
+});
+
+test.each([
+  [program('./shop.js'), ['commit-cut', 'failover', 'traffic-cut:statement', 'traffic-cut:result']],
+  [redis(), ['failover']],
+  [postgres({ replica: true }), []],
+])('the swarm draws only possible faults for %j', (db, impossible) => {
+  expect(impossibleFaults(machinesOf({ programs: { db }, client: '' }))).toEqual(impossible);
+});

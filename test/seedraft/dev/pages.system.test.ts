@@ -1,0 +1,153 @@
+/** Proves in Chromium the page of `dev`, and a React application in twelve tabs of one site. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { build } from 'esbuild';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { findChromium, launch } from '../../viewer/browser.ts';
+import { DevProject } from './dev-project.ts';
+
+const APPLICATION = `
+  import { StrictMode } from 'react';
+  import { flushSync } from 'react-dom';
+  import { createRoot } from 'react-dom/client';
+  import { connect } from 'seedraft/browser';
+  import { useLive } from 'seedraft/react';
+
+  const given = new URLSearchParams(location.search);
+  let user = given.get('user');
+  const token = () => (navigator.onLine ? user : Promise.reject(new Error('offline')));
+  window.client = connect({ urls: [given.get('api')], token, timeout: 120000 });
+
+  function Result({ name, input }) {
+    const { data, error, isLoading } = useLive(name && client.live[name], input);
+    return isLoading ? 'loading' : error ? error.code : JSON.stringify(data);
+  }
+  const main = document.querySelector('main');
+  const root = createRoot(main);
+  const textAfter = (change) => (flushSync(change), main.textContent);
+  window.show = (name, input, copies = 1) => textAfter(() => root.render(
+    <StrictMode>{Array.from({ length: copies }, (_, at) => <Result key={at} name={name} input={input} />)}</StrictMode>));
+  window.logOut = () => textAfter(() => { user = undefined; client.userChanged(); });
+  show('mine');`;
+
+const chromium = findChromium();
+
+describe.skipIf(chromium === null)('in a browser', () => {
+  let browser;
+  let dev;
+  let server;
+  let site;
+
+  beforeAll(async () => {
+    const stdin = { contents: APPLICATION, loader: 'jsx', resolveDir: import.meta.dirname };
+    const { outputFiles } = await build({ stdin, bundle: true, write: false, jsx: 'automatic' });
+    const html = '<!doctype html><main></main><script src="app.js"></script>';
+    server = createServer(({ url }, response) =>
+      response.end(url === '/app.js' ? outputFiles[0].text : html),
+    );
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    site = `http://127.0.0.1:${server.address().port}`;
+    dev = new DevProject();
+    await dev.start(`dev --port 0 --no-fuzz --api-origin ${site}`);
+    browser = await launch(chromium);
+  });
+  afterAll(async () => {
+    await browser?.close();
+    server.close();
+    await dev.stop();
+    dev.remove();
+  });
+
+  async function newProfile() {
+    const profile = await browser.newContext();
+    profile.setDefaultTimeout(120_000);
+    onTestFinished(() => profile.close());
+    return profile;
+  }
+
+  async function openTab(profile, user) {
+    const tab = await profile.newPage();
+    await tab.goto(`${site}/?user=${user}&api=${dev.api}`);
+    await textOf(tab).toBe('[]');
+    return tab;
+  }
+
+  const textOf = (page, selector = 'main') => expect.poll(() => page.textContent(selector));
+  const write = (tab, text) => tab.evaluate((input) => client.commands.write(input), { text });
+
+  test('the page calls as any caller, and shows rows, effects, the log and problems as text', async () => {
+    const page = await (await newProfile()).newPage();
+    await page.goto(dev.page);
+    const markup = '<img src=x>';
+    const cells = () => expect.poll(() => page.locator('.data td:last-child').allTextContents());
+    for (const [id, text] of [
+      ['zoe', markup],
+      ['eve', 'tea'],
+    ]) {
+      await page.fill('[name=input]', JSON.stringify({ text }));
+      await page.fill('[name=caller]', JSON.stringify({ id }));
+      await page.click('[type=submit]');
+      await cells().toContain(`'${text}'`);
+    }
+    await page.selectOption('.range select', 'owner');
+    await cells().toEqual(["'tea'", `'${markup}'`]);
+    await page.fill('[name=key]', 'zoe');
+    await cells().toEqual([`'${markup}'`]);
+    await page.getByLabel('with a caller').uncheck();
+    await page.click('[type=submit]');
+    await textOf(page, 'output').toContain('LOG_IN');
+
+    await dev.save("emit.mail('ada')", `emit.mail('ada', console.log('${markup}'))`);
+    await page.selectOption('.call select', 'send');
+    await page.click('[type=submit]');
+    await textOf(page, '.log').toContain(markup);
+    await textOf(page, 'article').toContain('no mail server');
+    await page.setViewportSize({ width: 400, height: 800 });
+    expect(await page.evaluate(() => [document.images.length, document.body.scrollWidth])).toEqual([
+      0, 400,
+    ]);
+    await page.getByRole('button', { name: 'Drop' }).click();
+    await textOf(page, '[aria-label=Effects]').toContain('None');
+
+    dev.edit("name: 'notes'", "name: 'other'");
+    page.on('dialog', (dialog) => dialog.accept());
+    await page.click('.advice button');
+    await cells().toEqual([]);
+  });
+
+  test('twelve tabs follow their queries, send commands, log out and come back online', async () => {
+    const profile = await newProfile();
+    const tabs = [];
+    while (tabs.length < 12) tabs.push(await openTab(profile, 'ada'));
+    await write(tabs[11], 'tea');
+    for (const tab of tabs) await textOf(tab).toBe('["tea"]');
+
+    // The first tab has a stream, and the last one polls.
+    const loggedOut = [tabs.shift(), tabs.pop()];
+    for (const tab of loggedOut) expect(await tab.evaluate(() => logOut())).toBe('loading');
+    await profile.setOffline(true);
+    await expect(write(tabs[0], 'lost')).rejects.toThrow('offline');
+    const init = {
+      method: 'POST',
+      headers: { authorization: 'Bearer ada' },
+      body: '{"text":"jam"}',
+    };
+    await fetch(`${dev.api}/commands/write`, init);
+    await profile.setOffline(false);
+    for (const tab of tabs) await textOf(tab).toBe('["tea","jam"]');
+    for (const tab of loggedOut) await textOf(tab).toBe('[]');
+  });
+
+  test('useLive follows its input, recovers from a rejection, and shares equal queries', async () => {
+    const tab = await openTab(await newProfile(), 'kim');
+    const render = (...props) => tab.evaluate((all) => show(...all), props);
+    const id = await write(tab, 'a');
+    await render('note', id, 150);
+    await textOf(tab).toBe('"a"'.repeat(150));
+    expect(await render('note', id + 1)).toBe('loading');
+    await textOf(tab).toBe('NO_NOTE');
+    await write(tab, 'b');
+    await textOf(tab).toBe('"b"');
+    expect(await render(null)).toBe('loading');
+  });
+});

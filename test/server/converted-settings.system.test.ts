@@ -1,0 +1,39 @@
+/**
+ * Proves that a member still starts from the same file if YAML's type conversion once changed its
+ * name or directory.
+ */
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { freePort } from '../node/free-ports.ts';
+import { serve, statusAt } from '../tools/members.ts';
+import { until } from '../tools/until.ts';
+
+test('"cluster: 2024.10" and "data: 01" still open "2024.1" in "1"', async () => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-converted-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const [peer, http] = [await freePort(), await freePort()].map((port) => `127.0.0.1:${port}`);
+  const common = `bootstrap: true\npeer-listen: ${peer}\nclient-listen: off\nhttp-listen: ${http}\n`;
+  const startServing = (lines) => {
+    writeFileSync(path.join(folder, 'member.yaml'), common + lines);
+    const member = serve(['--config', 'member.yaml'], folder);
+    onTestFinished(() => member.end('SIGKILL'));
+    return member;
+  };
+  const clusterId = async () => (await until('a status', () => statusAt(http))).clusterId;
+
+  const founder = startServing('cluster: "2024.1"\ndata: "1"');
+  expect(await clusterId()).toBe('2024.1');
+  await founder.end('SIGTERM');
+
+  const same = startServing('cluster: 2024.10\ndata: 01');
+  expect(await clusterId()).toBe('2024.1');
+  await same.said(/write data: "1"/);
+  await same.said(/write cluster: "2024.1"/);
+  expect(existsSync(path.join(folder, '01'))).toBe(false);
+  await same.end('SIGTERM');
+
+  const other = startServing('cluster: 2024.20\ndata: 01');
+  await other.said(/IDENTITY_MISMATCH.* of "2024.20"/);
+});

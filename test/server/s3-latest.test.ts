@@ -1,0 +1,64 @@
+/** Proves which backup `--latest` takes, and which backups prevent a bootstrap. */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { selectBackup } from '../../packages/seedraft/src/cli/shared/s3-flags.ts';
+import { S3Backups } from '../../packages/server/src/s3/backups.ts';
+import { nameOf, readName } from '../../packages/server/src/s3/location.ts';
+import { wholeNumber } from '../../packages/support/src/whole-number.ts';
+
+const [RESTORED, FORCED] = ['shop-restored-0123abcd', 'shop-forced-4567cdef'];
+
+/** Each backup is written as `folder index member`. They were taken in the order of the list. */
+function storeOf(written) {
+  const objects = written.split(', ').map((text, takenAt) => {
+    const [folder, index, member = folder] = text.split(' ');
+    const key = `team/${folder}/${nameOf({ takenAt, index: Number(index) })}`;
+    return { key, 'seedraft-entry': index, 'seedraft-members': member };
+  });
+  const bucket = {
+    list: (prefix) => objects.filter(({ key }) => key.startsWith(prefix)),
+    metadata: (wanted) => objects.find(({ key }) => key === wanted),
+  };
+  return new S3Backups(bucket, 'team/');
+}
+
+const latest = (written) => selectBackup({ backups: storeOf(written) }, { latest: true });
+
+test('names and flags hold every index', () => {
+  fc.assert(
+    fc.property(fc.maxSafeNat(), (index) => {
+      expect(readName(`shop/${nameOf({ takenAt: 0, index })}`).index).toBe(index);
+      expect(wholeNumber('--from', `${index}`)).toBe(index);
+    }),
+  );
+  expect(() => wholeNumber('--from', '9007199254740993')).toThrow('give a whole number');
+});
+
+test.each([
+  ['two recoveries', `shop 9, ${RESTORED} 2e15, ${FORCED} 3e15`, 2],
+  ['an idle cluster', 'shop 9, shop 9', 1],
+  ['a wrong clock or a stale backup', 'shop 9, shop 5', 0],
+  ['replaced members', 'shop 5 a, shop 9 b', 1],
+])('--latest finds the newest data despite %s', async (_, written, at) => {
+  expect(readName(await latest(written)).takenAt).toBe(at);
+});
+
+test.each([
+  ['another cluster', 'shop 5, blog 9'],
+  ['another prefix', `shop 5, staging/${RESTORED} 2e15`],
+  ['a cluster that outlived its copy', `${RESTORED} 2e15, shop 9`],
+  ['a copy that runs beside its cluster', `${RESTORED} 2e15, shop 9, ${RESTORED} 3e15`],
+  ['an empty cluster of the same name', 'shop 50 a, shop 2 b'],
+])('--latest lists the candidates if there is %s', async (_, written) => {
+  await expect(latest(written)).rejects.toThrow(/several clusters.*(\n.*\.backup .*){2}$/);
+});
+
+test.each([
+  ['shop', 'shop 1', true],
+  ['shop', `${RESTORED} 2e15`, true],
+  [FORCED, 'shop 1', true],
+  ['a/b', 'a%2Fb 1', true],
+  ['shop', 'shop-2 1, blog 1, shop/shop 1, staging/shop 1', false],
+])('the cluster %s has a backup among "%s": %s', async (name, written, expected) => {
+  expect(await storeOf(written).hasBackupOf(name)).toBe(expected);
+});

@@ -1,0 +1,84 @@
+/**
+ * Real members and signals at every moment. Proves: SIGHUP with a half-written certificate changes
+ * nothing, and the member reaches others afterwards; SIGHUP and SIGTERM while it waits to join are
+ * heeded; a second SIGTERM does not cut a stop short; one bad line of tokens changes nothing.
+ */
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { connect } from 'seedraft/client';
+import { afterAll, expect, test } from 'vitest';
+import { freePorts } from '../node/free-ports.ts';
+import { type MemberProcess, serve } from '../tools/members.ts';
+
+const certificates = fileURLToPath(new URL('../node/certificates', import.meta.url));
+const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-signals-'));
+const members: MemberProcess[] = [];
+afterAll(async () => {
+  await Promise.all(members.map((member) => member.end('SIGKILL')));
+  rmSync(folder, { recursive: true, force: true });
+});
+
+function startServing(data: string, port: number, ...flags: string[]): MemberProcess {
+  const listen = ['--peer-listen', `127.0.0.1:${port}`, '--client-listen', `127.0.0.1:${port + 1}`];
+  const own = ['--data', data, '--http-listen', 'off', ...listen];
+  const member = serve([...own, ...flags], folder);
+  members.push(member);
+  return member;
+}
+
+const file = (name: string): string => path.join(folder, name);
+const [certificate, tokens] = [file('member.pem'), file('tokens')];
+const secured = [
+  '--peer-cert',
+  certificate,
+  '--peer-key',
+  path.join(certificates, 'member.key'),
+  '--peer-ca',
+  path.join(certificates, 'ca.pem'),
+  '--tokens-file',
+  tokens,
+];
+
+test('signals are handled at every stage of a member process', async () => {
+  const original = path.join(certificates, 'member.pem');
+  copyFileSync(original, certificate);
+  writeFileSync(tokens, 'admin the-first\n');
+  const port = await freePorts(4);
+  // It waits for a cluster that is not there yet.
+  const joiner = startServing('two', port + 2, '--join', `127.0.0.1:${port + 1}`, ...secured);
+  await joiner.said(/not yet/);
+  joiner.signal('SIGHUP');
+  await joiner.said(/SIGHUP: the certificate for members is unchanged, valid until 2126-10-28/);
+  const first = startServing('one', port, '--bootstrap', '--cluster', 'signals', ...secured);
+  await first.said(/leader/);
+
+  writeFileSync(certificate, readFileSync(original).subarray(0, 300));
+  first.signal('SIGHUP');
+  const refused = await first.said(/SIGHUP changed nothing: .*/);
+  expect(refused).toContain(`${certificate} (--peer-cert) does not hold a complete certificate`);
+  expect(refused).toContain('valid for members until 2126-10-28');
+  copyFileSync(original, certificate);
+  // Each of the two dials the other; its token is from its own file.
+  await joiner.said(/this member is a voter/);
+
+  writeFileSync(tokens, 'admin the-second\nnobody knows this\n');
+  first.signal('SIGHUP');
+  expect(await first.said(/SIGHUP changed nothing: .*/)).toContain(`${tokens}, line 2`);
+  const endpoints = [`127.0.0.1:${port + 1}`];
+  await (await connect({ endpoints, token: 'the-first' })).close();
+  writeFileSync(tokens, 'admin the-second\nread the-third\n');
+  first.signal('SIGHUP');
+  await first.said(/tokens: 2 added, 1 removed, 0 with another role/);
+  await (await connect({ endpoints, token: 'the-third' })).close();
+  await expect(connect({ endpoints, token: 'the-first' })).rejects.toThrow('UNAUTHORIZED');
+
+  first.signal('SIGTERM');
+  await first.said(/stopping|handing/i);
+  first.signal('SIGHUP');
+  expect(await first.end('SIGTERM')).toBe(0);
+  const late = startServing('three', port, '--join', `127.0.0.1:${port + 1}`, ...secured);
+  await late.said(/not yet/);
+  expect(await late.end('SIGTERM')).toBe(130);
+});

@@ -1,0 +1,49 @@
+/**
+ * A member starts on this version of Node without a complaint: its flags are ones that V8 knows,
+ * and everything that it prints is its log.
+ */
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { ProcessMember } from '../../packages/server/src/local-cluster/process-member.ts';
+import { MEMBER_FLAGS } from '../../packages/server/src/serve/v8-flags.ts';
+import { SIMULATOR_FLAGS } from '../../packages/support/src/simulator-flags.ts';
+import { flagsFor } from '../../packages/support/src/v8-flags.ts';
+
+test('every flag is one that this V8 knows; a version that was not tried gets none', () => {
+  const known = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
+  const all = [...MEMBER_FLAGS, ...SIMULATOR_FLAGS];
+  const flags = flagsFor(all, process.versions.node);
+  expect(flags.length).toBeGreaterThan(0);
+  for (const flag of flags) expect(known).toContain(flag.replace(/^--(no-)?/, '--').split('=')[0]);
+  expect(flagsFor(all, '99.0.0')).toEqual([]);
+});
+
+test('with --log-format json every line is JSON, also what a library warns of', async () => {
+  const warning = 'process.on("SIGUSR2", () => process.emitWarning("of a library"))';
+  vi.stubEnv('NODE_OPTIONS', `--import data:text/javascript,${encodeURIComponent(warning)}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-start-'));
+  const lines: string[] = [];
+  const flags = ['--bootstrap', '--cluster', 'one', '--data', path.join(folder, 'data')];
+  const ports = ['--peer-listen', '127.0.0.1:0', '--client-listen', '127.0.0.1:0'];
+  const member = new ProcessMember({
+    flags: [...flags, ...ports, '--http-listen', '127.0.0.1:0', '--log-format', 'json'],
+    onLine: (line) => lines.push(line),
+    onExit: () => {},
+  });
+  try {
+    await member.ready;
+    member.signal('SIGUSR2');
+    await expect.poll(() => lines.join()).toContain('"msg":"of a library"');
+    member.signal('SIGTERM');
+    expect(await member.exited).toEqual({ code: 0, signal: null });
+    expect(lines.length).toBeGreaterThan(1);
+    for (const line of lines) expect(() => JSON.parse(line), line).not.toThrow();
+  } finally {
+    member.signal('SIGKILL');
+    rmSync(folder, { recursive: true, force: true });
+  }
+});

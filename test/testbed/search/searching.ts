@@ -1,0 +1,21 @@
+/** Runs a search in this process, and the test that its finding prints. */
+import { RejectedError, testMachine } from 'seedraft';
+import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/sim';
+import { configOf, systemOf } from '../../../packages/testbed/src/config/define.ts';
+
+/** `size` is the number of operations of a cluster that would take as long. */
+export function search(config, { size = 100, seed = 1 } = {}) {
+  const own = systemOf(configOf(config));
+  const scenario = defineScenario({ name: 'search', workload: { rate: size, for: '1s' } });
+  const plan = scenarioToPlan(scenario, `${seed}+search`, planOptionsOf(own));
+  const { result, recording } = record(plan, { own });
+  const { diagnosis } = recording.header;
+  const source = diagnosis?.test?.body.join('\n');
+  const test = (tested) =>
+    new Function('testMachine', 'RejectedError', 'config', source)(
+      testMachine,
+      RejectedError,
+      tested,
+    );
+  return { ...result, diagnosis, source, test };
+}

@@ -1,0 +1,73 @@
+/**
+ * Proves what the commands say about untested parts, the loading of a file, and an endless loop.
+ */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { runInProcess } from '../tools/in-process.ts';
+import { TempProject } from '../tools/temp-project.ts';
+
+const project = new TempProject('test/testbed/verdicts');
+afterAll(() => project.remove());
+
+async function seedraft(line: string) {
+  const { code, stdout, stderr } = await runInProcess({ cwd: project.path }, ...line.split(' '));
+  return { code, text: line.includes('--json') ? stdout : stdout + stderr };
+}
+
+test('run passes, and names what it did not test and what may differ between members', async () => {
+  const { code, text } = await seedraft('run early --seed 1 --config untested.mjs');
+  expect(code).toBe(0);
+  expect(text).toContain('not tested: the fault crash at 1ms never struck: it had no target');
+  expect(text).toContain('not tested: the command redeem was never accepted');
+  expect(text).toMatch(/note: untested.mjs:3:\d+ uses process.env.RATE while the file loads/);
+  expect(text).toMatch(/note: untested.mjs:\d+ uses \*\*/);
+});
+
+test('--fail-on-untested fails run, fuzz and a merge, in every format', async () => {
+  const strict = '--fail-on-untested --json';
+  const results = [
+    await seedraft(`run early --seed 1 --config untested.mjs ${strict}`),
+    await seedraft(
+      `fuzz --seeds 2 --workers 1 --config untested.mjs --results r --junit j ${strict}`,
+    ),
+    await seedraft(`corpus merge r ${strict}`),
+  ];
+  for (const { code, text } of results) {
+    expect(JSON.parse(text).warnings).toContainEqual(expect.stringContaining('process.env.RATE'));
+    expect([code, JSON.parse(text).untested]).toMatchObject([
+      14,
+      [
+        { kind: 'fault', name: 'crash' },
+        { kind: 'command', name: 'redeem' },
+      ],
+    ]);
+  }
+  expect(JSON.parse(results[2].text).writtenFaults).toMatchObject([{ struck: 0, missed: 2 }]);
+  const junit = readFileSync(path.join(project.path, 'j'), 'utf8');
+  expect(junit).toMatch(/name="not tested: the command redeem[^>]*>\s*<skipped/);
+  expect(junit).toContain('<failure type="exit 14"');
+});
+
+test('a pass without --seeds names a run to replay, by a line that works', async () => {
+  const { code, text } = await seedraft(
+    'fuzz --for 1ms --workers 1 --root a --config untested.mjs',
+  );
+  const [, line] = /^Replay one: .*seedraft(?:\.js)? (run .*)$/m.exec(text);
+  expect([code, line]).toEqual([0, 'run early --seed a/1 --config untested.mjs']);
+  expect((await seedraft(line)).text).toMatch(/^PASS early, seed a\/1/m);
+});
+
+test('a machine that depends on when its file was loaded is refused', async () => {
+  const { code, text } = await seedraft('fuzz --seeds 1 --config loaded.mjs');
+  expect(code).toBe(64);
+  expect(text).toMatch(/loaded.mjs:3:\d+ uses Date\(\) .* gives another result for invoice/);
+});
+
+const ENDLESS = ['fuzz calm --seeds 1 --workers 1', 'run calm --seed 1'];
+
+test.each(ENDLESS)('%s names the line of an endless loop', async (command) => {
+  const { code, text } = await project.seedraft(`${command} --config endless.mjs`.split(' '));
+  expect(code).toBe(15);
+  expect(text).toMatch(/the command split has not returned after \d+ s at endless.mjs:5:/);
+});
