@@ -7,7 +7,11 @@ COPY sim sim
 COPY scenarios scenarios
 COPY examples examples
 COPY test test
-RUN npm ci --ignore-scripts && npm run build && npm prune --omit=dev --ignore-scripts
+RUN npm ci --ignore-scripts && npm run build
+# Backups to S3 need the SDK. As a dependency it survives the pruning, in its locked version.
+RUN npm pkg set 'dependencies.@aws-sdk/client-s3=*' \
+  && npm pkg delete 'devDependencies.@aws-sdk/client-s3' 'peerDependencies.@aws-sdk/client-s3' \
+  && npm prune --omit=dev --ignore-scripts
 
 FROM node:24-bookworm-slim
 WORKDIR /app

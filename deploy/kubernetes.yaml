@@ -85,7 +85,7 @@ spec:
                 1=seedraft-0.seedraft-members.$(NAMESPACE).svc:7400/seedraft-0.seedraft-members.$(NAMESPACE).svc:7401,2=seedraft-1.seedraft-members.$(NAMESPACE).svc:7400/seedraft-1.seedraft-members.$(NAMESPACE).svc:7401,3=seedraft-2.seedraft-members.$(NAMESPACE).svc:7400/seedraft-2.seedraft-members.$(NAMESPACE).svc:7401
             # Only ready members answer there, so nothing does before the cluster is bootstrapped.
             - { name: SEEDRAFT_JOIN, value: "seedraft:7401" }
-            # Scheduled backups, which need @aws-sdk/client-s3 in the image and AWS credentials. Once
+            # Scheduled backups, which need AWS credentials. Once
             # there is one, pods that have all lost their volumes wait for a restore
             # (docs/operating/disaster-recovery.md, After the loss of all disks).
             # - { name: SEEDRAFT_BACKUP, value: "s3://backups/seedraft/" }

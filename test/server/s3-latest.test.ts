@@ -7,12 +7,14 @@ import { nameOf, readName } from '../../packages/server/src/s3/location.ts';
 import { wholeNumber } from '../../packages/support/src/whole-number.ts';
 
 const [RESTORED, FORCED] = ['shop-restored-0123abcd', 'shop-forced-4567cdef'];
+const START = Date.UTC(2026, 0);
+const restoredAt = (time) => `${RESTORED} ${1000 * (START + time) + 1e9}`;
 
 /** Each backup is written as `folder index member`. They were taken in the order of the list. */
 function storeOf(written) {
   const objects = written.split(', ').map((text, takenAt) => {
     const [folder, index, member = folder] = text.split(' ');
-    const key = `team/${folder}/${nameOf({ takenAt, index: Number(index) })}`;
+    const key = `team/${folder}/${nameOf({ takenAt: START + takenAt, index: Number(index) })}`;
     return { key, 'seedraft-entry': index, 'seedraft-members': member };
   });
   const bucket = {
@@ -36,11 +38,12 @@ test('names and flags hold every index', () => {
 
 test.each([
   ['two recoveries', `shop 9, ${RESTORED} 2e15, ${FORCED} 3e15`, 2],
+  ['a recovery just after a backup', `shop 9, ${restoredAt(0.5)}`, 1],
   ['an idle cluster', 'shop 9, shop 9', 1],
   ['a wrong clock or a stale backup', 'shop 9, shop 5', 0],
   ['replaced members', 'shop 5 a, shop 9 b', 1],
 ])('--latest finds the newest data despite %s', async (_, written, at) => {
-  expect(readName(await latest(written)).takenAt).toBe(at);
+  expect(readName(await latest(written)).takenAt).toBe(START + at);
 });
 
 test.each([
@@ -48,6 +51,7 @@ test.each([
   ['another prefix', `shop 5, staging/${RESTORED} 2e15`],
   ['a cluster that outlived its copy', `${RESTORED} 2e15, shop 9`],
   ['a copy that runs beside its cluster', `${RESTORED} 2e15, shop 9, ${RESTORED} 3e15`],
+  ['such a copy with backup-keep 1', `shop 9, ${restoredAt(-1)}`],
   ['an empty cluster of the same name', 'shop 50 a, shop 2 b'],
 ])('--latest lists the candidates if there is %s', async (_, written) => {
   await expect(latest(written)).rejects.toThrow(/several clusters.*(\n.*\.backup .*){2}$/);

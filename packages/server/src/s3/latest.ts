@@ -2,6 +2,7 @@
  * Selects the backup for `--latest`. A wrong choice would lose data unnoticed, so the operator must
  * choose unless the backups are those of one cluster and of the recoveries that followed it.
  */
+import { MIN_JUMP } from 'seedraft/replica';
 import { UsageError } from '#support/exit-codes';
 import { originalName } from '../cluster-name.ts';
 import type { S3Backups, StoredBackup } from './backups.ts';
@@ -31,11 +32,22 @@ export async function selectLatest(
   // A cluster that went on beside the restored one, as during a rehearsal, was not replaced by it.
   const isReplaced = (backup: StoredBackup): boolean =>
     originalFolder(backup) === originalFolder(latest) &&
-    backup.name.takenAt < current!.at(-1)!.name.takenAt &&
+    backup.name.takenAt < existedBy(current!.at(-1)!) &&
     backup.name.index <= latest.name.index;
   const lastOfOthers = earlier.map(([last]) => last!);
   if (lastOfOthers.every(isReplaced)) return latest;
   throw ambiguous(backups, [latest, ...lastOfOthers]);
+}
+
+/** No cluster reaches this index without a jump. */
+const JUMPED_INDEX = 1e15;
+
+/**
+ * Returns the earliest date at which the backup's cluster is known to have existed. `backup-keep`
+ * deletes its first backups, but a recovery jumps the index beyond its date in microseconds.
+ */
+function existedBy({ name: { index, takenAt } }: StoredBackup): number {
+  return index < JUMPED_INDEX ? takenAt : Math.min(takenAt, (index - MIN_JUMP) / 1000);
 }
 
 /** The log index decides, since a clock may be wrong, and a `--stale` backup may lag. */
