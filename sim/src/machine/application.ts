@@ -32,6 +32,8 @@ export interface MachineHost {
   wake(): void;
   /** The announcements of the voters from which one has reached this member within these ms. */
   votersHeard(within: number): readonly About[];
+  /** An upper bound on the ms for which the member has led since its boot. */
+  ledFor?(): number;
   /** Tells a recording what has happened to an effect. `line` is called only if there is one. */
   note(effect: string, line: () => string): void;
 }

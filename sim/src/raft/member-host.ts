@@ -21,6 +21,7 @@ export class MemberHost implements MachineHost {
   readonly #timers: Timer[] = [];
   /** When an announcement of each member has last arrived, on this member's clock. */
   readonly #heardAt = new Map<MemberId, number>();
+  #led = { total: 0, at: Infinity, term: 0, isLeader: false };
 
   constructor(member: SimMember, world: MemberWorld) {
     this.name = member.name;
@@ -38,7 +39,20 @@ export class MemberHost implements MachineHost {
     return this.#timers[0]?.at ?? Infinity;
   }
 
+  /** The role is sampled at each tick, and a whole term may lie between two samples. */
+  ledFor(): number {
+    const raft = this.#member.replica?.raft;
+    const last = this.#led;
+    if (raft === undefined) return last.total;
+    const [at, term, isLeader] = [this.#member.clock(), raft.currentTerm, raft.role === 'leader'];
+    const mayHaveLed = isLeader || last.isLeader || term !== last.term;
+    const total = last.total + (mayHaveLed ? Math.max(0, at - last.at) : 0);
+    this.#led = { total, at, term, isLeader };
+    return total;
+  }
+
   runDue(at: number): void {
+    this.ledFor();
     while (this.deadline <= at) this.#timers.shift()!.action();
     this.time.onTick();
   }

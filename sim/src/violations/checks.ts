@@ -74,7 +74,7 @@ const DEFINITIONS = {
     'A member accepts no command that adds data while its state is above the configured limit.',
   ),
   'S22.unique': safety(
-    'A leader removes no unique index while it hears from a voter of the same version that declares it, unless such voters are a minority and no command has run for 3 s.',
+    'A leader removes no unique index while it hears from a voter of the same version that declares it, unless such voters are a minority and it has led for 3 s without running a command.',
   ),
   'S22.answer-size': safety("An answer with several items stays within the store's size limit."),
   'S22.client-limit': safety(

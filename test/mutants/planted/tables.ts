@@ -109,6 +109,17 @@ export const TABLES: readonly ProgramMutant[] = [
     },
   },
   {
+    id: 'UNIQUE-IDLE',
+    title: 'a leader counts its time as a follower as waiting for a voter (S22.unique)',
+    file: 'packages/replica/src/evaluation/unique-indexes.ts',
+    find: 'Math.min(now - this.#wait.notedAt, config.heartbeatInterval)',
+    replace: 'Math.max(now - this.#wait.notedAt, config.heartbeatInterval)',
+    test: {
+      file: 'test/machine/indexes.sim.test.ts',
+      name: 'a unique index outlasts a leader that takes over an idle cluster',
+    },
+  },
+  {
     id: 'OLD-ROW',
     title: 'the leader does not notice an old row from a damaged disk',
     file: 'packages/machine/src/tables/rows/tree.ts',

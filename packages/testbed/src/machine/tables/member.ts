@@ -61,8 +61,8 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   #maxBytes = Infinity;
   /** Until this date, due timers may be waiting for a retry. */
   #retriesUntil = -Infinity;
-  /** The true time of the last change, or of the boot. */
-  #writtenAt = 0;
+  /** For how many ms the member had led at the last change. */
+  #ledAtChange = 0;
 
   constructor({ reference, effects, results, slowTasks }: Parts, version: Version) {
     super(version.spec, version.spec.state());
@@ -104,7 +104,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
         const [number, change] = numbered as [number, unknown];
         reference.follow(number, change, index, this.#host);
         write(change, index);
-        this.#writtenAt = this.#now();
+        this.#ledAtChange = this.#ledFor();
         if (live.size === 0) return;
         this.#subscribers.written(change as unknown[]);
         if (!live.isDue(index)) this.#subscribers.settle(index);
@@ -134,7 +134,6 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
 
   connect(host: MachineHost): void {
     this.#host = host;
-    this.#writtenAt = this.#now();
     this.#slow = host.time && new SlowHandlers(host.name, host.time, this.#slowTasks);
     this.evaluation.supervise({
       ...UNSUPERVISED,
@@ -144,8 +143,8 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     });
   }
 
-  #now(): number {
-    return this.#host.time?.now() ?? 0;
+  #ledFor(): number {
+    return this.#host.ledFor?.() ?? 0;
   }
 
   get #place(): Place {
@@ -234,7 +233,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
       return outcome;
     }
     if (task.kind === 'catalog' && task.name === '')
-      checkUniqueIndexes(this.#host, this.rows, outcome.writes, this.#now() - this.#writtenAt);
+      checkUniqueIndexes(this.#host, this.rows, outcome.writes, this.#ledFor() - this.#ledAtChange);
 
     const changedIndexes = this.#changedIndexes;
     this.#ran.set(task, { task, outcome, seed, maxBytes: this.#maxBytes, changedIndexes });

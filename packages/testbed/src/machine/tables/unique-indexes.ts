@@ -8,14 +8,14 @@ const HEARD_WITHIN = 2500;
 const TAKEOVER_WITHIN = 3000;
 
 /**
- * `writes` come from the task that updates the catalog, and `rows` are the leader's applied rows,
- * which last changed `idleFor` ms ago.
+ * `writes` come from the task that updates the catalog, and `rows` are the leader's applied rows.
+ * It has led for `waited` ms since they last changed.
  */
 export function checkUniqueIndexes(
   host: MachineHost,
   rows: RowView,
   writes: readonly Write[],
-  idleFor: number,
+  waited: number,
 ): void {
   const written = writes.find(([name]) => name === CATALOG)?.[1];
   if (!written) return;
@@ -32,7 +32,7 @@ export function checkUniqueIndexes(
           machine?.version === before.version && machine.tables?.declared?.includes(index),
       );
     const isMinority = 2 * declaring.length <= host.votersHeard(Infinity).length;
-    if (declaring.length === 0 || (isMinority && idleFor >= TAKEOVER_WITHIN)) continue;
+    if (declaring.length === 0 || (isMinority && waited >= TAKEOVER_WITHIN)) continue;
     throw new BrokenRule(
       'S22.unique',
       msg`${host.name} removes the unique index ${index}, which ${ref.member(declaring[0]!.from)} declares`,
