@@ -67,11 +67,16 @@ async function finish(calls) {
   return ends;
 }
 
+const refresh = (serial) => after(1500 - ((serial * 370) % 1500)).then(() => `t${serial}`);
 const TOKENS = {
   none: () => undefined,
   renewed: () => `t${Math.floor(performance.now() / 150)}`,
   signedEachTime: (serial) => `t${serial}`,
   slow: (serial) => after((serial * 370) % 1000).then(TOKENS.renewed),
+  cached: async (serial, cache) => (cache.token ??= await refresh(serial)),
+  expiring: async (serial, cache) =>
+    (cache[Math.floor(performance.now() / 700)] ??= await refresh(serial)),
+  oldWhileRenewing: (serial) => (serial % 5 === 0 ? after(3000).then(() => 'new') : 'old'),
   failing: (serial) => (serial % 4 === 1 ? fail() : 'ada'),
 };
 
@@ -98,7 +103,8 @@ const inOrder = (options, seen = new Set()) =>
   fc.asyncProperty(story, async ({ token, faults, calls }) => {
     let [requests, tokens, time] = [0, 0, 0];
     const log = network(() => faults[requests++]);
-    const client = open({ ...options, token: () => TOKENS[token](tokens++) });
+    const cache = {};
+    const client = open({ ...options, token: () => TOKENS[token](tokens++, cache) });
     const ends = await finish(
       calls.map(async ({ gap, timeout, abortAfter, logsIn }, at) => {
         time += gap;
@@ -106,7 +112,8 @@ const inOrder = (options, seen = new Set()) =>
         const controller = new AbortController();
         if (abortAfter !== undefined) setTimeout(() => controller.abort(), abortAfter);
         if (logsIn) client.userChanged();
-        return client.commands.save(at, { timeout, signal: controller.signal }).catch((error) => {
+        const save = client.commands[`save${at % 3}`];
+        return save(at, { timeout, signal: controller.signal }).catch((error) => {
           throw error instanceof TypeError ? { code: 'no token' } : error;
         });
       }),
@@ -234,3 +241,65 @@ test('the token function can renew the token with a command', async () => {
     [4, 'newer'],
   ]);
 });
+
+test('a page is never taken for a server', async () => {
+  network();
+  const client = open(ofRequest);
+  vi.stubGlobal('document', {});
+  expect((await finish(['a', 'b'].map((user) => inRequest(client, user))))[1].at).toBe(200);
+});
+
+const jwt = (sub, iat) =>
+  `e30.${Buffer.from(JSON.stringify({ sub, iat })).toString('base64url')}.x`;
+
+test.each([
+  ['a renewed token', 4, 'old', 'new'],
+  ['a renewed JWT', 4, jwt('ada', 1), jwt('ada', 2)],
+  ["another user's JWT", 2, jwt('ada', 1), jwt('bob', 2)],
+  ['userChanged()', 2, 'ada', 'bob', true],
+  ['a logout', 2, 'ada', undefined],
+])(
+  'if a token expires in the queue, with %s %i of 4 commands run',
+  async (_, count, old, next, logsIn) => {
+    let token = old;
+    const log = network((sent) => sent !== token && { fault: 'expiredToken' });
+    const client = open({ token: () => token });
+    setTimeout(() => {
+      token = next;
+      if (logsIn === true) client.userChanged();
+    }, 150);
+    await finish(range(4).map((at) => client.commands.save(at)));
+    expect(log.map(([at]) => at)).toEqual(range(count));
+  },
+);
+
+test("a server does not replace an invalid token with the next user's", async () => {
+  const log = network((token) => token === 'bad' && { fault: 'expiredToken' });
+  const client = open({ token: () => current });
+  await finish(['ada', 'bad', 'bad', 'bob'].map((user) => inVariable(client, user)));
+  expect(log.map(([input]) => input)).toEqual(['ada', 'bob']);
+});
+
+test.each([
+  [undefined, 'new'],
+  ['old', 'old'],
+])(
+  'the token function can call a command after an await, with the token %s',
+  async (meanwhile, used) => {
+    const log = network();
+    let asked = 0;
+    const { commands } = open({
+      async token() {
+        if (asked++ > 0) return meanwhile;
+        await after(10);
+        await commands.renew(0);
+        return 'new';
+      },
+    });
+    await finish([commands.save(1)]);
+    expect(log.sort()).toEqual([
+      [0, meanwhile],
+      [1, used],
+    ]);
+  },
+);

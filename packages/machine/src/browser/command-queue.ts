@@ -1,4 +1,10 @@
 /** Lets the commands of a client go one at a time, so that no retry overtakes a later command. */
+import { isPage } from './users.ts';
+
+/** A token function that takes longer, in ms, may be waiting for a command of its own. */
+const TOKEN_STALL = 1000;
+/** Such a function gives that command its token without a request, and so within these ms. */
+const LOCAL_TOKEN = 100;
 
 interface Queued {
   /** This settles when the command and all earlier ones have ended. */
@@ -21,13 +27,31 @@ export class CommandQueue {
   #isOrdered: boolean | undefined;
   #last: Queued | null = null;
   #length = 0;
+  /** The tokens that commands are waiting for, oldest first. */
+  readonly #awaited = new Map<Promise<string>, { readonly name: string; askAgain(): void }>();
 
   constructor(isOrdered: boolean | undefined) {
     this.#isOrdered = isOrdered;
   }
 
+  /** Asks for the token of the command `name`, and notes the wait for it. */
+  awaitToken(name: string, ask: () => Promise<string>): Promise<string> {
+    const first = ask();
+    if (this.#isOrdered === false) return first;
+    const [asked, askAgain] = deferred();
+    const second = asked.then(ask).then(
+      (again) => again || first,
+      () => first,
+    );
+    const token = Promise.race([first, second]);
+    const forget = (): boolean => this.#awaited.delete(token);
+    this.#awaited.set(token, { name, askAgain });
+    token.then(forget, forget);
+    return token;
+  }
+
   /** Appends a command, or returns null if commands are not ordered. */
-  enter(token: Promise<string>, askToken: () => Promise<string>): Place | null {
+  enter(name: string, token: Promise<string>, askToken: () => Promise<string>): Place | null {
     if (this.#isOrdered === false) return null;
     const previous = this.#last;
     const [left, leave] = deferred();
@@ -44,7 +68,12 @@ export class CommandQueue {
       },
     };
     return {
-      turn: previous && this.#turnAfter(previous, token),
+      turn:
+        previous &&
+        new Promise((start) => {
+          void this.#turnAfter(previous, token, askToken).then(start);
+          this.#breakDeadlock(name, token, start);
+        }),
       leave: () => {
         if (--this.#length === 0) this.#last = null;
         leave();
@@ -52,23 +81,57 @@ export class CommandQueue {
     };
   }
 
-  async #turnAfter(previous: Queued, token: Promise<string>): Promise<void> {
+  /**
+   * A command that the token function calls after an `await` looks like any other, and waits behind
+   * those that need its result. If it has a token, they ask for theirs again, which keeps the
+   * order. Otherwise it goes first, since they must not be sent without their user.
+   */
+  #breakDeadlock(name: string, token: Promise<string>, start: () => void): void {
+    const [oldest] = this.#awaited;
+    if (oldest === undefined || oldest[1].name === name) return;
+    const isStalled = (): boolean => this.#awaited.has(oldest[0]);
+    const began = performance.now();
+    const watch = (own: string): void => {
+      if (!isStalled() || (own === '' && performance.now() - began > LOCAL_TOKEN)) return;
+      setTimeout(() => {
+        if (!isStalled()) return;
+        if (own === '') start();
+        else for (const { askAgain } of this.#awaited.values()) askAgain();
+      }, TOKEN_STALL);
+    };
+    token.then(watch, () => {});
+  }
+
+  async #turnAfter(
+    previous: Queued,
+    token: Promise<string>,
+    askToken: () => Promise<string>,
+  ): Promise<void> {
     const isServer =
       this.#isOrdered === undefined &&
-      (await Promise.race([previous.ended, isOtherUser(previous, token).catch(() => false)]));
+      !isPage() &&
+      (await Promise.race([
+        previous.ended,
+        isOtherUser(previous, token, askToken).catch(() => false),
+      ]));
     if (isServer) this.#isOrdered = false;
     else await previous.ended;
   }
 }
 
 /**
- * A renewed token replaces the old one for all calls. If the previous command still gets its own,
- * the function depends on the request, as with AsyncLocalStorage on a server.
+ * A renewed token replaces the old one for all calls. If both commands get their own again at
+ * the same moment, the function depends on the request, as with AsyncLocalStorage on a server.
  */
-async function isOtherUser(previous: Queued, token: Promise<string>): Promise<boolean> {
+async function isOtherUser(
+  previous: Queued,
+  token: Promise<string>,
+  askToken: () => Promise<string>,
+): Promise<boolean> {
   const [earlier, own] = await Promise.all([previous.token, token]);
   if (earlier === own || earlier === '' || own === '') return false;
-  return (await previous.tokenAgain()) === earlier;
+  const [ownAgain, earlierAgain] = await Promise.all([askToken(), previous.tokenAgain()]);
+  return ownAgain === own && earlierAgain === earlier;
 }
 
 function deferred(): readonly [Promise<void>, () => void] {

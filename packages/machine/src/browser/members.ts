@@ -3,6 +3,7 @@ import { type Culprit, culpritIn, RejectedError, Rejection } from '../rejection.
 import type { CallOptions, QueryOptions } from '../types.ts';
 import { fromJson, toJson } from '../values/json.ts';
 import { CommandQueue, type Place } from './command-queue.ts';
+import { isPage, mayBeRenewal } from './users.ts';
 
 export interface ConnectOptions {
   /** The HTTP ports of the members, or a load balancer in front of them. */
@@ -146,6 +147,8 @@ export class Members {
   readonly #queue: CommandQueue;
   #isInTokenFunction = false;
   #userChanges = 0;
+  /** The last queued command that reached the machine, by the token of its call. */
+  #accepted = { token: '', wasRenewed: false };
   /** This counter selects the member. Requests stay with one member for as long as it answers. */
   #current: number;
 
@@ -244,13 +247,14 @@ export class Members {
 
     const hasOwnToken = 'token' in Object(options);
     const ownToken = options.token || '';
-    const nextToken = hasOwnToken ? async () => ownToken : this.#tokensOfCall(key, signal);
-    // The token is taken now, since the user may have changed by the command's turn.
-    const firstToken = signal.aborted ? Promise.resolve('') : nextToken();
+    const askToken = hasOwnToken ? async () => ownToken : this.#tokensOfCall(key, signal);
     // A command that renews the token must not wait for the one that needs the token.
     const isQueued =
       key !== undefined && !this.#isInTokenFunction && (!hasOwnToken || this.#options.ordered);
-    const place = isQueued ? this.#queue.enter(firstToken, () => this.token(signal)) : null;
+    const nextToken = isQueued ? () => this.#queue.awaitToken(name, askToken) : askToken;
+    // The token is taken now, since the user may have changed by the command's turn.
+    const firstToken = signal.aborted ? Promise.resolve('') : nextToken();
+    const place = isQueued ? this.#queue.enter(name, firstToken, () => this.token(signal)) : null;
 
     const timeLeft = this.#countdown(options.timeout, place);
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -301,13 +305,25 @@ export class Members {
       if (isSameUser()) {
         const current = await this.token(signal);
         this.onToken?.(current);
-        if (isSameUser()) token = current;
+        if (isSameUser() && (key === undefined || mayBeRenewal(token ?? '', current)))
+          token = current;
       }
       if (token !== undefined) return token;
       const message =
         'the user changed before the call had its token. Await it before userChanged()';
       throw new RequestError('ABORTED', message, 'not applied', key);
     };
+  }
+
+  /**
+   * On a server, the token function may by now return the token of another request, which must not
+   * replace one that was never valid. So outside a page, a renewal needs an outage, or an earlier
+   * command that had the same token or was renewed too.
+   */
+  #mayHaveExpired(token: string, memberAtCall: number): boolean {
+    if (token === '') return false;
+    if (isPage() || this.#current !== memberAtCall) return true;
+    return this.#accepted.token === token || this.#accepted.wasRenewed;
   }
 
   async #retry(call: Call): Promise<unknown> {
@@ -320,7 +336,8 @@ export class Members {
     } catch (thrown) {
       if (!signal.aborted) throw thrown;
     }
-    const hasWaitedInOutage = Boolean(place?.turn) && this.#current !== memberAtCall;
+    const mayRenew = Boolean(place?.turn) && this.#mayHaveExpired(firstToken, memberAtCall);
+    let wasRenewed = false;
     let outcome: Outcome = 'not applied';
     let last: NonNullable<Body['error']> = {
       code: 'TIMEOUT',
@@ -342,7 +359,10 @@ export class Members {
       const { url, leave } = this.choose();
       const answer = await attempt(url + path, { method: 'POST', headers, body }, signal);
       // The token may have expired in the queue, and the next attempt asks for a new one.
-      if (answer?.status === 401 && failures === 1 && hasWaitedInOutage) continue;
+      if (answer?.status === 401 && failures === 1 && mayRenew) {
+        wasRenewed = true;
+        continue;
+      }
       if (answer !== null && !isTransient(answer.status, answer.body)) {
         const {
           status,
@@ -350,6 +370,7 @@ export class Members {
           body: { result, error },
         } = answer;
         if (place !== null) this.#queue.answeredAt = performance.now();
+        if (place !== null && index >= 0) this.#accepted = { token: firstToken, wasRenewed };
         if (key !== undefined && index > this.lastIndex) {
           this.lastIndex = index;
           this.onCommand?.();
