@@ -1,15 +1,19 @@
 /** Proves that the log names the beginning and the end of an index build once each. */
 import { expect, test } from 'vitest';
 import { MigrationLog } from '../../packages/node/src/health/migration-log.ts';
+import { eventLog } from '../../packages/node/src/runtime/events.ts';
+
+const evaluationOf = (tables, indexes) => ({
+  head: () => ({ version: 1, index: 1 }),
+  tables: () => tables,
+  fields: () => ({ lacked: [] }),
+  dryRun: () => null,
+  indexes: { declared: ['users'], droppedBy: () => [], check: () => null, ...indexes },
+});
 
 test('a build that takes several entries is logged, and not as a migration', () => {
   const table = { name: 'users', rows: 2, migratedRows: 0, unbuiltIndexes: ['mail'] };
-  const evaluation = {
-    head: () => ({ version: 1, index: 1 }),
-    tables: () => [table],
-    dryRun: () => null,
-    indexes: { check: () => null },
-  };
+  const evaluation = evaluationOf([table]);
   const lines = [];
   const log = new MigrationLog(evaluation, 1, 0, ({ sentence }) => lines.push(sentence));
   for (table.migratedRows of [0, 1, null, null]) log.check();
@@ -20,15 +24,34 @@ test('a build that takes several entries is logged, and not as a migration', () 
 });
 
 test('an edited index is logged once', () => {
-  const evaluation = {
-    head: () => ({ version: 1, index: 1 }),
-    tables: () => [],
-    dryRun: () => null,
-    indexes: { check: () => ({ edited: new Set(['users.mail']) }) },
-  };
+  const evaluation = evaluationOf([], { check: () => ({ edited: new Set(['users.mail']) }) });
   const lines = [];
   const log = new MigrationLog(evaluation, 1, 1, ({ sentence }) => lines.push(sentence));
   log.check();
   log.check();
   expect(lines).toEqual([expect.stringContaining('the index users.mail has changed')]);
+});
+
+test('a lost unique index, an edited one and an undeclared table are warnings', () => {
+  let stored = ['users.email'];
+  const indexes = {
+    declared: ['users', 'users.email'],
+    droppedBy: () => stored,
+    check: () => ({ edited: ['users.name'] }),
+  };
+  const warnings = [];
+  const write = eventLog(({ level, sentence }) => level === 'warn' && warnings.push(sentence));
+  const log = new MigrationLog(
+    evaluationOf([{ name: 'old', migratedRows: null }], indexes),
+    1,
+    0,
+    write,
+  );
+  const missing = [stored, [], [], stored].map((next) => {
+    stored = next;
+    log.check();
+    return [...log.missingIndexes.keys()].join();
+  });
+  expect(warnings.join()).toMatch(/users.name has changed.*table old .*users.email was removed/);
+  expect(missing).toEqual(['', 'users.email', 'users.email', '']);
 });

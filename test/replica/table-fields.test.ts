@@ -110,6 +110,12 @@ test.each([
   expect(deployed(earlier, ...later).results.at(-1).details).toContain(message);
 });
 
+test('the refusal first names the remedy that loads no stale value', () => {
+  expect(deployed(earlier, define('lastId')).results[1].details).toMatch(
+    /under 0\.5\.0.*removed: \['lastIssue'\].*Only if .*renamed:/,
+  );
+});
+
 test('the dry run blames the fields and not a row', () => {
   const { alone } = deployed(earlier);
   alone.restart(define('lastId', { version: 2 }));
@@ -140,7 +146,8 @@ test('a renamed field cannot be dropped by its earlier name', () => {
 
 test.each([
   [{ renamed: { lastId: 'lastIssue' } }, 'renamed.lastId must name a field'],
-  [{ renamed: { tickets: 'issues' } }, 'that is not a table'],
+  [{ renamed: { tickets: 'issues' } }, 'a table cannot be renamed. Keep tickets in state()'],
+  [{ renamed: { a: 'b', b: 'lastId' } }, 'map each earlier name to the current one'],
   [{ renamed: { lastIssue: null } }, 'renamed.lastIssue must be the name of a field'],
   [{ removed: 'fee' }, 'removed must be a list'],
   [{ removed: ['lastId'] }, 'lastId is still in the state'],

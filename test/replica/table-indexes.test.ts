@@ -100,6 +100,27 @@ describe('a unique index', () => {
     expect([set(cluster, 2, 'Bob'), hasUnique(cluster, 2)]).toEqual(['set', false]);
   });
 
+  test.each([
+    ['waits for a voter that is catching up', 12, true],
+    ['waits no more than 30 s for it', 100, false],
+  ])('%s', (_, behind, isKept) => {
+    const raft = { maxAppendEntries: 1, maxInflightMessages: 1 };
+    const cluster = start(unique, undefined, { raft });
+    cluster.deploy(plain, 2);
+    cluster.run(100);
+    let allowed = cluster.replica(3).raft.log.lastIndex;
+    cluster.passes = ({ to, entries }) =>
+      to !== 3 || !entries?.some(({ index }) => index > allowed);
+    for (const [key, email] of many(behind, 2)) set(cluster, key, email);
+    cluster.deploy(plain, 1);
+    for (let step = 0; step < Math.min(behind + 8, 64); step += 1) {
+      expect(hasUnique(cluster, 2) || step > 55).toBe(true);
+      allowed += 1;
+      cluster.run(500);
+    }
+    expect([cluster.leader() === 3, hasUnique(cluster, 2)]).toEqual([isKept, isKept]);
+  });
+
   test('is never given up while a majority declares it', () => {
     const cluster = start(unique);
     cluster.deploy(plain, 2);

@@ -18,6 +18,7 @@ import { Peers } from './peers/peers.ts';
 import { VERSION } from './runtime/version.ts';
 import { startWatchdog } from './runtime/watchdog.ts';
 import { stateCapacity } from './settings/memory-limits.ts';
+import { watchHeadroom } from './storage/headroom.ts';
 import type { LeasePromise } from './storage/lease-promise.ts';
 import { ReplayFile } from './storage/replay-file.ts';
 import type { OpenedStorage } from './storage/storage.ts';
@@ -206,6 +207,7 @@ function replicaOptions(
     ...(rows && { rows: { store: rows, isUsed: isOnDisk, cacheBytes: settings.stateCacheBytes } }),
     snapshot: settings.snapshot,
     maxStateBytes: settings.maxStateBytes,
+    isDiskNearlyFull: watchHeadroom(environment),
     maxHeapBytes: settings.maxHeapBytes,
     capacity: stateCapacity(),
     maxOpenRequests: settings.maxOpenRequests,

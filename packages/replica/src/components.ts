@@ -112,7 +112,7 @@ export function createComponents(options: ReplicaOptions): Components {
   raiseLevel.reconsider(at);
   const timestamps = new Timestamps(member, peers);
   const limit = { bytes: options.maxStateBytes, heapBytes: options.maxHeapBytes ?? Infinity };
-  const limits = new StateLimits(member, peers, limit);
+  const limits = new StateLimits(member, peers, limit, options.isDiskNearlyFull);
   const tables = createTables(options, { member, peers, snapshots, jump, limits });
   const clients = new Clients(
     member,

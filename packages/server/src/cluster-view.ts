@@ -116,10 +116,26 @@ function whyNoWrites({ leader, rows, hasMajority }: ClusterView): string | null 
     : 'No command can run until a voter whose machine fits the rows can lead.';
 }
 
+function describeStuckIndexes({ leader }: ClusterView): string[] {
+  const failing = (leader?.problems ?? []).filter(({ code }) => code === 'MIGRATION_FAILS');
+  return (leader?.rows?.tables ?? [])
+    .filter(({ name }) => failing.some(({ subject }) => subject === name))
+    .flatMap(({ name, unbuiltIndexes }) =>
+      unbuiltIndexes.map(
+        (index) =>
+          `Operations that need the index ${name}.${index} are refused, since its build is stuck. If it is unique, so are inserts.`,
+      ),
+    );
+}
+
 export function isWell(view: ClusterView): boolean {
   const { leader, hasMajority } = view;
   return (
-    leader !== null && hasMajority && divergedIds(view).length === 0 && whyNoWrites(view) === null
+    leader !== null &&
+    hasMajority &&
+    divergedIds(view).length === 0 &&
+    whyNoWrites(view) === null &&
+    describeStuckIndexes(view).length === 0
   );
 }
 
@@ -350,6 +366,7 @@ export function advice(
     }
   }
 
+  lines.push(...describeStuckIndexes(view));
   const isElecting = leader === null && hasMajority;
   const blocked = whyNoWrites(view);
   if (blocked !== null) lines.push(blocked);
@@ -370,7 +387,7 @@ function mayBlockElection({ status }: MemberRow, view: ClusterView): boolean {
   const { founding, damaged } = status;
   const mayBlock = (problem: Problem): boolean =>
     !isReportedElsewhere(problem, view) &&
-    !/^(BACKUP|FIELDS_CONFLICT|INDEX_DIFFERS|MACHINE_OUTDATED|MIGRATION_FAILS|TIME_AHEAD)/.test(
+    !/^(BACKUP|FIELDS_CONFLICT|INDEX_|MACHINE_OUTDATED|MIGRATION_FAILS|TIME_AHEAD)/.test(
       problem.code,
     );
   return founding !== null || damaged !== null || problemsOf(status).some(mayBlock);

@@ -56,7 +56,7 @@ function indexLines(member: string, { differences }: Rows): string[] {
   return [
     ...lackedIndexes.map(
       (name) =>
-        `${member} lacks the unique index ${name}, which stays while a running voter declares it`,
+        `${member} lacks the unique index ${name}, and removes it as the leader unless a voter that declares it takes over`,
     ),
     ...editedIndexes.map(
       (name) =>
@@ -81,7 +81,7 @@ function removedLines(
       )
       .map(
         (name) =>
-          `no running member declares the ${kind} ${name}; to delete it: ${commandLine('rows', 'drop', name)}`,
+          `no running member declares the ${kind} ${name}; if you renamed it or need its data, declare it again, since this is the only copy; to delete it: ${commandLine('rows', 'drop', name)}`,
       );
   const names = tables.map(({ name }) => name);
   return [

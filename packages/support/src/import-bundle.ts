@@ -62,6 +62,8 @@ export function describeWithLocation(error: unknown, file: string): string {
   const folder = path.dirname(existsSync(file) ? realpathSync(file) : path.resolve(file));
   const positions = positionsIn(error.stack);
   const location = positions.find((position) => !FOREIGN.test(position)) ?? positions[0];
-  const at = location === undefined ? '' : ` (${path.relative(folder, location)})`;
+  // A position in seedraft itself would not help the user to find the mistake.
+  const isOwn = /node_modules[/\\]seedraft[/\\]|\.chunk\.js:/.test(location ?? '');
+  const at = location === undefined || isOwn ? '' : ` (${path.relative(folder, location)})`;
   return `${error.name}: ${error.message}${at}`;
 }

@@ -115,7 +115,7 @@ export const TABLES: readonly ProgramMutant[] = [
     find: 'Math.min(now - this.#wait.notedAt, config.heartbeatInterval)',
     replace: 'Math.max(now - this.#wait.notedAt, config.heartbeatInterval)',
     test: {
-      file: 'test/machine/indexes.sim.test.ts',
+      file: 'test/testbed/machine/indexes.sim.test.ts',
       name: 'a unique index outlasts a leader that takes over an idle cluster',
     },
   },

@@ -1,6 +1,7 @@
 /** Proves that `/readyz` and `status` report a real member that cannot serve, and why. */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
+import net from 'node:net';
 import path from 'node:path';
 import { defineMachine, table } from 'seedraft';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -39,7 +40,7 @@ async function plan() {
   };
 }
 
-test('the state is limited to a part of its volume, and a full disk is not ready', async () => {
+test('a nearly full disk accepts only deletions, and a full one is not ready', async () => {
   const volume = { bsize: 1e6, blocks: 3600, bavail: 3000 };
   const { statfsSync } = fs;
   const spy = vi
@@ -51,9 +52,29 @@ test('the state is limited to a part of its volume, and a full disk is not ready
     syncBuiltinESMExports();
   });
   const { start, get, seedraft } = await plan();
-  await start(define('last'));
-  await expect.poll(() => get('readyz')).toMatch(/^200/);
-  expect(await get('metrics')).toMatch(/^seedraft_state_limit_bytes\S* 1000000000$/m);
+  const { commands } = await start(
+    define('last', {
+      commands: {
+        add: ({ rows }) => void rows.set(rows.size + 1, 'Bob'),
+        remove: ({ rows }) => rows.delete(1),
+      },
+    }),
+  );
+  const add = () =>
+    commands.add(undefined, PATIENT).then(
+      () => 'added',
+      ({ code }) => code,
+    );
+  expect(await add()).toBe('added');
+  expect(await get('metrics')).toMatch(/^seedraft_state_limit_bytes\S* 9007199254740991$/m);
+
+  volume.bavail = 200;
+  await expect.poll(add).toBe('STATE_LIMIT');
+  expect(await get('readyz')).toMatch(/^200 .*The volume of .*data is nearly full/s);
+  expect(await commands.remove(undefined, PATIENT)).toBe(true);
+  // The same free space is plenty on a small volume.
+  volume.blocks = 300;
+  await expect.poll(add).toBe('added');
 
   volume.bavail = 1;
   expect(await get('readyz')).toMatch(/^503 The disk is full/);
@@ -86,7 +107,7 @@ test('a lost field is reported, and can be dropped once it is declared as remove
   expect(node.status().rows.fields).toEqual(['count']);
 });
 
-test('a follower is not ready while it cannot use an index, and tells the leader', async () => {
+test('a follower that cannot use an index stays ready, reports it, and tells the leader', async () => {
   const members = [await plan(), await plan()];
   const keysOf = [vi.fn(() => 'one'), vi.fn(() => 'other')];
   const nodes = await Promise.all(
@@ -99,8 +120,46 @@ test('a follower is not ready while it cannot use an index, and tells the leader
   );
   await until('a leader', () => nodes.some((node) => node.isLeader));
   const follower = () => members[nodes.findIndex((node) => !node.isLeader)];
-  await expect.poll(() => follower().get('readyz')).toMatch(/^503 .*the index rows.name/);
+  await expect.poll(() => follower().get('readyz')).toMatch(/^200 .*the index rows.name/s);
 
   for (const keyOf of keysOf) keyOf.mockReturnValue('same');
-  await expect.poll(() => follower().get('readyz')).toMatch(/^200/);
+  await expect.poll(() => follower().get('readyz')).not.toContain('rows.name');
+});
+
+test('status fails while duplicates stop the rebuild of an index', async () => {
+  const { start, get, seedraft } = await plan();
+  const uniqueBy = (keyOf) =>
+    define('last', {
+      state: () => ({ rows: table().unique('name', keyOf) }),
+      commands: { next: ({ rows }) => void rows.set(1, 'Ada').set(2, 'ada') },
+    });
+  const first = await start(uniqueBy((row) => row));
+  await first.commands.next(undefined, PATIENT);
+  await first.stop();
+  await start(uniqueBy((row) => row.toLowerCase()));
+  await expect.poll(() => get('readyz')).toContain('The migration of rows fails');
+  expect(await seedraft('status')).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('Operations that need the index rows.name'),
+  });
+});
+
+test('rows drop refuses while a member accepts connections but does not answer', async () => {
+  const members = [await plan(), await plan()];
+  const nodes = await Promise.all(
+    members.map(({ start }, at) =>
+      start(define('last'), { id: at + 1, peers: [{ id: 2 - at, ...members[1 - at].place }] }),
+    ),
+  );
+  await nodes[0].commands.next(undefined, PATIENT);
+  await nodes[1].stop();
+  const drop = async () => (await members[0].seedraft('rows', 'drop', 'last')).stderr;
+  expect(await drop()).toContain('member 1 still declares');
+
+  const { clientAddress } = members[1].place;
+  const [host, port] = clientAddress.split(':');
+  const silent = net.createServer((socket) => socket.destroy());
+  onTestFinished(() => void silent.close());
+  await new Promise((resolve) => silent.listen(Number(port), host, resolve));
+  expect(await drop()).toContain(`the member at ${clientAddress} does not answer`);
 });

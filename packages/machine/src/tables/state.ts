@@ -47,8 +47,12 @@ export function declarationsOf(
   const names = fields.map(([name]) => name);
   for (const [earlier, current] of renamed) {
     if (names.includes(current)) continue;
+    if (Object.hasOwn(state, current))
+      throw new TypeError(
+        `renamed.${earlier}: a table cannot be renamed. Keep ${earlier} in state(), and take it out of renamed. To move its rows, declare ${current} beside it, and copy them by a command`,
+      );
     throw new TypeError(
-      `renamed.${earlier} must name a field of the state that is not a table, as in renamed: { earlierName: 'currentName' }`,
+      `renamed.${earlier} must name a field of the state, as in renamed: { earlierName: 'currentName' }. After a second rename, map each earlier name to the current one`,
     );
   }
   const kept = [...renamed.keys(), ...removed].find((name) => Object.hasOwn(state, name));

@@ -4,6 +4,8 @@ import type { EventLog } from '../runtime/events.ts';
 import { editedIndexesOf, ifReadable } from './tables.ts';
 
 export class MigrationLog {
+  /** A message for each unique index that this member declares and has seen removed. */
+  readonly missingIndexes = new Map<string, string>();
   readonly #evaluation: Evaluation;
   readonly #ownVersion: number;
   /** The log's last index at the start. The member may have applied those entries before. */
@@ -43,7 +45,7 @@ export class MigrationLog {
     for (const name of editedIndexesOf(this.#evaluation)) {
       if (this.#edited.has(name)) continue;
       this.#edited.add(name);
-      this.#say(
+      this.#warn(
         `the function of the index ${name} has changed: a leader with this file rebuilds it`,
       );
     }
@@ -56,11 +58,7 @@ export class MigrationLog {
     this.#version = version;
 
     const names = tables.map(({ name }) => name);
-    const unique = this.#evaluation.indexes.droppedBy(names);
-    for (const name of this.#uniqueIndexes)
-      if (!unique.includes(name))
-        say(`the unique index ${name} was removed, since the leader lacks it`);
-    this.#uniqueIndexes = unique;
+    this.#noteUnique(this.#evaluation.indexes.droppedBy(names), index > this.#replayed);
     this.#sayLacked(names);
 
     const before = this.#running;
@@ -77,6 +75,20 @@ export class MigrationLog {
     for (const work of before) if (!this.#running.has(work)) say(`${work} has ended`);
   }
 
+  #noteUnique(stored: readonly string[], isNews: boolean): void {
+    for (const name of stored) this.missingIndexes.delete(name);
+    for (const name of this.#uniqueIndexes) {
+      if (stored.includes(name)) continue;
+      if (isNews) this.#warn(`the unique index ${name} was removed, since the leader lacks it`);
+      if (this.#evaluation.indexes.declared.includes(name))
+        this.missingIndexes.set(
+          name,
+          `This member declares the unique index ${name}, but a leader without it has removed it, so duplicates are accepted. Deploy the same file to every member.`,
+        );
+    }
+    this.#uniqueIndexes = stored;
+  }
+
   #sayLacked(tables: readonly string[]): void {
     const { indexes, fields } = this.#evaluation;
     const lacked = [
@@ -85,10 +97,20 @@ export class MigrationLog {
         .map((name) => `the table ${name}`),
       ...fields().lacked.map((name) => `the field ${name}`),
     ];
-    for (const one of lacked)
-      if (!this.#lacked.includes(one))
-        this.#say(`${one} is stored, but this file does not declare it. Its data stays, unused`);
+    for (const one of lacked) {
+      if (this.#lacked.includes(one)) continue;
+      const sentence = `${one} is stored, but this file does not declare it. Its data stays, unused`;
+      if (one.startsWith('the field')) this.#say(sentence);
+      else
+        this.#warn(
+          `${sentence}. A table under a new name begins empty: to keep the rows, declare this one again`,
+        );
+    }
     this.#lacked = lacked;
+  }
+
+  #warn(sentence: string): void {
+    this.#log({ type: 'Migration', sentence, isWarning: true });
   }
 
   #say(sentence: string): void {

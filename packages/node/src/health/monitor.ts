@@ -81,6 +81,7 @@ export class Monitor {
       problems.watch('MACHINE_OUTDATED', () => describeOutdated(environment));
       problems.watch('FIELDS_CONFLICT', () => describeConflict(environment, replica));
       problems.watch('INDEX_DIFFERS', () => describeEditedIndexes(environment));
+      problems.watch('INDEX_REMOVED', () => migrations.missingIndexes);
       problems.watch('NO_TIME_LIMIT', describeNoTimeLimit);
       problems.watch('TIME_AHEAD', () => describeTimeAhead(environment));
       problems.watch('EFFECT_FAILS', () => describeFailingEffects(environment));

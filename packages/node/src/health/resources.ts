@@ -10,6 +10,7 @@ import { type ConnectionMetrics, connectionLimit } from '../net/connection-limit
 import type { NodeEnvironment } from '../node-environment.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { Problems } from '../runtime/problems.ts';
+import { watchHeadroom } from '../storage/headroom.ts';
 import { describeBuiltInSize } from './tables.ts';
 
 /** Free space on the volume of the data directory. */
@@ -22,6 +23,8 @@ export interface Resources {
   readonly clock: HostClock;
   /** Returns the free space, or null if the storage is not on a volume. */
   space(): DiskSpace | null;
+  /** Whether this member leads, and refuses growth for lack of disk space. */
+  lacksHeadroom?(): boolean;
   /** How long entries have waited for the disk without progress, in ms; 0 if none are waiting. */
   writeAge(): number;
   stateBytes(): number;
@@ -64,15 +67,18 @@ export interface ResourceWatch {
 }
 
 export function watchResources(
-  { options, settings, clock, problems }: NodeEnvironment,
+  environment: NodeEnvironment,
   machine: StateMachine,
   driver: () => ReplicaDriver,
 ): ResourceWatch {
+  const { options, settings, clock, problems } = environment;
+  const isNearlyFull = watchHeadroom(environment);
   const space = () => (options.storage === undefined ? spaceOf(options.directory) : null);
   watchAll(problems, {
     ...settings,
     clock,
     space,
+    lacksHeadroom: () => isNearlyFull() && driver().replica.raft.role === 'leader',
     writeAge: writeAge(clock, () => driver().replica.raft),
     stateBytes: () => machine.size?.() ?? 0,
     heapBytes: () => machine.heapBytes?.() ?? 0,
@@ -162,6 +168,8 @@ function diskSlow(space: DiskSpace | null, age: number): string | null {
 const LARGER_HEAP = 'give every member a larger heap: NODE_OPTIONS=--max-old-space-size=MEGABYTES';
 
 function stateAtLimit(resources: Resources): string | null {
+  if (resources.lacksHeadroom?.())
+    return `The volume of ${resources.space()?.directory} is nearly full: only reads and deletions are accepted. Delete data, free space or enlarge the volume.`;
   const limit = limitBeyond(resources, 1);
   if (limit === null) return null;
   return `The state has reached ${limit.name}: only reads and deletions are accepted. Delete data, or ${limit.remedy}.`;

@@ -29,7 +29,7 @@ type EventBody =
   /** About a request to a port for another protocol. */
   | { readonly type: 'ApiWarning'; readonly sentence: string }
   /** With tables: a dry run has passed, the switch, or a migration begins or ends. */
-  | { readonly type: 'Migration'; readonly sentence: string }
+  | { readonly type: 'Migration'; readonly sentence: string; readonly isWarning?: true }
   /** The state moves between disk and memory. After `inMemory`, 0.1.0 can open the directory. */
   | {
       readonly type: 'StateMove';
@@ -158,6 +158,7 @@ function levelOf(event: EventBody): NodeEvent['level'] {
   if (event.type === 'ProblemRaised') return PROBLEMS[event.code].level;
   if (event.type === 'Stopped' && event.code === 'STOPPED') return 'info';
   if (event.type === 'Raft' && event.event.type === 'FollowerLost') return 'warn';
+  if (event.type === 'Migration' && event.isWarning) return 'warn';
   return LEVELS[event.type];
 }
 

@@ -107,6 +107,11 @@ export const PROBLEMS = {
     meaning: 'this member computes other keys than an index has',
     patience: 5000,
   },
+  INDEX_REMOVED: {
+    level: 'warn',
+    meaning: 'a leader has removed a unique index that this member declares',
+    patience: 1000,
+  },
   MIGRATION_FAILS: { level: 'error', meaning: 'rows cannot be migrated or indexed' },
   EFFECT_FAILS: { level: 'error', meaning: 'an effect of the machine keeps failing' },
   EFFECTS_PAUSED: { level: 'warn', meaning: 'effects wait for an operator after a restore' },

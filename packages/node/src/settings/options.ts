@@ -8,7 +8,6 @@ import type { NodeEvent } from '../runtime/events.ts';
 import type { CodeTracer } from '../runtime/user-code.ts';
 import type { Storage, StorageRefusal } from '../storage/storage.ts';
 import { Credentials, type Security } from './credentials.ts';
-import { stateLimitOfVolume } from './disk-limit.ts';
 import { stateLimits } from './memory-limits.ts';
 
 /**
@@ -173,8 +172,8 @@ export interface NodeOptions {
   readonly snapshot?: Partial<ReplicaOptions['snapshot']>;
   /**
    * Above this state size, in bytes, only commands that cannot grow the state are accepted. The
-   * default is derived from the size of the volume, and for a state in memory also from this
-   * process's memory. The lowest limit among the voters applies to the cluster.
+   * default is derived from this process's memory; a state on disk grows until the leader's volume
+   * is nearly full. The lowest limit among the voters applies to the cluster.
    */
   readonly maxStateBytes?: number;
   readonly maxOpenRequests?: number;
@@ -266,18 +265,10 @@ export function resolveOptions(options: NodeOptions): Settings | readonly string
 }
 
 export function maxStateBytesOf(
-  { maxStateBytes, state, storage, directory }: NodeOptions,
+  { maxStateBytes, state }: NodeOptions,
   inMemory: Pick<Settings, 'maxStateBytes'>,
 ): number {
-  return (
-    maxStateBytes ??
-    Math.min(
-      state === 'disk' ? Number.MAX_SAFE_INTEGER : inMemory.maxStateBytes,
-      storage === undefined && typeof directory === 'string'
-        ? stateLimitOfVolume(directory)
-        : Infinity,
-    )
-  );
+  return maxStateBytes ?? (state === 'disk' ? Number.MAX_SAFE_INTEGER : inMemory.maxStateBytes);
 }
 
 function validate(options: NodeOptions, credentials: Credentials, limits: NodeLimits): string[] {

@@ -52,6 +52,8 @@ export interface ClientLimits {
   readonly maxStateBytes: number;
   /** The same limit for `machine.heapBytes`. Default: none. */
   readonly maxHeapBytes?: number;
+  /** While this returns true, a leader treats the state as being at its limit. */
+  readonly isDiskNearlyFull?: () => boolean;
   /** Above this number of open requests, new ones are refused (`OVERLOADED`). */
   readonly maxOpenRequests: number;
   /** @internal With it, the member stops if a replay differs from what it has recorded. */

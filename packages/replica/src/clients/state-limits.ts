@@ -19,13 +19,21 @@ export class StateLimits {
   readonly #member: Member;
   readonly #peers: KnownPeers;
   readonly #own: StateLimit;
+  /** This is not announced, since the disk of one follower must not stop the cluster. */
+  readonly #isDiskNearlyFull: () => boolean;
   /** What the driver announced at the start. */
   readonly #announced: StateLimit | undefined;
   readonly #lastSeenAt = new Map<MemberId, number>();
   /** The size of the state here when a member announced that it is full. */
   readonly #fullAt = new Map<MemberId, number>();
 
-  constructor(member: Member, peers: KnownPeers, own: StateLimit) {
+  constructor(
+    member: Member,
+    peers: KnownPeers,
+    own: StateLimit,
+    isDiskNearlyFull = (): boolean => false,
+  ) {
+    this.#isDiskNearlyFull = isDiskNearlyFull;
     this.#member = member;
     this.#peers = peers;
     this.#own = own;
@@ -50,7 +58,7 @@ export class StateLimits {
   /** The member whose limit forbids growth, or 0. Only a leader hears from all voters. */
   get fullMember(): MemberId {
     const { id, isLeader, now, config } = this.#member;
-    if (this.#exceeds(this.#own)) return id;
+    if (this.#exceeds(this.#own) || (isLeader && this.#isDiskNearlyFull())) return id;
     return isLeader
       ? this.fullVoter(now - Math.max(SILENT_VOTER_MS, config.electionTimeoutMax))
       : 0;

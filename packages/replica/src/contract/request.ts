@@ -97,7 +97,7 @@ const MESSAGES = {
   BAD_REQUEST:
     'The request cannot be encoded: it has a value outside the data model (undefined, NaN, a class instance), or a number out of range.',
   STATE_LIMIT:
-    'The state has reached its size limit. Reads and deletions still work: delete what is no longer needed, or raise the limit on every member (--max-state, ' +
+    'The state has reached its size limit. Reads and deletions still work: delete what is no longer needed, enlarge the data volume if it is nearly full, or raise the limit on every member (--max-state, ' +
     'maxStateBytes of createNode; for many small values also the heap, NODE_OPTIONS=--max-old-space-size=MEGABYTES).',
   MACHINE_ERROR: 'The state machine threw on this query. Nothing was changed.',
   MEMBER_DAMAGED: "This member's disk lost entries it had acknowledged. Ask another member.",

@@ -3,9 +3,13 @@
  * duplicates, so it leaves the leadership to a voter that declares the index, while there is one.
  * A voter that does not take over in time, as with a full disk, counts as stopped.
  */
+import type { FollowerStatus } from 'seedraft/core';
 import type { Evaluation } from '../contract/evaluation.ts';
 import type { Member } from '../member.ts';
 import { type Announcements, MAX_SILENCE, type Voter } from './announcements.ts';
+
+/** Commands wait at most these ms for a voter that is catching up. */
+const MAX_CATCH_UP = 30_000;
 
 export class UniqueIndexes {
   readonly #member: Member;
@@ -16,6 +20,9 @@ export class UniqueIndexes {
    * its terms, since a voter may win elections and still be unable to run a command.
    */
   #wait = { index: 0, total: 0, notedAt: 0 };
+  /** The value of that sum when a voter with the index was last seen catching up. */
+  #progressAt = 0;
+  #followers: readonly FollowerStatus[] = [];
 
   constructor(member: Member, machine: Evaluation, announcements: Announcements) {
     this.#member = member;
@@ -32,10 +39,9 @@ export class UniqueIndexes {
     if (keepers === 0) return false;
     // If no majority is left without them, giving up the index would not commit any command.
     const others = 1 + recentVoters.length - keepers;
-    return (
-      others < majority ||
-      this.#waited() < MAX_SILENCE + keepers * this.#member.config.transferTimeout
-    );
+    const patience = MAX_SILENCE + keepers * this.#member.config.transferTimeout;
+    const limit = Math.max(patience, Math.min(this.#progressAt + patience, MAX_CATCH_UP));
+    return others < majority || this.#waited() < limit;
   }
 
   #waited(): number {
@@ -47,7 +53,25 @@ export class UniqueIndexes {
     if (this.#lacking.length === 0) return;
     const { now, config } = this.#member;
     const total = this.#waited() + Math.min(now - this.#wait.notedAt, config.heartbeatInterval);
+    if (this.#noteProgress()) this.#progressAt = total;
+    else if (this.#waited() === 0) this.#progressAt = 0;
     this.#wait = { index: this.#machine.head().index, total, notedAt: now };
+  }
+
+  /** Returns whether a lagging voter with the index has stored more since the last call. */
+  #noteProgress(): boolean {
+    const { followers, commitIndex } = this.#member.raft.status();
+    const earlier = this.#followers;
+    this.#followers = followers;
+    return followers.some(({ id, matchIndex, snapshotOffset }) => {
+      const before = earlier.find((one) => one.id === id);
+      return (
+        before !== undefined &&
+        matchIndex < commitIndex &&
+        (matchIndex > before.matchIndex || snapshotOffset > before.snapshotOffset) &&
+        this.#announcements.recentVoters.some((voter) => voter.id === id && this.keepsMore(voter))
+      );
+    });
   }
 
   get #lacking(): readonly string[] {

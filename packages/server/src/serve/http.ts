@@ -151,7 +151,7 @@ export function whyNotReady(node: RunningNode): string | null {
   const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding, rows } = status;
   if (damaged !== null) return damaged;
   if (founding !== null) return founding;
-  const problem = status.problems?.find((one) => blocksWrites(one) || one.code === 'INDEX_DIFFERS');
+  const problem = status.problems?.find(blocksWrites);
   if (problem !== undefined) return problem.sentence;
   if (leader === 0) return 'no leader is known';
   if (!configuration.members.some((member) => member.id === id)) {

@@ -167,7 +167,7 @@ const TABLE = {
   'max-state': setting(
     size,
     0,
-    'refuse writes above this size of the state (default: up to a third of the volume; with --state memory at most what fits into the memory of the host or container, and into the JavaScript heap)',
+    'refuse writes above this size of the state (default: until the volume is nearly full; with --state memory at most what fits into the memory of the host or container, and into the JavaScript heap)',
   ),
   'raise-level-after': setting(
     duration,

@@ -206,7 +206,9 @@ test('a table can be dropped once no member declares it, and status says so', as
     }),
   });
   await refuses('rows drop user', 'there is no table user.');
-  expect(await text('status')).toMatch(/to delete it: .*seedraft\S* rows drop users/);
+  expect(await text('status')).toMatch(
+    /declare it again.*to delete it: .*seedraft\S* rows drop users/,
+  );
   expect(await text('rows drop users')).toBe('Dropped users with 501 rows.\n');
   expect(await json('rows drop empty --json')).toEqual({ table: 'empty', rows: 0 });
   expect(await text('status')).not.toContain('rows drop');

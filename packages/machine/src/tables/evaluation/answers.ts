@@ -25,7 +25,7 @@ export class RetriesExhausted extends Rejection<'LIMIT_EXCEEDED', string> {
 
 export const STATE_LIMIT = reject(
   'STATE_LIMIT',
-  'the state has reached its size limit, and the transaction would add to it. Delete rows, or raise --max-state on every member. `npx seedraft status` shows what takes the room',
+  'the state has reached its size limit, and the transaction would add to it. Delete rows, enlarge the data volume if it is nearly full, or raise --max-state on every member. `npx seedraft status` shows what takes the room',
 );
 
 /** A caller gets the message of an exception, but not its stack. */

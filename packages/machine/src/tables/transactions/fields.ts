@@ -81,7 +81,7 @@ export function describeConflict(declarations: Declarations, catalog: Catalog): 
   if (added.length === 0 || lost.length === 0) return null;
   const [earlier, current] = [quoted(lost[0]!), quoted(added[0]!)];
   const key = /^[a-z_$][\w$]*$/i.test(lost[0]!) ? lost[0] : earlier;
-  return `state() lacks the stored ${listed(lost)}, and has the new ${listed(added)}. To keep a value under its new name, add renamed: { ${key}: ${current} } to the definition. If the fields are unrelated, add removed: [${lost.map(quoted).join(', ')}]`;
+  return `state() lacks the stored ${listed(lost)}, and has the new ${listed(added)}. If it is unrelated to what you removed, now or under 0.5.0, add removed: [${lost.map(quoted).join(', ')}] to the definition. Only if it should take over the stored value, add renamed: { ${key}: ${current} }`;
 }
 
 const quoted = (name: string): string =>

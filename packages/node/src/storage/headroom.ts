@@ -1,0 +1,33 @@
+/** A full disk refuses even deletions, so a leader stops the growth of the state shortly before. */
+import { statfsSync } from 'node:fs';
+import { RESERVE_BYTES } from 'seedraft/store/level';
+import type { NodeEnvironment } from '../node-environment.ts';
+
+/** This is room for the entries of deletions, and for the compaction that frees their space. */
+const HEADROOM_BYTES = 192 << 20;
+const MAX_SHARE_OF_VOLUME = 1 / 4;
+const MEASURE_EVERY_MS = 50;
+
+/** Returns a function that tells whether the volume is nearly full. It is cheap to call. */
+export function watchHeadroom({ options, machine, clock }: NodeEnvironment): () => boolean {
+  const knowsDeletions = machine.evaluation || (machine.neverGrows && !machine.definedMachine);
+  if (options.maxStateBytes !== undefined || options.storage !== undefined || !knowsDeletions)
+    return () => false;
+  let last = { at: -Infinity, result: false };
+  return () => {
+    const at = clock.now();
+    if (at - last.at >= MEASURE_EVERY_MS) last = { at, result: isNearlyFull(options.directory) };
+    return last.result;
+  };
+}
+
+/** The store itself reports a volume that is full or cannot be read. */
+function isNearlyFull(directory: string): boolean {
+  try {
+    const { blocks, bavail, bsize } = statfsSync(directory);
+    const [size, free] = [blocks * bsize - RESERVE_BYTES, bavail * bsize - RESERVE_BYTES];
+    return free >= 0 && free < Math.min(HEADROOM_BYTES, MAX_SHARE_OF_VOLUME * size);
+  } catch {
+    return false;
+  }
+}
