@@ -10,5 +10,5 @@ export const STATIC_CHECKS = [
   ['typed rules', 'oxlint', '-c', '.config/oxlint.json', ...typed],
   ['purity', 'eslint', '-c', '.config/eslint.config.js', ...code],
   ['boundaries', 'depcruise', '-c', '.config/dependency-cruiser.mjs', 'packages', 'sim'],
-  ['dead code', 'knip', '-c', '.config/knip.json'],
+  ['dead code', 'knip', '-c', '.config/knip.json', '-t', '.config/tsconfig.knip.json'],
 ];
