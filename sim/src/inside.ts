@@ -94,6 +94,7 @@ export { ddmin } from './shrink/ddmin.ts';
 export {
   AmbientAccess,
   type Substitutes,
+  withAmbient,
   withoutAmbient,
   withSubstitutes,
 } from './time/ambient.ts';

@@ -1,12 +1,13 @@
 /** Proves: a run of a project's programs depends on its files alone, and its folder keeps them. */
 
 import { spawnSync } from 'node:child_process';
-import { cpSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { loadConfig } from 'seedraft';
 import { expect, test } from 'vitest';
 import { releasedBuild } from '../released/build.ts';
+import { serviceFiles } from '../soak/platforms/service-files.ts';
 import { runSeedraft } from '../tools/command.ts';
 import { simulate } from '../tools/struck.ts';
 import { type Files, writeProject } from './project.ts';
@@ -72,6 +73,27 @@ test('a run folder replays elsewhere, in another time zone, after the files have
     code: 64,
     text: expect.stringContaining('project.json.gz is truncated or was edited'),
   });
+});
+
+test('a run folder replays in a checkout with CRLF, other permissions and further files', async () => {
+  const files = serviceFiles();
+  const folder = projectWith(files);
+  chmodSync(path.join(folder, 'page.txt'), 0o755);
+  expect((await seedraft(folder, 'run short --seed 1')).text).toContain('unfinished');
+
+  const withCrlf = Object.entries(files).map(([name, text]) => [
+    name,
+    text.replaceAll('\n', '\r\n'),
+  ]);
+  const other = projectWith({ ...Object.fromEntries(withCrlf), 'Thumbs.db': '' });
+  cpSync(path.join(folder, 'runs'), path.join(other, 'runs'), { recursive: true });
+  const replay = async (run) => (await seedraft(other, `replay runs/${run}`)).text;
+  expect(await replay('short-seed-1')).toMatch(/replayed: hash \w+ agrees/);
+  expect(await seedraft(other, 'shrink runs/short-seed-1')).toMatchObject({ code: 10 });
+  expect(await replay('short-seed-1/shrunk')).toMatch(/replayed: hash \w+ agrees/);
+
+  writeFileSync(path.join(other, 'etc/a0.txt'), 'edited');
+  expect(await replay('short-seed-1')).toContain('another version of etc/a0.txt');
 });
 
 const released = await releasedBuild('0.2.0');

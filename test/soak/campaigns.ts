@@ -184,7 +184,12 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   platforms: {
     title: "a user's first steps on Windows, and a replay on arm64",
     command: program('platforms'),
-    smoke: '--on host',
+    smoke: '--on host replay fuzz shell cluster dev',
+  },
+  managers: {
+    title: "a user's first steps with npm, pnpm and Yarn",
+    command: program('managers'),
+    smoke: INSTALLS,
   },
   endurance: {
     title: 'writes at full speed, while a member catches up',

@@ -9,9 +9,12 @@ import { parseArgs } from 'node:util';
 import { HOST, type Platform } from './platforms/platform.ts';
 import { Project } from './platforms/project.ts';
 import { qemu } from './platforms/qemu.ts';
-import { TOUR } from './platforms/tour.ts';
+import { service } from './platforms/service.ts';
+import { type Step, TOUR } from './platforms/tour.ts';
 import { wine } from './platforms/wine.ts';
 import { Report } from './report.ts';
+
+const STEPS: Readonly<Record<string, Step>> = { ...TOUR, service };
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -46,11 +49,11 @@ for (const name of values.on.split(',')) {
   await project.run(0, 'init');
   for (const part of ['.', 'scenarios']) project.toCrlf(part);
   // qemu is too slow for members to keep a leader.
-  const usual = name === 'arm64' ? ['replay'] : Object.keys(TOUR);
+  const usual = name === 'arm64' ? ['replay'] : Object.keys(STEPS);
   for (const step of positionals.length > 0 ? positionals : usual) {
     if (wrong.length > 0) break;
     report.progress(`${step} on ${name}`);
-    await TOUR[step]!(project, recorded).then(
+    await STEPS[step]!(project, recorded).then(
       () => passed.push(`${step} on ${name}`),
       (error: Error) => wrong.push(`${step} on ${name}: ${error.stack}`),
     );

@@ -13,6 +13,7 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { BuildOptions, Message, Plugin } from 'esbuild';
 import type { Plan } from 'seedraft/sim';
+import { withPortableNames } from '#programs/portable-bundle';
 import { buildError } from './build-error.ts';
 import { readText } from './read-text.ts';
 import { shownPath } from './shell.ts';
@@ -37,8 +38,11 @@ export interface Bundle {
 export interface Attachments {
   /** Returns further files for the run folder of a plan, by name. */
   of(plan: Plan): Readonly<Record<string, Uint8Array>>;
-  /** Returns a file of the project that differs from the one in a run folder, or null. */
-  changedSince(runFolder: string): string | null;
+  /**
+   * From now on programs see the files that a run folder has saved. If the project has another
+   * version of one, this returns its name instead.
+   */
+  useSavedFiles(runFolder: string): string | null;
   /** From now on this plan runs with these recorded replies instead of real servers. */
   useReplies(plan: Plan, replies: Uint8Array): void;
   /** Sets real servers up, before workers would each do so. Throws UsageError. */
@@ -54,7 +58,7 @@ export async function bundleConfig(file: string, flag = '--config'): Promise<Bun
   const isSavedBundle = source.startsWith(HEADER);
   const text = isSavedBundle
     ? source.replaceAll('\r\n', '\n')
-    : `${HEADER}\n${await build(file, { plugins: [projectFiles(false), externalSeedraft((name) => name)], minifyWhitespace: true })}`;
+    : `${HEADER}\n${withPortableNames(await build(file, { plugins: [projectFiles(false), externalSeedraft((name) => name)], minifyWhitespace: true }))}`;
 
   const module = path.join(temporaryFolder(), 'seedraft.config.mjs');
   writeFileSync(module, await bundleModule(file, module));

@@ -1,9 +1,11 @@
 /** The syntax tree of a user's function. */
 import { createRequire } from 'node:module';
 import type * as acorn from 'acorn';
+import { withAmbient } from '#simulator';
 
 /** Most commands parse nothing, and should not wait for the parser to load. */
-const loadParser = (): typeof acorn => createRequire(import.meta.url)('acorn') as typeof acorn;
+const loadParser = (): typeof acorn =>
+  withAmbient(() => createRequire(import.meta.url)('acorn') as typeof acorn);
 
 /** Null if its source cannot be read, as that of a bound function. */
 export function parsedFunction(given: (...given: never[]) => unknown): acorn.AnyNode | null {

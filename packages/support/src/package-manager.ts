@@ -1,5 +1,5 @@
 /** The package manager of the user's project, found by its lockfile. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 export interface PackageManager {
@@ -48,10 +48,20 @@ export interface FoundManager extends PackageManager {
 export function packageManager(): FoundManager {
   for (const folder of foldersUp()) {
     const found = MANAGERS.find(({ lockfile }) => existsSync(path.join(folder, lockfile)));
+    if (found?.name === 'yarn' && isOfYarn1(path.join(folder, found.lockfile)))
+      return { ...found, installs: 'yarn install --frozen-lockfile', folder };
     if (found !== undefined) return { ...found, folder };
     if (isRepository(folder)) break;
   }
   return { ...NPM, installs: 'npm install', folder: null };
+}
+
+function isOfYarn1(lockfile: string): boolean {
+  try {
+    return readFileSync(lockfile, 'latin1').includes('# yarn lockfile v1');
+  } catch {
+    return false;
+  }
 }
 
 /** The working directory, and all above it. */

@@ -99,6 +99,23 @@ export function withoutAmbient<T>(action: () => T, hasOwnCode = false): T {
   }
 }
 
+/**
+ * Runs `action` with the real functions, even during a run. Modules are loaded this way, since a
+ * hook of `require` may read the clock.
+ */
+export function withAmbient<T>(action: () => T): T {
+  const wasRunning = isRunning;
+  const { listener } = current;
+  isRunning = false;
+  current.listener = null;
+  try {
+    return withSubstitutes(null, action);
+  } finally {
+    isRunning = wasRunning;
+    current.listener = listener;
+  }
+}
+
 /** Sets all traps that `withoutAmbient` needs, and returns a function that removes them. */
 export function setRunTraps(hasOwnCode: boolean): () => void {
   const removeTraps = setTraps(hasOwnCode);
@@ -174,20 +191,40 @@ function setTrap(owner: string, holder: Bag, name: string, create: typeof trapFo
 function trapFor(name: string, original: HostFunction): HostFunction {
   function trap(this: unknown, ...given: unknown[]): unknown {
     const isGiven = name === 'Date' && new.target !== undefined && given.length > 0;
-    const substitute = isGiven ? undefined : substitutes?.(name);
+    const isAllowed = isGiven || isCalledByYarn(trap);
+    const substitute = isAllowed ? undefined : substitutes?.(name);
     if (substitute !== undefined) {
       const value = substitute(...(given as never[]));
       if (name !== 'Date') return value;
       const date: unknown = Reflect.construct(original, [value], new.target ?? original);
       return new.target === undefined ? String(date) : date;
     }
-    if (isRunning && !isGiven) throw new AmbientAccess(name);
-    if (!isGiven) current.listener?.({ kind: 'ambient', called: `${name}()`, trap });
+    if (isRunning && !isAllowed) throw new AmbientAccess(name);
+    if (!isAllowed) current.listener?.({ kind: 'ambient', called: `${name}()`, trap });
     if (new.target === undefined) return Reflect.apply(original, this, given);
     return Reflect.construct(original, given, new.target === trap ? original : new.target);
   }
   trap.prototype = original.prototype;
   return Object.setPrototypeOf(trap, original) as HostFunction;
+}
+
+const HAS_PNP = objectAt('process.versions')?.pnp !== undefined;
+
+/** Plug'n'Play uses the clock for its caches whenever a user's code requires or reads a package. */
+function isCalledByYarn(trap: HostFunction): boolean {
+  if (!HAS_PNP || !(isRunning || substitutes || current.listener)) return false;
+  const v8 = Error as unknown as Bag & { captureStackTrace(holder: object, above: unknown): void };
+  const { stackTraceLimit, prepareStackTrace } = v8;
+  const caller = { stack: '' };
+  // One frame without source maps is cheap enough for every call.
+  v8.stackTraceLimit = 1;
+  v8.prepareStackTrace = (_: unknown, frames: unknown): string => String(frames);
+  try {
+    v8.captureStackTrace(caller, trap);
+    return caller.stack.includes('.pnp.cjs:');
+  } finally {
+    Object.assign(v8, { stackTraceLimit, prepareStackTrace });
+  }
 }
 
 function blockingTrapFor(name: string, original: HostFunction): HostFunction {

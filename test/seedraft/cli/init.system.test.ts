@@ -62,6 +62,13 @@ describe('a package of a larger repository', () => {
     expect(JSON.parse(read(path.join('apps/shop/scenarios', schema!)))).toHaveProperty('$schema');
   });
 
+  test('keeps the lockfile of Yarn 1, which ignores --immutable', async () => {
+    const read = await inRepository({ 'yarn.lock': '# yarn lockfile v1\n' });
+    expect(read('.github/workflows/seedraft-apps-shop.yml')).toContain(
+      'yarn install --frozen-lockfile',
+    );
+  });
+
   test('gets a GitLab job if the repository is hosted there', async () => {
     const config = '[remote "origin"]\n\turl = git@gitlab.com:me/shop.git\n';
     const own = await inRepository({ '.git/config': config, 'yarn.lock': '' });

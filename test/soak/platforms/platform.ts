@@ -5,6 +5,8 @@ import { stripVTControlCharacters } from 'node:util';
 export interface Platform {
   /** The flags with which npm installs packages for it, or null for the host. */
   readonly npmFlags: readonly string[] | null;
+  /** Puts seedraft into a project, in place of npm. */
+  install?(folder: string): void;
   start(cwd: string, args: readonly string[]): Started;
 }
 
@@ -35,10 +37,12 @@ export class Started {
   }
 }
 
-export const HOST: Platform = {
+export const hostWith = (node: string): Platform => ({
   npmFlags: null,
-  start: (cwd, args) => new Started(spawn(process.execPath, args, { cwd, env: ENVIRONMENT })),
-};
+  start: (cwd, args) => new Started(spawn(node, args, { cwd, env: ENVIRONMENT })),
+});
+
+export const HOST = hostWith(process.execPath);
 
 /** Runs a tool of the host, and returns its output. Throws if it fails. */
 export const tool = (cwd: string, program: string, ...args: string[]): string =>

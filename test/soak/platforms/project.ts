@@ -5,7 +5,7 @@ import path from 'node:path';
 import { ROOT } from '../../mutants/root.ts';
 import { type Platform, type Started, tool } from './platform.ts';
 
-const BIN = 'node_modules/seedraft/packages/seedraft/bin/seedraft.js';
+export const BIN = 'node_modules/seedraft/packages/seedraft/bin/seedraft.js';
 const TEXT_FILE = /\.(m?[jt]s|json|ya?ml|txt)$/;
 
 export class Project {
@@ -19,7 +19,9 @@ export class Project {
     mkdirSync(folder);
     this.write('package.json', '{ "type": "module" }\n');
     const modules = path.join(ROOT, 'node_modules');
-    if (platform.npmFlags === null) symlinkSync(modules, this.path('node_modules'), 'junction');
+    if (platform.install !== undefined) platform.install(folder);
+    else if (platform.npmFlags === null)
+      symlinkSync(modules, this.path('node_modules'), 'junction');
     else {
       const { version } = JSON.parse(readFileSync(path.join(modules, 'zod/package.json'), 'utf8'));
       const tarball = tool(folder, 'npm', 'pack', '--silent', '--ignore-scripts', ROOT).trim();

@@ -9,11 +9,11 @@ import type { Started } from './platform.ts';
 import type { Project } from './project.ts';
 
 /** `recorded` is the same project on the host, which stands for CI. */
-type Step = (project: Project, recorded: Project) => Promise<void>;
+export type Step = (project: Project, recorded: Project) => Promise<void>;
 
-const BROKEN_RULE = 10;
+export const BROKEN_RULE = 10;
 const CLUSTER_FILE = '.seedraft/cluster.json';
-const AGREES = /replayed: hash \w+ agrees/;
+export const AGREES = /replayed: hash \w+ agrees/;
 const WORDS = ['a b', '{"a": "b & c"}', 'C:\\my dir\\', '100%', '%PATH%', '$x', "it's", '', '1,2'];
 
 interface Seats {
@@ -22,7 +22,7 @@ interface Seats {
 }
 
 /** Starts `cluster up` or `dev`, and returns a client once it serves. */
-async function serving(project: Project, ...words: string[]) {
+export async function serving(project: Project, ...words: string[]) {
   const started = project.start(...words);
   await printed(started, /Ctrl-C/);
   const { members } = JSON.parse(project.read(CLUSTER_FILE)) as ClusterFile;
@@ -30,7 +30,7 @@ async function serving(project: Project, ...words: string[]) {
   return { started, members, client: connect({ urls, timeout: 120_000 }) as unknown as Seats };
 }
 
-const printed = (started: Started, pattern: RegExp): Promise<unknown> =>
+export const printed = (started: Started, pattern: RegExp): Promise<unknown> =>
   until(
     String(pattern),
     () => pattern.test(started.output),

@@ -13,7 +13,8 @@ export function wine(folder: string): Platform {
   const preload = path.join(folder, 'no-keep-alive.cjs');
   const env = {
     ...ENVIRONMENT,
-    NODE_OPTIONS: `--require Z:${preload}`,
+    // wine's console has no title, and libuv aborts when it reads an empty one.
+    NODE_OPTIONS: `--title=node --require Z:${preload}`,
     NODE_EXTRA_CA_CERTS: '',
     WINEPREFIX: prefix,
     WINEDEBUG: '-all',

@@ -64,7 +64,7 @@ export function decodeValue(bytes: Uint8Array, root: string, mayEscape = true): 
   const value = decodeWritten(bytes);
   if (!assertStorable(value, root).needsEscapes || mayEscape) return value;
   throw new TypeError(
-    `${root} holds half of a surrogate pair, a leading byte order mark or the key __proto__. These need feature level 3: npx seedraft level raise`,
+    `${root} holds half of a surrogate pair, a leading byte order mark or the key __proto__. These need feature level 3: \`npx seedraft level raise\``,
   );
 }
 

@@ -1,8 +1,8 @@
 /** The files of one simulated machine. Its parts are in files/. */
-import { constants } from 'node:fs';
 import { posix } from 'node:path';
 import type { CrashFate, DiskKnobs } from 'seedraft/sim';
 import type { LevelFiles } from '#simulator';
+import { FS_CONSTANTS } from './constants.ts';
 import { Descriptors } from './files/descriptors.ts';
 import { Disk, type DiskHost, durableBytes } from './files/disk.ts';
 import type { Inode } from './files/inode.ts';
@@ -139,7 +139,7 @@ export class SimulatedFileSystem {
       disk.sync(inode, 'fsync');
       disk.changed(null);
     };
-    const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC;
+    const flags = FS_CONSTANTS.O_WRONLY | FS_CONSTANTS.O_CREAT | FS_CONSTANTS.O_TRUNC;
 
     return {
       list: () => this.#tree.list(folder).map(([name]) => name),

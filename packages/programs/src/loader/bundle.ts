@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
 import path from 'node:path';
 import type { BuildOptions, Plugin } from 'esbuild';
+import { portableBundle } from './portable-bundle.ts';
 import { sharing } from './shared.ts';
 
 const BUILT_IN: ReadonlySet<string> = new Set([...builtinModules, 'classic-level']);
@@ -68,6 +69,8 @@ const OPTIONAL: Plugin = {
   setup: (build) => {
     build.onResolve({ filter: /^[^./]/ }, async ({ path: name, pluginData, ...asked }) => {
       if (asked.kind === 'import-statement' || pluginData === OPTIONAL) return undefined;
+      // On Windows the filter also matches absolute paths.
+      if (path.isAbsolute(name)) return undefined;
       const found = await build.resolve(name, { ...asked, pluginData: OPTIONAL });
       return found.errors.length === 0 ? found : { path: name, external: true };
     });
@@ -112,5 +115,5 @@ export async function bundleProgram(
     ...options,
     define: { 'import.meta.url': '"file:///program.js"', ...options.define },
   });
-  return outputFiles![0]!.text.replace(EXPORTS, '');
+  return portableBundle(outputFiles![0]!.text.replace(EXPORTS, ''));
 }

@@ -30,6 +30,7 @@ const MAKERS = [
   'compiler',
   'decorators',
   'module-syntax',
+  'portable-bundle',
   'script-cache',
   'shared',
   'type-imports',

@@ -125,10 +125,23 @@ export class Project implements Image {
     };
   }
 
-  /** Returns the path of a saved file that is now different or missing, or null if none is. */
+  /**
+   * Returns the path of a saved file that is now different or missing, or null if none is. Another
+   * platform may have other line endings, and lacks the packages for Linux.
+   */
   changedSince({ files }: SavedProject): string | null {
     const isSame = ([path, text]: readonly [string, string]): boolean =>
-      this.stat(path)?.kind === 'file' && this.read(path).equals(Buffer.from(text, 'base64'));
+      this.stat(path)?.kind === 'file'
+        ? withLf(this.read(path)) === withLf(Buffer.from(text, 'base64'))
+        : IN_PACKAGE_FOR_LINUX.test(path);
     return Object.entries(files).find((file) => !isSame(file))?.[0] ?? null;
   }
+}
+
+const IN_PACKAGE_FOR_LINUX = /\/node_modules\/(@[^/]+\/)?[^/]*\blinux(musl)?-x64\b/;
+
+/** Like git, this takes a file with a zero byte for binary. */
+function withLf(bytes: Buffer): string {
+  const text = bytes.toString('latin1');
+  return bytes.includes(0) ? text : text.replaceAll('\r\n', '\n');
 }

@@ -9,6 +9,7 @@ import type { BuildOptions, Plugin } from 'esbuild';
 import { running } from '../kernel/context.ts';
 import { cachedCode } from './code-cache.ts';
 import { esbuild } from './compiler.ts';
+import { portableBundle } from './portable-bundle.ts';
 import { Program } from './program.ts';
 
 type Values = Readonly<Record<string, unknown>>;
@@ -104,7 +105,10 @@ function bundleOwn(stdin: NonNullable<BuildOptions['stdin']>, external: readonly
       sourcesContent: false,
     });
     const inputs = Object.keys(metafile.inputs).filter((input) => input !== '<stdin>');
-    return { code: outputFiles[0]!.text, files: inputs.map((input) => resolve(HERE, input)) };
+    return {
+      code: portableBundle(outputFiles[0]!.text),
+      files: inputs.map((input) => resolve(HERE, input)),
+    };
   });
 }
 

@@ -11,6 +11,7 @@ import { DecoratorCompiler } from './decorators.ts';
 import type { PackageSettings } from './packages.ts';
 import { isOutside, PROJECT } from './paths.ts';
 import type { Project } from './project.ts';
+import { notSimulated } from './refusal.ts';
 import { type ImportKind, Resolver, textOf } from './resolver.ts';
 import { ScriptCache } from './script-cache.ts';
 import { registerBuilt } from './stack-traces.ts';
@@ -96,7 +97,9 @@ export class Sources {
     const { resolver, image } = this.project;
     const file = resolver.resolve(specifier, folder, kind);
     if (file === null || this.#files.isChanged(file)) {
-      return new Resolver(this.#files.view).resolve(specifier, folder, kind);
+      const found = new Resolver(this.#files.view).resolve(specifier, folder, kind);
+      if (found === null) this.#refusePlugAndPlay(specifier);
+      return found;
     }
 
     // Of the folders above the project, a machine only has the packages that its program loads.
@@ -105,6 +108,14 @@ export class Sources {
       this.#files.mount(resolver.packageOf(home)?.folder ?? home, image);
     }
     return file;
+  }
+
+  #refusePlugAndPlay(specifier: string): void {
+    if (/^[./#]/.test(specifier) || this.project.image.stat(`${PROJECT}/.pnp.cjs`) === null) return;
+    throw notSimulated(
+      `loads ${specifier} with Yarn's Plug'n'Play`,
+      'Run `yarn config set nodeLinker node-modules`, and then `yarn install`.',
+    );
   }
 
   isOfProject(file: string): boolean {

@@ -4,10 +4,10 @@
  * closes its connections. A machine without power sends nothing.
  */
 import { isIP } from 'node:net';
-import { constants } from 'node:os';
 import { type CrashFate, EventKind, type Flight, type MemberView, type Stream } from 'seedraft/sim';
 import { type DnsFault, type DrivenMember, Process, resolveCrash } from '#simulator';
 import { Backlog } from '../kernel/backlog.ts';
+import { OS_CONSTANTS } from '../kernel/constants.ts';
 import { SimulatedFileSystem } from '../kernel/file-system.ts';
 import { addressOf, HTTPS_PORT } from '../kernel/ports.ts';
 import type { Segment } from '../kernel/tcp.ts';
@@ -277,7 +277,7 @@ export class Host extends Process implements MemberView {
       return;
     }
     const main = this.#main!;
-    const { [name]: number } = constants.signals;
+    const { [name]: number } = OS_CONSTANTS.signals;
     main.timers.setImmediate(() => {
       if (main.process.emit(name, name, number) || IGNORED.has(name)) return;
       main.exit(128 + number);

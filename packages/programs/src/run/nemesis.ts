@@ -2,7 +2,6 @@
  * The effects of faults on machines with programs: they lose power, their processes are killed, and
  * links, clocks and disks fail.
  */
-import { constants } from 'node:os';
 import type { MemberId } from 'seedraft/core';
 import {
   type CrashFate,
@@ -24,6 +23,7 @@ import {
   type TrafficCut,
   UserMistake,
 } from '#simulator';
+import { OS_CONSTANTS } from '../kernel/constants.ts';
 import { otherEnd } from '../kernel/tcp.ts';
 import type { CommitCut } from '../servers/machine.ts';
 import type { Host } from './host.ts';
@@ -237,7 +237,7 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
    */
   strike(id: MemberId, name: string): () => void {
     const host = this.#world.member(id);
-    if (!Object.hasOwn(constants.signals, name)) {
+    if (!Object.hasOwn(OS_CONSTANTS.signals, name)) {
       throw new UserMistake(`own: ${name} is not a signal, such as SIGTERM or SIGHUP`);
     }
     if (!host.isAlive) return () => {};

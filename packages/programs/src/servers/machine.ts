@@ -3,9 +3,9 @@
  * processes wait, which takes no virtual time. It gets the machine's clock, disk delays and
  * network.
  */
-import { constants } from 'node:os';
 import { UserMistake } from '#simulator';
 import type { ServerDefinition } from '../define.ts';
+import { OS_CONSTANTS } from '../kernel/constants.ts';
 import type { Connection } from '../kernel/tcp.ts';
 import type { TcpStack } from '../kernel/tcp-stack.ts';
 import type { Timer, Timers } from '../kernel/timers.ts';
@@ -147,7 +147,7 @@ export class ServerMachine {
   }
 
   signal(name: NodeJS.Signals): void {
-    const number = constants.signals[name === 'SIGTERM' ? this.#kind.stopSignal : name];
+    const number = OS_CONSTANTS.signals[name === 'SIGTERM' ? this.#kind.stopSignal : name];
     this.#later(() => {
       this.#requests.push(frame('signal', number));
       this.#step();
@@ -196,7 +196,7 @@ export class ServerMachine {
         frame('end', OPERATOR),
       );
     } else {
-      const number = constants.signals[promotion.signal];
+      const number = OS_CONSTANTS.signals[promotion.signal];
       this.#requests.push(fileFrame(promotion.file), frame('signal', number));
     }
     this.#step();

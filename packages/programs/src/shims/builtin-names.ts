@@ -19,7 +19,7 @@ const PATH = `_makeLong basename dirname extname format isAbsolute join matchesG
 const UTIL: Names = {
   pure: `_errnoException _exceptionWithHostPort _extend aborted callbackify
     convertProcessSignalToExitCode diff format formatWithOptions getSystemErrorMap
-    getSystemErrorMessage getSystemErrorName inherits inspect isArray isBoolean isBuffer isDate
+    inherits inspect isArray isBoolean isBuffer isDate
     isDeepStrictEqual isError isFunction isNull isNullOrUndefined isNumber isObject isPrimitive
     isRegExp isString isSymbol isUndefined MIMEParams MIMEType parseEnv promisify
     stripVTControlCharacters TextDecoder TextEncoder toUSVString types`,
@@ -162,7 +162,7 @@ export const MODULES: Readonly<Record<string, Names>> = {
   trace_events: { refused: 'createTracing' },
   tty: { refused: 'ReadStream WriteStream' },
   url: {
-    pure: `domainToASCII domainToUnicode fileURLToPath fileURLToPathBuffer format parse resolve
+    pure: `domainToASCII domainToUnicode format parse resolve
       resolveObject URL Url URLPattern URLSearchParams urlToHttpOptions`,
   },
   util: UTIL,
@@ -192,7 +192,7 @@ export const MODULES: Readonly<Record<string, Names>> = {
   },
   zlib: {
     pure: `brotliCompressSync brotliDecompressSync codes constants crc32 deflateRawSync deflateSync
-      gunzipSync gzipSync inflateRawSync inflateSync unzipSync zstdCompressSync zstdDecompressSync`,
+      gunzipSync inflateRawSync inflateSync unzipSync zstdCompressSync zstdDecompressSync`,
   },
 };
 

@@ -1,5 +1,6 @@
 /** Puts a built-in module together from its shim and the lists of builtin-names.ts. */
 import { createRequire } from 'node:module';
+import { FS_CONSTANTS } from '../kernel/constants.ts';
 import { outside } from '../kernel/context.ts';
 import { refused } from '../loader/refusal.ts';
 import { MODULES, namesIn } from './builtin-names.ts';
@@ -72,7 +73,7 @@ function templateOf(name: string): Template {
     return { whole: null, properties: namesIn(refusedNames).map(refusal), shared: [] };
   }
 
-  const real = realModule(name);
+  const real = realModule(name === 'path' ? 'path/posix' : name);
   const pureNames = new Set(namesIn(pure));
   const listed = new Set(namesToList(name, real));
   const shared: (readonly [string, unknown])[] = [];
@@ -81,7 +82,8 @@ function templateOf(name: string): Template {
       if (name === 'process' && IPC_NAMES.includes(key)) return [];
       if (typeof real === 'function' && OF_FUNCTIONS.has(key)) return [];
       if (listed.has(key) && !pureNames.has(key)) return [refusal(key)];
-      const { value, enumerable = false } = descriptor;
+      const { enumerable = false } = descriptor;
+      const value = key === 'constants' && name.startsWith('fs') ? FS_CONSTANTS : descriptor.value;
       if (!('value' in descriptor)) return [[key, lazyProperty(real, key, enumerable)] as const];
       if (/^[A-Z]|^(constants|inspect|types)$/.test(key)) shared.push([key, value]);
       return [[key, dataProperty(value, enumerable)] as const];

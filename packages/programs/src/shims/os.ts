@@ -1,6 +1,6 @@
 /** The machine as a program sees it: Linux, with one CPU and 4 GiB. */
-import os from 'node:os';
 import process from 'node:process';
+import { OS_CONSTANTS } from '../kernel/constants.ts';
 import { localeOf } from './realm/locale.ts';
 import type { ThreadHost } from './thread-host.ts';
 
@@ -46,7 +46,7 @@ export function osOf(host: ThreadHost): object {
     ...numbers,
     EOL: '\n',
     devNull: '/dev/null',
-    constants: os.constants,
+    constants: OS_CONSTANTS,
     loadavg: () => [0, 0, 0],
     cpus: () => {
       const times = { user: 0, nice: 0, sys: 0, idle: Math.floor(host.micros() / 1000), irq: 0 };

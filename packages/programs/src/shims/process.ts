@@ -1,11 +1,11 @@
 /** `process`, for one thread of a program. */
 import { EventEmitter } from 'node:events';
 import { isBuiltin } from 'node:module';
-import { constants } from 'node:os';
 import { posix } from 'node:path';
 import real from 'node:process';
 import { Readable } from 'node:stream';
 import { parseEnv } from 'node:util';
+import { OS_CONSTANTS } from '../kernel/constants.ts';
 import { Exit } from '../kernel/context.ts';
 import {
   assertInteger,
@@ -135,7 +135,7 @@ function filesOf(host: ThreadHost): object {
           ? ['ENOENT', 'no such file or directory']
           : ['ENOTDIR', 'not a directory'];
       const error = new Error(`${code}: ${reason}, chdir '${state.cwd}' -> '${folder}'`);
-      const errno = -constants.errno[code as 'ENOENT'];
+      const errno = -OS_CONSTANTS.errno[code as 'ENOENT'];
       throw Object.assign(error, { errno, code, syscall: 'chdir', path: state.cwd, dest: folder });
     },
 
@@ -221,7 +221,7 @@ function addExit(host: ThreadHost, own: SimulatedProcess): void {
   Object.assign(own, {
     _exiting: false,
     reallyExit: (code = 0) => end(code),
-    abort: () => end(128 + constants.signals.SIGABRT),
+    abort: () => end(128 + OS_CONSTANTS.signals.SIGABRT),
 
     exit: (code?: unknown): never => {
       if (code !== undefined) own.exitCode = code as number;
@@ -235,7 +235,7 @@ function addExit(host: ThreadHost, own: SimulatedProcess): void {
     kill: (pid: number, signal: string | number = 'SIGTERM'): true => {
       if (Number(pid) !== (pid | 0) || pid === null)
         throw invalidType('pid', 'of type number', pid);
-      const signals = Object.entries(constants.signals);
+      const signals = Object.entries(OS_CONSTANTS.signals);
       const [name] = signals.find((one) => one.includes(signal)) ?? [];
       if (name === undefined && signal !== 0) {
         throw codedError(TypeError, 'ERR_UNKNOWN_SIGNAL', `Unknown signal: ${signal}`);
@@ -243,7 +243,7 @@ function addExit(host: ThreadHost, own: SimulatedProcess): void {
       if (![PID, 0].includes(Number(pid))) {
         throw Object.assign(new Error('kill ESRCH'), { errno: -3, code: 'ESRCH', syscall: 'kill' });
       }
-      if (name === 'SIGKILL') end(128 + constants.signals.SIGKILL);
+      if (name === 'SIGKILL') end(128 + OS_CONSTANTS.signals.SIGKILL);
       if (name !== undefined) host.signal(name as NodeJS.Signals);
       return true;
     },
@@ -334,7 +334,7 @@ export function processOf(host: ThreadHost): object {
     },
     binding: (name: string): unknown => {
       if (name === 'constants')
-        return { os: constants, fs: (host.builtin('fs') as { constants: object }).constants };
+        return { os: OS_CONSTANTS, fs: (host.builtin('fs') as { constants: object }).constants };
       throw notSimulated(`calls process.binding('${name}')`);
     },
   });

@@ -2,9 +2,10 @@
 import { EventEmitter } from 'node:events';
 import path from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
-import { pathToFileURL } from 'node:url';
+import url, { pathToFileURL } from 'node:url';
 import util from 'node:util';
 import vm from 'node:vm';
+import { FS_CONSTANTS, OS_CONSTANTS } from '../kernel/constants.ts';
 import { assertType } from '../kernel/errors.ts';
 import { notSimulated } from '../loader/refusal.ts';
 import { programFrames } from '../loader/stack-traces.ts';
@@ -36,14 +37,36 @@ function pathOf(host: ThreadHost, real: path.PlatformPath): object {
   };
 }
 
+/** Wraps those of the named functions that this version of Node has. */
+function wrapped(
+  module: object,
+  names: readonly string[],
+  wrap: (real: Callable) => unknown,
+): Values {
+  const present = names.filter((name) => name in module);
+  return Object.fromEntries(present.map((name) => [name, wrap(Reflect.get(module, name))]));
+}
+
 function urlOf(host: ThreadHost): object {
   return {
+    ...wrapped(
+      url,
+      ['fileURLToPath', 'fileURLToPathBuffer'],
+      (real) => (given: unknown, options?: { windows?: boolean }) =>
+        real(given, { windows: options?.windows ?? false }),
+    ),
     pathToFileURL: (file: string): URL => {
       assertType('path', file, 'string');
       const absolute = path.posix.resolve(host.state.cwd, file);
       return pathToFileURL(file.endsWith('/') ? `${absolute}/` : absolute, { windows: false });
     },
   };
+}
+
+/** Returns libuv's number on this platform for an error that has `errno` on Linux. */
+function hostErrno(errno: unknown): unknown {
+  const isSame = (name: string): boolean => -OS_CONSTANTS.errno[name as 'EIO'] === errno;
+  return [...util.getSystemErrorMap()].find(([, [name]]) => isSame(name))?.[0] ?? errno;
 }
 
 function utilOf(host: ThreadHost): object {
@@ -85,6 +108,11 @@ function utilOf(host: ThreadHost): object {
   return {
     ...('getCallSite' in util && { getCallSite: getCallSites }),
     ...('getCallSites' in util && { getCallSites }),
+    ...wrapped(
+      util,
+      ['getSystemErrorName', 'getSystemErrorMessage'],
+      (real) => (errno: unknown) => real(hostErrno(errno)),
+    ),
     debuglog,
     deprecate,
     debug: debuglog,
@@ -207,6 +235,12 @@ export const SMALL_SHIMS: Readonly<Record<string, (host: ThreadHost) => object>>
       workers: {},
       settings: {},
     }),
+  constants: () => ({
+    ...OS_CONSTANTS.dlopen,
+    ...OS_CONSTANTS.errno,
+    ...OS_CONSTANTS.signals,
+    ...FS_CONSTANTS,
+  }),
   domain: () => ({ active: null, _stack: [] }),
   inspector: inspectorOf,
   'inspector/promises': inspectorOf,

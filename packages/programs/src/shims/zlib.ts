@@ -16,7 +16,17 @@ interface Stream {
 type Binding = Readonly<Record<'Zlib', { prototype: { init: Callable } }>>;
 type Make = new (...args: unknown[]) => Stream;
 
-const real = realZlib as unknown as Readonly<Record<string, unknown>>;
+/** The header of gzip names the operating system in this byte. */
+const SYSTEM_AT = 9;
+const UNIX = 3;
+
+function gzipSync(...args: Parameters<typeof realZlib.gzipSync>): unknown {
+  const result = realZlib.gzipSync(...args) as Buffer | { readonly buffer: Buffer };
+  (Buffer.isBuffer(result) ? result : result.buffer)[SYSTEM_AT] = UNIX;
+  return result;
+}
+
+const real: Readonly<Record<string, unknown>> = { ...realZlib, gzipSync };
 let onWritten: ((this: Handle) => void) | null = null;
 
 /** Captures the callback that Node runs after a write, which it passes only to native code. */
@@ -38,8 +48,12 @@ function streamClassOf(host: ThreadHost, make: Make): Make {
   const simulate = (stream: Stream): Stream => {
     onWritten ??= continuation();
     const { _handle: handle } = stream;
+    let isAtHeader = make === real.Gzip;
     handle.write = (...given) => {
       handle.writeSync(...given);
+      const [output, offset] = given.slice(4) as [Buffer, number];
+      if (isAtHeader) output[offset + SYSTEM_AT] = UNIX;
+      isAtHeader = false;
       host.afterWork('light', () => {
         if (!stream.destroyed) onWritten!.call(handle);
       });
@@ -68,7 +82,7 @@ function withCallback(host: ThreadHost, sync: Callable): Callable {
 }
 
 export function zlibOf(host: ThreadHost): object {
-  const own: Record<string, unknown> = {};
+  const own: Record<string, unknown> = { gzipSync };
   for (const name of Object.keys(real)) {
     const { [`${name}Sync`]: sync, [`create${name}`]: create } = real;
     if (sync !== undefined) own[name] = withCallback(host, sync as Callable);

@@ -1,5 +1,5 @@
 /** Describes a failure of an object store, with a remedy. Messages never contain credentials. */
-import { NO_SDK } from './sdk.ts';
+import { missingSdk } from './sdk.ts';
 
 export type S3FailureCode =
   | 'S3_UNREACHABLE'
@@ -48,7 +48,7 @@ export function s3Failure(thrown: unknown, what: string, where: string): S3Failu
   const detail = `${error.name ?? 'Error'}: ${error.message ?? String(thrown)}`;
 
   if (is(/^AbortError$/)) return new S3Failure('ABORTED', 'it was interrupted');
-  if (is(/^ERR_MODULE_NOT_FOUND$/)) return new S3Failure('S3_MISCONFIGURED', NO_SDK);
+  if (is(/^ERR_MODULE_NOT_FOUND$/)) return new S3Failure('S3_MISCONFIGURED', missingSdk());
   if (is(/^CredentialsProviderError$/)) {
     const message = `there are no credentials for ${where}: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or a role (${error.message})`;
     return new S3Failure('S3_MISCONFIGURED', message);

@@ -4,11 +4,15 @@
  */
 import type { S3Client, S3ClientConfig } from '@aws-sdk/client-s3';
 import { UsageError } from '#support/exit-codes';
+import { packageManager } from '#support/package-manager';
 
 export type Sdk = typeof import('@aws-sdk/client-s3');
 
-export const NO_SDK =
-  'backups in S3 need a package that is not installed: npm install @aws-sdk/client-s3';
+export function missingSdk(): string {
+  const { name } = packageManager();
+  const adds = name === 'npm' ? 'npm install' : `${name} add`;
+  return `backups in S3 need a package that is not installed: ${adds} @aws-sdk/client-s3`;
+}
 
 /** Imports the SDK. Throws UsageError if it is not installed. */
 export async function loadSdk(): Promise<Sdk> {
@@ -16,7 +20,7 @@ export async function loadSdk(): Promise<Sdk> {
     return await import('@aws-sdk/client-s3');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error;
-    throw new UsageError(`${NO_SDK}`);
+    throw new UsageError(missingSdk());
   }
 }
 

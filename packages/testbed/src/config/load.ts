@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import type { ProgramsConfig } from 'seedraft/programs';
 import { setTraps, type UserSystem } from 'seedraft/sim';
 import { HOSTS, type Host } from '#simulator';
-import { type Attachments, type Bundle, bundleConfig } from '#support/bundle';
+import { type Bundle, bundleConfig } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { importDefault } from '#support/import-bundle';
 import { setSource } from '../machine/search/literals.ts';
@@ -65,8 +65,7 @@ export async function findConfig(given: string | boolean | undefined): Promise<A
   let bundle = own;
   if ('programs' in config) {
     const { withPrograms } = await import('../programs/bundle.ts');
-    const attachments = (config as { readonly system?: unknown }).system as Attachments;
-    bundle = { ...(await withPrograms(own, config, file)), attachments };
+    bundle = await withPrograms(own, config, file);
   }
 
   // Prefer a path that is also valid on other machines.

@@ -1,5 +1,6 @@
 /** Detects the repository around the project, its package manager, Node version and CI service. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import path from 'node:path';
 import {
   type FoundManager,
@@ -22,8 +23,8 @@ export interface Layout {
   readonly node: string;
   /** An unused path for a GitLab pipeline, or null if the project is not on GitLab. */
   readonly gitlab: string | null;
-  /** Path of the installed JSON Schema for scenarios, or null if none was found. */
-  readonly schema: string | null;
+  /** From the working directory to seedraft's package, or null if the project does not have it. */
+  readonly installation: string | null;
   /** Which of `.gitignore` and `runs/.gitignore` exist. */
   readonly ignoreFiles: readonly string[];
   /** Whether the project can import zod. npm installs it with seedraft, and pnpm does not. */
@@ -45,9 +46,9 @@ export function detectLayout(): Layout {
     lockfileFolder: posix(path.relative(top, manager.folder ?? here)) || '.',
     node: nodeVersion(top) ?? DEFAULT_NODE,
     gitlab: gitlabFile(top),
-    schema: schemaFile(),
+    installation: folderOfPackage('seedraft'),
     ignoreFiles: ['.gitignore', 'runs/.gitignore'].filter(isTaken),
-    hasZod: foldersUp().some((folder) => existsSync(path.join(folder, 'node_modules/zod'))),
+    hasZod: folderOfPackage('zod') !== null,
   };
 }
 
@@ -87,10 +88,25 @@ function gitlabFile(top: string): string | null {
   return /url = .*gitlab/.test(textOf(path.join(top, '.git', 'config'))) ? usual : null;
 }
 
-function schemaFile(): string | null {
-  const schema = 'node_modules/seedraft/scenarios/schema.json';
-  const folder = foldersUp().find((one) => existsSync(path.join(one, schema)));
-  return folder === undefined
-    ? null
-    : posix(path.join(path.relative(process.cwd(), folder), schema));
+/**
+ * Only Plug'n'Play is asked through `require`: pnpm's NODE_PATH would add indirect dependencies.
+ */
+function folderOfPackage(name: string): string | null {
+  const found =
+    process.versions.pnp === undefined
+      ? foldersUp()
+          .map((folder) => path.join(folder, 'node_modules', name))
+          .find(existsSync)
+      : resolvedFolder(name);
+  return found === undefined ? null : posix(path.relative(process.cwd(), found));
+}
+
+function resolvedFolder(name: string): string | undefined {
+  try {
+    return path.dirname(
+      createRequire(path.resolve('package.json')).resolve(`${name}/package.json`),
+    );
+  } catch {
+    return undefined;
+  }
 }

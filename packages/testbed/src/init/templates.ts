@@ -30,11 +30,14 @@ export default defineMachine({
 });
 `;
 
-const configText = (machine: string): string => `import { defineConfig } from 'seedraft';
+const configText = (
+  machine: string,
+  { installation }: Layout,
+): string => `import { defineConfig } from 'seedraft';
 import machine from './${machine}';
 
 // Inputs are drawn from the machine's schemas. To find wrong answers as well, add a model:
-// node_modules/seedraft/docs/applications/models.md
+// ${installation ?? 'node_modules/seedraft'}/docs/applications/models.md
 export default defineConfig({
   machine,
   // Without arguments, as in CI, fuzz runs only these scenarios, so add your other files here.
@@ -76,7 +79,7 @@ export function templates(layout: Layout): readonly Template[] {
     {
       file: `seedraft.config.${extension}`,
       about: 'what fuzz tests',
-      text: configText(`machine.${compiled}`),
+      text: configText(`machine.${compiled}`, layout),
     },
     {
       file: 'scenarios/leader-crashes.yaml',
@@ -104,8 +107,10 @@ function ignoreFile({ ignoreFiles }: Layout): Template[] {
 }
 
 /** Points editors to the schema, for completion and validation. */
-const schemaLine = ({ schema }: Layout): string =>
-  schema === null ? '' : `# yaml-language-server: $schema=../${schema}\n`;
+const schemaLine = ({ installation }: Layout): string =>
+  installation === null
+    ? ''
+    : `# yaml-language-server: $schema=../${installation}/scenarios/schema.json\n`;
 
 function pipeline(layout: Layout): Template {
   const { top, folder, gitlab } = layout;

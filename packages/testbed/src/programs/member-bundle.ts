@@ -40,9 +40,9 @@ function serveOnly(main: string): Plugin {
     name: 'one command',
     setup: (build) => {
       const installation = `export const TOP = '/', version = () => '${version()}';`;
-      build.onLoad({ filter: /\/installation\.[jt]s$/ }, () => ({ contents: installation }));
+      build.onLoad({ filter: /[/\\]installation\.[jt]s$/ }, () => ({ contents: installation }));
       // 0.1.0 reads its version here.
-      build.onLoad({ filter: /\/main\.js$/ }, ({ path: file }) => {
+      build.onLoad({ filter: /[/\\]main\.js$/ }, ({ path: file }) => {
         if (file !== main) return undefined;
         const manifest = () => JSON.stringify('{ "version": "0.1.0" }');
         return { contents: readFileSync(file, 'utf8').replace(MANIFEST, manifest) };
@@ -77,7 +77,6 @@ export async function bundleMember(
     stdin: { contents, resolveDir: path.dirname(main) },
     external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'],
     ...options,
-    minifyWhitespace: true,
     plugins: [...plugins, serveOnly(main)],
   });
 }

@@ -98,7 +98,7 @@ export function encodeSaved(saved: SavedProject): Uint8Array {
 }
 
 /** Returns undefined if the run folder has no saved files. Throws UsageError. */
-export function readSaved(runFolder: string): SavedProject | undefined {
+function readSaved(runFolder: string): SavedProject | undefined {
   const file = path.join(runFolder, PROJECT_FILE);
   if (!existsSync(file)) return undefined;
   try {
@@ -116,6 +116,13 @@ export function readSaved(runFolder: string): SavedProject | undefined {
       `${file} is truncated or was edited (${(error as Error).message}). Copy the folder again, or run its scenario and seed afresh.`,
     );
   }
+}
+
+/** Returns a file that differs from the one that a run folder has saved, or null. */
+export function changedSince({ root, runFolder }: Location, recorded: string): string | null {
+  const saved = readSaved(recorded);
+  const here = new Project({ root, saved: runFolder === null ? undefined : readSaved(runFolder) });
+  return (saved && here.changedSince(saved))?.replace(/^\/project\//, '') ?? null;
 }
 
 export function projectOf({ root, runFolder }: Location, { configFolder }: Layout): Project {

@@ -2,6 +2,8 @@
  * Runs programs in a separate thread and blocks until the result arrives. Programs need an event
  * loop between two events, while campaigns, replays and shrinking run plans synchronously.
  */
+import { appendFileSync } from 'node:fs';
+import path from 'node:path';
 import { isMainThread } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
 import type {
@@ -16,6 +18,7 @@ import { impossibleFaults, machinesOf } from '#programs/config';
 import type { Attachments } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { ProgramsThread } from './programs-thread.ts';
+import { changedSince, type Location } from './project.ts';
 import type { Answer, Request, RunAnswer, RunRequest, Work } from './work.ts';
 
 type OnProgress = PlayOptions['onProgress'];
@@ -28,6 +31,8 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly hasCores: boolean;
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];
+  /** It is set in the thread that has bundled the config. */
+  location: Location | null = null;
   readonly #bundle: Work['bundle'];
   /** The recorded replies of real servers, by `keyOf` a plan. */
   readonly #replies = new Map<string, Uint8Array>();
@@ -87,8 +92,14 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
     return this.#request({ attachmentsOf: plan });
   }
 
-  changedSince(runFolder: string): string | null {
-    return this.#request({ changedSince: runFolder });
+  useSavedFiles(runFolder: string): string | null {
+    const changed = changedSince(this.location!, runFolder);
+    if (changed !== null) return changed;
+    // Every thread that starts later reads the module, including that of a shrinking worker.
+    const folder = JSON.stringify(path.resolve(runFolder));
+    appendFileSync(this.#bundle.module, `seedraftLocation.runFolder = ${folder};\n`);
+    void this.close();
+    return null;
   }
 
   useReplies(plan: Plan, replies: Uint8Array): void {

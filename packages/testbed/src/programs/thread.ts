@@ -19,7 +19,6 @@ import {
   ScriptCache,
   ServerError,
   withAddonsSummarized,
-  withProjectPaths,
 } from '#programs';
 import { Run, rangeOf } from '#simulator';
 import { UsageError } from '#support/exit-codes';
@@ -28,8 +27,9 @@ import { ownCode } from '#support/own-code';
 import { runBundle } from '../config/load.ts';
 import { PROJECT_FILE, REPLIES_FILE, SERVERS_FILE } from '../run-folder/record.ts';
 import type { Added } from './bundle.ts';
+import { readCopies } from './copies.ts';
 import { freshRules } from './fresh-rules.ts';
-import { encodeSaved, projectOf, readSaved } from './project.ts';
+import { encodeSaved, projectOf } from './project.ts';
 import {
   type Answer,
   type FaultEvent,
@@ -55,7 +55,12 @@ const VERIFIED_EVERY = 16;
 async function load() {
   const config = (await runBundle(bundle)) as ProgramsConfig;
   const added = (await importBundle(bundle.module, '')) as Added;
-  const { seedraftPrograms, seedraftFiles: copies, seedraftLayout: layout } = added;
+  const {
+    seedraftPrograms,
+    seedraftFiles = {},
+    seedraftSources = {},
+    seedraftLayout: layout,
+  } = added;
   const programs = new Map(
     Object.entries(seedraftPrograms).map(([file, text]) => [
       file,
@@ -64,9 +69,14 @@ async function load() {
   );
   const hidesMembers = seedraftPrograms[MEMBER]?.includes('MACHINE.runs') === false;
   if (layout === undefined)
-    return { loaded: { config, programs, copies, hidesMembers }, files: null, servers: null };
+    return {
+      loaded: { config, programs, copies: seedraftFiles, hidesMembers },
+      files: null,
+      servers: null,
+    };
 
   const files = projectOf(added.seedraftLocation, layout);
+  const copies = { ...seedraftFiles, ...readCopies(seedraftSources, files) };
   const { replace = {}, addons = [] } = config;
   const packages = { replace, addons, configFolder: layout.configFolder };
   const scripts = new ScriptCache(added.seedraftLocation.root);
@@ -152,11 +162,6 @@ async function valueFor(request: Request): Promise<unknown> {
   loading ??= load();
   const { files, servers } = await loading;
   if ('prepare' in request) return await servers?.prepare();
-  if ('changedSince' in request) {
-    const saved = readSaved(request.changedSince);
-    const changed = saved === undefined ? null : (files?.changedSince(saved) ?? null);
-    return changed && withProjectPaths(changed);
-  }
   if (!('attachmentsOf' in request)) return await execute(request);
 
   const { attachmentsOf: plan } = request;

@@ -29,9 +29,7 @@ export type Request =
   /** Sets real servers up, and asks for warnings about them. */
   | { readonly prepare: true }
   /** Asks for the further files of this plan's run folder. */
-  | { readonly attachmentsOf: Plan }
-  /** Asks for a file that differs from the one in this run folder. */
-  | { readonly changedSince: string };
+  | { readonly attachmentsOf: Plan };
 
 /** May come before the answer. */
 export interface Progress {

@@ -10,7 +10,7 @@ import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { readInput } from '#support/read-input';
 import { markedEncoding } from '#support/read-text';
-import { commandLine, shellWord } from '#support/shell';
+import { commandLine, shellWord, withSlashes } from '#support/shell';
 import { readPlan } from './plan-file.ts';
 import {
   CHOICE_BYTES,
@@ -206,14 +206,14 @@ function assertSameConfig(folder: string, record: RunRecord, here: ConfigHere): 
   const { config = null } = record;
   if (config === null) return;
   const isSame = config === here?.hash;
-  const changed = isSame ? (here.attachments?.changedSince(folder) ?? null) : null;
+  const changed = isSame ? (here.attachments?.useSavedFiles(folder) ?? null) : null;
   if (isSame && changed === null) return;
 
   const now = here === null ? 'there is none here' : `${here.file} has ${here.hash}`;
   const other = isSame
     ? `version of ${changed}`
     : `seedraft.config, or another version of a file that it imports (hash ${config}; ${now})`;
-  const kept = path.join(folder, CONFIG_FILE);
+  const kept = withSlashes(path.join(folder, CONFIG_FILE));
   throw new UsageError(
     `${folder} was recorded with another ${other}. ` +
       `Replay it with the recorded one: ${commandLine('replay', folder, '--config', kept)}\n` +

@@ -1,10 +1,11 @@
 /** `yaml` has 72 files, which would take a tenth of the time of `import 'seedraft'`. */
 import { createRequire } from 'node:module';
 import type * as yaml from 'yaml';
+import { withAmbient } from '#simulator';
 
 let loaded: typeof yaml | undefined;
 
 export function loadYaml(): typeof yaml {
-  loaded ??= createRequire(import.meta.url)('yaml') as typeof yaml;
+  loaded ??= withAmbient(() => createRequire(import.meta.url)('yaml') as typeof yaml);
   return loaded;
 }

@@ -1,13 +1,14 @@
 /** The open files of a program, and the system calls on them. */
-import { constants } from 'node:fs';
+import { FS_CONSTANTS } from '../constants.ts';
 import type { Disk } from './disk.ts';
 import { type Code, fileError } from './errors.ts';
 import type { Inode } from './inode.ts';
 import type { PathCalls } from './paths.ts';
 import type { Place, Tree } from './tree.ts';
 
-const { O_APPEND, O_CREAT, O_DIRECTORY, O_DSYNC, O_EXCL, O_NOFOLLOW, O_SYNC, O_TRUNC } = constants;
-const { O_RDONLY, O_RDWR, O_WRONLY } = constants;
+const { O_APPEND, O_CREAT, O_DIRECTORY, O_DSYNC, O_EXCL, O_NOFOLLOW, O_SYNC, O_TRUNC } =
+  FS_CONSTANTS;
+const { O_RDONLY, O_RDWR, O_WRONLY } = FS_CONSTANTS;
 
 /** Sockets do not count. */
 const MAX_OPEN_FILES = 4096;

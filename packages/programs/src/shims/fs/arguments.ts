@@ -1,8 +1,8 @@
 /** Checks and converts the arguments of `fs`, as Node does. */
 import { isUtf8 } from 'node:buffer';
-import { constants } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { types } from 'node:util';
+import { FS_CONSTANTS } from '../../kernel/constants.ts';
 import {
   abortError,
   assertInteger,
@@ -20,7 +20,7 @@ export type Options = Readonly<Record<string, unknown>>;
 export const MAX_INT32 = 2 ** 31 - 1;
 export const MAX_UINT32 = 2 ** 32 - 1;
 
-const { O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = constants;
+const { O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = FS_CONSTANTS;
 
 const FLAGS = /^(?:[rwa]|rs|sr|as|sa|wx|xw|ax|xa)\+?$/;
 const FLAG_BITS: Readonly<Record<string, number>> = {
@@ -46,8 +46,12 @@ function isUrl(value: unknown): value is URL {
   return Boolean(href && protocol) && auth === undefined && path === undefined;
 }
 
+/** Converts a URL as on Linux, and returns any other value as it is. */
+export const withoutUrl = (given: unknown): unknown =>
+  typeof given !== 'string' && isUrl(given) ? fileURLToPath(given, { windows: false }) : given;
+
 export function pathOf(given: unknown, name = 'path'): string {
-  const path = typeof given !== 'string' && isUrl(given) ? fileURLToPath(given) : given;
+  const path = withoutUrl(given);
   if (typeof path !== 'string' && !types.isUint8Array(path)) {
     throw invalidType(name, 'of type string or an instance of Buffer or URL', path);
   }

@@ -1,5 +1,5 @@
 /** The functions of `fs` that open, read and write files. */
-import { constants } from 'node:fs';
+import { FS_CONSTANTS } from '../../kernel/constants.ts';
 import {
   assertInteger,
   assertType,
@@ -26,7 +26,7 @@ import {
 import type { Caller, Steps } from './steps.ts';
 
 const { COPYFILE_EXCL, COPYFILE_FICLONE_FORCE, O_CREAT, O_EXCL, O_RDONLY, O_RDWR, O_WRONLY } =
-  constants;
+  FS_CONSTANTS;
 
 /** Node reads and writes whole files in parts of this size. */
 const CHUNK_BYTES = 512 * 1024;

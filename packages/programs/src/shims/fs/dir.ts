@@ -1,5 +1,5 @@
 /** `fs.Dir`: an open folder, with the entries that it had when it was opened. */
-import { constants } from 'node:fs';
+import { FS_CONSTANTS } from '../../kernel/constants.ts';
 import { assertInteger, assertType, codedError } from '../../kernel/errors.ts';
 import { codeOf, fileError } from '../../kernel/files/errors.ts';
 import type { ThreadHost } from '../thread-host.ts';
@@ -122,7 +122,7 @@ export function* opendir({ host }: Caller, folder: unknown, given?: unknown): St
     const entries = (yield* listed(host, path, options, false)).map((entry) =>
       direntOf(encoded(entry.name, options), entry.kind, entry.folder),
     );
-    const fd = host.files.descriptors.open(path, constants.O_DIRECTORY, 0, host);
+    const fd = host.files.descriptors.open(path, FS_CONSTANTS.O_DIRECTORY, 0, host);
     return new Dir(host, path, fd, entries);
   } catch (error) {
     throw fileError(codeOf(error), 'opendir', path);

@@ -1,5 +1,5 @@
 /** The functions of `fs` that read and change the metadata of files. */
-import { constants } from 'node:fs';
+import { FS_CONSTANTS } from '../../kernel/constants.ts';
 import { assertInteger } from '../../kernel/errors.ts';
 import { codeOf, fileError } from '../../kernel/files/errors.ts';
 import type { Inode } from '../../kernel/files/inode.ts';
@@ -85,7 +85,7 @@ export function* access({ host }: Caller, given: unknown, how?: unknown): Steps 
   const [path, bits] = [pathOf(given), modeBitsOf(how)];
   yield 'read';
   const { kind, mode } = host.files.paths.get(path, 'access');
-  const isDenied = bits & constants.X_OK && kind !== 'folder' && (mode & 0o111) === 0;
+  const isDenied = bits & FS_CONSTANTS.X_OK && kind !== 'folder' && (mode & 0o111) === 0;
   if (isDenied) throw fileError('EACCES', 'access', path);
 }
 

@@ -1,10 +1,10 @@
 /** File metadata for programs: `fs.Stats` and `fs.Dirent`. */
-import { constants } from 'node:fs';
 import { versions } from 'node:process';
+import { FS_CONSTANTS } from '../../kernel/constants.ts';
 import type { Inode, Kind } from '../../kernel/files/inode.ts';
 import type { Options } from './arguments.ts';
 
-const { S_IFBLK, S_IFCHR, S_IFDIR, S_IFIFO, S_IFLNK, S_IFMT, S_IFREG, S_IFSOCK } = constants;
+const { S_IFBLK, S_IFCHR, S_IFDIR, S_IFIFO, S_IFLNK, S_IFMT, S_IFREG, S_IFSOCK } = FS_CONSTANTS;
 const TYPES = { file: S_IFREG, folder: S_IFDIR, link: S_IFLNK, device: S_IFCHR, socket: S_IFSOCK };
 const TYPE = Symbol('type');
 

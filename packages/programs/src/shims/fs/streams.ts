@@ -5,7 +5,7 @@
 import realFs from 'node:fs';
 import { Readable, Writable } from 'node:stream';
 import { codedError } from '../../kernel/errors.ts';
-import { optionsOf } from './arguments.ts';
+import { optionsOf, withoutUrl } from './arguments.ts';
 import { FileHandle, HOLD } from './file-handle.ts';
 import type { Callback } from './steps.ts';
 
@@ -40,7 +40,7 @@ export function streamClassOf(name: 'ReadStream' | 'WriteStream', fs: object): S
     const options = optionsOf(given);
     const { fd } = options;
     if (!(fd instanceof FileHandle)) {
-      return Reflect.apply(Real, this, [path, { ...options, fs: options.fs || fs }]);
+      return Reflect.apply(Real, this, [withoutUrl(path), { ...options, fs: options.fs || fs }]);
     }
 
     if (options.fs) {

@@ -97,6 +97,9 @@ let isInstalled = false;
 
 /** Outside of programs, everything that this replaces behaves as before. */
 function install(): void {
+  // Node 22 has raised this default on every platform but Windows.
+  if (process.platform === 'win32' && Number.parseInt(process.versions.node, 10) >= 22)
+    setDefaultHighWaterMark(false, 64 * 1024);
   isInstalled = true;
   // The traps would otherwise be set and removed around each step, over the accessors.
   setTraps();
