@@ -8,7 +8,9 @@ const below = (count) => Math.floor(Math.random() * count);
 async function call(method, key, body) {
   const url = `http://node-${1 + below(3)}/${key}`;
   const response = await new Promise((resolve, reject) => {
-    request(url, { method, signal: AbortSignal.timeout(1000) }, resolve).on('error', reject).end(body);
+    request(url, { method, signal: AbortSignal.timeout(1000) }, resolve)
+      .on('error', reject)
+      .end(body);
   });
   const { outcome, code = outcome, value } = await json(response);
   if (response.statusCode === 200) return value;

@@ -9,7 +9,12 @@ import { Transport } from './transport.js';
 const MAX_VALUE_BYTES = 1 << 20;
 const STATUS = { committed: 200, ready: 200, rejected: 503, superseded: 503, unknown: 504 };
 
-const { PEERS = '127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003', LISTEN = '127.0.0.1', DATA, RAFT = '{}' } = process.env;
+const {
+  PEERS = '127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003',
+  LISTEN = '127.0.0.1',
+  DATA,
+  RAFT = '{}',
+} = process.env;
 const peers = PEERS.split(',').map((address) => address.split(':'));
 const addresses = new Map(peers.map(([host, port], at) => [at + 1, { host, port: Number(port) }]));
 const id = Number(process.argv[2] ?? peers.findIndex(([host]) => host === hostname()) + 1);
@@ -17,9 +22,20 @@ if (!addresses.has(id)) stop(`Give an id from 1 to ${addresses.size}: node main.
 
 const storage = new Storage(DATA ?? `data-${id}`);
 const transport = new Transport(addresses);
-const options = { id, voters: [...addresses.keys()], config: { forwardProposals: true, ...JSON.parse(RAFT) } };
-const member = new Member({ ...options, storage, transport, ...(await storage.open().catch(stop)) });
-transport.listen({ host: LISTEN, port: addresses.get(id).port }, (rpc) => member.step({ type: 'Receive', rpc }));
+const options = {
+  id,
+  voters: [...addresses.keys()],
+  config: { forwardProposals: true, ...JSON.parse(RAFT) },
+};
+const member = new Member({
+  ...options,
+  storage,
+  transport,
+  ...(await storage.open().catch(stop)),
+});
+transport.listen({ host: LISTEN, port: addresses.get(id).port }, (rpc) =>
+  member.step({ type: 'Receive', rpc }),
+);
 
 async function answer(request, response) {
   const { method, url: key, headers } = request;
@@ -29,4 +45,6 @@ async function answer(request, response) {
   response.writeHead(STATUS[result.outcome]).end(`${JSON.stringify(result)}\n`);
 }
 
-createServer((request, response) => answer(request, response).catch(() => response.destroy())).listen(Number(process.env.PORT ?? 8000 + id), LISTEN);
+createServer((request, response) =>
+  answer(request, response).catch(() => response.destroy()),
+).listen(Number(process.env.PORT ?? 8000 + id), LISTEN);

@@ -10,7 +10,7 @@ import { type ConnectionMetrics, connectionLimit } from '../net/connection-limit
 import type { NodeEnvironment } from '../node-environment.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { Problems } from '../runtime/problems.ts';
-import { watchHeadroom } from '../storage/headroom.ts';
+import { watchHeadroom } from './headroom.ts';
 import { describeBuiltInSize } from './tables.ts';
 
 /** Free space on the volume of the data directory. */

@@ -94,7 +94,7 @@ test('a missing majority is a failure, with the line that starts a local member 
       start: ['--data', 'd2'],
     },
   ];
-  claimDirectory(file('.'), '');
-  writeClusterFile({ version: 1, cluster: 'seedraft', pid: process.pid, members }, file('.'));
+  await claimDirectory(file('.'), '');
+  await writeClusterFile({ version: 1, cluster: 'seedraft', pid: process.pid, members }, file('.'));
   expect(await text('status', 1)).toMatch(/ n2 +no answer .* serve --data d2/s);
 });
