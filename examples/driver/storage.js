@@ -77,7 +77,7 @@ export class Storage {
 
   async #rewrite(stored) {
     await this.#log?.close();
-    await this.#replace('log', encodeWrites([{ ...stored, truncateFrom: 0 }]));
+    await this.#replace('log', encodeWrites([stored]));
     this.#log = await open(this.#path('log'), 'a');
     const kept = stored.snapshot && fileOf(stored.snapshot);
     for (const name of await readdir(this.#folder))

@@ -53,7 +53,13 @@ const INPUTS = [
     Applied: { index: 0 },
     PeerDown: { id: 2 },
     TransferLeadership: { target: 0 },
-    ChangeMembership: { changes: [] },
+    ChangeMembership: {
+      changes: [
+        { type: 'add', member: newMember(4, 'learner') },
+        { type: 'remove', id: 3 },
+      ],
+      mode: 'joint',
+    },
     SnapshotStored: { snapshotId: 's', offset: 0, complete: false, stored: snapshot },
     SnapshotUnavailable: { snapshotId: 's' },
     Compact: { snapshot: { ...snapshot, lastIncludedIndex: 0 }, keep: 0 },
@@ -104,6 +110,11 @@ test('a stored state with any value of another type is refused', () => {
   for (const [path, wrong] of distortions(stored))
     expect(() => create(wrong), path).toThrow(EXPLAINED);
   expect(create(stored).log.lastIndex).toBe(5);
+});
+
+test('a storage with a snapshot that is still arriving is valid', () => {
+  expect(create({ hardState, entries: [], incoming: { snapshot } }).currentTerm).toBe(1);
+  expect(create({ hardState, entries: [entry(1)], incoming: snapshot }).log.lastIndex).toBe(1);
 });
 
 test.each([

@@ -35,6 +35,12 @@ const MISTAKES = [
     1,
     ['transport.js', 'onMessage(rpc);', 'onMessage(JSON.parse(JSON.stringify(rpc)));'],
   ],
+  [
+    'clock',
+    /Receive without the time/,
+    1,
+    [MEMBER, 'this.raft.step(', 'this.raft.step(this.#inbox[0].rpc ? this.#inbox[0] : '],
+  ],
   ['clock', /since the date can jump/, 1, [MEMBER, 'performance.now()', 'Date.now()']],
   [
     'transport',
@@ -72,6 +78,12 @@ const MISTAKES = [
     [STORAGE, 'push(persist)', 'push({ ...persist, truncateFrom: 0 })'],
   ],
   ['restart', /started twice with the seed 7/, 1, [MEMBER, 'stored, at', 'stored, seed: 7, at']],
+  [
+    'snapshot',
+    /do not match its checksum/,
+    1,
+    [MEMBER, 'rpc.offset, rpc.offset + rpc.length', '0, rpc.length'],
+  ],
   ['snapshot', /in place of 32 bytes/, 1, [MEMBER, 'rpc.offset + rpc.length', 'rpc.length']],
   [
     'failure',
@@ -116,7 +128,7 @@ test.each(MISTAKES)('DRIVER.%s: %s', async (duty, sentence, first, edit) => {
   ]);
 });
 
-test("changes of members pass, and Raft's rules check them", async () => {
+test("changes of members and further keys pass, and Raft's rules check them", async () => {
   const changing = `setInterval(() => member.request((id) => {
     const third = member.raft.configuration.members.find((one) => one.id === 3);
     const change = third ? { type: third.role === 'voter' ? 'demote' : 'promote', id: 3 } : { type: 'add', member: newMember(3, 'learner') };
@@ -124,6 +136,8 @@ test("changes of members pass, and Raft's rules check them", async () => {
   }), 300);
   import { newMember } from 'seedraft/core';`;
   const config = await configOf(
+    [MEMBER, 'checksum: crc32c(bytes)', "checksum: crc32c(bytes), file: 'a'"],
+    [STORAGE, 'return stored;', 'for (const one of stored.entries) one.row = 1; return stored;'],
     ['main.js', '[...addresses.keys()]', 'id === 3 ? [] : [1, 2]'],
     ['main.js', 'async function answer', `${changing} async function answer`],
   );
@@ -147,6 +161,17 @@ test('a second core in each process needs the name of its group', async () => {
     "raft: ({ machine, position }) => (position ? machine : 'all')",
   ];
   expect(simulate(await configOf(edit, named), CALM, 1).verdict).toBe('pass');
+});
+
+test('a core that replaces a failed one stays in its group', async () => {
+  const failing = `import { Raft } from 'seedraft/core';
+    const first = Raft.create({ ...options, at: 0 });
+    first.step({ type: 'PersistFailed', at: 0, seq: 1, code: 'EIO' });`;
+  const config = await configOf(
+    ['main.js', 'const member =', `${failing} const member =`],
+    [CONFIG, 'raft: true', 'raft: ({ machine, position }) => position && machine'],
+  );
+  expect(simulate(config, CALM, 1).sentence).toBe(null);
 });
 
 test('programs without a core are no pass', async () => {

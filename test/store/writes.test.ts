@@ -92,16 +92,42 @@ test('a repair lasts until the log has reached its index', () => {
   file.push(encodeWrites([{ ...empty, entries: [entry] }]));
   expect(decodeWrites(Buffer.concat(file)).stored.repairUntil).toBe(0);
   expect(Buffer.from(file[2]).toString('hex')).toMatchInlineSnapshot(
-    `"5d0140000000001aeaf02e7fb6d6aab6018900000060010000008183000081860101014000f6"`,
+    `"d75352570000001afcd24a90b6d6aab6018900000060010000008183000081860101014000f6"`,
   );
   expect(() => encodeWrites(empty)).toThrow('a list of writes');
   expect(() => decodeWrites(String(file[0]))).toThrow('bytes');
+});
+
+const command = (fields) => ({
+  hardState: { term: 1, votedFor: 0 },
+  entries: [
+    { index: 1, term: 1, kind: 'command', data: Uint8Array.of(1), configuration: null, ...fields },
+  ],
+});
+
+test('what could not be read back is not written', () => {
+  expect(() => encodeWrites([command({ data: 'x' })])).toThrow('must be a Uint8Array');
+  expect(() => encodeWrites([command({ checksum: -5 })])).toThrow('>>> 0');
+});
+
+test('a file of another format is not taken for an empty one', () => {
+  for (const text of ['{"term":3}', '\0\0\0\x02{}', 'SQLite format 3'])
+    expect(() => decodeWrites(Buffer.from(text))).toThrow('no result of encodeWrites');
+  expect(decodeWrites(Buffer.alloc(40)).length).toBe(0);
+});
+
+test('a record is torn, and not damaged, although its command holds a record', () => {
+  const file = encodeWrites([command({ data: encodeWrites([command()]) })]);
+  for (let end = 0; end < file.length; end += 1)
+    expect(decodeWrites(file.subarray(0, end)).length).toBe(0);
 });
 
 test('messages survive any split of their stream, and other bytes are refused', () => {
   const message = { type: 'ReadIndex', from: 1, to: 2, term: 3, id: 4 };
   const bytes = encodeMessage(message);
   expect(decodeMessage(bytes)).toEqual(message);
+  expect(decodeMessage(Uint8Array.from(bytes).buffer)).toEqual(message);
+  expect(() => decodeMessage('{}')).toThrow('not text');
   const decoder = new MessageDecoder();
   expect([...bytes, ...bytes].flatMap((byte) => decoder.push(Uint8Array.of(byte)))).toEqual([
     message,

@@ -32,6 +32,7 @@ const CONFIGS = {
       sometimes: {},
       replace: {},
       races: {},
+      raft: true,
       addons: [],
     },
   ],

@@ -39,3 +39,5 @@ export { completeOptions } from './create.ts';
 export { digestOf } from './digest.ts';
 /** @internal */
 export { entrySize } from './log.ts';
+/** @internal */
+export { validateRecovered } from './validate-stored.ts';

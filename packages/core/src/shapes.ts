@@ -81,7 +81,7 @@ function expectConfiguration(configuration: Configuration): void {
   expectNumber(highestId, 'configuration.highestId');
 }
 
-function expectMember(member: Configuration['members'][number]): void {
+export function expectMember(member: Configuration['members'][number]): void {
   expectObject(member, 'A member');
   expectNumber(member.id, "A member's id");
   expectOneOf(member.role, "A member's role", ROLES);

@@ -3,12 +3,13 @@
  * makes sense is for the rules to decide. Each field is named in the code and not in a table, since
  * a lookup by a varying key would slow every step.
  */
-import type { Message, PeerMessage, Proposal } from './message.ts';
+import type { ChangeMembership, Message, PeerMessage, Proposal } from './message.ts';
 import {
   expectBytes,
   expectEntries,
   expectFlag,
   expectList,
+  expectMember,
   expectNumber,
   expectObject,
   expectOneOf,
@@ -16,6 +17,8 @@ import {
   expectText,
 } from './shapes.ts';
 
+const CHANGES = ['add', 'promote', 'demote', 'remove', 'update'];
+const MODES = ['single', 'joint', 'explicit'];
 const OUTCOMES = ['committed', 'rejected', 'superseded', 'unknown'];
 
 /** Throws TypeError. */
@@ -40,8 +43,7 @@ export function validateInput(message: Message): void {
         throw new TypeError("Tick needs the time: { type: 'Tick', at }");
       break;
     case 'ChangeMembership':
-      expectList(message.changes, 'changes');
-      for (const change of message.changes) expectObject(change, 'A change');
+      validateChanges(message);
       break;
     case 'TransferLeadership':
       expectNumber(message.target, 'The target of TransferLeadership');
@@ -74,6 +76,18 @@ export function validateInput(message: Message): void {
         `${(message as Message).type} is not an input of step. Wrap a message from a peer: { type: 'Receive', at, rpc }`,
       );
   }
+}
+
+function validateChanges({ changes, mode }: ChangeMembership): void {
+  expectList(changes, 'changes');
+  for (const change of changes) {
+    expectObject(change, 'A change');
+    expectOneOf(change.type, "A change's type", CHANGES);
+    if (change.type === 'add' || change.type === 'update') expectMember(change.member);
+    else expectNumber(change.id, "A change's id");
+  }
+  // The empty change leaves a joint configuration, whatever the mode.
+  if (changes.length > 0) expectOneOf(mode, 'The mode of ChangeMembership', MODES);
 }
 
 function validateProposals(proposals: readonly Proposal[]): void {

@@ -34,18 +34,25 @@ export function validateStoredKeys(stored: object): void {
 
   for (const [part, misspelt, isIt] of PARTS) {
     if (Reflect.get(stored, part) !== undefined) continue;
+    // Beside a whole log, the metadata under another key belongs to a transfer in progress.
+    if (part === 'snapshot' && (stored as Recovered).entries?.[0]?.index === 1) continue;
     for (const [key, value] of Object.entries(stored)) {
-      const isNested = has(value, part) && isIt(value[part]);
+      const isNested = part !== 'snapshot' && has(value, part) && isIt(value[part]);
       if (!value || !(misspelt.test(key) || isIt(value) || isNested)) continue;
       throw new TypeError(
-        `stored has ${key} but no ${part}, so the member would forget it. Pass { hardState: { term, votedFor }, entries, snapshot, repairUntil }.`,
+        `stored has ${key} but no ${part}, so the member would forget it. Pass { hardState: { term, votedFor }, entries, snapshot, repairUntil }, with null for no snapshot.`,
       );
     }
   }
 }
 
 /** Throws TypeError if a part has the wrong type. */
-export function validateRecovered({ hardState, entries, snapshot, repairUntil }: Recovered): void {
+export function validateRecovered({
+  hardState,
+  entries,
+  snapshot,
+  repairUntil,
+}: Omit<Recovered, 'configuration' | 'applied'>): void {
   expectObject(hardState, 'hardState');
   expectNumber(hardState.term, 'hardState.term');
   expectNumber(hardState.votedFor, 'hardState.votedFor, which is 0 for nobody,');

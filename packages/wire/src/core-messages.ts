@@ -12,8 +12,8 @@ export function encodeMessage(message: PeerMessage): Uint8Array {
  * Decodes the bytes of exactly one message.
  * @throws TypeError if they are damaged, or are something else.
  */
-export function decodeMessage(bytes: Uint8Array): PeerMessage {
-  return messageOf(decodePeer(bytes, Infinity));
+export function decodeMessage(bytes: Uint8Array | ArrayBuffer): PeerMessage {
+  return messageOf(decodePeer(viewOf(bytes), Infinity));
 }
 
 /** Decodes the messages of one stream, such as a TCP connection. */
@@ -29,8 +29,8 @@ export class MessageDecoder {
    * Returns the messages that this chunk completes. The chunk may be reused afterwards.
    * @throws TypeError if the stream is damaged. Close the connection then.
    */
-  push(chunk: Uint8Array): PeerMessage[] {
-    const { frames, error } = this.#frames.push(chunk);
+  push(chunk: Uint8Array | ArrayBuffer): PeerMessage[] {
+    const { frames, error } = this.#frames.push(viewOf(chunk));
     if (error !== null) throw notAMessage(error.reason);
     return frames.map((frame) => messageOf(readPeerFrame(frame)));
   }
@@ -38,6 +38,13 @@ export class MessageDecoder {
 
 const notAMessage = (reason: string): TypeError =>
   new TypeError(`These bytes are no result of encodeMessage: ${reason}.`);
+
+/** A WebSocket delivers an ArrayBuffer. */
+function viewOf(bytes: Uint8Array | ArrayBuffer): Uint8Array {
+  if (bytes?.byteLength === undefined)
+    throw new TypeError('A message must be a Uint8Array or an ArrayBuffer, not text or a Blob.');
+  return ArrayBuffer.isView(bytes) ? bytes : new Uint8Array(bytes);
+}
 
 function messageOf(decoded: PeerDecoded): PeerMessage {
   if (!decoded.ok) throw notAMessage(decoded.reason);

@@ -34,6 +34,7 @@ interface Driven {
   readonly host: Host;
   /** The start of the host's program that has created this core. */
   readonly boots: number;
+  readonly position: number;
 }
 
 export class Drivers {
@@ -94,7 +95,9 @@ export class Drivers {
     if (id > MAX_ID)
       throw new UserMistake(`${host.name} has the id ${id}: simulate ids up to ${MAX_ID}`);
     const earlier = [...this.#cores.values()].filter((one) => one.host === host);
-    const group = this.#groupOf(host, id, earlier.length);
+    const failed = earlier.find(({ member }) => member.id === id && member.hasFailed);
+    const position = failed?.position ?? new Set(earlier.map((one) => one.position)).size;
+    const group = this.#groupOf(host, id, position);
     const owner = group.members.get(id)?.name ?? host.name;
     if (owner !== host.name)
       throw new Violation(
@@ -106,7 +109,7 @@ export class Drivers {
     const isSecond = earlier.some((one) => one.member === group.members.get(id));
     const boot = (): DrivenMember => group.onBoot(host.name, raft, options, seed);
     const member = isSecond ? withHintAtGroups(boot) : boot();
-    this.#cores.set(raft, { group, member, host, boots: host.boots });
+    this.#cores.set(raft, { group, member, host, boots: host.boots, position });
     if (earlier.length > 0) return;
     host.driven = member;
     host.readRaft = () => this.#withHostIds(member.raft!, group);

@@ -1,35 +1,58 @@
 /**
- * The log file of a user's own driver of the core. It holds our store's group records, each inside
- * a frame of the wire protocol, which gives it a length.
+ * The log file of a user's own driver of the core. It holds our store's group records, each behind
+ * a header: a magic number, the record's length, and a CRC32C of both, all big-endian.
  */
-import type { Entry, Persist, Stored } from 'seedraft/core';
-import { decodeFrame, encodeFrame, HEADER_BYTES, MAGIC } from 'seedraft/wire';
+import { crc32c } from 'seedraft/codec';
+import { type Entry, type Persist, type Stored, validateRecovered } from 'seedraft/core';
 import { decodeGroup, encodeGroup, type Group, type Step } from './group.ts';
 import { groupKey } from './keys.ts';
-import { openRecord } from './record.ts';
+import { type Opened, openRecord } from './record.ts';
 
-/** No connection carries this kind of frame. */
-const KIND = 64;
-const [KIND_OFFSET, LENGTH_OFFSET] = [2, 4];
+const MAGIC = [0xd7, 0x53, 0x52, 0x57] as const;
+const [LENGTH_OFFSET, CHECKSUM_OFFSET, HEADER_BYTES] = [4, 8, 12];
 /** These fields chain the records of our store, whereas a file keeps them in order by itself. */
 const UNCHAINED = { seq: 0, previous: { hi: 0, lo: 0 }, incarnation: '', lastIndex: 0 };
 
-/** Encodes the writes of one sync as one record, which a crash leaves either whole or absent. */
-export function encodeWrites(writes: readonly Omit<Persist, 'seq'>[]): Uint8Array {
+type Write = Pick<Persist, 'hardState' | 'entries'> & Partial<Persist>;
+
+/**
+ * Encodes the writes of one sync as one record, which a crash leaves either whole or absent.
+ * @throws TypeError if `decodeWrites` would not return the same.
+ */
+export function encodeWrites(writes: readonly Write[]): Uint8Array {
   if (!(writes?.length > 0)) throw new TypeError('Give a list of writes: encodeWrites([persist])');
-  const steps = writes.flatMap(({ snapshot, truncateFrom, entries }): Step[] => [
-    ...(snapshot ? [{ kind: 'install', snapshot } as const] : []),
-    { kind: 'append', truncateFrom, entries },
-  ]);
+  const steps = writes.flatMap(stepsOf);
   const { hardState } = writes.at(-1)!;
   const repairUntil = writes.findLast((one) => one.repairUntil)?.repairUntil ?? 0;
-  return encodeFrame(KIND, encodeGroup({ ...UNCHAINED, hardState, repairUntil, steps }).value);
+  const record = encodeGroup({ ...UNCHAINED, hardState, repairUntil, steps }).value;
+  if (groupOf(open(record)) === null)
+    throw new TypeError(
+      'Terms, indexes, sizes and checksums must be integers from 0. Convert a signed checksum with >>> 0.',
+    );
+
+  const bytes = new Uint8Array(HEADER_BYTES + record.length);
+  const header = new DataView(bytes.buffer);
+  bytes.set(MAGIC);
+  header.setUint32(LENGTH_OFFSET, record.length);
+  header.setUint32(CHECKSUM_OFFSET, crc32c(bytes.subarray(0, CHECKSUM_OFFSET)));
+  bytes.set(record, HEADER_BYTES);
+  return bytes;
+}
+
+const withChecksum = <T extends { readonly checksum: number }>(one: T): T =>
+  one.checksum === undefined ? { ...one, checksum: 0 } : one;
+
+function stepsOf(write: Write): Step[] {
+  const { hardState, entries, snapshot = null, truncateFrom = 0, repairUntil = 0 } = write;
+  validateRecovered({ hardState, entries, snapshot, repairUntil });
+  const append: Step = { kind: 'append', truncateFrom, entries: entries.map(withChecksum) };
+  return snapshot ? [{ kind: 'install', snapshot: withChecksum(snapshot) }, append] : [append];
 }
 
 /**
  * Returns the sum of the records in `bytes`, for `Raft.create`. A last record that a crash has torn
  * is left out, and begins at `length`.
- * @throws TypeError if a record before the last is damaged, or if a later version has written one.
+ * @throws TypeError if a record before the last is damaged, or if the file has another format.
  */
 export function decodeWrites(bytes: Uint8Array): {
   readonly stored: Required<Stored>;
@@ -44,9 +67,17 @@ export function decodeWrites(bytes: Uint8Array): {
     repairUntil: 0,
   };
   let length = 0;
-  for (let record = recordAt(bytes, 0); record !== null; record = recordAt(bytes, length)) {
-    add(stored, groupOf(record, length));
-    length += HEADER_BYTES + record.length;
+  for (let end = endOfRecord(bytes, 0); end !== null; end = endOfRecord(bytes, length)) {
+    // The entries are views of this copy, so the caller may reuse its buffer.
+    const opened = open(new Uint8Array(bytes.subarray(length + HEADER_BYTES, end)));
+    if (opened.status === 'damaged') break;
+    const group = groupOf(opened);
+    if (group === null)
+      throw new TypeError(
+        `The record at byte ${length} has another format: use the version that wrote it.`,
+      );
+    add(stored, group);
+    length = end;
   }
   assertTornTail(bytes, length);
   return { stored, length };
@@ -72,28 +103,34 @@ function add(sum: Sum, { hardState, repairUntil, steps }: Group): void {
   if (lastIndex >= sum.repairUntil) sum.repairUntil = 0;
 }
 
-function recordAt(bytes: Uint8Array, at: number): Uint8Array | null {
-  if (at + HEADER_BYTES > bytes.length || bytes[at + KIND_OFFSET] !== KIND) return null;
-  const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(at + LENGTH_OFFSET);
-  const frame = decodeFrame(bytes.subarray(at, at + HEADER_BYTES + length), Infinity);
-  return frame.ok ? frame.payload : null;
+/** Returns where the record at `at` ends, or null if no intact header is there. */
+function endOfRecord(bytes: Uint8Array, at: number): number | null {
+  if (at + HEADER_BYTES > bytes.length || bytes[at] !== MAGIC[0]) return null;
+  const header = new DataView(bytes.buffer, bytes.byteOffset + at);
+  const checksum = crc32c(bytes.subarray(at, at + CHECKSUM_OFFSET));
+  if (checksum !== header.getUint32(CHECKSUM_OFFSET)) return null;
+  return at + HEADER_BYTES + header.getUint32(LENGTH_OFFSET);
 }
 
-function groupOf(record: Uint8Array, at: number): Group {
-  const opened = openRecord(groupKey(UNCHAINED.seq), record);
-  const group = opened.status === 'intact' ? decodeGroup(opened.body) : null;
-  if (group !== null) return group;
-  throw new TypeError(
-    `The record at byte ${at} has another format: use the version that wrote it.`,
-  );
-}
+const open = (record: Uint8Array): Opened => openRecord(groupKey(UNCHAINED.seq), record);
 
-/** A record is synced before the next one begins, so only the last can be torn. */
+const groupOf = (opened: Opened): Group | null =>
+  opened.status === 'intact' ? decodeGroup(opened.body) : null;
+
+/**
+ * A record is synced before the next one begins, so only the last can be torn. The search skips its
+ * body, where a user's command may look like a record.
+ */
 function assertTornTail(bytes: Uint8Array, from: number): void {
-  for (let at = bytes.indexOf(MAGIC, from); at !== -1; at = bytes.indexOf(MAGIC, at + 1)) {
-    if (recordAt(bytes, at) === null) continue;
+  for (let at = endOfRecord(bytes, from) ?? from; at < bytes.length; at += 1) {
+    if (endOfRecord(bytes, at) === null) continue;
     throw new TypeError(
       `The record at byte ${from} is damaged, and others follow it. This member may have lost a vote: remove it, and add one with a new id.`,
     );
   }
+  // The part of a file that a crash has left unwritten reads as zeros.
+  if (MAGIC.some((byte, at) => bytes[at] && bytes[at] !== byte))
+    throw new TypeError(
+      'This file is damaged, or is no result of encodeWrites. To convert another format, read it with the code that wrote it and store encodeWrites([stored]).',
+    );
 }

@@ -58,6 +58,12 @@ export class DrivenMember implements MemberView {
 
   /** Throws a Violation if the input claims what cannot be true. */
   noteInput(message: Message): void {
+    // These two reset timeouts and check leases, which a stale time would get wrong.
+    if (message.at === undefined && (message.type === 'Receive' || message.type === 'Read'))
+      throw violated(
+        'DRIVER.clock',
+        msg`${this} stepped ${message.type} without the time. Add at: performance.now()`,
+      );
     if (message.at < this.#at)
       throw violated(
         'DRIVER.clock',

@@ -12,6 +12,8 @@ export class SentMessages {
   readonly #sent = new Map<string, object[]>();
   /** The checksum of each part of a snapshot, as it first arrived anywhere. */
   readonly #chunks = new Map<string, number>();
+  /** The checksum of a snapshot up to the end of each part. */
+  readonly #prefixes = new Map<string, number>();
 
   add(message: PeerMessage): void {
     const earlier = this.#sent.get(keyOf(message)) ?? [];
@@ -32,7 +34,21 @@ export class SentMessages {
         msg`${receiver} received a message ${type} of term ${ref.term(term)} that member ${from} has not sent${closest}`,
       );
     }
-    if (message.type === 'InstallSnapshot') this.#checkChunk(receiver, message);
+    if (message.type !== 'InstallSnapshot') return;
+    this.#checkChunk(receiver, message);
+    this.#checkWhole(receiver, message);
+  }
+
+  #checkWhole(receiver: DrivenMember, { snapshot, offset, length, data }: InstallSnapshot): void {
+    const before = offset === 0 ? 0 : this.#prefixes.get(`${snapshot.id} ${offset}`);
+    if (before === undefined || !snapshot.checksum) return;
+    const [end, checksum] = [offset + length, crc32c(data!, before)];
+    this.#prefixes.set(`${snapshot.id} ${end}`, checksum);
+    if (end < snapshot.size || checksum === snapshot.checksum) return;
+    throw violated(
+      'DRIVER.snapshot',
+      msg`${receiver} received parts of the snapshot ${snapshot.id} that do not match its checksum. Send the bytes from offset to offset + length, and set checksum to 0 or to crc32c(bytes) of 'seedraft/codec'`,
+    );
   }
 
   #checkChunk(
@@ -63,6 +79,25 @@ function withoutFilledIn(message: PeerMessage): object {
 }
 
 /**
+ * The fields of entries, snapshots, configurations and members, which are known by their first. A
+ * driver may give these objects further keys, which an encoding need not keep.
+ */
+const FIELDS = [
+  ['kind', 'index', 'term', 'data', 'checksum', 'configuration'],
+  [
+    'lastIncludedIndex',
+    'lastIncludedTerm',
+    'id',
+    'configuration',
+    'configurationIndex',
+    'size',
+    'checksum',
+  ],
+  ['members', 'outgoing', 'autoLeave', 'highestId'],
+  ['role', 'id', 'incarnation', 'name', 'peerAddress', 'clientAddress', 'priority', 'demoted'],
+];
+
+/**
  * Returns a path such as `.entries.0.data`, or null. An encoding may add keys, and drop empty ones.
  */
 export function firstDifference(original: unknown, copy: unknown): string | null {
@@ -71,8 +106,8 @@ export function firstDifference(original: unknown, copy: unknown): string | null
   if (ArrayBuffer.isView(original))
     return hasSameBytes(original as Uint8Array, copy as Uint8Array) ? null : '';
   if (Array.isArray(original) && original.length !== (copy as unknown[]).length) return '.length';
-  for (const [key, value] of Object.entries(original)) {
-    const below = firstDifference(value, Reflect.get(copy, key));
+  for (const key of FIELDS.find(([first]) => first! in original) ?? Object.keys(original)) {
+    const below = firstDifference(Reflect.get(original, key), Reflect.get(copy, key));
     if (below !== null) return `.${key}${below}`;
   }
   return null;
