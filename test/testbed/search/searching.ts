@@ -2,6 +2,11 @@
 import { RejectedError, testMachine } from 'seedraft';
 import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/sim';
 import { configOf, systemOf } from '../../../packages/testbed/src/config/define.ts';
+import { replay } from '../../../packages/testbed/src/machine/findings/replay.ts';
+import { shrinkSteps } from '../../../packages/testbed/src/machine/findings/shrink.ts';
+import { ALL_CHECKS } from '../../../packages/testbed/src/machine/runner/runner.ts';
+import { Session } from '../../../packages/testbed/src/machine/runner/session.ts';
+import { TableApplication } from '../../../packages/testbed/src/machine/tables/application.ts';
 
 /** `size` is the number of operations of a cluster that would take as long. */
 export function search(config, { size = 100, seed = 1 } = {}) {
@@ -18,4 +23,13 @@ export function search(config, { size = 100, seed = 1 } = {}) {
       tested,
     );
   return { ...result, diagnosis, source, test };
+}
+
+/** Shrinks calls that fail, as a search does with its own. */
+export function shrink(config, calls) {
+  const application = new TableApplication(config);
+  const { failure } = replay(new Session(application), calls, (runner, call) =>
+    runner.take(call, ALL_CHECKS),
+  );
+  return shrinkSteps(application, calls, failure);
 }

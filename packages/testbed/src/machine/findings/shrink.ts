@@ -29,16 +29,20 @@ export function shrinkSteps(
   failure: MachineFailure,
 ): readonly Step[] {
   // The first attempt checks invariants only after the last step, which is much faster. It misses a
-  // violation that a timer repairs or that the earlier version causes, so the second checks all
-  // steps.
+  // violation that a timer repairs or that the earlier version causes, and its result may break
+  // another invariant on the way. So the second checks all steps.
+  let otherFinding: readonly Step[] | undefined;
   for (const invariants of [false, true]) {
     const session = new Session(application);
     const shrunk = new Shrinker(session, steps, failure, invariants).run();
     if (shrunk === steps) continue;
-    if (replay(session, shrunk, (runner, step) => runner.take(step, ALL_CHECKS)).failure)
-      return shrunk;
+    const again = replay(session, shrunk, (runner, step) => runner.take(step, ALL_CHECKS)).failure;
+    if (again === null) continue;
+    if (kindOfFailure(again) === kindOfFailure(failure)) return shrunk;
+    otherFinding ??= shrunk;
   }
-  return steps;
+  // A search skips some checks, so its own steps may fail in another way when all are made.
+  return otherFinding ?? steps;
 }
 
 class Shrinker {
