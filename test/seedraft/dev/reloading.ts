@@ -1,0 +1,52 @@
+/** The reloads of `seedraft dev` in this process: a real member and folder, without a bundler. */
+import { ReloadableApi } from '#api/dev';
+import { decodeAnswer, encodeRequest } from '#machine';
+import { createLogger } from '#server/serve/log';
+import { nodeOptions } from '#server/serve/node-options';
+import { mergeSettings } from '#server/serve/settings';
+import { DataFolder } from '../../../packages/seedraft/src/dev/data-folder.ts';
+import { Reloader } from '../../../packages/seedraft/src/dev/reloader.ts';
+
+const logger = createLogger('dev', { 'log-level': 'error', 'log-format': 'json' }, { write() {} });
+
+/** One run of `dev --data root`. */
+export class Reloading {
+  constructor(root) {
+    const data = new DataFolder(root);
+    const flags = {
+      data: data.current,
+      bootstrap: 'true',
+      cluster: 'dev',
+      'peer-advertise': '127.0.0.1:0',
+      'http-listen': 'off',
+    };
+    const { settings, given } = mergeSettings({ flags, environment: {}, file: null });
+    const options = { ...nodeOptions(settings, given), peerListen: null, clientListen: null };
+    const api = new ReloadableApi({ access: () => 'admin', origins: [], warn() {} });
+    this.data = data;
+    this.reloader = new Reloader({ options, data, api, logger });
+  }
+
+  /** Returns the problem that the user would be shown, or null. */
+  load(machine, choice) {
+    return this.reloader.load({ create: machine }, choice);
+  }
+
+  command(name, input) {
+    return this.#ask({ type: 'Command', command: encodeRequest(name, input) });
+  }
+
+  query(name, input) {
+    return this.#ask({ type: 'Query', mode: 'stale', query: encodeRequest(name, input) });
+  }
+
+  stop() {
+    return this.reloader.stop();
+  }
+
+  async #ask(request) {
+    const reply = await this.reloader.running.gateway.ask(request);
+    if (reply.type !== 'Ok') throw new Error(JSON.stringify(reply));
+    return decodeAnswer(reply.value);
+  }
+}
