@@ -23,6 +23,35 @@ const order = added('orders', { state: 'paid' });
 const ordering = [both(order, order), trial('ok', [order])];
 const inSeconds = (seconds) => new Date(PERIOD.from + 1000 * seconds).toISOString();
 
+describe('every pair of replies, where a sequence removes a row and refuses the second request', () => {
+  const [PASS, BOTH, DATA, FAIL, HANG] = [
+    'pass',
+    'both succeed',
+    'state',
+    'server error',
+    'no answer',
+  ];
+  // The columns are the second reply, in the order of the rows.
+  const verdicts = [
+    [[BOTH, BOTH, PASS, PASS, FAIL, PASS, HANG], 'ok'],
+    [[BOTH, PASS, PASS, PASS, FAIL, PASS, HANG], 'ok:deleted'],
+    [[PASS, PASS, DATA, DATA, FAIL, PASS, HANG], 'refused'],
+    [[PASS, PASS, DATA, DATA, FAIL, PASS, HANG], 'refused:deleted'],
+    [[FAIL, FAIL, FAIL, FAIL, FAIL, FAIL, HANG], 'refused:500'],
+    [[PASS, PASS, PASS, PASS, FAIL, PASS, HANG], 'unknown'],
+    [[HANG, HANG, HANG, HANG, HANG, HANG, HANG], 'hung'],
+  ];
+  const changes = [removed('t', { a: 1 })];
+  const sequences = [trial('ok refused', changes), trial('ok', changes)];
+  test.each(
+    verdicts.flatMap(([row, first]) =>
+      verdicts.map(([, second], at) => [`${first} ${second}`, row[at]]),
+    ),
+  )('%s: %s', (replies, verdict) => {
+    expect(judge(trial(replies, changes), sequences, () => false)?.cause ?? PASS).toBe(verdict);
+  });
+});
+
 describe('nothing breaks down', () => {
   const timedOut = (micros) => {
     const lost = trial('ok unknown', [order]);
@@ -33,9 +62,7 @@ describe('nothing breaks down', () => {
   const failed = trial('ok refused:500', [order]);
   table([
     ['a crash', ordering, { ...both(), crash: 'shop exits' }, 'crash'],
-    ['a hang', ordering, trial('ok hung', [order]), 'no answer'],
-    ['a server error', ordering, failed, 'server error'],
-    ['one that a sequence gets too', [failed], failed, 'pass'],
+    ['a server error that a sequence gets too', [failed], failed, 'pass'],
     [
       'one with another cause',
       [failed],
@@ -55,10 +82,7 @@ describe('only one request succeeds', () => {
   const deletions = (...changes) => trial('ok:deleted ok:deleted', changes);
   table([
     ['a token that is marked as used', once(used), both(used), 'both succeed'],
-    ['a token that is deleted', once(gone), both(gone), 'both succeed'],
     ['a token that is cleared', once(set('x', null)), both(set('x', null)), 'both succeed'],
-    ['the other request may win', once(used), trial('refused ok', [used]), 'pass'],
-    ['two plain deletions', once(gone), deletions(gone), 'pass'],
     ['deletions that do more', once(gone), deletions(gone, order), 'both succeed orders'],
     [
       'two winners by their bodies',
