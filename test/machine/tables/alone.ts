@@ -7,7 +7,12 @@ export const START = Date.UTC(2030, 0);
 export class Disk {
   cacheBytes = 4000;
   rows = new Map();
-  get = (name) => this.rows.get(name);
+  /** A hard stop can leave the cache of a real disk half updated. */
+  isCacheDamaged = false;
+  clearCache = () => {
+    this.isCacheDamaged = false;
+  };
+  get = (name) => (this.isCacheDamaged ? undefined : this.rows.get(name));
   put = (name, value) => void this.rows.set(name, value);
   delete = (name) => void this.rows.delete(name);
 }
@@ -32,6 +37,8 @@ export class Alone {
   /** What the machine has proposed by itself. */
   proposed = [];
   isRestored = false;
+  /** Whether a hard stop strikes at the end of the next job, after its last task. */
+  stopsNextJob = false;
 
   /** Without a disk the rows are in memory. */
   constructor(definition, disk = null) {
@@ -58,7 +65,10 @@ export class Alone {
 
   inTime(action) {
     action();
-    return true;
+    if (!this.stopsNextJob) return true;
+    this.stopsNextJob = false;
+    if (this.disk !== null) this.disk.isCacheDamaged = true;
+    return false;
   }
 
   /** Starts again from the disk, or from a snapshot; with another definition, as a deployment. */

@@ -1,11 +1,12 @@
 /**
  * Proves that tables and indexes agree with a plain sorted list: within a command, over unapplied
- * entries, and through rejections, exceptions, discarded entries, restarts and restores.
+ * entries, and through rejections, exceptions, hard stops, discarded entries, restarts and
+ * restores.
  */
 import fc from 'fast-check';
-import { defineMachine, reject, table } from 'seedraft';
+import { defineBase, defineMachine, reject, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { Alone, compareKeys, Disk, handlers } from './alone.ts';
+import { Alone, anything, compareKeys, Disk, handlers } from './alone.ts';
 
 const INDEXES = {
   rank: (row) => row.rank,
@@ -23,6 +24,14 @@ function perform(rows, actions) {
     if (type === 'change')
       return structuredClone(rows.get(key) && Object.assign(rows.get(key), structuredClone(row)));
     if (type === 'label') return rows.get(key)?.labels?.push(row.tag);
+    if (type === 'extend') {
+      // The index is read before and after its tuples are changed in place.
+      for (const [, { labels }] of [...rows.by.labels.entries({})]) {
+        rows.by.labels.count({});
+        labels.find((label) => Array.isArray(label) && label.length < 3)?.push(row.tag);
+      }
+      return structuredClone([...rows.by.labels.indexKeys({})]);
+    }
     if (type === 'count') return (order === 'key' ? rows : rows.by[order]).count(range);
     if (type === 'indexKeys') return order !== 'key' && [...rows.by[order].indexKeys(range)];
     if (type === 'lookup')
@@ -33,7 +42,7 @@ function perform(rows, actions) {
   });
 }
 
-const machine = defineMachine({
+const base = defineBase({
   state: () => ({
     rows: table()
       .index('rank', INDEXES.rank)
@@ -42,13 +51,23 @@ const machine = defineMachine({
       .unique('code', INDEXES.code),
     commands: 0,
   }),
-  commands: handlers({
-    run(state, { actions, end }) {
-      const seen = [perform(state.rows, actions), state.commands++];
-      if (end === 'throw') throw new Error('thrown');
-      return end === 'reject' ? reject('NO', seen) : seen;
-    },
-  }),
+  caller: { schema: anything, fromToken() {} },
+});
+/** This guard replaces the caller with one that depends on the state. */
+const numbered = base.guard(({ commands }) => ({ caller: { id: `user ${commands}` } }));
+
+const machine = defineMachine({
+  ...base,
+  commands: {
+    run: numbered.command({
+      input: anything,
+      run(state, { actions, end }, { caller }) {
+        const seen = [perform(state.rows, actions), caller?.id, state.commands++];
+        if (end === 'throw') throw new Error('thrown');
+        return end === 'reject' ? reject('NO', seen) : seen;
+      },
+    }),
+  },
   queries: handlers({ read: ({ rows }, actions) => perform(rows, actions) }),
 });
 
@@ -122,7 +141,7 @@ class Model {
   /** Returns the result, and the model afterwards. */
   run({ actions, end }) {
     const next = this.copy();
-    const seen = [perform(next, actions), next.commands++];
+    const seen = [perform(next, actions), `user ${next.commands}`, next.commands++];
     if (end === 'throw') return [{ rejected: 'MACHINE_ERROR', details: 'Error: thrown' }, this];
     if (end === 'reject') return [{ rejected: 'NO', details: seen }, this];
     const codes = next.list.flatMap(([, { code }]) => code ?? []);
@@ -187,6 +206,7 @@ const command = fc.record(
       'take',
       'set',
       'label',
+      'extend',
       'count',
       'count',
       'indexKeys',
@@ -203,6 +223,7 @@ const step = fc.record({
   batch: fc.array(command, { minLength: 1, maxLength: 3 }),
   reads: actions('has', 'scan', 'scan', 'count', 'indexKeys', 'lookup'),
   count: fc.nat(3),
+  isStopped: sometimes(fc.constant(true)),
 });
 
 test.each(['memory', 'disk'])('tables in %s agree with a sorted list', (place) => {
@@ -211,16 +232,18 @@ test.each(['memory', 'disk'])('tables in %s agree with a sorted list', (place) =
     const alone = new Alone(machine, place === 'disk' ? new Disk() : null);
     // The applied state, and that after each unapplied entry.
     let models = [new Model()];
-    for (const { type, batch, reads, count } of steps) {
+    for (const { type, batch, reads, count, isStopped } of steps) {
       const some = Math.min(count, models.length - 1);
       if (type === 'entry') {
         let model = models.at(-1);
+        alone.stopsNextJob = isStopped === true;
         for (const [at, result] of alone.evaluate(batch.map((one) => ['run', one]))[0].entries()) {
           const [expected, next] = model.run(batch[at]);
           expect(result).toEqual(expected);
           seen.add(result.rejected);
           model = next;
         }
+        expect(alone.stopsNextJob, 'the hard stop has not struck').toBe(false);
         models.push(model);
       } else if (type === 'query')
         expect(alone.query('read', reads)).toEqual(perform(models[0], reads));
