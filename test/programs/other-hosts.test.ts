@@ -31,6 +31,7 @@ test.each([
   ['a.txt', 'a\nb\n', 'a\r\nb\r\n', false],
   ['a.txt', 'a\r\nb\r\n', 'a\nb\n', false],
   ['a.txt', 'a\nb\n', 'a\nb', true],
+  ['a.txt', 'a\n', '\ufeffa\r\n', false],
   ['a.bin', '\0\n', '\0\r\n', true],
   ['node_modules/@lib/core-linux-x64-gnu/package.json', '{}', null, false],
   ['node_modules/lib/package.json', '{}', null, true],
@@ -40,6 +41,12 @@ test.each([
   recorded.read(file);
   const here = new Project({ root: writeProject(now === null ? {} : { [name]: now }) });
   expect(here.changedSince(recorded.save())).toBe(hasChanged ? file : null);
+});
+
+test("the error of a file names the program's line", async () => {
+  const text =
+    "try { require('fs').readdirSync('none'); } catch (error) { console.log(error.stack); }";
+  expect(JSON.stringify(await inSimulator({ 'main.cjs': text }))).toContain('main.cjs:1:');
 });
 
 test.each([

@@ -94,6 +94,14 @@ test('a run folder replays in a checkout with CRLF, other permissions and furthe
 
   writeFileSync(path.join(other, 'etc/a0.txt'), 'edited');
   expect(await replay('short-seed-1')).toContain('another version of etc/a0.txt');
+
+  writeFileSync(path.join(other, 'etc/a0.txt'), files['etc/a0.txt']);
+  rmSync(path.join(other, 'page.txt'));
+  cpSync(path.join(other, 'seedraft.config.js'), path.join(other, 'named.js'));
+  expect(await replay('short-seed-1 --config named.js')).toMatch(
+    /run short --seed 1 --config named.js/,
+  );
+  expect(await replay('short-seed-1')).toContain('which had the file page.txt');
 });
 
 const released = await releasedBuild('0.2.0');

@@ -138,10 +138,11 @@ export class Project implements Image {
   }
 }
 
+const BYTE_ORDER_MARK = /^\xef\xbb\xbf/;
 const IN_PACKAGE_FOR_LINUX = /\/node_modules\/(@[^/]+\/)?[^/]*\blinux(musl)?-x64\b/;
 
 /** Like git, this takes a file with a zero byte for binary. */
 function withLf(bytes: Buffer): string {
   const text = bytes.toString('latin1');
-  return bytes.includes(0) ? text : text.replaceAll('\r\n', '\n');
+  return bytes.includes(0) ? text : text.replace(BYTE_ORDER_MARK, '').replaceAll('\r\n', '\n');
 }

@@ -118,11 +118,14 @@ function readSaved(runFolder: string): SavedProject | undefined {
   }
 }
 
-/** Returns a file that differs from the one that a run folder has saved, or null. */
+/** Names what differs from the files that a run folder has saved. Returns null if nothing does. */
 export function changedSince({ root, runFolder }: Location, recorded: string): string | null {
   const saved = readSaved(recorded);
   const here = new Project({ root, saved: runFolder === null ? undefined : readSaved(runFolder) });
-  return (saved && here.changedSince(saved))?.replace(/^\/project\//, '') ?? null;
+  const changed = saved && here.changedSince(saved);
+  if (!changed) return null;
+  const name = changed.replace(/^\/project\//, '');
+  return here.stat(changed) ? name : `the project, which had the file ${name}`;
 }
 
 export function projectOf({ root, runFolder }: Location, { configFolder }: Layout): Project {

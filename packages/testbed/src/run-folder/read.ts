@@ -5,7 +5,7 @@
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { Plan } from 'seedraft/sim';
-import { type BuildIdentity, buildIdentity } from '#support/build-identity';
+import { buildIdentity } from '#support/build-identity';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { readInput } from '#support/read-input';
@@ -50,10 +50,10 @@ type ConfigHere = Pick<Bundle, 'file' | 'hash' | 'attachments'> | null;
  */
 export function readRunFolder(folder: string, config: ConfigHere = null): RunFolder {
   const fields = readFields(folder);
-  assertSameBuild(folder, fields);
+  assertSameBuild(folder, fields, config);
   const record = verifiedRecord(folder, fields);
   assertSameConfig(folder, record, config);
-  assertSameNode(folder, record);
+  assertSameNode(folder, record, config);
   const parts = readParts(folder, record);
   useReplies(folder, record, parts.plan, config);
   return { record, ...parts };
@@ -161,7 +161,8 @@ function readFields(folder: string): RecordFields {
 }
 
 function verifiedRecord(folder: string, fields: RecordFields): RunRecord {
-  if (fields.format !== RUN_FOLDER_FORMAT) throw new UsageError(versionMismatch(folder, fields));
+  if (fields.format !== RUN_FOLDER_FORMAT)
+    throw new UsageError(versionMismatch(folder, fields, null));
   const { checksum, ...record } = fields;
   if (checksum !== checksumOf(record)) {
     throw refusal(folder, RECORD_FILE, 'does not match its own checksum: it was edited');
@@ -181,24 +182,31 @@ function describeOtherBuild({ identity }: RecordFields): string | null {
   return `another build of seedraft ${version} (code ${code}, here ${here.build})`;
 }
 
-function assertSameBuild(folder: string, record: RecordFields): void {
+function assertSameBuild(folder: string, record: RecordFields, config: ConfigHere): void {
   const here = buildIdentity();
   const { identity } = record;
   if (record.format !== RUN_FOLDER_FORMAT || textOf(identity.version) !== here.version) {
-    throw new UsageError(versionMismatch(folder, record));
+    throw new UsageError(versionMismatch(folder, record, config));
   }
 
   const other = describeOtherBuild(record);
   if (other === null) return;
-  const advice = reproductionAdvice(folder, record, textOf(identity.commit), here);
+  const advice = reproductionAdvice(folder, record, textOf(identity.commit), config);
   throw new UsageError(`${folder} was recorded by ${other}. ${advice}`);
 }
 
-function versionMismatch(folder: string, record: RecordFields): string {
+/** Returns the arguments with which a printed command selects the same config. */
+const configWords = (config: ConfigHere): string[] =>
+  config === null || /^seedraft\.config\.\w+$/.test(config.file) ? [] : ['--config', config.file];
+
+const replayCommand = (folder: string, config: ConfigHere): string =>
+  commandLine('replay', folder, ...configWords(config));
+
+function versionMismatch(folder: string, record: RecordFields, config: ConfigHere): string {
   const version = textOf(record.identity.version) ?? 'VERSION';
   return (
     `${folder} was recorded by ${describeOtherBuild(record)} (folder format ${record.format}); this is ${buildIdentity().version} ` +
-    `(format ${RUN_FOLDER_FORMAT}). Install seedraft ${version}, then replay it: ${commandLine('replay', folder)}`
+    `(format ${RUN_FOLDER_FORMAT}). Install seedraft ${version}, then replay it: ${replayCommand(folder, config)}`
   );
 }
 
@@ -217,14 +225,14 @@ function assertSameConfig(folder: string, record: RunRecord, here: ConfigHere): 
   throw new UsageError(
     `${folder} was recorded with another ${other}. ` +
       `Replay it with the recorded one: ${commandLine('replay', folder, '--config', kept)}\n` +
-      `To test the current code, ${freshRunAdvice(record)}`,
+      `To test the current code, ${freshRunAdvice(record, here)}`,
   );
 }
 
 /** Programs use much of Node itself, which differs between versions. */
-function assertSameNode(folder: string, { node }: RunRecord): void {
+function assertSameNode(folder: string, { node }: RunRecord, config: ConfigHere): void {
   if (node === undefined || node === process.version) return;
-  const command = commandLine('replay', folder).replace(/^npx /, '');
+  const command = replayCommand(folder, config).replace(/^npx /, '');
   throw new UsageError(
     `${folder} was recorded with Node ${node}, and this is ${process.version}. ` +
       `Replay it with: npx --yes --package node@${node.slice(1)} -- ${command}`,
@@ -236,21 +244,21 @@ function reproductionAdvice(
   folder: string,
   record: Fields,
   commit: string | null,
-  here: BuildIdentity,
+  config: ConfigHere,
 ): string {
-  const afresh = freshRunAdvice(record);
+  const afresh = freshRunAdvice(record, config);
   if (commit === null || commit.endsWith('+')) {
     return `It was recorded from files that were not committed: ${afresh}`;
   }
-  if (commit === here.commit)
+  if (commit === buildIdentity().commit)
     return `Both come from commit ${commit}: build again (npm run build), or ${afresh}`;
-  return `Replay it with: git checkout ${shellWord(commit)} && npm ci && npm run build && npx seedraft replay ${shellWord(folder)}`;
+  return `Replay it with: git checkout ${shellWord(commit)} && npm ci && npm run build && npx seedraft replay ${[folder, ...configWords(config)].map((word) => shellWord(word)).join(' ')}`;
 }
 
-function freshRunAdvice(record: Fields | RunRecord): string {
+function freshRunAdvice(record: Fields | RunRecord, config: ConfigHere): string {
   const source = textOf(record.source);
   const seed = textOf(record.seed);
   return source === null || seed === null
     ? 'run its scenario and seed afresh'
-    : `run its scenario and seed afresh: ${commandLine('run', source, '--seed', seed)}`;
+    : `run its scenario and seed afresh: ${commandLine('run', source, '--seed', seed, ...configWords(config))}`;
 }

@@ -21,6 +21,7 @@ import { loadYaml } from '#yaml';
 import { recordFailure } from '../report/record-run.ts';
 import { testFile as unitTestFile } from '../reporters/search.ts';
 import { ruleDefinition } from '../rules.ts';
+import { CONFIG_FILE } from '../run-folder/record.ts';
 import { parseScenario } from '../scenario-file.ts';
 
 export interface Artifacts {
@@ -40,6 +41,7 @@ export interface Origin {
 }
 
 const WIDTH = 110;
+const RECORDED_CONFIG = `// A run folder's ${CONFIG_FILE} has the recorded code. To test a fix, load your own config instead.\n`;
 
 /** Generates both files. Throws if one does not fail like `result`, which is a bug in seedraft. */
 export function artifactsOf(
@@ -67,7 +69,8 @@ export function artifactsOf(
   const read = readScenario(JSON.parse(literal));
   if (!read.ok) throw new Error('the scenario of the generated test is invalid');
   verify(testFile, read.scenario, plan, result, own);
-  return { scenario, testFile, test };
+  const isRecorded = config.endsWith(`/${CONFIG_FILE}`);
+  return { scenario, testFile, test: isRecorded ? RECORDED_CONFIG + test : test };
 }
 
 /** Returns the plan's options. A plan for the built-in system ignores the current config. */

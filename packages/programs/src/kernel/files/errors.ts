@@ -27,7 +27,11 @@ export const errnoOf = (code: Code): number => ERRORS[code][0];
 export function fileError(code: Code, syscall: string, path?: string, dest?: string): Error {
   const from = path === undefined ? '' : ` '${path}'`;
   const to = dest === undefined ? '' : ` -> '${dest}'`;
+  // The frames of the simulated file system would leave no room for those of the program.
+  const { stackTraceLimit } = Error;
+  Reflect.set(Error, 'stackTraceLimit', 3 * stackTraceLimit);
   const error = new Error(`${code}: ${ERRORS[code][1]}, ${syscall}${from}${to}`);
+  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
   return Object.assign(
     error,
     { errno: -errnoOf(code), code, syscall },
