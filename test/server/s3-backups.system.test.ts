@@ -267,7 +267,7 @@ test('selects the named backup or the newest of one cluster, and otherwise fails
     server.objects.get(`backups/${old}`)!,
   );
   await expect(meant('s3://backups/', true)).rejects.toThrow(
-    /s3:\/\/backups\/other\/blue\/, s3:\/\/backups\/team\/blue\/\)/,
+    /several clusters.*other\/blue\/\S+entry-11.*team\/blue\/\S+entry-10/s,
   );
 });
 
