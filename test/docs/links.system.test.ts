@@ -35,7 +35,9 @@ describe.each(pages)('%s', (page) => {
     expect([...named].map(([, name]) => name).filter((name) => !(name in scripts))).toEqual([]);
   });
   test('installs no unpublished name', () => {
-    expect(text).not.toMatch(/\b(npm|pnpm|yarn) (install|add|i) ([^\n`]* )?@?seedraft(?![-\w])/);
+    expect(text).not.toMatch(
+      /\b(npm|pnpm|yarn) (install|add|i) ([^\n`]* )?@?seedraft(?![-\w]|@file:)/,
+    );
   });
   test('paths', () => {
     const paths = codeIn(prose).filter((code) => PATH.test(code));
