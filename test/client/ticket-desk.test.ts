@@ -12,6 +12,11 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { addMember } from '../../packages/client/src/tickets.ts';
 import { type ChangeRefusal, changeSingle } from '../../packages/core/src/configuration.ts';
 
+/**
+ * Running all timers would never end if an earlier file of this worker had left a repeating one.
+ */
+const PAST_ALL_TIMEOUTS = 120_000;
+
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
@@ -112,7 +117,7 @@ test('an id is issued for one address only, and an issued ticket stays', async (
         return ticket;
       };
       const telling = Promise.all(asked.map(tell));
-      await vi.runAllTimersAsync();
+      await vi.advanceTimersByTimeAsync(PAST_ALL_TIMEOUTS);
       const tickets = await telling;
       const members = cluster.log.at(-1)!.members;
       const addresses = new Map<number, string>();
@@ -167,7 +172,7 @@ test('an uncommitted member with another address at the next id causes no second
   const m1 = { peerAddress: 'm1:1', clientAddress: 'm1:2' };
   const adding = addMember(added.desk, m1, new Deadline({}, 9000));
   const refusal = expect(adding).rejects.toMatchObject({ code: 'ADDRESS_IN_USE' });
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(PAST_ALL_TIMEOUTS);
   expect(await asking).toMatchObject({ reservedId: 2, raftAddr: 'm1:1' });
   await refusal;
   for (const { seen } of [asked, added]) expect(seen).toEqual({ looks: 2, changes: [] });
@@ -182,7 +187,7 @@ test('a joiner waits until the joint configuration is left, unless it is explici
   ] as const) {
     const cluster = showing(...[joint, joint, after].map(committed));
     const joining = join(cluster.desk, [{ reservedId: 1 }], { stayJoint }, new Deadline({}, 9000));
-    await vi.runAllTimersAsync();
+    await vi.advanceTimersByTimeAsync(PAST_ALL_TIMEOUTS);
     await joining;
     expect(cluster.seen.looks).toBe(looks);
   }

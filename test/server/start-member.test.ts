@@ -3,9 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Credentials } from 'seedraft/node';
-import { expect, onTestFinished, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { startMember } from '../../packages/server/src/start-member.ts';
 import { memberPorts } from '../node/free-ports.ts';
+
+// The stopped member's gateway retries until its timeout, which would disturb later fake timers.
+afterAll(() => void process.send({ replaceWorker: true }));
 
 test('a restart opens the ports of other protocols anew', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'seedraft-start-'));

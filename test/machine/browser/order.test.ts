@@ -58,12 +58,17 @@ function network(faultFor = () => ({})) {
 
 const open = (options) => connect({ urls: ['/a', '/b', '/c'], ...options });
 
+/**
+ * Running all timers would never end if an earlier file of this worker had left a repeating one.
+ */
+const PAST_ALL_TIMEOUTS = 120_000;
+
 /** Runs all timers, and returns how and when each call has ended. */
 async function finish(calls) {
   const began = performance.now();
   const end = ({ code = 'ok', outcome } = {}) => ({ code, outcome, at: performance.now() - began });
   const ends = Promise.all(calls.map((call) => call.then(end, end)));
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(PAST_ALL_TIMEOUTS);
   return ends;
 }
 
