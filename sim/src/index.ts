@@ -222,12 +222,13 @@ export { unhandledError } from './properties/s22-bounds.ts';
 /** @internal */
 export { SOMETIMES, type SometimesPoint } from './properties/sometimes.ts';
 /** @internal */
+export { isProtocol } from './protocol/contract.ts';
+/** @internal */
 export {
-  isProtocol,
   validateProtocol,
   /** @deprecated Use `validateProtocol`. */
   validateProtocol as protocolFlaw,
-} from './protocol/contract.ts';
+} from './protocol/options.ts';
 /** @internal */
 export { RECOVERS } from './protocol/protocol.ts';
 /** @internal */

@@ -8,7 +8,13 @@ import { describeThrown, UserMistake } from '../engine/stop-reason.ts';
 import type { Wire } from '../engine/wire.ts';
 import { runUserCode } from '../machine/system.ts';
 import { frozen, isFrozenWrite } from '../values/copy.ts';
-import type { Protocol, ProtocolEffects, ProtocolMember, ProtocolMessage } from './protocol.ts';
+import type {
+  Protocol,
+  ProtocolEffects,
+  ProtocolMember,
+  ProtocolMessage,
+  ProtocolReply,
+} from './protocol.ts';
 
 /** Distinguishes a user's protocol from a user's state machine. */
 export function isProtocol(own: object): own is Protocol {
@@ -23,61 +29,7 @@ export class BrokenContract extends Error {
   }
 }
 
-/** Returns a message if the protocol's definition is malformed, and null otherwise. */
-export function validateProtocol(value: unknown): string | null {
-  if (typeof value !== 'object' || value === null)
-    return 'protocol must be what defineProtocol({ ... }) returns';
-  const { name, messages, member, workload, members, rules } = value as Partial<Protocol>;
-  if (typeof name !== 'string' || name === '') return 'a protocol needs a name';
-
-  if (!Array.isArray(messages) || messages.some((type) => typeof type !== 'string')) {
-    return `messages of ${name} must list the type of every message: messages: ['Write', 'Ack']`;
-  }
-  if (messages.length > MAX_TYPES) return `messages of ${name}: at most ${MAX_TYPES} types`;
-  if (new Set([...messages, ...CLIENT_TYPES]).size < messages.length + CLIENT_TYPES.length) {
-    return `messages of ${name}: each type once, and none of them ${CLIENT_TYPES.join(' or ')}`;
-  }
-
-  if (typeof member !== 'function') {
-    return `member of ${name} must be a function that boots one: member: (ports) => ({ step(input) { ... }, state() { ... } })`;
-  }
-  if (workload !== undefined && typeof workload !== 'function') {
-    return `workload of ${name} must be a function that creates a client: workload: (client) => ({ next: (draw) => ... })`;
-  }
-  const idle = OF_CLIENTS.find((key) => (value as Protocol)[key] !== undefined);
-  if (workload === undefined && idle !== undefined) {
-    return `${idle} of ${name} checks what clients see, but there are none: add workload: (client) => ({ next: (draw) => ... })`;
-  }
-
-  const [fewest, most] = sizesOf(value as Protocol);
-  if (!(fewest >= 1 && most >= fewest && most <= MAX_MEMBERS)) {
-    return `members of ${name} must be a number or [fewest, most], from 1 to ${MAX_MEMBERS}, not ${JSON.stringify(members)}`;
-  }
-  for (const key of ['recovers', 'settles'] as const) {
-    const time = (value as Protocol)[key];
-    if (time === undefined || time >= 0) continue;
-    return `${key} of ${name} must be a number of milliseconds, not ${JSON.stringify(time)}`;
-  }
-  for (const rule of rules ?? []) {
-    if (typeof rule?.name !== 'string' || typeof rule.watch !== 'function') {
-      return `a rule of ${name} needs name, definition and watch: () => ({ check(view, event) { ... } })`;
-    }
-  }
-  return null;
-}
-
-const OF_CLIENTS = ['model', 'history', 'recovers'] as const;
-const CLIENT_TYPES = ['ClientRequest', 'ClientReply'] as const;
-/** The key of a message in flight has six bits for its type. */
-const MAX_TYPES = 60;
-const MAX_MEMBERS = 15;
-
-/** The smallest and largest number of members. */
-export function sizesOf({
-  members = [3, 5],
-}: Pick<Protocol, 'members'>): readonly [number, number] {
-  return typeof members === 'number' ? [members, members] : members;
-}
+export const CLIENT_TYPES = ['ClientRequest', 'ClientReply'] as const;
 
 const KNOWN_EFFECTS: ReadonlySet<string> = new Set(['send', 'persist', 'replies', 'deadline']);
 const NOTHING: ProtocolEffects = Object.freeze({});
@@ -108,22 +60,56 @@ export function checkedEffects(
   }
 
   const effects = returned as ProtocolEffects;
-  for (const { to, message } of effects.send ?? []) checkMessage(to, message, members, types);
-  for (const [key, record] of Object.entries(effects.persist?.records ?? {})) {
+  checkShapes(effects);
+  const { send, persist, replies } = effects;
+  for (const { to, message } of send ?? []) checkMessage(to, message, members, types);
+  for (const [key, record] of Object.entries(persist?.records ?? {})) {
     assertPlain(`the record ${key}`, record);
   }
-  for (const reply of effects.replies ?? []) {
-    if ('output' in reply)
-      assertPlain(`the output for request ${reply.request}`, reply.output ?? null);
-  }
+  frozen(effects);
+  return replies?.length ? frozen({ ...effects, replies: replies.map(checkedReply) }) : effects;
+}
 
-  const { deadline } = effects;
-  if (typeof deadline === 'number' && Number.isNaN(deadline)) {
+function checkShapes({ send, persist, replies, deadline }: ProtocolEffects): void {
+  if (!Array.isArray(send ?? []))
+    throw new BrokenContract('send must be a list: [{ to, message }]');
+  if (!Array.isArray(replies ?? [])) {
+    throw new BrokenContract('replies must be a list: [{ request, output }]');
+  }
+  const records = persist === undefined ? NOTHING : persist?.records;
+  if (typeof records !== 'object' || records === null || records instanceof Map) {
     throw new BrokenContract(
-      "step returned the deadline NaN: it must be a time on the member's clock, or null for none",
+      'persist must have a plain object of records: { records: { key: value }, tag }',
     );
   }
-  return frozen(effects);
+  if (Number.isNaN(Number(deadline ?? 0))) {
+    throw new BrokenContract(
+      `step returned the deadline ${String(deadline)}: it must be a time on the member's clock, or null for none`,
+    );
+  }
+}
+
+/** Returns the reply with exactly one of the keys `output` and `refused`. */
+function checkedReply(reply: ProtocolReply): ProtocolReply {
+  const { request, output, refused, ask, ...others } = reply as ProtocolReply &
+    Partial<{ output: unknown; refused: string; ask: string }>;
+  if (refused && output !== undefined) {
+    throw new BrokenContract(
+      `the reply to request ${request} has both output and refused; remove one`,
+    );
+  }
+  if ('output' in reply && !refused) {
+    assertPlain(`the output for request ${request}`, output ?? null);
+    return { request, output };
+  }
+  if (refused !== undefined || 'ask' in reply) {
+    return { request, refused: refused ?? '', ...(ask !== undefined && { ask }) };
+  }
+  const [other] = Object.keys(others);
+  if (other === undefined) return { request, output: null };
+  throw new BrokenContract(
+    `the reply to request ${request} has ${other}; write { request, output } or { request, refused }`,
+  );
 }
 
 function checkMessage(

@@ -18,6 +18,10 @@ export interface Invocation extends ProtocolOutcome {
 export interface ProtocolObserver {
   /** Called after a member's step, before its effects are executed. */
   onStep(member: string, input: ProtocolInput, effects: ProtocolEffects): void;
+  /** Called during a member's step, so before `onStep`. The member may change the values later. */
+  onLog?(member: string, values: readonly unknown[]): void;
+  /** Called during a member's step, so before `onStep`. */
+  onReached?(member: string, moment: string): void;
   onInvoke(operation: Invocation): void;
   onComplete(operation: Invocation): void;
   /** Called before the rules check an event. */

@@ -5,7 +5,6 @@
  */
 
 import type { Flight } from '../engine/link.ts';
-import { endpointName } from '../engine/link.ts';
 import { Process, type ProcessWorld } from '../engine/process.ts';
 import type { Waiting } from '../engine/turn.ts';
 import type { MemberView } from '../plan/observer.ts';
@@ -21,10 +20,12 @@ import type {
   ProtocolInput,
   ProtocolMember,
   ProtocolMessage,
+  ProtocolPorts,
   ProtocolReply,
   ProtocolRequest,
 } from './protocol.ts';
 import { RecordDisk } from './record-disk.ts';
+import { roleOf } from './roster.ts';
 import type { ProtocolWorld } from './world.ts';
 
 /** A client's request; the answer refers to it. */
@@ -60,12 +61,15 @@ type MemberWorld = ProcessWorld &
     ProtocolWorld,
     | 'checked'
     | 'completed'
+    | 'earlyObserver'
     | 'names'
     | 'network'
     | 'nextRequestId'
     | 'plan'
     | 'protocol'
     | 'ran'
+    | 'reached'
+    | 'roster'
     | 'scheduleDisk'
   >;
 
@@ -76,6 +80,7 @@ export class SimProtocolMember extends Process implements MemberView {
   readonly incarnation = '';
   readonly metDamage = false;
   readonly diskFaults = 'none';
+  readonly role: string | null;
   readonly disk: RecordDisk;
   instance: ProtocolMember | null = null;
   boots = 0;
@@ -93,6 +98,7 @@ export class SimProtocolMember extends Process implements MemberView {
   constructor(world: MemberWorld, id: number, name: string, time: Clock) {
     super(world, id, name, time);
     this.#world = world;
+    this.role = roleOf(world.roster, name);
     this.disk = new RecordDisk(
       {
         after: (delay, action) => world.scheduleDisk(this, delay, action),
@@ -123,7 +129,7 @@ export class SimProtocolMember extends Process implements MemberView {
   /** Boots from the contents of the disk, including the first step, `Start`. */
   boot(): void {
     const world = this.#world;
-    const { protocol, names, randomness, plan } = world;
+    const { protocol, roster, randomness, plan } = world;
     const { records, damaged } = this.disk.recover();
     this.boots += 1;
     this.busyUntil = world.now;
@@ -131,7 +137,17 @@ export class SimProtocolMember extends Process implements MemberView {
     const stream = randomness.stream('protocol.draw', this.id, this.boots);
     const draw = new WorkloadDraw(stream, 0, plan.workload);
     const suffers = (fault: string): boolean => (this.struck.get(fault) ?? 0) > 0;
-    const ports = { name: this.name, members: names, records, damaged, draw, suffers };
+    const ports: ProtocolPorts = {
+      ...roster,
+      name: this.name,
+      role: this.role,
+      records,
+      damaged,
+      draw,
+      suffers,
+      reached: (moment) => world.reached(this, moment),
+      log: (...values) => world.earlyObserver?.onLog?.(this.name, values),
+    };
     this.instance = this.#guarded(() => {
       const member = protocol.member(ports);
       if (typeof member?.step === 'function' && typeof member.state === 'function') return member;
@@ -158,7 +174,7 @@ export class SimProtocolMember extends Process implements MemberView {
         const flight = item as Flight;
         const message = flight.message as ProtocolMessage;
         this.#world.network.recycle(flight);
-        this.#step({ type: 'Receive', at, from: endpointName(from), message });
+        this.#step({ type: 'Receive', at, from: this.#world.names[from - 1]!, message });
         return;
       }
       case EventKind.ClientRequest: {

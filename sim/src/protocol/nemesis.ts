@@ -61,7 +61,7 @@ const KNOBS: readonly string[] = ['network', 'clock', 'disk'];
 /** The facts about members that the choice of faults depends on. */
 export type Peers = Pick<
   Protocol,
-  'members' | 'messages' | 'leads' | 'faults' | 'without' | 'mayLose'
+  'members' | 'sizes' | 'roles' | 'messages' | 'leads' | 'faults' | 'without' | 'mayLose'
 >;
 
 /**

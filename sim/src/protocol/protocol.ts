@@ -51,6 +51,7 @@ export interface ProtocolRequest {
  * the client waits for its timeout.
  */
 export type ProtocolReply =
+  /** Without an output, the client gets null. */
   | { readonly request: number; readonly output: unknown }
   /**
    * The request had no effect and never will have one. The client tries again, at the member `ask`
@@ -78,10 +79,14 @@ export interface ProtocolEffects<M extends ProtocolMessage = ProtocolMessage> {
 
 /** The environment of a member, provided at each boot. It must not use anything else. */
 export interface ProtocolPorts {
-  /** n1, n2, ... */
+  /** n1, n2, ..., or with roles `coordinator-1`, `participant-1`, ... */
   readonly name: string;
-  /** All members including itself, in the order of their names. */
+  /** All members including itself, in the same order for everyone. */
   readonly members: readonly string[];
+  /** Its key in `Protocol.roles`, or null if the protocol has no roles. */
+  readonly role: string | null;
+  /** The names of the members, by role. */
+  readonly roles: Readonly<Record<string, readonly string[]>>;
   /** The contents of its disk. */
   readonly records: ReadonlyMap<string, unknown>;
   /**
@@ -101,6 +106,10 @@ export interface ProtocolPorts {
   };
   /** Whether this fault of `Protocol.faults` is active here now. */
   suffers(fault: string): boolean;
+  /** Reports that the member has reached one of `Protocol.moments` in this step. */
+  reached(moment: string): void;
+  /** Writes the values as one log line, which gets the member's name and the time. */
+  log(...values: unknown[]): void;
 }
 
 export interface ProtocolMember<M extends ProtocolMessage = ProtocolMessage, S = unknown> {
@@ -115,6 +124,7 @@ export interface ProtocolMember<M extends ProtocolMessage = ProtocolMessage, S =
 /** The view of a member that rules get. */
 export interface ProtocolMemberView<S = unknown> {
   readonly name: string;
+  readonly role: string | null;
   readonly status: 'up' | 'paused' | 'down';
   /** The result of `state()`, or null while the member is down. */
   readonly state: S | null;
@@ -201,6 +211,30 @@ export interface Protocol<M extends ProtocolMessage = ProtocolMessage, S = unkno
   readonly name: string;
   /** Number of members: one number, or the minimum and maximum. Default 3 to 5. */
   readonly members?: number | readonly [fewest: number, most: number];
+  /** The numbers of members that the protocol supports, such as `[3, 5]`. Replaces `members`. */
+  readonly sizes?: readonly number[];
+  /**
+   * The number of members of each role, such as `{ coordinator: 1, participant: 'rest' }`. The role
+   * with `rest` gets those that `sizes` or `members` leaves. Members are named `participant-1`, ...
+   */
+  readonly roles?: Readonly<Record<string, number | 'rest'>>;
+  /**
+   * How many members may be down or recovering at once, in all or by role. `minority` is fewer than
+   * half of them. By default, and for a role that is left out, all may be.
+   */
+  readonly mayBeDown?: number | 'minority' | Readonly<Record<string, number | 'minority'>>;
+  /** Whether a running member in this state still counts for `mayBeDown`. */
+  recovering?(state: S): boolean;
+  /**
+   * The largest rate error of a clock against true time, such as 0.01 for 1 %. With a bound, clocks
+   * neither jump nor freeze.
+   */
+  readonly clockDriftBound?: number;
+  /**
+   * Moments that members report with `ports.reached`, such as `view change begun`. Faults are aimed
+   * at them, and a campaign lists those that it never reached.
+   */
+  readonly moments?: readonly string[];
   /** All message types. Random draws depend on their order, so only append new ones. */
   readonly messages: readonly M['type'][];
   /** Creates a member at each of its boots. */

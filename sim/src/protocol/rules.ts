@@ -81,6 +81,7 @@ function isWatcher(watcher: ProtocolWatcher | undefined): boolean {
 function viewOf(member: SimProtocolMember): ProtocolMemberView {
   return {
     name: member.name,
+    role: member.role,
     get status() {
       return member.status;
     },

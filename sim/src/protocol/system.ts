@@ -14,9 +14,10 @@ import { Text } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import { checkAgainstModel } from './checked-history.ts';
 import { ProtocolClients } from './clients.ts';
-import { sizesOf, validateProtocol } from './contract.ts';
 import { classesFor, ProtocolNemesis } from './nemesis.ts';
+import { validateProtocol } from './options.ts';
 import { type Protocol, RECOVERS, WRITES } from './protocol.ts';
+import { sizesOf } from './roster.ts';
 import { ProtocolTrace } from './trace.ts';
 import { ProtocolWorld } from './world.ts';
 
@@ -161,9 +162,9 @@ function protocolFor({ members: { length } }: Plan, protocol: Protocol | null): 
   const error = validateProtocol(protocol);
   if (error !== null) throw new UserMistake(error);
 
-  const [fewest, most] = sizesOf(protocol);
-  if (length >= fewest && length <= most) return protocol;
-  throw new UserMistake(
-    `${protocol.name} has ${fewest === most ? fewest : `${fewest} to ${most}`} members, and the plan has ${length}`,
-  );
+  const sizes = sizesOf(protocol);
+  if (sizes.includes(length)) return protocol;
+  const isRange = protocol.sizes === undefined && sizes.length > 1;
+  const supported = isRange ? `${sizes[0]} to ${sizes.at(-1)}` : sizes.join(' or ');
+  throw new UserMistake(`${protocol.name} has ${supported} members, and the plan has ${length}`);
 }

@@ -3,7 +3,7 @@
  * followed by the member's effects. Only created on request, for a range of event numbers.
  */
 
-import { endpointName, type Flight, type Loss } from '../engine/link.ts';
+import type { Flight, Loss } from '../engine/link.ts';
 import type { NetworkTrace } from '../engine/network.ts';
 import type { TraceRange } from '../engine/result.ts';
 import type { Observer } from '../plan/observer.ts';
@@ -19,10 +19,13 @@ export class ProtocolTrace implements NetworkTrace, ProtocolObserver {
     onCrash: (member) => this.#logInRange(`${member.name} is down`),
     onFault: (fault, phase, message) => this.#logInRange(`${phase} ${fault}: ${message}`),
   };
-  readonly #world: Pick<ProtocolWorld, 'choices' | 'network' | 'now'>;
+  readonly #world: Pick<ProtocolWorld, 'choices' | 'endpointName' | 'network' | 'now'>;
   readonly #range: TraceRange;
 
-  constructor(world: Pick<ProtocolWorld, 'choices' | 'network' | 'now'>, range: TraceRange) {
+  constructor(
+    world: Pick<ProtocolWorld, 'choices' | 'endpointName' | 'network' | 'now'>,
+    range: TraceRange,
+  ) {
     this.#world = world;
     this.#range = range;
   }
@@ -79,6 +82,7 @@ export class ProtocolTrace implements NetworkTrace, ProtocolObserver {
 
   #formatFlight(flight: Flight): string {
     const { from, to } = flight.link!;
+    const { endpointName } = this.#world;
     const copy = flight.copy ? ' (copy)' : '';
     const type = this.#world.network.typeOf(flight);
     return `${endpointName(from)}->${endpointName(to)} ${type}#${flight.ordinal}${copy}`;

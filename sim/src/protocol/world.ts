@@ -5,6 +5,7 @@
  */
 
 import { Engine } from '../engine/engine.ts';
+import { endpointName } from '../engine/link.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import type { CrashFate, MemberView, Observer, WorldView } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -12,10 +13,11 @@ import { unhandledError } from '../properties/s22-bounds.ts';
 import { EventKind } from '../time/choices.ts';
 import { Clock } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
-import { digestOf, wireOf } from './contract.ts';
+import { BrokenContract, digestOf, wireOf } from './contract.ts';
 import type { ProtocolObserver } from './early-observer.ts';
 import { DiskFailed, RESTART_DELAY, SimProtocolMember } from './member.ts';
 import type { Protocol, ProtocolEffects, ProtocolEvent, ProtocolInput } from './protocol.ts';
+import { type Roster, rosterOf } from './roster.ts';
 import { ProtocolRules } from './rules.ts';
 
 export interface ProtocolWorldOptions {
@@ -32,22 +34,28 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   readonly protocol: Protocol;
   readonly rules: ProtocolRules;
   readonly members: readonly SimProtocolMember[];
-  /** n1, n2, ... */
+  readonly roster: Roster;
+  /** The names that the protocol uses. A plan calls the same members n1, n2, ... */
   readonly names: readonly string[];
   earlyObserver: ProtocolObserver | null = null;
   /** The number of writes that members have begun. */
   writes = 0;
+  /** How often members have reached each moment. */
+  readonly moments = new Map<string, number>();
+  readonly endpointName = (endpoint: number): string =>
+    this.names[endpoint - 1] ?? endpointName(endpoint);
   #requestId = 0;
 
   constructor({ plan, protocol, keepChoices, digests, only }: ProtocolWorldOptions) {
     super({ plan, wire: wireOf(protocol), keepChoices, digests });
     this.protocol = protocol;
-    this.names = Object.freeze(plan.members.map(({ name }) => name));
+    this.roster = rosterOf(protocol, plan.members.length);
+    this.names = this.roster.members;
     // Clocks never show a negative time, however far apart their offsets are.
     const origin = -Math.min(0, ...plan.members.map(({ clock }) => clock.offset));
-    this.members = plan.members.map(({ name, clock }, position) => {
+    this.members = plan.members.map(({ clock }, position) => {
       const time = new Clock(origin + clock.offset, clock.drift);
-      return new SimProtocolMember(this, position + 1, name, time);
+      return new SimProtocolMember(this, position + 1, this.names[position]!, time);
     });
     for (const { id } of this.members) this.network.addMember(id);
     this.rules = new ProtocolRules(protocol, this, only);
@@ -93,6 +101,16 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   ran(member: SimProtocolMember, input: ProtocolInput, effects: ProtocolEffects): void {
     if (effects.persist !== undefined) this.writes += 1;
     this.earlyObserver?.onStep(member.name, input, effects);
+  }
+
+  reached(member: SimProtocolMember, moment: string): void {
+    if (!this.protocol.moments?.includes(moment)) {
+      throw new BrokenContract(
+        `it reached the moment "${String(moment)}", which moments does not list`,
+      );
+    }
+    this.moments.set(moment, (this.moments.get(moment) ?? 0) + 1);
+    this.earlyObserver?.onReached?.(member.name, moment);
   }
 
   /** Calls the rules after an event. Their errors do not count as failures of the member. */

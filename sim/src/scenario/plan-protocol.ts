@@ -1,7 +1,7 @@
 /** Plans the run of a user's protocol. */
 import type { FaultPlan, MemberPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
-import { sizesOf } from '../protocol/contract.ts';
 import { classesFor, hasClients, type Peers } from '../protocol/nemesis.ts';
+import { sizesOf } from '../protocol/roster.ts';
 import type { Draw, Randomness } from '../time/random.ts';
 import { CALM_RAFT, CALM_SNAPSHOT, CALM_WORKLOAD, DEFAULTS } from './defaults.ts';
 import { drawClock, drawDuration, drawWorkload, type Switches } from './knobs.ts';
@@ -97,8 +97,9 @@ function planPeers(
   switches: Switches,
   protocol: Peers,
 ): MemberPlan[] {
-  const [fewest, most] = sizesOf(protocol);
-  const drawn = swarm.includes('cluster') ? draw.between('members', fewest, most) : fewest;
+  const sizes = sizesOf(protocol);
+  const drawn =
+    sizes[swarm.includes('cluster') ? draw.between('members', 0, sizes.length - 1) : 0]!;
   return Array.from({ length: cluster.voters ?? drawn }, (_, index): MemberPlan => {
     const name = `n${index + 1}`;
     const clock = clocks[name] ?? drawClock(draw, switches, name, CALM_RAFT.clockDriftBound);

@@ -145,7 +145,7 @@ class RunRecorder implements Moment {
   watch(world: AnyWorld): readonly Observer[] {
     this.#world = world;
     if (world instanceof ProtocolWorld) {
-      this.#messages = new MessageLog(this, protocolContents(world.protocol));
+      this.#messages = new MessageLog(this, protocolContents(world.protocol), world.endpointName);
       const notes = new ProtocolNotes(this, this.#states, world, this.#faults, this.protocol);
       world.earlyObserver = notes.witness;
       this.#notes = notes;
@@ -158,7 +158,8 @@ class RunRecorder implements Moment {
 
   recording(result: RunResult): Recording {
     const choices = decodeChoices(result.choices ?? new Int32Array(0));
-    const events = recordEvents(choices, this.#messages, this.#notes);
+    const label = this.#world instanceof ProtocolWorld ? this.#world.endpointName : undefined;
+    const events = recordEvents(choices, this.#messages, this.#notes, label);
     const messages = this.#messages.rows;
     const operations = this.#notes.operations(messages);
     const header = headerOf(this.#plan, result, this.#notes, this.#world);
