@@ -8,12 +8,12 @@ import { createRequire } from 'node:module';
 // The package ships CommonJS and publishes only its controller; the raw node underneath is what
 // compares with a core.
 const require = createRequire(import.meta.url);
-// Its controller loads sqlite3, which the raw node does not use. `overrides` in package.json puts
-// another small package in its place, so that `npm ci` compiles nothing.
-const sqlite = require.resolve('sqlite3');
-require.cache[sqlite] = {
-  id: sqlite,
-  exports: { verbose: () => ({}) },
+// The raw node takes one constant from the controller, which would load 220 further packages and
+// sqlite3. `overrides` in package.json keeps those from being installed.
+const controller = require.resolve('@coaty/consensus.raft/non-ported/raft-controller.js');
+require.cache[controller] = {
+  id: controller,
+  exports: { emptyRaftData: null },
   loaded: true,
 } as NodeModule;
 const { RawNode } = require('@coaty/consensus.raft/ported/rawnode.js');
