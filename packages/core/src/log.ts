@@ -190,7 +190,9 @@ export class Log implements LogView {
     if (to < from) return NO_ENTRIES;
     if (this.#sliceFrom === from && this.#slice.length === to - from + 1) return this.#slice;
     const start = from - this.baseIndex - 1;
-    this.#slice = this.entries.slice(start, start + to - from + 1);
+    // A literal is much faster than `slice`, and one entry is the usual case under light load.
+    this.#slice =
+      to === from ? [this.entries[start]!] : this.entries.slice(start, start + to - from + 1);
     this.#sliceFrom = from;
     return this.#slice;
   }

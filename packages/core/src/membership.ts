@@ -107,6 +107,7 @@ function isCaughtUp(raft: RaftState, progress: Progress): boolean {
 
 /** With autoPromote: a learner that has caught up becomes a voter, one at a time. */
 export function promoteCaughtUpLearner(raft: RaftState): void {
+  if (!raft.hasLearners) return;
   if (refusalOfChange(raft) !== null) return;
   const configuration = configurationInForce(raft);
   if (configuration.outgoing !== null) return;

@@ -24,7 +24,8 @@ const OUTCOMES = ['committed', 'rejected', 'superseded', 'unknown'];
 /** Throws TypeError. */
 export function validateInput(message: Message): void {
   expectObject(message, 'The input of step');
-  if (message.at !== undefined) expectNumber(message.at, 'at');
+  const { at } = message;
+  if (at !== undefined) expectNumber(at, 'at');
   switch (message.type) {
     case 'Receive':
       validatePeerMessage(message.rpc);
@@ -39,8 +40,7 @@ export function validateInput(message: Message): void {
       expectNumber(message.index, 'The index of Applied');
       break;
     case 'Tick':
-      if (message.at === undefined)
-        throw new TypeError("Tick needs the time: { type: 'Tick', at }");
+      if (at === undefined) throw new TypeError("Tick needs the time: { type: 'Tick', at }");
       break;
     case 'ChangeMembership':
       validateChanges(message);
