@@ -24,7 +24,7 @@ export {
 } from './engine/stop-reason.ts';
 export type { Phase, System, Wait } from './engine/system.ts';
 export type { Wire } from './engine/wire.ts';
-export { DRAWN_FAULTS } from './faults/index.ts';
+export { DRAWN_FAULTS, faultsFor } from './faults/index.ts';
 export type {
   Database,
   DnsFault,
@@ -77,6 +77,7 @@ export { seconds } from './properties/rule.ts';
 export { TABLE_RULES } from './properties/table-rules.ts';
 export { checkAgainstModel } from './protocol/checked-history.ts';
 export type { Invocation } from './protocol/early-observer.ts';
+export { rosterOf, sizesOf } from './protocol/roster.ts';
 export { userPatch } from './recording/format/user-state.ts';
 export { EventNotes } from './recording/recorder/event-notes.ts';
 export { messageLine, recordEvents } from './recording/recorder/events.ts';
@@ -115,5 +116,6 @@ export { asTable, shown } from './values/show.ts';
 export { BrokenRule, MachineFailure, type MachineFinding } from './violations/machine.ts';
 export type { MachineCheckId } from './violations/machine-checks.ts';
 export { join, msg, ref } from './violations/text.ts';
+export { askRule } from './violations/user-rule.ts';
 export { violated } from './violations/violation.ts';
 export { fitsLog, WorkloadDraw } from './workloads/user-workload.ts';

@@ -214,7 +214,7 @@ describe('a bug', () => {
     const result = runOf(silent);
     expect([result.verdict, result.rule]).toEqual(['liveness', 'recovers']);
     expect(result.definition).toMatch(/answered within 5000 ms/);
-    expect(runOf(silent, { name: 'calm', liveness: false }).verdict).toBe('pass');
+    expect(runOf(silent, { name: 'calm', liveness: false }).reason).toBe('no operation succeeded');
   });
 
   test('that ticks for ever at one instant is a violation too', () => {

@@ -105,6 +105,12 @@ export interface Model<State = unknown> {
   refuses?(operation: Operation): string | null;
   /** Formats an operation for display: `put x=3 -> ok`. */
   describe?(operation: Operation): string;
+  /**
+   * @internal Returns a problem with the same verdict and fewer states, or null if it knows none.
+   */
+  reduce?(
+    operations: readonly Operation[],
+  ): { readonly operations: readonly Operation[]; readonly model: Model } | null;
 }
 
 /** An operation with its linearization point: invoked <= point <= returned. */

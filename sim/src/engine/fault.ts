@@ -68,6 +68,13 @@ export interface FaultWorld extends WorldView {
    * order.
    */
   clog(from: MemberId, to: MemberId, types?: readonly string[]): () => void;
+  /**
+   * @internal Passes a copy of each message from or to this member to `take`. Only a simulated
+   * network supports this.
+   */
+  copyMessages?(id: MemberId, take: (copy: HeldCopy) => void): () => void;
+  /** False if more members would then be down than the system assumes. Absent if all may be. */
+  mayCrash?(id: MemberId): boolean;
   crash(id: MemberId, disk: 'kept' | 'dropped' | 'torn' | 'drawn'): void;
   /**
    * Starts the member from its disk. If that is damaged, the member stays down, and later joins
@@ -152,11 +159,6 @@ export interface RaftFaultWorld extends FaultWorld {
   /** Copies the member's state, with a pause between pieces. */
   backUp(id: MemberId, pause: Micros): void;
   campaign(id: MemberId): void;
-  /**
-   * @internal Passes a copy of each message from or to this member to `take`. Only a simulated
-   * network supports this.
-   */
-  copyMessages?(id: MemberId, take: (copy: HeldCopy) => void): () => void;
   /** Notifies member `id` that `gone` is down, whether that is true or not. */
   hears(id: MemberId, gone: MemberId): void;
 }
@@ -172,6 +174,8 @@ export interface Injected {
   /** True if nothing has happened yet, and `report` will follow when the fault takes effect. */
   readonly isPending?: boolean;
   readonly heal?: () => void;
+  /** The duration of a fault that ends by itself. */
+  readonly lasts?: Micros;
   /**
    * The classes that this counts for. Default: the fault's name. If empty, it counts later, through
    * `report`.
@@ -188,6 +192,10 @@ export interface Fault<Given = Record<string, unknown>, W extends FaultWorld = F
   /** Equals the file name, and the key in scenario files. */
   readonly name: string;
   readonly group: FaultGroup;
+  /** The systems that it can strike other than a Raft cluster. */
+  readonly appliesTo?: readonly ('protocol' | 'programs')[];
+  /** What those systems must have for it. `loss` is the permission to lose stored data. */
+  readonly needs?: 'clients' | 'files' | 'loss' | 'peers';
   /** One line for --help. */
   readonly summary: string;
   /** Accepts durations and ratios with units, and returns integers in microseconds and ppm. */
@@ -204,8 +212,8 @@ export interface Fault<Given = Record<string, unknown>, W extends FaultWorld = F
    */
   readonly variants?: readonly string[];
   /**
-   * The shortest and longest random duration, in microseconds. Absent if the fault needs no
-   * healing.
+   * The shortest and longest random duration, in microseconds. A fault with a window lasts until it
+   * is healed.
    */
   readonly window?: readonly [number, number];
   /** Draws random parameters in the plan's form, for one variant if there are any. */

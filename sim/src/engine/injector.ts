@@ -28,6 +28,8 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
   readonly #faultNamed: (name: string) => Fault | null;
   /** The planned faults that have not struck. */
   readonly #missed: Map<FaultPlan, MissedFault['reason']>;
+  /** The function that heals each triggered fault in force, with the time at which it struck. */
+  readonly #triggered = new Map<() => void, Micros>();
   /** The fault whose code is running, also in an action that it has postponed. */
   #acting: FaultPlan | null = null;
 
@@ -35,7 +37,9 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
     this.#engine = engine;
     this.#faultNamed = faultNamed;
     this.plan = engine.plan;
-    this.#missed = new Map(this.plan.faults.map((planned) => [planned, 'not due']));
+    this.#missed = new Map(
+      this.plan.faults.map((planned) => [planned, planned.trigger ? 'waiting' : 'not due']),
+    );
   }
 
   get missedFaults(): MissedFault[] {
@@ -63,29 +67,38 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
     this.#engine.defer(delay, EventKind.Inject, planned.id, () => this.inject(planned));
   }
 
-  protected inject(planned: FaultPlan): void {
+  /** `parameters` replace the planned ones, and `cause` is added to the fault's description. */
+  protected inject(planned: FaultPlan, parameters = planned.parameters, cause = ''): void {
     const fault = this.#faultNamed(planned.fault);
     if (fault === null) throw new Error(`no fault is named ${planned.fault}`);
+    if (planned.trigger?.heals) {
+      for (const [end, since] of this.#triggered) if (since < this.now) end();
+    }
     const draw = this.#engine.randomness.draw('fault', planned.id);
     this.#missed.set(planned, 'waiting');
-    const injected = this.#actAs(planned, () => fault.inject(this, planned.parameters, draw));
+    const injected = this.#actAs(planned, () => fault.inject(this, parameters, draw));
     if (injected === null) {
       this.#missed.set(planned, 'no target');
       this.#engine.note(`no target:${planned.fault}`);
       return;
     }
 
-    const { sentence: message, members = [], isPending = false, heal } = injected;
-    const facts = { id: planned.id, members, isPending };
+    const { members = [], isPending = false, heal } = injected;
+    const message = injected.sentence + cause;
+    const { lasts = fault.window && Infinity } = injected;
+    const facts = { id: planned.id, members, isPending, ...(lasts && { lasts }) };
     if (!isPending) this.#missed.delete(planned);
     this.#count(injected.classes ?? [planned.fault]);
     this.#engine.reportFault(planned.fault, message, 'inject', facts);
 
-    if (heal === undefined || planned.duration === 0) return;
-    this.#engine.defer(planned.duration, EventKind.Heal, planned.id, () => {
+    if (heal === undefined) return;
+    const end = once(() => {
+      this.#triggered.delete(end);
       heal();
       this.#engine.reportFault(planned.fault, message, 'heal', facts);
     });
+    if (planned.trigger) this.#triggered.set(end, this.now);
+    if (planned.duration > 0) this.#engine.defer(planned.duration, EventKind.Heal, planned.id, end);
   }
 
   postponed<Given>(action: (given: Given) => void): (given: Given) => void {

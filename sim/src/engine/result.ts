@@ -81,7 +81,10 @@ export interface RunResult {
   readonly faults: Readonly<Record<string, number>>;
   /** The planned faults that did not strike, written or drawn. */
   readonly missedFaults?: readonly MissedFault[];
-  /** For a machine of `defineMachine`: how often each command, query and timer ran. */
+  /**
+   * For a machine of `defineMachine`: how often each command, query and timer ran. For a protocol:
+   * its operations, moments and rules, and the options that were ignored.
+   */
   readonly handlers?: readonly HandlerCount[];
   /** What a machine did that is a mistake in most code, but not in all. */
   readonly warnings?: readonly string[];
@@ -103,7 +106,16 @@ export interface MissedFault extends Pick<FaultPlan, 'id' | 'fault' | 'at'> {
 }
 
 export interface HandlerCount {
-  readonly kind: 'command' | 'query' | 'timer' | 'migration' | 'effect';
+  readonly kind:
+    | 'command'
+    | 'query'
+    | 'timer'
+    | 'migration'
+    | 'effect'
+    | 'operation'
+    | 'moment'
+    | 'rule'
+    | 'option';
   readonly name: string;
   /**
    * For a timer or a migration: its runs. For an effect: how often it was emitted. An entry of the

@@ -17,6 +17,8 @@ import { resolve, target } from './target.ts';
 export const amnesia = defineFault({
   name: 'amnesia',
   group: 'process',
+  appliesTo: ['protocol'],
+  needs: 'loss',
   summary: 'a member restarts under its old id with an empty disk (it must be refused)',
   schema: z.strictObject({ target: target().default('random') }),
   subject: 'target',

@@ -3,9 +3,14 @@
  * repaired or replaced. Must stay recoverable: the atlas permits damage only while the other voters
  * hold a quorum of intact copies.
  */
+import type { Fault } from '../engine/fault.ts';
 import { damageFault } from './disk-damage.ts';
 
-export const bitRot = damageFault('bit-rot', 'a stored bit flips');
+export const bitRot: Fault = {
+  ...damageFault('bit-rot', 'a stored bit flips'),
+  appliesTo: ['protocol'],
+  needs: 'loss',
+};
 
 /**
  * LevelDB merges tables without verifying them. Afterwards only the record's own checksum shows the

@@ -9,6 +9,8 @@ import { defineFault } from './define.ts';
 export const clientStorm = defineFault({
   name: 'client-storm',
   group: 'clients',
+  appliesTo: ['protocol', 'programs'],
+  needs: 'clients',
   summary: 'clients send at a multiple of the planned rate, or send nothing',
   schema: z.strictObject({ rate: factor() }),
   subject: 'rate',

@@ -13,6 +13,8 @@ import { names, resolve, target } from './target.ts';
 export const clientsCut = defineFault({
   name: 'clients-cut',
   group: 'clients',
+  appliesTo: ['protocol', 'programs'],
+  needs: 'clients',
   summary: 'clients cannot reach some members, or do not receive their answers',
   schema: z.strictObject({
     target: target().default('all'),

@@ -11,6 +11,7 @@ import { memberFault } from './define.ts';
 export const clockDrift = memberFault({
   name: 'clock-drift',
   group: 'clock',
+  appliesTo: ['protocol', 'programs'],
   summary: "a member's clock runs too fast or too slow",
   window: [1_000_000, 6_000_000],
   targets: ['leader', 'follower', 'random'],

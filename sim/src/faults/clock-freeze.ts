@@ -10,6 +10,7 @@ import { memberFault } from './define.ts';
 export const clockFreeze = memberFault({
   name: 'clock-freeze',
   group: 'clock',
+  appliesTo: ['protocol', 'programs'],
   summary: "a member's clock stands still while the member keeps running",
   window: [200_000, 3_000_000],
   targets: ['leader', 'follower', 'random'],

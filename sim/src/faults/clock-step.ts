@@ -21,6 +21,7 @@ const LENGTH = `expected a duration with its unit, such as 2s, of at most ${MAX_
 export const clockStep = memberFault({
   name: 'clock-step',
   group: 'clock',
+  appliesTo: ['protocol', 'programs'],
   summary: "a member's clock jumps forward",
   targets: ['leader', 'follower', 'random'],
   parameters: {

@@ -13,6 +13,8 @@ import { names, resolve, target } from './target.ts';
 export const clog = defineFault({
   name: 'clog',
   group: 'network',
+  appliesTo: ['protocol', 'programs'],
+  needs: 'peers',
   summary: 'messages from one member to another wait, then arrive all together',
   schema: z.strictObject({
     from: target().default('random'),

@@ -8,13 +8,14 @@ import { z } from 'zod';
 import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
-import { isRunning, restartIfDown } from './crash.ts';
+import { crashEach, restartIfDown } from './crash.ts';
 import { defineFault } from './define.ts';
 import { names } from './target.ts';
 
 export const crashAll = defineFault({
   name: 'crash-all',
   group: 'process',
+  appliesTo: ['protocol', 'programs'],
   summary: 'every member crashes at one instant; they come back one after another',
   schema: z.strictObject({
     disk: z.enum(['kept', 'dropped', 'torn', 'drawn']).default('drawn'),
@@ -30,9 +31,8 @@ export const crashAll = defineFault({
     };
   },
   inject(world, parameters, draw) {
-    const victims = world.members.filter(isRunning);
+    const victims = crashEach(world, world.members, ({ id }) => world.crash(id, parameters.disk));
     if (victims.length === 0) return null;
-    for (const victim of victims) world.crash(victim.id, parameters.disk);
     for (const victim of victims) {
       const late = draw.between('late', 0, parameters.spread);
       world.after(parameters.restart + late, () => restartIfDown(world, victim));

@@ -33,6 +33,7 @@ type FaultParameters = z.output<typeof schema>;
 export const crash = defineFault({
   name: 'crash',
   group: 'process',
+  appliesTo: ['protocol', 'programs'],
   summary:
     'a member loses power, unsynced data kept, dropped or torn; at any moment or at a named site',
   schema,
@@ -67,9 +68,8 @@ export const crash = defineFault({
 });
 
 function crashNow(world: FaultWorld, parameters: FaultParameters, targets: readonly MemberView[]) {
-  const victims = targets.filter(isRunning);
+  const victims = crashEach(world, targets, (victim) => crashAndRestart(world, victim, parameters));
   if (victims.length === 0) return null;
-  for (const victim of victims) crashAndRestart(world, victim, parameters);
   return {
     ...described(
       msg`${names(victims)} ${victims.length > 1 ? 'crash' : 'crashes'}${describeRecovery(parameters)}`,
@@ -94,7 +94,7 @@ function crashAtSite(world: FaultWorld, parameters: FaultParameters, site: Site,
   const atSite = (): boolean => {
     for (const member of chosen ?? world.members) {
       if (word === 'leader' && !isLeading(world, member) && site !== 'candidate') continue;
-      if (!isAtSite(world, member, site)) continue;
+      if (!isAtSite(world, member, site) || world.mayCrash?.(member.id) === false) continue;
       victim = member;
       return true;
     }
@@ -138,6 +138,21 @@ function crashAndRestart(world: FaultWorld, victim: MemberView, parameters: Faul
   if (parameters.restart !== undefined) {
     world.after(parameters.restart, () => restartIfDown(world, victim));
   }
+}
+
+/** Crashes as many of the running members as the system allows, and returns those. */
+export function crashEach(
+  world: FaultWorld,
+  members: readonly MemberView[],
+  crashOne: (victim: MemberView) => void,
+): MemberView[] {
+  const victims: MemberView[] = [];
+  for (const member of members.filter(isRunning)) {
+    if (world.mayCrash?.(member.id) === false) continue;
+    crashOne(member);
+    victims.push(member);
+  }
+  return victims;
 }
 
 /** Running or paused, so that there is volatile state to lose. */

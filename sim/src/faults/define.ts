@@ -14,7 +14,10 @@ export function defineFault<Schema extends ZodType, W extends FaultWorld>(
 }
 
 interface MemberFault<Shape extends ZodRawShape, W extends FaultWorld>
-  extends Pick<Fault, 'name' | 'group' | 'summary' | 'window' | 'variants'> {
+  extends Pick<
+    Fault,
+    'name' | 'group' | 'appliesTo' | 'needs' | 'summary' | 'window' | 'variants'
+  > {
   /** Targets for random faults. */
   readonly targets: readonly string[];
   /** Parameters besides the target. */

@@ -25,6 +25,8 @@ type FaultParameters = z.output<typeof schema>;
 export const diskError = defineFault({
   name: 'disk-error',
   group: 'disk',
+  appliesTo: ['protocol', 'programs'],
+  needs: 'files',
   summary: 'the next read or write of a disk fails (EIO)',
   schema,
   subject: 'target',

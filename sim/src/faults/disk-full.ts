@@ -13,6 +13,8 @@ import { names, resolve, target } from './target.ts';
 export const diskFull = defineFault({
   name: 'disk-full',
   group: 'disk',
+  appliesTo: ['protocol', 'programs'],
+  needs: 'files',
   summary: 'a disk has no space left for a while',
   schema: z.strictObject({ target: target().default('random') }),
   subject: 'target',

@@ -11,6 +11,7 @@ import { memberFault } from './define.ts';
 export const diskSlow = memberFault({
   name: 'disk-slow',
   group: 'disk',
+  appliesTo: ['protocol', 'programs'],
   summary: 'a disk takes a multiple of its usual time',
   window: [500_000, 5_000_000],
   targets: ['leader', 'follower', 'random'],

@@ -10,6 +10,7 @@ import { memberFault } from './define.ts';
 export const diskStall = memberFault({
   name: 'disk-stall',
   group: 'disk',
+  appliesTo: ['protocol', 'programs'],
   summary: 'a disk stalls for up to 30 s, then continues',
   targets: ['leader', 'leader', 'follower', 'random'],
   parameters: { stall: duration() },
@@ -18,6 +19,6 @@ export const diskStall = memberFault({
   }),
   hit: (world, { id, name }, { stall }) =>
     world.disk(id, { kind: 'stall', duration: stall })
-      ? { ...described(msg`the disk of ${{ name }} stalls for ${stall / 1000} ms`) }
+      ? { ...described(msg`the disk of ${{ name }} stalls for ${stall / 1000} ms`), lasts: stall }
       : null,
 });

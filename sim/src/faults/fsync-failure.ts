@@ -17,6 +17,8 @@ import { target } from './target.ts';
 export const fsyncFailure = defineFault({
   name: 'fsync-failure',
   group: 'disk',
+  appliesTo: ['protocol', 'programs'],
+  needs: 'files',
   summary: 'an fsync fails and the dirty pages are lost (the member must stop)',
   schema: z.strictObject({
     target: target().default('random'),

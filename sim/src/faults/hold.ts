@@ -13,6 +13,8 @@ import { names, resolve, target } from './target.ts';
 export const hold = defineFault({
   name: 'hold',
   group: 'network',
+  appliesTo: ['protocol', 'programs'],
+  needs: 'peers',
   summary: 'all messages of some members wait, then are flushed in order',
   schema: z.strictObject({
     target: target().default('all'),

@@ -33,6 +33,7 @@ import { misdirectedWrite } from './misdirected-write.ts';
 import { mistakenRequest } from './mistaken-request.ts';
 import { network } from './network.ts';
 import { oldCopy } from './old-copy.ts';
+import { oldMessages } from './old-messages.ts';
 import { lostStore, oldStore } from './one-store.ts';
 import { own } from './own.ts';
 import { partition } from './partition.ts';
@@ -119,6 +120,7 @@ export const DRAWN_FAULTS: readonly Fault[] = [
   ...SITUATION_FAULTS,
   slowHandlers,
   ...PROGRAM_FAULTS,
+  oldMessages,
 ];
 
 /** The faults that scenario files can name. `own` can occur only if a protocol declares it. */
@@ -128,6 +130,10 @@ const BY_NAME = new Map(NAMED_FAULTS.map((fault) => [fault.name, fault]));
 
 export function faultNamed(name: string): Fault | null {
   return BY_NAME.get(name) ?? null;
+}
+
+export function faultsFor(system: 'protocol' | 'programs'): Fault[] {
+  return NAMED_FAULTS.filter(({ appliesTo }) => appliesTo?.includes(system));
 }
 
 /** The classes by which a fault is enabled and counted. */

@@ -18,6 +18,7 @@ const DIRECTIONS = ['inbound', 'outbound'] as const;
 export const lateMessages = defineFault({
   name: 'late-messages',
   group: 'network',
+  appliesTo: ['programs'],
   summary: 'messages to or from some members wait for about an election timeout',
   schema: z.strictObject({
     target: target().default('leader'),
@@ -63,6 +64,7 @@ export const lateMessages = defineFault({
       ...described(
         msg`${direction} ${types?.join(' and ') ?? 'messages'} of ${names(first)} wait ${wait / 1000} ms${more}`,
       ),
+      lasts: times * wait + (times - 1) * heartbeatInterval * 1000,
       classes: [`late-messages:${direction}`],
     };
   },

@@ -63,6 +63,7 @@ type FaultParameters = z.output<typeof schema>;
 export const network = defineFault({
   name: 'network',
   group: 'network',
+  appliesTo: ['protocol', 'programs'],
   summary: 'drop, duplicate, reorder, corrupt, truncate, delay or limit messages for a while',
   schema,
   variants: VARIANTS,

@@ -15,6 +15,7 @@ import { names, resolve, target } from './target.ts';
 export const own = defineFault({
   name: 'own',
   group: 'own',
+  appliesTo: ['protocol', 'programs'],
   summary: 'a fault that a protocol declares itself',
   schema: z.strictObject({ name: z.string().min(1), target: target().default('all') }),
   subject: 'name',

@@ -68,6 +68,8 @@ type Side = readonly MemberView[];
 export const partition = defineFault({
   name: 'partition',
   group: 'partition',
+  appliesTo: ['protocol', 'programs'],
+  needs: 'peers',
   summary: 'members do not reach each other, in nine shapes, one way or both, all messages or some',
   schema,
   subject: 'shape',

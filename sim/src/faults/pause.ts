@@ -14,6 +14,7 @@ import { names, resolve, target } from './target.ts';
 export const pause = defineFault({
   name: 'pause',
   group: 'process',
+  appliesTo: ['protocol', 'programs'],
   summary: 'a member stops for a while, then its timers fire in a burst',
   schema: z.strictObject({ target: target().default('random') }),
   subject: 'target',

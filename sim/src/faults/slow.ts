@@ -10,6 +10,7 @@ import { memberFault } from './define.ts';
 export const slow = memberFault({
   name: 'slow',
   group: 'process',
+  appliesTo: ['protocol', 'programs'],
   summary: 'each step of a member takes longer',
   window: [500_000, 4_000_000],
   targets: ['leader', 'follower', 'random'],

@@ -15,6 +15,8 @@ import { names } from './target.ts';
 export const swizzle = defineFault({
   name: 'swizzle',
   group: 'network',
+  appliesTo: ['protocol', 'programs'],
+  needs: 'peers',
   summary: 'clog a fraction of the members at staggered times, release them in another order',
   schema: z.strictObject({
     fraction: ratio().default(500_000),

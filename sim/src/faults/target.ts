@@ -8,6 +8,7 @@ import type { Member, MemberId } from 'seedraft/core';
 import { z } from 'zod';
 import type { FaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
+import type { FaultPlan } from '../plan/plan.ts';
 import type { Draw } from '../time/random.ts';
 import type { Text } from '../violations/text.ts';
 import { join, msg } from '../violations/text.ts';
@@ -26,7 +27,10 @@ export const TARGET_WORDS = [
 
 /** `n1`, or a machine with a program of the user's: `shop-1`. */
 export const MEMBER_NAME = /^(n|([a-z0-9-]+\.)*[a-z][a-z0-9-]*-)[1-9][0-9]*$/;
-const TARGET = new RegExp(`^(${TARGET_WORDS.join('|')})$|${MEMBER_NAME.source}`);
+/** With a trigger: the member that took the step, the other end of its message, and the rest. */
+export const TRIGGER_WORDS: readonly string[] = ['self', 'peer', 'others'];
+const TARGET = new RegExp(`^(${TARGET_WORDS.join('|')}|self|peer)$|${MEMBER_NAME.source}`);
+const GROUP_MEMBER = new RegExp(`^(${TRIGGER_WORDS.join('|')})$|${MEMBER_NAME.source}`);
 const EXPECTED = `expected a member (n1, n2, ...) or one of: ${TARGET_WORDS.join(', ')}`;
 
 /** The name of a member, or a word for one or several. */
@@ -34,9 +38,12 @@ export function target() {
   return z.string().regex(TARGET, EXPECTED).meta({ target: true });
 }
 
-/** A parameter that accepts only a member's name. */
+/** A parameter that accepts only a member's name, or a word of a trigger. */
 export function memberName() {
-  return z.string().regex(MEMBER_NAME, 'expected a member: n1, n2, ...').meta({ target: true });
+  return z
+    .string()
+    .regex(GROUP_MEMBER, 'expected a member: n1, n2, ...')
+    .meta({ target: true, member: true });
 }
 
 /**
@@ -78,6 +85,23 @@ export function currentVoters(world: FaultWorld): MemberView[] {
     if (view !== null && view.status !== 'gone') voters.push(view);
   }
   return voters;
+}
+
+/** Replaces the words among a fault's parameters. In a list, several may take the place of one. */
+export function replaceWords(
+  parameters: FaultPlan['parameters'],
+  words: ReadonlyMap<unknown, string | readonly string[]>,
+): FaultPlan['parameters'] {
+  const replaced = (value: unknown): unknown =>
+    Array.isArray(value)
+      ? value.flatMap((one): unknown => words.get(one) ?? [replaced(one)])
+      : (words.get(value) ?? value);
+  // The names of a user's messages and faults may equal any word.
+  const entries = Object.entries(parameters).map(([key, value]) => [
+    key,
+    key === 'types' || key === 'name' ? value : replaced(value),
+  ]);
+  return Object.fromEntries(entries);
 }
 
 /** Whether `word` names this member. Machines of programs also answer to n1, n2, ... by id. */

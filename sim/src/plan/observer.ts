@@ -176,6 +176,8 @@ export interface FaultFacts {
   readonly id?: number;
   /** True if nothing has happened yet: another report follows when the fault takes effect. */
   readonly isPending?: boolean;
+  /** How long the fault lasts, in µs. Infinity stands for a fault that lasts until it is healed. */
+  readonly lasts?: number;
 }
 
 /** The stores on a member's disk. `state` is `rows` and `contents` together. */

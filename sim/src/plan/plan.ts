@@ -112,6 +112,8 @@ export interface WorkloadPlan {
   readonly sessionTimeout: number;
   /** For programs: clients and faults slow down while a service is down, which extends the run. */
   readonly backoff?: boolean;
+  /** For a protocol: the share of the operations, in ppm, that begin at a random member. */
+  readonly roaming?: number;
 }
 
 /** A fault that begins at `at` and is healed after `duration`. A duration of 0 means no healing. */
@@ -129,6 +131,25 @@ export interface FaultPlan {
    * when the fault begins.
    */
   readonly parameters: Readonly<Record<string, unknown>>;
+  /** For a protocol: the fault waits from `at` on for this step, and lasts `duration` from then. */
+  readonly trigger?: Trigger;
+}
+
+/** A step of a protocol's member. Exactly one of `reached`, `sent` and `received` is given. */
+export interface Trigger {
+  readonly reached?: string | undefined;
+  readonly sent?: string | undefined;
+  readonly received?: string | undefined;
+  /** Only the steps of this member count. */
+  readonly by?: string | undefined;
+  /** The number of such steps that pass first. */
+  readonly skip?: number | undefined;
+  /** The longest wait, in µs. */
+  readonly within?: number | undefined;
+  /** The time from the step to the fault, in µs. */
+  readonly delay?: number | undefined;
+  /** Heals the faults of earlier triggers, so that one outage follows another without a gap. */
+  readonly heals?: boolean | undefined;
 }
 
 export interface MemberPlan {

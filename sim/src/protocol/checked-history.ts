@@ -1,20 +1,96 @@
 /** Checks the history of a user's system against the user's model. */
 
-import { checkLinearizability, type Model, type Operation } from 'seedraft/check';
+import {
+  checkLinearizability,
+  type Model,
+  type Operation,
+  partitionOf,
+  type Verdict,
+} from 'seedraft/check';
 import { inconclusive, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import { runUserCode } from '../machine/system.ts';
 import { notLinearizable } from '../properties/history.ts';
+import { guidesFor } from './history/guides.ts';
+import { hasLikelyOrder } from './history/likely-order.ts';
 
 /** Bounds the search for a linearization, since each step calls the user's model. */
 const SEARCH_STEPS = 500_000;
+/** The steps for a second search, whose only purpose is to name the possible states. */
+const EXPLAINING_STEPS = 20_000;
+/** The steps for each operation in the rounds of the search near a likely order. */
+const GUIDED_STEPS = [1, 8];
+
+const REMEDY = 'Let the workload write unique values, read more often, or use more keys';
+
+/**
+ * Gives an operation a part of its interval, so that a legal order of the results is also one of
+ * the history. Returns null for an unanswered operation that certainly had no effect.
+ */
+type Narrowing = (operation: Operation) => Operation | null;
 
 /** Throws a Violation of LIN if no order of the operations is legal. */
-export function checkAgainstModel(model: Model, history: readonly Operation[]): RunOutcome {
+export function checkAgainstModel(
+  model: Model,
+  history: readonly Operation[],
+  narrow: Narrowing = (operation) => operation,
+): RunOutcome {
   return runUserCode(`the model ${model.name}`, () => {
-    const verdict = checkLinearizability(history, model, { maxSteps: SEARCH_STEPS });
+    const refused = history.find((one) => model.refuses?.(one));
+    const verdict = refused
+      ? checkLinearizability([refused], model)
+      : searchCompletely(unproven(history, model, narrow), model);
     if (verdict.verdict === 'illegal') throw notLinearizable(verdict, model);
-    return verdict.verdict === 'ok'
-      ? PASS
-      : inconclusive(`linearizability undecided: ${verdict.reason}`);
+    if (verdict.verdict === 'ok') return PASS;
+    return inconclusive(
+      `linearizability undecided: ${verdict.reason}${refused ? '' : `. ${REMEDY}`}`,
+    );
   });
+}
+
+/** Returns the operations of the partitions for which no likely order is legal. */
+function unproven(history: readonly Operation[], model: Model, narrow: Narrowing): Operation[] {
+  const partitions = new Map<string | null, Operation[]>();
+  for (const operation of history) {
+    if (narrow(operation) === null) continue;
+    const name = partitionOf(operation, model);
+    if (!partitions.has(name)) partitions.set(name, []);
+    partitions.get(name)!.push(operation);
+  }
+  return [...partitions].flatMap(([name, operations]) => {
+    const narrowed = operations
+      .map((one) => narrow(one)!)
+      .sort((one, other) => one.invoked - other.invoked);
+    const guides = guidesFor(narrowed, model);
+    const isLegal = GUIDED_STEPS.some((steps) =>
+      guides.some((guide) =>
+        hasLikelyOrder(
+          narrowed,
+          model,
+          model.initial(name),
+          guide,
+          steps * (operations.length + 100),
+        ),
+      ),
+    );
+    return isLegal ? [] : operations;
+  });
+}
+
+function searchCompletely(operations: readonly Operation[], model: Model): Verdict {
+  const reduced = model.reduce?.(operations);
+  if (!reduced) return checkLinearizability(operations, model, { maxSteps: SEARCH_STEPS });
+  const verdict = checkLinearizability(reduced.operations, reduced.model, {
+    maxSteps: 4 * SEARCH_STEPS,
+    windowSteps: SEARCH_STEPS,
+  });
+  if (verdict.verdict !== 'illegal') return verdict;
+  const until = verdict.blocking.returned;
+  const failing = operations.filter(
+    (one) => one.invoked < until && partitionOf(one, model) === verdict.partition,
+  );
+  const exact = checkLinearizability(failing, model, {
+    maxSteps: EXPLAINING_STEPS,
+    windowSteps: 10 * EXPLAINING_STEPS,
+  });
+  return exact.verdict === 'illegal' ? exact : verdict;
 }

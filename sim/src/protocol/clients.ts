@@ -51,11 +51,15 @@ export class ProtocolClients implements ClientHandlers {
   readonly #operations: Mutable<Invocation>[] = [];
   readonly #pace: Pace;
   readonly #tally: Tally;
+  /** The keys of all operations that the workload has returned. */
+  readonly keys = new Set<string>();
   #retired = false;
+  #roaming: number;
 
   constructor(world: ProtocolWorld) {
     this.#world = world;
-    const { clients, rate } = world.plan.workload;
+    const { clients, rate, roaming = 0 } = world.plan.workload;
+    this.#roaming = roaming;
     this.#pace = new Pace(world, clients, rate);
     this.#tally = new Tally(clients);
     const hasLoad = rate > 0 && world.protocol.workload !== undefined;
@@ -64,6 +68,10 @@ export class ProtocolClients implements ClientHandlers {
 
   get counts(): OperationCounts {
     return this.#tally.counts;
+  }
+
+  get operations(): readonly Invocation[] {
+    return this.#operations;
   }
 
   #add(index: number): void {
@@ -100,7 +108,7 @@ export class ProtocolClients implements ClientHandlers {
         process,
         f,
         input,
-        output: outcome === 'ok' ? output : undefined,
+        output: outcome === 'ok' ? (output ?? null) : undefined,
         invoked,
         returned: outcome === 'ok' ? returned : Infinity,
       }));
@@ -183,6 +191,9 @@ export class ProtocolClients implements ClientHandlers {
     client.timeouts = 0;
     client.giveUpAt = this.#world.now + timeout * (retries + 2);
     if (asked.to !== undefined) client.target = this.#idOf(asked.to, asked.f);
+    else if (this.#roaming > 0 && client.choice.chance(this.#roaming)) {
+      client.target = 1 + client.choice.below(this.#world.members.length);
+    }
 
     this.#world.earlyObserver?.onInvoke(operation);
     this.#world.checked({ type: 'invoke', operation });
@@ -201,6 +212,7 @@ export class ProtocolClients implements ClientHandlers {
         );
       }
       assertPlain(`the input of ${asked.f}`, asked.input ?? null);
+      for (const key of Object.keys(asked)) this.keys.add(key);
       return asked;
     });
   }
@@ -273,6 +285,7 @@ export class ProtocolClients implements ClientHandlers {
    */
   renew(): void {
     this.#pace.reset();
+    this.#roaming = 0;
     for (const client of this.#clients) client.nextArrival = this.#world.now;
     this.#giveUpAll();
   }

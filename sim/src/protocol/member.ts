@@ -62,6 +62,7 @@ type MemberWorld = ProcessWorld &
     | 'checked'
     | 'completed'
     | 'earlyObserver'
+    | 'mayGoDown'
     | 'names'
     | 'network'
     | 'nextRequestId'
@@ -71,6 +72,7 @@ type MemberWorld = ProcessWorld &
     | 'reached'
     | 'roster'
     | 'scheduleDisk'
+    | 'uses'
   >;
 
 export class SimProtocolMember extends Process implements MemberView {
@@ -107,6 +109,7 @@ export class SimProtocolMember extends Process implements MemberView {
           this.#writes += 1;
           world.completed(this, EventKind.Persisted, this.#writes, tag);
         },
+        mayFail: () => world.mayGoDown(this),
         failed: (code) => world.completed(this, EventKind.PersistFailed, 0, code),
       },
       world.plan.disk,
@@ -136,7 +139,15 @@ export class SimProtocolMember extends Process implements MemberView {
 
     const stream = randomness.stream('protocol.draw', this.id, this.boots);
     const draw = new WorkloadDraw(stream, 0, plan.workload);
-    const suffers = (fault: string): boolean => (this.struck.get(fault) ?? 0) > 0;
+    const suffers = (fault: string): boolean => {
+      if (!protocol.faults?.includes(fault)) {
+        world.uses.warn(
+          `suffers ${fault}`,
+          () => `suffers('${fault}') is always false; add it to faults`,
+        );
+      }
+      return (this.struck.get(fault) ?? 0) > 0;
+    };
     const ports: ProtocolPorts = {
       ...roster,
       name: this.name,
@@ -233,6 +244,13 @@ export class SimProtocolMember extends Process implements MemberView {
     if (deadline !== undefined) this.#deadline = deadline === null ? Infinity : Math.ceil(deadline);
     if (persist !== undefined) this.disk.persist(persist.records, persist.tag);
     for (const { to, message } of send ?? []) {
+      if (to === this.name) {
+        this.#world.uses.warn(
+          'to itself',
+          () =>
+            'a member sends messages to itself, which never arrive. Handle them in the same step',
+        );
+      }
       network.send(this.id, names.indexOf(to) + 1, message.type, '', message);
     }
     for (const reply of replies ?? []) this.#reply(reply);
@@ -253,7 +271,7 @@ export class SimProtocolMember extends Process implements MemberView {
 
   #guarded<T>(action: () => T): T {
     try {
-      return action();
+      return this.#world.uses.during('a member', action);
     } catch (thrown) {
       throw this.#violation(memberFailure(thrown));
     }

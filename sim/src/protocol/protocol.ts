@@ -51,7 +51,6 @@ export interface ProtocolRequest {
  * the client waits for its timeout.
  */
 export type ProtocolReply =
-  /** Without an output, the client gets null. */
   | { readonly request: number; readonly output: unknown }
   /**
    * The request had no effect and never will have one. The client tries again, at the member `ask`
@@ -163,10 +162,11 @@ export type ProtocolEvent<M extends ProtocolMessage = ProtocolMessage> =
 /** The state of one rule in one run. */
 export interface ProtocolWatcher<S = unknown, M extends ProtocolMessage = ProtocolMessage> {
   /**
-   * Called after every event. Throws `violation(...)` if the rule is broken. Return false if there
-   * was nothing to check, so that the call is not counted.
+   * Called after every event. If the rule is broken, it throws `violation(...)`, fails an
+   * assertion, or returns a message. Return false if there was nothing to check, so that the call
+   * is not counted.
    */
-  check?(view: ProtocolView<S>, event: ProtocolEvent<M>): boolean | undefined;
+  check?(view: ProtocolView<S>, event: ProtocolEvent<M>): boolean | string | undefined;
   /** Called after the last event; see `Protocol.settles`. */
   end?(view: ProtocolView<S>): void;
 }
@@ -253,8 +253,8 @@ export interface Protocol<M extends ProtocolMessage = ProtocolMessage, S = unkno
   /** Whether a member in this state counts as the leader for faults that target `leader`. */
   leads?(state: S): boolean;
   /**
-   * Faults, or classes of them (`partition`, `crash:torn`), that the protocol does not claim to
-   * tolerate, so that seeds never choose them.
+   * Faults, or groups or classes of them (`clock`, `pause`, `crash:torn`), that the protocol does
+   * not claim to tolerate, so that seeds never choose them.
    */
   readonly without?: readonly string[];
   /**

@@ -19,6 +19,8 @@ export interface RecordDiskHost {
   draw(purpose: string): number;
   /** The write with this tag is durable. */
   persisted(tag: unknown): void;
+  /** False while no write may fail, since too many members would then be down. */
+  mayFail?(): boolean;
   /** Reports a failed write. The member must not continue until its process has restarted. */
   failed(code: string): void;
 }
@@ -54,6 +56,11 @@ export class RecordDisk {
   /** Whether a write is in progress. */
   get pending(): boolean {
     return this.#inFlight.length + this.#queue.length > 0;
+  }
+
+  /** True from a failed write until the member has stopped. */
+  get isBroken(): boolean {
+    return this.#isBroken;
   }
 
   /** The records that are durable and readable now; the map changes with the disk. */
@@ -136,7 +143,8 @@ export class RecordDisk {
   #endGroup(): void {
     if (this.#transientFault.holds(this.#onGroupEnd)) return;
     const refused = this.#transientFault.takeWriteFailure();
-    if (refused !== null || this.#transientFault.takeFsyncFailure()) {
+    const fails = refused !== null || this.#transientFault.takeFsyncFailure();
+    if (fails && this.#host.mayFail?.() !== false) {
       // Refused writes were not executed, so no crash may keep them; writes that were not synced
       // may be kept or lost.
       if (refused !== null) this.#inFlight = [];

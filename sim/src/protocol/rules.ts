@@ -1,11 +1,13 @@
 /**
  * The rules of a protocol in one run: each has its own watcher, which is called after every event
- * with the state of all members. If a rule throws anything except a violation, that is an error in
- * the rule, and says nothing about the protocol.
+ * with the state of all members. If a rule throws anything except a violation or a failed
+ * assertion, that is an error in the rule, and says nothing about the protocol.
  */
 
 import { UserMistake } from '../engine/stop-reason.ts';
 import { runUserCode } from '../machine/system.ts';
+import { askRule } from '../violations/user-rule.ts';
+import { Violation } from '../violations/violation.ts';
 import type { SimProtocolMember } from './member.ts';
 import type {
   Protocol,
@@ -49,12 +51,17 @@ export class ProtocolRules {
     };
   }
 
+  get hasEnd(): boolean {
+    return this.#rules.some(({ watcher }) => watcher.end !== undefined);
+  }
+
   after(event: ProtocolEvent): void {
     for (const active of this.#rules) {
       const { name, watcher } = active;
       if (watcher.check === undefined) continue;
-      const wasChecked = runUserCode(`the rule ${name}`, () => watcher.check?.(this.#view, event));
-      if (wasChecked !== false) active.checks += 1;
+      const answer = askRule(`the rule ${name}`, () => watcher.check?.(this.#view, event));
+      assertNoComplaint(name, answer);
+      if (answer !== false) active.checks += 1;
     }
   }
 
@@ -63,13 +70,24 @@ export class ProtocolRules {
       const { name, watcher } = active;
       if (watcher.end === undefined) continue;
       active.checks += 1;
-      runUserCode(`the rule ${name}`, () => watcher.end?.(this.#view));
+      assertHolds(name, `the rule ${name}`, () => watcher.end?.(this.#view));
     }
   }
 
   checks(): Record<string, number> {
     return Object.fromEntries(this.#rules.map(({ name, checks }) => [name, checks]));
   }
+}
+
+/** Runs a check at the end of a run, for which false can only mean that it has failed. */
+export function assertHolds(rule: string, what: string, check: () => unknown): void {
+  const answer = askRule(what, check);
+  assertNoComplaint(rule, answer === false ? `${what} returned false` : answer);
+}
+
+function assertNoComplaint(rule: string, answer: unknown): void {
+  const message = answer instanceof Error ? answer.message : answer;
+  if (typeof message === 'string' && message !== '') throw new Violation(rule, message);
 }
 
 function isWatcher(watcher: ProtocolWatcher | undefined): boolean {

@@ -4,25 +4,38 @@
  * format.
  */
 
-import { type PlayOptions, rangeOf } from '../engine/result.ts';
-import { outcomeOfError, PASS, type RunOutcome, UserMistake } from '../engine/stop-reason.ts';
+import { NO_SUCCESS } from '../engine/outcomes.ts';
+import { type HandlerCount, type PlayOptions, type RunResult, rangeOf } from '../engine/result.ts';
+import {
+  inconclusive,
+  outcomeOfError,
+  PASS,
+  type RunOutcome,
+  UserMistake,
+} from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
-import { runUserCode } from '../machine/system.ts';
 import type { Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Text } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
+import { assertClocksBounded } from './assumptions.ts';
 import { checkAgainstModel } from './checked-history.ts';
 import { ProtocolClients } from './clients.ts';
-import { classesFor, ProtocolNemesis } from './nemesis.ts';
+import { classesFor } from './fault-classes.ts';
+import { ignoredOptions, OPERATION_KEYS, unknownAmong } from './ignored-options.ts';
+import { ProtocolNemesis } from './nemesis.ts';
 import { validateProtocol } from './options.ts';
 import { type Protocol, RECOVERS, WRITES } from './protocol.ts';
 import { sizesOf } from './roster.ts';
+import { assertHolds } from './rules.ts';
 import { ProtocolTrace } from './trace.ts';
 import { ProtocolWorld } from './world.ts';
+import { assertFaultFits } from './written-faults.ts';
 
 /** Maximum latency of links and disks once everything is healed. */
 const HEALED_LATENCY = 5_000;
+/** How long a healed cluster gets for the first success of a run, in µs. */
+const FIRST_SUCCESS = 20_000_000;
 const SETTLES_HINT = 'If members only need time to settle, set `settles` in the protocol';
 
 export class ProtocolSystem implements System {
@@ -31,13 +44,17 @@ export class ProtocolSystem implements System {
   readonly trace: ProtocolTrace | null;
   readonly #protocol: Protocol;
   readonly #nemesis: ProtocolNemesis;
+  readonly #classes: ReadonlySet<string>;
   #checkedOperations = 0;
   #recovered = 0;
 
   /** Throws UserMistake if the plan belongs to another protocol. */
   constructor(plan: Plan, given: Protocol | null, { record, rules }: PlayOptions) {
     const protocol = protocolFor(plan, given);
+    for (const planned of plan.faults) assertFaultFits(protocol, planned);
+    assertClocksBounded(protocol, plan);
     this.#protocol = protocol;
+    this.#classes = classesFor(protocol);
     this.world = new ProtocolWorld({
       plan,
       protocol,
@@ -79,15 +96,24 @@ export class ProtocolSystem implements System {
 
   *heal(): Phase<RunOutcome> {
     const { world } = this;
-    const { recovers, settles } = this.#protocol;
+    const { recovers, settles, history } = this.#protocol;
     const { clients, rate } = world.plan.workload;
     const hasLoad = clients > 0 && rate > 0;
-    const claims = [hasLoad ? recovers : undefined, settles];
+    // Faults may have kept every operation from succeeding. Checks of the final state rule out a
+    // further wait, which would change that state.
+    const awaitsSuccess =
+      hasLoad &&
+      this.clients.counts.acknowledged === 0 &&
+      !world.rules.hasEnd &&
+      history === undefined;
+    const claims = [hasLoad ? recovers : undefined, settles, awaitsSuccess || undefined];
     if (!world.plan.liveness || claims.every((claim) => claim === undefined)) return PASS;
 
     this.#nemesis.healAll(HEALED_LATENCY);
     world.reportFault('healed', 'every fault is over: all members are up and connected');
     if (hasLoad && recovers !== undefined) yield* this.#recover(recovers);
+    else if (awaitsSuccess)
+      yield { until: world.now + FIRST_SUCCESS, isMet: () => this.clients.counts.acknowledged > 0 };
 
     if (settles === undefined) return PASS;
     this.clients.retire();
@@ -111,10 +137,14 @@ export class ProtocolSystem implements System {
   checkHistory(): RunOutcome {
     const { model, history } = this.#protocol;
     const seen = this.clients.history();
-    runUserCode('history', () => history?.(seen));
+    assertHolds('history', 'history', () => history?.(seen));
+    const { invoked, acknowledged } = this.clients.counts;
+    if (invoked > 0 && acknowledged === 0) return inconclusive(NO_SUCCESS);
     if (model === undefined) return PASS;
     this.#checkedOperations = seen.length;
-    return checkAgainstModel(model, seen);
+    const { served } = this.world;
+    const ids = new Map(this.clients.operations.map((one) => [one.invoked, one.id]));
+    return checkAgainstModel(model, seen, (one) => served.narrowed(ids.get(one.invoked)!, one));
   }
 
   outcomeOfError(thrown: unknown): RunOutcome {
@@ -130,7 +160,7 @@ export class ProtocolSystem implements System {
   }
 
   supports(knob: string): boolean {
-    return classesFor(this.#protocol).has(knob);
+    return this.#classes.has(knob);
   }
 
   counts(): ReturnType<System['counts']> {
@@ -148,6 +178,31 @@ export class ProtocolSystem implements System {
       // The list begins with the two types of the clients.
       messages: Object.fromEntries(messages.map((type, index) => [type, delivered[index + 2]!])),
       sometimes: writes === 0 ? {} : { [WRITES]: writes },
+      ...this.#exercised(),
+    };
+  }
+
+  #exercised(): Pick<RunResult, 'handlers' | 'warnings'> {
+    const { moments, rules, served, uses } = this.world;
+    const ignored = [
+      ...ignoredOptions(this.#protocol),
+      ...unknownAmong([...this.clients.keys], OPERATION_KEYS, 'a key of an operation'),
+    ];
+    const count = (kind: HandlerCount['kind'], name: string, accepted = 0): HandlerCount => ({
+      kind,
+      name,
+      accepted,
+      rejected: 0,
+    });
+    const warnings = [...ignored.map(([, warning]) => warning), ...uses.warnings];
+    return {
+      handlers: [
+        ...served.counts(this.clients.operations),
+        ...(this.#protocol.moments ?? []).map((name) => count('moment', name, moments.get(name))),
+        ...Object.entries(rules.checks()).map(([name, checks]) => count('rule', name, checks)),
+        ...ignored.map(([name]) => count('option', name)),
+      ],
+      ...(warnings.length > 0 && { warnings }),
     };
   }
 }

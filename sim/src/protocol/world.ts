@@ -7,18 +7,22 @@
 import { Engine } from '../engine/engine.ts';
 import { endpointName } from '../engine/link.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
+import { HostUses } from '../machine/host-uses.ts';
 import type { CrashFate, MemberView, Observer, WorldView } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { EventKind } from '../time/choices.ts';
 import { Clock } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
+import { mayGoDown } from './assumptions.ts';
 import { BrokenContract, digestOf, wireOf } from './contract.ts';
 import type { ProtocolObserver } from './early-observer.ts';
 import { DiskFailed, RESTART_DELAY, SimProtocolMember } from './member.ts';
 import type { Protocol, ProtocolEffects, ProtocolEvent, ProtocolInput } from './protocol.ts';
 import { type Roster, rosterOf } from './roster.ts';
 import { ProtocolRules } from './rules.ts';
+import { Served } from './served.ts';
+import type { Triggers } from './triggers.ts';
 
 export interface ProtocolWorldOptions {
   readonly plan: Plan;
@@ -44,6 +48,12 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   readonly moments = new Map<string, number>();
   readonly endpointName = (endpoint: number): string =>
     this.names[endpoint - 1] ?? endpointName(endpoint);
+  /** The warnings of the run, about uses of the host and other likely mistakes. */
+  readonly uses = new HostUses();
+  readonly served = new Served();
+  triggers: Triggers | null = null;
+  /** The moments that the current step has reached. */
+  #reached: string[] = [];
   #requestId = 0;
 
   constructor({ plan, protocol, keepChoices, digests, only }: ProtocolWorldOptions) {
@@ -92,6 +102,10 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     this.checked({ type: 'crash', member: member.name });
   }
 
+  mayGoDown(member: SimProtocolMember): boolean {
+    return mayGoDown(this.protocol, this.members, member);
+  }
+
   nextRequestId(): number {
     this.#requestId += 1;
     return this.#requestId;
@@ -101,6 +115,9 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   ran(member: SimProtocolMember, input: ProtocolInput, effects: ProtocolEffects): void {
     if (effects.persist !== undefined) this.writes += 1;
     this.earlyObserver?.onStep(member.name, input, effects);
+    this.served.onStep(input, effects);
+    this.triggers?.onStep(member, { input, effects, moments: this.#reached });
+    if (this.#reached.length > 0) this.#reached = [];
   }
 
   reached(member: SimProtocolMember, moment: string): void {
@@ -109,6 +126,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
         `it reached the moment "${String(moment)}", which moments does not list`,
       );
     }
+    this.#reached.push(moment);
     this.moments.set(moment, (this.moments.get(moment) ?? 0) + 1);
     this.earlyObserver?.onReached?.(member.name, moment);
   }

@@ -39,6 +39,8 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
       ...mistake('calls needs a definition with tables: name its file with --config'),
       ...NO_COUNTS,
     };
+  const unfit = plan.workload.kind === 'protocol' ? null : onlyForProtocols(plan);
+  if (unfit !== null) return { ...mistake(unfit), ...NO_COUNTS };
   if (plan.workload.kind === 'programs') return runPrograms(plan, options);
   if (plan.races !== undefined)
     return {
@@ -46,6 +48,16 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
       ...NO_COUNTS,
     };
   return plan.checks === 'sampled' ? runSampled(plan, options, execute) : execute(plan, options);
+}
+
+const MAX_VOTERS = 15;
+
+function onlyForProtocols({ faults, members, workload }: Plan): string | null {
+  if (faults.some(({ trigger }) => trigger))
+    return 'trigger needs a config with a protocol: remove it from the scenario';
+  const voters = members.filter(({ learner }) => !learner).length;
+  if (voters <= MAX_VOTERS || workload.kind === 'programs') return null;
+  return `a simulated Raft cluster has at most ${MAX_VOTERS} voters: lower cluster.voters`;
 }
 
 function execute(plan: Plan, options: RunOptions): RunResult {

@@ -9,7 +9,7 @@ import { LINEARIZABILITY } from '../properties/history.ts';
 import { RULES } from '../properties/index.ts';
 import { MESSAGE_TYPES } from '../properties/rulebook.ts';
 import { SOMETIMES } from '../properties/sometimes.ts';
-import { classesFor } from '../protocol/nemesis.ts';
+import { classesFor } from '../protocol/fault-classes.ts';
 import { type Protocol, RECOVERS, WRITES } from '../protocol/protocol.ts';
 import { LIVENESS_RULES } from '../raft/liveness.ts';
 

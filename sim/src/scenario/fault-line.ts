@@ -7,6 +7,8 @@
 import { z } from 'zod';
 import type { Fault } from '../engine/fault.ts';
 import { faultNamed, NAMED_FAULTS } from '../faults/index.ts';
+import { MEMBER_NAME } from '../faults/target.ts';
+import type { Trigger } from '../plan/plan.ts';
 import { duration } from '../time/units.ts';
 import { nearest } from './nearest.ts';
 import { keysOf } from './schema-walk.ts';
@@ -23,15 +25,33 @@ export interface FaultLine {
   readonly fault: string;
   /** The parameters, in the plan's units. */
   readonly parameters: Readonly<Record<string, unknown>>;
+  readonly trigger?: Trigger;
 }
+
+export const triggerSchema = z
+  .strictObject({
+    reached: z.string().optional(),
+    sent: z.string().optional(),
+    received: z.string().optional(),
+    by: z.string().regex(MEMBER_NAME, 'expected a member: n1, n2, ...').optional(),
+    skip: z.int().min(0).optional(),
+    within: duration().optional(),
+    heals: z.boolean().optional(),
+    delay: duration().optional(),
+  })
+  .refine(
+    ({ reached, sent, received }) => [reached, sent, received].filter(Boolean).length === 1,
+    'a trigger needs exactly one of reached, sent and received',
+  );
 
 /** Fields that every line may have. */
 const common = z.object({
   at: duration().default(0),
   for: duration().default(0),
   id: z.int().min(0).nullable().default(null),
+  trigger: triggerSchema.optional(),
 });
-const COMMON_KEYS = new Set(['at', 'for', 'id']);
+const COMMON_KEYS = new Set(Object.keys(common.shape));
 
 /** The schema of a line. Its JSON Schema is the union over all faults (json-schema.ts). */
 export function faultLine() {
@@ -45,8 +65,15 @@ export function faultLine() {
       const { parameters, pathOf } = gather(line, fault.name, fault.subject);
       const checked = fault.schema.safeParse(parameters, { reportInput: true });
       if (shared.success && checked.success) {
-        const { at, for: span, id } = shared.data;
-        return { id, at, duration: span, fault: fault.name, parameters: checked.data };
+        const { at, for: span, id, trigger } = shared.data;
+        return {
+          id,
+          at,
+          duration: span,
+          fault: fault.name,
+          parameters: checked.data,
+          ...(trigger && { trigger }),
+        };
       }
 
       for (const issue of shared.error?.issues ?? []) report(context, issue, [...issue.path]);

@@ -7,6 +7,7 @@ import { z } from 'zod';
 import type { Fault } from '../engine/fault.ts';
 import { NAMED_FAULTS } from '../faults/index.ts';
 import { duration } from '../time/units.ts';
+import { triggerSchema } from './fault-line.ts';
 import { scenarioSchema } from './schema.ts';
 import { fieldOf } from './schema-walk.ts';
 
@@ -28,6 +29,7 @@ export function scenarioJsonSchema(): Json {
   });
   const $defs: Json = {};
   const referring = withReferences(schema, $defs) as Json;
+  $defs.trigger = withReferences(inputSchema(triggerSchema), $defs);
   return { title: 'A seedraft scenario', ...referring, $defs };
 }
 
@@ -45,6 +47,7 @@ function lineSchemaOf(fault: Fault): Json {
       at: time,
       for: time,
       id: { type: 'integer', minimum: 0 },
+      ...(fault.appliesTo?.includes('protocol') && { trigger: { $ref: '#/$defs/trigger' } }),
       [fault.name]: { anyOf: ways },
       ...fields,
     },
@@ -61,6 +64,7 @@ function inputSchema(schema: z.ZodType): Json {
 /** The name under which a field is listed in `$defs`, from our own metadata. */
 function markOf(value: Json): string | null {
   if (typeof value.unit === 'string') return value.unit;
+  if (value.member === true) return 'member';
   if (value.target === true) return 'target';
   return value.newcomer === true ? 'newcomer' : null;
 }
@@ -73,7 +77,14 @@ function withReferences(value: unknown, definitions: Json): unknown {
   for (const [key, item] of Object.entries(value)) kept[key] = withReferences(item, definitions);
   const mark = markOf(kept);
   if (mark === null) return kept;
-  const { unit: _unit, target: _target, newcomer: _newcomer, default: initial, ...plain } = kept;
+  const {
+    unit: _unit,
+    target: _target,
+    member: _member,
+    newcomer: _newcomer,
+    default: initial,
+    ...plain
+  } = kept;
   definitions[mark] ??= plain;
   const reference = { $ref: `#/$defs/${mark}` };
   return initial === undefined ? reference : { ...reference, default: initial };

@@ -1,5 +1,6 @@
 /** The parts of a plan that are drawn alike for clusters, protocols and programs. */
 import type { RaftConfig } from 'seedraft/core';
+import { replaceWords } from '../faults/target.ts';
 import type { FaultPlan, MemberPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
 import { largestDrift } from '../plan/settings.ts';
 import { expandSeed, Randomness } from '../time/random.ts';
@@ -58,6 +59,7 @@ export function planFaults(
   scenario: Scenario,
   { randomness, intensity, switches, variations }: ReturnType<typeof beginPlan>,
   duration: number,
+  drawer = drawFaults,
 ): FaultPlan[] {
   const explicit = scenario.faults.map(
     (line, position): FaultPlan => ({
@@ -66,14 +68,32 @@ export function planFaults(
       duration: line.duration,
       fault: line.fault,
       parameters: line.parameters,
+      ...(line.trigger && { trigger: line.trigger }),
     }),
   );
   const firstFree = explicit.reduce((most, { id }) => Math.max(most, id + 1), explicit.length);
   const drawAll: FaultDrawer = (from, firstId) =>
-    drawFaults(from, intensity, switches, duration, firstId);
+    drawer(from, intensity, switches, duration, firstId);
   let drawn = drawAll(randomness, firstFree);
   for (const variation of variations) drawn = variedFaults(drawn, variation, { duration, drawAll });
   return [...explicit, ...drawn];
+}
+
+/** Replaces the names that a user's system gives its members by n1, n2, ..., which plans use. */
+export function withNumbers(scenario: Scenario, names: readonly string[]): Scenario {
+  const numbers = new Map(names.map((name, position) => [name, `n${position + 1}`]));
+  const faults = scenario.faults.map(({ parameters, trigger, ...line }) => ({
+    ...line,
+    parameters: replaceWords(parameters, numbers),
+    ...(trigger && {
+      trigger: { ...trigger, ...(trigger.by && { by: numbers.get(trigger.by) ?? trigger.by }) },
+    }),
+  }));
+  const clocks = Object.entries(scenario.clocks).map(([name, clock]) => [
+    numbers.get(name) ?? name,
+    clock,
+  ]);
+  return { ...scenario, faults, clocks: Object.fromEntries(clocks) as Scenario['clocks'] };
 }
 
 export function limitsOf(duration: number): Plan['limits'] {

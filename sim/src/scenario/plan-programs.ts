@@ -1,11 +1,12 @@
-/** Plans the run of whole programs, by adapting the plan for a protocol. */
+/** Plans the run of whole programs, by adapting the plan for members without Raft. */
 import type { SimulatedPrograms } from '../engine/programs.ts';
 import { classesOf } from '../faults/index.ts';
 import { PROGRAM_FAULTS } from '../faults/programs/index.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
-import { classesFor, peersOf } from '../protocol/nemesis.ts';
+import { classesFor, peersOf } from '../protocol/fault-classes.ts';
 import { CALM_WORKLOAD } from './defaults.ts';
-import { planProtocol } from './plan-protocol.ts';
+import { withNumbers } from './plan-common.ts';
+import { planPeers } from './plan-peers.ts';
 import type { Scenario } from './schema.ts';
 
 /** The highest drop rate, in ppm, at which TCP still makes progress. */
@@ -40,7 +41,7 @@ export function planPrograms(named: Scenario, seed: string, programs: SimulatedP
     ...classesFor(peers),
     ...possible.flatMap(classesOf).filter((name) => !without.includes(name)),
   ]);
-  const plan = planProtocol(scenario, seed, peers, classes, PROGRAM_LOAD_DIVISOR);
+  const plan = planPeers(scenario, seed, peers, { classes, divisor: PROGRAM_LOAD_DIVISOR });
   const { network, workload } = plan;
 
   // A single client would race with nobody.
@@ -73,21 +74,6 @@ export function planPrograms(named: Scenario, seed: string, programs: SimulatedP
     workload: { ...workload, kind: 'programs', clients, ...(backoff && { backoff }) },
     faults,
   };
-}
-
-/** Replaces the names of machines by n1, n2, ..., which plans use. */
-function withNumbers(scenario: Scenario, machines: readonly string[]): Scenario {
-  const numbered = (value: unknown): unknown => {
-    if (Array.isArray(value)) return value.map(numbered);
-    const position = machines.indexOf(value as string);
-    return position < 0 ? value : `n${position + 1}`;
-  };
-  const faults = scenario.faults.map(({ parameters, ...line }) => {
-    const entries = Object.entries(parameters).map(([key, value]) => [key, numbered(value)]);
-    return { ...line, parameters: Object.fromEntries(entries) as typeof parameters };
-  });
-  const clocks = Object.entries(scenario.clocks).map(([name, clock]) => [numbered(name), clock]);
-  return { ...scenario, faults, clocks: Object.fromEntries(clocks) as Scenario['clocks'] };
 }
 
 /** Replaces the drawn `when` of a crash, since most programs are never in such a situation. */

@@ -1,148 +1,153 @@
-/** Plans the run of a user's protocol. */
-import type { FaultPlan, MemberPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
-import { classesFor, hasClients, type Peers } from '../protocol/nemesis.ts';
-import { sizesOf } from '../protocol/roster.ts';
-import type { Draw, Randomness } from '../time/random.ts';
-import { CALM_RAFT, CALM_SNAPSHOT, CALM_WORKLOAD, DEFAULTS } from './defaults.ts';
-import { drawClock, drawDuration, drawWorkload, type Switches } from './knobs.ts';
-import {
-  beginPlan,
-  isBeyondDriftBound,
-  limitsOf,
-  planFaults,
-  planWorkload,
-} from './plan-common.ts';
+/**
+ * Plans the run of a user's protocol. Some seeds get the episodes of faults that all systems get.
+ * The others get short runs with aimed faults (aimed-faults.ts), under conditions that are mild
+ * enough for the protocol to make progress between them.
+ */
+import type { FaultPlan, Plan } from '../plan/plan.ts';
+import { maxDriftOf } from '../protocol/assumptions.ts';
+import { classesFor } from '../protocol/fault-classes.ts';
+import { validateProtocol } from '../protocol/options.ts';
+import type { Protocol } from '../protocol/protocol.ts';
+import { rosterOf, sizesOf } from '../protocol/roster.ts';
+import type { Draw } from '../time/random.ts';
+import { drawAimedFaults } from './aimed-faults.ts';
+import { CALM_DISK, CALM_NETWORK } from './defaults.ts';
+import { beginPlan, given, withNumbers } from './plan-common.ts';
+import { planPeers } from './plan-peers.ts';
 import type { Scenario } from './schema.ts';
-import { drawTrafficCuts, drawUserFaults } from './swarm.ts';
+import { drawFaults, drawSwitches } from './swarm.ts';
 
-/**
- * Plans a run without Raft: its settings, snapshots, turns and membership stay at calm defaults,
- * and its faults are never drawn. `divisor` scales down the drawn client load and duration.
- */
-export function planProtocol(
-  scenario: Scenario,
-  seed: string,
-  protocol: Peers,
-  classes = classesFor(protocol),
-  divisor = 1,
-): Plan {
-  const base = beginPlan(scenario, seed, classes);
-  const { head, randomness, draw, intensity, switches, isDrawn, network, disk } = base;
+/** The share of the seeds with aimed faults, in ppm. */
+const AIMED = 800_000;
 
-  const drawn = isDrawn('clients')
-    ? drawWorkload(draw, switches, CALM_RAFT, network)
-    : CALM_WORKLOAD;
-  const load = planWorkload(scenario, protocolWorkload(drawn, divisor), false);
-  const workload = hasClients(protocol) ? load : { ...load, clients: 0, rate: 0 };
-  const duration =
-    scenario.workload.for ??
-    Math.ceil((isDrawn('clients') ? drawDuration(draw) : DEFAULTS.duration) / divisor);
+/** The protocol's timeouts are unknown, so each seed guesses how long an outage must be. */
+const SCALES = [200_000, 400_000, 400_000, 400_000, 800_000, 800_000, 2_000_000];
+/** Without clients, a protocol may decide once, in its first round trips. */
+const SHORT_SCALES = [20_000, 20_000, 50_000, 50_000, 50_000, 100_000, 100_000];
+/** The seconds of a run without aimed faults. */
+const DURATIONS = { calm: [3, 3, 3, 20], swarm: [12, 16, 26], everything: [20] };
 
-  const members = planPeers(scenario, draw, switches, protocol);
-  const replacements = protocol.leads === undefined ? LEADERLESS : LEADING;
-  const explicitCount = scenario.faults.length;
-  const faults = planFaults(scenario, base, duration).map((planned, position) =>
-    position < explicitCount
-      ? planned
-      : adaptToProtocol(planned, replacements, protocol, randomness),
+export function planProtocol(named: Scenario, seed: string, protocol: Protocol): Plan {
+  // The run reports what is wrong with the protocol.
+  if (validateProtocol(protocol) !== null)
+    return planPeers(named, seed, { messages: [] }, { classes: new Set() });
+
+  const classes = classesFor(protocol);
+  const { randomness, intensity } = beginPlan(named, seed, classes);
+  const draw = randomness.draw('plan.protocol', 0);
+  const voters = named.cluster.voters ?? drawSize(draw, named, protocol);
+  const scenario = withNumbers(
+    { ...named, cluster: { voters } },
+    rosterOf(protocol, voters).members,
   );
-  if (scenario.swarm.length > 0) {
-    const firstFree = (): number => faults.reduce((most, { id }) => Math.max(most, id + 1), 0);
-    faults.push(
-      ...drawUserFaults(randomness, intensity, protocol.faults ?? [], duration, firstFree()),
-    );
-    faults.push(...drawTrafficCuts(randomness, switches, duration, firstFree()));
-  }
+  const isAimed = intensity === 'swarm' && draw.chance('aimed', AIMED);
+  const allowed = new Set(drawSwitches(draw, 'everything', named.swarm, classes));
+  const scale = draw.pick('scale', protocol.workload ? SCALES : [...SHORT_SCALES, ...SCALES]);
+  const length = isAimed
+    ? Math.min(20_000_000, scale * draw.between('outages', 10, 20))
+    : draw.pick('duration', DURATIONS[intensity]) * 1_000_000;
 
-  return {
-    ...head,
-    members,
-    raft: CALM_RAFT,
-    snapshot: CALM_SNAPSHOT,
-    turn: 0,
-    bytes: scenario.bytes ?? draw.chance('bytes', 250_000),
-    network,
-    disk,
-    workload: { ...workload, kind: 'protocol' },
-    faults,
-    duration,
-    liveness: scenario.liveness,
-    beyondDriftBound: isBeyondDriftBound(members, faults, CALM_RAFT),
-    blackBox: false,
-    limits: limitsOf(duration),
-    expect: scenario.expect,
+  const drawer: typeof drawFaults = (from, _, switches, duration, firstId) => {
+    const choice = from.draw('plan.protocol', 1);
+    const episodes = drawFaults(from, intensity, switches, duration, firstId)
+      .filter(() => !isAimed || choice.chance('kept', 250_000))
+      .map((planned) => withFewerWaits(planned, choice));
+    const aimed = isAimed ? drawAimedFaults(choice, { protocol, allowed, scale, duration }) : [];
+    return [...episodes, ...aimed]
+      .flatMap((planned) => withinAssumptions(planned, protocol))
+      .sort((one, other) => one.at - other.at)
+      .map((planned, position) => ({ ...planned, id: firstId + position }));
   };
+  const conditions = isAimed ? forAimedFaults(scenario, draw, allowed, scale) : scenario;
+  const plan = planPeers(withLoad(conditions, draw, length), seed, protocol, { classes, drawer });
+  return scenario.disk.crash === undefined ? withAllowedFates(plan, protocol) : plan;
 }
 
-/** The part of a drawn workload that clients of a protocol use: number, rate, keys and timeouts. */
-function protocolWorkload(
-  { clients, rate, keys, skew, timeout, retries }: WorkloadPlan,
-  divisor: number,
-): WorkloadPlan {
-  return {
-    ...CALM_WORKLOAD,
-    kind: 'protocol',
-    keys,
-    skew,
-    timeout,
-    retries,
-    clients: Math.ceil(clients / divisor),
-    rate: Math.ceil(rate / divisor),
-  };
-}
-
-function planPeers(
-  { cluster, swarm, clocks }: Scenario,
-  draw: Draw,
-  switches: Switches,
-  protocol: Peers,
-): MemberPlan[] {
+/** Small clusters are the most likely, because faults coincide most often there. */
+function drawSize(draw: Draw, { swarm }: Scenario, protocol: Protocol): number {
   const sizes = sizesOf(protocol);
-  const drawn =
-    sizes[swarm.includes('cluster') ? draw.between('members', 0, sizes.length - 1) : 0]!;
-  return Array.from({ length: cluster.voters ?? drawn }, (_, index): MemberPlan => {
-    const name = `n${index + 1}`;
-    const clock = clocks[name] ?? drawClock(draw, switches, name, CALM_RAFT.clockDriftBound);
-    return { name, learner: false, clock, log: null, term: 0 };
-  });
+  return swarm.includes('cluster') && draw.chance('any size', 600_000)
+    ? draw.pick('size', sizes)
+    : sizes[0]!;
 }
 
-/**
- * Replacements for targets that do not exist without learners, lagging members or (in the second
- * table) leaders.
- */
-const LEADING: Readonly<Record<string, string>> = {
-  learner: 'random',
-  'lagging follower': 'follower',
-};
-const LEADERLESS: Readonly<Record<string, string>> = {
-  ...LEADING,
-  leader: 'random',
-  follower: 'random',
-  followers: 'minority',
-  'lagging follower': 'random',
-};
-
-/** Adapts a drawn fault to this protocol: its targets and message types. */
-function adaptToProtocol(
-  planned: FaultPlan,
-  replacements: Readonly<Record<string, string>>,
-  { messages }: Peers,
-  randomness: Randomness,
-): FaultPlan {
-  const parameters = replaceTargets(planned.parameters, replacements);
-  if (parameters.types === undefined) return { ...planned, parameters };
-  const types = [randomness.draw('plan.types', planned.id).pick('type', messages)];
-  return { ...planned, parameters: { ...parameters, types } };
+function withLoad(scenario: Scenario, draw: Draw, duration: number): Scenario {
+  if (!scenario.swarm.includes('clients')) return scenario;
+  const load = {
+    // Without a retry, a client would never leave a member that refuses it.
+    retries: draw.pick('retries', [1, 2, 5, 20]),
+    // Written faults count on the usual duration.
+    ...(scenario.faults.length === 0 && { for: duration }),
+  };
+  return { ...scenario, workload: { ...load, ...given(scenario.workload) } };
 }
 
-function replaceTargets(
-  parameters: FaultPlan['parameters'],
-  replacements: Readonly<Record<string, string>>,
-): FaultPlan['parameters'] {
-  const entries = Object.entries(parameters).map(([key, value]) => [
-    key,
-    typeof value === 'string' ? (replacements[value] ?? value) : value,
-  ]);
-  return Object.fromEntries(entries);
+/** Draws the conditions that the scenario leaves to the seed. */
+function forAimedFaults(
+  scenario: Scenario,
+  draw: Draw,
+  allowed: ReadonlySet<string>,
+  scale: number,
+): Scenario {
+  const { swarm, network, disk, workload } = scenario;
+  const { latency, drop, capacity } = CALM_NETWORK;
+  const calm = { latency, drop, capacity };
+  // Messages that are late by about a timeout let the rounds of a protocol overlap.
+  const shuffled = {
+    ...calm,
+    ...(allowed.has('reorder') && {
+      reorder: draw.pick('reorder', [300_000, 600_000]),
+      reorderWindow: scale * draw.pick('window', [0.25, 1, 2]),
+    }),
+    ...(allowed.has('drop') && { drop: draw.pick('drop', [0, 100_000, 300_000]) }),
+  };
+  const load = swarm.includes('clients') && {
+    clients: draw.pick('clients', [2, 4, 8, 16]),
+    rate: draw.pick('rate', [10, 20, 40, 80]),
+    keys: draw.pick('keys', [1, 1, 2, 5]),
+    roaming: draw.pick('roaming', [0, 300_000, 1_000_000]),
+  };
+  // A write that is slower than a round trip shows who does not wait for it.
+  const mean = draw.pick('fsync', [5_000, 20_000]);
+  const isDiskSlow = allowed.has('disk-latency') && draw.chance('slow disk', 300_000);
+  return {
+    ...scenario,
+    network: {
+      ...draw.pick('network', [calm, calm, shuffled, shuffled, {}]),
+      ...given(network),
+    },
+    disk: { ...(isDiskSlow && { fsync: { ...CALM_DISK.fsync, mean } }), ...given(disk) },
+    workload: { ...load, ...given(workload) },
+  };
+}
+
+/** Most drawn crashes wait for a write, which a protocol may never make. */
+function withFewerWaits(planned: FaultPlan, draw: Draw): FaultPlan {
+  const { when: _, ...parameters } = planned.parameters;
+  if (planned.fault !== 'crash' || parameters.disk === 'drawn' || draw.chance('waits', 200_000))
+    return planned;
+  return { ...planned, parameters };
+}
+
+/** A fault that was drawn for one class may belong to an excluded one as well. */
+function withinAssumptions(
+  planned: Omit<FaultPlan, 'id'>,
+  protocol: Protocol,
+): Omit<FaultPlan, 'id'>[] {
+  const { fault, parameters } = planned;
+  const family = fault === 'crash-all' ? 'crash' : fault;
+  if (Object.values(parameters).some((value) => protocol.without?.includes(`${family}:${value}`)))
+    return [];
+  if (fault !== 'clock-drift' || protocol.clockDriftBound === undefined) return [planned];
+  const drift = Math.sign(parameters.drift as number) * maxDriftOf(protocol);
+  return [{ ...planned, parameters: { ...parameters, drift } }];
+}
+
+/** Keeps a crash from drawing an excluded fate for its pending writes. */
+function withAllowedFates(plan: Plan, { without = [] }: Protocol): Plan {
+  const weight = (fate: string): number => Number(!without.includes(`crash:${fate}`));
+  const crash = { kept: weight('kept'), dropped: weight('dropped'), torn: weight('torn') };
+  return new Set(Object.values(crash)).size === 1
+    ? plan
+    : { ...plan, disk: { ...plan.disk, crash } };
 }

@@ -8,6 +8,7 @@ import type { ZodType } from 'zod';
 import { faultNamed } from '../faults/index.ts';
 import type { FaultPlan, MixedSettings, Plan } from '../plan/plan.ts';
 import { formatDuration, formatRatio } from '../time/units.ts';
+import { triggerSchema } from './fault-line.ts';
 import { type FaultLineInput, type ScenarioInput, scenarioSchema } from './schema.ts';
 import { fieldOf, metaOf } from './schema-walk.ts';
 import { hasMembershipFault } from './swarm.ts';
@@ -102,6 +103,7 @@ function printFault(planned: FaultPlan): FaultLineInput {
     id: planned.id,
     at: formatDuration(planned.at),
     ...(planned.duration === 0 ? {} : { for: formatDuration(planned.duration) }),
+    ...(planned.trigger && { trigger: printWith(triggerSchema, planned.trigger) }),
     [planned.fault]: printWith(fault.schema, planned.parameters),
   };
 }

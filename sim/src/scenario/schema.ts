@@ -8,6 +8,7 @@ import { z } from 'zod';
 import { knobFields, latencySchema } from '../faults/network.ts';
 import { MEMBER_NAME } from '../faults/target.ts';
 import { RACE_KINDS, WORKLOAD_KINDS } from '../plan/plan.ts';
+import { MAX_MEMBERS } from '../protocol/roster.ts';
 import { EXPECTED_STEP, parseStep } from '../steps/parse.ts';
 import { drift, duration, factor, ratio } from '../time/units.ts';
 import { type FaultLine, faultLine } from './fault-line.ts';
@@ -47,7 +48,7 @@ const raftSchema = z.strictObject({
 });
 
 const clusterSchema = z.strictObject({
-  voters: z.int().min(1).max(15).optional(),
+  voters: z.int().min(1).max(MAX_MEMBERS).optional(),
   learners: z.int().min(0).max(15).optional(),
   raft: raftSchema.optional(),
   /**
@@ -162,6 +163,8 @@ const workloadSchema = z.strictObject({
   readers: ratio().optional(),
   /** For programs: clients and faults slow down while a service is down. */
   backoff: z.boolean().optional(),
+  /** For a protocol: share of the operations that begin at a random member. */
+  roaming: ratio().optional(),
   sessionTimeout: duration().optional(),
   /** Duration of the safety phase, before the check of liveness. */
   for: duration().optional(),

@@ -5,7 +5,7 @@
 
 import { PEER_TYPES } from '../engine/link.ts';
 import { faultNamed } from '../faults/index.ts';
-import { MEMBER_NAME } from '../faults/target.ts';
+import { MEMBER_NAME, TRIGGER_WORDS } from '../faults/target.ts';
 import { DEFAULTS } from './defaults.ts';
 import type { FaultLine } from './fault-line.ts';
 import { nearest } from './nearest.ts';
@@ -193,6 +193,9 @@ function checkFaults(scenario: Scenario, members: Members): Problem[] {
       );
     }
     problems.push(...checkNames(line, path, members));
+    const by = line.trigger?.by;
+    if (by)
+      problems.push(...checkMemberExists([...path, 'trigger', 'by'], by, members.all, members));
   });
   return problems;
 }
@@ -285,6 +288,11 @@ function checkNames(
     const field = fieldOf(fault.schema, key);
     if (field === null || !namesMembers(field)) continue;
     for (const name of [value].flat(2)) {
+      if (line.trigger === undefined && TRIGGER_WORDS.includes(name as string)) {
+        problems.push(
+          problem([...path, key], `${name} needs a trigger; add one, or name a member`),
+        );
+      }
       if (typeof name !== 'string' || !MEMBER_NAME.test(name)) continue;
       problems.push(...checkMemberExists([...path, key], name, members.all, members));
     }

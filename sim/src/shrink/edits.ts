@@ -112,9 +112,9 @@ export function withoutMember(plan: Plan, position: number): Plan | null {
 
   const faults: FaultPlan[] = [];
   for (const fault of plan.faults) {
-    const parameters = renumbered(fault.parameters, position + 1);
-    if (parameters === GONE) return null;
-    faults.push({ ...fault, parameters: parameters as FaultPlan['parameters'] });
+    const changed = renumbered(fault, position + 1);
+    if (changed === GONE) return null;
+    faults.push(changed as FaultPlan);
   }
   const named = rest.map((member, at): MemberPlan => ({ ...member, name: `n${at + 1}` }));
   return { ...plan, members: named, faults };
@@ -130,6 +130,7 @@ const OF_CLIENTS = [
   'newcomers',
   'sticky',
   'watchers',
+  'roaming',
   'valueBytes',
   'retries',
 ] as const;

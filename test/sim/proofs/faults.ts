@@ -450,6 +450,11 @@ export const FAULT_PROOFS = {
     fault: { 'client-storm': '500%', ...HALF_A_SECOND },
     effect: ({ operations }) => during(operations).length > 50,
   },
+  'old-messages': {
+    fault: { 'old-messages': 'n2', ...HALF_A_SECOND },
+    effect: REFUSED,
+    protocol: { effect: ({ sent, received }) => to(received, 'n2').length > to(sent, 'n2').length },
+  },
   own: {
     fault: { own: 'hoarse', ...HALF_A_SECOND },
     effect: REFUSED,

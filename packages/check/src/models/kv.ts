@@ -16,6 +16,7 @@ import { canonical, equal } from '../canonical.ts';
 import type { Model } from '../history.ts';
 import { append } from './append.ts';
 import { type Box, defineModel, type OperationRule } from './define.ts';
+import { mergingUnread } from './unread.ts';
 
 interface KeyInput {
   readonly namespace?: unknown;
@@ -112,7 +113,11 @@ function store(
       requireFields(input, fields) ?? rule.refuses?.(input, output) ?? null,
   });
   const rules = Object.entries(RULES).map(([f, rule]) => [f, addressed(rule)] as const);
-  return defineModel({ name, initial, operations: Object.fromEntries(rules), partition });
+  return mergingUnread(
+    defineModel({ name, initial, operations: Object.fromEntries(rules), partition }),
+    ({ input }) => (input as PutInput).value,
+    ({ f, input, output }) => (f === 'get' ? output : (input as CasInput).expected),
+  );
 }
 
 function showKey({ namespace, key }: KeyInput): string {

@@ -12,6 +12,7 @@ import { canonical, equal } from '../canonical.ts';
 import type { Model } from '../history.ts';
 import { append } from './append.ts';
 import { type Box, defineModel, type OperationRule } from './define.ts';
+import { mergingUnread } from './unread.ts';
 
 const read: OperationRule<unknown> = {
   readOnly: true,
@@ -57,18 +58,23 @@ function pairOf(input: Swap): readonly [unknown, unknown] {
 
 /** A register with read, write and append. */
 export function register(initial: unknown = null): Model<Box<unknown>> {
-  return defineModel({
-    name: 'register',
-    initial,
-    operations: { read, write, append: appendInput },
-  });
+  return registerWith('register', initial, {});
 }
 
 /** A register with read, write, append and cas. */
 export function casRegister(initial: unknown = null): Model<Box<unknown>> {
-  return defineModel({
-    name: 'cas register',
-    initial,
-    operations: { read, write, append: appendInput, cas },
-  });
+  return registerWith('cas register', initial, { cas });
+}
+
+function registerWith(
+  name: string,
+  initial: unknown,
+  more: Readonly<Record<string, OperationRule<unknown>>>,
+): Model<Box<unknown>> {
+  return mergingUnread(
+    defineModel({ name, initial, operations: { read, write, append: appendInput, ...more } }),
+    ({ f, input }) => (f === 'cas' ? pairOf(input as Swap)[1] : f === 'read' ? null : input),
+    ({ f, input, output }) =>
+      f === 'cas' ? pairOf(input as Swap)[0] : f === 'read' ? output : null,
+  );
 }

@@ -1,42 +1,13 @@
 /** Which faults can strike programs. A scenario with another one is refused before it runs. */
 import type { FaultPlan } from 'seedraft/sim';
-import { UserMistake } from '#simulator';
+import { faultsFor, UserMistake } from '#simulator';
 import type { ProgramsConfig } from '../define.ts';
 import { impossibleFaults, type Machine, machinesOf } from './machines.ts';
 
-/** A real server's files are real. Only the time of its flushes is simulated. */
-const OF_FILES = ['crash-in-write', 'disk-full', 'disk-error', 'fsync-failure'];
-const OF_CLIENTS = ['clients-cut', 'client-storm'];
+const OFFERED = faultsFor('programs');
 
-const OFFERED: readonly string[] = [
-  'network',
-  'clog',
-  'swizzle',
-  'hold',
-  'late-messages',
-  'partition',
-  'connection-reset',
-  'connection-drop',
-  'traffic-cut',
-  'dns-slow',
-  'dns-failure',
-  'crash',
-  'crash-all',
-  'pause',
-  'hang',
-  'slow',
-  'own',
-  'clock-drift',
-  'clock-step',
-  'clock-freeze',
-  'wall-clock-step',
-  'disk-stall',
-  'disk-slow',
-  ...OF_FILES,
-  ...OF_CLIENTS,
-  'commit-cut',
-  'failover',
-];
+const needsOf = (fault: string): string | undefined =>
+  OFFERED.find(({ name }) => name === fault)?.needs;
 
 /** The values of `when` that a host, or the status of a member, can show. */
 const CRASH_SITES: readonly unknown[] = [undefined, 'persist-pending', 'candidate', 'uncommitted'];
@@ -60,7 +31,7 @@ const NEEDS: Readonly<Record<string, string>> = {
 export function refuseIdleFaults(faults: readonly FaultPlan[], config: ProgramsConfig): void {
   const machines = machinesOf(config);
   for (const planned of faults) {
-    const lacksClient = config.client === undefined && OF_CLIENTS.includes(planned.fault);
+    const lacksClient = config.client === undefined && needsOf(planned.fault) === 'clients';
     const reason = lacksClient
       ? "needs a client; add client: './client.ts' to the config, or remove the fault"
       : whyIdle(planned, machines, config.raft ? DRIVER_SITES : CRASH_SITES);
@@ -73,7 +44,9 @@ function whyIdle(
   machines: readonly Machine[],
   sites: readonly unknown[],
 ): string | null {
-  const offered = OFFERED.filter((name) => !impossibleFaults(machines).includes(name));
+  const offered = OFFERED.map(({ name }) => name).filter(
+    (name) => !impossibleFaults(machines).includes(name),
+  );
   if (!offered.includes(fault)) {
     return fault in NEEDS
       ? `needs ${NEEDS[fault]} among the programs; add one, or remove the fault`
@@ -82,7 +55,7 @@ function whyIdle(
 
   const { target, when, operation, types } = parameters;
   const named = machines.find((_, at) => target === `n${at + 1}`);
-  if (named?.server !== undefined && OF_FILES.includes(fault))
+  if (named?.server !== undefined && needsOf(fault) === 'files')
     return `does not apply to ${named.name}, whose files are real; use crash, disk-slow or disk-stall`;
   if (fault === 'crash' && !sites.includes(when))
     return `with when: ${when} does not apply to programs; remove when, or use one of ${sites.slice(1).join(', ')}`;

@@ -4,7 +4,13 @@
 import type { Operation } from 'seedraft/check';
 import { hash64 } from 'seedraft/codec';
 import { type OperationCounts, Violation } from 'seedraft/sim';
-import { largestDrift, type OperationOutcomes, OutcomeSums, UserMistake } from '#simulator';
+import {
+  askRule,
+  largestDrift,
+  type OperationOutcomes,
+  OutcomeSums,
+  UserMistake,
+} from '#simulator';
 import type { Seen, SeenOperation, ServiceRule, ServiceRules } from '../define.ts';
 import type { ProgramWorld } from './world.ts';
 
@@ -281,20 +287,10 @@ export class RuleSet {
 
 /** Returns the rule's failure message, or null if it holds. */
 function checkRule(name: string, rule: ServiceRule, seen: Seen): string | null {
-  let isAsync = false;
-  try {
-    const answer: unknown = rule(seen);
-    if (answer === undefined || answer === true) return null;
-    if (answer === false) return `the rule "${name}" returned false`;
-    if (typeof answer === 'string') return answer;
-    isAsync = answer instanceof Promise;
-    // Its rejection would be taken for one of a program.
-    if (answer instanceof Promise) answer.catch(() => {});
-  } catch (error) {
-    if (error instanceof Error && error.name === 'AssertionError') return error.message;
-    throw new UserMistake(`the rule "${name}" threw`, error);
-  }
-  if (isAsync) throw new UserMistake(`the rule "${name}" returns a promise: remove its async`);
+  const answer = askRule(`the rule "${name}"`, () => rule(seen));
+  if (answer === undefined || answer === true) return null;
+  if (answer === false) return `the rule "${name}" returned false`;
+  if (typeof answer === 'string') return answer;
   throw new UserMistake(
     `the rule "${name}" must return true, false, or a message that says what is wrong; it may also use node:assert`,
   );

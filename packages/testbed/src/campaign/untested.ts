@@ -1,7 +1,8 @@
 /**
  * What a run or a campaign did not test: written faults that never struck, commands and queries
- * that were never accepted, timers and migrations that never ran, and effects that were never
- * emitted. Runs give counts, which add up in any order, and a part is untested if its sum is zero.
+ * that were never accepted, timers and migrations that never ran, effects that were never emitted,
+ * and a protocol's moments that were never reached. Runs give counts, which add up in any order,
+ * and a part is untested if its sum is zero.
  */
 import type { Plan, RunResult, Scenario } from 'seedraft/sim';
 import {
@@ -153,13 +154,26 @@ function untestedFault(count: FaultCount, namesScenario: boolean): Untested {
   return { kind: 'fault', name: fault, sentence };
 }
 
+const NEVER: Readonly<Partial<Record<HandlerCount['kind'], string>>> = {
+  timer: 'never ran',
+  migration: 'never ran',
+  effect: 'was never emitted',
+  operation: 'never succeeded',
+  moment: 'was never reached',
+  rule: 'never had anything to check',
+  option: 'was ignored',
+};
+
 function untestedHandler({ kind, name, rejected, codes }: HandlerCount): Untested {
   const why = codes ? `: ${codes.join(', ')}` : '';
   const called =
     rejected === 0 ? 'was never called' : `was never accepted (${rejected} rejected)${why}`;
-  const isCall = kind === 'command' || kind === 'query';
-  const unrun = kind === 'effect' ? 'was never emitted' : 'never ran';
-  return { kind, name, sentence: `the ${kind} ${name} ${isCall ? called : unrun}` };
+  const shown = kind === 'moment' ? `"${name}"` : name;
+  return {
+    kind,
+    name,
+    sentence: `the ${kind} ${shown} ${NEVER[kind] ?? called}${kind === 'operation' ? why : ''}`,
+  };
 }
 
 /** Lists the steps of a client that a search for races could not test. */

@@ -20,6 +20,7 @@ import {
   validateProtocol,
 } from 'seedraft/sim';
 import { isMachineDefinition } from '#machine';
+import { rosterOf, sizesOf } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
 import { definedSystem } from '../machine/system.ts';
@@ -135,9 +136,10 @@ export function systemOf(config: Config | null | undefined): RunOptions['own'] {
 export function fixedMembers(config: Config | null): readonly string[] | undefined {
   if (config === null) return undefined;
   if ('programs' in config) return config.system.machines;
-  const count = 'protocol' in config ? config.protocol?.members : undefined;
-  if (typeof count !== 'number') return undefined;
-  return Array.from({ length: count }, (_, index) => `n${index + 1}`);
+  if (!('protocol' in config) || validateProtocol(config.protocol) !== null) return undefined;
+  const { protocol } = config;
+  const isRange = typeof protocol.members !== 'number' && !protocol.sizes && !protocol.roles;
+  return isRange ? undefined : rosterOf(protocol, sizesOf(protocol).at(-1)!).members;
 }
 
 /** Returns what the planner needs to know about a config. */

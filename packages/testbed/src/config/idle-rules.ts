@@ -57,6 +57,11 @@ function mayFail(rule: (...given: never[]) => unknown, failsByReturn: boolean): 
   const visit = (node: AnyNode, isInner: boolean): boolean => {
     if (node.type === 'ThrowStatement') return true;
     if (node.type === 'ReturnStatement' && failsByReturn && !isInner && node.argument) return true;
+    // A protocol's rule may return its violation or its message.
+    if (!failsByReturn && node.type === 'ReturnStatement' && isComplaint(node.argument))
+      return true;
+    if (!failsByReturn && node.type === 'ArrowFunctionExpression' && isComplaint(node.body))
+      return true;
     if (node.type === 'Identifier' && /assert|expect$/i.test(node.name)) return true;
     if (node.type === 'NewExpression' && !/^(Map|Set|Array|Error)$/.test(nameOf(node.callee)))
       return true;
@@ -72,6 +77,15 @@ function mayFail(rule: (...given: never[]) => unknown, failsByReturn: boolean): 
     return childrenOf(node).some((child) => visit(child, isBelowInner));
   };
   return visit(root, false) || (!failsByReturn && !/\b(check|end)\b/.test(String(rule)));
+}
+
+function isComplaint(node: AnyNode | null | undefined): boolean {
+  if (node?.type === 'ConditionalExpression' || node?.type === 'LogicalExpression')
+    return childrenOf(node).some(isComplaint);
+  if (node?.type === 'CallExpression') return nameOf(node.callee) === 'violation';
+  return (
+    node?.type === 'TemplateLiteral' || (node?.type === 'Literal' && typeof node.value === 'string')
+  );
 }
 
 function nameOf(node: AnyNode): string {

@@ -32,7 +32,9 @@ function withFaultsAsOne(untested: readonly Untested[]): readonly Untested[] {
  * For `--verbose`: every handler, and the written faults that struck in only some of their runs.
  */
 export function exercisedLines({ writtenFaults = [], handlers = [] }: Exercised): string[] {
-  const calls = handlers.map(({ kind, name, accepted, rejected }) => {
+  const calls = handlers.flatMap(({ kind, name, accepted, rejected }) => {
+    if (kind === 'option') return [];
+    if (kind === 'moment' || kind === 'rule') return `${kind} ${name}: ${plural(accepted, 'time')}`;
     const counts = `${number(accepted)} accepted, ${number(rejected)} rejected`;
     return `${kind} ${name}: ${kind === 'timer' || kind === 'migration' ? plural(accepted, 'run') : counts}`;
   });

@@ -15,6 +15,7 @@ const WITHIN = 2_000_000;
 export const commitCut = defineFault({
   name: 'commit-cut',
   group: 'network',
+  appliesTo: ['programs'],
   summary: 'a connection to a database is reset just before or after a commit',
   schema: z.strictObject({
     target: target().default('random'),

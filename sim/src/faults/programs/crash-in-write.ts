@@ -17,6 +17,8 @@ const DISKS = ['kept', 'dropped', 'torn'] as const;
 export const crashInWrite = defineFault({
   name: 'crash-in-write',
   group: 'process',
+  appliesTo: ['programs'],
+  needs: 'files',
   summary: 'a program crashes between two changes to its files, or inside one',
   schema: z.strictObject({
     /** Of several machines, the first to get there crashes. */

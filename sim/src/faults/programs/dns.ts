@@ -15,6 +15,7 @@ const WINDOW = [500_000, 4_000_000] as const;
 export const dnsSlow = defineFault({
   name: 'dns-slow',
   group: 'network',
+  appliesTo: ['programs'],
   summary: "lookups of a program's name take longer",
   schema: z.strictObject({ target: target().default('all'), delay: duration().default(1_000_000) }),
   subject: 'target',
@@ -31,6 +32,7 @@ export const dnsSlow = defineFault({
 export const dnsFailure = defineFault({
   name: 'dns-failure',
   group: 'network',
+  appliesTo: ['programs'],
   summary: "lookups of a program's name fail",
   schema: z.strictObject({
     target: target().default('all'),

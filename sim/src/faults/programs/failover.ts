@@ -17,6 +17,7 @@ const WITHIN = 2_000_000;
 export const failover = defineFault({
   name: 'failover',
   group: 'process',
+  appliesTo: ['programs'],
   summary: "a database's primary loses its power, and a replica that lags takes over",
   schema: z.strictObject({
     target: target().default('random'),

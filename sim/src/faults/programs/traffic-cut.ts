@@ -33,6 +33,7 @@ function ordinalOf(nth: number): string {
 export const trafficCut = defineFault({
   name: 'traffic-cut',
   group: 'network',
+  appliesTo: ['programs'],
   summary: 'a connection breaks before, within or after the n-th request, statement or response',
   schema,
   subject: 'message',

@@ -27,12 +27,13 @@ export function contextOf(
     if (why !== null) found.set(event.number, why);
   }
 
+  const sinceTime = events.find(({ number }) => number >= since)?.time ?? 0;
   for (const bar of faults) {
-    const isOver = (bar.healedBy ?? Infinity) < since;
+    const isOver = (bar.healedBy ?? Infinity) < since || (bar.to ?? Infinity) < sinceTime;
     if (bar.event > end || isOver || !touches(bar, involved)) continue;
     // Earlier faults without a duration already show in the states; a scheduled crash is shown when
     // it happens.
-    if (bar.to === null && bar.event < since && !LASTING.has(bar.name) && !isDamage(bar)) continue;
+    if (bar.to === null && bar.event < since && !bar.isLasting && !isDamage(bar)) continue;
     if (bar.isPending) continue;
     if (isDamage(bar)) found.set(bar.event, major(describeFault(bar)));
     else if (!found.has(bar.event)) found.set(bar.event, minor(describeFault(bar)));
@@ -63,22 +64,6 @@ function lifecycleReason(event: RecordedEvent, involved: ReadonlySet<string>): R
 function touches({ members }: FaultBar, involved: ReadonlySet<string>): boolean {
   return members.length === 0 || members.some((name) => involved.has(name));
 }
-
-/** Faults that last until they are healed. */
-const LASTING: ReadonlySet<string> = new Set([
-  'partition',
-  'network',
-  'clog',
-  'swizzle',
-  'slow',
-  'slow-handlers',
-  'pause',
-  'clients-cut',
-  'clock-drift',
-  'clock-freeze',
-  'disk-full',
-  'disk-slow',
-]);
 
 function describeFault({ name, sentence: message, to }: FaultBar): string {
   return to === null ? `${name}: ${message}` : `${name}: ${message}, until t=${seconds(to)}`;

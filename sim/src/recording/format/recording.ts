@@ -371,6 +371,8 @@ export interface FaultBar {
   readonly members: readonly string[];
   /** True if this only announces the fault, and a later bar shows its effect. */
   readonly isPending?: boolean;
+  /** True if the fault has a duration. If `to` is null, it lasts to the end of the run. */
+  readonly isLasting?: boolean;
   readonly event: EventNumber;
   readonly from: Micros;
   /** When it ended, or null if it has no duration or was never healed. */

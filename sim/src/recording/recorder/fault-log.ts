@@ -45,7 +45,7 @@ export class FaultLog implements Observer {
 
   onFault(name: string, phase: 'inject' | 'heal', message: string, facts: FaultFacts = {}): void {
     const { event, now } = this.#moment;
-    const { id, members = [], isPending } = facts;
+    const { id, members = [], isPending, lasts } = facts;
     if (phase === 'heal') {
       const bar = id === undefined ? undefined : this.#byId.get(id);
       if (bar !== undefined) this.#end(bar);
@@ -58,7 +58,7 @@ export class FaultLog implements Observer {
       members,
       event,
       from: now,
-      to: null,
+      to: lasts === undefined || lasts === Infinity ? null : now + lasts,
       healedBy: null,
     };
     if (isPending) bar.isPending = true;
@@ -67,6 +67,7 @@ export class FaultLog implements Observer {
 
     const { event: when, names } = this.#downed;
     if (when === event && names.size > 0) this.#down.set(bar, new Set(names));
+    if (lasts !== undefined || this.#down.has(bar)) bar.isLasting = true;
   }
 
   #end(bar: Bar): void {

@@ -1,0 +1,78 @@
+/** What members did with the clients' operations, including what no client has learned. */
+
+import type { Operation } from 'seedraft/check';
+import type { HandlerCount } from '../engine/result.ts';
+import type { Invocation } from './early-observer.ts';
+import type { ProtocolEffects, ProtocolInput } from './protocol.ts';
+
+interface Service {
+  readonly f: string;
+  /** The positions at which its requests have arrived, by their ids, unless they were refused. */
+  readonly arrivals: Map<number, number>;
+  /** Its answers, which may have been lost. */
+  readonly answers: { readonly position: number; readonly output: unknown }[];
+}
+
+export class Served {
+  readonly #byOperation = new Map<number, Service>();
+  readonly #byRequest = new Map<number, Service>();
+  /** By name of the operation: the reason of its latest refusal. */
+  readonly #refusals = new Map<string, string>();
+  #position = 0;
+
+  onStep(input: ProtocolInput, { replies }: ProtocolEffects): void {
+    if (input.type === 'Request') {
+      const { id, operation, f } = input.request;
+      const service: Service = this.#byOperation.get(operation) ?? {
+        f,
+        arrivals: new Map(),
+        answers: [],
+      };
+      service.arrivals.set(id, this.#position++);
+      this.#byOperation.set(operation, service);
+      this.#byRequest.set(id, service);
+    }
+    for (const reply of replies ?? []) {
+      const service = this.#byRequest.get(reply.request);
+      if (service === undefined) continue;
+      if ('refused' in reply) {
+        service.arrivals.delete(reply.request);
+        this.#refusals.set(service.f, String(reply.refused));
+      } else service.answers.push({ position: this.#position++, output: reply.output ?? null });
+    }
+  }
+
+  /**
+   * Returns the operation with the interval from its first arrival to its answer, or null if
+   * no member has taken it.
+   */
+  narrowed(id: number, operation: Operation): Operation | null {
+    const { arrivals, answers = [] } = this.#byOperation.get(id) ?? {};
+    const [invoked] = arrivals?.values() ?? [];
+    if (invoked === undefined) return null;
+    const answer =
+      operation.returned === Infinity
+        ? answers[0]
+        : answers.find(({ output }) => Object.is(output, operation.output))!;
+    return {
+      ...operation,
+      invoked,
+      returned: answer?.position ?? Infinity,
+      output: answer?.output,
+    };
+  }
+
+  counts(operations: readonly Invocation[]): HandlerCount[] {
+    const counts = new Map<string, { accepted: number; rejected: number }>();
+    for (const { f, outcome } of operations) {
+      if (!counts.has(f)) counts.set(f, { accepted: 0, rejected: 0 });
+      counts.get(f)![outcome === 'ok' ? 'accepted' : 'rejected'] += 1;
+    }
+    return Array.from(counts, ([name, count]) => ({
+      kind: 'operation',
+      name,
+      ...count,
+      ...(count.accepted === 0 && { codes: [this.#refusals.get(name) ?? 'no reply'] }),
+    }));
+  }
+}

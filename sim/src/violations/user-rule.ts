@@ -1,0 +1,25 @@
+/** What a user's rule may return or throw, for programs and protocols alike. */
+
+import { UserMistake } from '../engine/stop-reason.ts';
+import { Violation } from './violation.ts';
+
+/**
+ * Returns the rule's answer, or the message of its failed assertion. A violation is thrown, even if
+ * the rule has only returned it. Any other error, and a promise, is a mistake in `what`.
+ */
+export function askRule(what: string, rule: () => unknown): unknown {
+  let answer: unknown;
+  try {
+    answer = rule();
+  } catch (error) {
+    if (error instanceof Violation || error instanceof UserMistake) throw error;
+    if (error instanceof Error && error.name === 'AssertionError') return error.message;
+    throw new UserMistake(`${what} threw`, error);
+  }
+  if (answer instanceof Violation) throw answer;
+  const promise = answer as { catch?(handler: () => void): unknown } | null | undefined;
+  if (typeof promise?.catch !== 'function') return answer;
+  // Its rejection would end the process, or be taken for one of a program.
+  promise.catch(() => {});
+  throw new UserMistake(`${what} returns a promise: remove its async`);
+}
