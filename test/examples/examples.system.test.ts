@@ -113,17 +113,17 @@ describe('two-phase commit, which is not Raft', () => {
     const readme = readFileSync(path.join(folder, 'README.md'), 'utf8');
     const [, right, wrong] = /^```diff .*\n-(.*)\n\+(.*)$/m.exec(readme) ?? [];
     writeFileSync(file, text.replace(right ?? 'nothing', wrong ?? 'nothing'));
-    const args = ['fuzz', '--seeds', '13..13', '--workers', '1', '--verbose'];
+    const args = ['fuzz', '--seeds', '87..87', '--workers', '1', '--verbose'];
     const failed = await seedraft(folder, ...args);
     expect(failed.code, failed.text).toBe(10);
-    expect(failed.text).toMatch(/SAFETY VIOLATION: swarm, seed 13/);
+    expect(failed.text).toMatch(/SAFETY VIOLATION: swarm, seed 87/);
     expect(failed.text).toMatch(/^atomicity: No participant is told to commit what another/m);
 
     // A number of runs, unlike the default time limit, gives the same result on a busy machine.
     const small = await seedraft(
       folder,
       'shrink',
-      'runs/swarm-seed-13',
+      'runs/swarm-seed-87',
       '--runs',
       '200',
       '--for',
@@ -132,22 +132,22 @@ describe('two-phase commit, which is not Raft', () => {
     const [, shrunk, whole] =
       /^Shrunk: +atomicity, in (\d+) events \(before: (\d+)\)$/m.exec(small.text) ?? [];
     expect(Number(shrunk)).toBeLessThan(Number(whole) / 10);
-    expect(small.text).toMatch(/^ +\d members, \d+ clients?, 1 fault; /m);
-    const replayed = await seedraft(folder, 'replay', 'runs/swarm-seed-13/shrunk');
+    expect(small.text).toMatch(/^ +\d members, \d+ clients?, 2 faults; /m);
+    const replayed = await seedraft(folder, 'replay', 'runs/swarm-seed-87/shrunk');
     expect([replayed.code, replayed.text]).toEqual([
       10,
       expect.stringMatching(/^replayed: hash /m),
     ]);
-    const explained = await seedraft(folder, 'explain', 'runs/swarm-seed-13/shrunk');
+    const explained = await seedraft(folder, 'explain', 'runs/swarm-seed-87/shrunk');
     expect([explained.code, explained.text.replaceAll(/\s+/g, ' ')]).toEqual([
       10,
       expect.stringMatching(
-        /write \{"2":"commit"\}, which was lost when it went down.* here the rule is broken/,
+        /write \{"\d":"commit"\}, which was lost when it went down.* here the rule is broken/,
       ),
     ]);
     // The failure is saved with its page, which shows both runs after shrinking.
-    expect(existsSync(path.join(folder, 'runs/swarm-seed-13/report.html'))).toBe(true);
-    const drawn = await seedraft(folder, 'report', 'runs/swarm-seed-13', '--json');
+    expect(existsSync(path.join(folder, 'runs/swarm-seed-87/report.html'))).toBe(true);
+    const drawn = await seedraft(folder, 'report', 'runs/swarm-seed-87', '--json');
     const { runs } = JSON.parse(drawn.text) as { runs: { name: string; rule: string }[] };
     expect(runs.map(({ name, rule }) => [name, rule])).toEqual([
       ['shrunk', 'atomicity'],

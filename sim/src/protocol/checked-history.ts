@@ -17,8 +17,8 @@ import { hasLikelyOrder } from './history/likely-order.ts';
 const SEARCH_STEPS = 500_000;
 /** The steps for a second search, whose only purpose is to name the possible states. */
 const EXPLAINING_STEPS = 20_000;
-/** The steps for each operation in the rounds of the search near a likely order. */
-const GUIDED_STEPS = [1, 8];
+/** The steps for each operation in a long search near a likely order. */
+const GUIDED_STEPS = 16;
 
 const REMEDY = 'Let the workload write unique values, read more often, or use more keys';
 
@@ -38,7 +38,7 @@ export function checkAgainstModel(
     const refused = history.find((one) => model.refuses?.(one));
     const verdict = refused
       ? checkLinearizability([refused], model)
-      : searchCompletely(unproven(history, model, narrow), model);
+      : decide(history, model, narrow);
     if (verdict.verdict === 'illegal') throw notLinearizable(verdict, model);
     if (verdict.verdict === 'ok') return PASS;
     return inconclusive(
@@ -47,8 +47,25 @@ export function checkAgainstModel(
   });
 }
 
+/**
+ * An illegal history makes every guided search fail, so a reduced one comes before the long ones.
+ */
+function decide(history: readonly Operation[], model: Model, narrow: Narrowing): Verdict {
+  const open = unproven(history, model, narrow, 1);
+  const verdict = searchReduced(open, model);
+  if (verdict !== null && verdict.verdict !== 'unknown') return verdict;
+  return checkLinearizability(unproven(open, model, narrow, GUIDED_STEPS), model, {
+    maxSteps: SEARCH_STEPS,
+  });
+}
+
 /** Returns the operations of the partitions for which no likely order is legal. */
-function unproven(history: readonly Operation[], model: Model, narrow: Narrowing): Operation[] {
+function unproven(
+  history: readonly Operation[],
+  model: Model,
+  narrow: Narrowing,
+  steps: number,
+): Operation[] {
   const partitions = new Map<string | null, Operation[]>();
   for (const operation of history) {
     if (narrow(operation) === null) continue;
@@ -61,24 +78,17 @@ function unproven(history: readonly Operation[], model: Model, narrow: Narrowing
       .map((one) => narrow(one)!)
       .sort((one, other) => one.invoked - other.invoked);
     const guides = guidesFor(narrowed, model);
-    const isLegal = GUIDED_STEPS.some((steps) =>
-      guides.some((guide) =>
-        hasLikelyOrder(
-          narrowed,
-          model,
-          model.initial(name),
-          guide,
-          steps * (operations.length + 100),
-        ),
-      ),
+    const budget = steps * (operations.length + 100);
+    const isLegal = guides.some((guide) =>
+      hasLikelyOrder(narrowed, model, model.initial(name), guide, budget),
     );
     return isLegal ? [] : operations;
   });
 }
 
-function searchCompletely(operations: readonly Operation[], model: Model): Verdict {
+function searchReduced(operations: readonly Operation[], model: Model): Verdict | null {
   const reduced = model.reduce?.(operations);
-  if (!reduced) return checkLinearizability(operations, model, { maxSteps: SEARCH_STEPS });
+  if (!reduced) return null;
   const verdict = checkLinearizability(reduced.operations, reduced.model, {
     maxSteps: 4 * SEARCH_STEPS,
     windowSteps: SEARCH_STEPS,

@@ -88,7 +88,7 @@ const TAKEOVERS: readonly Strike[] = [
   () => [isolate('self')],
   () => [isolate('self')],
   () => [hold('self', 'symmetric')],
-  () => [split(['self'], ['others'])],
+  ({ disk }) => [crash('self', disk, AT_ONCE)],
   ({ disk }) => [crash('peer', disk, AT_ONCE), isolate('self')],
 ];
 
@@ -113,12 +113,22 @@ export interface Aim {
 
 export function drawAimedFaults(draw: Draw, aim: Aim): Omit<FaultPlan, 'id'>[] {
   const plan = new AimedFaults(draw, aim);
-  const hasTakeovers = draw.chance('takeovers', 400_000);
-  if (hasTakeovers) plan.addTakeovers();
-  else plan.addOutages();
-  if (!hasTakeovers || draw.chance('strikes', 500_000)) plan.addStrikes();
-  if (draw.chance('restarts', 300_000)) plan.addRestarts();
-  if (draw.chance('bare quorum', 400_000)) plan.addLongCuts();
+  // Under all of these at once, a protocol would do nothing that could go wrong.
+  const mix = draw.pick('mix', [
+    ['addTakeovers'],
+    ['addTakeovers'],
+    ['addTakeovers', 'addRestarts'],
+    ['addTakeovers', 'addStrikes'],
+    ['addStrikes'],
+    ['addStrikes', 'addOutages'],
+    ['addStrikes', 'addOutages'],
+    ['addStrikes', 'addLongCuts'],
+    ['addRestarts', 'addOutages'],
+    ['addRestarts', 'addLongCuts'],
+  ] as const);
+  for (const part of mix) plan[part]();
+  // Without clients, a run may have only one decision to strike at.
+  if (!aim.protocol.workload && draw.chance('more restarts', 400_000)) plan.addRestarts();
   if (draw.chance('old messages', 500_000)) plan.addOldMessages();
   return plan.faults;
 }
@@ -158,10 +168,14 @@ class AimedFaults {
     if (protocol.workload) triggers.push({ sent: 'ClientReply' }, { sent: 'ClientReply' });
     if (triggers.length === 0) return;
     const strikes = this.#fewAllowed(TAKEOVERS);
+    const lags = this.#draw.chance('lags', 500_000)
+      ? this.#fewAllowed([() => [split(['self'], ['others'])]])
+      : [];
     const within = scale / 2;
     for (const at of this.#times(within)) {
       const trigger = this.#varied(this.#draw.pick('trigger', triggers));
-      this.#add(at, strikes, 4 * scale, { ...trigger, within, heals: true });
+      const hasLaggard = lags.length > 0 && this.#draw.chance('laggard', 500_000);
+      this.#add(at, hasLaggard ? lags : strikes, 3 * scale, { ...trigger, within, heals: true });
     }
   }
 
@@ -180,7 +194,7 @@ class AimedFaults {
   /** With a link cut, decisions rest on a bare quorum, where one forgetful member is enough. */
   addLongCuts(): void {
     const cuts = this.#fewAllowed([() => [partition('random-pair', {})]]);
-    const length = 6 * this.#aim.scale;
+    const length = 3 * this.#aim.scale;
     for (let at = 0; at < this.#aim.duration; at += length) this.#add(at, cuts, length);
   }
 

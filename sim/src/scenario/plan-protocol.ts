@@ -10,7 +10,7 @@ import { validateProtocol } from '../protocol/options.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import { rosterOf, sizesOf } from '../protocol/roster.ts';
 import type { Draw } from '../time/random.ts';
-import { drawAimedFaults } from './aimed-faults.ts';
+import { type Aim, drawAimedFaults } from './aimed-faults.ts';
 import { CALM_DISK, CALM_NETWORK } from './defaults.ts';
 import { beginPlan, given, withNumbers } from './plan-common.ts';
 import { planPeers } from './plan-peers.ts';
@@ -23,9 +23,9 @@ const AIMED = 800_000;
 /** The protocol's timeouts are unknown, so each seed guesses how long an outage must be. */
 const SCALES = [200_000, 400_000, 400_000, 400_000, 800_000, 800_000, 2_000_000];
 /** Without clients, a protocol may decide once, in its first round trips. */
-const SHORT_SCALES = [20_000, 20_000, 50_000, 50_000, 50_000, 100_000, 100_000];
+const SHORT_SCALES = [20_000, 50_000, 100_000];
 /** The seconds of a run without aimed faults. */
-const DURATIONS = { calm: [3, 3, 3, 20], swarm: [12, 16, 26], everything: [20] };
+const DURATIONS = { calm: [3, 3, 3, 3, 3, 20], swarm: [10, 12, 14, 26], everything: [16] };
 
 export function planProtocol(named: Scenario, seed: string, protocol: Protocol): Plan {
   // The run reports what is wrong with the protocol.
@@ -42,7 +42,10 @@ export function planProtocol(named: Scenario, seed: string, protocol: Protocol):
   );
   const isAimed = intensity === 'swarm' && draw.chance('aimed', AIMED);
   const allowed = new Set(drawSwitches(draw, 'everything', named.swarm, classes));
-  const scale = draw.pick('scale', protocol.workload ? SCALES : [...SHORT_SCALES, ...SCALES]);
+  const scale = draw.pick(
+    'scale',
+    protocol.workload || draw.chance('long', 350_000) ? SCALES : SHORT_SCALES,
+  );
   const length = isAimed
     ? Math.min(20_000_000, scale * draw.between('outages', 10, 20))
     : draw.pick('duration', DURATIONS[intensity]) * 1_000_000;
@@ -58,7 +61,9 @@ export function planProtocol(named: Scenario, seed: string, protocol: Protocol):
       .sort((one, other) => one.at - other.at)
       .map((planned, position) => ({ ...planned, id: firstId + position }));
   };
-  const conditions = isAimed ? forAimedFaults(scenario, draw, allowed, scale) : scenario;
+  const conditions = isAimed
+    ? forAimedFaults(scenario, draw, { protocol, allowed, scale })
+    : scenario;
   const plan = planPeers(withLoad(conditions, draw, length), seed, protocol, { classes, drawer });
   return scenario.disk.crash === undefined ? withAllowedFates(plan, protocol) : plan;
 }
@@ -86,24 +91,33 @@ function withLoad(scenario: Scenario, draw: Draw, duration: number): Scenario {
 function forAimedFaults(
   scenario: Scenario,
   draw: Draw,
-  allowed: ReadonlySet<string>,
-  scale: number,
+  { protocol, allowed, scale }: Omit<Aim, 'duration'>,
 ): Scenario {
   const { swarm, network, disk, workload } = scenario;
   const { latency, drop, capacity } = CALM_NETWORK;
+  const hasClients = protocol.workload !== undefined;
   const calm = { latency, drop, capacity };
-  // Messages that are late by about a timeout let the rounds of a protocol overlap.
+  // Messages that are late by some round trips or a timeout let the rounds of a protocol overlap.
   const shuffled = {
     ...calm,
     ...(allowed.has('reorder') && {
       reorder: draw.pick('reorder', [300_000, 600_000]),
-      reorderWindow: scale * draw.pick('window', [0.25, 1, 2]),
+      reorderWindow: draw.pick('window', [10_000, 20_000, scale / 4, scale]),
     }),
-    ...(allowed.has('drop') && { drop: draw.pick('drop', [0, 100_000, 300_000]) }),
+    ...(allowed.has('drop') && { drop: draw.pick('drop', [0, 0, 100_000]) }),
   };
+  const conditions = draw.pick('network', [
+    calm,
+    hasClients ? calm : shuffled,
+    shuffled,
+    hasClients ? calm : shuffled,
+    null,
+  ]);
   const load = swarm.includes('clients') && {
-    clients: draw.pick('clients', [2, 4, 8, 16]),
-    rate: draw.pick('rate', [10, 20, 40, 80]),
+    clients: draw.pick('clients', [3, 8, 8, 16]),
+    rate: draw.pick('rate', [20, 40, 80]),
+    // Clients that wait long for a member that is cut off would leave the others idle.
+    ...(conditions && { timeout: Math.max(scale / 2, 250_000) }),
     keys: draw.pick('keys', [1, 1, 2, 5]),
     roaming: draw.pick('roaming', [0, 300_000, 1_000_000]),
   };
@@ -113,12 +127,26 @@ function forAimedFaults(
   return {
     ...scenario,
     network: {
-      ...draw.pick('network', [calm, calm, shuffled, shuffled, {}]),
+      ...conditions,
       ...given(network),
     },
     disk: { ...(isDiskSlow && { fsync: { ...CALM_DISK.fsync, mean } }), ...given(disk) },
     workload: { ...load, ...given(workload) },
+    clocks: {
+      ...(allowed.has('clock-skew') && clocksAtBound(scenario, draw, protocol)),
+      ...scenario.clocks,
+    },
   };
+}
+
+/** In half of the runs, each clock is as fast or as slow as the protocol's bound allows. */
+function clocksAtBound({ cluster }: Scenario, draw: Draw, protocol: Protocol): Scenario['clocks'] {
+  if (protocol.clockDriftBound === undefined || draw.chance('usual clocks', 500_000)) return {};
+  const clocks = Array.from({ length: cluster.voters! }, (_, index) => [
+    `n${index + 1}`,
+    { offset: 0, drift: draw.pick('sign', [-1, 1]) * maxDriftOf(protocol) },
+  ]);
+  return Object.fromEntries(clocks);
 }
 
 /** Most drawn crashes wait for a write, which a protocol may never make. */

@@ -57,6 +57,8 @@ const EXPECTED_OF_USER_MACHINE = {
  * in one run of a hundred, so fewer runs often miss it by chance.
  */
 export const RARE_RUNS = 1024;
+/** The same for a protocol's faults, the rarest of which occurs in one run of twenty. */
+const RARE_PROTOCOL_RUNS = 256;
 
 /** Everything that runs of this system must exercise. */
 export function expectedFrom(own: RunOptions['own']): Expected {
@@ -74,7 +76,8 @@ export function checkVacuity(
 ): Vacuity {
   const runs = (randomScenarios * tally.units) / scenarios;
   const isCluster = EVERYTHING.sometimes.some((point) => expected.sometimes.includes(point));
-  const due = isCluster && runs < RARE_RUNS ? { ...expected, faults: [], sometimes: [] } : expected;
+  const needed = isCluster ? RARE_RUNS : expected.without ? RARE_PROTOCOL_RUNS : 0;
+  const due = runs < needed ? { ...expected, faults: [], sometimes: [] } : expected;
   const gaps = runs > 0 ? vacuityGaps(tally, due) : [];
   const vacuity = { runs, isEnforced: runs >= VACUITY_RUNS, gaps };
 

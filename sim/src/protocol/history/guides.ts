@@ -24,7 +24,12 @@ export function guidesFor(operations: readonly Operation[], model: Model): Guide
       const others = new Map(
         pending.filter((one) => !isExpected(one)).map((one) => [kinds.get(one), one]),
       );
-      return [...order(pending.filter(isExpected)), ...others.values()];
+      // An unseen value that is placed by mistake may stay in the state for long before it does
+      // harm.
+      const unexpected = [...others.values()].sort(
+        (one, other) => Number(observations.has(one)) - Number(observations.has(other)),
+      );
+      return [...order(pending.filter(isExpected)), ...unexpected];
     },
   });
 

@@ -24,6 +24,8 @@ interface Prefix {
   readonly begun: number;
   /** The operations that are still to be tried next. */
   choices?: Operation[];
+  /** The name of its last operation, if that was unexpected. */
+  unexpected?: string;
 }
 
 /** Passing over a legal choice costs as much as placing this many operations gains. */
@@ -67,7 +69,13 @@ export function hasLikelyOrder(
     const prefix = queue.item as Prefix;
     if (prefix.pending.every(({ returned }) => returned === Infinity)) return true;
 
-    prefix.choices ??= guide.choose(prefix.pending).filter((one) => !reads.has(one));
+    // Unexpected operations come in runs, so trying another of the same kind is no detour.
+    const repeats = (one: Operation): boolean =>
+      one.f === prefix.unexpected && !guide.isExpected(one);
+    prefix.choices ??= guide
+      .choose(prefix.pending)
+      .filter((one) => !reads.has(one))
+      .sort((one, other) => Number(repeats(other)) - Number(repeats(one)));
     while (prefix.choices.length > 0) {
       const choice = prefix.choices.shift()!;
       const state = model.step(prefix.state, choice);
@@ -80,9 +88,10 @@ export function hasLikelyOrder(
       const key = `${next.begun} ${next.pending.map(({ invoked }) => invoked)} ${model.key(state)}`;
       if (seen.has(key)) continue;
       seen.add(key);
+      if (!guide.isExpected(choice)) next.unexpected = choice.f;
       const gain = next.begun - prefix.begun + prefix.pending.length - next.pending.length;
       queue.push(cost - gain + (guide.isExpected(choice) ? 0 : UNEXPECTED), 0, 0, 0, next);
-      queue.push(cost + DETOUR, 0, 0, 0, prefix);
+      queue.push(cost + (repeats(choice) ? 0 : DETOUR), 0, 0, 0, prefix);
       break;
     }
   }
