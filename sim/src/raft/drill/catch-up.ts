@@ -66,10 +66,15 @@ export function* catchUp(
       const peer = faults.leader()?.raft;
       if (!peer) return false;
       const needsSnapshot = raft.log.lastIndex + 1 < peer.log.firstIndex;
-      // If the leader keeps no log on disk, each compaction can restart the catch-up.
-      if (!keepsLog) load.set(needsSnapshot ? 'none' : 'light');
+      if (!keepsLog) {
+        // Without a log on disk, each compaction can restart the catch-up. The load begins with a
+        // write, so it must pause until the leader knows that the snapshot has arrived.
+        const isFollowing = keepsEntriesFor(peer, member);
+        if (needsSnapshot) load.set('none');
+        else if (isFollowing) load.set('light');
+        if (!isFollowing) return false;
+      }
       if (appliedIndex < target || raft.repairUntil > 0) return false;
-      if (!keepsLog && !keepsEntriesFor(peer, member)) return false;
       if (world.now - since < cluster.longestTimeout && (keepsLog || !needsSnapshot)) return true;
       target = committed();
       since = world.now;
