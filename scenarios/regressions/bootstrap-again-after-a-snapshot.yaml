@@ -1,9 +1,9 @@
 # Damage brings back an unfinished record of the bootstrap. Later the member restarts with a
 # leader's snapshot, no entry and no vote. It must not begin the bootstrap again, which would wait
 # for ever for the initial members that have been removed.
-# Seeds: hunt-a/781
 name: bootstrap again after a snapshot
 story: A member with a repaired log restarts just after it has installed a snapshot, and must catch up.
+seeds: [hunt-a/781]
 drill: true
 cluster:
   {

@@ -3,6 +3,7 @@
 # requirement, section 5.6). Healing must limit drift to what the timeouts tolerate (L3).
 name: clocks apart beside tight timeouts
 story: The heartbeat is nearly as long as the election timeout, and the leader's clock is slow. Once drift is within what the timeouts tolerate, the leader must be stable.
+seeds: [6]
 cluster: { voters: 2, raft: { preVote: false, electionTimeout: [52, 53], clockDriftBound: 5% } }
 clocks: { n1: { drift: -5% }, n2: { drift: 5% } }
 workload: { kind: none, for: 3s }

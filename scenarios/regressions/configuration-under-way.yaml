@@ -1,10 +1,9 @@
 # A leader sends a joint configuration to its followers, and crashes before its own write is
 # durable. When the liveness phase chooses the members to heal, that configuration is in no log,
 # only in flight. The healed members must include a quorum of it too (L1).
-#
-# Seeds: 10, 17, 29, 30
 name: configuration under way
 story: A leader sends a joint configuration, and crashes before it is on its own disk. The cluster is healed while the messages are in flight, and the change continues.
+seeds: [10, 17, 29, 30]
 cluster:
   {
     voters: 4,

@@ -2,6 +2,7 @@
 # under repair and without that vote, which it never sent. The vote must not count as durable (S10).
 name: damage beside an unfinished vote
 story: A member with a damaged log loses power while it writes a vote. The vote was never sent, so it may be missing.
+seeds: [8, 9]
 cluster: { voters: 3, raft: { preVote: false, checkQuorum: false } }
 bytes: true
 workload: { kind: kv, clients: 4, rate: 40, for: 16s }

@@ -1,9 +1,9 @@
 # A failed write leaves half a record, just before the member discards an old snapshot. The store
 # must not write the deletions after that half: a torn record followed by intact ones counts as
 # damage, and would start a needless repair (S11).
-# Seeds: 1
 name: deleted after a failed write
 story: A write fails while old snapshots are being deleted. The member must stop without writing again, and find its disk intact.
+seeds: [1]
 cluster:
   voters: 3
   raft: { snapshotChunkBytes: 32 }

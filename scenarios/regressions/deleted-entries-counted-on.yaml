@@ -1,9 +1,8 @@
 # A member's own snapshot must not list entries as stored that a received snapshot has deleted. As a
 # leader it would fail to read them, and abandon its stored log (S8).
-#
-# Seeds: 44~7
 name: deleted entries counted on
 story: A member takes a snapshot right after it has received one.
+seeds: [44~7]
 cluster:
   {
     voters: 7,

@@ -1,8 +1,8 @@
 # A leader is deposed while many forwarded proposals are uncommitted. It holds an answer to each
 # until its new term is durable, which S22 must allow.
-# Seeds: 1
 name: deposed with forwarded proposals
 story: Replication is slower than the clients. Then the leader meets a higher term.
+seeds: [1]
 cluster:
   voters: 3
   raft:

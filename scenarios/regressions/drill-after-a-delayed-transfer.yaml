@@ -1,8 +1,8 @@
 # A TimeoutNow is delayed beyond the liveness phase, and its receiver rightly takes over. The drill
 # demands that the leader stays, so it must wait for such messages first.
-# Seeds: 2
 name: drill after a delayed transfer
 story: A transfer of leadership times out, and its last message is still in transit when the drill begins.
+seeds: [2]
 blackBox: false
 drill: true
 cluster: { voters: 3, raft: { transferTimeout: 100ms } }

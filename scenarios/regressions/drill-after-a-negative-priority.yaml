@@ -1,8 +1,8 @@
 # A leader with a negative priority hands over to a voter with a higher one. The drill demands that
 # the leader stays, so it must reset such priorities first.
-# Seeds: 1
 name: drill after a negative priority
 story: An operator gives two members a negative priority. Later transfers to them must last.
+seeds: [1]
 cluster: { voters: 3 }
 workload: { for: 1s }
 drill: true

@@ -1,8 +1,8 @@
 # The isolated leader answers the operator only when the drill heals it. If the operator then
 # retried, the membership would change in the middle of the drill.
-# Seeds: 3, 11, 17
 name: drill after an unanswered change
 story: An operator asks an isolated leader to remove a member, and has no answer when the drill begins.
+seeds: [3, 11, 17]
 drill: true
 cluster: { voters: 5, raft: { checkQuorum: false } }
 workload: { for: 2s }

@@ -1,8 +1,8 @@
 # An operator must not retry once the faults have ended. Here a retry would begin an explicit joint
 # change that nobody ends, and the leader would refuse the drill's changes.
-# Seeds: fresh-m/2248
 name: drill in a joint configuration
 story: A partition delays the answer to a joint change until the faults have ended.
+seeds: [fresh-m/2248]
 drill: true
 cluster:
   {

@@ -1,8 +1,8 @@
 # A client learns the address of a new member from the old one. If there is only one, the drill must
 # let its client connect before it replaces that member.
-# Seeds: 15
 name: drill replaces the only member
 story: The only member is replaced by another while the drill's client is still connecting.
+seeds: [15]
 drill: true
 cluster: { voters: 1, snapshot: { everyEntries: 1 } }
 workload: { for: 200ms }

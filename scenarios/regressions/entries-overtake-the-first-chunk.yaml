@@ -1,9 +1,8 @@
 # A member with an empty state on disk commits its first entry while it writes a chunk of a
 # snapshot. It abandons the snapshot, and its core must not keep waiting for that chunk.
-#
-# Seeds: b/676+vary833516
 name: entries overtake the first chunk
 story: A follower answers the chunks that are sent again.
+seeds: [b/676+vary833516]
 cluster:
   {
     learners: 1,

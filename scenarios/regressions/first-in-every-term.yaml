@@ -1,10 +1,9 @@
 # Election timeouts differ by less than a message's latency, and PreVote is off. Two healed voters
 # lack the latest configuration and cannot win, but campaign first in every term. A member that
 # voted for a candidate with an older log must give way to a better one (L1).
-#
-# Seeds: 10, 16, 20
 name: first in every term
 story: Two voters miss a membership change, and campaign first in every term. The member that knows of the change must still win.
+seeds: [10, 16, 20]
 cluster: { voters: 5, raft: { preVote: false, electionTimeout: [57, 58] } }
 workload: { kind: none, for: 6s }
 faults:

@@ -4,6 +4,7 @@
 # id.
 name: founder forgotten
 story: An initial member votes, loses its disk, and restarts with its old flags. The members that met it before refuse it, and it never votes again.
+seeds: [6]
 cluster:
   voters: 3
   unbound: true

@@ -3,6 +3,7 @@
 # could not win.
 name: handed over while joint
 story: Leadership is transferred during a membership change. The target has every entry, and wins.
+seeds: [6]
 cluster: { voters: 5 }
 network: { latency: 20ms }
 disk: { fsync: 10ms }

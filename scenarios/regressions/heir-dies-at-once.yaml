@@ -2,6 +2,7 @@
 # must not be reported as complete at the vote, since another member, or none, may lead afterwards.
 name: heir dies at once
 story: The target of a transfer dies as it wins. The transfer must not be reported as successful.
+seeds: [6]
 cluster: { voters: 3 }
 network: { latency: 20ms }
 workload: { kind: kv, clients: 4, rate: 60, for: 10s }

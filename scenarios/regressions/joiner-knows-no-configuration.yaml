@@ -1,9 +1,8 @@
 # A new member has applied entries, but none with a configuration. It cannot take a snapshot yet,
 # and S22 must not demand one.
-#
-# Seeds: 1977~37
 name: joiner knows no configuration
 story: A snapshot needs a configuration.
+seeds: [1977~37]
 cluster: { voters: 1, raft: { preVote: false, maxAppendBytes: 64 }, snapshot: { everyEntries: 1 } }
 liveness: false
 schedule:

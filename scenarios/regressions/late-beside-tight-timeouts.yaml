@@ -2,9 +2,9 @@
 # slower than the previous one deposes the leader (the timing requirement, section 5.6). Healing
 # must divide that margin among clocks, network and turns (L3). This matters only if a follower
 # draws one of the shortest timeouts.
-# Seeds: 14
 name: late beside tight timeouts
 story: The heartbeat is nearly as long as the election timeout, and messages are slow. Once latency is within the margin of the timeouts, the leader must be stable.
+seeds: [27, 95]
 cluster:
   {
     voters: 7,

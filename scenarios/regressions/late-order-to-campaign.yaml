@@ -1,9 +1,8 @@
 # A TimeoutNow that was sent before healing arrives seconds after it. L6 must not blame an unhealed
 # member for the change of leader.
-#
-# Seeds: d/364+vary137589+vary74282
 name: late order to campaign
 story: Messages that were in flight at healing may still change the leader.
+seeds: [d/364+vary137589+vary74282]
 cluster:
   {
     voters: 3,

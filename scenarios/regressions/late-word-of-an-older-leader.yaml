@@ -5,6 +5,7 @@
 # demand only what was committed in terms up to the member's own.
 name: late word of an older leader
 story: A member resumes, follows the leader of an outdated term, and drops an entry that a later leader committed without it. That leader sends it again.
+seeds: [6]
 cluster:
   voters: 5
   raft:

@@ -3,6 +3,7 @@
 # gave before the restart.
 name: leader heard after a restart
 story: A member restarts with a shorter timeout and hears from its leader again. It keeps the longer promise that it gave before.
+seeds: [6]
 cluster:
   voters: 3
   raft: { leaseReads: true, heartbeatInterval: 100, preVote: false }

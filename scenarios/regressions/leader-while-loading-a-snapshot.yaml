@@ -1,8 +1,8 @@
 # A member appends entries while it still loads the snapshot before them. Its estimate of cluster
 # time must not fall back to the time of that snapshot (S24).
-# Seeds: hunt-b/864
 name: leader while loading a snapshot
 story: Leadership is handed to a member that is still loading a snapshot. Keys must not expire late.
+seeds: [hunt-b/864]
 cluster:
   {
     learners: 2,

@@ -4,6 +4,7 @@
 # learner. So a learner must campaign when a candidate with an older log asks for its vote (L1).
 name: learner in the way
 story: A leader overwrites a promotion, and is then lost. The learner with the best log campaigns and hands over, and the cluster continues.
+seeds: [6]
 cluster:
   {
     voters: 3,

@@ -3,6 +3,7 @@
 # understand the answer, instead of resending the same entries with every round trip.
 name: loaded while it is fed
 story: A member that may not acknowledge is offered entries that its snapshot contains. The leader accepts its answer and continues.
+seeds: [6]
 cluster: { voters: 3, raft: { maxAppendEntries: 10 }, snapshot: { everyEntries: 200, keep: 100 } }
 network: { latency: 2ms }
 disk: { read: 20ms }

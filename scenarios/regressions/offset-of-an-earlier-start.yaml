@@ -1,10 +1,9 @@
 # A follower restarts while it receives a snapshot, and its last answer from before arrives late.
 # The leader must not treat every smaller offset as a late answer, or it would send the same chunks
 # for ever.
-#
-# Seeds: 8857
 name: offset of an earlier start
 story: A leader goes back in a snapshot when the follower says in a new round that it has less.
+seeds: [8857]
 cluster:
   {
     voters: 3,

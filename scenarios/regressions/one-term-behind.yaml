@@ -3,6 +3,7 @@
 # terms of removed members must count while there is no leader (L1).
 name: one term behind
 story: A member that does not know of its removal keeps campaigning. The only member that can win adopts its terms, and wins.
+seeds: [6]
 cluster:
   voters: 4
   raft: { preVote: false, checkQuorum: false, heartbeatInterval: 50 }

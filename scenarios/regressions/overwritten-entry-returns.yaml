@@ -2,10 +2,9 @@
 # in the overwriting record, so recovery ends with the old entries. The member neither votes nor
 # acknowledges until its log is as long as it was, and the leader overwrites them again. S11 must
 # not count that as a loss of acknowledged entries.
-#
-# Seeds: 26, 27, 32, 39
 name: overwritten entry returns
 story: Damage to a follower's log brings back entries that had been overwritten. The leader repairs it.
+seeds: [26, 27, 32, 39]
 bytes: true
 cluster: { voters: 3 }
 network: { latency: { minimum: 1ms, mean: 3ms } }

@@ -3,6 +3,7 @@
 # still valid.
 name: promises outlive a restart
 story: A member restarts with a shorter timeout. It keeps the longer promise that it gave before.
+seeds: [6]
 cluster:
   voters: 3
   raft: { leaseReads: true, heartbeatInterval: 100, preVote: false }

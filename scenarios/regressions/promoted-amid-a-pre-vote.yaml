@@ -1,10 +1,9 @@
 # A leader cannot promote a learner during a transfer. Once the transfer is abandoned it promotes in
 # its next step, which here handles a PreVote. Term and vote do not change, so S13 must allow the
 # append.
-#
-# Seeds: 19, 35, 42, 47, 48
 name: promoted amid a pre-vote
 story: Isolated members keep asking for pre-votes. Meanwhile a transfer fails, and a learner that has caught up is promoted afterwards.
+seeds: [7, 18]
 cluster:
   {
     voters: 5,

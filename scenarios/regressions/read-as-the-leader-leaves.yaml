@@ -2,6 +2,7 @@
 # answer.
 name: read as the leader leaves
 story: A leader removes itself while another member asks it for a read index. One answer ends its leadership and confirms the read, which is served.
+seeds: [6]
 cluster: { voters: 3, raft: { preVote: false } }
 liveness: false
 schedule:

@@ -1,10 +1,9 @@
 # A new member installs a snapshot into its rows, leads before it applies anything more, and makes
 # its own snapshot for a follower. The log then no longer names the received snapshot, but a restart
 # must still accept the rows.
-#
-# Seeds: 10629
 name: received rows under an own snapshot
 story: Rows count if the log has any snapshot at their index.
+seeds: [4]
 cluster:
   {
     raft:

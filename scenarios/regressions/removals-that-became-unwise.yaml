@@ -3,6 +3,7 @@
 # must check again before each request reaches a leader.
 name: removals that became unwise
 story: Two removals wait for a leader while a disk is lost. The operator makes only those that still leave a quorum of intact disks.
+seeds: [6]
 cluster: { voters: 4 }
 workload: { kind: kv, clients: 4, rate: 40, for: 12s }
 faults:

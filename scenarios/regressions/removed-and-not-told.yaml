@@ -4,6 +4,7 @@
 # never finish it. So the operator must switch removed members off (L5).
 name: removed and not told
 story: A joint change ends after healing, and the removed member keeps campaigning. Once the operator switches it off, the new member catches up.
+seeds: [1, 3]
 cluster:
   {
     voters: 4,

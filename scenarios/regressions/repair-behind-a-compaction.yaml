@@ -1,9 +1,9 @@
 # A follower under repair acknowledges nothing, and is sent one message at a time. One is lost, and
 # the leader compacts its entries before the next heartbeat. Heartbeats then refer to index 0, and
 # the leader must not dismiss their refusal as a late one (L5).
-# Seeds: 7
 name: repair behind a compaction
 story: A message to a follower under repair is lost, and its entries are compacted. The leader must continue with a snapshot.
+seeds: [1]
 cluster:
   voters: 3
   raft: { maxAppendEntries: 1, electionTimeout: [400, 800] }

@@ -3,6 +3,7 @@
 # that waited for an acknowledgement before the next entry would wait for ever (L5).
 name: repair in small steps
 story: A follower repairs its log one entry at a time while writes continue. The leader keeps sending, though nothing is acknowledged yet.
+seeds: [1, 7]
 cluster: { voters: 3, raft: { maxAppendEntries: 1, maxInflightMessages: 1 } }
 bytes: true
 workload: { kind: kv, clients: 4, rate: 40, for: 16s }

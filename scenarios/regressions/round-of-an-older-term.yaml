@@ -5,6 +5,7 @@
 # round is still lower.
 name: round of an older term
 story: A heartbeat of a former term arrives late.
+seeds: [6]
 cluster: { voters: 3 }
 workload: { kind: kv, clients: 4, rate: 60, mix: { get: 5, put: 1 }, for: 3s }
 faults:

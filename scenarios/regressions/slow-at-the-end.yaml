@@ -2,6 +2,7 @@
 # complete. Healing must also speed up writes that are in progress (L1).
 name: slow at the end
 story: Just before healing, every disk becomes a thousand times slower and has a write in progress. Once healed, those writes must complete quickly.
+seeds: [6]
 cluster: { voters: 3 }
 disk: { fsync: 20ms }
 workload: { kind: kv, clients: 4, rate: 100, for: 3s }

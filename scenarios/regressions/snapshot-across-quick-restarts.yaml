@@ -1,9 +1,8 @@
 # Each restart discards a partial snapshot, so the leader rightly begins again. S25.resend must
 # count the repetitions for each boot of the follower.
-#
-# Seeds: hunt-b/195
 name: snapshot across quick restarts
 story: A follower restarts three times while it receives a snapshot, and its earlier answers arrive late.
+seeds: [hunt-b/195]
 cluster:
   {
     voters: 3,

@@ -1,10 +1,9 @@
 # A leader reads its snapshot for a new member and finds it damaged. It discards it, and takes
 # another from memory. Until that one is durable, its log begins after a snapshot that no longer
 # exists. S8 must allow this after disk damage, provided that nothing more is purged meanwhile.
-#
-# Seeds: 16, 19, 27, 30
 name: snapshot given up
 story: Leaders find their snapshots damaged when new members need them. They take new snapshots, and the new members catch up.
+seeds: [16, 19, 27, 30]
 bytes: true
 cluster: { voters: 5, snapshot: { everyEntries: 40, keep: 0 } }
 network: { latency: { minimum: 1ms, mean: 2ms } }

@@ -1,10 +1,9 @@
 # A member under repair gets a snapshot, and all later entries from the leader's disk. The leader
 # correctly waits for the answer to its probe. S22 must count those entries, and must not take a
 # late copy of an answer for the end of the snapshot.
-#
-# Seeds: 26, 39
 name: snapshot then entries from the disk
 story: A member whose state is damaged gets a snapshot, then entries from the leader's disk, and its answers arrive twice.
+seeds: [26, 39]
 cluster:
   voters: 3
   state: disk

@@ -1,9 +1,8 @@
 # A stalled disk still has writes pending at the end of the run. S22 must not mistake them for a
 # list that grows without bound.
-#
-# Seeds: 1521
 name: stalled to the end
 story: A leader is cut off with many entries while its disk is stalled.
+seeds: [1521]
 cluster:
   {
     voters: 3,

@@ -1,8 +1,8 @@
 # The only voter that answers is receiving a snapshot. The leader hears from it all the time, and
 # is still right to refuse a transfer as LAGGING.
-# Seeds: 1
 name: successor amid a snapshot
 story: A leader is asked to hand over while its only responsive follower receives a snapshot. It refuses, and keeps leading.
+seeds: [1]
 cluster:
   voters: 3
   snapshot: { everyEntries: 10, keep: 0 }

@@ -3,6 +3,7 @@
 # the election of a successor.
 name: timeouts changed one by one
 story: Members run with different election timeouts. No lease is longer than what the others promise.
+seeds: [1, 2]
 cluster:
   voters: 3
   raft: { leaseReads: true, heartbeatInterval: 100, preVote: false }

@@ -3,6 +3,7 @@
 # So such requests must end with the faults.
 name: unread at the end
 story: The leader is paused when an operator asks it to replace a follower, and resumes only at healing.
+seeds: [6]
 cluster: { voters: 2, turn: 20ms }
 workload: { kind: kv, clients: 4, rate: 100, for: 3s }
 faults:

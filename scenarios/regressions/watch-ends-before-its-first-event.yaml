@@ -1,9 +1,8 @@
 # When the network is healed, the end of a watch overtakes its first event. The rule for credits
 # must not keep counting the watch as open.
-#
-# Seeds: 11496
 name: watch ends before its first event
 story: Any answer returns the credit of a watch.
+seeds: [11496]
 cluster:
   {
     voters: 2,

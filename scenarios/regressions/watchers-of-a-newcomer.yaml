@@ -1,10 +1,9 @@
 # A new member with its state on disk begins to receive a snapshot, which ends its watches. Another
 # leader then sends it the log from the first entry instead. The watchers must still be notified, or
 # they would wait for changes for ever (S20).
-#
-# Seeds: 5113~83
 name: watchers of a newcomer
 story: A new member abandons its first snapshot in favour of entries. Its watchers must learn that their watches have ended.
+seeds: [5113~83]
 cluster:
   voters: 2
   raft: { maxLogBytes: 16384, snapshotChunkBytes: 32 }

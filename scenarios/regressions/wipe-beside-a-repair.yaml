@@ -1,9 +1,9 @@
 # A member repairs its log, but falls behind the leader's commitIndex faster than it catches up, and
 # so does not vote. The fault atlas must count it as impaired until it votes again, or the loss of
 # another disk would leave one of three voters (L1).
-# Seeds: 10
 name: wipe beside a repair
 story: While one of three members repairs its log and lags, another must not lose its disk, or no leader could be elected again.
+seeds: [5, 7]
 cluster: { voters: 3, raft: { maxAppendEntries: 1, electionTimeout: [400, 800] } }
 bytes: true
 workload: { kind: kv, clients: 12, rate: 100, for: 10s }

@@ -208,6 +208,15 @@ const callSchema = z.union(
 export const scenarioSchema = z.strictObject({
   name: z.string().min(1),
   story: z.string().min(1).optional(),
+  /** The seeds under which the story happens. Tests run these unless they name others. */
+  seeds: z
+    .array(
+      z
+        .union([z.int().min(0), z.string().min(1)], { error: 'expected a whole number or a text' })
+        .transform(String),
+    )
+    .min(1)
+    .optional(),
   cluster: clusterSchema.default({}),
   network: networkSchema.default({}),
   disk: diskSchema.default({}),

@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { assertPass, parseScenario } from 'seedraft';
+import { assertPass, parseScenario, scenarioTests } from 'seedraft';
 import { run, type Scenario, scenarioJsonSchema, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 
@@ -37,20 +37,24 @@ function load(file: string): Scenario {
 describe('regressions', () => {
   const regressions = FILES.filter((file) => file.startsWith('regressions/'));
 
-  /** The seeds on the "Seeds:" line of a file, which build its situation, or else any one. */
-  const seedsOf = (file: string): readonly string[] =>
-    /^# Seeds: (.+)$/m.exec(textOf(file))?.[1]?.split(', ') ?? ['6'];
-
-  test('name their seeds at the start of a line, where they are read', () => {
-    expect(regressions.filter((file) => /^# .+ Seeds:/m.test(textOf(file)))).toEqual([]);
-  });
-
+  // test/mutants/regressions proves that each has seeds, and fails without its fix.
   test.each(regressions)('%s stays fixed', (file) => {
-    for (const seed of seedsOf(file)) {
+    for (const seed of load(file).seeds) {
       const { verdict, rule, sentence } = run(scenarioToPlan(load(file), seed));
       expect({ verdict, rule, sentence }).toEqual({ verdict: 'pass', rule: null, sentence: null });
     }
   });
+});
+
+test("tests run a scenario's own seeds, unless they name others", () => {
+  const seedsWith = (options) =>
+    scenarioTests({ name: 'a', seeds: [7, 'b/2', '7'] }, options).map(
+      ({ name }) => name.split('seed ')[1],
+    );
+  expect(seedsWith({})).toEqual(['7', 'b/2']);
+  expect(seedsWith({ seeds: 2 })).toEqual(['1', '2']);
+  for (const seeds of ['[]', '3', '[1.5]', "['']"])
+    expect(parseScenario(`name: a\nseeds: ${seeds}`).ok, seeds).toBe(false);
 });
 
 describe('shipped scenarios', () => {

@@ -30,7 +30,10 @@ import { findScenarios, loadScenario } from '../scenarios.ts';
 import { assertPass, type FailureDetails, SimulationFailure } from './failure-message.ts';
 
 export interface ScenarioRunOptions {
-  /** Number of seeds (`20` means 1 to 20), or a range (`100..120`). Default 10. */
+  /**
+   * Number of seeds (`20` means 1 to 20), or a range (`100..120`). Default: the scenario's `seeds`,
+   * or else 10.
+   */
   readonly seeds?: number | string;
   /** A salt for the seeds, like `fuzz --root`. Default: none. */
   readonly root?: string;
@@ -106,8 +109,11 @@ export function scenarioRuns(
     // Another seed would search the same races.
     const range = rangeOf(seeds ?? (parsed.races === undefined ? DEFAULT_SEEDS : 1));
     const results = new Map<string, SeedResult>();
-    const runs = Array.from({ length: seedsIn(range) }, (_, index): SeedRun => {
-      const seed = seedText(root, range.first + index);
+    const written = seeds === undefined && root === '' ? parsed.seeds : undefined;
+    const chosen =
+      written ??
+      Array.from({ length: seedsIn(range) }, (_, at) => seedText(root, range.first + at));
+    const runs = [...new Set(chosen)].map((seed): SeedRun => {
       const execute: SeedRun['execute'] = () => {
         const [own, options] = [systemOf(config), planOptions(config)];
         const search = searchPlan(parsed, seed, options);

@@ -1,0 +1,183 @@
+/** Former bugs in seedraft, by the name of their scenario. */
+import type { Patch } from '../mutant.ts';
+
+export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
+  'answers-all-at-once': {
+    file: 'packages/core/src/replication.ts',
+    find: ' && rpc.round >= progress.refusedRound',
+    replace: '',
+  },
+  'bootstrap-again-after-a-snapshot': {
+    file: 'packages/replica/src/membership/bootstrap.ts',
+    find: 'snapshot && memberOf(snapshot.configuration, id)?.incarnation === incarnation',
+    replace: 'false',
+  },
+  'borrowed-configuration-in-a-snapshot': {
+    file: 'packages/replica/src/state/state.ts',
+    find: ' && isKnown;',
+    replace: ';',
+  },
+  'broken-disk-under-a-snapshot': {
+    file: 'packages/replica/src/snapshots/snapshots.ts',
+    find: '!SNAPSHOT_FAILURES.has(code)',
+    replace: 'false',
+  },
+  'compacted-before-the-answer': [
+    {
+      file: 'packages/core/src/replication.ts',
+      find: 'rpc.conflictIndex >= Math.max(rpc.rejectedIndex, raft.log.baseIndex)',
+      replace: 'rpc.rejectedIndex >= raft.log.baseIndex && rpc.conflictIndex >= rpc.rejectedIndex',
+    },
+    {
+      file: 'packages/core/src/replication.ts',
+      find: 'Math.min(rpc.conflictIndex, raft.log.lastIndex) + 1',
+      replace: 'rpc.rejectedIndex + 1',
+    },
+    {
+      file: 'packages/core/src/replication.ts',
+      find: 'rpc.rejectedIndex === before || ',
+      replace: '',
+    },
+  ],
+  'deleted-after-a-failed-write': {
+    file: 'packages/store/src/log/member-store.ts',
+    find: 'if (this.#broken !== null) return;',
+    replace: '',
+  },
+  // The read almost always comes before the deletion, so this patch only marks the race.
+  'deleted-before-the-seal-is-reported': {
+    file: 'packages/replica/src/snapshots/snapshots.ts',
+    find: 'if (messages !== null || this.base === null || !this.#own.keeps(from)) return;',
+    replace:
+      "if (from >= this.#own.storedFrom && !this.#own.keeps(from)) throw new Error('reached'); return;",
+  },
+  'deleted-entries-counted-on': {
+    file: 'packages/replica/src/snapshots/own-snapshots.ts',
+    find: 'Math.max(wanted, this.#firstStored)',
+    replace: 'wanted',
+  },
+  'entries-overtake-the-first-chunk': {
+    file: 'packages/replica/src/snapshots/snapshots.ts',
+    find: 'if (this.isArriving || this.#incoming',
+    replace: 'if (this.isArriving) this.#incoming.abandon(); else if (this.#incoming',
+  },
+  'first-in-every-term': {
+    file: 'packages/core/src/election.ts',
+    find: 'if (raft.leader !== 0 || !hasMore(raft, rpc)) return;',
+    replace: 'return;',
+  },
+  'flushed-and-expired': {
+    file: 'packages/replica/src/rows/row-table.ts',
+    find: 'if (value === null) this.#cache.delete(name);',
+    replace: '',
+  },
+  'leader-heard-after-a-restart': {
+    file: 'packages/core/src/role.ts',
+    find: 'waitForElection(raft, timeoutForLeader(raft));',
+    replace: 'raft.electionDeadline = raft.now + timeoutForLeader(raft);',
+  },
+  'leader-while-loading-a-snapshot': {
+    file: 'packages/replica/src/sessions/cluster-time.ts',
+    find: 'if (this.#anchorTime <= time) ',
+    replace: '',
+  },
+  'loaded-while-it-is-fed': {
+    file: 'packages/core/src/replication.ts',
+    find: 'const taken = Math.min(rpc.conflictIndex, log.lastIndex);',
+    replace: 'const taken = log.lastIndexWithTermAtMost(rpc.conflictIndex, rpc.conflictTerm);',
+  },
+  'malformed-change-of-members': {
+    file: 'packages/replica/src/clients/malformed-change.ts',
+    find: 'if (!MODES.includes(mode))',
+    replace: 'return null; if (false)',
+  },
+  'offset-of-an-earlier-start': {
+    file: 'packages/core/src/snapshot.ts',
+    find: ' || rpc.round > refusedRound',
+    replace: '',
+  },
+  'one-term-behind': {
+    file: 'packages/core/src/election.ts',
+    find: 'if (!isBoundToALeader(raft)) return false;',
+    replace: '',
+  },
+  'promised-and-removed': {
+    file: 'packages/replica/src/clients/clients.ts',
+    find: 'this.#reads.beyond(isArriving ? -1 : commitIndex)',
+    replace: '[]',
+  },
+  'reads-beside-half-a-snapshot': [
+    {
+      file: 'packages/replica/src/clients/clients.ts',
+      find: 'const { isArriving } = this.#snapshots;',
+      replace: 'const isArriving = false;',
+    },
+    {
+      file: 'packages/replica/src/clients/clients.ts',
+      find: 'if (!this.#hasState()) return {',
+      replace: 'if (!this.#hasState() && !this.#snapshots.isArriving) return {',
+    },
+  ],
+  'received-rows-under-an-own-snapshot': {
+    file: 'packages/store/src/format/without-bytes.ts',
+    find: 'named.some((one) => one.lastIncludedIndex === rows.lastIncludedIndex)',
+    replace: 'named.some((one) => one.id === rows.id)',
+  },
+  'refusals-all-at-once': {
+    file: 'packages/core/src/replication.ts',
+    find: 'rpc.round < progress.refusedRound ||',
+    replace: '',
+  },
+  'repair-behind-a-compaction': {
+    file: 'packages/core/src/replication.ts',
+    find: ' || rpc.rejectedIndex === asked',
+    replace: '',
+  },
+  'repair-forgotten-after-second-damage': {
+    file: 'packages/store/src/log/chain.ts',
+    find: 'Math.max(chain.lastIndex, chain.repairUntil)',
+    replace: 'chain.lastIndex',
+  },
+  'repair-in-small-steps': {
+    file: 'packages/core/src/replication.ts',
+    find: 'feedUnacknowledging(raft, progress, rpc);',
+    replace: '',
+  },
+  'slower-and-better': [
+    {
+      file: 'packages/core/src/election.ts',
+      find: 'timeouts * raft.electionTimeout',
+      replace: 'raft.electionTimeout',
+    },
+    {
+      file: 'packages/core/src/election.ts',
+      find: 'if (raft.leaderlessTimeouts > 1) giveWay(raft, rpc);',
+      replace: '',
+    },
+  ],
+  'snapshot-ahead-of-the-log': {
+    file: 'packages/store/src/recovery/recovery.ts',
+    find: 'withoutSuperseded(unjoined)',
+    replace: 'unjoined',
+  },
+  'snapshot-arrives-while-rows-are-read': {
+    file: 'packages/replica/src/snapshots/snapshots.ts',
+    find: 'this.#leftoverRows?.stopReading();\n    this.#isMoving = false;',
+    replace: '',
+  },
+  'snapshot-asked-for-late': {
+    file: 'packages/core/src/append.ts',
+    find: 'raft.compactedBytes = Math.min(raft.compactedBytes, raft.log.bytes);',
+    replace: '',
+  },
+  'snapshot-of-a-newcomer': {
+    file: 'packages/replica/src/state/state.ts',
+    find: ' && this.configuration.members.length > 0 && isKnown',
+    replace: '',
+  },
+  'watchers-of-a-newcomer': {
+    file: 'packages/replica/src/state/state.ts',
+    find: 'this.#tracer?.onReset?.();',
+    replace: '',
+  },
+};
