@@ -4,7 +4,13 @@
 name: borrowed configuration in a snapshot
 story: A member takes no snapshot before it knows which configuration was in force there.
 seeds: [1, 2, 3]
-cluster: { voters: 3, state: memory, snapshot: { everyEntries: 1000, keep: 0 }, raft: { maxAppendEntries: 1, maxInflightMessages: 1 } }
+cluster:
+  {
+    voters: 3,
+    state: memory,
+    snapshot: { everyEntries: 1000, keep: 0 },
+    raft: { maxAppendEntries: 1, maxInflightMessages: 1 },
+  }
 network: { latency: 5ms }
 bytes: true
 workload: { kind: register, clients: 2, rate: 40, mix: { put: 1 }, for: 3s }

@@ -4,7 +4,13 @@
 name: deleted before the seal is reported
 story: A leader reads entries for a follower from its disk while its next snapshot is being sealed.
 seeds: [1, 3, 4]
-cluster: { voters: 1, learners: 4, snapshot: { everyEntries: 5, keep: 0, storedBytes: 1000 }, raft: { maxAppendEntries: 1 } }
+cluster:
+  {
+    voters: 1,
+    learners: 4,
+    snapshot: { everyEntries: 5, keep: 0, storedBytes: 1000 },
+    raft: { maxAppendEntries: 1 },
+  }
 network: { latency: 8ms }
 disk: { fsync: 10us, write: { distribution: exponential, minimum: 100us, mean: 20ms }, read: 3ms }
 bytes: true

@@ -5,7 +5,18 @@ name: left out of its request
 story: A write is given up after refusals, and its request continues without it. The outcome of the request is not that of the write.
 seeds: [1, 101]
 cluster: { voters: 1, raft: { maxUncommittedBytes: 64 } }
-workload: { kind: kv, keys: 2, clients: 12, callers: 4, rate: 60, mix: { put: 1, increment: 3, get: 2 }, timeout: 150ms, retries: 0, for: 3s }
+workload:
+  {
+    kind: kv,
+    keys: 2,
+    clients: 12,
+    callers: 4,
+    rate: 60,
+    mix: { put: 1, increment: 3, get: 2 },
+    timeout: 150ms,
+    retries: 0,
+    for: 3s,
+  }
 disk: { fsync: 20ms }
 liveness: false
 faults:

@@ -3,7 +3,13 @@
 name: overtaken answer after a snapshot
 story: Answers from before a snapshot arrive after it is installed. The leader sends entries once its probe is answered.
 seeds: [423]
-cluster: { voters: 1, learners: 4, snapshot: { everyEntries: 1, keep: 0 }, raft: { heartbeatInterval: 10 } }
+cluster:
+  {
+    voters: 1,
+    learners: 4,
+    snapshot: { everyEntries: 1, keep: 0 },
+    raft: { heartbeatInterval: 10 },
+  }
 network: { reorder: 70%, reorderWindow: 200ms, duplicate: 30% }
 disk: { read: 30ms }
 workload: { kind: register, clients: 4, rate: 10, mix: { get: 1, put: 1 }, for: 3s }

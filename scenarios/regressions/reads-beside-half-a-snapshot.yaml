@@ -3,9 +3,26 @@
 name: reads beside half a snapshot
 story: A member with its state on disk loses its leader amid its first snapshot. It refuses the reads that wait for the rest.
 seeds: [1, 2, 3]
-cluster: { voters: 1, learners: 1, state: disk, snapshot: { everyEntries: 10, keep: 0 }, raft: { snapshotChunkBytes: 32, maxInflightMessages: 1 } }
+cluster:
+  {
+    voters: 1,
+    learners: 1,
+    state: disk,
+    snapshot: { everyEntries: 10, keep: 0 },
+    raft: { snapshotChunkBytes: 32, maxInflightMessages: 1 },
+  }
 network: { latency: 10ms }
-workload: { kind: kv, clients: 12, callers: 1, rate: 100, reads: { stale: 1, linearizable: 0, lease: 0 }, sticky: 50%, timeout: 200ms, for: 3s }
+workload:
+  {
+    kind: kv,
+    clients: 12,
+    callers: 1,
+    rate: 100,
+    reads: { stale: 1, linearizable: 0, lease: 0 },
+    sticky: 50%,
+    timeout: 200ms,
+    for: 3s,
+  }
 faults:
   - { at: 0s, partition: { groups: [[n1], [n2]] }, for: 1s }
   - { at: 1200ms, crash: n1, for: 1500ms }

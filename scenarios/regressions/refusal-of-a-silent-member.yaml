@@ -4,7 +4,21 @@ name: refusal of a silent member
 story: Only a refusal that the client still waits for counts.
 seeds: [1, 2, 3]
 cluster: { voters: 3, raft: { maxEntryBytes: 64 } }
-workload: { kind: register, clients: 4, rate: 20, valueBytes: 100, mix: { put: 1 }, timeout: 100ms, retries: 40, for: 5s }
+workload:
+  {
+    kind: register,
+    clients: 4,
+    rate: 20,
+    valueBytes: 100,
+    mix: { put: 1 },
+    timeout: 100ms,
+    retries: 40,
+    for: 5s,
+  }
 liveness: false
 faults:
-  - { at: 600ms, network: { latency: { distribution: exponential, minimum: 20ms, mean: 100ms } }, for: 4s }
+  - {
+      at: 600ms,
+      network: { latency: { distribution: exponential, minimum: 20ms, mean: 100ms } },
+      for: 4s,
+    }

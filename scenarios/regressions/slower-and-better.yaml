@@ -4,7 +4,12 @@
 name: slower and better
 story: A voter misses a membership change, and campaigns more often than the member that knows of it. That member must still be elected.
 seeds: [1, 3, 5]
-cluster: { voters: 3, raft: { preVote: false }, mixed: [{ electionTimeout: [400, 440] }, { electionTimeout: [100, 110] }] }
+cluster:
+  {
+    voters: 3,
+    raft: { preVote: false },
+    mixed: [{ electionTimeout: [400, 440] }, { electionTimeout: [100, 110] }],
+  }
 workload: { kind: none, for: 2s }
 faults:
   - { at: 10ms, campaign: n1 }

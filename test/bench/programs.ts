@@ -5,6 +5,7 @@
 import { defineConfig } from 'seedraft/programs';
 import members from '#chaos/members/config';
 import { membersWith } from '../mutants/members.ts';
+import { ROOT } from '../mutants/root.ts';
 
 export interface ProgramsResults {
   readonly simulatedSecondsPerSecond: number;
@@ -24,7 +25,7 @@ export async function benchPrograms(rounds: number): Promise<ProgramsResults> {
     programs: { store: { ...store, settings } },
     client: members.client!,
   });
-  const play = await membersWith(null);
+  const play = await membersWith(null, `${ROOT}/packages/chaos/src/members/client.ts`);
   const workload = { clients: 3, rate: 60, for: '20s' } as const;
   let [cpu, seconds, events, operations] = [0, 0, 0, 0];
   for (let round = 0; round < WARM_UP + rounds; round += 1) {

@@ -9,7 +9,7 @@ import type { ProgramsConfig } from 'seedraft/programs';
 import { defineScenario, type RunResult, scenarioToPlan } from 'seedraft/sim';
 import members from '#chaos/members/config';
 import { bundleProgram, drive, MEMBER, Program, ProgramsSystem } from '#programs';
-import { machinesOf } from '#programs/config';
+import { impossibleFaults, machinesOf } from '#programs/config';
 import { Run } from '#simulator';
 import { bundleMember } from '#testbed/programs/member-bundle';
 import { applyMutant, type Planted, patchesOf } from './mutant.ts';
@@ -31,18 +31,23 @@ export type RunMembers = (
 
 /**
  * Bundles the members and returns a function that runs them. Only one run may be active at a time,
- * because programs replace the globals of the process. `client` is the source file that stands for
- * `members.client` in a config.
+ * because programs replace the globals of the process. `ownClient` is a source file that stands for
+ * `members.client` in a config. With it, the members are plain ones, without tables and backups.
  */
-export async function membersWith(
-  bug: Planted | null,
-  client = path.join(ROOT, SOURCE, 'client.ts'),
-): Promise<RunMembers> {
+export async function membersWith(bug: Planted | null, ownClient?: string): Promise<RunMembers> {
+  const sourceOf = (name: string): string => path.join(ROOT, SOURCE, `${name}.ts`);
+  const client = ownClient ?? sourceOf('client');
+  const additions = ownClient
+    ? undefined
+    : { preload: sourceOf('preload'), s3: sourceOf('s3-client') };
   const plugins = [sourceWith(bug)];
   const contents = `import * as client from ${JSON.stringify(client)}; SEEDRAFT.began(client);`;
   const stdin = { contents, resolveDir: path.dirname(client) };
   const texts = {
-    [MEMBER]: await bundleMember({ plugins }, path.join(ROOT, 'packages/seedraft/src/main.ts')),
+    [MEMBER]: await bundleMember(
+      { plugins, additions },
+      path.join(ROOT, 'packages/seedraft/src/main.ts'),
+    ),
     [members.client!]: await bundleProgram(client, {
       plugins,
       stdin,
@@ -58,6 +63,7 @@ export async function membersWith(
     const { always = {}, eventually = {}, sometimes = {} } = config;
     const described = {
       machines: machinesOf(config).map(({ name }) => name),
+      without: impossibleFaults(machinesOf(config)),
       rules: Object.keys({ ...always, ...eventually }),
       sometimes: Object.keys(sometimes),
     };

@@ -10,10 +10,25 @@ import { isForgotten } from './forgotten.ts';
 
 const play = await membersWith(null);
 const apart = members.scenarios.find(({ name }) => name === 'apart');
+const halfOpen = members.scenarios.find(({ name }) => name === 'half-open');
+
+/** Saves time by ending a run once this rule and those before it hold. */
+function upTo(rule, settles = members.settles) {
+  const rules = Object.entries(members.eventually);
+  const count = rules.findIndex(([name]) => name === rule) + 1;
+  expect(count).toBeGreaterThan(0);
+  return { ...members, settles, eventually: Object.fromEntries(rules.slice(0, count)) };
+}
+const UP_TO_STATUS = upTo("each member's status is true");
+
+test('members recover from half-open connections', async () => {
+  const { result } = await play(halfOpen, 1);
+  expect(result).toMatchObject({ verdict: 'pass', sentence: null, missedFaults: [] });
+});
 
 test('partitioned members reconnect soon after the partition heals', async () => {
   const run = async () => {
-    const { result, system } = await play(apart, 1);
+    const { result, system } = await play(apart, 1, UP_TO_STATUS);
     return { result, world: new WeakRef(system.world) };
   };
   const { result, world } = await run();
@@ -31,7 +46,7 @@ test('members can be stopped while they start, also if slow DNS delays that', as
     { at: '300ms', own: 'SIGTERM', target: 'n2', for: '100ms' },
   ];
   const workload = { clients: 1, rate: 5, for: '2s' };
-  const { result, system } = await play({ name: 'told', workload, faults }, 1);
+  const { result, system } = await play({ name: 'told', workload, faults }, 1, UP_TO_STATUS);
   expect(result).toMatchObject({ verdict: 'pass', reason: null, missedFaults: [] });
   expect([1, 2].map((id) => system.world.member(id).boots)).toEqual([2, 3]);
 });
@@ -43,7 +58,7 @@ test('a member whose own name does not resolve tries again, and can be stopped m
     { at: '400ms', own: 'SIGTERM', target: 'n1', for: '500ms' },
   ];
   const workload = { clients: 1, rate: 5, for: '2s' };
-  const { result, system } = await play({ name: 'nameless', workload, faults }, 1);
+  const { result, system } = await play({ name: 'nameless', workload, faults }, 1, UP_TO_STATUS);
   expect(result).toMatchObject({ verdict: 'pass', reason: null, missedFaults: [] });
   const warnings = system.world.printed.filter(({ line }) => line.includes('does not resolve'));
   expect(warnings.map(({ host }) => host)).toEqual(['store-1', 'store-1']);
@@ -53,16 +68,14 @@ test('a member whose own name does not resolve tries again, and can be stopped m
 const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };
 
 test.each([
-  ['DEAD-LINK', apart],
-  ['REDIS-OVERLAP', CALM],
-])('%s is found', async (wanted, scenario) => {
+  ['DEAD-LINK', apart, 30_000, /the first answer came after/],
+  ['REDIS-OVERLAP', CALM, 18_000, /store-1: no answer/],
+  ['TTL-FROM-ANSWER', CALM, 28_000, /two clients hold/],
+  ['OLD-CLOSE', halfOpen, 15_000, /hasIncoming is false/],
+  ['BACKUPS-ONCE', CALM, 20_000, /^store-\d leads, and makes no backup/],
+])('%s is found', async (wanted, scenario, settles, sentence) => {
   const bug = PROGRAMS.find(({ id }) => id === wanted);
-  const { result } = await (await membersWith(bug))(scenario, 1);
+  const { result } = await (await membersWith(bug))(scenario, 1, upTo(bug.rule, settles));
   expect(result).toMatchObject({ verdict: 'liveness', rule: bug.rule });
-});
-
-test('a lock has one holder although answers are slow', async () => {
-  const bug = PROGRAMS.find(({ id }) => id === 'TTL-FROM-ANSWER');
-  expect((await play(CALM, 1)).result).toMatchObject({ verdict: 'pass' });
-  expect((await (await membersWith(bug))(CALM, 1)).result).toMatchObject({ rule: bug.rule });
+  expect(result.sentence).toMatch(sentence);
 });

@@ -48,6 +48,11 @@ export interface ClusterDefinition {
   /** The folder of an earlier version. */
   readonly before?: string;
   readonly spared?: boolean;
+  /**
+   * @internal Files that `fuzz members` bundles with `serve`, relative to the config: one that runs
+   * before it, and a replacement for the AWS SDK.
+   */
+  readonly additions?: { readonly preload: string; readonly s3: string };
 }
 
 /**

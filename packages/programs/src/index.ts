@@ -7,6 +7,7 @@ export { ScriptCache } from './loader/script-cache.ts';
 export { ProjectCode } from './loader/sources.ts';
 export { withProjectPaths } from './loader/stack-traces.ts';
 export { drive } from './run/drive.ts';
+export type { HeldSocket } from './run/held-sockets.ts';
 export { Host, type HostOptions } from './run/host.ts';
 export { MEMBER } from './run/machines.ts';
 export { ProgramNemesis } from './run/nemesis.ts';

@@ -5,6 +5,7 @@
 import type { ProgramMutant } from '../mutant.ts';
 import { APPLICATIONS } from './applications.ts';
 import { HANDLERS } from './handlers.ts';
+import { STATUS } from './status.ts';
 import { TABLES } from './tables.ts';
 
 export const PROGRAMS: readonly ProgramMutant[] = [
@@ -41,7 +42,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'a lock has one holder although answers are slow',
     test: {
       file: 'test/programs/members.sim.test.ts',
-      name: 'a lock has one holder although answers are slow',
+      name: 'members recover from half-open connections',
     },
   },
   {
@@ -473,4 +474,5 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   ...TABLES,
   ...APPLICATIONS,
   ...HANDLERS,
+  ...STATUS,
 ];

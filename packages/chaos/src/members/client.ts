@@ -2,13 +2,18 @@
  * A client of `seedraft fuzz members`. It speaks one of the members' protocols, and all clients use
  * the same few keys.
  */
+
+import { hostname } from 'node:os';
 import { type ClientIteration, expose, operation } from 'seedraft/programs';
 import { CHAOS_APIS, type ChaosApi, STORES } from '../apis.ts';
 import { exchange } from '../clients/http.ts';
 import { type Store, UnexpectedAnswer } from '../store.ts';
+import { serveBucket } from './bucket.ts';
+import { CHECKS } from './checks.ts';
 import { coordinate, exposeWatched } from './coordination.ts';
-import { askRedis, GUARANTEES, PAGES } from './guarantees.ts';
-import { HTTP_PORT, MEMBERS, PORTS } from './ports.ts';
+import { askRedis, PAGES } from './guarantees.ts';
+import { control } from './inspect.ts';
+import { BUCKET, HTTP_PORT, MEMBERS, PORTS } from './ports.ts';
 
 const KEYS = ['a', 'b', 'c', 'd'];
 /** Redis writes bytes, which are not equal to text. */
@@ -17,6 +22,10 @@ const TIMEOUT_MS = 1500;
 const NATIVE_SHARE = 0.4;
 /** One iteration in this many probes the monitoring port. */
 const PROBE_ONE_IN = 20;
+/** The shortest time between two jobs of a client, in ms. */
+const JOB_INTERVAL = 2500;
+/** The time after the faults in which clients must get all that they ask for, in ms. */
+const SERVED_WITHIN = 30_000;
 
 const pick = <T>(list: readonly T[]): T => list[Math.floor(list.length * Math.random())]!;
 const api: ChaosApi = Math.random() < NATIVE_SHARE ? 'native' : pick(CHAOS_APIS);
@@ -25,6 +34,9 @@ const readable = api === 'native' ? [...KEYS, ...BYTES] : own;
 let store: Store | null = null;
 /** What this client last saw of each key. */
 const seen = new Map<string, string | null>();
+let nextJobAt = 0;
+
+if (hostname() === BUCKET.host) serveBucket();
 
 async function perform(name: string, input: object, act: () => Promise<unknown>): Promise<void> {
   await operation(name, { ...input, api }, async () => {
@@ -55,6 +67,10 @@ export default async function iterate({
   visit: iteration,
 }: ClientIteration): Promise<void> {
   coordinate(client, iteration);
+  if (performance.now() >= nextJobAt) {
+    nextJobAt = performance.now() + JOB_INTERVAL * (1 + Math.random());
+    control(pick(MEMBERS), 'add', `${client}-${iteration}`).catch(() => {});
+  }
   if (iteration % PROBE_ONE_IN === 0) {
     await probe(pick(MEMBERS), pick(PAGES));
     await probeRedis(pick(MEMBERS));
@@ -89,9 +105,6 @@ async function probe(member: string, path: string): Promise<number> {
   }
 }
 
-/** Guarantees that have passed, and need not be checked again. */
-const passed = new Set<string>();
-
 /**
  * Sends INFO, as Redis libraries do on each new connection. A member must answer it, whatever the
  * state of the cluster.
@@ -104,30 +117,37 @@ async function probeRedis(member: string): Promise<void> {
   }
 }
 
+let stage: 'faults' | 'healed' | 'checked' = 'faults';
+
 export async function afterwards(): Promise<void> {
+  if (stage === 'checked') return;
+  if (stage === 'faults') {
+    stage = 'healed';
+    const reading = setInterval(() => void exposeWatched(), 1000);
+    setTimeout(() => {
+      clearInterval(reading);
+      expose('isLate', true);
+    }, SERVED_WITHIN);
+  }
+
+  const keys = [...KEYS, ...BYTES];
   const reader = await open('native');
-  for (const key of reader === null ? [] : [...KEYS, ...BYTES]) await get(reader!, key);
+  seen.clear();
+  for (const key of reader === null ? [] : keys) await get(reader!, key);
   await reader?.close();
-  await exposeWatched();
 
   const states = await Promise.all(MEMBERS.map((member) => probe(member, '/readyz')));
   const ready = states.filter((status) => status === 200).length;
   expose('ready', ready);
-  if (ready < MEMBERS.length) return;
-  for (const [name, guarantee] of Object.entries(GUARANTEES)) {
-    if (passed.has(name)) continue;
-    const violation = await checkGuarantee(guarantee);
-    if (violation === null) passed.add(name);
-    expose(name, violation);
-  }
-}
+  if (ready < MEMBERS.length || seen.size < keys.length) return;
 
-/** Checks a guarantee. Returns the error message, or null if it holds. */
-async function checkGuarantee(guarantee: () => Promise<void>): Promise<string | null> {
-  try {
-    await guarantee();
-    return null;
-  } catch (error) {
-    return (error as Error).message;
+  stage = 'checked';
+  for (const [name, check] of Object.entries(CHECKS)) {
+    const violation = await check().then(
+      () => null,
+      (error: Error) => error.message,
+    );
+    expose(name, violation);
+    if (violation !== null) return;
   }
 }

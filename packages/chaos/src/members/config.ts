@@ -3,10 +3,18 @@
  * protocols, under every fault that machines can suffer.
  */
 import { kv } from 'seedraft/check';
-import { cluster, defineConfig, type Seen, type SeenOperation } from 'seedraft/programs';
+import {
+  cluster,
+  defineConfig,
+  type Seen,
+  type SeenOperation,
+  type ServiceRules,
+} from 'seedraft/programs';
+import { BACKUPS } from './background-checks.ts';
+import { CHECKS } from './checks.ts';
 import * as coordination from './coordination-rules.ts';
-import { GUARANTEES, STATE_LIMIT } from './guarantees.ts';
-import { MEMBERS, PORTS } from './ports.ts';
+import { STATE_LIMIT } from './guarantees.ts';
+import { BUCKET, JOBS_PORT, MEMBERS, PEER_PORTS, PORTS } from './ports.ts';
 
 const isAnswered = (operation: SeenOperation): boolean =>
   operation.outcome === 'ok' && !coordination.isCoordination(operation);
@@ -26,9 +34,22 @@ const holds =
   (guarantee: string) =>
   ({ exposed }: Seen): boolean | string => {
     const violation = exposed['client-1']?.[guarantee];
-    if (violation === undefined) return 'the client has not finished checking it';
+    if (violation === undefined)
+      return `the client has not finished checking it (last error: ${exposed['client-1']?.lastError ?? 'none'})`;
     return typeof violation === 'string' ? violation : violation === null;
   };
+
+/** `settles` is long for the sake of the checks. These rules get only the client's shorter time. */
+const inTime = (rules: ServiceRules): ServiceRules =>
+  Object.fromEntries(
+    Object.entries(rules).map(([name, rule]) => [
+      name,
+      (seen: Seen) => {
+        const result = rule(seen);
+        return result === true && seen.exposed['client-1']?.isLate ? 'it held too late' : result;
+      },
+    ]),
+  );
 
 /**
  * The time allowed for recovery, however long a fault lasted: clients give up older requests, and
@@ -39,27 +60,46 @@ const RECOVERY_MS = 6000;
 const { native: _, ...api } = PORTS;
 const MOVING = MEMBERS.at(-1);
 
+/** Resets that reach only one end, while the other goes on believing in the connection. */
+const HALF_OPEN = [2000, 4500, 7000, 7400].flatMap((at, round) =>
+  [PEER_PORTS[0], JOBS_PORT, PORTS.native].map((port) => ({
+    at: `${at}ms`,
+    'connection-reset': 'random',
+    port,
+    side: round % 2 === 0 ? 'server' : 'client',
+    for: '3s',
+  })),
+);
+
 export default defineConfig({
   programs: {
-    store: cluster({
-      members: MEMBERS.length,
-      api,
-      settings: ({ machine, start, pick }) => ({
-        'election-timeout': pick(['300ms', '500ms', '1s']),
-        'heartbeat-interval': '50ms',
-        'lease-reads': pick(['true', 'false']),
-        durability: pick(['default', 'paranoid']),
-        'snapshot-entries': pick(['30', '300', '200000']),
-        'max-state': `${STATE_LIMIT}B`,
-        'log-format': pick(['text', 'json']),
-        // No client can resolve the second name, as behind a forwarded port.
-        'client-advertise': pick([`${machine}:${PORTS.native}`, `inside-${machine}:7001`]),
-        // The others find a member that returns at a new address, as long as they keep theirs.
-        'peer-listen': `${machine}:${machine === MOVING && start > 1 ? pick([7000, 7010]) : 7000}`,
-        // A member may switch between the two at any start.
-        state: pick(['memory', 'disk']),
+    store: {
+      additions: { preload: './preload.js', s3: './s3-client.js' },
+      ...cluster({
+        members: MEMBERS.length,
+        api,
+        settings: ({ machine, start, pick }) => ({
+          'election-timeout': pick(['300ms', '500ms', '1s']),
+          'heartbeat-interval': '50ms',
+          'lease-reads': pick(['true', 'false']),
+          durability: pick(['default', 'paranoid']),
+          'snapshot-entries': pick(['30', '300', '200000']),
+          'max-state': `${STATE_LIMIT}B`,
+          'log-format': pick(['text', 'json']),
+          // No client can resolve the second name, as behind a forwarded port.
+          'client-advertise': pick([`${machine}:${PORTS.native}`, `inside-${machine}:7001`]),
+          // The others find a member that returns at a new address, as long as they keep theirs.
+          'peer-listen': `${machine}:${machine === MOVING && start > 1 ? pick(PEER_PORTS) : 7000}`,
+          // A member may switch between the two at any start.
+          state: pick(['memory', 'disk']),
+          backup: 's3://backups/',
+          'backup-every': `${BACKUPS.every}ms`,
+          'backup-keep': `${BACKUPS.keep}`,
+          's3-endpoint': `http://${BUCKET.host}:${BUCKET.port}`,
+          'ignore-backups': 'true',
+        }),
       }),
-    }),
+    },
   },
   client: './client.js',
   model: coordination.withoutCoordination(kv()),
@@ -71,19 +111,22 @@ export default defineConfig({
         .map(({ badAnswer }) => badAnswer)
         .join(' '),
   },
+  settles: 90_000,
   eventually: {
-    'every key can be read': isReadBack,
-    'every member is ready': ({ exposed }) => exposed['client-1']?.ready === MEMBERS.length,
-    'members serve again soon': ({ operations, healed }) => {
-      const first = operations.find((one) => one.began > healed! && isAnswered(one));
-      return (
-        first !== undefined &&
-        (first.ended! - healed! <= RECOVERY_MS ||
-          `the first answer came after ${Math.round(first.ended! - healed!)} ms`)
-      );
-    },
-    ...coordination.eventually(RECOVERY_MS),
-    ...Object.fromEntries(Object.keys(GUARANTEES).map((name) => [name, holds(name)])),
+    ...inTime({
+      'every key can be read': isReadBack,
+      'every member is ready': ({ exposed }) => exposed['client-1']?.ready === MEMBERS.length,
+      'members serve again soon': ({ operations, healed }) => {
+        const first = operations.find((one) => one.began > healed! && isAnswered(one));
+        return (
+          first !== undefined &&
+          (first.ended! - healed! <= RECOVERY_MS ||
+            `the first answer came after ${Math.round(first.ended! - healed!)} ms`)
+        );
+      },
+      ...coordination.eventually(RECOVERY_MS),
+    }),
+    ...Object.fromEntries(Object.keys(CHECKS).map((name) => [name, holds(name)])),
   },
   sometimes: {
     ...coordination.sometimes,
@@ -103,6 +146,11 @@ export default defineConfig({
         { at: '10500ms', partition: { from: 'n2' }, for: '500ms' },
         { at: '11s', partition: { groups: [['n1'], ['n2'], ['n3']] }, for: '17s' },
       ],
+    },
+    {
+      name: 'half-open',
+      workload: { clients: 3, rate: 10, for: '10500ms' },
+      faults: [{ at: '500ms', crash: 'n2', restart: '500ms' }, ...HALF_OPEN],
     },
     { name: 'members', swarm: 'all', workload: { clients: 6, rate: 60, for: '20s' } },
   ],

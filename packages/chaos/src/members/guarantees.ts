@@ -217,7 +217,7 @@ export async function askRedis(
   }
 }
 
-async function withClient(
+export async function withClient(
   hosts: readonly string[],
   timeout: number,
   act: (client: Client) => Promise<unknown>,

@@ -135,6 +135,8 @@ export function metricsOf(sources: MetricSources) {
       peers: peers.status().map(({ id, connected, waitingBytes }) => ({
         id,
         isConnected: connected,
+        /** Whether the peer's own connection to this member is open, and has introduced it. */
+        hasIncoming: peers.isConnected(id) && driver.replica.peers.isConnected(id),
         waitingBytes,
       })),
       peerSockets: { ...sources.peerSockets },

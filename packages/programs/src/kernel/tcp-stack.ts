@@ -74,6 +74,11 @@ export class TcpStack {
     this.#host.report(connection, activity);
   }
 
+  /** The connections that the program has not closed. */
+  held(): Connection[] {
+    return [...this.#connections.values()].filter(({ hasOwner }) => hasOwner);
+  }
+
   /** The connections that a fault can strike. */
   *working(): Generator<Connection> {
     for (const id of this.#connections.keys())

@@ -162,6 +162,10 @@ export class Connection {
     this.#owner = owner;
   }
 
+  get hasOwner(): boolean {
+    return this.#owner !== null;
+  }
+
   /** Whether both ends could still use it, as far as this one knows. */
   get isInUse(): boolean {
     return this.isOpen && !this.#hasEnded && !this.#hasReceivedEnd;

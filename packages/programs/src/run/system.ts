@@ -28,6 +28,7 @@ import { Causes } from './causes/causes.ts';
 import { assertClient, ClientIterations, type ClientModule } from './client-iterations.ts';
 import { databasesOf } from './databases.ts';
 import { DRIVER, Drivers, NO_CORE } from './drivers.ts';
+import { heldSockets } from './held-sockets.ts';
 import type { Host } from './host.ts';
 import { type Copies, InstalledFiles } from './installed-files.ts';
 import { balance } from './load-balancer.ts';
@@ -167,6 +168,8 @@ export class ProgramsSystem implements System {
           },
           MACHINE: {
             balance: (load: (name: string) => unknown) => balance(load, machine.balancing!),
+            sockets: () => heldSockets(this.world, host),
+            stepDate: (ms: number) => this.#nemesis.wallClockStep(host.id, ms * 1000),
             runs: (node: RunningNode) => {
               const hostIds = machine.member!.names.map((name) => this.world.hostNamed(name)!.id);
               host.readRaft = () => raftOf(node, hostIds);

@@ -51,8 +51,15 @@ export async function withPrograms(
   for (const { file: name, before, member } of machinesOf(config)) {
     if (member === undefined) continue;
     const { bundleEarlierMember, bundleMember } = await import('./member-bundle.ts');
-    ownMember ??= await bundleMember();
-    texts[name] = ownMember;
+    const { additions } = member.definition;
+    if (additions === undefined) {
+      ownMember ??= await bundleMember();
+      texts[name] = ownMember;
+    } else {
+      const preload = path.resolve(folder, additions.preload);
+      const s3 = path.resolve(folder, additions.s3);
+      texts[name] ??= await bundleMember({ additions: { preload, s3 } });
+    }
     if (before === undefined) continue;
     texts[before] ??= await bundleEarlierMember(path.resolve(folder, before)).catch(
       (error: Error) => {

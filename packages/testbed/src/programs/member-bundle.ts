@@ -2,6 +2,7 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import type { BuildOptions, Plugin } from 'esbuild';
+import type { ClusterDefinition } from 'seedraft/programs';
 import { bundleProgram } from '#programs';
 import { NODE_STARTED } from '#server/serve/announce';
 import { TOP, version } from '#support/installation';
@@ -61,23 +62,34 @@ function serveOnly(main: string): Plugin {
   };
 }
 
+function replaceSdk(file: string): Plugin {
+  return {
+    name: 'replaced SDK',
+    setup: (build) => build.onResolve({ filter: /^@aws-sdk\/client-s3$/ }, () => ({ path: file })),
+  };
+}
+
 /** Bundles a member. `main` is the entry point of the CLI, compiled or not. */
 export async function bundleMember(
-  { plugins = [], ...options }: BuildOptions = {},
+  {
+    plugins = [],
+    additions,
+    ...options
+  }: BuildOptions & { readonly additions?: ClusterDefinition['additions'] } = {},
   main = path.join(TOP, 'packages/seedraft/dist/main.js'),
 ): Promise<string> {
   // 0.1.0 refuses variables that it does not know.
   const contents = `
     delete process.env.SEEDRAFT_SIMULATION;
     process.on('${NODE_STARTED}', MACHINE.runs);
-    process.argv.push('serve');
+    process.argv.push('serve');${additions ? `await import(${JSON.stringify(additions.preload)});` : ''}
     await import(${JSON.stringify(main)});`;
   return await bundleProgram(main, {
     entryPoints: [],
     stdin: { contents, resolveDir: path.dirname(main) },
     external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'],
     ...options,
-    plugins: [...plugins, serveOnly(main)],
+    plugins: [...plugins, serveOnly(main), ...(additions ? [replaceSdk(additions.s3)] : [])],
   });
 }
 

@@ -9,9 +9,10 @@ import type { MemberView } from '../../plan/observer.ts';
 import type { Draw } from '../../time/random.ts';
 import { msg, type Text } from '../../violations/text.ts';
 import { memberFault } from '../define.ts';
-import type { ProgramFaultWorld, ResetSide } from './world.ts';
+import type { OpenConnection, ProgramFaultWorld, ResetSide } from './world.ts';
 
 const SIDES = ['both', 'client', 'server'] as const;
+const PORT = z.int().min(1).max(65_535).optional();
 const WINDOW = [500_000, 5_000_000] as const;
 /** How long the fault waits for a connection, since some last for one request only. */
 const WITHIN = 1_000_000;
@@ -23,9 +24,10 @@ export const connectionReset = memberFault({
   summary: 'one connection of a program is reset, at both ends or at one',
   window: WINDOW,
   targets: ['random'],
-  parameters: { side: z.enum(SIDES).default('both') },
+  parameters: { side: z.enum(SIDES).default('both'), port: PORT },
   draw: (draw) => ({ side: draw.pick('side', SIDES) }),
-  hit: (world: ProgramFaultWorld, member, { side }, draw) => cutOne(world, member, side, draw),
+  hit: (world: ProgramFaultWorld, member, { side, port }, draw) =>
+    cutOne(world, member, side, port, draw),
 });
 
 export const connectionDrop = memberFault({
@@ -35,13 +37,16 @@ export const connectionDrop = memberFault({
   summary: 'one connection of a program goes silent, as when a NAT forgets it',
   window: WINDOW,
   targets: ['random'],
-  hit: (world: ProgramFaultWorld, member, _parameters, draw) => cutOne(world, member, 'none', draw),
+  parameters: { port: PORT },
+  hit: (world: ProgramFaultWorld, member, { port }, draw) =>
+    cutOne(world, member, 'none', port, draw),
 });
 
 function cutOne(
   world: ProgramFaultWorld,
   member: MemberView,
   side: ResetSide,
+  onlyPort: number | undefined,
   draw: Draw,
 ): Injected {
   let undo = (): void => {};
@@ -50,8 +55,10 @@ function cutOne(
     isOver = true;
     undo();
   };
+  const candidates = (): readonly OpenConnection[] =>
+    world.connectionsOf(member.id).filter(({ port }) => port === (onlyPort ?? port));
   const cut = (): Text => {
-    const connection = draw.pick('connection', world.connectionsOf(member.id));
+    const connection = draw.pick('connection', candidates());
     const { client, server, port } = connection;
     undo = connection.cut(side);
     const which = msg`a connection from ${client} to ${server}:${port}`;
@@ -61,7 +68,7 @@ function cutOne(
       : msg`${which} is reset at ${connection[side]} only`;
   };
 
-  const hasOne = (): boolean => !isOver && world.connectionsOf(member.id).length > 0;
+  const hasOne = (): boolean => !isOver && candidates().length > 0;
   if (hasOne()) return { ...described(cut()), heal };
 
   const name = side === 'none' ? 'connection-drop' : 'connection-reset';

@@ -1,0 +1,29 @@
+/** What the first client checks once the faults have ended, in this order. Each throws an error. */
+import { checkBackgroundWork } from './background-checks.ts';
+import { GUARANTEES } from './guarantees.ts';
+import { control, within } from './inspect.ts';
+import { MEMBERS } from './ports.ts';
+import { checkAlarms, checkStatus } from './status-checks.ts';
+
+/** How long a guarantee is tried again, in ms. */
+const GUARANTEED_WITHIN = 15_000;
+
+/** Healing leaves wrong dates, under which tables rightly raise an alarm and run no timers. */
+async function setClocks(): Promise<void> {
+  const dates = await Promise.all(MEMBERS.map((member) => control<number>(member, 'date')));
+  await Promise.all(MEMBERS.map((member) => control(member, 'advanceDate', Math.max(...dates))));
+}
+
+export const CHECKS: Readonly<Record<string, () => Promise<void>>> = {
+  // These two come first, since a new leader or member may repair what the faults have left.
+  "each member's status is true": () => within(GUARANTEED_WITHIN, setClocks).then(checkStatus),
+  'work in the background goes on': checkBackgroundWork,
+  'a missing member raises an alarm': checkAlarms,
+  ...Object.fromEntries(
+    Object.entries(GUARANTEES).map(([name, check]) => [
+      name,
+      () => within(GUARANTEED_WITHIN, check),
+    ]),
+  ),
+  "each member's status is true after changes of leaders and members": checkStatus,
+};

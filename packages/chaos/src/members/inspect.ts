@@ -1,0 +1,54 @@
+/** How the checks after healing look at members. None of it adds an entry to a log. */
+import { setTimeout as wait } from 'node:timers/promises';
+import { expose } from 'seedraft/programs';
+import { exchange } from '../clients/http.ts';
+import { call } from './json-calls.ts';
+import { CONTROL_PORT, HTTP_PORT, MEMBERS } from './ports.ts';
+import type { ClusterName, Inspection } from './preload.ts';
+
+/** In ms. */
+const POLL_INTERVAL = 700;
+
+export const CLUSTERS: readonly ClusterName[] = ['store', 'jobs'];
+
+/** Calls a function of preload.ts. */
+export const control = <T>(member: string, name: string, input?: unknown): Promise<T> =>
+  call(`${member}:${CONTROL_PORT}`, name, input);
+
+export const inspect = (cluster: ClusterName): Promise<Inspection[]> =>
+  Promise.all(MEMBERS.map((member) => control<Inspection>(member, 'inspect', cluster)));
+
+export const hostOf = (id: number): string => MEMBERS[id - 1]!;
+
+export function leaderAmong(all: readonly Inspection[]): Inspection['status'] {
+  const leaders = all.filter(({ status }) => status.role === 'leader');
+  if (leaders.length !== 1)
+    throw new Error(`${leaders.length} members of ${all[0]!.status.clusterId} say that they lead`);
+  return leaders[0]!.status;
+}
+
+export async function readPage(member: string, path: string): Promise<string> {
+  return (await exchange({ endpoint: `${member}:${HTTP_PORT}`, method: 'GET', path }, 3000)).text;
+}
+
+/** Throws for the first field of `expected` that `actual` does not have. */
+export function assertFields(what: string, actual: object, expected: object): void {
+  for (const [field, value] of Object.entries(expected)) {
+    const [said, truth] = [Reflect.get(actual, field), value].map((one) => JSON.stringify(one));
+    if (said !== truth) throw new Error(`${what}: ${field} is ${said}, and must be ${truth}`);
+  }
+}
+
+/** Repeats a check until it passes. After `timeout` ms it throws the last error. */
+export async function within<T>(timeout: number, check: () => T | Promise<T>): Promise<T> {
+  const until = performance.now() + timeout;
+  for (;;) {
+    try {
+      return await check();
+    } catch (error) {
+      if (performance.now() >= until) throw error;
+      expose('lastError', (error as Error).message);
+    }
+    await wait(POLL_INTERVAL);
+  }
+}

@@ -1,0 +1,68 @@
+/** An application with tables. A job waits for a timer, then for an effect, and is then deleted. */
+import { setTimeout as wait } from 'node:timers/promises';
+import { defineMachine, table } from '#machine';
+
+/** In ms. */
+const DELAY = 300;
+const FAILING_RUNS = 0.2;
+
+/** A Standard Schema that accepts anything, since loading zod would slow every start. */
+const unchecked = <T>() => ({
+  '~standard': {
+    version: 1 as const,
+    vendor: 'seedraft',
+    validate: (value: unknown) => ({ value: value as T }),
+    types: undefined as { input: T; output: T } | undefined,
+  },
+});
+
+/** A job fails at most once in a process, which bounds its delay. */
+const failed = new Set<string>();
+
+export const jobs = defineMachine({
+  state: () => ({ waiting: table<string, number>(), running: table<string, true>() }),
+  commands: {
+    add: {
+      input: unchecked<string>(),
+      run: ({ waiting }, id, { time }) => void waiting.set(id, time + DELAY),
+    },
+    finish: {
+      internal: true,
+      input: unchecked<{ input: string; result: null }>(),
+      run: ({ running }, { input }) => void running.delete(input),
+    },
+  },
+  queries: {
+    open: ({ waiting, running }) => [
+      ...[...waiting.keys()].map((id) => `${id} waits for its timer`),
+      ...[...running.keys()].map((id) => `${id} waits for its effect`),
+    ],
+  },
+  timers: {
+    begin: {
+      at: ({ waiting }) => Math.min(...waiting.values()),
+      run({ waiting, running }, { time, emit }) {
+        for (const [id, due] of [...waiting.entries()]) {
+          if (due > time) continue;
+          waiting.delete(id);
+          running.set(id, true);
+          emit.work(id);
+        }
+      },
+    },
+  },
+  effects: {
+    work: {
+      input: unchecked<string>(),
+      // With few slots, a slot that is never freed soon stops all runs.
+      concurrency: 2,
+      onResult: 'finish',
+      async run(id, { signal }) {
+        await wait(DELAY, null, { signal });
+        if (failed.has(id) || Math.random() >= FAILING_RUNS) return null;
+        failed.add(id);
+        throw new Error('the work has failed, as planned');
+      },
+    },
+  },
+});

@@ -1,0 +1,88 @@
+/**
+ * Runs in the process of each `seedraft serve`. It adds a member of a second cluster, with tables,
+ * which thus meets the same faults. And it shows the checks what both members believe, beside the
+ * sockets that the machine really has.
+ */
+import type { EventEmitter } from 'node:events';
+import { hostname } from 'node:os';
+import type { HeldSocket } from '#programs';
+import { createNode } from '#server/create-node';
+import type { NodeHandle } from '#server/node-handle';
+import { NODE_STARTED } from '#server/serve/announce';
+import { jobs } from './jobs.ts';
+import { serveCalls } from './json-calls.ts';
+import { CONTROL_PORT, JOBS_PORT, MEMBERS } from './ports.ts';
+
+declare const MACHINE: { sockets(): HeldSocket[]; stepDate(ms: number): void };
+
+type Node = Pick<NodeHandle, 'status' | 'metrics' | 'stopped' | 'request'>;
+export type ClusterName = 'store' | 'jobs';
+
+export interface Inspection {
+  readonly status: ReturnType<Node['status']>;
+  readonly metrics: Awaited<ReturnType<Node['metrics']>>;
+  readonly sockets: readonly HeldSocket[];
+  /** The setting for the entries between two snapshots. */
+  readonly snapshotEntries: number;
+}
+
+const snapshotEntries = Number(process.env.SEEDRAFT_SNAPSHOT_ENTRIES);
+
+async function accompany(store: Node): Promise<void> {
+  // The simulator aims its faults at the node that was announced last.
+  process.removeAllListeners(NODE_STARTED);
+  // This turns off the time limit of handlers, which uses real time.
+  process.env.SEEDRAFT_SIMULATION = '1';
+
+  const all = MEMBERS.map((name, at) => ({ id: at + 1, address: `${name}:${JOBS_PORT}` }));
+  const self = all[MEMBERS.indexOf(hostname())]!;
+  const node = await createNode({
+    ...self,
+    peers: all.filter((one) => one !== self),
+    cluster: 'jobs',
+    data: '/jobs',
+    machine: jobs,
+    insecure: true,
+    config: { heartbeatInterval: 200, electionTimeoutMin: 600, electionTimeoutMax: 1200 },
+    snapshot: { everyEntries: snapshotEntries, keep: 5 },
+  });
+
+  let isStopping = false;
+  void store.stopped.then(() => {
+    isStopping = true;
+    return node.stop();
+  });
+  void node.stopped.then((reason) => isStopping || exit(JSON.stringify(reason)));
+
+  const nodes: Record<ClusterName, Node> = { store, jobs: node };
+  const live = { results: 0, open: [] as readonly string[] };
+  serveCalls(CONTROL_PORT, {
+    inspect: async (name: ClusterName): Promise<Inspection> => ({
+      metrics: await nodes[name].metrics(),
+      status: nodes[name].status(),
+      sockets: MACHINE.sockets(),
+      snapshotEntries,
+    }),
+    transfer: ([name, target]: [ClusterName, number]) =>
+      nodes[name].request({ type: 'TransferLeadership', target }),
+    // An open call keeps the process alive, which would delay its restart.
+    add: (id: string) => isStopping || node.commands.add(id, { timeout: 500 }),
+    date: () =>
+      Math.max(
+        Date.now(),
+        (node.stateMachine as NodeHandle['stateMachine']).evaluation!.head().date,
+      ),
+    advanceDate: (to: number) => MACHINE.stepDate(Math.max(0, to - Date.now())),
+    live: () => live,
+  });
+  for await (const open of node.live.open())
+    Object.assign(live, { results: live.results + 1, open });
+}
+
+/** The simulator accepts this end only after a fault of the disk. */
+function exit(reason: unknown): never {
+  console.error(`the member with tables has stopped: ${reason}`);
+  process.exit(1);
+}
+
+(process as EventEmitter).once(NODE_STARTED, (store: Node) => void accompany(store).catch(exit));
