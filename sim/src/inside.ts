@@ -72,7 +72,6 @@ export { isSoloSeed, soloSeeds } from './plan/solo-seeds.ts';
 export { FIRST_DATE } from './plan/wall-clocks.ts';
 export { DrivenGroup } from './properties/driver/driven-group.ts';
 export type { DrivenMember } from './properties/driver/driven-member.ts';
-export { hasSameBytes } from './properties/equality.ts';
 export { seconds } from './properties/rule.ts';
 export { TABLE_RULES } from './properties/table-rules.ts';
 export { checkAgainstModel } from './protocol/checked-history.ts';
@@ -112,6 +111,7 @@ export {
   stepOf,
 } from './values/compare.ts';
 export { encodedOr, isRecord, sorted } from './values/copy.ts';
+export { hasSameBytes } from './values/equality.ts';
 export { asTable, shown } from './values/show.ts';
 export { BrokenRule, MachineFailure, type MachineFinding } from './violations/machine.ts';
 export type { MachineCheckId } from './violations/machine-checks.ts';

@@ -8,7 +8,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { throughCodec } from '../../sim/src/clients/frame-codec.ts';
 import { framed, fromStream, roundTrip } from '../../sim/src/engine/frames.ts';
 import { raftWire } from '../../sim/src/engine/wire.ts';
-import { isSame } from '../../sim/src/properties/equality.ts';
+import { isSame } from '../../sim/src/values/equality.ts';
 import { property } from '../tools/property.ts';
 import { clientFrame, peerMessage } from '../wire/messages.ts';
 

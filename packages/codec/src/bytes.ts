@@ -97,3 +97,9 @@ export function copyInto(
     for (let i = from, j = at; i < to; i++, j++) target[j] = source[i]!;
   else target.set(new Uint8Array(source.buffer, source.byteOffset + from, length), at);
 }
+
+export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
+  if (a.length !== b.length) return false;
+  for (let i = 0; i < a.length; i += 1) if (a[i] !== b[i]) return false;
+  return true;
+}

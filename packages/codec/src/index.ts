@@ -7,7 +7,7 @@ export { type Digest, Hash64, hash64 } from './hash64.ts';
 // Other packages of seedraft use the exports below. They are not part of its interface.
 
 /** @internal */
-export { allocate, allocateOffHeap, copyBytes, copyInto, offHeap } from './bytes.ts';
+export { allocate, allocateOffHeap, copyBytes, copyInto, offHeap, sameBytes } from './bytes.ts';
 /** @internal */
 export { Heap } from './collections/heap.ts';
 /** @internal */

@@ -7,7 +7,7 @@
  * command gets an answer, however malformed, and a refused one changes nothing; answers never share
  * objects with a client's values.
  */
-import type { ApplyContext, MachineOnDisk, StateMachine } from 'seedraft/replica';
+import type { ApplyContext, MachineOnDisk, Row, StateMachine } from 'seedraft/replica';
 import { Answers, MAX_ANSWER_BYTES } from './commands/answers.ts';
 import { neverGrows } from './commands/growth.ts';
 import { answer } from './commands/reads.ts';
@@ -122,6 +122,11 @@ export class KvMachine implements StateMachine {
 
   heapBytesOfChunk(chunk: unknown): number {
     return heapBytesOfChunk(chunk);
+  }
+
+  /** @internal */
+  auditCaches(rows?: ReadonlyMap<string, Row>): string | null {
+    return this.#keys.table.audit(rows);
   }
 
   neverGrows(command: unknown): boolean {

@@ -27,6 +27,7 @@ export {
   isRequest,
   type Request,
   resultOf,
+  retryDelayOf,
   UnsendableResult,
 } from './protocol.ts';
 export { type Culprit, culpritIn, RejectedError, Rejection, reject } from './rejection.ts';
@@ -39,6 +40,7 @@ export { SnapshotError, writerOf } from './snapshot.ts';
 export { needsTables, type Operation, publicNames, type Spec, specOf } from './spec.ts';
 export { STAYS_DUE } from './stays-due.ts';
 export type { EffectRow } from './tables/built-in/effects.ts';
+export { nextExpiry } from './tables/built-in/idempotency-keys.ts';
 export { isBuiltInName } from './tables/built-in/tables.ts';
 export { type Caller, callerOf } from './tables/callers.ts';
 export type { Ending, Run } from './tables/effects/performer.ts';
@@ -70,6 +72,7 @@ export {
   type Write,
 } from './tables/rows/layout.ts';
 export { Overlay } from './tables/rows/overlay.ts';
+export { TUNING, type Tuning } from './tables/rows/tuning.ts';
 export { hasTables } from './tables/state.ts';
 export { type Index, Table, table } from './tables/table.ts';
 export { checkFit } from './tables/tools/check-fit.ts';

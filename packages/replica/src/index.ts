@@ -35,11 +35,13 @@ export type { BackupHeader, CapturedState } from './state/capture.ts';
 /** @internal */
 export { ClientWatches } from './client-watches.ts';
 /** @internal */
+/** @internal */
 export {
   BATCH,
   CLOSE_SESSION,
   COMMAND,
   decodeEnvelope,
+  decodeProposal,
   isJump,
   OPEN_SESSION,
   TICK,

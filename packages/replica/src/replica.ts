@@ -135,6 +135,11 @@ export class Replica {
     return this.#state.digest();
   }
 
+  /** @internal See `StateMachine.auditCaches`. `stored` are the rows that the store was given. */
+  auditCaches(stored?: ReadonlyMap<string, Row>): string | null {
+    return this.#components.snapshots.isReady ? this.#state.auditCaches(stored) : null;
+  }
+
   // --- peers, clock and clients
 
   /**

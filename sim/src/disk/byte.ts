@@ -38,9 +38,10 @@ import { resolveCrash, TransientFault } from './disk-faults.ts';
 import { SimulatedFiles } from './files.ts';
 import { flipBit } from './flip-bit.ts';
 import { SimulatedLevel } from './leveldb.ts';
+import { LogReadBack } from './log-read-back.ts';
 import { RecordAudit } from './record-audit.ts';
 import { SimulatedRows } from './rows.ts';
-import { StoreEfficiencyRules } from './store-efficiency-rules.ts';
+import { StoreEfficiencyRules, storeViolation } from './store-efficiency-rules.ts';
 import { StoreParts } from './store-parts.ts';
 
 /** Delay until an unsynced change of the tail marker is synced, as in the production engine. */
@@ -85,6 +86,9 @@ export class ByteDisk implements Disk, Engine {
   #store: MemberStore | null = null;
   #efficiencyRules!: StoreEfficiencyRules;
   #audit!: RecordAudit;
+  #readBack!: LogReadBack;
+  /** The number of operations in progress. */
+  #operations = 0;
   #chain!: Resumption['chain'];
   isDeleting = false;
   /** True from a failed write until one succeeds. The store cannot delete meanwhile. */
@@ -120,6 +124,10 @@ export class ByteDisk implements Disk, Engine {
     return this.#rows?.step ?? null;
   }
 
+  get storedRows(): SimulatedRows['stored'] {
+    return this.#rows?.stored ?? null;
+  }
+
   openRows(): RowStore | null {
     return this.#rows?.open() ?? null;
   }
@@ -138,6 +146,7 @@ export class ByteDisk implements Disk, Engine {
 
   audit(usesRows: boolean): void {
     if (!this.#hasWriteFailed) this.#audit.checkAtRest();
+    this.#readBack.checkEntries(this.#running());
     this.#rows?.audit(usesRows);
   }
 
@@ -149,7 +158,9 @@ export class ByteDisk implements Disk, Engine {
 
   persist(write: Persist): void {
     if (write.snapshot !== null) this.#audit.onReplace(write.snapshot.id, Infinity);
+    this.#readBack.onPersist(write);
     this.#running().persist(this.#corruptsNextEntry ? this.#corrupted(write) : write);
+    this.#checkAwake();
   }
 
   #corrupted(write: Persist): Persist {
@@ -165,14 +176,18 @@ export class ByteDisk implements Disk, Engine {
   writeSnapshot(id: string, offset: number, bytes: Uint8Array): void {
     this.#efficiencyRules.onSnapshotWrite(id);
     this.#audit.onSnapshotWrite(id, offset + bytes.length);
+    this.#readBack.onSnapshotWrite(id, offset, bytes);
     this.#running().writeSnapshot(id, offset, bytes);
+    this.#checkAwake();
   }
 
   sealSnapshot(metadata: SnapshotMetadata, compactTo: number, storedFrom?: number): void {
     const upTo = Math.min(compactTo, (storedFrom ?? Infinity) - 1);
     this.#efficiencyRules.onSeal(metadata.id, upTo);
     this.#audit.onReplace(metadata.id, upTo);
+    this.#readBack.onRelease(upTo);
     this.#running().sealSnapshot(metadata, compactTo, storedFrom);
+    this.#checkAwake();
   }
 
   readSnapshot(id: string, offset: number, length: number): void {
@@ -186,8 +201,14 @@ export class ByteDisk implements Disk, Engine {
   dropSnapshot(id: string): void {
     this.#efficiencyRules.onDrop(id);
     this.#audit.onDrop(id);
+    this.#readBack.onDrop(id);
     this.#running().dropSnapshot(id);
     this.#checkAtRest();
+  }
+
+  #checkAwake(): void {
+    if (this.#operations > 0 || this.#hasWriteFailed || !this.pending) return;
+    throw storeViolation('S23.wake-up', 'leaves a write waiting, while its disk is idle');
   }
 
   #checkAtRest(): void {
@@ -213,6 +234,7 @@ export class ByteDisk implements Disk, Engine {
     this.#faults.crash();
     this.#rows?.crash(fate);
     this.#store = null;
+    this.#operations = 0;
     this.isDeleting = false;
     this.#level = null;
     this.#isWorking = false;
@@ -233,11 +255,14 @@ export class ByteDisk implements Disk, Engine {
       return { outcome: 'damaged', sentence: verdict.sentence };
     }
 
+    const records = verdict.rewrite?.puts ?? scan.records;
+    this.#readBack = new LogReadBack(records, verdict.member.core);
     this.#open(verdict);
-    const keys = (verdict.rewrite?.puts ?? scan.records).map(({ key }) => key);
+    const keys = records.map(({ key }) => key);
     this.#audit = new RecordAudit(keys, verdict.resumption, BATCHES.deletes);
     this.#chain = verdict.resumption.chain;
     this.#serve(verdict.resumption);
+    this.#readBack.checkEntries(this.#running());
     const member = this.#rows?.attachTo(verdict.member, rows) ?? verdict.member;
     if (verdict.outcome === 'intact') return { outcome: 'intact', member };
     return { outcome: 'repairable', member, sentence: verdict.sentence };
@@ -279,7 +304,7 @@ export class ByteDisk implements Disk, Engine {
     this.#efficiencyRules = new StoreEfficiencyRules(resumption, BATCHES);
     this.#store = new MemberStore({
       engine: this,
-      events: this.#host,
+      events: this.#readBack.eventsFor(this.#host),
       resumption,
       durability,
       policy: BATCHES,
@@ -404,6 +429,7 @@ export class ByteDisk implements Disk, Engine {
         this.#running().written(token);
         this.#efficiencyRules.checkLog();
         this.#audit.onWritten(batch);
+        this.#readBack.onWritten(batch, this.#running(), this.#chain.snapshot);
         this.#checkAtRest();
         this.#work();
       }
@@ -439,6 +465,7 @@ export class ByteDisk implements Disk, Engine {
   }
 
   read(token: number, key: string): void {
+    if (this.#readBack.takesRead(token, key)) return;
     this.#later(this.#faults.readDelay(), () => {
       const value = this.#live().read(key);
       if (value === 'EIO') this.#running().readFailed(token, 'EIO');
@@ -480,8 +507,12 @@ export class ByteDisk implements Disk, Engine {
   }
 
   #later(delay: number, action: () => void): void {
+    this.#operations += 1;
     const act = (): void => {
-      if (!this.#faults.holds(act)) action();
+      if (this.#faults.holds(act)) return;
+      this.#operations -= 1;
+      action();
+      this.#checkAwake();
     };
     this.#host.after(delay, act);
   }

@@ -4,7 +4,7 @@
  * the production code must detect damaged bytes.
  */
 
-import type { RecoveredMember, RowStore, Store } from 'seedraft/replica';
+import type { RecoveredMember, Row, RowStore, Store } from 'seedraft/replica';
 import type { StoreEvents } from 'seedraft/store';
 import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { DiskKnobs } from '../plan/plan.ts';
@@ -94,6 +94,8 @@ export interface Disk extends Store {
   readonly isDeleting?: boolean;
   /** @internal The id of the durable snapshot, if its bytes are stored. */
   readonly storedSnapshot?: string | undefined;
+  /** @internal The rows that the disk was given, or null while they are being deleted. */
+  readonly storedRows?: ReadonlyMap<string, Row> | null;
   /** @internal Throws if an idle disk holds what the member does not need. */
   audit?(usesRows: boolean): void;
   /** Whether the disk was damaged since the last recovery. */

@@ -92,6 +92,10 @@ class ObjectDisk implements Disk {
     return this.#rows?.step ?? null;
   }
 
+  get storedRows(): SimulatedRows['stored'] {
+    return this.#rows?.stored ?? null;
+  }
+
   openRows(): RowStore | null {
     return this.#rows?.open() ?? null;
   }

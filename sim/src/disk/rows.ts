@@ -3,13 +3,12 @@
  * objects, or over a simulated LevelDB. This file decides when things happen.
  */
 
-import type { RecoveredMember, RowStore } from 'seedraft/replica';
+import type { RecoveredMember, Row, RowStore } from 'seedraft/replica';
 import {
   type Batch,
   type FoundRows,
   HEAD_KEY,
   isTableWhole,
-  MemberRows,
   type Page,
   type Place,
   type Put,
@@ -26,6 +25,7 @@ import type { TransientFault } from './disk-faults.ts';
 import { SimulatedFiles } from './files.ts';
 import { SimulatedLevel } from './leveldb.ts';
 import { RowsAudit } from './rows-audit.ts';
+import { ReadBackRows } from './rows-read-back.ts';
 import { storeViolation } from './store-efficiency-rules.ts';
 
 type Done = (failure: WriteFailure | null) => void;
@@ -158,6 +158,7 @@ export class SimulatedRows implements RowEngine {
   #contents = new ContentTable();
   readonly #views = new Map<number, ReadonlyMap<string, Uint8Array>>();
   #lastView = 0;
+  #store: ReadBackRows | null = null;
   readonly #audit: RowsAudit;
   /** The number of operations in progress. */
   #operations = 0;
@@ -194,6 +195,14 @@ export class SimulatedRows implements RowEngine {
     return this.#operations > 0;
   }
 
+  get isIntact(): boolean {
+    return !this.#isDamaged && this.#hidden.size === 0 && this.#contents.areIntact;
+  }
+
+  get stored(): ReadonlyMap<string, Row> | null {
+    return this.#store?.stored ?? null;
+  }
+
   /** Checks an idle store. Without `isUsed`, the member has a snapshot of its state in memory. */
   audit(isUsed: boolean): void {
     if (!isUsed) this.#audit.checkEmpty();
@@ -204,7 +213,9 @@ export class SimulatedRows implements RowEngine {
   /** Opens the store. Call it once per boot, since a store starts freeing space at once. */
   open(): RowStore {
     this.#audit.reset();
-    return new MemberRows(this, this.#host, this.#incarnation, CONTENTS);
+    const names = this.#table.keys('m', 'n');
+    this.#store = new ReadBackRows(this, this.#host, this.#incarnation, CONTENTS, names);
+    return this.#store;
   }
 
   crash(fate: 'kept' | 'dropped' | 'torn'): void {
@@ -256,8 +267,7 @@ export class SimulatedRows implements RowEngine {
   /** Recovers the rows, or returns null if they hold no usable state. `attachTo` must follow. */
   recover(): RecoveredMember['rows'] | null {
     // A start verifies all tables and contents.
-    const isWhole =
-      !this.#isDamaged && this.#hidden.size === 0 && this.#contents.areIntact && this.#table.open();
+    const isWhole = this.isIntact && this.#table.open();
     const space = isWhole ? spaceIn(this.#table) : null;
     const isThere = space !== null && this.#contents.covers(space);
     // The production engine also drops these when it opens its files.
@@ -469,6 +479,11 @@ export class SimulatedRows implements RowEngine {
       if (this.#faults.holds(act)) return;
       this.#operations -= 1;
       action();
+      if (!this.isBusy && this.#store?.isWriting)
+        throw storeViolation(
+          'S23.wake-up',
+          'leaves a write of rows waiting, while its disk is idle',
+        );
     };
     this.#host.after(delay, act);
   }

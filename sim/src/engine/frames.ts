@@ -6,7 +6,7 @@
 
 import { allocate, copyBytes, decodeOrThrow, encodeAfter } from 'seedraft/codec';
 import { type Frame, FrameDecoder, type FrameError, HEADER_BYTES, sealFrame } from 'seedraft/wire';
-import { isSame } from '../properties/equality.ts';
+import { isSame } from '../values/equality.ts';
 import type { Text } from '../violations/text.ts';
 import { msg } from '../violations/text.ts';
 import type { Violation } from '../violations/violation.ts';

@@ -4,7 +4,7 @@
  */
 import type { MemberMessage } from 'seedraft/replica';
 import { PeerEncoder, readPeerFrame } from 'seedraft/wire';
-import { isSame } from '../properties/equality.ts';
+import { isSame } from '../values/equality.ts';
 import { contradictory } from './contradictions.ts';
 import { fieldsOf, framed, fromStream, malformedFrame } from './frames.ts';
 import { LINK_TYPES, typeNumber } from './link.ts';

@@ -40,6 +40,12 @@ export interface MachineHost {
 
 export interface HostedMachine {
   connect(host: MachineHost): void;
+  /** For S23.wake-up: names work that any member could do at this applied index. */
+  runnable(index: number, servesQueries: boolean): string | null;
+  /** Whether the machine surely lets a leader run commands. An idle one has applied its log. */
+  mayEvaluate(isIdle: boolean): boolean;
+  /** Like `runnable`, for a leader that may evaluate. Timers count only with `mayTick`. */
+  runnableAsLeader(mayTick: boolean): string | null;
 }
 
 type End = { readonly error: Error | null };

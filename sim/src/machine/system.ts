@@ -120,6 +120,7 @@ export interface RunSetting {
   /** With tables: the root of the handlers' random values, and the latest date that is right. */
   readonly root: Root;
   readonly latestDate: () => number;
+  readonly limits?: Plan['tables'];
 }
 
 /** @internal An operation that has taken effect, with `trailing` more after it in its entry. */

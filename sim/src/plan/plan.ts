@@ -7,6 +7,7 @@
 import type { RaftConfig } from 'seedraft/core';
 import type { LatencyKnobs } from '../time/latency.ts';
 import type { PlannedCall } from './search.ts';
+import type { TableLimits } from './table-limits.ts';
 
 export interface NetworkKnobs {
   readonly latency: LatencyKnobs;
@@ -222,6 +223,8 @@ export interface Plan {
   };
   /** What each member accepts from clients. Default: more than any run needs. */
   readonly memberLimits?: { readonly maxStateBytes?: number; readonly maxOpenRequests?: number };
+  /** With tables: the sizes of pages, caches and steps of work. Default: those of a real member. */
+  readonly tables?: TableLimits;
   /**
    * The longest turn. Like the production node, members collect inputs for a random time up to
    * this, and handle them together. With 0 each input is handled at once, which covers orders that

@@ -3,7 +3,7 @@
  * configuration needs a majority of both halves (section 6 of the paper).
  */
 import type { Configuration, MemberId } from 'seedraft/core';
-import { isSame } from './equality.ts';
+import { isSame } from '../values/equality.ts';
 
 export type Holds = (id: MemberId) => boolean;
 

@@ -11,8 +11,8 @@
 
 import type { Entry, Persist, Term } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
+import { hasSameBytes } from '../values/equality.ts';
 import { msg, ref } from '../violations/text.ts';
-import { hasSameBytes } from './equality.ts';
 import type { Recorded } from './ledger.ts';
 import { isSameConfiguration } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';

@@ -10,8 +10,8 @@
  */
 
 import type { Entry, Index, MemberId } from 'seedraft/core';
+import { isEqual } from '../values/equality.ts';
 import { msg, ref } from '../violations/text.ts';
-import { isEqual } from './equality.ts';
 import { put, type SessionOutcome } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';

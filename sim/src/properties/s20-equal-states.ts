@@ -12,8 +12,8 @@
 import type { Entry, Index } from 'seedraft/core';
 import type { KvChange } from 'seedraft/kv';
 import type { Digest } from '../plan/observer.ts';
+import { isEqual } from '../values/equality.ts';
 import { msg, ref } from '../violations/text.ts';
-import { isEqual } from './equality.ts';
 import { put } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';

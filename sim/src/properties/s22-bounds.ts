@@ -51,6 +51,9 @@ export class Bounds extends Rule implements Hooks {
       'Configured limits hold, resources stay bounded, frames arrive as they were sent, and no error escapes.',
     antecedent: 'AppendEntries with entries and InstallSnapshots sent',
     catches: [
+      'SPAN-KEPT',
+      'DELETED-ROW-CACHED',
+      'HASH-ORDER-KEPT',
       'FRAME',
       'HOLD-ALL',
       'JOINED-FRAMES',

@@ -53,6 +53,12 @@ export class AnswersAreTrue extends Rule implements Hooks {
       'UPDATE-PROMOTES',
       'ANSWER-OF-ANY-BOOT',
       'REQUEST-IDS-AGAIN',
+      'ONE-READ-WOKEN',
+      'BACKLOG-ASLEEP',
+      'BATCH-INDEX',
+      'BATCH-END',
+      'EXPIRY-EACH-SECOND',
+      'SKIPPED-WRITE',
     ],
   };
   readonly steps = ['Read', 'Tick', 'replies'] as const;

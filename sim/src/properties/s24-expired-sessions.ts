@@ -57,7 +57,7 @@ export class ExpiredSessions extends Rule implements Hooks {
     definition:
       'Even if no client writes, a leader removes an expired session within an election timeout, and an expired key or lock within two heartbeats. Cluster time lags only by clock drift, and at a leader change by the time without a leader, plus one second after a restart or a snapshot.',
     antecedent: 'entries that leaders wrote only because something expired',
-    catches: ['EXPIRY-UNASKED', 'TIME-LOST-AT-RESTART', 'TTL-RENEWED', 'EXPIRY-EACH-SECOND'],
+    catches: ['EXPIRY-UNASKED', 'TIME-LOST-AT-RESTART', 'TTL-RENEWED'],
   };
   readonly steps = ['Propose', 'Tick'] as const;
   readonly receives = ['AppendEntries'] as const;

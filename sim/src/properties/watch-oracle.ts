@@ -1,7 +1,7 @@
 /** Computes the events that a watch must receive from the changes of the reference model. */
 import type { KvChange, KvWatch, WatchOptions } from 'seedraft/kv';
 import type { Stream } from '../time/random.ts';
-import { isEqual } from './equality.ts';
+import { isEqual } from '../values/equality.ts';
 
 /** A change with every field that a watch can ask for. */
 export type Change = Omit<KvChange, 'ring'>;

@@ -34,6 +34,7 @@ export class CheckedRows implements RowStore {
   #isSweeping = false;
   /** Tokens of the reads and writes in progress. */
   readonly #awaited = new Set<number>();
+  readonly #reads = new Set<number>();
 
   constructor(rows: RowStore, name: string, isUsed: boolean) {
     this.#rows = rows;
@@ -46,7 +47,12 @@ export class CheckedRows implements RowStore {
     return this.#awaited.size > 0;
   }
 
+  get isReading(): boolean {
+    return this.#reads.size > 0;
+  }
+
   answered(token: number): void {
+    this.#reads.delete(token);
     this.#awaited.delete(token);
   }
 
@@ -120,6 +126,7 @@ export class CheckedRows implements RowStore {
 
   read(...asked: Parameters<RowStore['read']>): void {
     const [token, , , , , withContents] = asked;
+    this.#reads.add(token);
     this.#awaited.add(token);
     // Only rows that are to be deleted are read without their contents.
     this.#isSweeping ||= withContents === false;

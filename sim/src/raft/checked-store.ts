@@ -33,6 +33,7 @@ export class CheckedStore implements Store {
   /** Whether the last chunk that was given to the disk followed another one. */
   #isPartial = false;
   #lastDurable = 0;
+  readonly #reads: (string | null)[] = [];
   /** By snapshot: the number of its writes and seals in progress. */
   readonly #awaited = new Map<string, number>();
   /** The disk may have deleted the entries before this one. */
@@ -48,7 +49,21 @@ export class CheckedStore implements Store {
     this.#user = user;
     this.#keep = plan.snapshot.keep;
     this.#heartbeat = plan.raft.heartbeatInterval * 1000;
-    if (store.readEntries !== undefined) this.readEntries = store.readEntries.bind(store);
+    if (store.readEntries === undefined) return;
+    this.readEntries = (...asked) => {
+      this.#reads.push(null);
+      store.readEntries!(...asked);
+    };
+  }
+
+  get isReading(): boolean {
+    return this.#reads.length > 0;
+  }
+
+  /** Records the end of a read of this snapshot, or of entries if `id` is null. */
+  read(id: string | null): void {
+    const at = this.#reads.indexOf(id);
+    if (at >= 0) this.#reads.splice(at, 1);
   }
 
   /** Records that the member knows that everything up to `seq` is durable. */
@@ -81,6 +96,7 @@ export class CheckedStore implements Store {
   }
 
   failed(id: string): void {
+    this.read(id);
     this.#sealing.delete(id);
     this.#awaited.delete(id);
   }
@@ -150,6 +166,7 @@ export class CheckedStore implements Store {
   }
 
   readSnapshot(id: string, offset: number, length: number): void {
+    this.#reads.push(id);
     this.#store.readSnapshot(id, offset, length);
   }
 

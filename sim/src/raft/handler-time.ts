@@ -13,6 +13,8 @@ export class MemberHandlerTime implements HandlerTime {
   /** In this period the member has only run handlers, and has had no tick. */
   #busySince: Micros = 0;
   #busyUntil: Micros = 0;
+  /** After handlers have taken time, the member may pause them until this time of its clock. */
+  #pausedUntil: number | null = null;
 
   constructor(member: SimMember, world: MemberWorld) {
     this.#member = member;
@@ -31,6 +33,10 @@ export class MemberHandlerTime implements HandlerTime {
     return this.#world.randomness.stream('handlers', this.#member.id);
   }
 
+  get mayPause(): boolean {
+    return this.#pausedUntil !== null;
+  }
+
   now(): number {
     return Math.max(this.#world.now, this.#busyUntil) / 1000;
   }
@@ -39,10 +45,16 @@ export class MemberHandlerTime implements HandlerTime {
     const [member, { now }] = [this.#member, this.#world];
     if (now > this.#busyUntil) this.#busySince = now;
     this.#busyUntil = Math.max(now, this.#busyUntil) + Math.ceil(1000 * milliseconds);
+    this.#pausedUntil = Infinity;
     member.busyUntil = Math.max(member.busyUntil, this.#busyUntil);
   }
 
   onTick(): void {
+    if (this.#pausedUntil !== null) {
+      const at = this.#member.clock();
+      const until = Math.min(this.#pausedUntil, at + 2 * this.electionTimeout);
+      this.#pausedUntil = at < until ? until : null;
+    }
     const busy = (this.#busyUntil - this.#busySince) / 1000;
     this.#busySince = this.#busyUntil;
     if (busy < this.electionTimeout) return;

@@ -23,7 +23,7 @@ import {
   readRefusalFrame,
 } from 'seedraft/wire';
 import { roundTrip } from '../engine/frames.ts';
-import { isSame } from '../properties/equality.ts';
+import { isSame } from '../values/equality.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 

@@ -2,6 +2,7 @@
 import { isVoterIn, type MemberId } from 'seedraft/core';
 import type { About } from 'seedraft/replica';
 import type { MachineHost } from '../machine/application.ts';
+import { allVoters } from '../properties/quorum.ts';
 import { MemberHandlerTime } from './handler-time.ts';
 import type { MemberWorld, SimMember } from './member.ts';
 
@@ -84,6 +85,13 @@ export class MemberHost implements MachineHost {
     return [...this.#heardAt]
       .filter(([id, at]) => at >= since && isVoterIn(raft.configuration, id))
       .flatMap(([id]) => peers.get(id) ?? []);
+  }
+
+  /** Whether a majority of the voters, with this member, have announced themselves in this boot. */
+  hasHeardMajority(): boolean {
+    const { id: self, configuration } = this.#member.raft!;
+    const others = allVoters(configuration).filter((id) => id !== self);
+    return 2 * (1 + others.filter((id) => this.#heardAt.has(id)).length) > 1 + others.length;
   }
 
   note(effect: string, line: () => string): void {

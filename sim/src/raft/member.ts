@@ -56,7 +56,9 @@ import { MemberHost } from './member-host.ts';
 import { MemberProgressRules } from './member-progress-rules.ts';
 import { checkOrderedChange } from './ordered-changes.ts';
 import { SnapshotAudit } from './snapshot-audit.ts';
+import { StateAudit } from './state-audit.ts';
 import { throughOldWire, type Versions } from './versions.ts';
+import { WakeUps } from './wake-ups/wake-ups.ts';
 import type { World } from './world.ts';
 
 /** An operator's request to this member. */
@@ -81,7 +83,8 @@ export type MemberWorld = ProcessWorld &
     | 'observers'
     | 'plan'
     | 'scheduleDisk'
-  > & { readonly network: Pick<Network, 'sendPeer' | 'sendReply'> };
+  > &
+  Partial<Pick<World, 'rules'>> & { readonly network: Pick<Network, 'sendPeer' | 'sendReply'> };
 
 export class SimMember extends Process implements MemberView, Transport, Tracer, DiskHost {
   readonly #world: MemberWorld;
@@ -126,6 +129,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   #progressRules: MemberProgressRules | null = null;
   #limits: Limits | null = null;
   #snapshotAudit: SnapshotAudit | null = null;
+  #stateAudit: StateAudit | null = null;
+  #wakeUps: WakeUps | null = null;
   /** Null unless its machine has tables. */
   #host: MemberHost | null = null;
   readonly #connections = new MemberConnections(this, (submitted) =>
@@ -194,6 +199,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     const { disk, rows, raft } = this;
     if (raft === null) return;
     this.#snapshotAudit!.check();
+    this.#stateAudit?.check();
     if (
       this.diskFaults !== 'none' ||
       !disk!.isIdle ||
@@ -221,6 +227,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#progressRules = new MemberProgressRules(this, this.#world.plan);
     this.#limits = new Limits(this, this.#world.plan);
     this.#snapshotAudit = new SnapshotAudit(this, this.#world.plan);
+    const isOn = (rule: string): boolean => this.#world.rules?.includes(rule) ?? true;
+    this.#stateAudit = isOn('S22') ? new StateAudit(this) : null;
+    this.#wakeUps = isOn('S23') ? new WakeUps(this, this.#host) : null;
     this.busyUntil = this.#world.now;
     for (const observer of this.#world.observers.boot) observer.onBoot(this, recovered);
     this.rearm();
@@ -282,6 +291,12 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     } else {
       this.#takeRare(replica, at, kind, ordinal, item);
     }
+    this.#afterInput(at);
+  }
+
+  #afterInput(at: number): void {
+    this.#wakeUps?.check(at, this.#snapshotAudit!.isInstalling);
+    this.#stateAudit?.checkIfDue();
   }
 
   protected takeTogether(inputs: readonly Waiting[]): void {
@@ -299,6 +314,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     for (const observer of world.observers.requests) observer.onRequests(this, requests);
     world.acting = this;
     this.replica!.requestAll(this.time.millis(world.now), asked);
+    this.#afterInput(this.clock());
   }
 
   #takeRare(replica: Replica, at: number, kind: number, ordinal: number, item: unknown): void {
@@ -316,6 +332,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
         return;
       case EventKind.SnapshotRead: {
         const { id, bytes } = item as { id: string; bytes: Uint8Array };
+        this.store!.read(id);
         replica.snapshotRead(at, id, ordinal, bytes);
         return;
       }
@@ -329,6 +346,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
         return;
       }
       case EventKind.EntriesRead:
+        this.store!.read(null);
         replica.entriesRead(at, ordinal, item as readonly Entry[]);
         return;
       case EventKind.RowsRead: {
@@ -406,6 +424,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     if ('client' in asked && this.#connections.tryHandle(asked)) return null;
     const requestId = this.#world.nextRequestId();
     this.#requests.set(requestId, asked);
+    this.#wakeUps?.asked(requestId, asked.request as ClientRequest);
     this.#limits!.asked(requestId, asked.request, this.#requests.size);
     if (!('client' in asked) && !asked.isOwn) {
       if (asked.request.type === 'Capture') this.rows?.wanted();
@@ -441,6 +460,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#limits!.answered(requestId, reply, this.#requests.size);
     this.#world.hosting += 1;
     this.#requests.delete(requestId);
+    this.#wakeUps?.answered(requestId);
     if (this.rows?.isUsed && reply.type === 'Ok' && asked.request.type === 'Capture')
       this.rows.backupBegan();
     if ('client' in asked) {
@@ -461,6 +481,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       this.#snapshotAudit!.onSend(sent.snapshot);
     }
     this.#snapshotAudit?.onStep(effects);
+    this.#wakeUps?.onStep(message, effects);
     if (effects.commits.length > 0) this.#world.committed(effects.commits);
     if (message.type === 'ChangeMembership') this.#checkChange(message);
     else if (message.type === 'Receive' && message.rpc.type === 'ForwardProposal') {
@@ -488,6 +509,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
 
   onRestore(snapshot: SnapshotMetadata, digest: Digest): void {
     this.#world.hosting += 1;
+    this.#stateAudit?.hurry();
     for (const observer of this.#world.observers.restore) {
       observer.onRestore(this, snapshot, digest);
     }

@@ -55,7 +55,7 @@ export class RaftSystem implements System {
     this.#user = plan.workload.kind === 'own' ? (own ?? null) : null;
     const isUpgraded = (): boolean => this.world.roster.rollout?.isComplete ?? true;
     const latestDate = (): number => this.world.roster.wallClocks.latest();
-    const setting = { isUpgraded, sampling, root: plan.root, latestDate };
+    const setting = { isUpgraded, sampling, root: plan.root, latestDate, limits: plan.tables };
     const checked = this.#user && checkedRunOf(this.#user, setting);
     this.#run = checked;
     this.#subject = subjectOf(plan, own && { ...own, ...checked }, machine, isSampled);
@@ -66,6 +66,7 @@ export class RaftSystem implements System {
       keepChoices: record?.choices === true,
       digests: record?.digests,
     });
+    this.world.rules = rules;
     if (checked?.before !== undefined) {
       const kind = own!.hasTables ? TABLES_ROLLOUT : REPLAYED_ROLLOUT;
       this.world.roster.rollout = new Rollout(checked.before, kind);
@@ -112,7 +113,10 @@ export class RaftSystem implements System {
     this.#auditDisks(verdict.core);
     if (this.#work === null) return PASS;
 
-    const checks = yield* new Drill(this.world, this.#nemesis, this.clients).run(this.#work);
+    const drill = new Drill(this.world, this.#nemesis, this.clients);
+    const { whyUnprepared } = drill;
+    if (whyUnprepared !== null) return inconclusive(whyUnprepared);
+    const checks = yield* drill.run(this.#work);
     this.#live = { ...this.#live, ...checks };
     return PASS;
   }

@@ -29,6 +29,8 @@ export interface WorldOptions {
 }
 
 export class World extends Engine<SimMember> implements WorldView {
+  /** The rules that the run checks, unless it checks all. */
+  rules: readonly string[] | undefined;
   readonly atlas: Atlas;
   readonly roster: Roster;
   /** The latest configuration known to be committed anywhere. */

@@ -79,7 +79,9 @@ function planTables(scenario: Scenario, seed: string, isSettling: boolean): Plan
   if (!isSearchSeed(seed))
     return forTables(scenarioToPlan(scenario, seed, { own: true, isSettling }), scenario);
   const ofCluster = planTables(scenario, seed.slice(0, -SEARCH_SUFFIX.length), isSettling);
-  return scenarioToPlan(forSearch(scenario, ofCluster), seed, { own: true });
+  const { tables } = ofCluster;
+  const plan = scenarioToPlan(forSearch(scenario, ofCluster), seed, { own: true });
+  return { ...plan, ...(tables && { tables }) };
 }
 
 /** As within a data centre, so that a request which waits for another does not time out. */

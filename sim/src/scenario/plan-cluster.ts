@@ -53,6 +53,7 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
     ...(isDrawn('cluster') && drawMemberLimits(draw, workload)),
     ...given(scenario.cluster.limits ?? {}),
   };
+  const tables = given(scenario.cluster.tables ?? {});
 
   const keepsDriftBound = draw.chance('honest clocks', 500_000);
   // Faults of the scenario are always kept, whatever they do to clocks.
@@ -79,6 +80,7 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
       ...given(scenario.cluster.snapshot ?? {}),
     },
     ...(Object.keys(memberLimits).length > 0 && { memberLimits }),
+    ...(Object.keys(tables).length > 0 && { tables }),
     turn,
     ...(state !== 'memory' && { state }),
     ...(unbound && { unbound }),
@@ -102,7 +104,7 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
   const { drill: isNeeded, ...whole } = leavesAllToSeed(scenario)
     ? derived(planSituations(scenario, plan, base, faultsFrom))
     : plan;
-  // A drill tests seedraft itself, so a user's machine gets one only on request.
+  // A drill tests seedraft itself, so a user's machine gets one only on request, or with tables.
   const isWanted =
     isNeeded ||
     hasMembershipFault(scenario.faults) ||

@@ -47,6 +47,7 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
       ...(plan.mixed !== undefined && { mixed: plan.mixed.map(printSettings) }),
       snapshot: plan.snapshot,
       ...(plan.memberLimits !== undefined && { limits: plan.memberLimits }),
+      ...(plan.tables !== undefined && { tables: plan.tables }),
       turn: plan.turn,
       ...(plan.state !== undefined && { state: plan.state }),
       ...(plan.unbound === true && { unbound: true }),

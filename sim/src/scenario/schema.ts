@@ -3,11 +3,13 @@
  * parts to draw from the seed. Unknown keys are errors. Its output (`Scenario`) holds integers in
  * the plan's units. Fields that a file leaves out stay absent, and draw-plan.ts fills them in.
  */
+
 import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { z } from 'zod';
 import { knobFields, latencySchema } from '../faults/network.ts';
 import { MEMBER_NAME } from '../faults/target.ts';
 import { RACE_KINDS, WORKLOAD_KINDS } from '../plan/plan.ts';
+import { TABLE_LIMITS } from '../plan/table-limits.ts';
 import { MAX_MEMBERS } from '../protocol/roster.ts';
 import { EXPECTED_STEP, parseStep } from '../steps/parse.ts';
 import { drift, duration, factor, ratio } from '../time/units.ts';
@@ -47,6 +49,9 @@ const raftSchema = z.strictObject({
   transferTimeout: milliseconds().optional(),
 });
 
+/** A page holds lengths and counts in 15 bits. */
+const MAX_TABLE_LIMIT = 32_767;
+
 const clusterSchema = z.strictObject({
   voters: z.int().min(1).max(MAX_MEMBERS).optional(),
   learners: z.int().min(0).max(15).optional(),
@@ -81,6 +86,17 @@ const clusterSchema = z.strictObject({
       maxStateBytes: z.int().min(1).optional(),
       maxOpenRequests: z.int().min(1).optional(),
     })
+    .optional(),
+  /** With tables: the sizes of pages, caches and steps of work. With it, the seed draws none. */
+  tables: z
+    .strictObject(
+      Object.fromEntries(
+        Object.entries(TABLE_LIMITS).map(([limit, [least]]) => [
+          limit,
+          z.int().min(least).max(MAX_TABLE_LIMIT).optional(),
+        ]),
+      ),
+    )
     .optional(),
   /**
    * Members work in turns, like the production node: inputs that arrive within up to this long are

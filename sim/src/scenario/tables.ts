@@ -1,28 +1,41 @@
 /** What a plan needs for a definition with tables. What its scenario gives stays. */
+
 import { slowHandlers } from '../faults/slow-handlers.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
 import { isSoloSeed } from '../plan/solo-seeds.ts';
-import { Randomness } from '../time/random.ts';
+import { TABLE_LIMITS, type TableLimits } from '../plan/table-limits.ts';
+import { type Draw, Randomness } from '../time/random.ts';
+import { given } from './plan-common.ts';
 import type { Scenario } from './schema.ts';
 
 /** That of a real member. An entry holds rows, so a smaller one would reject correct commands. */
 export const ENTRY_BYTES = 4 << 20;
 /** The share of the seeds that have one kind of slow handlers, in ppm. */
 const SHARE_OF_EACH_KIND = 300_000;
+/**
+ * The shares of the seeds that end with a drill, in ppm. `machine` is mainly about the user's code.
+ */
+const DRILLS = { swarm: 250_000, machine: 60_000 };
+/** Each seed picks one of these probabilities, in ppm, for a limit to be small. */
+const SMALL_LIMITS = [0, 300_000, 500_000, 800_000];
 
 /**
  * All members have the feature level of tables, and every step is checked. If the seed chooses the
  * cluster, it also chooses where the rows are.
  */
-export function forTables({ checks: _, ...plan }: Plan, { cluster, swarm }: Scenario): Plan {
+export function forTables({ checks: _, ...plan }: Plan, scenario: Scenario): Plan {
+  const { cluster, swarm } = scenario;
   const isDrawn =
     cluster.state === undefined &&
     !isSoloSeed(plan.seed) &&
     (swarm.includes('cluster') || swarm.includes('machine'));
   const draw = new Randomness(plan.root).draw('plan.tables', 0);
   const state = isDrawn ? draw.pick('state', ['memory', 'disk', 'mixed'] as const) : 'memory';
+  const tables = planLimits(plan, scenario, draw);
   return {
     ...plan,
+    ...(Object.keys(tables).length > 0 && { tables }),
+    ...(hasDrill(plan, scenario, draw) && { liveness: true, drill: true }),
     faults: swarm.includes('process') ? [...plan.faults, ...drawSlowHandlers(plan)] : plan.faults,
     raft: { ...plan.raft, maxEntryBytes: cluster.raft?.maxEntryBytes ?? ENTRY_BYTES },
     ...(plan.mixed && { mixed: plan.mixed.map(({ level: _level, ...settings }) => settings) }),
@@ -30,7 +43,24 @@ export function forTables({ checks: _, ...plan }: Plan, { cluster, swarm }: Scen
   };
 }
 
-/** A search takes only its size from the cluster of its seed. */
+function planLimits({ seed }: Plan, { cluster, swarm }: Scenario, draw: Draw): TableLimits {
+  if (cluster.tables !== undefined) return given(cluster.tables);
+  if (isSoloSeed(seed) || !(swarm.includes('raft') || swarm.includes('machine'))) return {};
+  const share = draw.pick('small limits', SMALL_LIMITS);
+  const small = Object.entries(TABLE_LIMITS).filter(([name]) =>
+    draw.chance(`small ${name}`, share),
+  );
+  return Object.fromEntries(small.map(([name, values]) => [name, draw.pick<number>(name, values)]));
+}
+
+function hasDrill({ seed }: Plan, { drill, liveness, swarm }: Scenario, draw: Draw): boolean {
+  if (!liveness || isSoloSeed(seed)) return false;
+  if (drill !== undefined) return drill;
+  if (swarm.includes('machine')) return draw.chance('drill', DRILLS.machine);
+  return swarm.includes('membership') && draw.chance('drill', DRILLS.swarm);
+}
+
+/** A search takes only its size and its limits from the cluster of its seed. */
 export function forSearch(scenario: Scenario, { workload, duration }: Plan): Scenario {
   const { clients, rate, keys, skew } = workload;
   return {

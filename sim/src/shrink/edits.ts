@@ -168,6 +168,7 @@ export function knobEdits(plan: Plan): Edit[] {
     edit('the turns', (now) => (now.turn === 0 ? null : { ...now, turn: 0 })),
     edit('unbound ids', ({ unbound, ...now }) => (unbound === true ? now : null)),
     edit('limits of members', ({ memberLimits, ...now }) => (memberLimits ? now : null)),
+    edit('limits of tables', ({ tables, ...now }) => (tables ? now : null)),
     edit('states on disk', ({ state, ...now }) => (state === undefined ? null : now)),
     edit("Raft's knobs", (now) => ({ ...now, raft: CALM_RAFT })),
     edit("Raft's knobs but timeouts", (now) => ({ ...now, raft: withTimeouts(now) })),

@@ -34,6 +34,7 @@ export function planSize(plan: Plan): number {
     (plan.unbound === true ? 1 : 0) +
     (plan.state === undefined ? 0 : 1) +
     (plan.memberLimits === undefined ? 0 : 1) +
+    (plan.tables === undefined ? 0 : 1) +
     (plan.bytes ? 3 : 0) +
     (plan.liveness ? 3 : 0) +
     (plan.blackBox ? 1 : 0)

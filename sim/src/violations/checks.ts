@@ -29,6 +29,8 @@ export const BOUNDS = {
   snapshotTimeouts: 20,
   /** Longest election timeouts for which a read may wait for another member. */
   readTimeouts: 2,
+  /** The ms for which a member with tables may put off work that could run, to do it in steps. */
+  wakeUpDelay: 20,
   /** Sends of the same data within a heartbeat, or within an election timeout for a snapshot. */
   resends: 10,
   /** How many times the necessary work a member may do. */
@@ -84,6 +86,10 @@ const DEFINITIONS = {
   'S22.store': safety(
     'The store writes readable tail markers, and compacts only ranges that it has deleted.',
   ),
+  'S22.read-back': safety(
+    'A store would return the entries, snapshots and rows that it was given, whether or not anything reads them.',
+  ),
+  'S22.cache': safety("Every cache, index and total of a member's state agrees with its data."),
   'S22.memory': efficiency(
     `Held-back messages are bounded by the writes and forwarded proposals in progress, and no list of the core ends a run with more than ${BOUNDS.listItems} items.`,
   ),
@@ -135,6 +141,9 @@ const DEFINITIONS = {
     `A read waits for another member for at most ${BOUNDS.readTimeouts} election timeouts.`,
   ),
   'S23.leaderless': efficiency('A member that knows no leader lets no request wait.'),
+  'S23.wake-up': efficiency(
+    `After each input, a member leaves nothing waiting that could run, unless its timer is due at once, or with tables within ${BOUNDS.wakeUpDelay} ms.`,
+  ),
 
   'S25.resend': efficiency(
     `A leader sends a follower the same data at most ${BOUNDS.resends} times per heartbeat (for a snapshot, per election timeout and boot of the follower).`,

@@ -52,7 +52,7 @@ export const otherSystems: readonly Mutant[] = [
     file: 'packages/replica/src/clients/proposals.ts',
     find: '    return this.#endUnseen((at) => at <= index);',
     replace: '    return this.#endUnseen((at) => at <= index && index < 0);',
-    expectedRule: 'L7',
+    expectedRule: 'S23',
     scenarios: [],
     source: 'https://github.com/databendlabs/openraft/pull/1762',
   },

@@ -118,7 +118,7 @@ export const promises: readonly Mutant[] = [
     find: "    if (raft.role === 'leader') proposeHere(raft, id, 0, data, checksum);",
     replace:
       "    if (raft.role === 'leader' && i > 0 && raft.proposals.length > 0) { appendOwnEntry(raft, 'command', data, checksum, null); openProposal(raft, id, (raft.proposals[raft.proposals.length - 1] as OpenProposal).index, 0); } else if (raft.role === 'leader') proposeHere(raft, id, 0, data, checksum);",
-    expectedRule: 'L7',
+    expectedRule: 'S23',
     scenarios: [],
     source: "a group commit that answers with one index: each caller would read another's result",
   },
@@ -133,7 +133,7 @@ export const promises: readonly Mutant[] = [
       '        this.#start(at, one, proposals);\n' +
       '        if (this.#open < open) break;\n' +
       '      }',
-    expectedRule: 'L7',
+    expectedRule: 'S23',
     scenarios: [],
     source: 'a loop that exits too early; clients of the real node would wait forever',
   },

@@ -59,7 +59,7 @@ export const situations: readonly Mutant[] = [
     file: 'packages/replica/src/sessions/tick-entries.ts',
     find: 'Math.min(ofSessions, ofMachine, checkpoint)',
     replace: 'Math.min(ofSessions, checkpoint)',
-    expectedRule: 'S24',
+    expectedRule: 'S23',
     scenarios: [],
     source: 'docs/key-value/key-value.md: a key is gone after its ttl, a heartbeat and a commit',
   },

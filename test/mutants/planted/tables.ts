@@ -10,6 +10,7 @@ const UPGRADE = {
   file,
   name: 'a migration and a rollback agree with the model, in memory and on disk',
 };
+const SMALL_LIMITS = { file, name: 'a migration and a drill pass with the least limits' };
 
 export const TABLES: readonly ProgramMutant[] = [
   {
@@ -134,5 +135,29 @@ export const TABLES: readonly ProgramMutant[] = [
     find: 'reached + MAX_SKEW)',
     replace: 'reached + Infinity)',
     test: LOST_ENTRIES,
+  },
+  {
+    id: 'ONE-BATCH-MIGRATED',
+    title: 'a migration ends after its first full batch',
+    file: 'packages/machine/src/tables/evaluation/draft.ts',
+    find: 'migrated.isAtEnd = name === undefined;',
+    replace: 'migrated.isAtEnd = name === undefined || count === migratedRows - 1;',
+    test: SMALL_LIMITS,
+  },
+  {
+    id: 'MERGED-PAGE-KEPT',
+    title: 'a page stays in the storage after a merge',
+    file: 'packages/machine/src/tables/rows/tree.ts',
+    find: 'nameOfPage(parent.height - 1, right.low)',
+    replace: 'nameOfPage(parent.height, right.low)',
+    test: SMALL_LIMITS,
+  },
+  {
+    id: 'TIMERS-ASLEEP',
+    title: 'timers and migrations wait for the next heartbeat',
+    file: 'packages/replica/src/evaluation/tables.ts',
+    find: 'this.#evaluator.dueAt, this.#tickAt, this.#effectsAt',
+    replace: 'this.#evaluator.dueAt, this.#effectsAt',
+    test: SMALL_LIMITS,
   },
 ];

@@ -235,6 +235,15 @@ export const RULE_PROOFS = {
     ),
     in: ON_BYTES,
   },
+  'S22.read-back': {
+    bug: 'SPAN-KEPT',
+    in: scenario({ bytes: true, workload: BUSY, faults: [cutOff('leader', '500ms', '600ms')] }),
+  },
+  'S22.cache': {
+    bug: 'DELETED-ROW-CACHED',
+    in: scenario({ cluster: ON_DISK, workload: { ...BUSY, mix: { put: 1, delete: 1 } } }),
+    onlyStore: ROWS,
+  },
   'S22.memory': {
     bug: patch(
       'core/src/proposal.ts',
@@ -385,6 +394,10 @@ export const RULE_PROOFS = {
       workload: { clients: 12 },
       faults: [cutOff('leader', '500ms', '1s')],
     }),
+  },
+  'S23.wake-up': {
+    bug: 'BACKLOG-ASLEEP',
+    in: scenario({ ...BEHIND, disk: { read: '30ms' } }),
   },
   'S23.leaderless': {
     bug: patch(

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { isEqual, isSame } from '../../../sim/src/properties/equality.ts';
+import { isEqual, isSame } from '../../../sim/src/values/equality.ts';
 import { property } from '../../tools/property.ts';
 
 // Few values, so that two draws are often equal or nearly so.

@@ -1,15 +1,17 @@
 /**
  * Proves: a definition with tables passes under faults against its model, ordinary code raises no
- * alarm, and mistakes are found. The first four tests catch the bugs in mutants/planted/tables.ts.
+ * alarm, and mistakes are found. The first five tests catch the bugs in mutants/planted/tables.ts.
  */
 import { randomBytes, randomInt, randomUUID } from 'node:crypto';
 import * as fc from 'fast-check';
 import { defineMachine, reject, table, violation } from 'seedraft';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/sim';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
+import { Tree } from '../../../packages/machine/src/tables/rows/tree.ts';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
+import { TABLE_LIMITS } from '../../../sim/src/plan/table-limits.ts';
 import { booking, runOf, SEATS, SHORT, seatsWith, seatTable } from '../../machine/fixtures.ts';
 import upgraded from '../../machine/shop.ts';
 import { CROWDED, CUT_OFF, ROTTEN, UPGRADE } from '../../machine/table-scenarios.ts';
@@ -37,6 +39,14 @@ test('a leader stops at an old row from its disk', () => {
   const result = simulate(shop, ROTTEN, 3);
   expect(result).toMatchObject(PASS);
   expect(JSON.stringify(result)).toContain('STATE_DAMAGED');
+});
+
+test('a migration and a drill pass with the least limits', () => {
+  const least = Object.entries(TABLE_LIMITS).map(([name, [value]]) => [name, value]);
+  const cluster = { ...UPGRADE.cluster, tables: Object.fromEntries(least) };
+  const result = simulate(upgraded, { ...UPGRADE, cluster, drill: true }, 2);
+  expect(result).toMatchObject(PASS);
+  expect(result.rules.L8).toBeGreaterThan(0);
 });
 
 // In 69, sessions expire under a leader of the earlier version. In the last, a leader removes
@@ -188,7 +198,7 @@ test.each([
     'initial rows that an index refuses',
     seatTable({}, {}, () =>
       table()
-        .unique('guest', (guest) => guest)
+        .unique('guest', () => 'one')
         .set(1, 'a')
         .set(2, 'a'),
     ),
@@ -388,4 +398,19 @@ test('a switch that a pause has put off leaves the rows and indexes of the earli
     ...PASS,
     faults: { 'slow-handlers:pause': 1 },
   });
+});
+
+test('a DUPLICATE_KEY that the member misses is not blamed on module state', () => {
+  const machine = seatTable({}, {}, () => table().unique('guest', (guest) => guest));
+  // The member's tree finds no index entries, so the leader lets a duplicate pass.
+  const { first, get } = Tree.prototype;
+  for (const [name, real] of Object.entries({ first, get })) {
+    vi.spyOn(Tree.prototype, name).mockImplementation(function (row, ...rest) {
+      return row[0] === 'x' ? undefined : real.call(this, row, ...rest);
+    });
+  }
+  onTestFinished(() => vi.restoreAllMocks());
+  const { check, finding, sentence } = simulate({ machine }, CUT_OFF, 1);
+  expect(check, sentence).toBe('MACHINE.transaction');
+  expect(finding.advice).toMatch(/^DUPLICATE_KEY comes from seedraft's own check/);
 });

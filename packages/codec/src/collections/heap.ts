@@ -14,6 +14,11 @@ export class Heap<T> {
     return this.#items[0];
   }
 
+  /** @internal The items in no defined order. */
+  get items(): readonly T[] {
+    return this.#items;
+  }
+
   add(item: T): void {
     const items = this.#items;
     let at = items.length;

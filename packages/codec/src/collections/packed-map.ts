@@ -41,6 +41,18 @@ export class PackedMap implements BoundedMap<Uint8Array> {
     return this.#find(name) !== 0;
   }
 
+  /** @internal */
+  keys(): string[] {
+    const names: string[] = [];
+    for (const first of this.#buckets) {
+      for (let item = first; item !== 0; item = this.#words[item]!) {
+        const name = this.#bytes.subarray((item + HEADER) * 4, this.#startOfValue(item));
+        names.push(name.reduce((text, unit) => text + String.fromCharCode(unit), ''));
+      }
+    }
+    return names;
+  }
+
   set(name: string, value: Uint8Array): boolean {
     const words = this.#words;
     let item = this.#find(name);

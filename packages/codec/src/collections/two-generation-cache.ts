@@ -12,6 +12,8 @@ export interface BoundedMap<T> {
   set(key: string, item: T): boolean;
   delete(key: string): void;
   clear(): void;
+  /** @internal */
+  keys?(): Iterable<string>;
 }
 
 /**
@@ -36,6 +38,16 @@ export class Recent<T> {
     const old = this.#old.get(key);
     if (old !== undefined) this.set(key, old);
     return old;
+  }
+
+  /** @internal Like `get`, but it does not count as a use. */
+  peek(key: string): T | undefined {
+    return this.#young.get(key) ?? this.#old.get(key);
+  }
+
+  /** @internal A key may come twice. */
+  keys(): string[] {
+    return [...(this.#young.keys?.() ?? []), ...(this.#old.keys?.() ?? [])];
   }
 
   has(key: string): boolean {
@@ -106,6 +118,11 @@ export class SizedMap<T> implements BoundedMap<T> {
 
   has(key: string): boolean {
     return this.#items.has(key);
+  }
+
+  /** @internal */
+  keys(): Iterable<string> {
+    return this.#items.keys();
   }
 
   set(key: string, item: T): boolean {

@@ -84,6 +84,17 @@ export class Deadlines {
     return { expires: timeOf(row), namespace: row.slice(namespace, key), key: textAt(row, key) };
   }
 
+  /** Whether rows and memory hold exactly `expected`, besides those of dropped namespaces. */
+  holds(expected: readonly Deadline[], rows: ReadonlyMap<string, unknown>): boolean {
+    const stored = [...rows.keys()].filter((row) => row.startsWith('d')).sort();
+    const live = stored.filter((row) => {
+      const namespace = endOfNumber(row, 1);
+      return rows.has(`s${row.slice(namespace, endOfNumber(row, namespace))}`);
+    });
+    const early = stored.filter((row) => row < this.#horizon);
+    return `${live}` === `${expected.map(rowOf).sort()}` && `${early}` === `${this.#loaded}`;
+  }
+
   #indexOf(row: string): number {
     return firstFrom(this.#loaded.length, (at) => this.#loaded[at]! < row);
   }

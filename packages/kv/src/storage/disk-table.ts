@@ -17,15 +17,17 @@
  * namespace can be dropped at once. The totals and the recently used namespaces are in memory;
  * `save` writes them.
  */
-import { type Digest, decodeOrThrow, encode, Recent, SizedMap } from 'seedraft/codec';
-import type { RowRange, Rows } from 'seedraft/replica';
+import { type Digest, decodeOrThrow, encode, Recent, SizedMap, sameBytes } from 'seedraft/codec';
+import type { Row, RowRange, Rows } from 'seedraft/replica';
 import type { KvType } from '../contract/command.ts';
-import { Deadlines } from './deadlines.ts';
+import { type Deadline, Deadlines } from './deadlines.ts';
+import { namespacesIn } from './disk-audit.ts';
 import { decodeEntry, encodeMetadata, type Metadata, type StoredEntry } from './disk-entry.ts';
 import { HashFilter } from './hash-filter.ts';
 import { Pages } from './pages.ts';
 import { AFTER_TEXT, LAST, numberAt, numberPart, textAt, textPart } from './row-keys.ts';
 import {
+  addsUp,
   type Content,
   type Entry,
   type HashedKey,
@@ -120,6 +122,11 @@ class DiskEntry implements Entry {
     this.#bytes = isSmall ? bytes.slice() : bytes;
     if (isSmall) this.#cache.set(this.key, this);
     else this.#cache.delete(this.key);
+  }
+
+  matches(stored: StoredEntry | undefined): boolean {
+    if (stored?.hi !== this.metadata.hi || stored.expires !== this.expires) return false;
+    return this.#bytes === null || sameBytes(this.#bytes, stored.bytes);
   }
 
   get pages(): Pages | null {
@@ -357,6 +364,33 @@ export class DiskTable implements Table {
     return { from: `s${numberPart(this.#newest + 1)}`, before: 't', limit: 1 };
   }
 
+  audit(rows: ReadonlyMap<string, Row>): string | null {
+    const stored = namespacesIn(rows);
+    for (const entry of [this.#last, ...this.#cache.keys().map((key) => this.#cache.peek(key))]) {
+      // An entry is used only while its namespace is the one in memory.
+      if (!entry || this.#namespaces.get(entry.namespace.name) !== entry.namespace) continue;
+      if (!entry.matches(stored.get(entry.namespace.number)?.entries.get(entry.key)))
+        return `the cached key ${JSON.stringify(entry.key)}`;
+    }
+
+    const deadlines: Deadline[] = [];
+    for (const [number, { name, entries, hashed }] of stored) {
+      const sums = this.#namespaces.get(name) ?? savedSums(rows.get(namespaceRow(name)));
+      if (sums?.count !== entries.size || !addsUp(entries.values(), sums))
+        return `the total of ${JSON.stringify(name)}`;
+      const isFound = (key: string): boolean =>
+        entries.has(key) && this.#hashes?.mayHave(hashOfKey(key)) !== false;
+      if (hashed.length !== entries.size || !hashed.every(isFound))
+        return `the index by hash of ${JSON.stringify(name)}`;
+      for (const [key, { expires }] of entries)
+        if (expires !== NEVER) deadlines.push({ expires, namespace: number, key });
+    }
+    const all = [...stored.values()].flatMap(({ entries }) => [...entries.values()]);
+    if (!addsUp(all, { hi: this.#hi, lo: this.#lo, size: this.#size }))
+      return 'the total of all keys';
+    return this.#deadlines.holds(deadlines, rows) ? null : 'the index of deadlines';
+  }
+
   #setLast(
     namespace: Namespace,
     key: string,
@@ -461,6 +495,12 @@ export class DiskTable implements Table {
 
 type Totals = [newest: number, hi: number, lo: number, size: number, firstDeadline: string];
 type SavedNamespace = [number: string, count: number, hi: number, lo: number, size: number];
+
+function savedSums(row?: Row): Pick<Namespace, 'count' | 'hi' | 'lo' | 'size'> | undefined {
+  if (row === undefined) return undefined;
+  const [, count, hi, lo, size] = decodeOrThrow(row.value) as SavedNamespace;
+  return { count, hi, lo, size };
+}
 
 function namespaceRow(name: string): string {
   return `n${textPart(name)}`;

@@ -30,6 +30,14 @@ export class ExpiryQueue {
     return this.#heap.first?.entry ?? null;
   }
 
+  /** Whether the queue holds exactly these live entries, and none before its first deadline. */
+  holds(entries: readonly MemoryEntry[]): boolean {
+    const queued = new Set(this.#heap.items.filter(isCurrent).map(({ entry }) => entry));
+    const isQueued = (entry: MemoryEntry): boolean =>
+      queued.has(entry) && entry.expires >= this.#heap.first!.expires;
+    return queued.size === entries.length && entries.every(isQueued);
+  }
+
   /** Makes the next `add` drop stale deadlines. Call it after removing many entries at once. */
   scheduleCleanup(): void {
     this.#limit = 0;

@@ -22,6 +22,7 @@ import {
   type Namespace,
 } from './memory-entry.ts';
 import {
+  addsUp,
   type Content,
   type HashedKey,
   hashOfEntry,
@@ -173,6 +174,25 @@ export class MemoryTable implements Table {
     );
     this.#versions.add(version);
     return version;
+  }
+
+  audit(): string | null {
+    const expiring: MemoryEntry[] = [];
+    for (const namespace of this.#namespaces.values()) {
+      const { name, entries, sorted, hashed } = namespace;
+      const isStale = (keys?: readonly string[] | null): boolean =>
+        !!keys && (keys.length !== entries.size || keys.some((key) => !entries.has(key)));
+      if (isStale(sorted) || isStale(hashed?.map(({ key }) => key)))
+        return `the order of the keys of ${JSON.stringify(name)}`;
+      const shares = Array.from(entries.values(), (entry) => {
+        if (entry.expires !== NEVER) expiring.push(entry);
+        return { hi: entry.hi, lo: entry.lo, size: heapBytesOf(entry) + bytesBesideHeapOf(entry) };
+      });
+      if (!addsUp(shares, namespace)) return `the total of ${JSON.stringify(name)}`;
+    }
+    const total = { hi: this.#hi, lo: this.#lo, size: this.#size };
+    if (!addsUp(this.#namespaces.values(), total)) return 'the total of all keys';
+    return this.#expiry.holds(expiring) ? null : 'the queue of deadlines';
   }
 
   #open(name: string): Namespace {

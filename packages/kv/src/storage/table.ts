@@ -6,6 +6,7 @@
  * differ.
  */
 import { type Digest, Hash64 } from 'seedraft/codec';
+import type { Row } from 'seedraft/replica';
 import type { KvType } from '../contract/command.ts';
 import type { Pages } from './pages.ts';
 
@@ -69,6 +70,23 @@ export interface Table {
    * removed before the next is taken.
    */
   due(time: number): Iterable<Entry>;
+  /** See `StateMachine.auditCaches`. */
+  audit(rows?: ReadonlyMap<string, Row>): string | null;
+}
+
+/** A share of a table's digest and size. */
+export interface Sums extends Digest {
+  readonly size: number;
+}
+
+export function addsUp(parts: Iterable<Sums>, total: Sums): boolean {
+  let { hi, lo, size } = total;
+  for (const part of parts) {
+    hi -= part.hi;
+    lo -= part.lo;
+    size -= part.size;
+  }
+  return (hi | lo) === 0 && size === 0;
 }
 
 /** The hash of a namespace's name, with which the hashes of its entries begin. */

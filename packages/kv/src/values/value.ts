@@ -3,7 +3,7 @@
  * client's object cannot reach the state, equality is a comparison of bytes, and snapshots need no
  * encoding. Each read decodes the value.
  */
-import { decodeOrThrow, tryEncode, utf8Encode } from 'seedraft/codec';
+import { decodeOrThrow, sameBytes, tryEncode, utf8Encode } from 'seedraft/codec';
 import type { KvExpectation, KvValue } from '../contract/command.ts';
 import type { Content, Entry } from '../storage/table.ts';
 import { Refusal } from './refusal.ts';
@@ -48,12 +48,6 @@ function depthOf(value: KvValue): number {
     if (typeof inner === 'object') deepest = Math.max(deepest, depthOf(inner));
   }
   return 1 + deepest;
-}
-
-function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i += 1) if (a[i] !== b[i]) return false;
-  return true;
 }
 
 /** The bytes of a text, of bytes, or of the decimal text of a number; null for other values. */

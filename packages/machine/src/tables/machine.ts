@@ -1,10 +1,12 @@
 /** The StateMachine of a definition with tables. README.md follows a command through it. */
+
 import { type Digest, decodeOrThrow } from 'seedraft/codec';
 import {
   type Evaluation,
   type MachineInfo,
   type MachineOnDisk,
   MemberStopped,
+  type Row,
   type StateMachine,
   type Supervisor,
   type TableStatus,
@@ -38,6 +40,7 @@ import { CATALOG, END, layoutOf, TOTALS } from './rows/layout.ts';
 import { MemoryStorage } from './rows/memory-storage.ts';
 import { chunksOfFrozen, snapshotEncoder, snapshotRestorer } from './rows/snapshot.ts';
 import type { Storage } from './rows/tree.ts';
+import { TUNING } from './rows/tuning.ts';
 import { decodeCatalog } from './transactions/catalog.ts';
 import { lackedFields } from './transactions/fields.ts';
 
@@ -69,8 +72,8 @@ export class TableMachine implements StateMachine {
   #dryRun: DryRun | null = null;
 
   /** @internal `initial` is what `state()` has returned. */
-  constructor(spec: Spec, initial: object) {
-    this.executor = new Executor(spec, initial);
+  constructor(spec: Spec, initial: object, tuning = TUNING) {
+    this.executor = new Executor(spec, initial, tuning);
     this.machineInfo = { ...infoOf(spec), hasTables: true };
     this.#supervised = new Supervised(this.executor, () => this.#applied.clearCaches());
     const supervisor = (): Supervisor => this.#supervised.supervisor;
@@ -80,7 +83,7 @@ export class TableMachine implements StateMachine {
     this.#queries = new Queries(this.#supervised, this.#live);
     // A live query that waits for an index runs again when the catalog is written.
     this.#indexes = new DeployedIndexes(this.#supervised, () => this.#live.noteWrite(CATALOG));
-    this.#open(new MemoryStorage());
+    this.#open(new MemoryStorage(tuning.cacheBytes));
     this.#assertInitialRows();
     this.evaluation = this.#evaluation();
     this.disk = {
@@ -92,7 +95,12 @@ export class TableMachine implements StateMachine {
       open: (rows) => this.#open(rows),
       save: () => this.#applied.save(),
       ranges: () => [],
-      encoder: () => snapshotEncoder(this.spec.name, () => this.#applied.damaged(TOTALS)),
+      encoder: () =>
+        snapshotEncoder(
+          this.spec.name,
+          () => this.#applied.damaged(TOTALS),
+          tuning.snapshotChunkBytes,
+        ),
       encodedAfter: (name) => (name < END ? `${name}\0` : AFTER),
       restorer: () => this.#restorer(this.#storage),
     };
@@ -131,7 +139,7 @@ export class TableMachine implements StateMachine {
 
   #open(storage: Storage): void {
     this.#storage = storage;
-    this.#applied = new AppliedRows(storage);
+    this.#applied = new AppliedRows(storage, this.executor.tuning);
     this.#indexes.open(this.#applied);
     this.#leader?.resign();
     this.#leader = new Leader(this.#supervised, this.#applied);
@@ -145,6 +153,7 @@ export class TableMachine implements StateMachine {
       write: (change, index) => this.#write(change as readonly unknown[], index),
       evaluate: (proposals, context) =>
         this.#leader.evaluate(proposals, context, this.#changedIndexes()),
+      maxPendingBytes: this.executor.tuning.pendingBytes,
       usageOf: (commands) => this.#leader.usageOf(commands),
       query: (waiting, budget) => this.#queries.answer(waiting, this.#queriedRows(), budget),
       now: () => this.#supervised.supervisor.now(),
@@ -272,11 +281,15 @@ export class TableMachine implements StateMachine {
     const storage = this.#storage;
     if (!(storage instanceof MemoryStorage)) throw new TypeError('a state on disk has an encoder');
     this.#applied.save();
-    return chunksOfFrozen(this.spec.name, storage.freeze());
+    return chunksOfFrozen(
+      this.spec.name,
+      storage.freeze(),
+      this.executor.tuning.snapshotChunkBytes,
+    );
   }
 
   restore(chunks: Iterable<unknown>): void {
-    const restorer = this.#restorer(new MemoryStorage());
+    const restorer = this.#restorer(new MemoryStorage(this.executor.tuning.cacheBytes));
     for (const chunk of chunks) restorer.take(chunk);
     restorer.end();
   }
@@ -293,6 +306,16 @@ export class TableMachine implements StateMachine {
           this.#dryRun = null;
         }),
     };
+  }
+
+  /**
+   * @internal Asserts the costly invariants, and returns all rows. See `auditCaches` for `onDisk`.
+   */
+  auditRows(onDisk?: ReadonlyMap<string, Row>): ReturnType<AppliedRows['audit']> {
+    const stored = onDisk && new Map(Array.from(onDisk, ([name, { value }]) => [name, value]));
+    const rows = this.#applied.audit(stored ?? (this.#storage as MemoryStorage).all());
+    this.#leader.audit(rows.map(([name]) => name));
+    return rows;
   }
 
   digest(): Digest {

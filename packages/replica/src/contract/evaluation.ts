@@ -20,6 +20,8 @@ export interface Evaluation {
     proposals: readonly (readonly unknown[])[],
     context: EvaluationContext,
   ): { readonly entries: readonly EvaluatedEntry[] };
+  /** Proposals wait while the evaluated entries that are not applied have this many bytes. */
+  readonly maxPendingBytes: number;
   /** Returns the recent handler time of these commands' callers in ms, or 0 if it is negligible. */
   usageOf(commands: readonly unknown[]): number;
   /** Forgets the oldest evaluation, whose change was applied. */

@@ -261,6 +261,11 @@ export interface StateMachine<
   readonly definedMachine?: Definition;
   /** @internal Present if only the leader runs commands, as in a definition with tables. */
   readonly evaluation?: Evaluation;
+  /**
+   * @internal For the simulator: names a cache, an index or a total that disagrees with the data,
+   * or returns null. It changes nothing, and reads a state on disk only from `rows`.
+   */
+  auditCaches?(rows?: ReadonlyMap<string, Row>): string | null;
   /** @internal True for the key-value store, whose results are the same in every version. */
   readonly isKeyValueStore?: boolean;
 }

@@ -53,9 +53,6 @@ export interface Conditions {
   isRestored(): boolean;
 }
 
-/** Bounds the overlay while a slow disk keeps the leader from applying its entries. */
-const MAX_PENDING_BYTES = 16 << 20;
-
 export class Evaluator {
   readonly #member: Member;
   readonly #machine: Evaluation;
@@ -103,7 +100,7 @@ export class Evaluator {
   }
 
   #date(): number | null {
-    return this.#pendingBytes < MAX_PENDING_BYTES ? this.#conditions.date() : null;
+    return this.#pendingBytes < this.#machine.maxPendingBytes ? this.#conditions.date() : null;
   }
 
   /** Forwards or refuses the proposals that this member cannot evaluate. */

@@ -5,7 +5,7 @@
  *
  * Invariant: a written row is dropped from memory only once a read of the disk would return it.
  */
-import { PackedMap, Recent } from 'seedraft/codec';
+import { PackedMap, Recent, sameBytes } from 'seedraft/codec';
 import type { RowBatch, RowStore } from '../contract/ports.ts';
 import type { Row, RowRange, Rows } from '../contract/rows.ts';
 import type { MemberStopped } from '../contract/stopped.ts';
@@ -253,6 +253,31 @@ export class RowTable implements Rows {
   /** Returns all changes that the database does not have yet, by name. A deleted row is null. */
   unsaved(): ReadonlyMap<string, Row | null> {
     return new Map([...this.#inFlight, ...this.#unwritten]);
+  }
+
+  /** Returns the machine's rows by key, given those that the database has. */
+  over(stored: ReadonlyMap<string, Row>): Map<string, Row> {
+    const rows = new Map<string, Row>();
+    for (const layer of [stored, this.#inFlight, this.#unwritten]) {
+      for (const [name, row] of layer) {
+        if (!name.startsWith(MACHINE_ROWS) || this.#isDropped(name)) continue;
+        if (row === null) rows.delete(name.slice(MACHINE_ROWS.length));
+        else rows.set(name.slice(MACHINE_ROWS.length), row);
+      }
+    }
+    return rows;
+  }
+
+  /** See `StateMachine.auditCaches`. */
+  audit(rows: ReadonlyMap<string, Row>): string | null {
+    const stored = (name: string) => rows.get(name.slice(MACHINE_ROWS.length))?.value;
+    if (this.#missing !== null && stored(this.#missing)) return 'the note of a missing row';
+    for (const name of this.#cache.keys()) {
+      const [cached, value] = [this.#cache.peek(name)!, stored(name)];
+      if (this.#isDropped(name) || (value && sameBytes(value, cached))) continue;
+      return `the cached row ${JSON.stringify(name)}`;
+    }
+    return this.#unwritten.audit() ?? this.#inFlight.audit();
   }
 
   /** Called when the last batch is durable. */

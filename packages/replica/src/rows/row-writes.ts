@@ -31,6 +31,13 @@ export class RowWrites implements Iterable<RowWrite> {
     return names;
   }
 
+  /** See `StateMachine.auditCaches`. */
+  audit(): string | null {
+    const isSorted =
+      this.#names === null || `${this.#names}` === `${[...this.#rows.keys()].sort()}`;
+    return isSorted ? null : 'the order of the unwritten rows';
+  }
+
   [Symbol.iterator](): Iterator<RowWrite> {
     return this.#rows.entries();
   }

@@ -3,6 +3,7 @@
  * entries change it. The same entries give the same state on every member (Figure 3, State Machine
  * Safety), which `digest` makes verifiable.
  */
+
 import { type Digest, decodeOrThrow, Hash64 } from 'seedraft/codec';
 import type { Configuration, Entry, Index, SnapshotMetadata, Term } from 'seedraft/core';
 import { decodeEnvelope, entryId, JUMP, RAISE_LEVEL } from '../contract/envelope.ts';
@@ -15,6 +16,7 @@ import type {
   StateMachine,
   Tracer,
 } from '../contract/ports.ts';
+import type { Row } from '../contract/rows.ts';
 import {
   HEADER,
   MACHINE,
@@ -132,6 +134,11 @@ export class ReplicatedState {
 
   get heapBytes(): number {
     return this.#machine.heapBytes?.() ?? 0;
+  }
+
+  auditCaches(stored?: ReadonlyMap<string, Row>): string | null {
+    const rows = stored && this.disk!.rows.over(stored);
+    return (rows && this.disk!.rows.audit(rows)) ?? this.#machine.auditCaches?.(rows) ?? null;
   }
 
   neverGrows(command: unknown): boolean {

@@ -45,8 +45,13 @@ export class PrefetchedRows {
 
   /** Takes a prefetched row, or reads it synchronously if it has not arrived. */
   take(name: string): Uint8Array | null {
-    const stored = this.#slots.get(name)?.stored;
+    const row = this.peek(name);
     this.forget(name);
+    return row;
+  }
+
+  peek(name: string): Uint8Array | null {
+    const stored = this.#slots.get(name)?.stored;
     return stored === undefined ? this.#engine.get(name) : stored;
   }
 

@@ -120,6 +120,19 @@ export class MemberRows implements RowStore {
     return content;
   }
 
+  /**
+   * @internal Returns what `get` and `content` would, and changes no cache. The result is null for
+   * a damaged row.
+   */
+  peek(name: string): Row | undefined | null {
+    const [early, current] = [this.#prefetched.peek(name), this.#engine.get(name)];
+    if (early === null) return undefined;
+    const opened = openRow(name, early);
+    const row = current === early ? opened : current && openRow(name, current);
+    const content = row && this.#valueLog.contentOf(row);
+    return opened === null || content === null ? null : { key: name, value: opened.value, content };
+  }
+
   #open(name: string, stored: Uint8Array | null): OpenedRow | undefined {
     if (stored === null) return undefined;
     const row = openRow(name, stored);

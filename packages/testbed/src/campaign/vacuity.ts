@@ -40,8 +40,8 @@ export function isFullyRandom(scenario: Scenario): boolean {
 
 /**
  * Only the built-in store has a reference model (S28), and only its state can be put on disk by a
- * seed. By default, no other machine gets `reboots`, `interrupt` or a drill, which checks L8 and L9
- * and uses each feature with the default settings.
+ * seed. By default, no other machine gets `reboots` or `interrupt`. Only with tables does it get a
+ * drill, which checks L8 and L9.
  */
 const EXPECTED_OF_USER_MACHINE = {
   ...EVERYTHING,

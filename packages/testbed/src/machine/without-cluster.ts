@@ -70,7 +70,10 @@ export class RunsWithoutCluster implements WithoutCluster {
     if (!failure || plan.calls === undefined) return result.calls ?? [];
     const steps = plan.calls.map(fromPlanned);
     return withoutAmbient(
-      () => plannedCalls(this.#replay(shrinkSteps(this.application, steps, failure))),
+      () =>
+        plannedCalls(
+          this.#replay(plan, shrinkSteps(this.application, steps, failure, plan.tables)),
+        ),
       true,
     );
   }
@@ -80,7 +83,9 @@ export class RunsWithoutCluster implements WithoutCluster {
     try {
       return withoutAmbient(
         () =>
-          calls ? playedOf(plan, this.#replay(stepsOf(calls)), asked) : this.#search(plan, asked),
+          calls
+            ? playedOf(plan, this.#replay(plan, stepsOf(calls)), asked)
+            : this.#search(plan, asked),
         true,
       );
     } catch (thrown) {
@@ -89,7 +94,7 @@ export class RunsWithoutCluster implements WithoutCluster {
   }
 
   #search(plan: Plan, asked: Asked): Played {
-    const session = new Session(this.application);
+    const session = new Session(this.application, plan.tables);
     const log = new ChoiceLog(asked.choices === true);
     const search = new Search(session, plan, log);
     try {
@@ -100,7 +105,10 @@ export class RunsWithoutCluster implements WithoutCluster {
       };
     } catch (thrown) {
       if (!(thrown instanceof MachineFailure)) throw thrown;
-      const again = this.#replay(shrinkSteps(this.application, search.steps, thrown));
+      const again = this.#replay(
+        plan,
+        shrinkSteps(this.application, search.steps, thrown, plan.tables),
+      );
       const failure =
         again.failure ??
         new MachineFailure(0, thrown.check, { ...thrown.finding, advice: NOT_REPEATED });
@@ -109,8 +117,8 @@ export class RunsWithoutCluster implements WithoutCluster {
     }
   }
 
-  #replay(steps: readonly Step[]): Replayed {
-    return replay(new Session(this.application), steps, (runner, step, at) => {
+  #replay(plan: Plan, steps: readonly Step[]): Replayed {
+    return replay(new Session(this.application, plan.tables), steps, (runner, step, at) => {
       assertTakable(runner, step, at);
       runner.take(step, ALL_CHECKS);
     });

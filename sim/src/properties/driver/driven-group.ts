@@ -13,9 +13,9 @@ import type {
 } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
 import type { WorldView } from '../../plan/observer.ts';
+import { hasSameBytes } from '../../values/equality.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
-import { hasSameBytes } from '../equality.ts';
 import { Rulebook } from '../rulebook.ts';
 import { DrivenMember } from './driven-member.ts';
 import { type Neglect, Progress } from './progress.ts';

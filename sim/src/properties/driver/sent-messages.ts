@@ -1,9 +1,9 @@
 /** Checks that each message which a driver delivers is one that a core has sent. */
 import { crc32c } from 'seedraft/codec';
 import type { InstallSnapshot, PeerMessage } from 'seedraft/core';
+import { hasSameBytes } from '../../values/equality.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
-import { hasSameBytes } from '../equality.ts';
 import type { DrivenMember } from './driven-member.ts';
 
 const keyOf = ({ from, to, type, term }: PeerMessage): string => `${from} ${to} ${type} ${term}`;

@@ -15,6 +15,7 @@ import { memberOf, roleOf } from '../../faults/operator.ts';
 import { isAtSite } from '../../faults/sites.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import { everySetting, hasVersions } from '../../plan/settings.ts';
+import { isQuorum } from '../../properties/quorum.ts';
 import type { Draw } from '../../time/random.ts';
 import { BOUNDS } from '../../violations/checks.ts';
 import { msg, ref } from '../../violations/text.ts';
@@ -57,6 +58,14 @@ export class Drill {
     faults.dropPendingActions();
     this.#healAll();
     this.#load = new Load(this.#cluster, clients);
+  }
+
+  /** Says why no correct cluster could pass the drill from here, or returns null. */
+  get whyUnprepared(): string | null {
+    const { ids } = this.#cluster;
+    return isQuorum(this.#world.committedConfiguration, (id) => ids.includes(id))
+      ? null
+      : 'the drill cannot begin: too few voters could be started from their disks';
   }
 
   /** Returns the number of checks by rule. */

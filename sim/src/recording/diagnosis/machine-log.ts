@@ -4,7 +4,7 @@
  */
 import type { Entry, Index, SnapshotMetadata } from 'seedraft/core';
 import type { Digest, MemberView, Observer } from '../../plan/observer.ts';
-import { isEqual } from '../../properties/equality.ts';
+import { isEqual } from '../../values/equality.ts';
 import type { EventNumber } from '../format/recording.ts';
 import type { StateDump } from './inspector.ts';
 

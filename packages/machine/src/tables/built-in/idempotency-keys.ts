@@ -100,7 +100,10 @@ export const bytesOfKey = ({ key }: Pick<KeyedCall, 'key'>): number =>
 export function deleteExpired(transaction: Transaction, time: number, bytes: number): void {
   const keys = keysIn(transaction);
   let left = bytes;
-  for (const key of keys.by.expiry.keys({ to: time, limit: 500 })) {
+  for (const key of keys.by.expiry.keys({
+    to: time,
+    limit: transaction.context.tuning.expiredKeys,
+  })) {
     const isFirst = left === bytes;
     left -= bytesOfKey({ key });
     // A large answer counts towards the limit of bytes read.

@@ -1,7 +1,9 @@
 /** The tables that every definition has besides its own. Handlers cannot reach them. */
+
 import type { AppliedRows } from '../rows/applied-rows.ts';
 import { encodeKey, type Key } from '../rows/keys.ts';
 import { layoutOf, type RowView } from '../rows/layout.ts';
+import { TUNING } from '../rows/tuning.ts';
 import { Table } from '../table.ts';
 import { decodeCatalog } from '../transactions/catalog.ts';
 import type { Declarations, TableDeclaration } from '../transactions/declarations.ts';
@@ -58,6 +60,7 @@ export const reading = (view: RowView): Transaction =>
     declarations: NO_DECLARATIONS,
     view,
     catalog: decodeCatalog(undefined),
+    tuning: TUNING,
     mode: 'inspect',
     maxBytes: Infinity,
     changedIndexes: NO_INDEXES,

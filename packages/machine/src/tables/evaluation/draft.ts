@@ -7,6 +7,7 @@
  * draft adopts its steps. The list of steps is always consistent, because a step is added before it
  * runs and receives its outcome in a single assignment.
  */
+
 import type { EvaluatedEntry } from 'seedraft/replica';
 import { isRequest, tryAgain } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
@@ -15,8 +16,9 @@ import { isWrittenByEmit } from '../built-in/effects.ts';
 import { answerForKey, hasKey } from '../built-in/idempotency-keys.ts';
 import { reading } from '../built-in/tables.ts';
 import { fieldsOf } from '../operations.ts';
+import { assertInvariant } from '../rows/invariant.ts';
 import { AFTER } from '../rows/keys.ts';
-import type { Write } from '../rows/layout.ts';
+import { layoutOf, type Write } from '../rows/layout.ts';
 import type { Overlay } from '../rows/overlay.ts';
 import { type Catalog, recordOf, type TableRecord } from '../transactions/catalog.ts';
 import { changesTooMuch } from '../transactions/limits.ts';
@@ -56,16 +58,6 @@ export interface DraftContext extends TaskContext {
   readonly areTimersSlow: boolean;
 }
 
-/** An entry takes no more work after this many writes, since applying it blocks every member. */
-const MAX_WRITES = 2000;
-/** An entry takes no more commands after this many reads, so the leader can send heartbeats. */
-const MAX_READS = 10_000;
-/**
- * Limits the timers of one entry, so that time remains for commands. The unit is rows read or
- * written, and each run of a timer counts as ten additional rows.
- */
-const MAX_TIMER_WORK = 3000;
-const MAX_MIGRATED_ROWS = 500;
 /** If the catalog cannot be updated, the result of an effect is retried after this many ms. */
 const BLOCKED_RETRY = 1000;
 const ENVELOPE_BYTES = 128;
@@ -126,6 +118,7 @@ export class Draft {
   fill(job: Job, isOverdue: boolean): void {
     this.#job = job;
     const { executor, time, keysAt } = this.#context;
+    const { entryWrites, entryReads } = executor.tuning;
     this.#pauseEffects();
     if (this.#commands.length === 0 && keysAt <= time) this.#runStep(expiryTask(time, this.#room));
     const rebuilds =
@@ -141,7 +134,7 @@ export class Draft {
       if (this.#runStep(task, command).failure?.thrown === ENTRY_FULL) return;
       this.#record();
       this.#runTimers(job);
-      if (this.#writes >= MAX_WRITES || this.#reads >= MAX_READS || !job.mayContinueEntry) return;
+      if (this.#writes >= entryWrites || this.#reads >= entryReads || !job.mayContinueEntry) return;
     }
     if (this.#commands.length === 0) this.#migrate(job);
   }
@@ -204,6 +197,9 @@ export class Draft {
 
   #end(step: Step, outcome: Outcome, milliseconds: number): Outcome {
     const { task } = step;
+    assertInvariant(step === this.steps.at(-1) && !step.outcome, 'steps end once, and in order');
+    const mayWrite = outcome.failure === null && task.mode === 'write';
+    assertInvariant(mayWrite || outcome.writes.length === 0, 'only a successful step writes');
     step.milliseconds = milliseconds;
     step.outcome = outcome;
 
@@ -242,15 +238,16 @@ export class Draft {
   /** Runs the due timers. Returns false if they have used up the entry's time. */
   #runTimers(job: Job): boolean {
     const { executor, time, areTimersSlow } = this.#context;
+    const { timerWork } = executor.tuning;
     this.#hasDeferredTimers ||= areTimersSlow && this.#commands.length > 0;
     while (this.dueAt <= time && !this.#hasDeferredTimers) {
       const name = this.#findDueTimer();
-      if (name === null || this.#timerWork >= MAX_TIMER_WORK) break;
+      if (name === null || this.#timerWork >= timerWork) break;
       const { failure, rowsRead, writes } = this.#runStep(
         tasks.timerTask(executor.spec, name, time),
       );
       this.#timerWork += 10 + rowsRead + writes.length;
-      if (failure?.thrown === ENTRY_FULL) this.#timerWork = MAX_TIMER_WORK;
+      if (failure?.thrown === ENTRY_FULL) this.#timerWork = timerWork;
       else if (failure !== null) this.#failedTimers.add(name);
       this.#hasDeferredTimers = !job.mayContinueEntry;
       if (this.#hasDeferredTimers) return false;
@@ -287,9 +284,10 @@ export class Draft {
     const migrated = { record, isAtEnd: false };
     this.#migrated = migrated;
 
+    const { migratedRows, entryWrites } = executor.tuning;
     const { rows } = table.layout;
     let from = rows + record.migration!.from;
-    for (let count = 0; count < MAX_MIGRATED_ROWS && this.#writes < MAX_WRITES; count += 1) {
+    for (let count = 0; count < migratedRows && this.#writes < entryWrites; count += 1) {
       const name = view.seek(from, rows + AFTER, false);
       migrated.isAtEnd = name === undefined;
       if (name === undefined) return;
@@ -312,9 +310,27 @@ export class Draft {
     if (done.length === 0 && !isAtEnd) return;
     const from = `${done.at(-1)?.task.subject as string}\0`;
     const migration = isAtEnd ? null : { from, done: record.migration!.done + done.length };
+    assertInvariant(isAtEnd || from > record.migration!.from, 'a migration moves forward');
+    if (this.#context.executor.tuning.isAudited) this.#auditMigration(record, migration, done);
     this.#migrated = null;
     this.#room = this.#capacity;
     this.#runStep(tasks.progressTask(record, migration, this.#context.time));
+  }
+
+  #auditMigration(
+    { name, migration }: TableRecord,
+    next: TableRecord['migration'],
+    done: readonly Step[],
+  ): void {
+    const { view } = this.#context;
+    const { rows } = layoutOf(name);
+    const end = rows + (next?.from ?? AFTER);
+    let row = view.seek(rows + migration!.from, end, false);
+    for (const { task } of done) {
+      assertInvariant(row === rows + task.subject, 'a migration takes each row once, in order');
+      row = view.seek(`${row}\0`, end, false);
+    }
+    assertInvariant(row === undefined, 'a migration passes over no row');
   }
 
   /** The last write of each row. */
@@ -327,6 +343,7 @@ export class Draft {
 
   toEntry(writes: readonly Write[]): EntryWithSteps {
     const ran = this.steps.filter(({ task }) => task.kind === 'command');
+    assertInvariant(ran.length <= this.#commands.length, 'a command runs once in its entry');
     const blocked = this.steps.find(
       ({ task, outcome }) => task.kind === 'catalog' && outcome!.failure,
     );
@@ -344,7 +361,8 @@ export class Draft {
     });
     const change: unknown[] = [this.#context.time];
     for (const [name, value] of writes) change.push(name, value);
-    const isBehind = this.#hasDeferredTimers || this.#timerWork >= MAX_TIMER_WORK;
+    const isBehind =
+      this.#hasDeferredTimers || this.#timerWork >= this.#context.executor.tuning.timerWork;
     return { commands, results, change, steps: this.steps, isBehind };
   }
 }

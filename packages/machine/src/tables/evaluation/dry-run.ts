@@ -22,7 +22,6 @@ import type { Supervised } from './supervised.ts';
 import type { Job } from './time/job.ts';
 import { UniqueKeys } from './unique-keys.ts';
 
-const ROWS_PER_STEP = 500;
 const NONE: ReadonlySet<string> = new Set();
 
 export type CommittedRows = RowView & { readonly head: Head };
@@ -93,9 +92,10 @@ export class DryRun {
    * Tests a batch of rows. Testing a row twice is harmless, so a timeout can safely interrupt this.
    */
   step(maxBytes: number, budget = Infinity): void {
+    const { checkedRows } = this.#supervised.executor.tuning;
     let last = null as Outcome | null;
     const timeout = this.#supervised.runJob(budget, null, (job) => {
-      for (let count = 0; count < ROWS_PER_STEP && this.hasWork && !last?.failure; count += 1) {
+      for (let count = 0; count < checkedRows && this.hasWork && !last?.failure; count += 1) {
         last = this.#tryNext(job, capacityOf(maxBytes, 1));
         if (!job.hasBudget) return;
       }
@@ -189,7 +189,10 @@ export class DryRun {
 
       if (!this.#uniqueKeys.has(table)) {
         const count = rows.size * table.indexes.filter(({ isUnique }) => isUnique).length;
-        this.#uniqueKeys.set(table, new UniqueKeys(count));
+        this.#uniqueKeys.set(
+          table,
+          new UniqueKeys(count + this.#supervised.executor.tuning.spareKeys),
+        );
       }
       const keys = this.#uniqueKeys.get(table)!;
       const isEnforced =

@@ -1,12 +1,14 @@
 /**
  * Runs one function of a definition as a transaction over given rows. It keeps no state of its own.
  */
+
 import { MemberStopped, type TransactionKind } from 'seedraft/replica';
 import { type Answer, encodeAnswer } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
 import type { Call } from '../operations.ts';
 import { CATALOG, type RowView } from '../rows/layout.ts';
+import { TUNING, type Tuning } from '../rows/tuning.ts';
 import { declarationsOf, stateFor } from '../state.ts';
 import { type Catalog, decodeCatalog } from '../transactions/catalog.ts';
 import type { Declarations } from '../transactions/declarations.ts';
@@ -77,6 +79,7 @@ export class Executor {
   /** `replaceCode` replaces these two, so nothing may keep their functions beyond a job. */
   spec: Spec;
   declarations: Declarations;
+  readonly tuning: Tuning;
   /** This hook wraps each task. The simulator uses it to seed the clock and randomness. */
   around: (task: Task, run: () => Outcome) => Outcome = (_, run) => run();
   /** Tells whether the running task has passed its deadline. It is set only during a job. */
@@ -87,7 +90,8 @@ export class Executor {
   #compared: { readonly catalog: Catalog; readonly conflict: string | null } | null = null;
 
   /** `initial` is what `state()` has returned. Throws TypeError. */
-  constructor(spec: Spec, initial: object) {
+  constructor(spec: Spec, initial: object, tuning = TUNING) {
+    this.tuning = tuning;
     this.spec = spec;
     this.declarations = declarationsOf(spec, initial);
     this.#state = stateFor(this.declarations, () => {
@@ -134,6 +138,7 @@ export class Executor {
       declarations,
       view,
       catalog,
+      tuning: this.tuning,
       mode: task.mode,
       maxBytes,
       changedIndexes,

@@ -8,8 +8,10 @@
  * All rows are checked once after the member starts or an index is built. The first rows that
  * another member writes as leader are checked too, since that member may run different code.
  */
+
 import { AFTER } from '../rows/keys.ts';
 import type { RowView } from '../rows/layout.ts';
+import type { Tuning } from '../rows/tuning.ts';
 import { type Catalog, isIndexBuilt } from '../transactions/catalog.ts';
 import {
   hasSameEntries,
@@ -21,12 +23,8 @@ import type { Task } from './executor.ts';
 import type { Supervised } from './supervised.ts';
 import type { Job } from './time/job.ts';
 
-/** Commands wait until this many rows of each table are checked. */
-const SAMPLED_ROWS = 2000;
-const WRITES_PER_LEADER = 10_000;
 /** Commands wait for the check for at most this many ms of CPU time after each change of leader. */
 const MAX_URGENT_TIME = 500;
-const ROWS_PER_STEP = 500;
 /** An index fails the check after this many timeouts at one row. */
 const MAX_TIMEOUTS = 3;
 const NONE: ReadonlySet<string> = new Set();
@@ -40,6 +38,7 @@ export class IndexCheck {
   /** The names of the built indexes whose stored entries differ from what this member computes. */
   readonly edited = new Set<string>();
   readonly #supervised: Supervised;
+  readonly #tuning: Tuning;
   readonly #applied: RowView;
   readonly #onCleared: () => void;
   readonly #tables: readonly TableDeclaration[];
@@ -50,7 +49,7 @@ export class IndexCheck {
   /** A leader rebuilds each index only once, or one with an impure function would never be done. */
   readonly #rebuilt = new Set<string>();
   #isLeader = false;
-  #writesLeft = WRITES_PER_LEADER;
+  #writesLeft: number;
   #timeouts = 0;
   /** The index and the row that are being checked, which a timeout is blamed on. */
   #current: readonly [index: string, row: string] | null = null;
@@ -59,6 +58,8 @@ export class IndexCheck {
   /** `onCleared` is called when an index no longer counts as edited. */
   constructor(supervised: Supervised, applied: RowView, onCleared: () => void) {
     this.#supervised = supervised;
+    this.#tuning = supervised.executor.tuning;
+    this.#writesLeft = this.#tuning.sampledWrites;
     this.#applied = applied;
     this.#onCleared = onCleared;
     const { tables } = supervised.executor.declarations;
@@ -77,7 +78,7 @@ export class IndexCheck {
 
   noteLeader(isSelf: boolean): void {
     this.#isLeader = isSelf;
-    this.#writesLeft = isSelf ? 0 : WRITES_PER_LEADER;
+    this.#writesLeft = isSelf ? 0 : this.#tuning.sampledWrites;
     this.#rebuilt.clear();
     this.#urgentTime = 0;
   }
@@ -121,7 +122,7 @@ export class IndexCheck {
     this.#rebuilt.delete(name);
     // The sample counts as taken, so that commands do not wait for this scan.
     if (!this.#scans.has(table))
-      this.#scans.set(table, { from: table.layout.rows, rows: SAMPLED_ROWS });
+      this.#scans.set(table, { from: table.layout.rows, rows: this.#tuning.sampledRows });
   }
 
   #markEdited(index: string, row: string): void {
@@ -138,7 +139,9 @@ export class IndexCheck {
   }
 
   #findUnsampled(): TableDeclaration | undefined {
-    return this.#tables.find((table) => (this.#scans.get(table)?.rows ?? Infinity) < SAMPLED_ROWS);
+    return this.#tables.find(
+      (table) => (this.#scans.get(table)?.rows ?? Infinity) < this.#tuning.sampledRows,
+    );
   }
 
   step(budget = Infinity): void {
@@ -147,7 +150,7 @@ export class IndexCheck {
     const known = this.edited.size;
     const cpuTime = supervisor.cpuTime();
     const timeout = this.#supervised.runJob(budget, null, (job) => {
-      for (let count = 0; count < ROWS_PER_STEP && this.hasWork; count += 1) {
+      for (let count = 0; count < this.#tuning.checkedRows && this.hasWork; count += 1) {
         this.#checkNext(job);
         this.#current = null;
         this.#timeouts = 0;

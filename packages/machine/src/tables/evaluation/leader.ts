@@ -3,10 +3,12 @@
  * rows plus an overlay, which holds the writes of earlier entries until they are applied or
  * discarded.
  */
+
 import type { EvaluatedEntry, EvaluationContext } from 'seedraft/replica';
 import { STAYS_DUE } from '../../stays-due.ts';
 import { nextExpiry } from '../built-in/idempotency-keys.ts';
 import type { AppliedRows } from '../rows/applied-rows.ts';
+import { assertInvariant } from '../rows/invariant.ts';
 import type { Write } from '../rows/layout.ts';
 import { Overlay } from '../rows/overlay.ts';
 import { recordOf } from '../transactions/catalog.ts';
@@ -18,8 +20,6 @@ import { Quota } from './quota.ts';
 import type { Supervised } from './supervised.ts';
 import { FairShare } from './time/fair-share.ts';
 
-/** A job ends after this many rows read or written, since every member must apply its entries. */
-const MAX_WORK = 5000;
 /** A failed timer or migration is retried with exponential backoff between these bounds, in ms. */
 const FIRST_RETRY = 1000;
 const LAST_RETRY = 60_000;
@@ -57,7 +57,7 @@ export class Leader {
   constructor(supervised: Supervised, applied: AppliedRows) {
     this.#supervised = supervised;
     this.#applied = applied;
-    this.#overlay = new Overlay(applied);
+    this.#overlay = new Overlay(applied, supervised.executor.tuning);
   }
 
   get dueAt(): number {
@@ -112,7 +112,7 @@ export class Leader {
         for (const { outcome } of draft.steps)
           work += 1 + outcome!.rowsRead + outcome!.writes.length;
         // A migration records its progress after the job, so its entry must be the job's last.
-        if (work >= MAX_WORK || draft.isMigrating || !job.hasBudget) return;
+        if (work >= executor.tuning.jobWork || draft.isMigrating || !job.hasBudget) return;
       }
     });
     if (timeout !== null) {
@@ -139,7 +139,7 @@ export class Leader {
   }
 
   #rebuild(entries: readonly (readonly Write[])[]): void {
-    this.#overlay = new Overlay(this.#applied);
+    this.#overlay = new Overlay(this.#applied, this.#supervised.executor.tuning);
     for (const writes of entries) for (const write of writes) this.#overlay.put(write);
   }
 
@@ -210,8 +210,14 @@ export class Leader {
     this.#overlay.settle(this.#pending.shift()!);
   }
 
+  /** `applied` are the names of the applied rows. */
+  audit(applied: readonly string[]): void {
+    this.#overlay.audit(this.#pending.flat(), applied);
+  }
+
   /** Discards all pending entries except the oldest `kept`. */
   discard(kept: number): void {
+    assertInvariant(kept <= this.#pending.length, 'only pending entries are kept');
     this.#pending.length = kept;
     this.#rebuild(this.#pending);
     this.#timersAt = -Infinity;

@@ -5,7 +5,6 @@
  */
 import { hash64 } from 'seedraft/codec';
 
-const MIN_KEYS = 1024;
 const SLOTS_PER_KEY = 1.5;
 
 export class UniqueKeys {
@@ -21,7 +20,7 @@ export class UniqueKeys {
   readonly #rows = new Map<string, string>();
 
   constructor(keys: number) {
-    this.#grow(keys + MIN_KEYS);
+    this.#grow(keys);
   }
 
   get needsPass(): boolean {

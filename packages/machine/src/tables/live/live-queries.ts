@@ -21,10 +21,9 @@ import { keyOf, ownKeyOf, toLatin1 } from './query-key.ts';
 import { isSameReadSet, NO_READS, type ReadSet, RecordingView } from './read-set.ts';
 import { Readers } from './readers.ts';
 
-/** The manual's page on live queries states the first two limits. */
+/** The manual's page on live queries states these two limits. */
 const MAX_SUBSCRIBERS = 50_000;
 const MAX_INPUT_BYTES = 4096;
-const MAX_READS = 1000;
 /** Once all read sets together reach this size, each new one is limited to `FEW_READS`. */
 const MAX_ALL_READS = 300_000;
 const FEW_READS = 8;
@@ -33,8 +32,6 @@ const FEW_READS = 8;
  * one-second interval of the entries that advance it.
  */
 const TIME_STEP = 900;
-/** Limits the work of one turn, in rows read plus KiB sent. The rest waits for the next turn. */
-const MAX_WORK = 5000;
 const WORK_OF_RUN = 10;
 
 const TOO_MANY = encodeAnswer(
@@ -169,7 +166,7 @@ export class LiveQueries implements Port {
         );
         const { rowsRead, answer } = run.result.outcome;
         work += WORK_OF_RUN + rowsRead + query.subscribers.size * workToSend(answer);
-        if (work >= MAX_WORK || !job.hasBudget) return;
+        if (work >= executor.tuning.liveWork || !job.hasBudget) return;
       }
     });
 
@@ -202,12 +199,13 @@ export class LiveQueries implements Port {
   #publish({ query, first, view, run }: Run, index: number): void {
     const { outcome, milliseconds } = run.result!;
     const { failure } = outcome;
+    const { liveReads, liveWork } = this.#supervised.executor.tuning;
     // A query that can be retried immediately stays outdated. If it must wait, its subscribers get
     // TRY_AGAIN below.
     if (failure?.kind === 'postponed' && failure.thrown.delay === 0) return;
     if (query.subscribers.size === 0) return;
     this.#outdated.delete(query);
-    this.#setReads(query, view.readSet(this.#readers.size < MAX_ALL_READS ? MAX_READS : FEW_READS));
+    this.#setReads(query, view.readSet(this.#readers.size < MAX_ALL_READS ? liveReads : FEW_READS));
     if (run.readsTime) this.#timed.add(query);
     else this.#timed.delete(query);
     if (run.readsCaller) this.#restrictToCaller(query, first);
@@ -223,7 +221,7 @@ export class LiveQueries implements Port {
     let work = 0;
     for (const subscriber of query.subscribers) {
       if (subscriber.hi === hi && subscriber.lo === lo) continue;
-      if (work >= MAX_WORK) {
+      if (work >= liveWork) {
         this.#outdated.add(query);
         return;
       }

@@ -1,6 +1,8 @@
 /** The committed rows of one member, on disk or in memory. No code of the user's runs here. */
+
 import { type Digest, decodeOrThrow, encode, Hash64 } from 'seedraft/codec';
 import { MemberStopped, type Rows } from 'seedraft/replica';
+import { assertInvariant } from './invariant.ts';
 import {
   type Counted,
   EMPTY,
@@ -11,8 +13,9 @@ import {
   TOTALS,
   type Write,
 } from './layout.ts';
-import { MAX_HELD_BYTES, type Summary } from './leaf.ts';
+import type { Summary } from './leaf.ts';
 import { type Root, type Storage, Tree } from './tree.ts';
+import { TUNING } from './tuning.ts';
 
 /** What a snapshot holds besides the rows. */
 export interface Head {
@@ -72,8 +75,10 @@ export class AppliedRows implements RowView {
   readonly #bytesByOwner: Map<string, number>;
   readonly #storage: Storage & Pick<Rows, 'damaged' | 'clearCache'>;
   readonly #tree: Tree;
+  readonly #inlineBytes: number;
 
-  constructor(storage: Storage) {
+  constructor(storage: Storage, tuning = TUNING) {
+    this.#inlineBytes = tuning.inlineBytes;
     this.#storage = storage;
     const { version, index, date, hi, lo, root, count, bytes } = decodeTotals(storage.get(TOTALS));
     this.head = { version, index, date };
@@ -81,7 +86,7 @@ export class AppliedRows implements RowView {
     this.count = count;
     this.#bytesByOwner = new Map(bytes);
     for (const [, owned] of bytes) this.bytes += owned;
-    this.#tree = new Tree(storage, root, (name) => this.damaged(name));
+    this.#tree = new Tree(storage, root, (name) => this.damaged(name), tuning);
   }
 
   /** Throws MemberStopped if the stored row is stale, lost or damaged. */
@@ -105,7 +110,7 @@ export class AppliedRows implements RowView {
 
   put([name, value]: Write): void {
     const summary = value && summaryOf(name, value);
-    const isLarge = value !== null && value.length > MAX_HELD_BYTES;
+    const isLarge = value !== null && value.length > this.#inlineBytes;
     const held = this.#tree.put(name, isLarge ? summary : value);
     const previous = held instanceof Uint8Array ? summaryOf(name, held) : held;
     if (isLarge) this.#storage.put(nameOfLargeValue(name), value);
@@ -141,6 +146,35 @@ export class AppliedRows implements RowView {
     const totals: Totals = { root: this.#tree.save(), count, bytes, ...head, ...sum };
     this.#storage.put(TOTALS, encode(totals));
     this.#storage.put(END, EMPTY);
+  }
+
+  /** Asserts that pages and totals agree with the rows, which it returns. It changes no cache. */
+  audit(stored: ReadonlyMap<string, Uint8Array>): (readonly [string, Uint8Array])[] {
+    const { rows, pages: needed } = this.#tree.audit((name) => stored.get(name));
+    const sum = new RowSum();
+    const unexplained = new Map(this.#bytesByOwner);
+    let bytes = 0;
+    const all = rows.map(([name, held]) => {
+      const value = held instanceof Uint8Array ? held : stored.get(nameOfLargeValue(name));
+      assertInvariant(value !== undefined, 'a large value is stored');
+      if (value !== held) needed.add(nameOfLargeValue(name));
+      const [summary, owner] = [summaryOf(name, value), ownerOf(name)];
+      sum.add(summary);
+      bytes += summary[2];
+      unexplained.set(owner, (unexplained.get(owner) ?? 0) - summary[2]);
+      return [name, value] as const;
+    });
+
+    assertInvariant(
+      sum.hi === this.sum.hi && sum.lo === this.sum.lo,
+      'the digest is that of the rows',
+    );
+    const isCounted = all.length === this.count && bytes === this.bytes;
+    assertInvariant(isCounted && ![...unexplained.values()].some(Boolean), 'the totals add up');
+    needed.add(TOTALS).add(END);
+    for (const name of stored.keys())
+      assertInvariant(needed.has(name), 'no page or value is left behind');
+    return all;
   }
 
   savePages(): void {

@@ -2,13 +2,14 @@
  * An inner page of the tree. It is encoded as the number of children, their checksums, the common
  * prefix of their names, and the suffix of each name.
  */
+
 import { allocateOffHeap } from 'seedraft/codec';
+import { assertInvariant } from './invariant.ts';
 import { AFTER } from './keys.ts';
 import type { Leaf } from './leaf.ts';
+import type { Tuning } from './tuning.ts';
 
 export type Page = Leaf | Branch;
-
-const MAX_CHILDREN = 64;
 
 export class Branch {
   /** The height is 1 if the children are leaves. */
@@ -59,6 +60,10 @@ export class Branch {
     return encoded;
   }
 
+  get hasStaleNames(): boolean {
+    return this.#names !== null && this.#names !== encodeNames(this.lows);
+  }
+
   get low(): string {
     return this.lows[0]!;
   }
@@ -67,12 +72,12 @@ export class Branch {
     return this.lows.length;
   }
 
-  get isOverfull(): boolean {
-    return this.length > MAX_CHILDREN;
+  isOverfull({ branchChildren }: Tuning): boolean {
+    return this.length > branchChildren;
   }
 
-  get isSparse(): boolean {
-    return this.length < MAX_CHILDREN / 4;
+  isSparse({ branchChildren }: Tuning): boolean {
+    return this.length < branchChildren / 4;
   }
 
   /** The position of the child that would hold this name. */
@@ -95,6 +100,8 @@ export class Branch {
   }
 
   insert(at: number, child: Page): void {
+    const isInOrder = this.lows[at - 1]! < child.low && child.low < (this.lows[at] ?? AFTER);
+    assertInvariant(isInOrder, 'a new page lies between its neighbours');
     this.#wasAppended = at === this.length;
     this.#names = null;
     this.lows.splice(at, 0, child.low);
@@ -108,8 +115,10 @@ export class Branch {
   }
 
   /** Like `Leaf.split`. */
-  split(): Branch {
-    const kept = this.#wasAppended ? MAX_CHILDREN - MAX_CHILDREN / 8 : this.length >> 1;
+  split({ branchChildren }: Tuning): Branch {
+    const kept = this.#wasAppended
+      ? branchChildren - Math.ceil(branchChildren / 8)
+      : this.length >> 1;
     const { height, lows, checksums, children } = this;
     this.#names = null;
     return new Branch(height, lows.splice(kept), checksums.splice(kept), children.splice(kept));

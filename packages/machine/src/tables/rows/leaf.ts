@@ -6,20 +6,16 @@
  * (1 byte), the lengths of the name's suffix and of the value (2 bytes each), the suffix, and the
  * value.
  */
+
 import { asciiDecode, copyBytes, copyInto, unitAt } from 'seedraft/codec';
 import { type Counted, EMPTY } from './layout.ts';
+import type { Tuning } from './tuning.ts';
 
 /** The hash of a row's name and value, and their length. */
 export type Summary = readonly [hi: number, lo: number, bytes: number];
 /** A leaf holds the value of a small row, and the summary of a large one. */
 export type Held = Uint8Array | Summary;
 
-export const MAX_HELD_BYTES = 256;
-/**
- * Leaves are small, since changing one row rewrites its whole leaf. At this size a leaf and its
- * checksum still fit the codec's buffer pool.
- */
-const MAX_BYTES = 1000;
 /** The size of a leaf's buffer, which has room for the extra row that causes a split. */
 export const LEAF_CAPACITY = 1152;
 const LEAVES_PER_BLOCK = 32;
@@ -50,12 +46,12 @@ export class Leaf {
     this.length = bytes.length;
   }
 
-  get isOverfull(): boolean {
-    return this.length > MAX_BYTES && this.#next(0) < this.length;
+  isOverfull({ leafBytes }: Tuning): boolean {
+    return this.length > leafBytes && this.#next(0) < this.length;
   }
 
-  get isSparse(): boolean {
-    return this.length < MAX_BYTES / 4;
+  isSparse({ leafBytes }: Tuning): boolean {
+    return this.length < leafBytes / 4;
   }
 
   get(name: string): Held | undefined {
@@ -112,8 +108,8 @@ export class Leaf {
    * Splits off and returns the upper part. If rows arrive in order, as in a restore, this leaf
    * stays nearly full.
    */
-  split(): Leaf {
-    const kept = this.#wasAppended ? MAX_BYTES - MAX_BYTES / 8 : this.length / 2;
+  split({ leafBytes }: Tuning): Leaf {
+    const kept = this.#wasAppended ? leafBytes - leafBytes / 8 : this.length / 2;
     let at = this.#next(0);
     while (at < kept && this.#next(at) < this.length) at = this.#next(at);
     const right = this.#copyFrom(at);
@@ -235,7 +231,7 @@ export class Leaf {
     const before = this.#bytes;
     const length = this.length + size - (end - at);
     if (length > before.length) {
-      this.#bytes = new Uint8Array(length + MAX_BYTES / 2);
+      this.#bytes = new Uint8Array(length + LEAF_CAPACITY / 2);
       this.#bytes.set(before);
     }
     if (length !== this.length && end < this.length)

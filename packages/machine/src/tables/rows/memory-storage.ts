@@ -1,8 +1,8 @@
 /** Rows in memory, with frozen views for snapshots. */
-import type { Storage } from './tree.ts';
 
-/** Pages are kept as bytes, and this much of the heap holds decoded ones. */
-const CACHE_BYTES = 32 << 20;
+import type { Storage } from './tree.ts';
+import { TUNING } from './tuning.ts';
+
 /** Rows are sharded, since a Map holds at most 2^24 entries and pauses longer at each doubling. */
 const SHARDS = 64;
 
@@ -13,12 +13,20 @@ export interface FrozenStorage extends Storage {
 }
 
 export class MemoryStorage implements Storage {
-  readonly cacheBytes = CACHE_BYTES;
+  readonly cacheBytes: number;
   readonly #shards: (Map<string, Uint8Array> | undefined)[] = [];
   /**
    * For each frozen view, the original values of the rows that have changed since it was frozen.
    */
   readonly #views = new Set<Replaced>();
+
+  constructor(cacheBytes = TUNING.cacheBytes) {
+    this.cacheBytes = cacheBytes;
+  }
+
+  all(): Map<string, Uint8Array> {
+    return new Map(this.#shards.flatMap((shard) => [...shard!]));
+  }
 
   get(name: string): Uint8Array | undefined {
     return this.#shards[shardOf(name)]?.get(name);
@@ -48,7 +56,7 @@ export class MemoryStorage implements Storage {
     };
     return {
       // A small cache suffices, since a snapshot reads each page only once.
-      cacheBytes: 1 << 20,
+      cacheBytes: Math.min(this.cacheBytes, 1 << 20),
       get: (name) => (replaced.has(name) ? replaced.get(name) : this.get(name)),
       put: refuse,
       delete: refuse,

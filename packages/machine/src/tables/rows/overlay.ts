@@ -2,8 +2,11 @@
  * A layer of writes over another view of the rows. It holds the writes of the leader's unapplied
  * entries, or those of one transaction.
  */
+
 import { firstFrom } from 'seedraft/codec';
+import { assertInvariant } from './invariant.ts';
 import { type Counted, countStep, type RowView, type Write } from './layout.ts';
+import { TUNING, type Tuning } from './tuning.ts';
 
 /** A range without rows. */
 interface Gap {
@@ -11,18 +14,20 @@ interface Gap {
   readonly before: string;
 }
 
-/** This many gaps suffice for the few queues from which one command takes rows. */
-const KEPT_GAPS = 8;
+/** An overlay with more writes is not audited at each seek, which would take quadratic time. */
+const MAX_AUDITED_WRITES = 32;
 
 export class Overlay implements RowView {
   readonly #below: RowView;
+  readonly #tuning: Tuning;
   readonly #writes = new Map<string, Write>();
   /** The sorted names of the writes. They are sorted lazily, since most commands read no range. */
   #sorted: string[] | null = null;
   /** Known gaps let `seek` find the head of a queue without stepping over every deleted row. */
   #gaps: Gap[] = [];
 
-  constructor(below: RowView) {
+  constructor(below: RowView, tuning = TUNING) {
+    this.#tuning = tuning;
     this.#below = below;
   }
 
@@ -55,6 +60,7 @@ export class Overlay implements RowView {
 
   seek(from: string, before: string, isReverse: boolean): string | undefined {
     if (this.#writes.size === 0) return this.#below.seek(from, before, isReverse);
+    if (this.#tuning.isAudited && this.#writes.size <= MAX_AUDITED_WRITES) this.#auditOrder();
     let [low, high] = [from, before];
     const gap = this.#gaps.find((one) =>
       isReverse ? one.from < before && before <= one.before : one.from <= from && from < one.before,
@@ -70,7 +76,10 @@ export class Overlay implements RowView {
     } while (this.#isDeleted(name));
 
     const passed = isReverse ? { from: high, before } : { from, before: low };
-    this.#gaps = [passed, ...this.#gaps.filter((one) => one !== gap)].slice(0, KEPT_GAPS);
+    this.#gaps = [passed, ...this.#gaps.filter((one) => one !== gap)].slice(
+      0,
+      this.#tuning.overlayGaps,
+    );
     return name;
   }
 
@@ -86,6 +95,34 @@ export class Overlay implements RowView {
     return { count, next: below.next };
   }
 
+  /**
+   * Asserts that the overlay holds just these writes. `below` are the names of the rows under it.
+   */
+  audit(writes: readonly Write[], below: readonly string[]): void {
+    const last = new Map(writes.map((write) => [write[0], write]));
+    const isHeld = [...last].every(([name, write]) => this.#writes.get(name) === write);
+    assertInvariant(
+      isHeld && last.size === this.#writes.size,
+      'the overlay holds the pending writes',
+    );
+    this.#auditOrder();
+    this.#auditGaps(below);
+  }
+
+  #auditOrder(): void {
+    const isInOrder = (name: string, at: number, all: readonly string[]): boolean =>
+      this.#writes.has(name) && (at === 0 || all[at - 1]! < name);
+    assertInvariant(this.#sorted?.every(isInOrder) !== false, "the overlay's names are in order");
+    if (this.#gaps.length > 0) this.#auditGaps([...this.#writes.keys()]);
+  }
+
+  #auditGaps(names: readonly string[]): void {
+    for (const { from, before } of this.#gaps) {
+      const isEmpty = names.every((name) => name < from || name >= before || this.#isDeleted(name));
+      assertInvariant(isEmpty, 'a gap of the overlay has no rows');
+    }
+  }
+
   #isDeleted(name: string | undefined): boolean {
     return name !== undefined && this.#writes.get(name)?.[1] === null;
   }
@@ -94,6 +131,7 @@ export class Overlay implements RowView {
   #nearest(from: string, before: string, isReverse: boolean): string | undefined {
     if (from >= before) return undefined;
     this.#sorted ??= [...this.#writes.keys()].sort();
+    assertInvariant(this.#sorted.length === this.#writes.size, 'the overlay sorts all its writes');
     const own = this.#sorted[isReverse ? this.#positionOf(before) - 1 : this.#positionOf(from)];
     if (own === undefined || own < from || own >= before) {
       return this.#below.seek(from, before, isReverse);

@@ -18,8 +18,6 @@ import { CATALOG, END, nameOfLargeValue, TOTALS, type Write } from './layout.ts'
 import { Leaf } from './leaf.ts';
 import type { FrozenStorage } from './memory-storage.ts';
 
-const CHUNK_BYTES = 64 * 1024;
-
 type HeadChunk = readonly [
   string,
   number,
@@ -41,11 +39,16 @@ class Chunks {
   readonly #full: unknown[][] = [];
   #chunk: unknown[] = [];
   #bytes = 0;
+  readonly #maxBytes: number;
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
 
   add(name: string, value: Uint8Array): void {
     this.#chunk.push(name, value);
     this.#bytes += name.length + value.length;
-    if (this.#bytes >= CHUNK_BYTES) this.end();
+    if (this.#bytes >= this.#maxBytes) this.end();
   }
 
   end(): void {
@@ -65,9 +68,10 @@ class Chunks {
 export function snapshotEncoder(
   name: string | null,
   damaged: () => Error,
+  chunkBytes: number,
 ): ReturnType<MachineOnDisk['encoder']> {
   const sum = new RowSum();
-  const chunks = new Chunks();
+  const chunks = new Chunks(chunkBytes);
   let totals: Totals | undefined;
   /** The rows of the last leaf, in reverse order, that wait until a large value has been read. */
   let waiting: ReturnType<Leaf['rows']> = [];
@@ -99,10 +103,14 @@ export function snapshotEncoder(
 }
 
 /** Iterates over the chunks of a state in memory. The end or `return` releases the frozen view. */
-export function chunksOfFrozen(name: string | null, storage: FrozenStorage): Iterator<unknown> {
+export function chunksOfFrozen(
+  name: string | null,
+  storage: FrozenStorage,
+  chunkBytes: number,
+): Iterator<unknown> {
   function* all(): Generator<unknown, undefined> {
     const rows = new AppliedRows(storage);
-    const chunks = new Chunks();
+    const chunks = new Chunks(chunkBytes);
     yield headChunk(name, decodeTotals(storage.get(TOTALS)));
     for (let key = rows.seek(CATALOG, END, false); key; key = rows.seek(`${key}\0`, END, false)) {
       chunks.add(key, rows.get(key)!);

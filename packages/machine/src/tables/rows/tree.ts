@@ -5,17 +5,19 @@
  * A branch holds the checksum of each child. That detects a stale or missing page, which a checksum
  * inside the page could not.
  */
+
 import { crc32c } from 'seedraft/codec';
 import type { Rows } from 'seedraft/replica';
 import { Branch, type Page } from './branch.ts';
+import { assertInvariant } from './invariant.ts';
 import { type Counted, FIRST_LEAF, nameOfPage } from './layout.ts';
 import { type Held, LEAF_CAPACITY, Leaf } from './leaf.ts';
+import { auditPages, type StoredPages } from './tree-audit.ts';
+import { TUNING, type Tuning } from './tuning.ts';
 
 export type Root = readonly [height: number, checksum: number];
 export type Storage = Pick<Rows, 'get' | 'put' | 'delete' | 'cacheBytes'>;
 
-/** The tree is saved once this many pages have changed, which bounds the pause of saving. */
-const MAX_CHANGED_PAGES = 6000;
 /** Estimates of memory use in bytes: the overhead of a leaf, and that of each child of a branch. */
 const LEAF_OVERHEAD = 200;
 const MEMORY_PER_CHILD = 80;
@@ -23,6 +25,7 @@ const MEMORY_PER_CHILD = 80;
 export class Tree {
   readonly #storage: Storage;
   readonly #damaged: (name: string) => Error;
+  readonly #tuning: Tuning;
   /** A sentinel branch whose only child is the root. */
   #top: Branch;
   /** The number of unsaved pages. It includes all ancestors of a changed page. */
@@ -35,7 +38,13 @@ export class Tree {
   #memory = 0;
 
   /** `root` is null for a tree that was never saved. */
-  constructor(storage: Storage, root: Root | null, damaged: (name: string) => Error) {
+  constructor(
+    storage: Storage,
+    root: Root | null,
+    damaged: (name: string) => Error,
+    tuning = TUNING,
+  ) {
+    this.#tuning = tuning;
     this.#storage = storage;
     this.#damaged = damaged;
     const [height, checksum] = root ?? [0, 0];
@@ -88,7 +97,7 @@ export class Tree {
     const previous = this.#put(root, name, held);
 
     const top = this.#top;
-    if (root.isOverfull) {
+    if (root.isOverfull(this.#tuning)) {
       this.#split(top, 0);
       this.#top = new Branch(top.height + 1, [FIRST_LEAF], [0], [this.#change(top)]);
     } else if (root instanceof Branch && root.length === 1) {
@@ -96,7 +105,7 @@ export class Tree {
       this.#top = root;
       root.isChanged = false;
     }
-    if (this.#changedPages > MAX_CHANGED_PAGES) this.save();
+    if (this.#changedPages > this.#tuning.changedPages) this.save();
     return previous;
   }
 
@@ -108,15 +117,16 @@ export class Tree {
     const previous = this.#put(child, name, held);
 
     if (child.length > before) this.#split(page, at);
-    else if (child.length < before && child.isSparse) this.#merge(page, Math.max(0, at - 1));
+    else if (child.length < before && child.isSparse(this.#tuning))
+      this.#merge(page, Math.max(0, at - 1));
     return previous;
   }
 
   /** Splits a changed child for as long as a part is too large. */
   #split(parent: Branch, at: number): void {
     const left = parent.children[at]!;
-    while (left.isOverfull) {
-      parent.insert(at + 1, this.#change(this.#count(left.split())));
+    while (left.isOverfull(this.#tuning)) {
+      parent.insert(at + 1, this.#change(this.#count(left.split(this.#tuning))));
       this.#split(parent, at + 1);
     }
   }
@@ -126,6 +136,10 @@ export class Tree {
     if (parent.length === 1) return;
     const left = this.#change(this.#child(parent, at));
     const right = this.#child(parent, at + 1);
+    assertInvariant(
+      left.low < right.low && parent.isChanged,
+      'neighbours merge below a changed page',
+    );
     left.append(right as Leaf & Branch);
     parent.remove(at + 1);
     this.#storage.delete(nameOfPage(parent.height - 1, right.low));
@@ -141,9 +155,15 @@ export class Tree {
   /** Writes the changed pages. */
   save(): Root {
     const top = this.#top;
+    assertInvariant(top.length === 1 && top.low === FIRST_LEAF, 'the tree has one root');
     this.#writeChildren(top);
     this.#changedPages = 0;
     return [top.height - 1, top.checksums[0]!];
+  }
+
+  /** See `auditPages`. */
+  audit(stored: StoredPages): ReturnType<typeof auditPages> {
+    return auditPages(this.#top, stored);
   }
 
   #writeChildren({ height, children, checksums }: Branch): void {

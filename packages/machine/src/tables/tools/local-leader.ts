@@ -27,7 +27,7 @@ export class LocalLeader {
     dueAt: number,
   ): Pick<Draft, 'steps' | 'dueAt'> {
     const context: DraftContext = {
-      view: new Overlay(rows),
+      view: new Overlay(rows, this.#supervised.executor.tuning),
       maxBytes: this.#maxBytes,
       changedIndexes,
       executor: this.#supervised.executor,

@@ -3,9 +3,11 @@
  * encodes those objects again and returns the ones that differ, so rows are changed in place
  * without proxies, and a transaction is undone by not committing it.
  */
+
 import { decodeWritten, encodeRow } from '../../values/cbor.ts';
 import { CATALOG, countStep, EMPTY, FIELDS, type RowView, type Write } from '../rows/layout.ts';
 import { Overlay } from '../rows/overlay.ts';
+import type { Tuning } from '../rows/tuning.ts';
 import { type Catalog, encodeCatalog } from './catalog.ts';
 import { type Declarations, migrated, type TableDeclaration } from './declarations.ts';
 import { type Fields, renameFields, storedNamesOf } from './fields.ts';
@@ -18,6 +20,7 @@ export interface TransactionContext {
   readonly declarations: Declarations;
   readonly view: RowView;
   readonly catalog: Catalog;
+  readonly tuning: Tuning;
   /** Only `write` may change rows. `inspect` is like `read`, but has no limits. */
   readonly mode: 'write' | 'read' | 'inspect';
   /** The maximum number of bytes that the transaction may write. */
@@ -135,7 +138,7 @@ export class Transaction {
 
   /** Shows a name to `seek`, or hides it. */
   setVisible(name: string, isVisible: boolean): void {
-    this.#scratch ??= new Overlay(this.context.view);
+    this.#scratch ??= new Overlay(this.context.view, this.context.tuning);
     this.#scratch.put([name, isVisible ? EMPTY : null]);
   }
 

@@ -230,13 +230,15 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   },
   {
     id: 'MACHINE.transaction',
-    onMismatch({ trial, difference }, kind) {
+    onMismatch({ trial, difference, isDuplicateKey }, kind) {
       if (kind.referenceRunsOn !== 'committed rows') return null;
       return differs(trial.operation(), difference, {
         sides: ['on the committed rows', 'on the member that ran it'],
         advice:
           trial.cause?.() ??
-          'Likely cause: module state, such as a cache outside of the state. A handler may run more than once, and on any member. Move it into state(). If there is none, report this as a bug of seedraft.',
+          (isDuplicateKey
+            ? "DUPLICATE_KEY comes from seedraft's own check of a unique index. Report this as a bug of seedraft, with the run folder, unless the handler can write another key for the same input and rows."
+            : 'Likely cause: module state, such as a cache outside of the state. A handler may run more than once, and on any member. Move it into state(). If there is none, report this as a bug of seedraft.'),
       });
     },
   },

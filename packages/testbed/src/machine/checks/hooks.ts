@@ -120,6 +120,8 @@ export interface Mismatch {
   readonly isEarlier: boolean;
   /** The reference's state had the same entries as the member's, but in a different order. */
   readonly isReordered: boolean;
+  /** With tables: a unique index has refused one of the two runs. */
+  readonly isDuplicateKey?: boolean;
 }
 
 export interface Rows {

@@ -1,5 +1,7 @@
 /** Reduces the steps of a finding to a few simple ones that fail in the same way. */
+
 import { hash64 } from 'seedraft/codec';
+import type { Plan } from 'seedraft/sim';
 import { ddmin, isRecord, isSame, type MachineFailure, shown, UserMistake } from '#simulator';
 import { isValidCaller, listedCallers } from '../callers.ts';
 import { ALL_CHECKS, type Checks, type Runner } from '../runner/runner.ts';
@@ -27,13 +29,14 @@ export function shrinkSteps(
   application: TableApplication,
   steps: readonly Step[],
   failure: MachineFailure,
+  limits?: Plan['tables'],
 ): readonly Step[] {
   // The first attempt checks invariants only after the last step, which is much faster. It misses a
   // violation that a timer repairs or that the earlier version causes, and its result may break
   // another invariant on the way. So the second checks all steps.
   let otherFinding: readonly Step[] | undefined;
   for (const invariants of [false, true]) {
-    const session = new Session(application);
+    const session = new Session(application, limits);
     const shrunk = new Shrinker(session, steps, failure, invariants).run();
     if (shrunk === steps) continue;
     const again = replay(session, shrunk, (runner, step) => runner.take(step, ALL_CHECKS)).failure;

@@ -1,4 +1,5 @@
 /** The state that all copies of a runner share: each version's leader, and the work counters. */
+import type { Plan } from 'seedraft/sim';
 import { Executor, LocalLeader, type Outcome, type RowView, type Task } from '#machine';
 import { ENTRY_BYTES } from '#simulator';
 import type { RunParts, TableApplication } from '../tables/application.ts';
@@ -33,9 +34,9 @@ export class Session {
   /** For each invariant, all tables that it has ever read. */
   readonly #readTables = new Map<string, Set<string>>();
 
-  constructor(application: TableApplication) {
+  constructor(application: TableApplication, limits?: Plan['tables']) {
     this.application = application;
-    this.parts = application.forRun();
+    this.parts = application.forRun(limits);
   }
 
   /**
@@ -54,7 +55,7 @@ export class Session {
   leader(version: Version): LocalLeader {
     let leader = this.#leaders.get(version);
     if (leader === undefined) {
-      const executor = new Executor(version.spec, version.spec.state());
+      const executor = new Executor(version.spec, version.spec.state(), version.tuning);
       executor.around = (task, run) => this.around(task, run);
       leader = new LocalLeader(executor, ENTRY_BYTES);
       this.#leaders.set(version, leader);

@@ -1,6 +1,8 @@
 /** The prepared config of a machine with tables, shared by clusters, searches and unit tests. */
+
 import type { Model } from 'seedraft/check';
-import type { Spec } from '#machine';
+import type { Plan } from 'seedraft/sim';
+import { type Spec, TUNING } from '#machine';
 import { isRecord } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { candidatesOf, type SimulatedCaller } from '../callers.ts';
@@ -55,14 +57,15 @@ export class TableApplication {
     for (const effects of this.#effects) effects?.assertDrawable();
   }
 
-  forRun(): RunParts {
+  forRun(limits?: Plan['tables']): RunParts {
+    const tuning = { ...TUNING, ...limits, isAudited: true };
     const { spec, earlier } = this;
     const checker = new Checker(TABLES);
     const isSwitch = earlier !== undefined && earlier.version < spec.version;
     return {
       checker,
-      current: new Version(spec, false, checker.watch, this.#effects[0]),
-      before: earlier && new Version(earlier, true, checker.watch, this.#effects[1]!),
+      current: new Version(spec, false, checker.watch, this.#effects[0], tuning),
+      before: earlier && new Version(earlier, true, checker.watch, this.#effects[1]!, tuning),
       progress: new Progress(spec, isSwitch ? spec.migrations.keys() : []),
       rules: new Map(Object.entries(this.config.rules ?? {})) as Rules,
     };

@@ -87,6 +87,7 @@ export class Effects {
   checks = 0;
   readonly #parts: Parts;
   readonly #all = new Map<string, Effect>();
+  readonly #unfinished = new Set<Effect>();
   readonly #running = new Set<DrawnRun>();
   readonly #pauses: { readonly from: number; until: number }[] = [];
   readonly #trouble: number;
@@ -152,6 +153,7 @@ export class Effects {
       failedResults: 0,
     };
     this.#all.set(key, effect);
+    this.#unfinished.add(effect);
     this.#parts.progress.emitted(name, version.isEarlier);
     return effect;
   }
@@ -188,6 +190,7 @@ export class Effects {
 
   #onEnd(effect: Effect, index: number): void {
     effect.until = index;
+    this.#unfinished.delete(effect);
     const succeeded = effect.runs.filter(({ ending, hasEnded }) => hasEnded && ending === 'result');
     if (succeeded.some(({ hasCommand }) => !hasCommand || effect.resultAt > 0)) return;
     const lack =
@@ -287,6 +290,21 @@ export class Effects {
       'S30.concurrency',
       msg`${starts}, beside ${others.length} runs, and its concurrency is ${concurrency}`,
     );
+  }
+
+  /**
+   * The earliest date at which a member could start an effect. `active` are the keys of its runs.
+   */
+  firstDueAt({ index, version }: Place, active: ReadonlySet<string>): number {
+    if (this.isPausedAt(index)) return Infinity;
+    const runsOf = (name: string): number =>
+      [...active].filter((key) => this.#all.get(key)!.name === name).length;
+    let first = Infinity;
+    for (const { key, name, from, dueAt } of this.#unfinished) {
+      if (from > index || dueAt >= first || active.has(key)) continue;
+      if (runsOf(name) < (version.spec.effects.get(name)?.concurrency ?? 1)) first = dueAt;
+    }
+    return first;
   }
 
   heal(): void {

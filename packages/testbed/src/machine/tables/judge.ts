@@ -180,7 +180,17 @@ export class Judge {
 
     const difference = this.#difference(view, outcome, ran.outcome);
     if (difference === null) return trial;
-    this.#checker.call('onMismatch', { trial, difference, isEarlier: false, isReordered: false });
+    const isDuplicateKey = [outcome, ran.outcome].some(
+      ({ failure }) =>
+        failure?.thrown instanceof Rejection && failure.thrown.code === 'DUPLICATE_KEY',
+    );
+    this.#checker.call('onMismatch', {
+      trial,
+      difference,
+      isEarlier: false,
+      isReordered: false,
+      isDuplicateKey,
+    });
     return trial;
   }
 

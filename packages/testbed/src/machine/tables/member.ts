@@ -3,7 +3,8 @@
  * reference what it evaluates, applies and answers. Each log entry carries a number by which the
  * reference finds the entry's evaluation.
  */
-import type { Evaluation } from 'seedraft/replica';
+
+import type { Evaluation, Row } from 'seedraft/replica';
 import {
   type Answer,
   type Call,
@@ -16,14 +17,23 @@ import {
   TableMachine,
   type Task,
   TIME_IS_OVER,
+  TUNING,
   UNSUPERVISED,
 } from '#machine';
-import type { DatedTimers, HostedMachine, MachineHost } from '#simulator';
+import {
+  BrokenRule,
+  type DatedTimers,
+  type HostedMachine,
+  type MachineHost,
+  msg,
+} from '#simulator';
 import { EMPTY_READ } from '../workload.ts';
+import { DueWork } from './due-work.ts';
 import type { Effects, Place } from './effects.ts';
 import type { Ran } from './judge.ts';
 import type { LiveResults } from './live-results.ts';
 import type { TableReference } from './reference.ts';
+import { wrongRow } from './rows-audit.ts';
 import { SlowHandlers } from './slow-handlers.ts';
 import { Subscribers } from './subscribers.ts';
 import { checkUniqueIndexes } from './unique-indexes.ts';
@@ -50,11 +60,13 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   readonly #reference: TableReference;
   readonly #effects: Effects;
   readonly #subscribers: Subscribers;
+  readonly #due: DueWork;
   /** `connect` sets this before the machine takes any step. */
   #host!: MachineHost;
   #slow: SlowHandlers | undefined;
   readonly #slowTasks: Parts['slowTasks'];
   #isResuming = false;
+  #hasWoken = false;
   readonly #version: Version;
   /** The tasks of the running evaluation or query. */
   readonly #ran = new Map<Task, Ran>();
@@ -65,17 +77,22 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   #ledAtChange = 0;
 
   constructor({ reference, effects, results, slowTasks }: Parts, version: Version) {
-    super(version.spec, version.spec.state());
+    super(version.spec, version.spec.state(), version.tuning);
     this.#reference = reference;
     this.#effects = effects;
     this.#version = version;
     this.#slowTasks = slowTasks;
     this.#subscribers = new Subscribers({
+      maxExactReads: version.tuning.liveReads,
       name: () => this.#host.name,
       resultAt: (index, call) => results.at(index, version, call, this.#changedIndexes),
       suspect: () => this.#checkQueries(),
     });
-    this.effects.perform = (run, done) => effects.perform(run, this.#place, done);
+    this.#due = new DueWork(this.evaluation, effects);
+    this.effects.perform = (run, done) => {
+      effects.perform(run, this.#place, done);
+      this.#due.started(run.key);
+    };
     this.executor.around = (task, run) =>
       this.#slow?.around(task, () => this.#around(task, run)) ?? this.#around(task, run);
 
@@ -138,9 +155,39 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     this.evaluation.supervise({
       ...UNSUPERVISED,
       ...this.#slow?.supervisor,
-      wake: () => host.wake(),
-      propose: (command, done) => host.propose(command, done),
+      wake: () => {
+        this.#hasWoken = true;
+        host.wake();
+      },
+      propose: (command, done) =>
+        host.propose(command, (answer) => {
+          this.#due.answered(command, answer);
+          done(answer);
+        }),
     });
+  }
+
+  runnable(index: number, servesQueries: boolean): string | null {
+    const { live, dryRun } = this.evaluation;
+    if (dryRun()?.hasWork) return 'the dry run';
+    if (live.size === 0 || !servesQueries) return null;
+    if (live.isDue(index)) return 'a live query';
+    this.#subscribers.settle(index);
+    return null;
+  }
+
+  mayEvaluate(isIdle: boolean): boolean {
+    const { indexes, maxPendingBytes } = this.evaluation;
+    if (!isIdle && maxPendingBytes < TUNING.pendingBytes) return false;
+    return indexes.check()?.isUrgent === false && indexes.droppedBy(indexes.declared).length === 0;
+  }
+
+  runnableAsLeader(mayTick: boolean): string | null {
+    return this.#due.runnable(this.#place, this.#reference.headAt(this.rows.head.index), mayTick);
+  }
+
+  auditCaches(onDisk?: ReadonlyMap<string, Row>): string | null {
+    return wrongRow(this.auditRows(onDisk), this.#reference.headAt(this.rows.head.index).rows);
   }
 
   #ledFor(): number {
@@ -174,10 +221,14 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   ): (() => void) | null {
     if (!isCall(query)) return null;
     const { sends, end } = this.#subscribers.add(query as Call & { after: number });
+    this.#hasWoken = false;
     const stop = super.watch(query, (index, answer) => {
       sends(answer);
       notify(index, answer);
     })!;
+    // A watch is no input of the replica, so a real member sets its timer only if it is told to.
+    if (!this.#hasWoken)
+      throw new BrokenRule('S23.wake-up', msg`${this.#host} sets no timer for a new live query`);
     return () => {
       end();
       stop();
@@ -245,6 +296,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   }
 
   #numbered(entry: EntryWithSteps): EntryWithSteps {
+    this.#due.evaluated(entry);
     const [date] = entry.change as [number];
     const number = this.#reference.evaluated({
       version: this.#version,

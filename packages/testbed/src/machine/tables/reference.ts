@@ -82,7 +82,7 @@ const CHECKED_TIMER_RUNS = 20;
 /** A clock jump may overshoot a deadline by this many ms, so that later timers become due too. */
 const MAX_OVERSHOOT = 30_000;
 /** The longest backoff of a timer that the manual allows, in ms. */
-const MAX_TIMER_RETRY = 60_000;
+export const MAX_TIMER_RETRY = 60_000;
 /** All methods throw MachineFailure when a check fails. */
 export class TableReference {
   readonly judge: Judge;

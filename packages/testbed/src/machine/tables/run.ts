@@ -19,8 +19,8 @@ export function tableRuns(
   application: TableApplication,
   workload: Workload,
 ): (setting: RunSetting) => CheckedRun {
-  return ({ isUpgraded, root, latestDate }) => {
-    const parts = application.forRun();
+  return ({ isUpgraded, root, latestDate, limits }) => {
+    const parts = application.forRun(limits);
     const { checker, current, before, progress } = parts;
     const [randomness, seeds] = [new Randomness(root), new Seeds(root)];
     const timeline = new Timeline(application.spec, seeds);

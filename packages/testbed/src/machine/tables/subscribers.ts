@@ -20,14 +20,15 @@ interface Subscriber {
 }
 
 interface Member {
+  /**
+   * A query with more reads may rerun for any write between the first and last row that it read.
+   */
+  readonly maxExactReads: number;
   name(): string;
   resultAt(index: number, call: Call): LiveResult;
   /** Checks whether the user's code explains a mismatch, and throws that finding if it does. */
   suspect(): void;
 }
-
-/** A query with more reads may rerun for any write between the first and last row that it read. */
-const MAX_EXACT_READS = 1000;
 
 export class Subscribers {
   readonly #member: Member;
@@ -67,7 +68,8 @@ export class Subscribers {
 
   beforeRun(): void {
     for (const { known, isOutdated, text } of this.#all) {
-      if (isOutdated || known!.isVolatile || known!.reads > MAX_EXACT_READS) this.#due.add(text);
+      if (isOutdated || known!.isVolatile || known!.reads > this.#member.maxExactReads)
+        this.#due.add(text);
     }
   }
 

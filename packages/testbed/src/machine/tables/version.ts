@@ -9,6 +9,7 @@ import {
   type Spec,
   Table,
   type Task,
+  type Tuning,
 } from '#machine';
 import { FIRST_DATE, withSubstitutes } from '#simulator';
 import type { Watch } from '../checks/watch.ts';
@@ -45,6 +46,7 @@ export class Version {
   readonly spec: Spec;
   readonly isEarlier: boolean;
   readonly effects: DrawnEffects;
+  readonly tuning: Tuning;
   /** Whether an invariant, a rule or other code that inspects rows has read the clock. */
   inspectsClock = false;
   readonly #inspecting: Conditions = {
@@ -59,7 +61,7 @@ export class Version {
   #executor: Executor | undefined;
   #second: Executor | undefined;
 
-  constructor(spec: Spec, isEarlier: boolean, watch: Watch, effects: DrawnEffects) {
+  constructor(spec: Spec, isEarlier: boolean, watch: Watch, effects: DrawnEffects, tuning: Tuning) {
     const migrations = Array.from(spec.migrations, ([name, one]) => [name, pure(one)] as const);
     const state = (): object =>
       watch.anywhere('state()', () =>
@@ -73,6 +75,7 @@ export class Version {
     this.spec = { ...spec, state, migrations: new Map(migrations) };
     this.isEarlier = isEarlier;
     this.effects = effects;
+    this.tuning = tuning;
     this.#watch = watch;
     for (const [f, { run }] of [...spec.commands, ...spec.queries]) {
       const [, called] = BLOCKING_CALL.exec(String(run)) ?? [];
@@ -82,7 +85,7 @@ export class Version {
 
   /** This executor runs the tasks of checks and trials. Each leader has its own. */
   get executor(): Executor {
-    this.#executor ??= new Executor(this.spec, this.spec.state());
+    this.#executor ??= new Executor(this.spec, this.spec.state(), this.tuning);
     return this.#executor;
   }
 

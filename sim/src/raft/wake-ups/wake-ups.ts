@@ -1,0 +1,209 @@
+/**
+ * S23.wake-up: after each input, work that could run has run, or has a timer. In a busy simulation
+ * the next event hides a lost wake-up, whereas in a quiet cluster the request would time out.
+ *
+ * What waits, and for what, is derived from the member's inputs and outputs. Its own queues are not
+ * consulted, since the bug may be that something is missing from them.
+ */
+
+import type { Effects, Index, Message, Reply } from 'seedraft/core';
+import type { AskedRequest, Replica } from 'seedraft/replica';
+import type { HostedMachine } from '../../machine/application.ts';
+import { BOUNDS } from '../../violations/checks.ts';
+import { msg, ref } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import type { SimMember } from '../member.ts';
+import type { MemberHost } from '../member-host.ts';
+import { CoreWork } from './core-work.ts';
+
+interface OpenRead {
+  readonly isBackup: boolean;
+  readonly isStale: boolean;
+  /** The index that it waits for. It is Infinity until the core has found one. */
+  index: Index;
+}
+
+/** Checks one boot. Times are on the member's clock. */
+export class WakeUps {
+  readonly #member: SimMember;
+  readonly #replica: Replica;
+  /** Both are null unless the machine has tables. */
+  readonly #host: MemberHost | null;
+  readonly #tables: Partial<HostedMachine> | null;
+  readonly #core: CoreWork;
+  /** The open requests, by their ids. */
+  readonly #reads = new Map<number, OpenRead>();
+  readonly #writes = new Set<number>();
+  readonly #snapshots = new Set<number>();
+  /** The reads of this input that have not reached the core. They do so in order. */
+  readonly #unasked = new Set<number>();
+  readonly #readsInCore = new Map<number, OpenRead>();
+  /** The indexes of the proposals that the core has answered, until they are applied. */
+  #committed: Index[] = [];
+  #lastTick: Index = 0;
+  /** When a tick was last refused, or could have been. A leader then waits before the next. */
+  #tickRefusedAt = -Infinity;
+  #tickProposedAt = -Infinity;
+  #appliedAt = Infinity;
+  #hasChunks = false;
+
+  constructor(member: SimMember, host: MemberHost | null) {
+    this.#member = member;
+    this.#replica = member.replica!;
+    this.#host = host;
+    this.#tables = host && (member.machine as Partial<HostedMachine>);
+    this.#core = new CoreWork(this.#replica.raft);
+  }
+
+  asked(requestId: number, request: AskedRequest['request']): void {
+    if (request.type === 'Query' || request.type === 'Capture') {
+      const isStale = request.mode === 'stale';
+      const isBackup = request.type === 'Capture';
+      this.#reads.set(requestId, { isBackup, isStale, index: isStale ? 0 : Infinity });
+      if (!isStale) this.#unasked.add(requestId);
+    } else (request.type === 'Snapshot' ? this.#snapshots : this.#writes).add(requestId);
+  }
+
+  answered(requestId: number): void {
+    if (this.#reads.delete(requestId)) this.#unasked.delete(requestId);
+    else if (!this.#writes.delete(requestId)) this.#snapshots.delete(requestId);
+  }
+
+  onStep(message: Message, effects: Effects): void {
+    this.#core.onStep(message, effects);
+    if (message.type === 'Read' && this.#unasked.size > 0) {
+      const [requestId] = this.#unasked;
+      this.#unasked.delete(requestId!);
+      this.#readsInCore.set(message.id, this.#reads.get(requestId!)!);
+    } else if (message.type === 'Applied') this.#appliedAt = message.at;
+    else if (message.type === 'Propose' && this.#openTicks() > 0) this.#tickProposedAt = message.at;
+    if (effects.snapshotChunk !== null) this.#hasChunks = true;
+    for (const reply of effects.replies) this.#onReply(reply, message.at);
+  }
+
+  #onReply({ id, result }: Reply, at: number): void {
+    const read = this.#readsInCore.get(id);
+    if (read !== undefined) {
+      this.#readsInCore.delete(id);
+      read.index = result.outcome === 'ready' ? result.index : 0;
+    } else if (this.#core.proposals.get(id)?.isTick) {
+      if (result.outcome === 'committed') this.#lastTick = Math.max(this.#lastTick, result.index);
+      else this.#tickRefusedAt = at;
+    } else if (result.outcome === 'committed') this.#committed.push(result.index);
+    this.#core.answered(id);
+  }
+
+  /** Call this after each input. `isInstalling` means that a received snapshot is not durable. */
+  check(now: number, isInstalling: boolean): void {
+    const work = this.#core.runnable() ?? this.#withoutTimer(now, isInstalling);
+    if (work === null) return;
+    throw violated(
+      'S23.wake-up',
+      msg`${this.#member} leaves ${work} waiting at index ${ref.index(this.#replica.appliedIndex)}, although nothing holds it up, and no timer is set for it`,
+    );
+  }
+
+  #withoutTimer(now: number, isInstalling: boolean): string | null {
+    const isPaused = isInstalling || this.#host?.time.mayPause === true;
+    const isFree = !isPaused && !this.#awaitsDisk();
+    if (!isFree) this.#tickRefusedAt = now;
+    if (isPaused) return null;
+    const work = isFree ? (this.#ofState() ?? this.#ofClients(now)) : this.#besideDisk();
+    const allowed = this.#host === null ? 0 : BOUNDS.wakeUpDelay;
+    return work !== null && this.#replica.deadline > now + allowed ? work : null;
+  }
+
+  /** Writes of the log do not count, since the core delivers only durable entries. */
+  #awaitsDisk(): boolean {
+    const { rows, store, diskFaults } = this.#member;
+    if (store!.isReading) return true;
+    if (rows === null) return false;
+    // An empty state on disk takes the chunks of a snapshot as they arrive.
+    const isFilling = rows.isUsed && this.#hasChunks && this.#replica.raft.lastApplied === 0;
+    return rows.isBusy || diskFaults === 'hindered' || (isFilling && !this.#replica.raft.snapshot);
+  }
+
+  /**
+   * A state that is up to date serves queries while its rows are written, or a snapshot is sent.
+   */
+  #besideDisk(): string | null {
+    const { raft, appliedIndex } = this.#replica;
+    const isCurrent = appliedIndex > 0 && appliedIndex === raft.deliveredIndex;
+    if (!isCurrent || this.#member.rows?.isReading || this.#host !== null) return null;
+    return this.#ofReads(this.#isTicking(), true);
+  }
+
+  #isTicking(): boolean {
+    return this.#lastTick > this.#replica.appliedIndex || this.#openTicks() > 0;
+  }
+
+  #ofState(): string | null {
+    const { raft, appliedIndex } = this.#replica;
+    if (appliedIndex < raft.deliveredIndex) return 'a committed entry';
+    if (raft.lastApplied < raft.deliveredIndex) return "the core's notice of an applied entry";
+    const isIdle = this.#snapshots.size > 0 && !this.#member.store!.isWritingSnapshot;
+    return isIdle ? 'a request for a snapshot' : null;
+  }
+
+  #ofClients(now: number): string | null {
+    const { raft, appliedIndex, whyNoQueries } = this.#replica;
+    const isLeader = raft.role === 'leader';
+    const own = this.#tables?.runnable?.(appliedIndex, whyNoQueries === null) ?? null;
+    if (isLeader && !this.#mayAppend()) {
+      this.#tickRefusedAt = now;
+      return own;
+    }
+    const isTicking = this.#isTicking();
+    const request = this.#ofWrites() ?? this.#ofReads(isTicking, false);
+    return own ?? request ?? (isLeader ? this.#ofLeader(now, isTicking) : null);
+  }
+
+  /** With tables, proposals wait until the leader has the current rows and a majority's date. */
+  #mayAppend(): boolean {
+    if (this.#host === null) return true;
+    const { raft, appliedIndex } = this.#replica;
+    return (
+      raft.log.termAt(appliedIndex) === raft.currentTerm &&
+      this.#host.hasHeardMajority() &&
+      this.#tables!.mayEvaluate?.(appliedIndex === raft.log.lastIndex) === true
+    );
+  }
+
+  #openTicks(): number {
+    let ticks = 0;
+    const { proposals } = this.#core;
+    if (proposals.size > 0) for (const { isTick } of proposals.values()) if (isTick) ticks += 1;
+    return ticks;
+  }
+
+  #ofWrites(): string | null {
+    const { appliedIndex } = this.#replica;
+    if (this.#committed.length > 0)
+      this.#committed = this.#committed.filter((index) => index > appliedIndex);
+    const { proposals, transfers } = this.#core;
+    const underWay = proposals.size - this.#openTicks() + transfers.size + this.#committed.length;
+    return this.#writes.size > underWay ? "a write or an operator's request" : null;
+  }
+
+  #ofReads(isTicking: boolean, awaitsDisk: boolean): string | null {
+    if (this.#reads.size === 0) return null;
+    for (const { isBackup, isStale, index } of this.#reads.values()) {
+      // A backup waits until the rows are saved, and a read of the time waits for a tick.
+      const mayWait = isBackup ? awaitsDisk : isTicking && !isStale;
+      if (!mayWait && index <= this.#replica.appliedIndex) return isBackup ? 'a backup' : 'a read';
+    }
+    return this.#unasked.size > 0 ? 'a new read' : null;
+  }
+
+  #ofLeader(now: number, isTicking: boolean): string | null {
+    const { raft, appliedIndex, clusterTime } = this.#replica;
+    const { machine, settings } = this.#member;
+    const since = now - settings.heartbeatInterval;
+    const mayTick =
+      !isTicking && appliedIndex === raft.log.lastIndex && this.#tickRefusedAt < since;
+    if (this.#tables !== null) return this.#tables.runnableAsLeader!(mayTick);
+    if (!mayTick || this.#tickProposedAt >= since || !machine!.isKeyValueStore) return null;
+    const time = clusterTime + now - this.#appliedAt;
+    return machine!.nextDeadline!() <= time ? 'the expiry of a key' : null;
+  }
+}

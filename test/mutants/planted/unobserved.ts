@@ -1,0 +1,55 @@
+/** Bugs that clients seldom notice: a later event hides them, or nothing reads what is wrong. */
+import type { Mutant } from '../mutant.ts';
+
+export const unobserved: readonly Mutant[] = [
+  {
+    id: 'ONE-READ-WOKEN',
+    title: 'an applied entry wakes only the first of the reads that wait for it',
+    file: 'packages/replica/src/clients/clients.ts',
+    find: '      if (this.#held !== null) return;',
+    replace: '      if (this.#held !== undefined) return;',
+    expectedRule: 'S23',
+    scenarios: [],
+    source: 'a lost wake-up: signal in place of broadcast',
+  },
+  {
+    id: 'BACKLOG-ASLEEP',
+    title: 'entries that were committed while a snapshot was loaded stay unapplied',
+    file: 'packages/replica/src/applier.ts',
+    find: '    this.onStateChanged();\n    if (this.#isReady()) this.#apply(this.#backlog);',
+    replace: '    this.onStateChanged();\n    if (this.dueAt < 0) this.#apply(this.#backlog);',
+    expectedRule: 'S23',
+    scenarios: [],
+    source: 'a lost wake-up after a snapshot',
+  },
+  {
+    id: 'SPAN-KEPT',
+    title: "the store's index of the log keeps entries that were truncated",
+    file: 'packages/store/src/log/chain.ts',
+    find: 'spans.at(-1)!.from >= from) spans.pop();',
+    replace: 'spans.at(-1)!.from > from + 1) spans.pop();',
+    expectedRule: 'S22',
+    scenarios: [],
+    source: 'an index that a truncation does not update',
+  },
+  {
+    id: 'DELETED-ROW-CACHED',
+    title: 'a deleted row stays in the cache',
+    file: 'packages/replica/src/rows/row-table.ts',
+    find: '    if (value === null) this.#cache.delete(name);',
+    replace: '    if (value === undefined) this.#cache.delete(name);',
+    expectedRule: 'S22',
+    scenarios: [],
+    source: 'a cache that a deletion does not invalidate',
+  },
+  {
+    id: 'HASH-ORDER-KEPT',
+    title: 'the order of keys by hash is kept when keys come and go',
+    file: 'packages/kv/src/storage/memory-table.ts',
+    find: '  namespace.hashed = null;',
+    replace: '  namespace.hashed ??= null;',
+    expectedRule: 'S22',
+    scenarios: [],
+    source: 'a cache that a write does not invalidate',
+  },
+];

@@ -1,0 +1,39 @@
+/** Proves: audits do not change a run, and a drill without a quorum decides nothing. */
+import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
+import { afterEach, expect, test, vi } from 'vitest';
+import { LogReadBack } from '../../../sim/src/disk/log-read-back.ts';
+import { HealthyCluster } from '../../../sim/src/raft/drill/cluster.ts';
+import { StateAudit } from '../../../sim/src/raft/state-audit.ts';
+
+const play = (scenario) =>
+  run(scenarioToPlan(defineScenario({ name: 'audited', ...scenario }), '1'));
+
+afterEach(() => vi.restoreAllMocks());
+
+test('a run has the same events without the audits', () => {
+  const scenario = {
+    bytes: true,
+    cluster: { state: 'disk', snapshot: { everyEntries: 20 } },
+    workload: { rate: 150, keys: 40, for: '1500ms' },
+    faults: [{ at: '500ms', partition: { around: 'leader' }, for: '600ms' }],
+  };
+  const { hash } = play(scenario);
+  const audits = [
+    vi.spyOn(LogReadBack.prototype, 'onWritten'),
+    vi.spyOn(LogReadBack.prototype, 'checkEntries'),
+    vi.spyOn(StateAudit.prototype, 'check'),
+  ].map((spy) => spy.mockReturnValue());
+  expect(play(scenario)).toMatchObject({ verdict: 'pass', hash });
+  for (const audit of audits) expect(audit).toHaveBeenCalled();
+});
+
+test('a drill for which too few members start is inconclusive', () => {
+  const { admit } = HealthyCluster.prototype;
+  vi.spyOn(HealthyCluster.prototype, 'admit').mockImplementation(function ([first]) {
+    admit.call(this, [first]);
+  });
+  expect(play({ drill: true, workload: { for: '600ms' } })).toMatchObject({
+    verdict: 'inconclusive',
+    reason: expect.stringContaining('the drill cannot begin'),
+  });
+});
