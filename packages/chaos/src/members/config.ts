@@ -150,7 +150,7 @@ export default defineConfig({
     {
       name: 'half-open',
       workload: { clients: 3, rate: 10, for: '10500ms' },
-      faults: [{ at: '500ms', crash: 'n2', restart: '500ms' }, ...HALF_OPEN],
+      faults: [{ at: '500ms', crash: 'n2', disk: 'kept', restart: '500ms' }, ...HALF_OPEN],
     },
     { name: 'members', swarm: 'all', workload: { clients: 6, rate: 60, for: '20s' } },
   ],
