@@ -111,7 +111,17 @@ const exercised = {
   handlers: z
     .array(
       z.strictObject({
-        kind: z.enum(['command', 'query', 'timer', 'migration', 'effect']),
+        kind: z.enum([
+          'command',
+          'query',
+          'timer',
+          'migration',
+          'effect',
+          'operation',
+          'moment',
+          'rule',
+          'option',
+        ]),
         name: z.string(),
         ...each(['accepted', 'rejected'] as const, count),
         codes: z.array(z.string()).exactOptional(),
