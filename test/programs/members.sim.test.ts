@@ -65,6 +65,20 @@ test('a member whose own name does not resolve tries again, and can be stopped m
   expect(system.world.member(1).boots).toBe(3);
 });
 
+test('calls that wait for a leader do not keep the process of a stopped member alive', async () => {
+  const faults = [{ at: '500ms', own: 'SIGTERM', target: 'n2', for: '1s' }];
+  const workload = { clients: 1, rate: 5, for: '2s' };
+  const { system } = await play(
+    { name: 'early', workload, faults },
+    1,
+    upTo('every member is ready'),
+  );
+  const starts = system.world.printed.filter(
+    ({ host, line }) => host === 'store-2' && line.includes('metrics at'),
+  );
+  expect(starts[1].at).toBeLessThan(2_000_000);
+});
+
 const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };
 
 test.each([

@@ -45,6 +45,8 @@ export interface Gateway {
 
 /** What a gateway needs from a member. A RunningNode provides it. */
 export interface GatewayHost extends Pick<Gateway, 'watch' | 'status' | 'onChange'> {
+  /** Resolves when the member has stopped. No request is retried after that. */
+  readonly stopped?: Promise<unknown>;
   request(request: ClientRequest): Promise<ClientReply>;
 }
 

@@ -79,11 +79,15 @@ export class MemberGateway implements Gateway {
   #session: Session | null = null;
   #opening: Promise<Session | ClientReply> | null = null;
   #open = 0;
+  #isStopped = false;
 
   constructor(host: GatewayHost, { askLeader, ...limits }: GatewayOptions = {}) {
     this.#host = host;
     this.#sendToLeader = askLeader;
     this.#limits = { ...defaultGatewayLimits, ...limits };
+    void host.stopped?.then(() => {
+      this.#isStopped = true;
+    });
   }
 
   status(options?: { readonly digest?: boolean }): MemberStatus {
@@ -140,7 +144,7 @@ export class MemberGateway implements Gateway {
     for (;;) {
       const reply = await this.#within(deadline, isRead, send(request));
       if (reply.type !== 'Refused' || !isTransient(reply.code)) return reply;
-      if (!(await deadline.wait(this.#knowsLeader()))) return reply;
+      if (!(await this.#backOff(deadline))) return reply;
     }
   }
 
@@ -157,7 +161,7 @@ export class MemberGateway implements Gateway {
           if (session === null || sequence === 0) {
             const refusal = session === null ? (found as Refused) : this.#refused('OVERLOADED');
             if (!isTransient(refusal.code)) return refusal;
-            if (!(await deadline.wait(this.#knowsLeader()))) return refusal;
+            if (!(await this.#backOff(deadline))) return refusal;
             continue;
           }
         }
@@ -173,7 +177,7 @@ export class MemberGateway implements Gateway {
           sequence = 0;
           continue;
         } else if (!isTransient(reply.code)) return unknownReply ?? reply;
-        if (!(await deadline.wait(this.#knowsLeader()))) return unknownReply ?? reply;
+        if (!(await this.#backOff(deadline))) return unknownReply ?? reply;
       }
     } finally {
       if (sequence > 0) session!.complete(sequence);
@@ -251,6 +255,11 @@ export class MemberGateway implements Gateway {
     } finally {
       clearTimeout(timer);
     }
+  }
+
+  /** Returns false if no attempt follows. Retries at a stopped member would keep its process up. */
+  async #backOff(deadline: Deadline): Promise<boolean> {
+    return !this.#isStopped && (await deadline.wait(this.#knowsLeader()));
   }
 
   #knowsLeader(): boolean {

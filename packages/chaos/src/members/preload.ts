@@ -65,8 +65,7 @@ async function accompany(store: Node): Promise<void> {
     }),
     transfer: ([name, target]: [ClusterName, number]) =>
       nodes[name].request({ type: 'TransferLeadership', target }),
-    // An open call keeps the process alive, which would delay its restart.
-    add: (id: string) => isStopping || node.commands.add(id, { timeout: 500 }),
+    add: (id: string) => node.commands.add(id),
     date: () =>
       Math.max(
         Date.now(),
