@@ -23,6 +23,7 @@ export {
   UserMistake,
 } from './engine/stop-reason.ts';
 export type { Phase, System, Wait } from './engine/system.ts';
+export { askRule } from './engine/user-rule.ts';
 export type { Wire } from './engine/wire.ts';
 export { DRAWN_FAULTS, faultsFor } from './faults/index.ts';
 export type {
@@ -116,6 +117,5 @@ export { asTable, shown } from './values/show.ts';
 export { BrokenRule, MachineFailure, type MachineFinding } from './violations/machine.ts';
 export type { MachineCheckId } from './violations/machine-checks.ts';
 export { join, msg, ref } from './violations/text.ts';
-export { askRule } from './violations/user-rule.ts';
 export { violated } from './violations/violation.ts';
 export { fitsLog, WorkloadDraw } from './workloads/user-workload.ts';

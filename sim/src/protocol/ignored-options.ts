@@ -3,7 +3,7 @@
  */
 
 import { classesOf, KNOB_CLASSES, NAMED_FAULTS } from '../faults/index.ts';
-import { nearest } from '../scenario/nearest.ts';
+import { nearest } from '../values/nearest.ts';
 import type { Protocol, ProtocolOperation } from './protocol.ts';
 
 /** The warning for each ignored option, by the option's name. */

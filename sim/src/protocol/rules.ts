@@ -5,8 +5,8 @@
  */
 
 import { UserMistake } from '../engine/stop-reason.ts';
+import { askRule } from '../engine/user-rule.ts';
 import { runUserCode } from '../machine/system.ts';
-import { askRule } from '../violations/user-rule.ts';
 import { Violation } from '../violations/violation.ts';
 import type { SimProtocolMember } from './member.ts';
 import type {

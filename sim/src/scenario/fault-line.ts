@@ -10,7 +10,7 @@ import { faultNamed, NAMED_FAULTS } from '../faults/index.ts';
 import { MEMBER_NAME } from '../faults/target.ts';
 import type { Trigger } from '../plan/plan.ts';
 import { duration } from '../time/units.ts';
-import { nearest } from './nearest.ts';
+import { nearest } from '../values/nearest.ts';
 import { keysOf } from './schema-walk.ts';
 
 export interface FaultLine {

@@ -6,9 +6,9 @@
 import { PEER_TYPES } from '../engine/link.ts';
 import { faultNamed } from '../faults/index.ts';
 import { MEMBER_NAME, TRIGGER_WORDS } from '../faults/target.ts';
+import { nearest } from '../values/nearest.ts';
 import { DEFAULTS } from './defaults.ts';
 import type { FaultLine } from './fault-line.ts';
-import { nearest } from './nearest.ts';
 import type { Problem } from './problems.ts';
 import type { Scenario } from './schema.ts';
 import { fieldOf, metaOf, unwrap } from './schema-walk.ts';

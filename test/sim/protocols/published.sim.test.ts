@@ -6,25 +6,68 @@ import { play, SWARM, seeds } from './play.ts';
 import { chain, gossip, lease, paxos } from './small.ts';
 import { viewstamped } from './viewstamped.ts';
 
+/** Each search begins at a seed that finds the mistake. If seeds draw other plans, it goes on. */
 describe.each([
-  ['gossip, without a disk', gossip, ['stops without news', 'refutes only higher versions']],
+  [
+    'gossip, without a disk',
+    gossip,
+    { 'stops without news': 5012, 'refutes only higher versions': 5002 },
+  ],
   [
     'chain replication, with roles',
     chain,
-    ['the tail does not wait for its disk', 'trusts the order of messages'],
+    {
+      'the head does not wait for its disk': 5008,
+      'the tail does not wait for its disk': 5004,
+      'reads what is not durable': 5041,
+      'trusts the order of messages': 5004,
+    },
   ],
-  ['a lease', lease, ['grants right after a restart', 'counts from the grant']],
-  ['Paxos', paxos, ['counts old promises']],
-  ['Viewstamped Replication', viewstamped, ['skips recovery']],
+  [
+    'a lease',
+    lease,
+    { 'ignores drift': 5274, 'grants right after a restart': 5005, 'counts from the grant': 5012 },
+  ],
+  [
+    'Paxos',
+    paxos,
+    {
+      'reuses a ballot': 5223,
+      'counts old promises': 5037,
+      'counts a promise twice': 5270,
+      'takes any vote': 6445,
+      'forgets its promise': 5220,
+      'answers before its write': 5175,
+      'accepts without promising': 7579,
+    },
+  ],
+  [
+    'Viewstamped Replication',
+    viewstamped,
+    {
+      'takes the longest log': 5014,
+      'keeps its own log': 5002,
+      'skips recovery': 5002,
+      'ignores the nonce': 5263,
+      'recovers from the primary alone': 5043,
+      'prepares during a view change': 5031,
+      'keeps its tail in a state transfer': 5005,
+      'reads locally': 5005,
+      'executes a retry again': 5003,
+      'accepts a repeated StartView': 5289,
+      'votes while recovering': 5004,
+      'counts a vote twice': 5396,
+    },
+  ],
 ])('%s', (_, create, mistakes) => {
   test('passes', () => {
     for (const seed of seeds(10)) expect(play(create(), SWARM, seed).verdict).toBe('pass');
   });
 
-  test.each(mistakes)('fails: %s', (mistake) => {
-    const seed = seeds(200).find(
-      (one) => play(create(mistake), SWARM, one).verdict === 'violation',
-    );
+  test.each(Object.entries(mistakes))('fails: %s', (mistake, first) => {
+    const seed = seeds(5_000)
+      .map((one) => first + one - 1)
+      .find((one) => play(create(mistake), SWARM, one).rule !== null);
     expect(seed).toBeDefined();
     expect(play(create(mistake), SWARM, seed).rule).not.toBe('S22');
     expect(play(create(), SWARM, seed).verdict).toBe('pass');

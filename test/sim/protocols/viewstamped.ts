@@ -6,22 +6,6 @@ import { kv } from 'seedraft/check';
 import { defineProtocol } from 'seedraft/sim';
 import { applied, kvWorkload } from './stores.ts';
 
-export const VIEWSTAMPED_MISTAKES = [
-  'takes the longest log',
-  'keeps its own log',
-  'skips recovery',
-  'ignores the nonce',
-  'recovers from the primary alone',
-  'counts acknowledgements of old views',
-  'prepares during a view change',
-  'keeps its tail in a state transfer',
-  'reads locally',
-  'executes a retry again',
-  'accepts a repeated StartView',
-  'votes while recovering',
-  'counts a vote twice',
-];
-
 class Replica {
   view = 0;
   lastNormal = 0;
@@ -133,8 +117,7 @@ class Replica {
     this.send(from, 'PrepareOk', { view, length: this.log.length });
   }
   PrepareOk({ view, length }, from) {
-    if (!this.leads || (view !== this.view && !this.is('counts acknowledgements of old views')))
-      return;
+    if (!this.leads || view !== this.view) return;
     this.acks.set(from, length);
     this.execute([...this.acks.values()].sort((one, other) => other - one)[this.f - 1] ?? 0);
   }

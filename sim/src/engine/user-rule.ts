@@ -1,7 +1,7 @@
 /** What a user's rule may return or throw, for programs and protocols alike. */
 
-import { UserMistake } from '../engine/stop-reason.ts';
-import { Violation } from './violation.ts';
+import { Violation } from '../violations/violation.ts';
+import { UserMistake } from './stop-reason.ts';
 
 /**
  * Returns the rule's answer, or the message of its failed assertion. A violation is thrown, even if
