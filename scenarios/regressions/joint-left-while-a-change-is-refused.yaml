@@ -1,6 +1,6 @@
-# A transfer keeps the leader in a joint configuration, and times out. In its next step the leader
-# refuses a membership change, and leaves the joint configuration. S23 must not mistake that entry
-# for the refused change.
+# A transfer keeps the leader in a joint configuration, and times out during a pause. In its next
+# step the leader refuses a membership change, and leaves the joint configuration. S23 must not
+# mistake that entry for the refused change.
 name: joint left while a change is refused
 story: An entry that follows a refusal is not the change that was requested.
 seeds: [1, 2, 3]
@@ -14,4 +14,5 @@ faults:
   - { at: 995ms, crash: n2 }
   - { at: 1s, joint-change: { remove: [n5] } }
   - { at: 1005ms, transfer: n2 }
-  - { at: 1310ms, remove: n4 }
+  - { at: 1290ms, pause: n1, for: 30ms }
+  - { at: 1290ms, remove: n4 }

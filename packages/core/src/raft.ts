@@ -429,7 +429,11 @@ function settleLeader(raft: RaftState): void {
   if (raft.transfer !== null && raft.transfer.term !== raft.currentTerm) transfer.endTransfer(raft);
   membership.leaveCommittedJoint(raft);
   if (raft.config.autoPromote) membership.promoteCaughtUpLearner(raft);
-  if (raft.transfer !== null) transfer.advanceTransfer(raft);
+  if (raft.transfer !== null) {
+    transfer.advanceTransfer(raft);
+    // A transfer that has just failed no longer holds back the end of a joint change.
+    if (raft.transfer === null) membership.leaveCommittedJoint(raft);
+  }
   replication.flushAppends(raft);
   if (committed) membership.stepDownIfRemoved(raft);
 }

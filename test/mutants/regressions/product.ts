@@ -71,6 +71,11 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'if (value === null) this.#cache.delete(name);',
     replace: '',
   },
+  'joint-left-after-a-failed-transfer': {
+    file: 'packages/core/src/raft.ts',
+    find: 'if (raft.transfer === null) membership.leaveCommittedJoint(raft);',
+    replace: '',
+  },
   'leader-heard-after-a-restart': {
     file: 'packages/core/src/role.ts',
     find: 'waitForElection(raft, timeoutForLeader(raft));',
