@@ -30,6 +30,7 @@ const ALLOWED = {
     'machine',
     'support',
   ],
+  protocol: ['codec', 'wire', 'store', 'node', 'client', 'sim', 'support', 'server'],
   testbed: [
     'codec',
     'replica',
@@ -75,6 +76,7 @@ const ALLOWED = {
     'support',
     'server',
     'testbed',
+    'protocol',
     'chaos',
   ],
 };

@@ -76,8 +76,9 @@ export type { DrivenMember } from './properties/driver/driven-member.ts';
 export { seconds } from './properties/rule.ts';
 export { TABLE_RULES } from './properties/table-rules.ts';
 export { checkAgainstModel } from './protocol/checked-history.ts';
+export { checkedEffects, memberFailure } from './protocol/contract.ts';
 export type { Invocation } from './protocol/early-observer.ts';
-export { rosterOf, sizesOf } from './protocol/roster.ts';
+export { type Roster, roleOf, rosterOf, sizesOf } from './protocol/roster.ts';
 export { userPatch } from './recording/format/user-state.ts';
 export { EventNotes } from './recording/recorder/event-notes.ts';
 export { messageLine, recordEvents } from './recording/recorder/events.ts';
@@ -111,11 +112,11 @@ export {
   type Path,
   stepOf,
 } from './values/compare.ts';
-export { encodedOr, isRecord, sorted } from './values/copy.ts';
 export { hasSameBytes } from './values/equality.ts';
+export { encodedOr, frozen, isRecord, sorted } from './values/copy.ts';
 export { asTable, shown } from './values/show.ts';
 export { BrokenRule, MachineFailure, type MachineFinding } from './violations/machine.ts';
 export type { MachineCheckId } from './violations/machine-checks.ts';
 export { join, msg, ref } from './violations/text.ts';
 export { violated } from './violations/violation.ts';
-export { fitsLog, WorkloadDraw } from './workloads/user-workload.ts';
+export { fitsLog, StreamDraw, WorkloadDraw } from './workloads/user-workload.ts';

@@ -56,7 +56,17 @@ export {
   connectionLimit as places,
 } from './net/connection-limit.ts';
 /** @internal */
-export { listeningFailed, turnAway } from './net/frame-socket.ts';
+export { describeFailure } from './net/dial-failure.ts';
+/** @internal */
+export {
+  dial,
+  FrameSocket,
+  type Listener,
+  listen,
+  listeningFailed,
+  type SocketContext,
+  turnAway,
+} from './net/frame-socket.ts';
 /** @internal */
 export { type NameRetry, retryUnresolved } from './net/name-retry.ts';
 /** @internal */
@@ -73,14 +83,22 @@ export {
   TlsAcceptor as TlsDoor,
 } from './net/tls-acceptor.ts';
 /** @internal */
+export { Prover } from './peers/peer-handshake.ts';
+/** @internal */
+export { HostClock } from './runtime/clock.ts';
+/** @internal */
 export { REPORT_FILE } from './runtime/fatal-error.ts';
 /** @internal */
 export type { HistogramSnapshot } from './runtime/histogram.ts';
+/** @internal */
+export { Turn } from './runtime/turn.ts';
 /** @internal */
 export { describeCode, describeError } from './runtime/user-code.ts';
 /** @internal */
 export { Tokens } from './settings/client-roles.ts';
 /** @internal */
 export { stateLimits } from './settings/memory-limits.ts';
+/** @internal */
+export { validateSecret } from './settings/options.ts';
 /** @internal */
 export { describeMachine, mayContinue, tablesMismatch } from './storage/machine-match.ts';

@@ -47,6 +47,14 @@ export {
   table,
 } from '#machine';
 export {
+  type ConnectProtocolOptions,
+  connectProtocol,
+  type ProtocolConnection,
+  type ProtocolNode,
+  type ServeProtocolOptions,
+  serveProtocol,
+} from '#protocol';
+export {
   type RaftifyConfig,
   type RaftifyOptions,
   raftifyConfig,

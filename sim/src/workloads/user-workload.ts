@@ -242,17 +242,12 @@ function assertOperation(operation: UserOperation): void {
   encodedOr(`the workload's ${f}`, command ?? query, (problem) => new UserMistake(problem));
 }
 
-/** Random draws with the interface for users. */
-export class WorkloadDraw implements UserDraw {
-  id = 0;
-  readonly client: number;
+/** The random values that users' code may ask for. */
+export class StreamDraw {
   readonly #stream: Stream;
-  readonly #plan: WorkloadPlan;
 
-  constructor(stream: Stream, client: number, plan: WorkloadPlan) {
+  constructor(stream: Stream) {
     this.#stream = stream;
-    this.client = client;
-    this.#plan = plan;
   }
 
   integer(lowest: number, highest: number): number {
@@ -276,6 +271,21 @@ export class WorkloadDraw implements UserDraw {
     const drawn = pick(all, this.#stream);
     if (drawn === null) throw new RangeError('weighted: every weight is 0');
     return drawn;
+  }
+}
+
+/** Adds what only a workload needs. */
+export class WorkloadDraw extends StreamDraw implements UserDraw {
+  id = 0;
+  readonly client: number;
+  readonly #stream: Stream;
+  readonly #plan: WorkloadPlan;
+
+  constructor(stream: Stream, client: number, plan: WorkloadPlan) {
+    super(stream);
+    this.#stream = stream;
+    this.client = client;
+    this.#plan = plan;
   }
 
   key(): string {

@@ -222,6 +222,12 @@ export interface Settings {
 const MIN_SECRET_LENGTH = 16;
 const ENTRY_ID = /^[1-9]\d*:[0-9a-f]{8}$/;
 
+/** Returns why the secret cannot be used, or null. */
+export function validateSecret(secret: string): string | null {
+  if (secret.length >= MIN_SECRET_LENGTH) return null;
+  return `The cluster secret must have at least ${MIN_SECRET_LENGTH} characters: a short one can be guessed from one connection.`;
+}
+
 /** Applies the defaults. Returns the settings, or one message for each invalid option. */
 export function resolveOptions(options: NodeOptions): Settings | readonly string[] {
   const raft = { ...defaultConfig, ...options.raft };
@@ -288,11 +294,8 @@ function validate(options: NodeOptions, credentials: Credentials, limits: NodeLi
     }
   }
 
-  if (peers.kind === 'secret' && peers.secret.length < MIN_SECRET_LENGTH) {
-    errors.push(
-      `The cluster secret must have at least ${MIN_SECRET_LENGTH} characters: a short one can be guessed from one connection.`,
-    );
-  }
+  const weakness = peers.kind === 'secret' ? validateSecret(peers.secret) : null;
+  if (weakness !== null) errors.push(weakness);
   if (options.peerListen === null && options.advertise?.peer === undefined) {
     errors.push(
       'Without a port for members (peerListen is null), advertise.peer must name the address that they dial.',

@@ -48,6 +48,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<(program: CliCommand) => v
   corpus: async () => (await import('./commands/corpus.ts')).addCorpus,
   chaos: async () => (await import('./commands/chaos.ts')).addChaos,
   serve,
+  protocol: async () => (await import('./commands/protocol.ts')).addProtocol,
   compat: async () => (await import('./commands/compat.ts')).addCompat,
   lock: async () => (await import('./commands/lock.ts')).addLock,
   elect: async () => (await import('./commands/lock.ts')).addElect,
@@ -90,6 +91,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   'Run a cluster:': {
     serve: 'run one member of a cluster',
+    protocol: 'run or call a member of your own protocol',
     compat: "run a member with another system's command line",
     lock: 'run a command while holding a lock',
     elect: 'elect one of several machines, or show which one is elected',

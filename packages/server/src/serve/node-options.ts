@@ -185,7 +185,9 @@ function checkTls(settings: ServeSettings, side: 'peer' | 'client', tls: TlsMate
   throw new UsageError(`${settings[name]} (--${name}) ${error.sentence}.`);
 }
 
-function peerSecurity(settings: ServeSettings): PeerSecurity {
+export function peerSecurity(
+  settings: Pick<ServeSettings, 'peer-cert' | 'peer-key' | 'peer-ca' | 'secret-file'>,
+): PeerSecurity {
   const [cert, key, ca] = [settings['peer-cert'], settings['peer-key'], settings['peer-ca']];
   const tls = [cert, key, ca].filter((file) => file !== '').length;
   if (tls > 0 && settings['secret-file'] !== '') {

@@ -35,6 +35,8 @@ export {
   openDirectory,
 } from './open.ts';
 /** @internal */
+export { type OpenRecords, openRecords, type RecordChange } from './record-store.ts';
+/** @internal */
 export { refusalOf } from './refusal.ts';
 /** @internal */
 export { freeBytesOf, RESERVE_BYTES } from './volume.ts';

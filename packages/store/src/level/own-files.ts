@@ -2,12 +2,15 @@
  * Classifies the files in a data directory: the member's, the file system's, and others. Only the
  * member's are counted and checked.
  */
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { LOCK_DIRECTORY } from './exclusive.ts';
 import { bytesBelow } from './files.ts';
 import { isVacant } from './generation.ts';
 import { type Refused, refused } from './refusal.ts';
+
+/** The folder in which the member of a user's protocol keeps its records. */
+export const RECORDS_DIRECTORY = 'records';
 
 const OWN_FILES =
   /^(store-\d{6,}(\.new|\.kept|\.old)?|rows-\d{6,}(\.old)?|last-stop(-before)?\.json|last-commit\.json(\.new)?|replay-hashes(\.new)?|running-handler|promised-\d+|machine-[\w.-]+\.mark)$/;
@@ -31,6 +34,7 @@ export function isFree(directory: string): boolean {
     (name) =>
       VOLUME_FILES.test(name) ||
       name === LOCK_DIRECTORY ||
+      name === `${RECORDS_DIRECTORY}.new` ||
       (OWN_FILES.test(name) && unfinished.test(name)),
   );
 }
@@ -41,6 +45,11 @@ export function isFree(directory: string): boolean {
  */
 export function refusalOfAbandoned(directory: string): Refused | null {
   if (!isVacant(directory)) return null;
+  if (existsSync(path.join(directory, RECORDS_DIRECTORY, 'TAIL')))
+    return refused(
+      'IDENTITY_MISMATCH',
+      `${directory} belongs to \`seedraft protocol serve\`: give this member its own directory`,
+    );
   const traces = readdirSync(directory).filter(isOwn);
   if (traces.length === 0) return null;
   const paths = traces.map((name) => path.join(directory, name)).join(' ');

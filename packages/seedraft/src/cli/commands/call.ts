@@ -1,13 +1,11 @@
 /** `seedraft call`: calls an operation of a user's state machine with JSON. */
 import { Option } from 'commander';
-import { parseJson } from 'seedraft/api';
 import type { Client } from 'seedraft/client';
 import type { MachineInfo, ReadMode } from 'seedraft/replica';
 import {
   culpritIn,
   encodeCheck,
   encodeRequest,
-  fromJson,
   needsTables,
   RejectedError,
   resultOf,
@@ -20,11 +18,11 @@ import { machineLabel } from '#server/cluster-view';
 import { sanitize, sanitizeJson, sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { didYouMean } from '#support/nearest-names';
-import { readText } from '#support/read-text';
 import { commandLine, shellWord } from '#support/shell';
 import type { CliCommand } from '../command.ts';
 import { remark } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
+import { parseInput } from '../shared/json-input.ts';
 
 interface CallFlags extends ConnectFlags {
   readonly consistency: ReadMode;
@@ -68,23 +66,6 @@ export function addCall(program: CliCommand): void {
           : callDefinition(client, machine, name, input, flags, timeout);
       });
     });
-}
-
-function parseInput(text: string): unknown {
-  const json = text === '-' ? readText(text, { name: 'standard input' }) : text;
-  const parsed = parseJson(json);
-  if (!parsed.ok) {
-    const remedy = json.trimStart().startsWith('{')
-      ? ` Keys and text need double quotes: '{"key": "text"}'.`
-      : ` Text needs its own quotes: '"text"'.`;
-    const hint = parsed.code === 'NOT_JSON' ? remedy : '';
-    throw new UsageError(parsed.message + hint);
-  }
-  try {
-    return fromJson(parsed.value, 'input');
-  } catch (error) {
-    throw new UsageError((error as Error).message);
-  }
 }
 
 const notDefined = (): string =>

@@ -1,0 +1,182 @@
+/**
+ * The client of a protocol. It keeps the promises of the simulator's clients: each has one open
+ * operation, its operation numbers rise, and only an operation that allows it is ever repeated
+ * after it may have arrived. Calls that overlap therefore act as separate clients.
+ */
+import { randomInt } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { SeedraftError, type SeedraftErrorCode } from 'seedraft/client';
+import { decodeOrThrow, tryEncode } from 'seedraft/codec';
+import type { ProtocolOperation } from 'seedraft/sim';
+import { sanitizeLine } from '#support/escape';
+import { Channel, type Question } from './channel.ts';
+import { endpointOf } from './connection.ts';
+import { CLIENT_IDS, ID_STEP } from './ids.ts';
+import type { ProtocolConnection } from './index.ts';
+import { type ConnectProtocolOptions, checkTypes, clientSettings } from './options.ts';
+import { MAX_VALUE_BYTES, type Packet, tooLarge } from './packets.ts';
+
+/**
+ * The timeout of the first attempt. It doubles after each timeout, for operations that are slow.
+ */
+const ATTEMPT_MS = 500;
+const OPERATION_TYPES = {
+  f: 'string',
+  input: 'any',
+  to: 'string',
+  readOnly: 'boolean',
+  retry: 'boolean',
+};
+
+/** One client, as members see it. */
+interface Session {
+  name: string;
+  nextOperation: number;
+  /** How many of its reserved numbers are unused. */
+  left: number;
+}
+
+export class Client implements ProtocolConnection {
+  readonly #channels = new Map<string, Channel>();
+  readonly #names: readonly string[];
+  readonly #timeout: number;
+  readonly #idle: Session[] = [];
+  /** The member to ask next. */
+  #target: string;
+  #isClosed = false;
+
+  constructor(options: ConnectProtocolOptions) {
+    const { addresses, security, timeout } = clientSettings(options);
+    const endpoint = endpointOf(security, { from: '', cluster: '', incarnation: '' }, () => null);
+    for (const [name, address] of addresses)
+      this.#channels.set(name, new Channel(endpoint, { name, address }));
+    this.#names = [...addresses.keys()];
+    this.#target = this.#names[randomInt(addresses.size)]!;
+    this.#timeout = timeout;
+  }
+
+  async call(asked: ProtocolOperation): Promise<unknown> {
+    const input = this.#checkedInput(asked);
+    const deadline = performance.now() + this.#timeout;
+    const session = this.#idle.pop() ?? { name: '', nextOperation: 0, left: 0 };
+    try {
+      if (session.left === 0) {
+        const reserve = { type: 'reserve', after: session.nextOperation } as const;
+        const { first } = await this.#ask(
+          reserve,
+          'reserved',
+          { ...asked, readOnly: true },
+          deadline,
+        );
+        session.name ||= `c${first}`;
+        session.nextOperation = first;
+        session.left = CLIENT_IDS;
+      }
+      const operation = session.nextOperation;
+      session.nextOperation += ID_STEP;
+      session.left -= 1;
+      const request = {
+        type: 'request',
+        operation,
+        client: session.name,
+        f: asked.f,
+        input,
+      } as const;
+      return decodeOrThrow((await this.#ask(request, 'output', asked, deadline)).output);
+    } finally {
+      this.#idle.push(session);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const channel of this.#channels.values()) channel.close();
+  }
+
+  #checkedInput(asked: ProtocolOperation): Uint8Array {
+    checkTypes(asked, OPERATION_TYPES);
+    const { f, to, input } = asked;
+    if (f === undefined) throw new TypeError("An operation needs its name: { f: 'write', input }.");
+    if (to !== undefined && !this.#channels.has(to))
+      throw new TypeError(`${to} is not a member: use one of ${this.#names.join(', ')}.`);
+    const encoded = tryEncode(input ?? null);
+    if (!encoded.ok) throw new TypeError(`The input of ${f} cannot be encoded: ${encoded.reason}.`);
+    if (encoded.bytes.length <= MAX_VALUE_BYTES) return encoded.bytes;
+    throw new TypeError(`${tooLarge(`The input of ${f}`, encoded.bytes)}.`);
+  }
+
+  /** Asks one member after another until the answer of the `wanted` type arrives. */
+  async #ask<Type extends 'reserved' | 'output'>(
+    question: Question,
+    wanted: Type,
+    { to, readOnly, retry }: ProtocolOperation,
+    deadline: number,
+  ): Promise<Packet<Type>> {
+    const mayRepeat = readOnly === true || retry === true;
+    const attempts = new Attempts(readOnly === true);
+    let target = to ?? this.#target;
+    for (let timeout = ATTEMPT_MS; ; await sleep(randomInt(5, 50))) {
+      if (this.#isClosed) throw attempts.error('CLOSED', 'the client was closed');
+      if (performance.now() >= deadline)
+        throw attempts.error('TIMEOUT', `no output within ${this.#timeout} ms`);
+
+      const until = Math.min(deadline, performance.now() + timeout);
+      const answer = await this.#channels
+        .get(target)!
+        .ask(question, until, mayRepeat ? until : deadline);
+      this.#target = target;
+      if (answer.type === wanted) return answer as Packet<Type>;
+
+      attempts.add(target, answer);
+      const hint = answer.type === 'refused' && this.#channels.has(answer.ask) ? answer.ask : null;
+      target = hint ?? this.#names[(this.#names.indexOf(target) + 1) % this.#names.length]!;
+      this.#target = target;
+      if (answer.type === 'refused') continue;
+      if (answer.type !== 'unanswered') throw attempts.error('MACHINE_ERROR', 'the request failed');
+      if (answer.wasSent && !mayRepeat)
+        throw attempts.error(
+          'UNKNOWN_OUTCOME',
+          'the operation has neither retry nor readOnly, so it is not repeated',
+        );
+      if (attempts.isShutOut(this.#names.length))
+        throw attempts.error('UNAUTHORIZED', 'no member accepts this client');
+      // Timers may fire a little early.
+      if (performance.now() + 2 >= until) timeout *= 2;
+    }
+  }
+}
+
+type Result = Awaited<ReturnType<Channel['ask']>>;
+
+/** The attempts of one call that brought no output. */
+class Attempts {
+  readonly #isReadOnly: boolean;
+  readonly #lastByMember = new Map<string, Result>();
+  #mayHaveArrived = false;
+
+  constructor(isReadOnly: boolean) {
+    this.#isReadOnly = isReadOnly;
+  }
+
+  add(member: string, result: Result): void {
+    this.#lastByMember.set(member, result);
+    this.#mayHaveArrived ||=
+      result.type === 'unanswered' ? result.wasSent : result.type !== 'refused';
+  }
+
+  /** Whether all members have refused the connection. */
+  isShutOut(members: number): boolean {
+    const results = [...this.#lastByMember.values()];
+    return results.filter((one) => one.type === 'unanswered' && one.isRefusal).length === members;
+  }
+
+  error(code: SeedraftErrorCode, summary: string): SeedraftError {
+    const reasons = [...this.#lastByMember].map(
+      ([member, result]) =>
+        `${member}: ${'reason' in result ? sanitizeLine(result.reason) : 'a wrong answer'}`,
+    );
+    const details = reasons.length === 0 ? '' : ` (${reasons.sort().join('; ')})`;
+    const outcome = this.#mayHaveArrived && !this.#isReadOnly ? 'unknown' : 'not applied';
+    return new SeedraftError(code, `${code}: ${summary}${details}`, outcome);
+  }
+}

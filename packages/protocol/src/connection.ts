@@ -1,0 +1,232 @@
+/**
+ * An authenticated connection that carries packets. Members and clients both use it, at both ends.
+ * It closes when the other end falls silent, since TCP would wait for many minutes.
+ */
+import { randomBytes, timingSafeEqual } from 'node:crypto';
+import type { Socket } from 'node:net';
+import {
+  type Address,
+  describeFailure,
+  dial,
+  FrameSocket,
+  HostClock,
+  type PeerSecurity,
+  Prover,
+  type SocketContext,
+  type TlsMaterial,
+  Turn,
+} from 'seedraft/node';
+import {
+  encodeProof,
+  encodeRefusal,
+  FRAME_KIND,
+  type Frame,
+  HEADER_BYTES,
+  MAX_PAYLOAD_BYTES,
+  NONCE_BYTES,
+  type PeerRefusal,
+  readProofFrame,
+  readRefusalFrame,
+} from 'seedraft/wire';
+import { sanitizeLine } from '#support/escape';
+import { encodePacket, type Packet, readPacket, VERSION } from './packets.ts';
+
+const PING_MS = 1000;
+/** Silence is counted in pings and not in time, so that a pause of this process closes nothing. */
+const SILENT_PINGS = 5;
+/** Packets beyond this backlog are dropped, as a network would drop them. */
+export const MAX_BACKLOG = 2 * MAX_PAYLOAD_BYTES;
+const PING = encodePacket({ type: 'ping' });
+const WRONG_SECRET = 'the secrets differ: give all members and clients the same';
+
+export type Hello = Packet<'hello'>;
+
+/** What all connections of one member or client share. */
+export interface Endpoint extends SocketContext {
+  readonly identity: Pick<Hello, 'from' | 'cluster' | 'incarnation'>;
+  readonly prover: Prover;
+  readonly tls: TlsMaterial | null;
+  /** Decides on the other end, once that is authenticated. */
+  admit(hello: Hello): PeerRefusal | null;
+}
+
+export function endpointOf(
+  security: PeerSecurity,
+  identity: Endpoint['identity'],
+  admit: Endpoint['admit'],
+): Endpoint {
+  const nothing = (): void => {};
+  return {
+    identity,
+    admit,
+    prover: new Prover(security, 'seedraft protocol'),
+    tls: security.kind === 'tls' ? security : null,
+    turn: new Turn(nothing, nothing),
+    clock: new HostClock(nothing),
+    metrics: { bytesReceived: 0, bytesSent: 0, framesReceived: 0, framesSent: 0, writes: 0 },
+  };
+}
+
+export interface Closing {
+  readonly reason: string;
+  /** Whether one end refused the other, which a retry will not change. */
+  readonly isRefusal: boolean;
+}
+
+export interface ConnectionOwner {
+  onOpen?(): void;
+  /** `from` is the name of a member, or empty for a client. */
+  onPacket(packet: Packet, from: string): void;
+  onClosed(closing: Closing): void;
+}
+
+export interface Target {
+  readonly name: string;
+  readonly address: Address;
+}
+
+export class Connection {
+  readonly #endpoint: Endpoint;
+  readonly #owner: ConnectionOwner;
+  readonly #socket: FrameSocket;
+  /** The member that was dialled, or null if the connection was accepted. */
+  readonly #target: Target | null;
+  readonly #hello: Uint8Array;
+  readonly #pings: NodeJS.Timeout;
+  #other: { readonly hello: Hello; readonly payload: Uint8Array } | null = null;
+  #state: 'handshake' | 'open' | 'closed' = 'handshake';
+
+  constructor(endpoint: Endpoint, to: Target | Socket, owner: ConnectionOwner) {
+    this.#endpoint = endpoint;
+    this.#owner = owner;
+    this.#target = 'name' in to ? to : null;
+    const greet = (): void => this.#socket.send(this.#hello);
+    const socket = 'name' in to ? dial(to.address, endpoint.tls, greet) : to;
+    this.#socket = new FrameSocket(
+      socket,
+      {
+        onFrame: (frame) => this.#read(frame),
+        onFrameError: ({ reason }) => this.refuseFrame(reason),
+        onDrained: () => {},
+        onClosed: (code) => this.#onLost(code),
+      },
+      endpoint,
+    );
+    this.#hello = encodePacket({
+      type: 'hello',
+      version: VERSION,
+      ...endpoint.identity,
+      authentication: endpoint.prover.authentication,
+      nonce: randomBytes(NONCE_BYTES),
+    });
+
+    let silent = 0;
+    socket.on('data', () => {
+      if (this.isOpen) silent = 0;
+    });
+    this.#pings = setInterval(() => {
+      silent += 1;
+      if (silent > SILENT_PINGS) this.#onLost('ETIMEDOUT');
+      else this.send(PING);
+    }, PING_MS);
+  }
+
+  get isOpen(): boolean {
+    return this.#state === 'open';
+  }
+
+  send(frame: Uint8Array): void {
+    if (this.isOpen && this.#socket.backlog < MAX_BACKLOG) this.#socket.send(frame);
+  }
+
+  /** Sends what is waiting, and closes. */
+  close(): void {
+    this.#socket.close();
+    this.#end('the connection was closed', false);
+  }
+
+  refuseFrame(reason: string): void {
+    this.#refuse({ code: 'VERSION', sentence: `a frame is invalid: ${reason}` });
+  }
+
+  #refuse(refusal: PeerRefusal): void {
+    this.#socket.close(encodeRefusal(refusal));
+    this.#end(refusal.sentence, true);
+  }
+
+  #onLost(code: string): void {
+    this.#socket.destroy();
+    const isOrdinary = code === '' || (this.isOpen && code !== 'ETIMEDOUT');
+    const cause = describeFailure(code, this.#target?.address.host ?? '');
+    this.#end(isOrdinary ? 'the connection was closed' : cause, /CERT|SSL|SIGNATURE/.test(code));
+  }
+
+  #end(reason: string, isRefusal: boolean): void {
+    if (this.#state === 'closed') return;
+    this.#state = 'closed';
+    clearInterval(this.#pings);
+    this.#owner.onClosed({ reason: sanitizeLine(reason.slice(0, 500)), isRefusal });
+  }
+
+  #read(frame: Frame): void {
+    if (frame.kind === FRAME_KIND.refusal) {
+      const read = readRefusalFrame(frame);
+      this.#socket.destroy();
+      this.#end(read.ok ? read.message.sentence : read.reason, true);
+    } else if (this.#other !== null && !this.isOpen) this.#readProof(frame);
+    else {
+      const read = readPacket(frame);
+      if (!read.ok) this.refuseFrame(read.reason);
+      else if (this.#other === null) this.#readHello(read.message, frame.payload);
+      else if (read.message.type !== 'ping')
+        this.#owner.onPacket(read.message, this.#other.hello.from);
+    }
+  }
+
+  #readHello(hello: Packet, payload: Uint8Array): void {
+    const { authentication, isSecret } = this.#endpoint.prover;
+    if (hello.type !== 'hello') this.refuseFrame('the first must be a hello');
+    else if (hello.version !== VERSION) {
+      const sentence = `one end speaks version ${hello.version}, the other ${VERSION}: upgrade the older seedraft`;
+      this.#refuse({ code: 'VERSION', sentence });
+    } else if (hello.authentication !== authentication) {
+      const sentence = 'only one end has a secret: give all members and clients the same';
+      this.#refuse({ code: 'UNAUTHENTICATED', sentence });
+    } else {
+      this.#other = { hello, payload };
+      if (!isSecret) this.#open(this.#hello);
+      else this.#socket.send(this.#target ? encodeProof(this.#proofOf('dialler')) : this.#hello);
+    }
+  }
+
+  #readProof(frame: Frame): void {
+    const read = readProofFrame(frame);
+    const expected = this.#proofOf(this.#target ? 'acceptor' : 'dialler');
+    if (read.ok && timingSafeEqual(read.message, expected))
+      this.#open(encodeProof(this.#proofOf('acceptor')));
+    else this.#refuse({ code: 'UNAUTHENTICATED', sentence: WRONG_SECRET });
+  }
+
+  #proofOf(side: 'dialler' | 'acceptor'): Uint8Array {
+    const { prover } = this.#endpoint;
+    const [own, other] = [this.#hello.subarray(HEADER_BYTES), this.#other!.payload];
+    return this.#target ? prover.prove(side, own, other) : prover.prove(side, other, own);
+  }
+
+  /** `acceptance` is the frame with which the end that accepted finishes the handshake. */
+  #open(acceptance: Uint8Array): void {
+    const { hello } = this.#other!;
+    const wanted = this.#target?.name ?? hello.from;
+    const sentence = `${hello.from} listens at the address given for ${wanted}: correct the list of members`;
+    const refusal: PeerRefusal | null =
+      hello.from === wanted ? this.#endpoint.admit(hello) : { code: 'WRONG_MEMBER', sentence };
+    if (refusal !== null) {
+      this.#refuse(refusal);
+      return;
+    }
+    this.#state = 'open';
+    this.#socket.trust(MAX_PAYLOAD_BYTES);
+    if (this.#target === null) this.#socket.send(acceptance);
+    this.#owner.onOpen?.();
+  }
+}

@@ -1,0 +1,208 @@
+/** Joins a member to its disk, its links, and the connections that it accepts. */
+import type { Socket } from 'node:net';
+import { decode, encode } from 'seedraft/codec';
+import { connectionLimit, type Listener, listen, turnAway } from 'seedraft/node';
+import type { ProtocolMessage } from 'seedraft/sim';
+import { encodeRefusal, type PeerRefusal } from 'seedraft/wire';
+import { LogThrottle } from '#server/serve/log-throttle';
+import { frozen } from '#simulator';
+import { Connection, type Endpoint, endpointOf, type Hello } from './connection.ts';
+import { type Disk, writeFailure } from './disk.ts';
+import { CLIENT_IDS, Ids } from './ids.ts';
+import type { ProtocolNode } from './index.ts';
+import { Link } from './link.ts';
+import { Member } from './member.ts';
+import type { Settings } from './options.ts';
+import { encodePacket, MAX_VALUE_BYTES, type Packet, tooLarge } from './packets.ts';
+import { OpenRequests } from './requests.ts';
+
+const MAX_CONNECTIONS = 4096;
+
+export class Server implements ProtocolNode {
+  readonly #settings: Settings;
+  readonly #disk: Disk;
+  readonly #member: Member;
+  readonly #endpoint: Endpoint;
+  readonly #ids: Ids;
+  readonly #requests = new OpenRequests();
+  readonly #links = new Map<string, Link>();
+  readonly #accepted = new Set<Connection>();
+  readonly #throttle = new LogThrottle();
+  #listener: Listener | null = null;
+  #onStopped: (cause: Error | null) => void = () => {};
+  readonly stopped = new Promise<Error | null>((resolve) => {
+    this.#onStopped = resolve;
+  });
+  isStopping = false;
+
+  constructor(settings: Settings, disk: Disk) {
+    const { roster, name, security } = settings;
+    const { identity, ids, at } = disk.metadata;
+    this.#settings = settings;
+    this.#disk = disk;
+    this.#endpoint = endpointOf(security, identity, (hello) => this.#admit(hello));
+    this.#ids = new Ids(roster.members.indexOf(name), ids, (ids) => disk.write({ ids }));
+    this.#member = new Member(
+      settings,
+      {
+        send: (to, message) => this.#send(to, message),
+        persist: (records, at, onDurable) =>
+          void disk.write({ at }, records).then(onDurable, this.#onWriteFailed),
+        reply: (reply) => this.#requests.reply(reply),
+        fail: (error, request) => {
+          // A client that retried this request would stop one member after another.
+          if (request !== undefined) this.#requests.fail(request, error.message);
+          this.#end(error);
+        },
+      },
+      at,
+    );
+  }
+
+  /** Rejects with the error of the operating system if it cannot listen. */
+  async start(records: ReadonlyMap<string, unknown>): Promise<void> {
+    const { addresses, log } = this.#settings;
+    const material = this.#endpoint.tls;
+    const refuse = (socket: Socket, sentence: string): void => {
+      this.#warn('connection', `refused ${socket.remoteAddress}: ${sentence}`);
+      turnAway(socket, encodeRefusal({ code: 'UNAUTHENTICATED', sentence }));
+    };
+    const tls = material && {
+      material,
+      onPlain: (socket: Socket) =>
+        refuse(socket, 'only one end uses TLS: give all members and clients certificates'),
+      onUntrusted: (socket: Socket, reason: string) =>
+        refuse(
+          socket,
+          `the certificate is not trusted (${reason}): give all members and clients certificates of the same CA`,
+        ),
+    };
+    this.#listener = await listen(this.#settings.listen, tls, MAX_CONNECTIONS, (socket) =>
+      this.#accept(socket),
+    );
+    for (const [name, address] of addresses) {
+      if (name !== this.#settings.name)
+        this.#links.set(name, new Link(this.#endpoint, { name, address }, log));
+    }
+    this.#member.start(records);
+  }
+
+  state(): unknown {
+    return this.#member.state();
+  }
+
+  async stop(): Promise<void> {
+    this.#end(null);
+    await this.stopped;
+  }
+
+  #end(cause: Error | null): void {
+    if (this.isStopping) return;
+    this.isStopping = true;
+    this.#member.stop();
+    this.#listener?.close();
+    for (const one of [...this.#links.values(), ...this.#accepted]) one.close();
+    this.#disk.close().then(
+      () => this.#onStopped(cause),
+      (error: Error) => this.#onStopped(cause ?? error),
+    );
+    if (cause !== null) this.#settings.log('error', `stopped: ${cause.message}`);
+  }
+
+  readonly #onWriteFailed = (cause: Error): void =>
+    this.#end(new Error(writeFailure(this.#settings.data, cause), { cause }));
+
+  #warn(kind: 'connection' | 'message', message: string): void {
+    if (this.#throttle.admit(kind, performance.now(), 3) !== null)
+      this.#settings.log('warn', message);
+  }
+
+  #admit({ from, cluster, incarnation }: Hello): PeerRefusal | null {
+    if (from === '') return null;
+    const { identity, peers } = this.#disk.metadata;
+    if (cluster !== identity.cluster || !this.#links.has(from)) {
+      const sentence = `${from} of ${cluster} is no peer of ${identity.from} of ${identity.cluster}: give all the same protocol and members, and each its own name`;
+      return { code: 'WRONG_CLUSTER', sentence };
+    }
+    if (peers[from] === incarnation) return null;
+    if (Object.hasOwn(peers, from) && !this.#settings.protocol.mayLose) {
+      const sentence = `${identity.from} knows ${from} with another data directory: start ${from} on its old one, or set mayLose if the protocol survives a lost disk`;
+      return { code: 'MEMBER_WIPED', sentence };
+    }
+    // Writes keep their order, so this one is durable before any that its messages cause.
+    this.#disk.write({ peers: { ...peers, [from]: incarnation } }).catch(this.#onWriteFailed);
+    return null;
+  }
+
+  #accept(socket: Socket): void {
+    // A TLS handshake may end after the listener has closed.
+    if (this.isStopping) socket.destroy();
+    if (this.isStopping || !connectionLimit().admit(socket)) return;
+    const host = socket.remoteAddress;
+    const connection: Connection = new Connection(this.#endpoint, socket, {
+      onPacket: (packet, from) => {
+        if (packet.type === 'message' && from !== '') this.#receive(from, packet.message);
+        else if (packet.type === 'request') this.#request(connection, packet);
+        else if (packet.type === 'reserve') this.#reserve(connection, packet);
+        else connection.refuseFrame(`a member takes no ${packet.type} on this connection`);
+      },
+      onClosed: ({ reason, isRefusal }) => {
+        this.#accepted.delete(connection);
+        this.#requests.forget(connection);
+        if (isRefusal) this.#warn('connection', `refused ${host}: ${reason}`);
+      },
+    });
+    this.#accepted.add(connection);
+  }
+
+  #send(to: string, sent: ProtocolMessage): void {
+    const message = encode(sent);
+    if (message.length > MAX_VALUE_BYTES)
+      this.#warn('message', `dropped a message to ${to}: ${tooLarge(sent.type, message)}`);
+    else if (to === this.#settings.name)
+      this.#warn(
+        'message',
+        `dropped ${sent.type}: as in the simulator, a member cannot send to itself`,
+      );
+    else this.#links.get(to)!.send(encodePacket({ type: 'message', message }));
+  }
+
+  #receive(from: string, bytes: Uint8Array): void {
+    const decoded = decode(bytes);
+    const message = decoded.ok ? (frozen(decoded.value) as ProtocolMessage | null) : null;
+    if (message !== null && this.#settings.protocol.messages.includes(message.type))
+      this.#member.step({ type: 'Receive', from, message });
+    else
+      this.#warn(
+        'message',
+        `dropped a message of an unknown type from ${from}: does it run other code?`,
+      );
+  }
+
+  #request(connection: Connection, { tag, operation, client, f, input }: Packet<'request'>): void {
+    const decoded = decode(input);
+    if (!decoded.ok) {
+      connection.refuseFrame(decoded.reason);
+      return;
+    }
+    this.#ids.take(1).then((id) => {
+      this.#requests.open(id, connection, tag);
+      const request = { id, operation, client, f, input: frozen(decoded.value) };
+      this.#member.step({ type: 'Request', request });
+    }, this.#onWriteFailed);
+  }
+
+  #reserve(connection: Connection, { tag, after }: Packet<'reserve'>): void {
+    if (!this.#ids.isPlausible(after)) {
+      const reason = "the client's numbers are a year ahead: check the dates of all members";
+      connection.send(encodePacket({ type: 'refused', tag, reason, ask: '' }));
+      return;
+    }
+    this.#ids
+      .take(CLIENT_IDS, after)
+      .then(
+        (first) => connection.send(encodePacket({ type: 'reserved', tag, first })),
+        this.#onWriteFailed,
+      );
+  }
+}

@@ -1,0 +1,22 @@
+/** Reads the input of an operation: JSON in an argument, or on stdin for `-`. */
+import { parseJson } from 'seedraft/api';
+import { fromJson } from '#machine';
+import { UsageError } from '#support/exit-codes';
+import { readText } from '#support/read-text';
+
+export function parseInput(text: string): unknown {
+  const json = text === '-' ? readText(text, { name: 'standard input' }) : text;
+  const parsed = parseJson(json);
+  if (!parsed.ok) {
+    const remedy = json.trimStart().startsWith('{')
+      ? ` Keys and text need double quotes: '{"key": "text"}'.`
+      : ` Text needs its own quotes: '"text"'.`;
+    const hint = parsed.code === 'NOT_JSON' ? remedy : '';
+    throw new UsageError(parsed.message + hint);
+  }
+  try {
+    return fromJson(parsed.value, 'input');
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
+}
