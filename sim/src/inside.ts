@@ -77,6 +77,7 @@ export { seconds } from './properties/rule.ts';
 export { TABLE_RULES } from './properties/table-rules.ts';
 export { checkAgainstModel } from './protocol/checked-history.ts';
 export { checkedEffects, memberFailure } from './protocol/contract.ts';
+export { describeEvent } from './protocol/describe-event.ts';
 export type { Invocation } from './protocol/early-observer.ts';
 export { type Roster, roleOf, rosterOf, sizesOf } from './protocol/roster.ts';
 export { userPatch } from './recording/format/user-state.ts';
@@ -93,6 +94,7 @@ export { NO_COUNTS, Run } from './run/run.ts';
 export { hasSearch, searchPlan } from './scenario/search.ts';
 export { ENTRY_BYTES } from './scenario/tables.ts';
 export { ddmin } from './shrink/ddmin.ts';
+export { shrinkProtocol } from './shrink/shrink-protocol.ts';
 export {
   AmbientAccess,
   type Substitutes,

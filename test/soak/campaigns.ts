@@ -51,6 +51,12 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   counter: example('counter'),
   driver: { ...example('driver'), full: '--seeds 1000' },
   'job-queue': example('job-queue'),
+  'multi-paxos': { ...example('multi-paxos'), full: '--seeds 1000' },
+  'paxos-mistakes': {
+    title: 'eight mistakes in examples/multi-paxos, each found and shrunk',
+    command: program('paxos'),
+    smoke: '--only durable',
+  },
   'two-phase-commit': example('two-phase-commit'),
   tests: {
     title: `all tests, with SEEDRAFT_PROPERTIES=${PROPERTY_SEED}`,

@@ -26,6 +26,10 @@ test('scenarios', () => expectPassedRuns(smoke('scenarios', '--json')));
 test('counter', () => expectPassedRuns(smoke('counter', '--json')));
 test('driver', () => expectPassedRuns(smoke('driver', '--json')));
 test('job-queue', () => expectPassedRuns(smoke('job-queue', '--json')));
+test('multi-paxos', () => expectPassedRuns(smoke('multi-paxos', '--json')));
+test('paxos-mistakes', async () => {
+  expect((await smoke('paxos-mistakes')).stdout).toMatch(/durability: 1?\d steps/);
+});
 test('two-phase-commit', () => expectPassedRuns(smoke('two-phase-commit', '--json')));
 test('tables', () => expectPassedRuns(smoke('tables', '--json')));
 test('applications', () => expectPassedRuns(smoke('applications', '--json')));

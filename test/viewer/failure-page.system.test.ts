@@ -11,6 +11,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { pageOf, readTemplate } from '../../packages/testbed/src/report/page.ts';
 import { recordRun } from '../../packages/testbed/src/report/record-run.ts';
 import { doubleBooking, planOf, stack } from '../sim/recording/mistakes.ts';
+import { paxosWith } from '../soak/paxos-mistakes.ts';
 import { findChromium, silentPages } from './browser.ts';
 
 const executablePath = findChromium();
@@ -20,8 +21,8 @@ afterAll(() => rmSync(place, { recursive: true }));
 describe.skipIf(executablePath === null)('the page of a mistake', () => {
   const current = silentPages(executablePath!);
 
-  async function open(config, width: number) {
-    const { plan, own } = planOf(config);
+  async function open(config, width: number, scenario?) {
+    const { plan, own } = planOf(config, scenario);
     const { run } = recordRun({ name: 'raw', plan, replay: 'replay it' }, own);
     const file = path.join(place, 'page.html');
     writeFileSync(file, pageOf({ format: 1, version: '0.0.0', runs: [run] }, readTemplate()!).html);
@@ -56,6 +57,29 @@ describe.skipIf(executablePath === null)('the page of a mistake', () => {
 
     await page.getByLabel('all events').check();
     await expect.poll(() => page.locator('.lane-name').count()).toBe(7);
+  });
+
+  test("a protocol's rows are whole, and its arrows have labels", async () => {
+    const { page } = await open(
+      await paxosWith('an acceptance is sent before it is durable'),
+      1440,
+      { faults: [{ at: '2s', 'disk-stall': { target: 'all', stall: '1s' } }] },
+    );
+    const overflowing = () =>
+      page.$$eval('.row .what', (all) =>
+        all
+          .filter(
+            (one) =>
+              one.offsetHeight > one.parentElement.offsetHeight ||
+              one.scrollWidth > one.offsetWidth,
+          )
+          .map((one) => one.textContent),
+      );
+    expect(await overflowing()).toEqual([]);
+    expect(await page.locator('.arrow-label').allTextContents()).toContain('Accepted');
+    await page.getByLabel('all events').check();
+    await expect.poll(() => page.textContent('.canvas')).toContain('->');
+    expect(await overflowing()).toEqual([]);
   });
 
   test('a definition has its state decoded', async () => {

@@ -1,7 +1,7 @@
 /**
- * The main entry point: cluster members (`createNode`), simulation tests (`defineConfig`,
- * `defineProtocol`, `simulate`, `scenarioTests`), and the building blocks of the CLI: scenario
- * files, run folders and campaigns.
+ * The main entry point: cluster members (`createNode`, `serveProtocol`), simulation tests
+ * (`defineConfig`, `defineProtocol`, `simulate`, `scenarioTests`), and the building blocks of the
+ * CLI: scenario files, run folders and campaigns.
  *
  * @module seedraft
  */

@@ -73,8 +73,8 @@ export function brokenRule({
     return { id, name, definition: failed.definition, kind };
   }
 
-  const own = definition === undefined ? undefined : { id: rule, name: '', definition };
-  return ruleDefinition(rule) ?? own;
+  const known = ruleDefinition(rule);
+  return definition === undefined ? known : { id: rule, name: '', ...known, definition };
 }
 
 /** Like `brokenRule`, for a recorded run. */

@@ -12,7 +12,17 @@ import type { RaceFinding, RaceReport } from './races.ts';
 import type { OperationCounts } from './tally.ts';
 
 /** Options for a run of any kind. */
+/** For a person who follows the run of a protocol. */
+export interface Debugging {
+  /** Gets each log line, with its event, time and member. */
+  readonly onLog?: ((line: string) => void) | undefined;
+  /** A debugger stops at this event. */
+  readonly breakAt?: number | undefined;
+}
+
 export interface PlayOptions {
+  /** @internal */
+  readonly debugging?: Debugging;
   /** Observers that are called before the rules, and so also see the step that breaks one. */
   readonly earlyObservers?: (world: WorldView) => readonly Observer[];
   /** @deprecated Use `earlyObservers`. */

@@ -169,23 +169,6 @@ export class ProtocolClients implements ClientHandlers {
     const { timeout, retries } = this.#world.plan.workload;
     const id = this.#operations.length + 1;
     const asked = this.#next(client, id);
-    const readOnly = asked.readOnly === true;
-    const operation: Mutable<Invocation> = {
-      id,
-      client: `c${client.index}`,
-      process: client.process,
-      f: asked.f,
-      input: frozen(asked.input ?? null),
-      readOnly,
-      invokedAt: this.#world.now,
-      invoked: this.#tally.begin(),
-      returned: Infinity,
-      outcome: 'open',
-      output: undefined,
-    };
-
-    this.#operations.push(operation);
-    client.operation = operation;
     client.asked = asked;
     client.attempt = 0;
     client.timeouts = 0;
@@ -195,9 +178,45 @@ export class ProtocolClients implements ClientHandlers {
       client.target = 1 + client.choice.below(this.#world.members.length);
     }
 
+    client.operation = this.invoke(asked, id, client);
+    this.#submit(client);
+  }
+
+  /** Adds an operation to the history, and shows it to the rules. */
+  invoke(
+    asked: ProtocolOperation,
+    id: number,
+    client: Pick<Client, 'index' | 'process'>,
+  ): Mutable<Invocation> {
+    const readOnly = asked.readOnly === true;
+    const operation: Mutable<Invocation> = {
+      id,
+      client: `c${client.index}`,
+      process: client.process,
+      f: asked.f,
+      input: frozen(asked.input ?? null),
+      readOnly,
+      retry: asked.retry === true,
+      invokedAt: this.#world.now,
+      invoked: this.#tally.begin(),
+      returned: Infinity,
+      outcome: 'open',
+      output: undefined,
+    };
+
+    this.#operations.push(operation);
     this.#world.earlyObserver?.onInvoke(operation);
     this.#world.checked({ type: 'invoke', operation });
-    this.#submit(client);
+    return operation;
+  }
+
+  complete(operation: Mutable<Invocation>, outcome: Completion, output: unknown): void {
+    const world = this.#world;
+    operation.output = output;
+    this.#tally.end(operation, outcome);
+    world.choices.mix(markOf(operation.id, outcome));
+    world.earlyObserver?.onComplete(operation);
+    world.checked({ type: 'complete', operation });
   }
 
   #next(client: Client, id: number): ProtocolOperation {
@@ -250,13 +269,11 @@ export class ProtocolClients implements ClientHandlers {
 
   /** Handles a refusal: the attempt had no effect and never will. */
   #refused(client: Client, ask: string | undefined): void {
-    if (this.#isOutOfRetries(client, client.attempt)) {
-      this.#giveUp(client);
-      return;
-    }
+    // Without retries, it is the next operation that asks another member.
     const hinted = ask === undefined ? -1 : this.#world.names.indexOf(ask);
     client.target = hinted >= 0 ? hinted + 1 : this.#otherMember(client);
-    this.#backOff(client, client.choice.between(5_000, 50_000));
+    if (this.#isOutOfRetries(client, client.attempt)) this.#giveUp(client);
+    else this.#backOff(client, client.choice.between(5_000, 50_000));
   }
 
   /** Handles a timeout: the attempt may have taken effect, or still may. */
@@ -312,19 +329,13 @@ export class ProtocolClients implements ClientHandlers {
   }
 
   #complete(client: Client, outcome: Completion, output: unknown): void {
-    const world = this.#world;
     const operation = client.operation!;
-    operation.output = output;
-    this.#tally.end(operation, outcome);
-
     if (outcome === 'ok') {
       const { f, input } = operation;
       runUserCode('learn of the workload', () => client.user?.learn?.({ f, input }, output));
     } else if (outcome === 'info') client.process = this.#tally.newProcess();
 
-    world.choices.mix(markOf(operation.id, outcome));
-    world.earlyObserver?.onComplete(operation);
-    world.checked({ type: 'complete', operation });
+    this.complete(operation, outcome, output);
     this.#idle(client);
   }
 

@@ -9,6 +9,7 @@ import type { ProtocolEffects, ProtocolEvent, ProtocolInput, ProtocolOutcome } f
 export interface Invocation extends ProtocolOutcome {
   readonly process: number;
   readonly readOnly: boolean;
+  readonly retry?: boolean;
   readonly invokedAt: Micros;
   /** Positions in the order of invocations and completions. */
   readonly invoked: number;
@@ -16,6 +17,10 @@ export interface Invocation extends ProtocolOutcome {
 }
 
 export interface ProtocolObserver {
+  /** Called before a member's step. `ordinal` counts a message among its type on its link. */
+  onInput?(member: string, input: ProtocolInput, ordinal: number): void;
+  /** Called when a disk has lost all its records, or one. */
+  onLoss?(member: string, kind: 'wipe' | 'bit-rot'): void;
   /** Called after a member's step, before its effects are executed. */
   onStep(member: string, input: ProtocolInput, effects: ProtocolEffects): void;
   /** Called during a member's step, so before `onStep`. The member may change the values later. */

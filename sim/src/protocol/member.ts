@@ -63,6 +63,8 @@ type MemberWorld = ProcessWorld &
     | 'completed'
     | 'earlyObserver'
     | 'mayGoDown'
+    | 'isBreakpoint'
+    | 'log'
     | 'names'
     | 'network'
     | 'nextRequestId'
@@ -157,15 +159,17 @@ export class SimProtocolMember extends Process implements MemberView {
       draw,
       suffers,
       reached: (moment) => world.reached(this, moment),
-      log: (...values) => world.earlyObserver?.onLog?.(this.name, values),
+      log: (...values) => world.log(this.name, values),
     };
+    const start = { type: 'Start', at: this.clock() } as const;
+    world.earlyObserver?.onInput?.(this.name, start, 0);
     this.instance = this.#guarded(() => {
       const member = protocol.member(ports);
       if (typeof member?.step === 'function' && typeof member.state === 'function') return member;
       throw new BrokenContract('member(ports) must return an object with step(input) and state()');
     });
 
-    this.#step({ type: 'Start', at: this.clock() });
+    this.#step(start);
     this.rearm();
   }
 
@@ -185,7 +189,10 @@ export class SimProtocolMember extends Process implements MemberView {
         const flight = item as Flight;
         const message = flight.message as ProtocolMessage;
         this.#world.network.recycle(flight);
-        this.#step({ type: 'Receive', at, from: this.#world.names[from - 1]!, message });
+        this.#step(
+          { type: 'Receive', at, from: this.#world.names[from - 1]!, message },
+          flight.ordinal,
+        );
         return;
       }
       case EventKind.ClientRequest: {
@@ -228,11 +235,18 @@ export class SimProtocolMember extends Process implements MemberView {
 
   // --- effects
 
-  #step(input: ProtocolInput): void {
+  #step(input: ProtocolInput, ordinal = 0): void {
     const { names, protocol } = this.#world;
     const instance = this.instance!;
+    if (input.type !== 'Start') this.#world.earlyObserver?.onInput?.(this.name, input, ordinal);
     const effects = this.#guarded(() =>
-      checkedEffects(instance.step(Object.freeze(input)), names, protocol.messages),
+      checkedEffects(
+        this.#world.isBreakpoint()
+          ? stepInDebugger(instance, input)
+          : instance.step(Object.freeze(input)),
+        names,
+        protocol.messages,
+      ),
     );
     this.#world.ran(this, input, effects);
     this.#execute(effects);
@@ -295,6 +309,14 @@ export class SimProtocolMember extends Process implements MemberView {
     }
     return stream.uint32();
   }
+}
+
+function stepInDebugger(member: ProtocolMember, input: ProtocolInput): unknown {
+  Object.freeze(input);
+  // biome-ignore lint/suspicious/noDebugger: `replay --break-at` stops here.
+  debugger;
+  // Step into this call to reach your code.
+  return member.step(input);
 }
 
 /** Delay until a process that stopped by itself is restarted. */

@@ -70,17 +70,25 @@ export class ProtocolNemesis extends Injector<SimProtocolMember> {
 
   amnesia(id: MemberId): void {
     const member = this.#world.member(id);
-    this.#impair(id);
     this.#world.crash(member, 'dropped');
-    member.disk.clear();
+    this.wipe(id);
     this.#world.boot(member);
+  }
+
+  wipe(id: MemberId): void {
+    const member = this.#world.member(id);
+    this.#impair(id);
+    member.disk.clear();
+    this.#world.earlyObserver?.onLoss?.(member.name, 'wipe');
   }
 
   disk(id: MemberId, fault: DiskFault): boolean {
     const damages = fault.kind === 'bit-rot';
     if (damages && !this.permits(id)) return false;
     if (!this.#world.member(id).disk.inject(fault)) return false;
-    if (damages) this.#impair(id);
+    if (!damages) return true;
+    this.#impair(id);
+    this.#world.earlyObserver?.onLoss?.(this.#world.member(id).name, 'bit-rot');
     return true;
   }
 

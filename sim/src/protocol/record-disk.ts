@@ -40,6 +40,8 @@ export class RecordDisk {
   #queue: Write[] = [];
   #inFlight: Write[] = [];
   #isBroken = false;
+  /** How many records have been written so far. */
+  written = 0;
   /**
    * Decoded copies of the durable, undamaged records, except for the keys in #changed, which were
    * written since the last read.
@@ -107,6 +109,21 @@ export class RecordDisk {
     this.#transientFault.crash();
   }
 
+  /** For a schedule: makes the oldest pending write durable, and returns it. */
+  completeOldest(): { readonly tag: unknown } | undefined {
+    const write = this.#inFlight.shift() ?? this.#queue.shift();
+    if (write !== undefined) this.#write(write.records);
+    return write;
+  }
+
+  /** For a schedule: makes the first pending records durable before a crash. */
+  keepRecords(count: number, mayTear: boolean): void {
+    const end = this.written + count;
+    for (const { records } of [...this.#inFlight, ...this.#queue]) {
+      if (this.written < end) this.#write(mayTear ? records.slice(0, end - this.written) : records);
+    }
+  }
+
   clear(): void {
     for (const key of this.#durable.keys()) this.#changed.add(key);
     this.#durable.clear();
@@ -161,6 +178,7 @@ export class RecordDisk {
   }
 
   #write(records: Write['records']): void {
+    this.written += records.length;
     for (const [key, bytes] of records) {
       this.#damaged.delete(key);
       this.#changed.add(key);

@@ -28,6 +28,9 @@ import { validateProtocol } from './options.ts';
 import { type Protocol, RECOVERS, WRITES } from './protocol.ts';
 import { sizesOf } from './roster.ts';
 import { assertHolds } from './rules.ts';
+import { SchedulePlayer } from './schedule/player.ts';
+import { type ProtocolStep, parseProtocolStep } from './schedule/step.ts';
+import { ScheduledWorld } from './schedule/world.ts';
 import { ProtocolTrace } from './trace.ts';
 import { ProtocolWorld } from './world.ts';
 import { assertFaultFits } from './written-faults.ts';
@@ -42,6 +45,8 @@ export class ProtocolSystem implements System {
   readonly world: ProtocolWorld;
   readonly clients: ProtocolClients;
   readonly trace: ProtocolTrace | null;
+  /** Executes the steps, if the plan has a schedule. */
+  readonly player: SchedulePlayer | undefined;
   readonly #protocol: Protocol;
   readonly #nemesis: ProtocolNemesis;
   readonly #classes: ReadonlySet<string>;
@@ -49,13 +54,20 @@ export class ProtocolSystem implements System {
   #recovered = 0;
 
   /** Throws UserMistake if the plan belongs to another protocol. */
-  constructor(plan: Plan, given: Protocol | null, { record, rules }: PlayOptions) {
+  constructor(
+    plan: Plan,
+    given: Protocol | null,
+    { record, rules, debugging = {} }: PlayOptions,
+    steps: readonly ProtocolStep[] | undefined = plan.schedule?.map(
+      (text) => parseProtocolStep(text)!,
+    ),
+  ) {
     const protocol = protocolFor(plan, given);
     for (const planned of plan.faults) assertFaultFits(protocol, planned);
     assertClocksBounded(protocol, plan);
     this.#protocol = protocol;
     this.#classes = classesFor(protocol);
-    this.world = new ProtocolWorld({
+    this.world = new (steps ? ScheduledWorld : ProtocolWorld)({
       plan,
       protocol,
       keepChoices: record?.choices === true,
@@ -70,13 +82,23 @@ export class ProtocolSystem implements System {
     this.world.network.trace = this.trace;
     this.world.earlyObserver = this.trace;
     this.world.clients = this.clients;
+    this.world.debugging = debugging;
+    const parts = {
+      world: this.world as ScheduledWorld,
+      nemesis: this.#nemesis,
+      clients: this.clients,
+    };
+    this.player = steps && new SchedulePlayer(parts, this.#classes, steps);
   }
 
   start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
     const trace = this.trace === null ? [] : [this.trace.observer];
     const isSettled = this.#protocol.settles === undefined || this.world.plan.liveness;
-    const rules: Observer = isSettled ? { onEnd: () => this.#checkEnd() } : {};
-    this.world.start([...trace, ...earlyObservers, rules, ...observers]);
+    // A schedule ends wherever its steps do, so nothing has settled.
+    const rules: Observer = isSettled && !this.player ? { onEnd: () => this.#checkEnd() } : {};
+    this.world.capturingConsole(() =>
+      this.world.start([...trace, ...earlyObservers, rules, ...observers]),
+    );
     this.#nemesis.schedule();
     this.clients.start();
   }
@@ -91,7 +113,7 @@ export class ProtocolSystem implements System {
   }
 
   advance(wait: Wait): boolean | null {
-    return this.world.advance(wait);
+    return this.world.capturingConsole(() => this.player?.play(wait) ?? this.world.advance(wait));
   }
 
   *heal(): Phase<RunOutcome> {
@@ -107,9 +129,10 @@ export class ProtocolSystem implements System {
       !world.rules.hasEnd &&
       history === undefined;
     const claims = [hasLoad ? recovers : undefined, settles, awaitsSuccess || undefined];
-    if (!world.plan.liveness || claims.every((claim) => claim === undefined)) return PASS;
+    if (!world.plan.liveness || this.player || claims.every((claim) => claim === undefined))
+      return PASS;
 
-    this.#nemesis.healAll(HEALED_LATENCY);
+    world.capturingConsole(() => this.#nemesis.healAll(HEALED_LATENCY));
     world.reportFault('healed', 'every fault is over: all members are up and connected');
     if (hasLoad && recovers !== undefined) yield* this.#recover(recovers);
     else if (awaitsSuccess)
@@ -139,7 +162,7 @@ export class ProtocolSystem implements System {
     const seen = this.clients.history();
     assertHolds('history', 'history', () => history?.(seen));
     const { invoked, acknowledged } = this.clients.counts;
-    if (invoked > 0 && acknowledged === 0) return inconclusive(NO_SUCCESS);
+    if (invoked > 0 && acknowledged === 0 && !this.player) return inconclusive(NO_SUCCESS);
     if (model === undefined) return PASS;
     this.#checkedOperations = seen.length;
     const { served } = this.world;
@@ -153,6 +176,8 @@ export class ProtocolSystem implements System {
 
   definitionOf(broken: string | null): string | undefined {
     const { rules = [], recovers } = this.#protocol;
+    if (broken === 'LIN')
+      return 'Some order of all operations respects real time, and is legal for the model.';
     if (broken === RECOVERS) {
       return `Once every fault is healed, a new operation is answered within ${recovers} ms.`;
     }

@@ -9,6 +9,7 @@ import type { TraceRange } from '../engine/result.ts';
 import type { Observer } from '../plan/observer.ts';
 import { seconds } from '../time/clock.ts';
 import type { ProtocolObserver } from './early-observer.ts';
+import { logLine } from './log-lines.ts';
 import type { ProtocolEffects, ProtocolInput, ProtocolOutcome } from './protocol.ts';
 import type { ProtocolWorld } from './world.ts';
 
@@ -43,13 +44,24 @@ export class ProtocolTrace implements NetworkTrace, ProtocolObserver {
     this.lines.push(`#${this.#world.choices.events - 1} t=${seconds(this.#world.now)} ${text}`);
   }
 
+  onInput(member: string, input: ProtocolInput): void {
+    if (this.#isInRange) this.#log(`${member} ${formatInput(input)} at=${input.at}`);
+  }
+
+  onLog(member: string, values: readonly unknown[]): void {
+    if (this.#isInRange) this.#log(`  ${member} logs: ${logLine(values)}`);
+  }
+
+  onReached(member: string, moment: string): void {
+    this.#logInRange(`  ${member} reaches "${moment}"`);
+  }
+
   onStep(
     member: string,
-    input: ProtocolInput,
+    _input: ProtocolInput,
     { persist, replies, deadline }: ProtocolEffects,
   ): void {
     if (!this.#isInRange) return;
-    this.#log(`${member} ${formatInput(input)} at=${input.at}`);
     if (persist !== undefined) {
       const tag = persist.tag === undefined ? '' : ` tag=${text(persist.tag)}`;
       this.#log(`  ${member} persists ${text(persist.records)}${tag}`);
@@ -73,7 +85,10 @@ export class ProtocolTrace implements NetworkTrace, ProtocolObserver {
   }
 
   onSend(flight: Flight, arrival: number): void {
-    if (this.#isInRange) this.#log(`  ${this.#formatFlight(flight)} arrives t=${seconds(arrival)}`);
+    if (!this.#isInRange) return;
+    this.#log(
+      `  ${this.#formatFlight(flight)} ${arrival === Infinity ? 'is sent' : `arrives t=${seconds(arrival)}`}`,
+    );
   }
 
   onLost(flight: Flight, loss: Loss): void {

@@ -6,17 +6,20 @@
 
 import { Engine } from '../engine/engine.ts';
 import { endpointName } from '../engine/link.ts';
+import type { Debugging } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { HostUses } from '../machine/host-uses.ts';
 import type { CrashFate, MemberView, Observer, WorldView } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
+import { withAmbient } from '../time/ambient.ts';
 import { EventKind } from '../time/choices.ts';
-import { Clock } from '../time/clock.ts';
+import { Clock, seconds } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
 import { mayGoDown } from './assumptions.ts';
 import { BrokenContract, digestOf, wireOf } from './contract.ts';
 import type { ProtocolObserver } from './early-observer.ts';
+import { logLine, withConsole } from './log-lines.ts';
 import { DiskFailed, RESTART_DELAY, SimProtocolMember } from './member.ts';
 import type { Protocol, ProtocolEffects, ProtocolEvent, ProtocolInput } from './protocol.ts';
 import { type Roster, rosterOf } from './roster.ts';
@@ -54,6 +57,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   triggers: Triggers | null = null;
   /** The moments that the current step has reached. */
   #reached: string[] = [];
+  debugging: Debugging = {};
   #requestId = 0;
 
   constructor({ plan, protocol, keepChoices, digests, only }: ProtocolWorldOptions) {
@@ -104,6 +108,32 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
 
   mayGoDown(member: SimProtocolMember): boolean {
     return mayGoDown(this.protocol, this.members, member);
+  }
+
+  log(who: string, values: readonly unknown[]): void {
+    this.earlyObserver?.onLog?.(who, values);
+    const { onLog } = this.debugging;
+    if (onLog !== undefined)
+      withAmbient(() =>
+        onLog(`#${this.choices.events - 1} t=${seconds(this.now)} ${who} logs: ${logLine(values)}`),
+      );
+  }
+
+  /** Runs `action`, and logs what members and rules print meanwhile. */
+  capturingConsole<T>(action: () => T): T {
+    const take = (values: readonly unknown[]): boolean => {
+      const who = this.hosting > 0 ? 'a rule' : this.acting?.name;
+      if (who !== undefined) this.log(who, values);
+      return who !== undefined;
+    };
+    return withConsole(take, action);
+  }
+
+  /** True for the first step of a member from the event `breakAt` on. */
+  isBreakpoint(): boolean {
+    if (this.choices.events <= (this.debugging.breakAt ?? Infinity)) return false;
+    this.debugging = { onLog: this.debugging.onLog };
+    return true;
   }
 
   nextRequestId(): number {

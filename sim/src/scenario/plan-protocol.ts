@@ -40,6 +40,11 @@ export function planProtocol(named: Scenario, seed: string, protocol: Protocol):
     { ...named, cluster: { voters } },
     rosterOf(protocol, voters).members,
   );
+  const { schedule, workload } = scenario;
+  if (schedule !== undefined && workload.kind === 'protocol') {
+    const idle = { ...scenario, bytes: false, workload: { ...workload, clients: 0, rate: 0 } };
+    return { ...planPeers(idle, seed, protocol, { classes }), schedule };
+  }
   const isAimed = intensity === 'swarm' && draw.chance('aimed', AIMED);
   const allowed = new Set(drawSwitches(draw, 'everything', named.swarm, classes));
   const scale = draw.pick(

@@ -11,7 +11,6 @@ import { MEMBER_NAME } from '../faults/target.ts';
 import { RACE_KINDS, WORKLOAD_KINDS } from '../plan/plan.ts';
 import { TABLE_LIMITS } from '../plan/table-limits.ts';
 import { MAX_MEMBERS } from '../protocol/roster.ts';
-import { EXPECTED_STEP, parseStep } from '../steps/parse.ts';
 import { drift, duration, factor, ratio } from '../time/units.ts';
 import { type FaultLine, faultLine } from './fault-line.ts';
 
@@ -242,10 +241,7 @@ export const scenarioSchema = z.strictObject({
   workload: workloadSchema.default({}),
   faults: z.array(faultLine()).default([]),
   /** Replaces time, faults and workload by single steps. */
-  schedule: z
-    .array(z.string().refine((text) => parseStep(text) !== null, EXPECTED_STEP))
-    .max(100_000)
-    .optional(),
+  schedule: z.array(z.string()).max(100_000).optional(),
   /** With tables: steps that run without a cluster, in place of workload and faults. */
   calls: z.array(callSchema).max(100_000).optional(),
   /** For programs: a search for races takes the place of workload and faults. */

@@ -6,6 +6,8 @@
 import { PEER_TYPES } from '../engine/link.ts';
 import { faultNamed } from '../faults/index.ts';
 import { MEMBER_NAME, TRIGGER_WORDS } from '../faults/target.ts';
+import { EXPECTED_PROTOCOL_STEP, parseProtocolStep } from '../protocol/schedule/step.ts';
+import { EXPECTED_STEP, parseStep } from '../steps/parse.ts';
 import { nearest } from '../values/nearest.ts';
 import { DEFAULTS } from './defaults.ts';
 import type { FaultLine } from './fault-line.ts';
@@ -218,8 +220,21 @@ function checkCalls({ calls, faults, swarm, schedule, races }: Scenario): Proble
 }
 
 /** A schedule defines everything that happens, and only to existing members. */
-function checkSchedule({ schedule, faults, swarm, cluster }: Scenario): Problem[] {
+function checkSchedule({ schedule, faults, swarm, cluster, workload }: Scenario): Problem[] {
   if (schedule === undefined) return [];
+  const isOfProtocol = workload.kind === 'protocol';
+  const invalid = schedule.flatMap((text, index) => {
+    if ((isOfProtocol ? parseProtocolStep : parseStep)(text) !== null) return [];
+    const hint =
+      parseProtocolStep(text) === null
+        ? ''
+        : '. The steps of your own protocol need workload: { kind: protocol }';
+    return problem(
+      ['schedule', index],
+      isOfProtocol ? EXPECTED_PROTOCOL_STEP : EXPECTED_STEP + hint,
+    );
+  });
+  if (invalid.length > 0) return invalid;
   if (faults.length > 0)
     return [
       problem(['faults'], 'a scenario with a schedule cannot have faults; write them as steps'),
@@ -228,6 +243,8 @@ function checkSchedule({ schedule, faults, swarm, cluster }: Scenario): Problem[
     return [
       problem(['swarm'], 'a scenario with a schedule draws nothing from the seed; remove swarm'),
     ];
+  // Only the protocol knows its members.
+  if (isOfProtocol) return [];
   let count = (cluster.voters ?? DEFAULTS.voters) + (cluster.learners ?? 0);
   return schedule.flatMap((step, index) => {
     if (step === `spawn n${count + 1}`) count += 1;

@@ -49,9 +49,12 @@ export function sameFailureAs(
     // `maxEvents` ends the run of a plan, and `stopAt` that of a schedule.
     const result = run(limited, { ...options, stopAt: maxEvents + 1 });
 
-    const { verdict, rule, check = null, events, simulatedMicros } = result;
-    if (verdict !== failure.verdict || rule !== failure.rule || events > atMost) return null;
-    if (failure.check !== undefined && check !== failure.check) return null;
-    return { events, simulatedMicros };
+    const { events, simulatedMicros } = result;
+    return isFailure(failure, result) && events <= atMost ? { events, simulatedMicros } : null;
   };
+}
+
+export function isFailure(failure: Failure, { verdict, rule, check }: RunResult): boolean {
+  if (verdict !== failure.verdict || rule !== failure.rule) return false;
+  return failure.check === undefined || failure.check === (check ?? null);
 }

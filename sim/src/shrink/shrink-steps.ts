@@ -70,6 +70,8 @@ export function shrinkSchedule(
       before = steps.length;
       ddmin(steps, (some) => take(best, some));
       const all = steps;
+      isSpent ||= runs >= budget.runs;
+      if (isSpent) return;
       const sends = sendsOf(best, all);
       runs += 1;
       // Renumbering thousands of steps for each attempt takes minutes, so skip it once the budget
@@ -198,7 +200,7 @@ const withSteps = (plan: Plan, steps: readonly ScheduleStep[]): Plan => ({
 });
 
 /** Settings that a schedule ignores get their defaults. */
-function withoutTime(plan: Plan): Plan {
+export function withoutTime(plan: Plan): Plan {
   return derived({
     ...withoutLiveness(plan),
     network: CALM_NETWORK,

@@ -52,9 +52,31 @@ export function compare(one: unknown, other: unknown): Part[] {
   return parts;
 }
 
-export function differencesOf(one: unknown, other: unknown): Part[] {
-  return isSame(one, other) ? [] : compare(one, other).filter(({ isChanged }) => isChanged);
+/** The changed parts of `compare`. Parts that both copies share cost almost nothing. */
+export function differencesOf(one: unknown, other: unknown, path: Path = []): Part[] {
+  if (isSame(one, other)) return [];
+  const parts = unsharedPairs(one, other).flatMap(([step, pair]) =>
+    differencesOf(...pair, [...path, step]),
+  );
+  // Equal parts in another order differ only as a whole.
+  return parts.length > 0 ? parts : [{ path, values: [one, other], isChanged: true }];
 }
+
+function unsharedPairs(one: unknown, other: unknown): Pair[] {
+  if (isList(one) && isList(other)) return aligned(one, other, (a, b) => !Object.is(a, b));
+  if (one instanceof Set && other instanceof Set) {
+    const only = (a: Set<unknown>, b: Set<unknown>): unknown =>
+      new Set([...a].filter((item) => !b.has(item)));
+    return pairsOf(only(one, other), only(other, one));
+  }
+  if (!hasPlainKeys(one) || !hasPlainKeys(other)) return pairsOf(one, other);
+  const only = (a: typeof one, b: typeof one): unknown =>
+    new Map([...a].filter(([key, value]) => b.get(key) !== value));
+  return pairsOf(only(one, other), only(other, one));
+}
+
+const hasPlainKeys = (value: unknown): value is ReadonlyMap<unknown, unknown> =>
+  value instanceof Map && [...value.keys()].every((key) => typeof key !== 'object');
 
 export interface Difference {
   /** Such as `state.seats.get(3)`. */
@@ -84,8 +106,16 @@ export function firstDifferingPart(path: string, expected: unknown, actual: unkn
 const isSameClass = (one: unknown, other: unknown): boolean =>
   Object.getPrototypeOf(one) === Object.getPrototypeOf(other);
 
-export function valueAt(state: unknown, path: Path): unknown {
-  return path.reduce((value, step) => partsOf(value)?.get(step), state);
+/** Many lookups in values that do not change can share a `cache`. */
+export function valueAt(
+  state: unknown,
+  path: Path,
+  cache = new Map<unknown, ReadonlyMap<string, unknown> | null>(),
+): unknown {
+  return path.reduce((value, step) => {
+    if (!cache.has(value)) cache.set(value, partsOf(value));
+    return cache.get(value)?.get(step);
+  }, state);
 }
 
 /** `root` is the name of the whole state, which may be empty. */
@@ -105,7 +135,11 @@ function pairsOf(one: unknown, other: unknown): Pair[] {
 }
 
 /** Pairs the equal ends of two lists, so that one removed item is one difference. */
-function aligned(one: readonly unknown[], other: readonly unknown[]): Pair[] {
+function aligned(
+  one: readonly unknown[],
+  other: readonly unknown[],
+  isWanted = (_one: unknown, _other: unknown): boolean => true,
+): Pair[] {
   const shorter = Math.min(one.length, other.length);
   let tail = 0;
   while (tail < shorter && isSame(one.at(-1 - tail), other.at(-1 - tail))) tail += 1;
@@ -115,14 +149,20 @@ function aligned(one: readonly unknown[], other: readonly unknown[]): Pair[] {
     if (at >= length - tail) return list.at(at - length);
     return at < list.length - tail ? list[at] : undefined;
   };
-  return Array.from({ length }, (_, at) => [`[${at}]`, [itemOf(one, at), itemOf(other, at)]]);
+  const pairs: Pair[] = [];
+  for (let at = 0; at < length; at += 1) {
+    const left = itemOf(one, at);
+    const right = itemOf(other, at);
+    if (isWanted(left, right)) pairs.push([`[${at}]`, [left, right]]);
+  }
+  return pairs;
 }
 
 /** Returns the parts of a value by step, or null if it has none. */
 function partsOf(value: unknown): ReadonlyMap<string, unknown> | null {
   if (typeof value !== 'object' || value === null) return null;
   if (value instanceof Date || ArrayBuffer.isView(value)) return null;
-  if (isList(value)) return new Map(value.map((item, at) => [`[${at}]`, item]));
+  if (isList(value)) return new Map(Array.from(value, (item, at) => [`[${at}]`, item]));
   if (value instanceof Set)
     return new Map(Array.from(value, (item) => [`.has(${shown(item)})`, true]));
   if (value instanceof Map) return entriesOf(value);

@@ -4,7 +4,7 @@ import { tryEncode } from 'seedraft/codec';
 import { asTable, isTable, shown } from './show.ts';
 
 /** Deeper parts are left out, which also ends cycles. */
-const MAX_DEPTH = 12;
+export const MAX_DEPTH = 12;
 
 /**
  * Returns a deep copy to be shown or compared. Instances of classes become plain objects, and

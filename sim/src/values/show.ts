@@ -22,7 +22,7 @@ export const isTable = (rows: object): boolean => tables.has(rows);
  */
 export function shown(value: unknown, limit: number = FIELD): string {
   try {
-    return clipped(literalOf(value, limit === Infinity), limit);
+    return clipped(literalOf(value, limit), limit);
   } catch {
     return clipped(String(value), limit);
   }
@@ -51,7 +51,8 @@ export function showableJson(value: unknown, above: readonly unknown[] = []): un
 
 const MAX_SHOWN_PART = 1_000;
 
-function literalOf(root: unknown, isWhole: boolean): string {
+function literalOf(root: unknown, limit: number): string {
+  const isWhole = limit === Infinity;
   const above: object[] = [];
   const { first, last } = KEPT_ITEMS;
   const leftOut = (length: number): number => (isWhole ? 0 : length - first - last);
@@ -59,7 +60,22 @@ function literalOf(root: unknown, isWhole: boolean): string {
   const list = <T>(all: readonly T[], one: (item: T) => string): string[] => {
     const count = leftOut(all.length);
     if (count <= 1) return all.map(one);
-    return [...all.slice(0, first).map(one), `… ${count} more …`, ...all.slice(-last).map(one)];
+    // Items beyond the limit are not formatted, since `clipped` removes them.
+    const leading = (items: readonly T[]): string[] => {
+      const texts: string[] = [];
+      for (
+        let length = 0;
+        texts.length < items.length && length <= limit;
+        length += texts.at(-1)!.length
+      )
+        texts.push(one(items[texts.length] as T));
+      return texts;
+    };
+    return [
+      ...leading(all.slice(0, first)),
+      `… ${count} more …`,
+      ...leading(all.slice(-last).reverse()).reverse(),
+    ];
   };
   const entry = ([key, value]: [unknown, unknown]): string => `${show(key)} => ${show(value)}`;
 

@@ -30,6 +30,10 @@ export function simulate(
   const [source] = findScenarios([isNamed ? scenario : scenario.name], activeConfig);
   const parsed = loadScenario(source!);
   const plan = scenarioToPlan(parsed, String(seed), planOptions(config));
-  const result = run(plan, { own: systemOf(config), record: { history: true } });
+  const result = run(plan, {
+    own: systemOf(config),
+    record: { history: true },
+    debugging: { onLog: (line) => console.log(line) },
+  });
   return withUntested(parsed, plan, result);
 }

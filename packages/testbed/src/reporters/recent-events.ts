@@ -18,6 +18,7 @@ export function runWithStory(
   plan: Plan,
   own: RunOptions['own'],
   asked: RunOptions['record'] = {},
+  debugging: RunOptions['debugging'] = {},
 ): { readonly result: RunResult; readonly story: readonly string[] } {
   /** Oldest first. */
   const story: string[] = [];
@@ -53,5 +54,5 @@ export function runWithStory(
     ];
   };
   const record = { choices: true, history: true, ...asked };
-  return { result: run(plan, { own, observers, record }), story };
+  return { result: run(plan, { own, observers, record, debugging }), story };
 }

@@ -46,15 +46,15 @@ type ConfigHere = Pick<Bundle, 'file' | 'hash' | 'attachments'> | null;
 
 /**
  * Reads a run folder for a replay. Throws UsageError if a file is missing or changed, or if another
- * build or config recorded the run.
+ * build or config recorded the run. The config of a protocol may differ.
  */
 export function readRunFolder(folder: string, config: ConfigHere = null): RunFolder {
   const fields = readFields(folder);
   assertSameBuild(folder, fields, config);
   const record = verifiedRecord(folder, fields);
-  assertSameConfig(folder, record, config);
-  assertSameNode(folder, record, config);
   const parts = readParts(folder, record);
+  assertSameConfig(folder, record, parts.plan, config);
+  assertSameNode(folder, record, config);
   useReplies(folder, record, parts.plan, config);
   return { record, ...parts };
 }
@@ -67,8 +67,8 @@ export function readRecordedRun(folder: string, config: ConfigHere = null): Reco
   const fields = readFields(folder);
   const record = verifiedRecord(folder, fields);
   const otherBuild = describeOtherBuild(fields);
-  if (otherBuild === null) assertSameConfig(folder, record, config);
   const { plan } = readParts(folder, record);
+  if (otherBuild === null) assertSameConfig(folder, record, plan, config);
   // Another build would ask the servers something else.
   if (otherBuild === null) useReplies(folder, record, plan, config);
   return { record, plan, otherBuild };
@@ -210,9 +210,10 @@ function versionMismatch(folder: string, record: RecordFields, config: ConfigHer
   );
 }
 
-function assertSameConfig(folder: string, record: RunRecord, here: ConfigHere): void {
+/** The code of a protocol may have changed, so that log lines can be added to a failure. */
+function assertSameConfig(folder: string, record: RunRecord, plan: Plan, here: ConfigHere): void {
   const { config = null } = record;
-  if (config === null) return;
+  if (config === null || (plan.workload.kind === 'protocol' && here !== null)) return;
   const isSame = config === here?.hash;
   const changed = isSame ? (here.attachments?.useSavedFiles(folder) ?? null) : null;
   if (isSame && changed === null) return;

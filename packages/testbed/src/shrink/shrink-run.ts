@@ -9,10 +9,9 @@ import {
   isBuiltInSystem,
   isUsersSystem,
   type Plan,
-  type PlanShrink,
+  type Protocol,
   type RunOptions,
   type RunResult,
-  type SameFailure,
   type ScheduleShrink,
   type ShrinkBudget,
   type ShrinkProgress,
@@ -20,7 +19,7 @@ import {
   shrinkPlan,
   shrinkSchedule,
 } from 'seedraft/sim';
-import { withoutClusterFor } from '#simulator';
+import { shrinkProtocol, withoutClusterFor } from '#simulator';
 import { runWithStory } from '../reporters/recent-events.ts';
 import { type Artifacts, artifactsOf, type Origin } from './artifacts.ts';
 
@@ -73,23 +72,48 @@ export function findSmallest(
 
   const oracle = sameFailureAs(failure, { own });
   const onPlan = (best: Plan, planEvents: number): void => onSmaller({ plan: best, planEvents });
-  const shrunk = shrinkPlan(plan, oracle, { ...budget, onBest: onPlan }, onProgress);
+  const protocol = plan.workload.kind === 'protocol' ? (own as Protocol) : null;
+  const mayHaveSteps =
+    failure.verdict !== 'liveness' && (protocol !== null || !isUnschedulable(plan));
+  // Most runs are left to the steps, since those are many, and each of their runs is short.
+  const share = mayHaveSteps
+    ? Math.min(Math.ceil(budget.runs / 2), protocol ? PROTOCOL_PLAN_RUNS : PLAN_RUNS)
+    : budget.runs;
+  const shrunk = shrinkPlan(plan, oracle, { ...budget, runs: share, onBest: onPlan }, onProgress);
 
   const planEvents = shrunk.events;
-  const onSchedule = (best: Plan, events: number): void => {
+  const onBest = (best: Plan, events: number): void => {
     if (events <= planEvents) onPlan(best, planEvents);
   };
-  const stepwise =
-    failure.verdict === 'liveness' || isUnschedulable(plan)
-      ? null
-      : shrinkAsSchedule(shrunk, oracle, { ...budget, onBest: onSchedule });
+  const left = { ...budget, runs: budget.runs - shrunk.runs, onBest };
+  const shrinkSteps = (): ScheduleShrink | null =>
+    protocol
+      ? shrinkProtocol(shrunk.plan, protocol, failure, left)
+      : shrinkSchedule(shrunk.plan, oracle, left);
+  const steps = mayHaveSteps ? shrinkSteps() : null;
+  const runs = shrunk.runs + (steps?.runs ?? 0);
+  if (steps !== null && oracle(steps.plan, planEvents) !== null)
+    return { plan: steps.plan, planEvents, runs, finished: steps.finished };
+  if (shrunk.finished || runs >= budget.runs)
+    return { plan: shrunk.plan, planEvents, runs, finished: shrunk.finished };
+
+  const rest = shrinkPlan(
+    shrunk.plan,
+    oracle,
+    { ...budget, runs: budget.runs - runs, onBest: onPlan },
+    (progress) => onProgress({ ...progress, runs: runs + progress.runs }),
+  );
   return {
-    plan: stepwise?.plan ?? shrunk.plan,
-    planEvents,
-    runs: shrunk.runs + (stepwise?.runs ?? 0),
-    finished: shrunk.finished && stepwise?.finished !== false,
+    plan: rest.plan,
+    planEvents: rest.events,
+    runs: runs + rest.runs,
+    finished: rest.finished,
   };
 }
+
+const PLAN_RUNS = 1_500;
+/** The steps of a protocol repeat its run exactly, so its plan need not be small first. */
+const PROTOCOL_PLAN_RUNS = 40;
 
 /** Runs the smallest plan once more, and creates its files. `raw` must have broken a rule. */
 export function shrunkRunOf(
@@ -108,24 +132,6 @@ export function shrunkRunOf(
   };
 }
 
-/** Schedules support only Raft, with the key-value workload. */
+/** The schedules of Raft have only the key-value workload. */
 const isUnschedulable = ({ workload: { kind } }: Plan): boolean =>
   isUsersSystem(kind) || isBuiltInSystem(kind);
-
-/**
- * Shrinks a plan further as a schedule. Returns null unless that fails too, with no more events.
- */
-function shrinkAsSchedule(
-  { plan, events, runs }: PlanShrink,
-  oracle: SameFailure,
-  budget: ShrinkBudget,
-): ScheduleShrink | null {
-  const left = { ...budget, runs: SCHEDULES_PER_RUN * Math.max(0, budget.runs - runs) };
-  const shrunk = shrinkSchedule(plan, oracle, left);
-  if (shrunk === null) return null;
-  const trial = oracle(shrunk.plan, Infinity);
-  return trial === null || trial.events > events ? null : shrunk;
-}
-
-/** A schedule of a few hundred steps runs much faster than a plan. */
-const SCHEDULES_PER_RUN = 10;

@@ -21,9 +21,14 @@ export interface PlacedArrow {
   readonly delivery: 'delivered' | 'lost' | 'flying';
   /** Part of the violation's causal past. */
   readonly isPast: boolean;
+  /** The end whose event is not shown. It then lies below its row. */
+  readonly hidden?: 'sending' | 'delivery';
+  /** Only one arrow that ends in a row is labelled, so that no labels overlap. */
+  readonly isLabelled?: boolean;
 }
 
 export interface Layout {
+  readonly filter: Filter;
   /** Position of each row, ascending. */
   readonly rows: readonly Position[];
   /** The lanes in which one of these rows happens, and those of the violation's members. */
@@ -35,6 +40,9 @@ export interface Layout {
 }
 
 const BUCKET = 32;
+
+const isReceived = ({ delivery, hidden }: PlacedArrow): boolean =>
+  delivery === 'delivered' && hidden !== 'delivery';
 
 export function layoutOf(model: RunModel, filter: Filter): Layout {
   const rows = rowsOf(model, filter);
@@ -50,13 +58,25 @@ export function layoutOf(model: RunModel, filter: Filter): Layout {
   }
   // A message to an idle member is still drawn, if all events are.
   if (filter === 'all') for (const one of model.run.recording.messages) busy.add(endsOf(one)[1]);
+  const arrows = model.run.recording.messages.flatMap(
+    (one) => placed(one, model, exact, rowOf, filter) ?? [],
+  );
+  for (const arrow of arrows) if (isReceived(arrow)) busy.add(endsOf(arrow.message)[0]);
   const lanes = model.lanes.filter(({ name }) => busy.has(name));
 
   const buckets: PlacedArrow[][] = [];
-  for (const message of model.run.recording.messages) {
-    const arrow = placed(message, model, exact, rowOf);
-    if (arrow === null || !endsOf(message).every((lane) => busy.has(lane))) continue;
-    const [first, last] = [Math.floor(arrow.from / BUCKET), Math.floor(arrow.to / BUCKET)];
+  const labelled = new Set(arrows.filter(isReceived).map(({ to }) => to));
+  for (const one of arrows) {
+    if (!endsOf(one.message).every((lane) => busy.has(lane))) continue;
+    const arrow = {
+      ...one,
+      isLabelled: isReceived(one) || (one.delivery === 'lost' && !labelled.has(one.to)),
+    };
+    if (arrow.isLabelled) labelled.add(arrow.to);
+    const [first, last] = [
+      Math.floor(Math.max(0, arrow.from) / BUCKET),
+      Math.floor(arrow.to / BUCKET),
+    ];
     for (let bucket = first; bucket <= last; bucket += 1) {
       const known = buckets[bucket] ?? [];
       known.push(arrow);
@@ -73,7 +93,7 @@ export function layoutOf(model: RunModel, filter: Filter): Layout {
     }
     return [...found];
   };
-  return { rows, lanes, rowOf, arrowsIn };
+  return { filter, rows, lanes, rowOf, arrowsIn };
 }
 
 function rowsOf({ events, past, steps }: RunModel, filter: Filter): readonly Position[] {
@@ -82,26 +102,35 @@ function rowsOf({ events, past, steps }: RunModel, filter: Filter): readonly Pos
   return [...all].filter((position) => (filter === 'past' ? past : steps).has(position));
 }
 
-/** Places a message between two rows. Returns null if one of its ends is not shown. */
+/** Places a message between two rows. Among the relevant steps, one end that is shown suffices. */
 function placed(
   message: RecordedMessage,
   model: RunModel,
   exact: ReadonlyMap<Position, Row>,
   rowOf: Layout['rowOf'],
+  filter: Filter,
 ): PlacedArrow | null {
   const { sentBy, deliveredAt, lost } = message;
   const start = model.positionOf(sentBy);
   const from = start === null ? undefined : exact.get(start);
-  if (start === null || from === undefined) return null;
-
   if (deliveredAt !== null) {
     const end = model.positionOf(deliveredAt);
-    const to = end === null ? undefined : exact.get(end);
-    if (end === null || to === undefined) return null;
-    const isPast = model.past.has(start) && model.past.has(end);
-    return { message, from, to, delivery: 'delivered', isPast };
+    if (start === null || end === null) return null;
+    const to = exact.get(end);
+    const arrow = {
+      message,
+      delivery: 'delivered',
+      isPast: model.past.has(start) && model.past.has(end),
+    } as const;
+    if (from !== undefined && to !== undefined) return { ...arrow, from, to };
+    // How an entry travelled says nothing about a mistake in the machine.
+    if (filter !== 'steps' || model.run.recording.header.diagnosis?.isComplete) return null;
+    if (to !== undefined)
+      return { ...arrow, from: Math.min(rowOf(start), to - 1), to, hidden: 'sending' };
+    return from === undefined ? null : { ...arrow, from, to: rowOf(end), hidden: 'delivery' };
   }
 
+  if (from === undefined) return null;
   if (lost === null) return { message, from, to: from + 1, delivery: 'flying', isPast: false };
   // A message lost on arrival reaches the row of that time. One lost when it was sent is a stub.
   const isArrival = lost.at > message.sentAt;

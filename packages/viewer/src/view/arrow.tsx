@@ -5,7 +5,7 @@
 import { endsOf } from '../model/connections.ts';
 import type { PlacedArrow } from '../model/layout.ts';
 import { fateText, isReply, messageTitle } from './format.ts';
-import { type Geometry, middleOf } from './geometry.ts';
+import type { Geometry } from './geometry.ts';
 import { type SetTooltip, tooltipHandlers } from './tooltip.tsx';
 
 interface Props {
@@ -29,8 +29,14 @@ const HEAD = 7;
 export function Arrow({ arrow, geometry, hue, isNow, setTooltip, onSelect }: Props) {
   const { message, from, to, delivery, isPast } = arrow;
   const [sender, receiver] = endsOf(message);
-  const start = { x: geometry.x(sender), y: middleOf(from) };
-  const goal = { x: geometry.x(receiver), y: middleOf(to) };
+  const start = {
+    x: geometry.x(sender),
+    y: arrow.hidden === 'sending' ? geometry.top(from + 1) : geometry.middle(from),
+  };
+  const goal = {
+    x: geometry.x(receiver),
+    y: arrow.hidden === 'delivery' ? geometry.top(to + 1) : geometry.middle(to),
+  };
   const isStub = delivery !== 'delivered' && to === from + 1;
   const end = isStub ? between(start, goal, LOST_AFTER) : between(start, goal, 1, GAP);
   const line = `M${start.x} ${start.y}L${round(end.x)} ${round(end.y)}`;
@@ -55,6 +61,16 @@ export function Arrow({ arrow, geometry, hue, isNow, setTooltip, onSelect }: Pro
       {delivery === 'delivered' && <path class="head" d={headAt(start, end)} />}
       {delivery === 'lost' && <path class="cross" d={crossAt(end)} />}
       {delivery === 'flying' && <circle class="open" cx={end.x} cy={end.y} r="3" />}
+      {arrow.isLabelled && (
+        <text
+          class="arrow-label"
+          x={end.x + (start.x < end.x ? -9 : 9)}
+          y={end.y - 4}
+          text-anchor={start.x < end.x ? 'end' : 'start'}
+        >
+          {message.type.replace(/^ClientRe/, 're')}
+        </text>
+      )}
       {/* biome-ignore lint/a11y/noStaticElementInteractions: the panel has equivalent buttons. */}
       <path
         class="hit"

@@ -7,9 +7,10 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import type { Filter, Layout } from '../model/layout.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
 import { eventLabel, onTerm, px, statusLabel, timeText } from './format.ts';
-import { type Geometry, geometryOf, heightOf, ROW } from './geometry.ts';
+import { type Geometry, geometryOf } from './geometry.ts';
 import { Lanes } from './lanes.tsx';
-import { Prose } from './prose.tsx';
+import { breakable, Prose } from './prose.tsx';
+import { rowText } from './row-text.ts';
 import type { SetTooltip } from './tooltip.tsx';
 
 interface Props {
@@ -53,12 +54,15 @@ export function Diagram(props: Props) {
     [model, layout, viewport.width],
   );
   const row = layout.rowOf(position);
-  useLayoutEffect(() => follow(scroller.current!, row), [layout, row]);
+  useLayoutEffect(
+    () => follow(scroller.current!, geometry.top(row), geometry.top(row + 1)),
+    [geometry, row],
+  );
 
-  const first = Math.max(0, Math.floor(viewport.top / ROW) - OVERSCAN);
+  const first = Math.max(0, geometry.rowAt(viewport.top) - OVERSCAN);
   const last = Math.min(
     layout.rows.length - 1,
-    Math.ceil((viewport.top + viewport.height) / ROW) + OVERSCAN,
+    geometry.rowAt(viewport.top + viewport.height) + OVERSCAN,
   );
   return (
     <section
@@ -77,7 +81,7 @@ export function Diagram(props: Props) {
         <LaneNames {...{ model, layout, geometry, position }} />
         <div
           class="canvas"
-          style={{ height: px(heightOf(layout)), minWidth: px(geometry.textFrom + 200) }}
+          style={{ height: px(geometry.top(layout.rows.length)), minWidth: px(geometry.width) }}
         >
           {range(first, last).map((n) => (
             <EventRow
@@ -103,15 +107,15 @@ function range(first: number, last: number): number[] {
 }
 
 /** Keeps the selected event visible, away from the edges. */
-function follow(scroller: HTMLDivElement, row: number): void {
+function follow(scroller: HTMLDivElement, top: number, bottom: number): void {
   const { scrollTop, clientHeight } = scroller;
-  const [top, margin] = [row * ROW, clientHeight / 5];
+  const margin = clientHeight / 5;
   const isHigh = top < scrollTop + margin;
-  const isLow = top + ROW > scrollTop + clientHeight - margin;
+  const isLow = bottom > scrollTop + clientHeight - margin;
   if (!isHigh && !isLow) return;
   const isFar = top < scrollTop || top > scrollTop + clientHeight;
   if (isFar) scroller.scrollTop = top - clientHeight / 2;
-  else scroller.scrollTop = isHigh ? top - margin : top + ROW + margin - clientHeight;
+  else scroller.scrollTop = isHigh ? top - margin : bottom + margin - clientHeight;
 }
 
 interface RowProps {
@@ -127,9 +131,7 @@ function EventRow({ model, layout, geometry, row, isNow, onSelect }: RowProps) {
   const position = layout.rows[row]!;
   const event = model.events[position]!;
   const { header } = model.run.recording;
-  const why = model.steps.get(position);
-  // How an entry travelled says nothing about a mistake in the machine.
-  const isTold = why !== undefined && header.diagnosis?.isComplete === true;
+  const { why, what, details } = rowText(model, layout, position);
   const marks = [
     'row',
     isNow && 'now',
@@ -145,19 +147,19 @@ function EventRow({ model, layout, geometry, row, isNow, onSelect }: RowProps) {
       role="option"
       aria-selected={isNow}
       aria-label={eventLabel(event, header)}
-      style={{ top: px(row * ROW), height: px(ROW) }}
+      style={{ top: px(geometry.top(row)), height: px(geometry.top(row + 1) - geometry.top(row)) }}
       onClick={() => onSelect(position)}
     >
       <span class="number">{event.number}</span>
       <span class="time">{timeText(event.time, header)}</span>
       <span class="what" style={{ left: px(geometry.textFrom) }}>
-        {why === undefined ? null : (
+        {why !== '' && (
           <b class="why">
-            <Prose text={why} />
+            <Prose text={why} />{' '}
           </b>
         )}
-        {!isTold && event.what}
-        {(isTold ? [] : event.did).map(({ line }) => (
+        {breakable(what)}
+        {details.map((line) => (
           <i key={line}>
             {' '}
             · <Prose text={line} />
@@ -179,9 +181,9 @@ function LaneNames(props: {
   const { header } = model.run.recording;
   const states = model.timeline.at(model.events[position]?.number ?? -1);
   return (
-    <div class="lane-names" style={{ minWidth: px(geometry.textFrom + 200) }}>
+    <div class="lane-names" style={{ minWidth: px(geometry.width) }}>
       <span class="number">event</span>
-      <span class="time">{header.isSchedule ? '' : 'time'}</span>
+      <span class="time">{header.isSchedule && !header.protocol ? '' : 'time'}</span>
       {layout.lanes.map(({ name }) => {
         const state = states.get(name);
         const label = state === undefined ? '' : statusLabel(state, geometry.isNarrow, header);

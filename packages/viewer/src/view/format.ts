@@ -7,9 +7,9 @@ export const px = (pixels: number): string => `${pixels}px`;
 /** Formats a time in seconds with three decimals, or as a step number in a schedule. */
 export function timeText(
   micros: number,
-  { isSchedule }: Pick<RecordingHeader, 'isSchedule'>,
+  { isSchedule, protocol }: Pick<RecordingHeader, 'isSchedule' | 'protocol'>,
 ): string {
-  if (isSchedule) return `step ${Math.round(micros / 1000)}`;
+  if (isSchedule && !protocol) return `step ${Math.round(micros / 1000)}`;
   return `${(micros / 1e6).toFixed(3)} s`;
 }
 

@@ -1,10 +1,18 @@
 /** Sizes and positions in the diagram, in pixels. */
+import { countWhile } from '../model/count-while.ts';
 import { barColumns, type PlacedFault } from '../model/faults.ts';
 import type { Layout, Row } from '../model/layout.ts';
 import { type PlacedOperation, placedOperations } from '../model/operations.ts';
 import type { Lane, RunModel } from '../model/run-model.ts';
+import { linesOf, rowText } from './row-text.ts';
 
-export const ROW = 22;
+/** The height of a row with one line, and of each further line. */
+const ROW = 22;
+const LINE = 15;
+/** The width of a character in a row (styles.css), rounded up. */
+const CHARACTER = 7;
+/** On a narrow screen the text keeps this width, and the diagram scrolls. */
+const NARROW_TEXT = 200;
 /** Half the width of a member's band. */
 export const HALF_BAND = 11;
 
@@ -31,10 +39,18 @@ export interface Geometry {
   /** Returns the centre of an endpoint's lane. Events of the world are drawn among the faults. */
   x(endpoint: string): number;
   faultX(column: number): number;
+  /** The least width of lanes and text together. */
+  readonly width: number;
+  /** The upper edge of a row. That of the row after the last is the height of all. */
+  top(row: Row): number;
+  /** The middle of a row's first line. */
+  middle(row: Row): number;
+  rowAt(y: number): Row;
 }
 
 /** Computes the geometry. The lanes share the width that the text leaves. */
-export function geometryOf(model: RunModel, { lanes }: Layout, width: number): Geometry {
+export function geometryOf(model: RunModel, layout: Layout, width: number): Geometry {
+  const { lanes, rows } = layout;
   const faults = barColumns(model);
   const columns = 1 + Math.max(0, ...faults.map(({ column }) => column));
   const gutter = width < PHONE ? PHONE_GUTTER : GUTTER;
@@ -52,16 +68,24 @@ export function geometryOf(model: RunModel, { lanes }: Layout, width: number): G
   }
 
   const faultX = (column: number) => gutter + column * FAULT_WIDTH;
+  const textFrom = left + (lanes.at(-1)?.kind === 'member' ? LABEL : 8);
+  const textColumns = Math.floor((Math.max(NARROW_TEXT, width - textFrom) - 6) / CHARACTER);
+  const tops = [0];
+  for (const position of rows)
+    tops.push(
+      tops.at(-1)! + ROW + (linesOf(rowText(model, layout, position), textColumns) - 1) * LINE,
+    );
+  const top = (row: Row): number => tops[Math.max(0, Math.min(row, rows.length))]!;
   return {
+    width: textFrom + NARROW_TEXT,
+    top,
+    middle: (row) => top(row) + ROW / 2,
+    rowAt: (y) => countWhile(tops, (one) => one <= y) - 1,
     faults,
     operations: placedOperations(model).filter(({ operation }) => middle.has(operation.client)),
     isNarrow: laneWidth < NARROW,
-    textFrom: left + (lanes.at(-1)?.kind === 'member' ? LABEL : 8),
+    textFrom,
     x: (endpoint) => middle.get(endpoint) ?? gutter + 3,
     faultX,
   };
 }
-
-export const middleOf = (row: Row): number => row * ROW + ROW / 2;
-
-export const heightOf = ({ rows }: Layout): number => rows.length * ROW;

@@ -8,7 +8,7 @@ import { invocationText, resultText } from '../model/operations.ts';
 import type { Band, Position, RunModel } from '../model/run-model.ts';
 import { Arrow } from './arrow.tsx';
 import { eventLabel, hueOf, px, roleText, statusLabel, termHue } from './format.ts';
-import { type Geometry, HALF_BAND, middleOf, ROW } from './geometry.ts';
+import { type Geometry, HALF_BAND } from './geometry.ts';
 import { type SetTooltip, tooltipHandlers } from './tooltip.tsx';
 
 interface Props {
@@ -25,15 +25,15 @@ interface Props {
 export function Lanes(props: Props) {
   const { model, layout, geometry, first, last, now, setTooltip, onSelect } = props;
   const arrows = layout.arrowsIn(first, last);
-  const height = Math.max(0, last - first + 1) * ROW;
+  const height = Math.max(0, geometry.top(last + 1) - geometry.top(first));
   return (
     <svg
       class="lanes"
       aria-hidden="true"
       width={geometry.textFrom}
       height={height}
-      viewBox={`0 ${first * ROW} ${geometry.textFrom} ${height}`}
-      style={{ top: px(first * ROW) }}
+      viewBox={`0 ${geometry.top(first)} ${geometry.textFrom} ${height}`}
+      style={{ top: px(geometry.top(first)) }}
     >
       <Patterns />
       {layout.lanes.map(({ name, kind }) => (
@@ -42,8 +42,8 @@ export function Lanes(props: Props) {
           class={`lane ${kind}`}
           x1={geometry.x(name)}
           x2={geometry.x(name)}
-          y1={first * ROW}
-          y2={(last + 1) * ROW}
+          y1={geometry.top(first)}
+          y2={geometry.top(last + 1)}
         />
       ))}
       <Bands {...props} />
@@ -91,12 +91,12 @@ interface PositionRange {
 /** The pixels of positions [from, to), or null if they are not visible. */
 function spanOf(
   { from, to }: PositionRange,
-  { layout, first, last }: Props,
+  { layout, geometry, first, last }: Props,
 ): [y: number, h: number] | null {
   const [start, end] = [rowFrom(layout, from), rowFrom(layout, to)];
   if (start > last || end < first || end <= start) return null;
-  const top = Math.max(start, first - 1);
-  return [top * ROW, (Math.min(end, last + 2) - top) * ROW];
+  const top = geometry.top(Math.max(start, first - 1));
+  return [top, geometry.top(Math.min(end, last + 2)) - top];
 }
 
 function Bands(props: Props) {
@@ -140,7 +140,7 @@ function BandMark({
           fill={`url(#${role === 'paused' ? role : 'candidate'})`}
         />
       )}
-      <text class="band-label" x={x + HALF_BAND + 3} y={middleOf(start) + 3}>
+      <text class="band-label" x={x + HALF_BAND + 3} y={all.geometry.middle(start) + 3}>
         {statusLabel(band, all.geometry.isNarrow, header)}
       </text>
     </>
@@ -194,7 +194,11 @@ function Operations(props: Props) {
               height={span[1] - 4}
               rx="4"
             />
-            <text class="operation-label" x={x + 11} y={middleOf(rowFrom(props.layout, from)) + 3}>
+            <text
+              class="operation-label"
+              x={x + 11}
+              y={geometry.middle(rowFrom(props.layout, from)) + 3}
+            >
               {operation.f}
             </text>
           </g>
@@ -227,7 +231,11 @@ function Transactions(props: Props) {
               height={span[1] - 4}
               rx="4"
             />
-            <text class="operation-label" x={x + 10} y={middleOf(rowFrom(layout, from!)) + 3}>
+            <text
+              class="operation-label"
+              x={x + 10}
+              y={geometry.middle(rowFrom(layout, from!)) + 3}
+            >
               {number}
             </text>
           </g>
@@ -247,7 +255,7 @@ function Marks({ model, layout, geometry, first, last, setTooltip, onSelect }: P
         const event = model.events[position];
         if (event === undefined) return null;
         const lane = model.connections.lanesAt.get(event.number)?.[0] ?? event.where;
-        const [x, y] = [geometry.x(lane), middleOf(first + n)];
+        const [x, y] = [geometry.x(lane), geometry.middle(first + n)];
         const isPast = model.past.has(position) ? 'past' : '';
         const isInteresting = model.interesting.has(position);
         const lines = event.did.map(({ line }) => line);

@@ -13,6 +13,8 @@ import { changesText, code, comparisonOf, keyIn, valueText } from './text.ts';
 
 const STEPS_PER_MEMBER = 5;
 const MAX_DETAILS = 3;
+/** A message may carry a whole state, so only so many steps are searched for an ignored one. */
+const MAX_SEARCHED = 200;
 
 export function protocolFailure({ protocol: log, recording, result }: Evidence): Findings {
   const { about, violation, isJudgedAtEnd } = recording.header;
@@ -59,13 +61,15 @@ function mentionedChange(
   { sentence, about }: RecordingHeader,
 ): { path: Path; step: ProtocolStep } | undefined {
   const steps = log.steps.filter(({ member }) => about.members.includes(member));
+  const cache: Parameters<typeof valueAt>[2] = new Map();
   const candidates = steps.flatMap((step) =>
     step.changes.flatMap(({ path, values: [, value] }) => {
       // In `n1 believes that n2 is dead`, the first name is not a key of n1's state.
       const keys = path.filter(
         (one) => one !== `.${step.member}` && mentions(sentence!, keyIn(one)),
       );
-      if (keys.length === 0 || !isSame(value, valueAt(log.stateOf(step.member), path))) return [];
+      if (keys.length === 0 || !isSame(value, valueAt(log.stateOf(step.member), path, cache)))
+        return [];
       const count = keys.length + Number(mentions(sentence!, valueText(value)));
       return [{ step, path: path.slice(0, path.indexOf(keys.at(-1)!) + 1), count }];
     }),
@@ -76,8 +80,11 @@ function mentionedChange(
 /** The latest message since the member's last change that has another value at this path. */
 function ignoredMessage(log: ProtocolLog, member: string, path: Path): Step[] {
   const kept = valueAt(log.stateOf(member), path);
-  for (const step of log.steps.filter((one) => one.member === member).reverse()) {
-    if (touches(step, path)) break;
+  for (const step of log.steps
+    .filter((one) => one.member === member)
+    .slice(-MAX_SEARCHED)
+    .reverse()) {
+    if (touches(step, path) || !step.isFollowed) break;
     if (step.input.type !== 'Receive') continue;
 
     // The path may begin at the message, or at one of its fields.

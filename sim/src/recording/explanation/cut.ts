@@ -65,7 +65,9 @@ function folded(
   kept: readonly RecordedEvent[],
 ): readonly StateChange[] {
   const result: StateChange[] = [];
-  let written: ReadonlyMap<string, MemberState> = new Map();
+  // `known` has the states after the first `applied` changes of the result.
+  let known: ReadonlyMap<string, MemberState> = new Map();
+  let applied = 0;
   let at = 0;
   const takeUpTo = (event: EventNumber): readonly StateChange[] => {
     const from = at;
@@ -74,16 +76,19 @@ function folded(
   };
 
   for (const { number: event } of kept) {
-    const [skipped, current] = [takeUpTo(event - 1), takeUpTo(event)];
-    const before = stateAt({ states: skipped }, event, written);
-    for (const member of new Set(skipped.map((change) => change.member))) {
-      const { log, own, ...fields } = before.get(member)!;
-      const patch = userPatch(written.get(member)?.own, own);
-      const set = { ...fields, log: { from: 0, runs: log }, ...(patch && { own: patch }) };
-      result.push({ event, member, set });
+    const skipped = takeUpTo(event - 1);
+    if (skipped.length > 0) {
+      const written = stateAt({ states: result.slice(applied) }, event, known);
+      known = stateAt({ states: skipped }, event, written);
+      for (const member of new Set(skipped.map((change) => change.member))) {
+        const { log, own, ...fields } = known.get(member)!;
+        const patch = userPatch(written.get(member)?.own, own);
+        const set = { ...fields, log: { from: 0, runs: log }, ...(patch && { own: patch }) };
+        result.push({ event, member, set });
+      }
+      applied = result.length;
     }
-    result.push(...current);
-    written = stateAt({ states: current }, event, before);
+    result.push(...takeUpTo(event));
   }
   return result;
 }

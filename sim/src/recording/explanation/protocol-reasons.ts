@@ -53,7 +53,8 @@ export class ProtocolReasons extends EventReasons {
       ...recording.operations.filter(({ id }) => causes.has(id)),
     ];
     this.#operations = new Map(operations.map((one) => [one.id, one]));
-    this.#isSubjectKnown = operations.length > 0 || identified.length > 0;
+    // Each step of a shrunk schedule is needed.
+    this.#isSubjectKnown = !header.isSchedule && (operations.length > 0 || identified.length > 0);
 
     const news = messages.filter(({ facts }) => facts.brings !== undefined);
     const isPeriodic = (type: string): boolean =>

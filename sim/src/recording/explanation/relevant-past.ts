@@ -89,7 +89,8 @@ function folded(
   for (const [event, { why, kind, content = '' }] of found) {
     // Only the first reason describes the operation in full.
     const key = kind ?? reasons.shortened(why) + content;
-    kinds.set(key, [...(kinds.get(key) ?? []), event]);
+    if (!kinds.has(key)) kinds.set(key, []);
+    kinds.get(key)!.push(event);
   }
 
   const result = new Map(found);

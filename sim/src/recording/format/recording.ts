@@ -214,7 +214,7 @@ export type Action = AnyAction &
     /** An effect is committed, or a run of it begins or ends. `effect` is the start of its key. */
     | { readonly type: 'effect'; readonly effect: string }
     // Of a user's protocol:
-    | { readonly type: 'start' }
+    | { readonly type: 'start' | 'log' | 'moment' }
     | {
         readonly type: 'write';
         /**

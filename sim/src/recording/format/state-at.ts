@@ -1,6 +1,6 @@
 /** Rebuilds the members' states at any event from the recorded changes. */
 import { patched } from './log-runs.ts';
-import type { EventNumber, MemberState, Recording, StateChange } from './recording.ts';
+import type { EventNumber, MemberState, Recording, StateChange, UserPatch } from './recording.ts';
 import { patchedUserState } from './user-state.ts';
 
 /** A member before its first boot. */
@@ -28,9 +28,22 @@ export function stateAt(
   before: ReadonlyMap<string, MemberState> = new Map(),
 ): ReadonlyMap<string, MemberState> {
   const states = new Map(before);
+  // A user's patches are applied together, since each would copy all records.
+  const patches = new Map<string, UserPatch[]>();
   for (const change of recording.states) {
     if (change.event > event) break;
-    states.set(change.member, changed(states.get(change.member) ?? BEFORE_BOOT, change.set));
+    const {
+      member,
+      set: { own, ...set },
+    } = change;
+    states.set(member, changed(states.get(member) ?? BEFORE_BOOT, set));
+    if (own === undefined) continue;
+    if (!patches.has(member)) patches.set(member, []);
+    patches.get(member)!.push(own);
+  }
+  for (const [member, all] of patches) {
+    const state = states.get(member)!;
+    states.set(member, { ...state, own: patchedUserState(state.own, all) });
   }
   return states;
 }
@@ -40,6 +53,6 @@ export function changed(state: MemberState, set: StateChange['set']): MemberStat
   const firstIndex = fields.firstIndex ?? state.firstIndex;
   const isSameLog = patch === null && firstIndex === state.firstIndex;
   const log = isSameLog ? state.log : patched(state.log, patch, firstIndex);
-  const shown = own === undefined ? null : { own: patchedUserState(state.own, own) };
+  const shown = own === undefined ? null : { own: patchedUserState(state.own, [own]) };
   return { ...state, ...fields, log, ...shown };
 }

@@ -3,9 +3,21 @@ import type { Texts, UserPatch, UserState } from './recording.ts';
 
 const NOTHING: UserState = { fields: {}, records: {} };
 
-export function patchedUserState(state: UserState | undefined, patch: UserPatch): UserState {
+export function patchedUserState(
+  state: UserState | undefined,
+  patches: readonly UserPatch[],
+): UserState {
   const { fields, records } = state ?? NOTHING;
-  return { fields: added(fields, patch.fields), records: added(records, patch.records) };
+  return {
+    fields: added(
+      fields,
+      patches.map((one) => one.fields).filter((one) => one !== undefined),
+    ),
+    records: added(
+      records,
+      patches.map((one) => one.records).filter((one) => one !== undefined),
+    ),
+  };
 }
 
 /** The patch from one state to the other; null if they are equal. */
@@ -20,10 +32,14 @@ export function userPatch(
   return { ...(fields !== null && { fields }), ...(records !== null && { records }) };
 }
 
-function added(texts: Texts, changes: UserPatch['fields']): Texts {
-  if (changes === undefined) return texts;
-  const all = Object.entries({ ...texts, ...changes });
-  return Object.fromEntries(all.filter((entry): entry is [string, string] => entry[1] !== null));
+function added(texts: Texts, patches: readonly NonNullable<UserPatch['fields']>[]): Texts {
+  if (patches.length === 0) return texts;
+  const all = new Map(Object.entries(texts));
+  for (const [key, text] of patches.flatMap((one) => Object.entries(one))) {
+    if (text === null) all.delete(key);
+    else all.set(key, text);
+  }
+  return Object.fromEntries(all);
 }
 
 function difference(from: Texts, to: Texts): Record<string, string | null> | null {

@@ -46,7 +46,7 @@ export class EventNotes implements Observer {
   /** True after the last event. */
   isOver = false;
   protected readonly moment: Moment;
-  readonly #operations: Asked[] = [];
+  readonly #operations = new Map<number, Asked>();
   #position = 0;
 
   constructor(moment: Moment) {
@@ -81,7 +81,7 @@ export class EventNotes implements Observer {
     this.at(event).push({ type: 'invoke', member: null, line: `${line} invoked`, operation: id });
 
     const open = { returned: null, completedAt: null, member: '' };
-    this.#operations.push({
+    this.#operations.set(id, {
       operation,
       events: new Set([event]),
       invoked: this.#position,
@@ -95,7 +95,7 @@ export class EventNotes implements Observer {
     const line = clipped(endOf(operation), MAX_LINE);
     this.did({ type: 'complete', member: null, line, operation: id });
     this.input(`${clientOf(operation)} ${outcome === 'ok' ? 'has its answer' : 'gives up'}`);
-    const asked = this.#operations[id - 1];
+    const asked = this.#operations.get(id);
     if (asked === undefined) return;
     asked.events.add(this.moment.event);
     asked.completedAt = this.moment.now;
@@ -107,7 +107,7 @@ export class EventNotes implements Observer {
   /** Returns all operations. `messages` are all those of the run. */
   operations(messages: readonly RecordedMessage[]): RecordedOperation[] {
     for (const { type, to, facts, sentBy, deliveredAt } of messages) {
-      const asked = this.#operations[(facts.operation ?? 0) - 1];
+      const asked = this.#operations.get(facts.operation ?? 0);
       if (asked === undefined) continue;
       if (type === 'ClientRequest') {
         asked.events.add(sentBy);
@@ -115,7 +115,7 @@ export class EventNotes implements Observer {
       }
       if (deliveredAt !== null) asked.events.add(deliveredAt);
     }
-    return this.#operations.map(recorded);
+    return Array.from(this.#operations.values(), recorded);
   }
 
   // --- writing

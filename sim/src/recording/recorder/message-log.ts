@@ -9,9 +9,13 @@ import type { Mutable } from '../../clients/client.ts';
 import { endpointName, type Flight, type Loss, typeNumber } from '../../engine/link.ts';
 import type { Mail, NetworkTrace } from '../../engine/network.ts';
 import type { Micros } from '../../time/clock.ts';
-import { shown } from '../../values/show.ts';
-import type { EventNumber, RecordedMessage } from '../format/recording.ts';
-import { mentions } from '../subject/matcher.ts';
+import type {
+  About,
+  EventNumber,
+  RecordedMessage,
+  RecordedOperation,
+} from '../format/recording.ts';
+import { leavesOf, newsOf } from '../subject/news.ts';
 
 /** The current position of a run. */
 export interface Moment {
@@ -47,7 +51,7 @@ export class MessageLog implements NetworkTrace, Mail {
   }
 
   onSend(flight: Flight, arrival: Micros): void {
-    this.#add(flight).arrivesAt = arrival;
+    this.#add(flight).arrivesAt = arrival === Infinity ? null : arrival;
   }
 
   onLost(flight: Flight, reason: Loss): void {
@@ -97,24 +101,35 @@ export class MessageLog implements NetworkTrace, Mail {
   /**
    * Sets `brings` of the messages that bring one of these values to a member for the first time.
    */
-  noteFirstDeliveries(values: readonly string[]): void {
+  noteFirstDeliveries({ values = [] }: About, operations: readonly RecordedOperation[]): void {
     if (values.length === 0) return;
-    const missing = new Map<string, readonly string[]>();
+    const inputs = operations.flatMap(({ input, events }) =>
+      leavesOf(input, 'input').map((leaf) => ({ ...leaf, since: events[0]! })),
+    );
+    const given = values.flatMap((value) => inputs.find((leaf) => `${leaf.value}` === value) ?? []);
+    const missing = new Map<string, typeof given>();
     const delivered = this.rows.filter(({ deliveredAt }) => deliveredAt !== null);
     for (const row of delivered.sort((one, other) => one.deliveredAt! - other.deliveredAt!)) {
-      const unknown = missing.get(row.to) ?? values;
-      if (unknown.length === 0) continue;
-
-      // A request also has numbers of the simulator's, so only its operation is looked at.
+      const unknown = missing.get(row.to) ?? given;
       const isOfClient = row.facts.operation !== undefined;
+      // A member cannot pass on what it has not heard of.
+      const possible = unknown.filter(
+        (one) =>
+          one.since <= row.sentBy &&
+          (isOfClient || !(missing.get(row.from) ?? given).includes(one)),
+      );
+      if (possible.length === 0) continue;
+
+      // A request also has numbers of the simulator's, so only its input is looked at.
       const message = this.#sent.get(row.id) as { input?: unknown };
-      const text = shown(isOfClient ? message.input : message, Infinity);
-      const brings = unknown.filter((value) => mentions(text, value));
+      const leaves = isOfClient ? leavesOf(message.input, 'input') : leavesOf(message, '');
+      const news = possible.filter((one) => newsOf(one, leaves) !== null);
       missing.set(
         row.to,
-        unknown.filter((value) => !brings.includes(value)),
+        unknown.filter((one) => !news.includes(one)),
       );
-      if (brings.length > 0 && !isOfClient) row.facts = { ...row.facts, brings };
+      if (news.length > 0 && !isOfClient)
+        row.facts = { ...row.facts, brings: news.map((one) => newsOf(one, leaves)!) };
     }
   }
 

@@ -15,7 +15,7 @@ export function protocolContents(protocol: Protocol): Contents {
     types: wireOf(protocol).types,
     member: (message) => {
       const { type: _, ...content } = message as Readonly<Record<string, unknown>>;
-      const fields = fieldsIn(content, 'message').slice(0, MAX_FIELDS);
+      const fields = fieldsIn(content, 'message', MAX_FIELDS);
       const detail = Object.keys(content).length === 0 ? '' : shown(content, 200);
       const isWhole = !/…|\d bytes"/.test(detail);
       const checksum = isWhole ? null : { checksum: crc32c(encode(message)) };

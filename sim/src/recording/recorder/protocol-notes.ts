@@ -7,17 +7,19 @@ import { encode } from 'seedraft/codec';
 import type { Mutable } from '../../clients/client.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import type { ProtocolObserver } from '../../protocol/early-observer.ts';
+import { logLine } from '../../protocol/log-lines.ts';
 import type { SimProtocolMember } from '../../protocol/member.ts';
 import type { ProtocolEffects, ProtocolInput } from '../../protocol/protocol.ts';
 import { formatInput } from '../../protocol/trace.ts';
 import type { ProtocolWorld } from '../../protocol/world.ts';
-import { shown } from '../../values/show.ts';
+import { clipped, shown } from '../../values/show.ts';
 import type { ProtocolLog } from '../diagnosis/protocol-log.ts';
+import { changesText } from '../diagnosis/text.ts';
 import type { Action, EventNumber } from '../format/recording.ts';
 import { EventNotes } from './event-notes.ts';
 import type { FaultLog } from './fault-log.ts';
 import type { Moment } from './message-log.ts';
-import { changeOf, stateOf } from './protocol-state.ts';
+import { MemberStates } from './protocol-state.ts';
 import type { StateLog } from './state-log.ts';
 
 type Writing = Mutable<Extract<Action, { type: 'write' }>>;
@@ -30,15 +32,28 @@ interface PendingWrite {
 
 export class ProtocolNotes extends EventNotes {
   readonly witness: ProtocolObserver = {
+    // The event of a message is described by that message.
+    onInput: (name, input) =>
+      input.type !== 'Receive' && this.input(clipped(`${name} ${formatInput(input)}`, 200)),
     onStep: (name, input, effects) => this.#stepped(name, input, effects),
     onInvoke: (operation) => this.onInvoke(operation),
     onComplete: (operation) => this.onComplete(operation),
-    onChecked: (event) => event.type === 'crash' && this.#settle(event.member),
+    onLog: (member, values) =>
+      this.did({
+        type: 'log',
+        member: this.#states.has(member) ? member : null,
+        line: `${member} logs: ${logLine(values)}`,
+      }),
+    onReached: (member, moment) =>
+      this.did({ type: 'moment', member, line: `${member} reaches "${moment}"` }),
+    onChecked: (event) => {
+      if (event.type === 'crash') this.#settle(event.member);
+      this.#catchUp(false);
+    },
   };
-  readonly #states: StateLog;
+  readonly #states: ReadonlyMap<string, MemberStates>;
   readonly #world: ProtocolWorld;
   readonly #faults: FaultLog;
-  readonly #log: ProtocolLog;
   /** By member: its pending writes, in order. */
   readonly #writes = new Map<string, PendingWrite[]>();
   /** By request: its operation. */
@@ -52,31 +67,38 @@ export class ProtocolNotes extends EventNotes {
     log: ProtocolLog,
   ) {
     super(moment);
-    this.#states = states;
+    const { members, protocol } = world;
+    this.#states = new Map(
+      members.map((one) => [one.name, new MemberStates(moment, states, log, one, protocol.leads)]),
+    );
     this.#world = world;
     this.#faults = faults;
-    this.#log = log;
   }
 
   #member(name: string): SimProtocolMember {
     return this.#world.members[this.#world.names.indexOf(name)]!;
   }
 
-  /** Records a member's state. `isDisk` is true if its durable records may have changed too. */
-  #recordState(member: SimProtocolMember, isDisk: boolean): void {
-    const known = this.#states.known(member.name);
-    this.#states.note(member.name, changeOf(known, member, this.#world.protocol.leads, isDisk));
+  /** Reads the states that have changed unseen. */
+  #catchUp(isLastChance: boolean): void {
+    for (const states of this.#states.values()) states.catchUp(isLastChance);
   }
 
   protected override recordStatuses(): void {
-    for (const member of this.#world.members) this.#recordState(member, false);
+    for (const states of this.#states.values()) states.noteStatus();
+  }
+
+  override onEnd(): void {
+    super.onEnd();
+    this.#catchUp(true);
   }
 
   #stepped(name: string, input: ProtocolInput, effects: ProtocolEffects): void {
     const member = this.#member(name);
-    this.input(`${name} ${formatInput(input)}`);
+    const states = this.#states.get(name)!;
     if (input.type === 'Start') {
       this.#faults.onBoot(member);
+      states.noteRecords();
       this.did({ type: 'start', member: name, line: `${name} starts from its disk` });
     } else if (input.type === 'Request') {
       this.#requests.set(input.request.id, input.request.operation);
@@ -91,10 +113,9 @@ export class ProtocolNotes extends EventNotes {
       this.did({ type: 'answer', member: name, line, operation });
     }
 
-    const changes = this.#log.note(this.moment.event, name, input, stateOf(member.instance!));
-    if (changes !== null)
+    const changes = changesText('', states.onStep(input));
+    if (changes !== '')
       this.did({ type: 'change', member: name, line: `${name}: ${changes}`, changes });
-    this.#recordState(member, input.type === 'Start' || input.type === 'Persisted');
   }
 
   #writing(member: string, records: PendingWrite['records']): void {
@@ -102,19 +123,21 @@ export class ProtocolNotes extends EventNotes {
     const action: Writing = { type: 'write', member, line, fate: null };
     this.did(action);
     const writes = this.#writes.get(member) ?? [];
-    this.#writes.set(member, [...writes, { event: this.moment.event, action, records }]);
+    writes.push({ event: this.moment.event, action, records });
+    this.#writes.set(member, writes);
   }
 
   /** Marks the oldest pending write as durable. */
   #durable(member: string): void {
-    const [first, ...others] = this.#writes.get(member) ?? [];
+    const first = this.#writes.get(member)?.shift();
     if (first === undefined) return;
     first.action.fate = 'durable';
     this.follows(first.event);
-    this.#writes.set(member, others);
+    this.#states.get(member)!.noteRecords(Object.keys(first.records));
   }
 
   onCrash({ name }: MemberView): void {
+    this.#states.get(name)!.catchUp(true);
     this.downs(name);
   }
 
@@ -127,7 +150,8 @@ export class ProtocolNotes extends EventNotes {
       action.fate = there.length === 0 ? 'undone' : there.length < keys.length ? 'torn' : 'kept';
     }
     this.#writes.delete(name);
-    this.#recordState(member, true);
+    this.#states.get(name)!.noteStatus();
+    this.#states.get(name)!.noteRecords();
   }
 }
 

@@ -52,7 +52,10 @@ export function record(
   const { own } = options;
   const withoutCluster = withoutClusterFor(plan, own);
   if (withoutCluster !== undefined) return withoutCluster.record(plan, options.record) as Recorded;
-  const recorder = new RunRecorder(plan);
+  const { observers: _observers, debugging: _debugging, ...plain } = options;
+  // How closely a protocol's states are followed depends on the distance to the end.
+  const events = plan.workload.kind === 'protocol' ? run(plan, { ...plain, record: {} }).events : 0;
+  const recorder = new RunRecorder(plan, new ProtocolLog(events));
   if (plan.workload.kind === 'programs' && own !== undefined && 'record' in own) {
     return asJson(diagnosed((own as RecordingPrograms).record(plan), plan, options, recorder));
   }
@@ -124,13 +127,14 @@ class RunRecorder implements Moment {
   readonly #states = new StateLog(this);
   readonly #faults: FaultLog;
   readonly machines = new MachineLog(this);
-  readonly protocol = new ProtocolLog();
+  readonly protocol: ProtocolLog;
   /** The simulated world. Null if the run ended before it was created. */
   #world: AnyWorld | null = null;
   #messages = new MessageLog(this, RAFT_CONTENTS);
   #notes = new EventNotes(this);
 
-  constructor(plan: Plan) {
+  constructor(plan: Plan, protocol: ProtocolLog) {
+    this.protocol = protocol;
     this.#plan = plan;
     this.#faults = new FaultLog(this, plan.schedule !== undefined);
   }
@@ -165,7 +169,7 @@ class RunRecorder implements Moment {
     const header = headerOf(this.#plan, result, this.#notes, this.#world);
     const [states, faults] = [this.#states.changes, this.#faults.bars];
     const recording = withSubject({ header, events, messages, states, faults, operations }, result);
-    this.#messages.noteFirstDeliveries(recording.header.about.values ?? []);
+    this.#messages.noteFirstDeliveries(recording.header.about, operations);
     return recording;
   }
 }

@@ -1,6 +1,6 @@
 /** Changes in the visible state of members, event by event. */
 
-import type { MemberState, StateChange } from '../format/recording.ts';
+import type { MemberState, StateChange, UserPatch } from '../format/recording.ts';
 import { BEFORE_BOOT, changed } from '../format/state-at.ts';
 import type { Moment } from './message-log.ts';
 
@@ -17,6 +17,11 @@ export class StateLog {
 
   known(name: string): MemberState {
     return this.#known.get(name) ?? BEFORE_BOOT;
+  }
+
+  /** This leaves `known` as it is, whose update would copy all of a member's records. */
+  noteOwn(member: string, own: UserPatch): void {
+    this.changes.push({ event: Math.max(0, this.#moment.event), member, set: { own } });
   }
 
   note(member: string, set: Change): void {

@@ -23,14 +23,20 @@ export function mentions(text: string, phrase: string): boolean {
   return first !== undefined && text.includes(first) && spaced(text).includes(spaced(phrase));
 }
 
+/**
+ * Like `mentions`, but the punctuation must match too: `position 1` does not have the value `1;`.
+ */
+export const hasValue = (text: string, value: string): boolean =>
+  text.includes(value) && mentions(text, value);
+
 /** The numbers that follow a word: 12 in `operation 12`. */
 export function numbersAfter(text: string, label: string): number[] {
   const numbers = wordsOf(text).filter((word, at, all) => all[at - 1] === label && isNumber(word));
   return [...new Set(numbers.map(Number))];
 }
 
-/** The fields of a value, at any depth. Items of a collection have its name. */
-export function fieldsIn(value: unknown, name: string, depth = 0): Field[] {
+/** The first `limit` fields of a value, at any depth. Items of a collection have its name. */
+export function fieldsIn(value: unknown, name: string, limit = Infinity, depth = 0): Field[] {
   if (typeof value === 'number' || typeof value === 'string') {
     const field = `${name}=${value}`;
     return field.length > MAX_FIELD_LENGTH ? [] : [field];
@@ -39,10 +45,14 @@ export function fieldsIn(value: unknown, name: string, depth = 0): Field[] {
   if (depth === MAX_DEPTH) return [];
 
   const isCollection = Array.isArray(value) || value instanceof Set || value instanceof Map;
-  const parts = isCollection
-    ? [...value].map((item): [string, unknown] => [name, item])
-    : Object.entries(value);
-  return [...new Set(parts.flatMap(([key, part]) => fieldsIn(part, key, depth + 1)))];
+  const parts = isCollection ? [...value].entries() : Object.entries(value);
+  const fields = new Set<Field>();
+  for (const [key, part] of parts) {
+    if (fields.size >= limit) break;
+    for (const field of fieldsIn(part, isCollection ? name : String(key), limit, depth + 1))
+      fields.add(field);
+  }
+  return [...fields].slice(0, limit);
 }
 
 export const fieldValue = (field: Field): string => field.slice(field.indexOf('=') + 1);
@@ -59,7 +69,7 @@ export function mentionedFields(
   fields: readonly Field[],
   failing: readonly Field[],
 ): Field[] {
-  const found = [...new Set(fields)].filter((field) => mentions(sentence, fieldValue(field)));
+  const found = [...new Set(fields)].filter((field) => hasValue(sentence, fieldValue(field)));
   const certain = found.filter(
     (field) => !isNumber(fieldValue(field)) || mentions(sentence, field) || failing.includes(field),
   );

@@ -4,24 +4,27 @@
  */
 
 import pc from 'picocolors';
-import type { RunResult } from 'seedraft/sim';
-import { EXIT } from '#support/exit-codes';
+import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
+import { wholeNumber } from '#support/whole-number';
 import { systemOf } from '#testbed/config/define';
 import { findConfig, subjectOf } from '#testbed/config/load';
 import { recordFailure } from '#testbed/report/record-run';
 import { wrap } from '#testbed/reporters/layout';
 import { runWithStory } from '#testbed/reporters/recent-events';
 import { runJson, runText } from '#testbed/reporters/run';
+import { agreementOf } from '#testbed/run-folder/agreement';
 import { type RunFolder, readRunFolder } from '#testbed/run-folder/read';
-import { CHOICE_BYTES, choiceBytes } from '#testbed/run-folder/record';
+import { CONFIG_FILE } from '#testbed/run-folder/record';
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
+import { awaitDebugger, isInDebugger, logLines } from '../shared/debugging.ts';
 import { addScenarioFlags, addVerboseFlag, type ScenarioFlags } from '../shared/scenario-flags.ts';
-import { verdictExit } from './run.ts';
+import { assertNoMistake, verdictExit } from './run.ts';
 
 interface ReplayFlags extends ScenarioFlags {
   readonly trace?: boolean;
+  readonly breakAt?: string;
 }
 
 export function addReplay(program: CliCommand): void {
@@ -29,10 +32,12 @@ export function addReplay(program: CliCommand): void {
     .command('replay')
     .description(
       'Reruns a recorded run and compares every event with the recording. Writes nothing. Refuses ' +
-        'a folder that is incomplete or comes from another version, build or config.',
+        'a folder that is incomplete or comes from another version, build or config. The code of a ' +
+        'protocol may have changed.',
     )
     .argument('<folder>', 'a run folder')
     .option('--trace', 'print every event')
+    .option('--break-at <event>', "for a protocol: stop in a debugger before this event's step")
     .use(addVerboseFlag)
     .use(addScenarioFlags)
     .examples(
@@ -42,32 +47,12 @@ export function addReplay(program: CliCommand): void {
     .runs((folder: string, flags: ReplayFlags) => replay(folder, flags));
 }
 
-interface Agreement {
-  readonly agrees: boolean;
-  readonly message: string;
-}
-
-function agreementOf({ choices, record }: RunFolder, result: RunResult): Agreement {
-  const now = choiceBytes(result.choices);
-  const shorter = Math.min(choices.length, now.length);
-  let same = 0;
-  while (same < shorter && choices[same] === now[same]) same += 1;
-  if (same < Math.max(choices.length, now.length)) {
-    // Events are numbered from 0, as in a trace.
-    const event = Math.floor(same / CHOICE_BYTES);
-    const message = `event #${event} differs from the recorded one (recorded ${record.events} events, now ${result.events})`;
-    return { agrees: false, message };
-  }
-
-  if (result.hash !== record.hash) {
-    const message = `all ${result.events} events are the same, but the hash is ${result.hash}, recorded ${record.hash}`;
-    return { agrees: false, message };
-  }
-  if (result.verdict !== record.verdict || result.rule !== record.rule) {
-    const message = `all ${result.events} events are the same, but the verdict is ${result.rule ?? result.verdict}, recorded ${record.rule ?? record.verdict}`;
-    return { agrees: false, message };
-  }
-  return { agrees: true, message: `hash ${result.hash} agrees over all ${result.events} events` };
+/** Throws UsageError if the run has no such event. */
+function breakpointOf(text: string | undefined, { plan, record }: RunFolder): number | undefined {
+  if (text === undefined) return undefined;
+  if (plan.workload.kind !== 'protocol')
+    throw new UsageError('--break-at needs the run of a protocol; leave it out.');
+  return wholeNumber('--break-at', text.replace(/^#/, ''), 0, record.events - 1);
 }
 
 async function replay(path: string, flags: ReplayFlags): Promise<number> {
@@ -76,8 +61,17 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const kept = readRunFolder(path, bundle);
 
   const own = systemOf(config);
-  const { result, story } = runWithStory(kept.plan, own, { trace: flags.trace === true });
-  const { agrees, message } = agreementOf(kept, result);
+  const breakAt = breakpointOf(flags.breakAt, kept);
+  if (breakAt !== undefined) awaitDebugger();
+  const { result, story } = runWithStory(
+    kept.plan,
+    own,
+    { trace: flags.trace === true },
+    { ...logLines(flags), breakAt },
+  );
+  const isChanged = Boolean(kept.record.config) && kept.record.config !== bundle?.hash;
+  if (isChanged) assertNoMistake(result);
+  const { agrees, message } = agreementOf(kept, result, { own, isChanged });
 
   const folder = shownPath(path);
   const again = commandLine('replay', folder, ...words);
@@ -86,13 +80,19 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
   if (flags.json) outObject({ ...runJson(report), agrees, agreement: message });
   else {
     const isVerbose = flags.verbose === true;
-    const diagnosis = recordFailure(kept.plan, result, own)?.header.diagnosis;
+    const diagnosis = isInDebugger(kept.plan)
+      ? undefined
+      : recordFailure(kept.plan, result, own)?.header.diagnosis;
     // The user has just named the folder.
     const shown =
       result.verdict === 'pass' ? { ...report, folder: null } : { ...report, diagnosis };
     out(runText(shown, isVerbose));
     if (!agrees) out(wrap(pc.red(`NOT the recorded run: ${message}`)));
     else if (isVerbose || result.verdict !== 'pass') out(wrap(pc.green(`replayed: ${message}`)));
+    if (!agrees && isChanged)
+      out(
+        `The code has changed. To replay the recorded one: ${commandLine('replay', folder, '--config', `${folder}/${CONFIG_FILE}`)}`,
+      );
   }
   return agrees ? verdictExit(result) : EXIT.nondeterminism;
 }

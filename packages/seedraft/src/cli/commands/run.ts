@@ -18,6 +18,7 @@ import { assertWritable, type KeptRun, writeRunFolder } from '#testbed/run-folde
 import { findScenarios, loadScenario } from '#testbed/scenarios';
 import type { CliCommand } from '../command.ts';
 import { exitWith, out, outObject, warn } from '../output.ts';
+import { isInDebugger, logLines } from '../shared/debugging.ts';
 import {
   addScenarioFlags,
   addUntestedFlag,
@@ -104,7 +105,7 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
 
   assertWritable(flags.out);
   const own = systemOf(config);
-  const execute = () => runWithStory(drawn, own, { trace: flags.trace === true });
+  const execute = () => runWithStory(drawn, own, { trace: flags.trace === true }, logLines(flags));
   const isMachine = config !== null && 'machine' in config;
   const { result: ran, story } = isMachine ? await withWatchdog(execute) : execute();
   const plan = withCalls(drawn, ran);
@@ -121,9 +122,9 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
     folder === null
       ? commandLine('run', source.file, '--seed', flags.seed, ...words)
       : commandLine('replay', folder, ...words);
-  const recording = recordFailure(plan, result, own);
+  const recording = isInDebugger(plan) ? undefined : recordFailure(plan, result, own);
   const runs = [{ name: 'raw', plan, replay, recording }] as const;
-  const isDrawn = folder !== null && result.rule !== null;
+  const isDrawn = folder !== null && result.rule !== null && !isInDebugger(plan);
   const picture = isDrawn ? drawFailure(folder, runs, result.events, own, words) : null;
 
   const subject = subjectOf(activeConfig);

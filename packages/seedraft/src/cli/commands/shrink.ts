@@ -46,7 +46,7 @@ interface ShrinkFlags extends SelectRunFlags {
   readonly quiet?: boolean;
 }
 
-const DEFAULT_RUNS = '1500';
+const DEFAULT_RUNS = '15000';
 const DEFAULT_TIME = '45s';
 
 export function addShrink(program: CliCommand): void {

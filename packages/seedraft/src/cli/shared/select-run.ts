@@ -51,6 +51,8 @@ export async function selectRun(
     const recordedElsewhere = otherBuild === null ? null : recorded;
     if (otherBuild !== null) {
       note(`${name} was recorded by ${otherBuild}: its plan runs with the code of this build.`);
+    } else if (record.config && record.config !== activeConfig.bundle?.hash) {
+      note(`${name} was recorded with other code: its plan runs with the current protocol.`);
     }
     return { activeConfig, plan, source: record.source, folder: name, recordedElsewhere };
   }

@@ -1,0 +1,198 @@
+/**
+ * Executes the steps of a protocol's schedule. A step that is impossible, or that would exceed the
+ * protocol's assumptions, is skipped: whatever fails here can fail in a timed run too.
+ */
+
+import { CLIENT_BASE, Flight } from '../../engine/link.ts';
+import { UserMistake } from '../../engine/stop-reason.ts';
+import type { Wait } from '../../engine/system.ts';
+import { EventKind } from '../../time/choices.ts';
+import { maxDriftOf } from '../assumptions.ts';
+import type { ProtocolClients } from '../clients.ts';
+import type { Answered, SimProtocolMember } from '../member.ts';
+import type { ProtocolNemesis } from '../nemesis.ts';
+import { ScheduledClients } from './clients.ts';
+import { Mail } from './mail.ts';
+import { formatProtocolStep, type ProtocolStep } from './step.ts';
+import type { ScheduledWorld } from './world.ts';
+
+type MemberStep = Extract<ProtocolStep, { member: string }>;
+
+export class SchedulePlayer {
+  /** The steps that were not skipped, each delivery with its ordinal and source. */
+  readonly performed: ProtocolStep[] = [];
+  readonly #world: ScheduledWorld;
+  readonly #nemesis: ProtocolNemesis;
+  readonly #classes: ReadonlySet<string>;
+  readonly #steps: readonly ProtocolStep[];
+  readonly #clients: ScheduledClients;
+  readonly #mail: Mail;
+  /** The members whose writes wait for `persisted`. */
+  readonly #stalled = new Set<SimProtocolMember>();
+
+  /** Throws UserMistake if a step names something that the protocol lacks. */
+  constructor(
+    {
+      world,
+      nemesis,
+      clients,
+    }: { world: ScheduledWorld; nemesis: ProtocolNemesis; clients: ProtocolClients },
+    classes: ReadonlySet<string>,
+    steps: readonly ProtocolStep[],
+  ) {
+    for (const step of steps) assertKnown(world, step);
+    this.#world = world;
+    this.#nemesis = nemesis;
+    this.#classes = classes;
+    this.#steps = steps;
+    this.#clients = new ScheduledClients(
+      world,
+      clients,
+      steps.filter((one) => one.step === 'request'),
+    );
+    this.#mail = new Mail(world, classes);
+  }
+
+  /** Returns true if `isMet` has ended the schedule early. */
+  play({ isMet }: Wait): boolean {
+    this.#route(undefined);
+    let previous: ProtocolStep | undefined;
+    for (const step of this.#steps) {
+      // A `stall` that follows a start holds back the writes of that start.
+      const isStarting =
+        previous === undefined || previous.step === 'restart' || previous.step === 'stall';
+      if (step.step !== 'stall' || !isStarting) this.#completeWrites(previous?.id);
+      // A step that breaks a rule throws, so it is listed first.
+      this.performed.push(step);
+      if (step.step === 'wait') this.#world.now += step.micros;
+      else if (!this.#perform(step)) this.performed.pop();
+      this.#route(step.id);
+      if (isMet?.()) return true;
+      previous = step;
+    }
+    this.#completeWrites(previous?.id);
+    return false;
+  }
+
+  #perform(step: MemberStep): boolean {
+    const world = this.#world;
+    const member = world.members[world.names.indexOf(step.member)]!;
+    const { isRunning } = member;
+    switch (step.step) {
+      case 'deliver': {
+        const letter = isRunning ? this.#mail.take(step) : undefined;
+        if (letter === undefined) return false;
+        const { flight, source } = letter;
+        this.performed[this.performed.length - 1] = { ...step, ordinal: flight.ordinal, source };
+        this.#deliver(EventKind.Deliver, flight);
+        return true;
+      }
+      case 'request':
+        return isRunning && this.#clients.send(step, member.id);
+      case 'tick': {
+        const due = member.time.reaches(world.now, member.deadline);
+        if (due > world.now + world.timeLimit) return false;
+        world.now = due;
+        member.input(EventKind.Tick, member.id, member.clock() | 0, null);
+        return true;
+      }
+      case 'stall':
+        return isRunning && !this.#stalled.has(member) && Boolean(this.#stalled.add(member));
+      case 'persisted':
+        return this.#completeWrite(member);
+      case 'crash':
+        return isRunning && this.#crash(member, step.amount, step.id);
+      case 'restart':
+        world.boot(member);
+        return !isRunning;
+      default:
+        return this.#inject(member, step);
+    }
+  }
+
+  #crash(member: SimProtocolMember, kept: number, id: number | undefined): boolean {
+    const world = this.#world;
+    if (!world.mayGoDown(member)) return false;
+    world.executed(EventKind.Crash, member.id, 0, 0);
+    this.#stalled.delete(member);
+    const { written } = member.disk;
+    member.disk.keepRecords(kept, !world.protocol.without?.includes('crash:torn'));
+    this.performed.splice(-1, 1, {
+      step: 'crash',
+      member: member.name,
+      amount: member.disk.written - written,
+      id,
+    });
+    world.crash(member, 'dropped');
+    return true;
+  }
+
+  #inject(member: SimProtocolMember, step: MemberStep): boolean {
+    const world = this.#world;
+    const { id, time, struck } = member;
+    if (step.step === 'begin' || step.step === 'end')
+      struck.set(step.fault, Number(step.step === 'begin'));
+    else if (step.step === 'drift' && Math.abs(step.amount) <= maxDriftOf(world.protocol))
+      time.setDrift(world.now, step.amount);
+    else if (step.step === 'jump' && this.#classes.has('clock-step'))
+      time.step(world.now, step.amount);
+    else if (step.step === 'wipe' && !member.isRunning && this.#nemesis.permits(id))
+      this.#nemesis.wipe(id);
+    else if (step.step !== 'bit-rot' || !this.#nemesis.disk(id, { kind: 'bit-rot' })) return false;
+
+    world.executed(EventKind.Inject, id, 0, 0);
+    world.reportFault(step.step, formatProtocolStep(step), 'inject', { members: [member.name] });
+    return true;
+  }
+
+  #completeWrites(cause: number | undefined): void {
+    for (const member of this.#world.members) {
+      while (!this.#stalled.has(member) && this.#completeWrite(member)) this.#route(cause);
+    }
+  }
+
+  #completeWrite(member: SimProtocolMember): boolean {
+    const write = member.disk.completeOldest();
+    if (write !== undefined) member.input(EventKind.Persisted, member.id, 0, write.tag);
+    return write !== undefined;
+  }
+
+  /** Requests and answers arrive at once, and other messages are kept. */
+  #route(cause: number | undefined): void {
+    const world = this.#world;
+    // The list grows while requests are handled.
+    for (const flight of world.sent) {
+      const { from, to } = flight.link!;
+      if (from >= CLIENT_BASE) this.#deliver(EventKind.ClientRequest, flight);
+      else if (to < CLIENT_BASE) this.#mail.post(flight, cause);
+      else {
+        world.executed(EventKind.ClientReply, from, to, flight.key);
+        this.#clients.answered(flight.message as Answered);
+      }
+    }
+    world.sent.length = 0;
+  }
+
+  /** The member gets a copy, since it recycles the flight. */
+  #deliver(kind: number, flight: Flight): void {
+    const { from, to } = flight.link!;
+    this.#world.network.delivered[flight.type]! += 1;
+    this.#world.member(to).input(kind, from, flight.key, Object.assign(new Flight(), flight));
+  }
+}
+
+function assertKnown({ names, protocol }: ScheduledWorld, step: ProtocolStep): void {
+  const lists = {
+    member: names,
+    from: names,
+    type: protocol.messages,
+    fault: protocol.faults ?? [],
+  };
+  for (const [key, known] of Object.entries(lists)) {
+    const name = (step as unknown as Record<string, string | undefined>)[key];
+    if (name === undefined || known.includes(name)) continue;
+    throw new UserMistake(
+      `the step "${formatProtocolStep(step)}" names ${name}; use one of ${known.join(', ') || 'the faults of the protocol'}`,
+    );
+  }
+}

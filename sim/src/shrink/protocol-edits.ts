@@ -1,0 +1,127 @@
+/** The edits that are tried on the steps of a protocol. Each generator yields candidates. */
+
+import type { Protocol } from '../protocol/protocol.ts';
+import { roleOf, rosterOf, sizesOf } from '../protocol/roster.ts';
+import type { ProtocolStep } from '../protocol/schedule/step.ts';
+
+export type Steps = readonly ProtocolStep[];
+
+/** The edits that have many candidates are tried only on schedules up to this length. */
+export const FEW_STEPS = 60;
+
+/** The kind of a step, its members, its type of message, its client and its operation. */
+function groupsOf(one: ProtocolStep): string[] {
+  if (one.step === 'wait') return ['wait'];
+  const groups = [one.step, one.member, `${one.step} ${one.member}`];
+  if (one.step === 'deliver')
+    groups.push(`type ${one.type}`, `link ${[one.from, one.member].sort().join()}`);
+  if (one.step === 'request') groups.push(`client ${one.client}`, `f ${one.f}`);
+  return groups;
+}
+
+/** Returns, for each group of steps, an edit that removes it. */
+export function groupEdits(steps: Steps): ((from: Steps) => Steps)[] {
+  return [...new Set(steps.flatMap(groupsOf))].map(
+    (group) => (from) => from.filter((one) => !groupsOf(one).includes(group)),
+  );
+}
+
+export function joinWaits(steps: Steps): Steps {
+  const joined: ProtocolStep[] = [];
+  for (const step of steps) {
+    const last = joined.at(-1);
+    if (step.step !== 'wait' || last?.step !== 'wait') joined.push(step);
+    else joined[joined.length - 1] = { ...last, micros: last.micros + step.micros };
+  }
+  return joined;
+}
+
+/** A later `stall` needs fewer `persisted`, and a wait can join its neighbour. */
+export function* moves(steps: Steps): Generator<Steps> {
+  for (const [from, step] of steps.entries()) {
+    const others = steps.toSpliced(from, 1);
+    const places = [...others.keys()].filter((at) => {
+      const other = others[at]!;
+      if (step.step === 'wait') return other.step === 'wait';
+      return (
+        step.step === 'stall' &&
+        other.step === 'persisted' &&
+        other.member === step.member &&
+        at >= from
+      );
+    });
+    const nearest = [places.findLast((at) => at < from), places.find((at) => at >= from)];
+    for (const at of step.step === 'wait' ? nearest : places.reverse()) {
+      if (at !== undefined) yield others.toSpliced(at + 1, 0, step);
+    }
+  }
+}
+
+/** Steps often depend on each other, as two rounds of an election do, and go only together. */
+export function* pairsAndRanges(steps: Steps): Generator<Steps> {
+  for (let first = 0; first < steps.length; first += 1) {
+    for (let last = steps.length - 1; last > first; last -= 1) {
+      yield steps.toSpliced(first, last - first + 1);
+      if (last > first + 1) yield steps.toSpliced(last, 1).toSpliced(first, 1);
+    }
+  }
+}
+
+/**
+ * Yields the positions of the members that may stay: the busiest of a smaller size, or nearly so.
+ */
+export function* smallerClusters(
+  protocol: Protocol,
+  size: number,
+  steps: Steps,
+): Generator<{ kept: number[]; steps: Steps }> {
+  const roster = rosterOf(protocol, size);
+  const work = roster.members.map(
+    (name) => steps.filter((one) => 'member' in one && one.member === name).length,
+  );
+  const mayGo = (at: number): boolean =>
+    (protocol.roles?.[roleOf(roster, roster.members[at]!)!] ?? 'rest') === 'rest';
+  const idlest = [...work.keys()]
+    .filter(mayGo)
+    .sort((one, other) => work[one]! - work[other]! || other - one);
+  for (const smaller of sizesOf(protocol).filter((one) => one < size)) {
+    const { members } = rosterOf(protocol, smaller);
+    for (const gone of subsets(idlest, size - smaller).slice(0, MAX_SUBSETS)) {
+      const kept = [...work.keys()].filter((at) => !gone.includes(at));
+      const names = new Map(kept.map((at, position) => [roster.members[at]!, members[position]!]));
+      yield { kept, steps: steps.flatMap((step) => renamed(step, names)) };
+      if (steps.length > FEW_STEPS || gone.length > 2 || smaller > 5 || protocol.roles) continue;
+      // The members that stay may also take over the steps of those that go.
+      for (const first of members) {
+        for (const second of gone.length > 1 ? members : [first]) {
+          const heirs = gone.map(
+            (at, n) => [roster.members[at]!, n === 0 ? first : second] as const,
+          );
+          const all = new Map([...names, ...heirs]);
+          yield { kept, steps: steps.flatMap((step) => renamed(step, all)) };
+        }
+      }
+    }
+  }
+}
+
+const MAX_SUBSETS = 10;
+
+/** The first subsets of this size, in lexical order. */
+function subsets(items: readonly number[], size: number): number[][] {
+  if (size === 0) return [[]];
+  const found: number[][] = [];
+  for (let at = 0; at + size <= items.length && found.length < MAX_SUBSETS; at += 1) {
+    found.push(...subsets(items.slice(at + 1), size - 1).map((rest) => [items[at]!, ...rest]));
+  }
+  return found;
+}
+
+function renamed(step: ProtocolStep, names: ReadonlyMap<string, string>): Steps {
+  if (step.step === 'wait') return [step];
+  const member = names.get(step.member);
+  if (member === undefined) return [];
+  if (step.step !== 'deliver') return [{ ...step, member }];
+  const from = names.get(step.from);
+  return from === undefined ? [] : [{ ...step, member, from }];
+}

@@ -1,0 +1,112 @@
+/**
+ * Proves that the recording of a protocol reads little of a large state, and says nothing false.
+ */
+import fc from 'fast-check';
+import {
+  defineScenario,
+  planOptionsOf,
+  record,
+  relevantPast,
+  scenarioToPlan,
+  stateAt,
+} from 'seedraft/sim';
+import { expect, test } from 'vitest';
+import { compare, differencesOf } from '../../../sim/src/values/compare.ts';
+import { copyOf } from '../../../sim/src/values/copy.ts';
+import { updatedCopy } from '../../../sim/src/values/updated-copy.ts';
+
+function recorded(protocol, check, faults = []) {
+  const own = {
+    name: 'test',
+    members: 2,
+    messages: ['Note'],
+    rules: [{ name: 'rule', definition: 'It holds.', watch: () => ({ check }) }],
+    ...protocol,
+  };
+  return record(scenarioToPlan(defineScenario({ name: 'test', faults }), '1', planOptionsOf(own)), {
+    own,
+  }).recording;
+}
+
+test('an updated copy equals a fresh one, and has the same differences', () => {
+  const value = fc.anything({
+    key: fc.constantFrom('a', 'b'),
+    values: [fc.nat(2)],
+    maxKeys: 3,
+    maxDepth: 3,
+    withMap: true,
+    withSet: true,
+    withTypedArray: true,
+  });
+  for (const [one, other] of fc.sample(fc.tuple(value, value), { seed: 1, numRuns: 1500 })) {
+    const before = copyOf(one);
+    expect(updatedCopy(before, one).copy).toBe(before);
+    const { copy } = updatedCopy(before, other);
+    expect([before, copy]).toEqual([copyOf(one), copyOf(other)]);
+    expect(differencesOf(before, copy)).toEqual(
+      compare(before, copyOf(other)).filter(({ isChanged }) => isChanged),
+    );
+  }
+});
+
+test('a large state is read seldom, marked where it is old, and exact at the failure', () => {
+  let reads = 0;
+  const member = ({ name }) => {
+    const state = { count: 0, table: Array(50_000).fill(0) };
+    const step = ({ type, at }) => {
+      if (type === 'Persisted' || name === 'n2') return {};
+      state.count += 1;
+      return {
+        deadline: at + 5,
+        persist: { records: { [state.count]: 1, [state.count - 2]: null }, tag: state.count },
+      };
+    };
+    return { step, state: () => ++reads && state };
+  };
+  const recording = recorded(
+    { member },
+    (_, { effects }) => effects?.persist?.tag === 1000 && 'the count of n1 is 1000',
+  );
+  expect(reads).toBeLessThan(recording.events.length / 10);
+  const changes = recording.events.flatMap(({ did }) =>
+    did.flatMap(({ changes }) => changes ?? []),
+  );
+  expect(changes.at(-1)).toBe('`count` 999 → 1000');
+  expect(new Set(changes.map((text) => text.match(/\d+/g).reduce((a, b) => b - a)))).toEqual(
+    new Set([1]),
+  );
+
+  const ownAt = (event) => stateAt(recording, event).get('n1').own;
+  const { count, '(as of event)': asOf } = ownAt(1500).fields;
+  expect(Number(count)).toBe(Math.ceil(asOf.slice(1) / 2));
+  expect(Object.keys(ownAt(Infinity).fields)).toEqual(['count', 'table']);
+  expect(Object.keys(ownAt(Infinity).records)).toEqual(['998', '999']);
+});
+
+test.each([
+  ['1;', { round: 1 }, null],
+  ['1', { round: 1 }, null],
+  ['1;', { log: '21;' }, null],
+  [1, { round: 1 }, null],
+  [1, { from: 'node 1' }, null],
+  ['1;', { log: '0;1;' }, '1;'],
+  [1, { item: 1 }, '1'],
+  [1, { items: [0, 1] }, '1 in items'],
+])('of the input %j, the message %j brings %j', (item, content, news) => {
+  const step = ({ request }) =>
+    request?.input && { send: [{ to: 'n2', message: { type: 'Note', ...content } }] };
+  const protocol = {
+    member: () => ({ state: () => 0, step: (input) => step(input) ?? {} }),
+    workload: () => ({
+      next: ({ id }) => ({ f: 'add', input: id === 1 ? { item } : null, to: 'n1' }),
+    }),
+  };
+  const recording = recorded(
+    protocol,
+    (_, { input }) => input?.type === 'Receive' && `n2 lacks item ${item}`,
+  );
+  const told = relevantPast(recording)
+    .steps.map(({ why }) => why)
+    .join();
+  expect(/first hears of (.*?), by/.exec(told)?.[1] ?? null).toBe(news);
+});
