@@ -208,6 +208,8 @@ export class SimProtocolMember extends Process implements MemberView {
       case EventKind.PersistFailed:
         throw new DiskFailed(item as string);
       case EventKind.Tick:
+        // The deadline may have moved while this tick waited behind other inputs.
+        if (at < this.#deadline) return;
         this.#deadline = Infinity;
         this.#step({ type: 'Tick', at });
         return;

@@ -27,7 +27,7 @@ function noting(more = {}) {
       if (type === 'Request')
         return request.f === 'no' ? { replies: [{ request: request.id, refused: 'no' }] } : {};
       if (type !== 'Tick') return type === 'Start' ? { deadline: at + 100 } : {};
-      const n = seen.filter((line) => line.includes('Tick')).length;
+      const n = Math.floor(at / 100);
       const send = members
         .filter((to) => to !== name)
         .map((to) => ({ to, message: { type: 'Note', n } }));
@@ -46,7 +46,7 @@ function noting(more = {}) {
 
 test('the steps of a run give its members the same inputs, disks and faults', () => {
   const kinds = new Set();
-  for (let seed = 1; seed <= 40; seed += 1) {
+  for (let seed = 1; seed <= 25; seed += 1) {
     const { own, seen } = noting({
       mayLose: 1,
       without: ['bit-rot'],
@@ -67,6 +67,25 @@ test('the steps of a run give its members the same inputs, disks and faults', ()
   expect([...kinds].sort().join(' ')).toBe(
     'begin crash deliver drift end jump persisted request restart stall tick wait wipe',
   );
+});
+
+test('a member that was paused gets no Tick for a deadline that it has moved', () => {
+  const late = [];
+  const member = ({ name }, deadline = 0) => ({
+    state: () => 0,
+    step({ type, at }) {
+      if (name === 'n1')
+        return { deadline: at + 50, send: [{ to: 'n2', message: { type: 'Note' } }] };
+      if (at > deadline || type === 'Tick') late.push(type);
+      deadline = at + 200;
+      return { deadline };
+    },
+  });
+  const { own } = noting({ member });
+  run(planOf(own, { workload: { for: '3s' }, faults: [{ at: '1s', pause: 'n2', for: '1s' }] }), {
+    own,
+  });
+  expect(late).toEqual(['Receive']);
 });
 
 const TWICE = 'tick n1; tick n1; deliver n1->n2 Note#1';

@@ -15,7 +15,7 @@ import { importDefault } from '#support/import-bundle';
 import { shellWord } from '#support/shell';
 import { findDefaultConfig } from '#testbed/config/load';
 import type { CliCommand } from '../command.ts';
-import { outObject } from '../output.ts';
+import { out, outObject } from '../output.ts';
 import { DEFAULT_TIMEOUT, reportClientError } from '../shared/connect.ts';
 import { parseInput } from '../shared/json-input.ts';
 import { parseTime } from '../shared/time.ts';
@@ -152,6 +152,7 @@ async function serve(name: string, flags: ServeFlags): Promise<number> {
       ...options,
       log: (level, line) => logger[level](line),
     });
+    out(`${name} of ${protocol.name} is running. Ctrl-C stops it.`);
     await Promise.race([node.stopped, requested]);
     await node.stop();
     return (await node.stopped) === null ? EXIT.pass : EXIT.internal;
