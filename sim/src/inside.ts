@@ -114,8 +114,8 @@ export {
   type Path,
   stepOf,
 } from './values/compare.ts';
-export { hasSameBytes } from './values/equality.ts';
 export { encodedOr, frozen, isRecord, sorted } from './values/copy.ts';
+export { hasSameBytes } from './values/equality.ts';
 export { asTable, shown } from './values/show.ts';
 export { BrokenRule, MachineFailure, type MachineFinding } from './violations/machine.ts';
 export type { MachineCheckId } from './violations/machine-checks.ts';

@@ -109,10 +109,17 @@ export interface Aim {
   /** The typical length of an outage. */
   readonly scale: Micros;
   readonly duration: Micros;
+  /** The number of members. */
+  readonly size: number;
+  /** Whether this seed is given to `addStaleLeaders`. */
+  readonly hasStaleLeaders: boolean;
 }
 
 export function drawAimedFaults(draw: Draw, aim: Aim): Omit<FaultPlan, 'id'>[] {
   const plan = new AimedFaults(draw, aim);
+  if (aim.hasStaleLeaders) plan.addStaleLeaders();
+  if (plan.faults.length > 0) return plan.faults;
+
   // Under all of these at once, a protocol would do nothing that could go wrong.
   const mix = draw.pick('mix', [
     ['addTakeovers'],
@@ -187,6 +194,35 @@ class AimedFaults {
       for (const at of this.#times(within)) {
         for (let skip = 0; skip < 6; skip += 1)
           this.#add(at, strikes, 0, { ...trigger, skip, within });
+      }
+    }
+  }
+
+  /**
+   * Leases fail when a member believes that it is in charge after another has taken over. Both
+   * sequences bring that about, and then keep the news from it for a while.
+   */
+  addStaleLeaders(): void {
+    const { size, scale, duration, protocol } = this.#aim;
+    const draw = this.#draw;
+    const add = (at: Micros, length: Micros, part: Part): void =>
+      this.#add(at, this.#fewAllowed([() => [part]]), length);
+    const names = Array.from({ length: size }, (_, n) => `n${n + 1}`);
+    for (let at = 2 * scale; at + 4 * scale < duration; at += 5 * scale) {
+      const [one, ...rest] = draw.shuffle('sides', names) as [string, ...string[]];
+      if (draw.chance('late answers', 300_000)) {
+        // The answers to a member wait in its inbox until they are out of date.
+        const target = protocol.leads ? 'leader' : one;
+        const paused = at + scale / 2;
+        add(at, scale / 2 + 1, hold(target, 'inbound'));
+        add(paused, 3 * scale, ['pause', { target }]);
+        add(paused + 2, 4 * scale, isolate(target));
+      } else {
+        // The member that completes a quorum restarts, and changes sides.
+        const minority = rest.splice(0, rest.length >> 1);
+        for (const name of minority) add(at, 3 * scale + 2 * AT_ONCE, hold(name, 'symmetric'));
+        add(at + 3 * scale, 0, crash(one, this.#details(0).disk, AT_ONCE));
+        add(at + 3 * scale - 1, scale, split([one, ...minority], rest));
       }
     }
   }

@@ -55,20 +55,20 @@ export function planProtocol(named: Scenario, seed: string, protocol: Protocol):
     ? Math.min(20_000_000, scale * draw.between('outages', 10, 20))
     : draw.pick('duration', DURATIONS[intensity]) * 1_000_000;
 
+  const hasStaleLeaders = voters >= 3 && draw.chance('stale leaders', 200_000);
+  const aim = { protocol, allowed, scale, size: voters, hasStaleLeaders };
   const drawer: typeof drawFaults = (from, _, switches, duration, firstId) => {
     const choice = from.draw('plan.protocol', 1);
     const episodes = drawFaults(from, intensity, switches, duration, firstId)
       .filter(() => !isAimed || choice.chance('kept', 250_000))
       .map((planned) => withFewerWaits(planned, choice));
-    const aimed = isAimed ? drawAimedFaults(choice, { protocol, allowed, scale, duration }) : [];
+    const aimed = isAimed ? drawAimedFaults(choice, { ...aim, duration }) : [];
     return [...episodes, ...aimed]
       .flatMap((planned) => withinAssumptions(planned, protocol))
       .sort((one, other) => one.at - other.at)
       .map((planned, position) => ({ ...planned, id: firstId + position }));
   };
-  const conditions = isAimed
-    ? forAimedFaults(scenario, draw, { protocol, allowed, scale })
-    : scenario;
+  const conditions = isAimed ? forAimedFaults(scenario, draw, aim) : scenario;
   const plan = planPeers(withLoad(conditions, draw, length), seed, protocol, { classes, drawer });
   return scenario.disk.crash === undefined ? withAllowedFates(plan, protocol) : plan;
 }
@@ -84,7 +84,6 @@ function drawSize(draw: Draw, { swarm }: Scenario, protocol: Protocol): number {
 function withLoad(scenario: Scenario, draw: Draw, duration: number): Scenario {
   if (!scenario.swarm.includes('clients')) return scenario;
   const load = {
-    // Without a retry, a client would never leave a member that refuses it.
     retries: draw.pick('retries', [1, 2, 5, 20]),
     // Written faults count on the usual duration.
     ...(scenario.faults.length === 0 && { for: duration }),
@@ -96,7 +95,7 @@ function withLoad(scenario: Scenario, draw: Draw, duration: number): Scenario {
 function forAimedFaults(
   scenario: Scenario,
   draw: Draw,
-  { protocol, allowed, scale }: Omit<Aim, 'duration'>,
+  { protocol, allowed, scale, hasStaleLeaders }: Omit<Aim, 'duration'>,
 ): Scenario {
   const { swarm, network, disk, workload } = scenario;
   const { latency, drop, capacity } = CALM_NETWORK;
@@ -125,6 +124,8 @@ function forAimedFaults(
     ...(conditions && { timeout: Math.max(scale / 2, 250_000) }),
     keys: draw.pick('keys', [1, 1, 2, 5]),
     roaming: draw.pick('roaming', [0, 300_000, 1_000_000]),
+    // A stale leader shows only if clients ask both it and its successor within a short time.
+    ...(hasStaleLeaders && { clients: 16, rate: 80, keys: 1, roaming: 1_000_000 }),
   };
   // A write that is slower than a round trip shows who does not wait for it.
   const mean = draw.pick('fsync', [5_000, 20_000]);
