@@ -107,9 +107,10 @@ function isCaughtUp(raft: RaftState, progress: Progress): boolean {
 
 /** With autoPromote: a learner that has caught up becomes a voter, one at a time. */
 export function promoteCaughtUpLearner(raft: RaftState): void {
-  if (!raft.hasLearners) return;
-  if (refusalOfChange(raft) !== null) return;
   const configuration = configurationInForce(raft);
+  // This runs at each step of a leader, and most clusters have no learner.
+  if (configuration.members.length === raft.incomingVoters.length) return;
+  if (refusalOfChange(raft) !== null) return;
   if (configuration.outgoing !== null) return;
   for (const { id, role, demoted } of configuration.members) {
     if (role !== 'learner' || demoted) continue;

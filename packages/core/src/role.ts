@@ -3,12 +3,12 @@
  * starts without a vote; state that belongs to a role is cleared when the role ends.
  */
 import { appendNoop } from './append.ts';
-import type { MemberId } from './configuration.ts';
+import { type MemberId, memberOf } from './configuration.ts';
 import type { Role, Term } from './message.ts';
 import { event } from './outbox.ts';
 import { PURPOSE_ELECTION, uniform } from './random.ts';
 import type { RaftState } from './state.ts';
-import { adoptPeers } from './tracker.ts';
+import { adoptPeers, configurationInForce } from './tracker.ts';
 
 /**
  * F2 RS.A.2: a higher term is adopted, and this member becomes a follower in it, without a vote.
@@ -188,6 +188,13 @@ export function waitForElection(raft: RaftState, timeout = raft.electionTimeout)
  * difference, so that a failed preferred member does not delay the others for long.
  */
 function priorityHandicap(raft: RaftState): number {
+  const members = configurationInForce(raft).members;
+  const own = memberOf(configurationInForce(raft), raft.id)?.priority ?? 0;
+  let rank = 0;
+  // This runs at each heartbeat, where an iterator is measurably slower.
+  for (let i = 0; i < members.length; i += 1) {
+    if (members[i]!.priority > own && members[i]!.role === 'voter') rank += 1;
+  }
   const halvings = Math.min(raft.leaderlessTimeouts, 30);
-  return (Math.min(raft.priorityRank, 4) * raft.config.electionTimeoutMin) >> halvings;
+  return (Math.min(rank, 4) * raft.config.electionTimeoutMin) >> halvings;
 }

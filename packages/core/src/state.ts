@@ -148,9 +148,6 @@ export class RaftState {
   // ---- derived from the configuration in force (tracker.ts)
   incomingVoters: readonly MemberId[] = [];
   outgoingVoters: readonly MemberId[] = [];
-  hasLearners = false;
-  /** How many voters have a higher priority than this member. */
-  priorityRank = 0;
   /** A leader's followers, sorted by id; empty for other roles. */
   peers: Progress[] = [];
   incomingSlots: readonly number[] = [];

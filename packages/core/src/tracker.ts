@@ -4,13 +4,7 @@
  * base, a snapshot replaces it. Also computes the value on which a quorum of it agrees. Invariant:
  * `peers`, voters and slots always belong to the top of the stack.
  */
-import {
-  type Configuration,
-  incomingVoters,
-  isVoterIn,
-  type MemberId,
-  memberOf,
-} from './configuration.ts';
+import { type Configuration, incomingVoters, isVoterIn, type MemberId } from './configuration.ts';
 import type { Index } from './message.ts';
 import { event } from './outbox.ts';
 import { Progress } from './progress.ts';
@@ -96,12 +90,6 @@ export function adoptConfiguration(raft: RaftState): void {
   const configuration = configurationInForce(raft);
   raft.incomingVoters = incomingVoters(configuration);
   raft.outgoingVoters = configuration.outgoing ?? [];
-  const { members } = configuration;
-  const priority = memberOf(configuration, raft.id)?.priority ?? 0;
-  raft.hasLearners = members.some(({ role }) => role === 'learner');
-  raft.priorityRank = members.filter(
-    (one) => one.role === 'voter' && one.priority > priority,
-  ).length;
   refreshElectable(raft);
   if (raft.role === 'leader') adoptPeers(raft);
   event(raft, {
