@@ -11,6 +11,7 @@ const UPGRADE = {
   name: 'a migration and a rollback agree with the model, in memory and on disk',
 };
 const SMALL_LIMITS = { file, name: 'a migration and a drill pass with the least limits' };
+const DRAWN_LIMITS = { file, name: 'timers and migrations pass with the limits that seeds draw' };
 
 export const TABLES: readonly ProgramMutant[] = [
   {
@@ -142,7 +143,7 @@ export const TABLES: readonly ProgramMutant[] = [
     file: 'packages/machine/src/tables/evaluation/draft.ts',
     find: 'migrated.isAtEnd = name === undefined;',
     replace: 'migrated.isAtEnd = name === undefined || count === migratedRows - 1;',
-    test: SMALL_LIMITS,
+    test: DRAWN_LIMITS,
   },
   {
     id: 'MERGED-PAGE-KEPT',
@@ -158,6 +159,6 @@ export const TABLES: readonly ProgramMutant[] = [
     file: 'packages/replica/src/evaluation/tables.ts',
     find: 'this.#evaluator.dueAt, this.#tickAt, this.#effectsAt',
     replace: 'this.#evaluator.dueAt, this.#effectsAt',
-    test: SMALL_LIMITS,
+    test: DRAWN_LIMITS,
   },
 ];

@@ -1,6 +1,6 @@
 /**
  * Proves: a definition with tables passes under faults against its model, ordinary code raises no
- * alarm, and mistakes are found. The first five tests catch the bugs in mutants/planted/tables.ts.
+ * alarm, and mistakes are found. The first six tests catch the bugs in mutants/planted/tables.ts.
  */
 import { randomBytes, randomInt, randomUUID } from 'node:crypto';
 import * as fc from 'fast-check';
@@ -49,9 +49,13 @@ test('a migration and a drill pass with the least limits', () => {
   expect(result.rules.L8).toBeGreaterThan(0);
 });
 
+test('timers and migrations pass with the limits that seeds draw', () => {
+  for (const seed of [3, 4]) expect(simulate(upgraded, 'swarm', seed)).toMatchObject(PASS);
+});
+
 // In 69, sessions expire under a leader of the earlier version. In the last, a leader removes
 // itself, and leaves one voter, whose clock is a year ahead.
-test.each([1, 2, 69, '964398461/439'])('swarm seed %s passes', (seed) => {
+test.each([69, '964398461/439'])('swarm seed %s passes', (seed) => {
   expect(simulate(upgraded, 'swarm', seed)).toMatchObject(PASS);
 });
 
