@@ -1,5 +1,5 @@
 /** The acceptor is the memory of Paxos: it answers only with what is on its disk. */
-import type { ProtocolPorts } from 'seedraft';
+import type { MemberPorts } from 'seedraft';
 import { LEASE_MS, type Of, type Proposal } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 
@@ -9,8 +9,9 @@ export class Acceptor {
   promised: number;
   /** Until the lease ends, this acceptor helps no other member to become the leader. */
   #lease = { holder: '', until: 0 };
+  #promisesFrom = 0;
 
-  constructor({ records }: ProtocolPorts, out: Outbox) {
+  constructor({ records }: MemberPorts, out: Outbox) {
     this.#out = out;
     this.promised = (records.get('promised') as number | undefined) ?? 0;
     for (const [key, proposal] of records as ReadonlyMap<string, Proposal>) {
@@ -20,7 +21,7 @@ export class Acceptor {
 
   /** Leases are not stored, so a member assumes that it granted one just before it crashed. */
   start(at: number): void {
-    this.#lease = { holder: '', until: at + LEASE_MS };
+    this.#promisesFrom = at + LEASE_MS;
   }
 
   promise(ballot: number): void {
@@ -30,6 +31,7 @@ export class Acceptor {
   }
 
   onPrepare(from: string, { ballot, slot }: Of<'Prepare'>, at: number): void {
+    if (at < this.#promisesFrom) return;
     if (at < this.#lease.until && from !== this.#lease.holder) return;
     if (!this.#admits(from, ballot)) return;
     const accepted = this.#accepted.slice(slot).filter(Boolean);

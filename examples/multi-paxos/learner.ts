@@ -1,5 +1,5 @@
 /** The learner applies chosen commands to the keys and values, in the order of their slots. */
-import type { ProtocolPorts } from 'seedraft';
+import type { MemberPorts } from 'seedraft';
 import type { Command } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 
@@ -17,7 +17,7 @@ export class Learner {
   /** The first slot that is not applied. */
   applied = 0;
 
-  constructor({ records }: ProtocolPorts, out: Outbox) {
+  constructor({ records }: MemberPorts, out: Outbox) {
     this.#out = out;
     for (let slot = 0; records.has(`chosen ${slot}`); slot += 1) {
       this.#chosen.push((records.get(`chosen ${slot}`) as { command: Command }).command);

@@ -1,9 +1,9 @@
 /** A member is an acceptor and a learner, and becomes a proposer when it hears of no leader. */
 import type {
+  MemberPorts,
   ProtocolEffects,
   ProtocolInput,
   ProtocolMember,
-  ProtocolPorts,
   ProtocolRequest,
 } from 'seedraft';
 import { Acceptor } from './acceptor.ts';
@@ -24,7 +24,7 @@ const MAX_CHARACTERS = 4096;
 const USAGE = `use get { key }, put { key, value } or append { key, value }, with at most ${MAX_CHARACTERS} characters of text`;
 
 export class Member implements ProtocolMember<Message, State> {
-  readonly #ports: ProtocolPorts;
+  readonly #ports: MemberPorts;
   readonly #out = new Outbox();
   readonly #acceptor: Acceptor;
   readonly #learner: Learner;
@@ -32,7 +32,7 @@ export class Member implements ProtocolMember<Message, State> {
   #leader: string | undefined;
   #deadline = 0;
 
-  constructor(ports: ProtocolPorts) {
+  constructor(ports: MemberPorts) {
     this.#ports = ports;
     this.#acceptor = new Acceptor(ports, this.#out);
     this.#learner = new Learner(ports, this.#out);

@@ -1,5 +1,5 @@
 /** The proposer of one ballot: a candidate until a majority has promised, and then the leader. */
-import type { ProtocolPorts } from 'seedraft';
+import type { MemberPorts } from 'seedraft';
 import type { Learner } from './learner.ts';
 import { type Command, DRIFT, LEASE_MS, type Message, type Of, type Proposal } from './messages.ts';
 import type { Outbox } from './outbox.ts';
@@ -13,7 +13,7 @@ const RESEND_MS = 300;
 export class Proposer {
   readonly ballot: number;
   isLeader = false;
-  readonly #ports: ProtocolPorts;
+  readonly #ports: MemberPorts;
   readonly #out: Outbox;
   readonly #learner: Learner;
   readonly #majority: number;
@@ -25,7 +25,7 @@ export class Proposer {
   /** Earlier leaders may have chosen commands in the slots before this one. */
   #firstOwnSlot = Infinity;
 
-  constructor(ballot: number, ports: ProtocolPorts, out: Outbox, learner: Learner) {
+  constructor(ballot: number, ports: MemberPorts, out: Outbox, learner: Learner) {
     this.ballot = ballot;
     this.#ports = ports;
     this.#out = out;

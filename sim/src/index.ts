@@ -63,6 +63,7 @@ export { RULES } from './properties/index.ts';
 export type { RuleDefinition } from './properties/rule.ts';
 export {
   defineProtocol,
+  type MemberPorts,
   type Protocol,
   type ProtocolClient,
   type ProtocolEffects,

@@ -132,7 +132,7 @@ describe('two-phase commit, which is not Raft', () => {
     const [, shrunk, whole] =
       /^Shrunk: +atomicity, in (\d+) events \(before: (\d+)\)$/m.exec(small.text) ?? [];
     expect(Number(shrunk)).toBeLessThan(Number(whole) / 10);
-    expect(small.text).toMatch(/^ +\d members, \d+ clients?, 2 faults; /m);
+    expect(small.text).toMatch(/^ +\d members, 1?\d steps; /m);
     const replayed = await seedraft(folder, 'replay', 'runs/swarm-seed-87/shrunk');
     expect([replayed.code, replayed.text]).toEqual([
       10,
@@ -142,7 +142,7 @@ describe('two-phase commit, which is not Raft', () => {
     expect([explained.code, explained.text.replaceAll(/\s+/g, ' ')]).toEqual([
       10,
       expect.stringMatching(
-        /write \{"\d":"commit"\}, which was lost when it went down.* here the rule is broken/,
+        /write \{"\d+":"commit"\}, which was lost when it went down.* here the rule is broken/,
       ),
     ]);
     // The failure is saved with its page, which shows both runs after shrinking.

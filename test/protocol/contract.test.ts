@@ -60,19 +60,19 @@ test("numbers are unique across members, clients, restarts and a lost disk, and 
 test('a client follows a refusal, and repeats a lost operation only if that allows it', async () => {
   const { serve, connect, seen } = await clusterOf(3, ({ id }, { name }) => {
     if (name === 'n2') return { replies: [{ request: id, refused: 'backup', ask: 'n1' }] };
-    return seen('Request').length === 4 ? output(id, 'done') : undefined;
+    return name === 'n3' ? output(id, 'done') : undefined;
   });
   const [node] = await Promise.all(['n1', 'n2', 'n3'].map((name) => serve(name)));
   const client = await connect();
   expect(await client.call({ f: 'add', to: 'n2', retry: true })).toBe('done');
-  expect(seen('Request').map(({ name }) => name)).toEqual(['n2', 'n1', 'n2', 'n1']);
+  expect(seen('Request').map(({ name }) => name)).toEqual(['n2', 'n1', 'n3']);
   expect(new Set(seen('Request').map(({ request }) => request.operation)).size).toBe(1);
 
-  const once = client.call({ f: 'add' }).catch((error) => error);
-  await until('the request', () => seen('Request').length === 5);
+  const once = client.call({ f: 'add', to: 'n1' }).catch((error) => error);
+  await until('the request', () => seen('Request').length === 4);
   await node.stop();
   expect(await once).toMatchObject({ code: 'UNKNOWN_OUTCOME', outcome: 'unknown' });
-  expect(seen('Request')).toHaveLength(5);
+  expect(seen('Request')).toHaveLength(4);
 });
 
 test('a call that reached nobody was not applied', async () => {

@@ -108,7 +108,7 @@ export interface Model<State = unknown> {
   /**
    * @internal Returns a problem with the same verdict and fewer states, or null if it knows none.
    */
-  reduce?(
+  withFewerStates?(
     operations: readonly Operation[],
   ): { readonly operations: readonly Operation[]; readonly model: Model } | null;
 }

@@ -128,8 +128,7 @@ export class Client implements ProtocolConnection {
       if (answer.type === wanted) return answer as Packet<Type>;
 
       attempts.add(target, answer);
-      const hint = answer.type === 'refused' && this.#channels.has(answer.ask) ? answer.ask : null;
-      target = hint ?? this.#names[(this.#names.indexOf(target) + 1) % this.#names.length]!;
+      target = attempts.nextAmong(this.#names, answer.type === 'refused' ? answer.ask : '');
       this.#target = target;
       if (answer.type === 'refused') continue;
       if (answer.type !== 'unanswered') throw attempts.error('MACHINE_ERROR', 'the request failed');
@@ -152,6 +151,7 @@ type Result = Awaited<ReturnType<Channel['ask']>>;
 class Attempts {
   readonly #isReadOnly: boolean;
   readonly #lastByMember = new Map<string, Result>();
+  readonly #round = new Set<string>();
   #mayHaveArrived = false;
 
   constructor(isReadOnly: boolean) {
@@ -160,8 +160,16 @@ class Attempts {
 
   add(member: string, result: Result): void {
     this.#lastByMember.set(member, result);
+    this.#round.add(member);
     this.#mayHaveArrived ||=
       result.type === 'unanswered' ? result.wasSent : result.type !== 'refused';
+  }
+
+  /** Follows a hint, but asks each member before any is asked again: hints may go in a circle. */
+  nextAmong(members: readonly string[], hint: string): string {
+    if (this.#round.size === members.length) this.#round.clear();
+    const left = members.filter((one) => !this.#round.has(one));
+    return left.includes(hint) ? hint : left[randomInt(left.length)]!;
   }
 
   /** Whether all members have refused the connection. */

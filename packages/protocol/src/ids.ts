@@ -34,7 +34,7 @@ export class Ids {
 
   /** Whether another member may have handed out this number. A wrong one would use up the rest. */
   isPlausible(id: number): boolean {
-    return id / ID_STEP < Math.max(this.#next, counterOfDate() + YEAR);
+    return id / ID_STEP <= Math.max(this.#next, counterOfDate() + YEAR);
   }
 
   /** Resolves with the first of `count` numbers above `after`, in the order of the calls. */

@@ -10,6 +10,7 @@ export type { RunningNode } from 'seedraft/node';
 export type { ApplyContext, StateMachine } from 'seedraft/replica';
 export {
   defineProtocol,
+  type MemberPorts,
   type Protocol,
   type ProtocolClient,
   type ProtocolEffects,

@@ -11,7 +11,6 @@ import type { OperationOutcomes } from './outcomes.ts';
 import type { RaceFinding, RaceReport } from './races.ts';
 import type { OperationCounts } from './tally.ts';
 
-/** Options for a run of any kind. */
 /** For a person who follows the run of a protocol. */
 export interface Debugging {
   /** Gets each log line, with its event, time and member. */
@@ -20,6 +19,7 @@ export interface Debugging {
   readonly breakAt?: number | undefined;
 }
 
+/** Options for a run of any kind. */
 export interface PlayOptions {
   /** @internal */
   readonly debugging?: Debugging;

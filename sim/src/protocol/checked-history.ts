@@ -87,7 +87,7 @@ function unproven(
 }
 
 function searchReduced(operations: readonly Operation[], model: Model): Verdict | null {
-  const reduced = model.reduce?.(operations);
+  const reduced = model.withFewerStates?.(operations);
   if (!reduced) return null;
   const verdict = checkLinearizability(reduced.operations, reduced.model, {
     maxSteps: 4 * SEARCH_STEPS,

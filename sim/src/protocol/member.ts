@@ -16,11 +16,11 @@ import { type Violation, violated } from '../violations/violation.ts';
 import { WorkloadDraw } from '../workloads/user-workload.ts';
 import { BrokenContract, checkedEffects, memberFailure } from './contract.ts';
 import type {
+  MemberPorts,
   ProtocolEffects,
   ProtocolInput,
   ProtocolMember,
   ProtocolMessage,
-  ProtocolPorts,
   ProtocolReply,
   ProtocolRequest,
 } from './protocol.ts';
@@ -150,7 +150,7 @@ export class SimProtocolMember extends Process implements MemberView {
       }
       return (this.struck.get(fault) ?? 0) > 0;
     };
-    const ports: ProtocolPorts = {
+    const ports: MemberPorts = {
       ...roster,
       name: this.name,
       role: this.role,

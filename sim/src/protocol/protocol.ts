@@ -76,16 +76,12 @@ export interface ProtocolEffects<M extends ProtocolMessage = ProtocolMessage> {
   readonly deadline?: number | null;
 }
 
-/** The environment of a member, provided at each boot. It must not use anything else. */
+/** The ports that a driver of your own must provide. seedraft's drivers provide `MemberPorts`. */
 export interface ProtocolPorts {
   /** n1, n2, ..., or with roles `coordinator-1`, `participant-1`, ... */
   readonly name: string;
   /** All members including itself, in the same order for everyone. */
   readonly members: readonly string[];
-  /** Its key in `Protocol.roles`, or null if the protocol has no roles. */
-  readonly role: string | null;
-  /** The names of the members, by role. */
-  readonly roles: Readonly<Record<string, readonly string[]>>;
   /** The contents of its disk. */
   readonly records: ReadonlyMap<string, unknown>;
   /**
@@ -105,6 +101,14 @@ export interface ProtocolPorts {
   };
   /** Whether this fault of `Protocol.faults` is active here now. */
   suffers(fault: string): boolean;
+}
+
+/** All that a member gets at each boot. It must not use anything else. */
+export interface MemberPorts extends ProtocolPorts {
+  /** Its key in `Protocol.roles`, or null if the protocol has no roles. */
+  readonly role: string | null;
+  /** The names of the members, by role. */
+  readonly roles: Readonly<Record<string, readonly string[]>>;
   /** Reports that the member has reached one of `Protocol.moments` in this step. */
   reached(moment: string): void;
   /** Writes the values as one log line, which gets the member's name and the time. */
@@ -123,7 +127,7 @@ export interface ProtocolMember<M extends ProtocolMessage = ProtocolMessage, S =
 /** The view of a member that rules get. */
 export interface ProtocolMemberView<S = unknown> {
   readonly name: string;
-  readonly role: string | null;
+  readonly role?: string | null;
   readonly status: 'up' | 'paused' | 'down';
   /** The result of `state()`, or null while the member is down. */
   readonly state: S | null;
@@ -238,7 +242,7 @@ export interface Protocol<M extends ProtocolMessage = ProtocolMessage, S = unkno
   /** All message types. Random draws depend on their order, so only append new ones. */
   readonly messages: readonly M['type'][];
   /** Creates a member at each of its boots. */
-  member(ports: ProtocolPorts): ProtocolMember<M, S>;
+  member(ports: MemberPorts): ProtocolMember<M, S>;
   readonly rules?: readonly ProtocolRule<S, M>[];
   /**
    * Creates a new client for each number, since a client's state must not outlive a run. Without it
@@ -286,7 +290,7 @@ export const WRITES = 'a member writes to its disk';
 /** Returns its argument, and infers its types. */
 export function defineProtocol<M extends ProtocolMessage, S>(
   protocol: Protocol<M, S>,
-): Protocol<M, S> {
+): { member(ports: ProtocolPorts): ProtocolMember<M, S> } & Protocol<M, S> {
   return protocol;
 }
 

@@ -93,7 +93,12 @@ export class RecordDisk {
     const damaged = [...this.#damaged];
     for (const key of damaged) this.#durable.delete(key);
     this.#damaged.clear();
-    return { records: new Map(this.records), damaged };
+    // The order of the view depends on when it was read.
+    const { records } = this;
+    return {
+      records: new Map(Array.from(this.#durable.keys(), (key) => [key, records.get(key)])),
+      damaged,
+    };
   }
 
   crash(how: CrashFate): void {

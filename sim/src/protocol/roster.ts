@@ -1,6 +1,6 @@
 /** The sizes that a protocol supports, and the names and roles of its members at each size. */
 
-import type { Protocol, ProtocolPorts } from './protocol.ts';
+import type { MemberPorts, Protocol } from './protocol.ts';
 
 type Sized = Pick<Protocol, 'members' | 'sizes' | 'roles'>;
 
@@ -22,7 +22,7 @@ export function fixedCount(roles: NonNullable<Protocol['roles']>): number {
   return Object.values(roles).reduce<number>((sum, one) => sum + (one === 'rest' ? 0 : one), 0);
 }
 
-export type Roster = Pick<ProtocolPorts, 'members' | 'roles'>;
+export type Roster = Pick<MemberPorts, 'members' | 'roles'>;
 
 export function rosterOf({ roles }: Sized, size: number): Roster {
   if (roles === undefined) return { members: numbered('n', size), roles: Object.freeze({}) };

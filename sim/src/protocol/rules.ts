@@ -6,6 +6,7 @@
 
 import { UserMistake } from '../engine/stop-reason.ts';
 import { askRule } from '../engine/user-rule.ts';
+import type { HostUses } from '../machine/host-uses.ts';
 import { runUserCode } from '../machine/system.ts';
 import { Violation } from '../violations/violation.ts';
 import type { SimProtocolMember } from './member.ts';
@@ -17,6 +18,12 @@ import type {
   ProtocolWatcher,
 } from './protocol.ts';
 
+interface RulesWorld {
+  readonly now: number;
+  readonly members: readonly SimProtocolMember[];
+  statusOf(member: SimProtocolMember): ProtocolMemberView['status'];
+}
+
 interface ActiveRule {
   readonly name: string;
   readonly watcher: ProtocolWatcher;
@@ -27,11 +34,7 @@ export class ProtocolRules {
   readonly #rules: readonly ActiveRule[];
   readonly #view: ProtocolView;
 
-  constructor(
-    { rules = [] }: Protocol,
-    world: { readonly now: number; readonly members: readonly SimProtocolMember[] },
-    only: readonly string[] | undefined,
-  ) {
+  constructor({ rules = [] }: Protocol, world: RulesWorld, only: readonly string[] | undefined) {
     this.#rules = rules
       .filter(({ name }) => only?.includes(name) ?? true)
       .map((rule) => {
@@ -42,7 +45,7 @@ export class ProtocolRules {
         );
       });
 
-    const members = world.members.map(viewOf);
+    const members = world.members.map((member) => viewOf(member, world));
     this.#view = {
       get now() {
         return world.now;
@@ -65,12 +68,12 @@ export class ProtocolRules {
     }
   }
 
-  end(): void {
+  end(uses: HostUses): void {
     for (const active of this.#rules) {
       const { name, watcher } = active;
       if (watcher.end === undefined) continue;
       active.checks += 1;
-      assertHolds(name, `the rule ${name}`, () => watcher.end?.(this.#view));
+      assertHolds(name, `the rule ${name}`, uses, () => watcher.end?.(this.#view));
     }
   }
 
@@ -79,10 +82,21 @@ export class ProtocolRules {
   }
 }
 
-/** Runs a check at the end of a run, for which false can only mean that it has failed. */
-export function assertHolds(rule: string, what: string, check: () => unknown): void {
+/** Runs a check at the end of a run. False only warns, since `isBad && fail()` returns it too. */
+export function assertHolds(
+  rule: string,
+  what: string,
+  uses: HostUses,
+  check: () => unknown,
+): void {
   const answer = askRule(what, check);
-  assertNoComplaint(rule, answer === false ? `${what} returned false` : answer);
+  if (answer === false)
+    uses.warn(
+      `false of ${what}`,
+      () =>
+        `${what} returned false, which fails no run. To fail, return a message; to pass, nothing`,
+    );
+  assertNoComplaint(rule, answer);
 }
 
 function assertNoComplaint(rule: string, answer: unknown): void {
@@ -96,12 +110,12 @@ function isWatcher(watcher: ProtocolWatcher | undefined): boolean {
 }
 
 /** The view of a member. Its fields are computed when they are read. */
-function viewOf(member: SimProtocolMember): ProtocolMemberView {
+function viewOf(member: SimProtocolMember, world: RulesWorld): ProtocolMemberView {
   return {
     name: member.name,
     role: member.role,
     get status() {
-      return member.status;
+      return world.statusOf(member);
     },
     get state() {
       return member.instance?.state() ?? null;

@@ -105,7 +105,7 @@ export class ProtocolSystem implements System {
 
   #checkEnd(): void {
     try {
-      this.world.rules.end();
+      this.world.rules.end(this.world.uses);
     } catch (thrown) {
       if (!(thrown instanceof Violation) || this.#protocol.settles !== undefined) throw thrown;
       throw new Violation(thrown.rule, `${thrown.message}. ${SETTLES_HINT}`);
@@ -160,7 +160,7 @@ export class ProtocolSystem implements System {
   checkHistory(): RunOutcome {
     const { model, history } = this.#protocol;
     const seen = this.clients.history();
-    assertHolds('history', 'history', () => history?.(seen));
+    assertHolds('history', 'history', this.world.uses, () => history?.(seen));
     const { invoked, acknowledged } = this.clients.counts;
     if (invoked > 0 && acknowledged === 0 && !this.player) return inconclusive(NO_SUCCESS);
     if (model === undefined) return PASS;

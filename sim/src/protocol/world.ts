@@ -106,6 +106,11 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     this.checked({ type: 'crash', member: member.name });
   }
 
+  /** The status that rules see. */
+  statusOf(member: SimProtocolMember): SimProtocolMember['status'] {
+    return member.status;
+  }
+
   mayGoDown(member: SimProtocolMember): boolean {
     return mayGoDown(this.protocol, this.members, member);
   }

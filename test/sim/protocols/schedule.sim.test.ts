@@ -98,6 +98,8 @@ test.each([
   [{ without: ['duplicate'] }, `${TWICE}; deliver n1->n2 Note#1`, 'n1 Persisted 2; n2 Receive 2'],
   [{}, TORN, 'n1 Tick; n1 Start a1'],
   [{ without: ['crash:torn'] }, TORN, 'n1 Tick; n1 Start a1,b1'],
+  [{ without: ['crash:torn', 'crash:dropped'] }, TORN, 'n1 Tick; n1 Start a1,a2,b1,b2'],
+  [{ without: ['process', 'disk'] }, TORN, 'n1 Tick; n1 Tick'],
   [{}, WIPED, 'n1 Persisted 1; n1 Start a1,b1'],
   [{ mayLose: 1 }, WIPED, 'n1 Persisted 1; n1 Start'],
   [{ mayBeDown: 1 }, 'crash n1; crash n2; tick n2; tick n1', 'n2 Tick; n2 Persisted 1'],
@@ -162,6 +164,69 @@ test('no part of the steps of correct Paxos fails', async () => {
     }
   }
   expect(answers).toBeGreaterThan(100);
+});
+
+test('a late heartbeat does not end the wait of an acceptor that has restarted', async () => {
+  const steps = [
+    'tick n1',
+    'deliver n1->n2 Prepare#0',
+    'deliver n2->n1 Promise#0',
+    'wait 700ms',
+    'tick n2',
+    'deliver n2->n1 Prepare#0',
+    'deliver n1->n2 Promise#0',
+    'wait 1300ms',
+    'tick n2',
+    'stall n3',
+    'deliver n2->n3 Heartbeat#1',
+    'deliver n3->n2 Grant#0',
+    'crash n3',
+    'restart n3',
+    'deliver n1->n3 Heartbeat#0',
+    'tick n1',
+    'deliver n1->n3 Prepare#1',
+    'deliver n3->n1 Promise#0',
+    'c0#1 put {"key":"a","value":"x"} at n1, retry',
+    'deliver n1->n3 Accept#0',
+    'deliver n3->n1 Accepted#0',
+    'c1#2 get {"key":"a"} at n2, readOnly',
+  ];
+  const ruleWith = async (mistake) => {
+    const { protocol: own } = await paxosWith(mistake);
+    return run(scheduled(own, steps), { own }).rule;
+  };
+  expect([await ruleWith(), await ruleWith('a restart forgets a granted lease')]).toEqual([
+    null,
+    'LIN',
+  ]);
+});
+
+test('a member whose Tick is overdue counts as paused', () => {
+  const statuses = [];
+  const check = ({ members }, { input }) =>
+    void (input?.type === 'Tick' && statuses.push(members[1].status));
+  const { own } = noting({
+    rules: [{ name: 'notes', definition: 'It notes.', watch: () => ({ check }) }],
+  });
+  run(scheduled(own, ['tick n1', 'tick n1', 'tick n2']), { own });
+  expect(statuses).toEqual(['up', 'paused', 'up']);
+});
+
+test('records return in the order of their creation, as on a real disk', () => {
+  let keys;
+  const member = ({ records }) => {
+    keys = [...records.keys()];
+    return {
+      state: () => 0,
+      step: ({ request }) => request && { persist: { records: request.input } },
+    };
+  };
+  const { own } = noting({ member });
+  const writes = ['{"a":1,"b":1}', '{"a":null}', '{"a":1}'].map(
+    (json, n) => `c0#${n + 1} write ${json} at n1`,
+  );
+  run(scheduled(own, [...writes, 'crash n1', 'restart n1']), { own });
+  expect(keys).toEqual(['b', 'a']);
 });
 
 test('a retry that is applied twice shrinks to few steps on three members, which the fix passes', async () => {

@@ -44,6 +44,13 @@ test.each([
   expect(resultOf({ ...asking({ f: 'read' }), history: check }).verdict).toBe(verdict);
 });
 
+test('false at the end of a run passes with a warning', () => {
+  expect(resultOf({ ...asking({ f: 'read' }), history: () => false })).toMatchObject({
+    verdict: 'pass',
+    warnings: [expect.stringContaining('history returned false')],
+  });
+});
+
 test('a pass lists what it did not test, and suggests the names that were meant', () => {
   const { verdict, untested, warnings } = resultOf(
     {
@@ -127,7 +134,7 @@ describe('histories', () => {
       });
       const { verdict } = checkLinearizability(history, model);
       verdicts.add(verdict);
-      const reduced = model.reduce?.(history);
+      const reduced = model.withFewerStates?.(history);
       if (reduced)
         expect(checkLinearizability(reduced.operations, reduced.model).verdict).toBe(verdict);
       if (verdict === 'ok') expect(checkAgainstModel(model, history).verdict).toBe('pass');

@@ -21,7 +21,7 @@ export function mergingUnread(
 ): Store {
   return {
     ...model,
-    reduce(operations) {
+    withFewerStates(operations) {
       // A model that was built from this one may have other rules.
       if (this.step !== model.step || this.initial !== model.initial) return null;
       if (
@@ -47,7 +47,7 @@ function reduced(
   model: Store,
   operations: readonly Operation[],
   isPrefix: (value: unknown) => boolean,
-): ReturnType<NonNullable<Model['reduce']>> {
+): ReturnType<NonNullable<Model['withFewerStates']>> {
   const isUnread = ({ state }: Box<unknown>): boolean => state !== null && !isPrefix(state);
   const isPlain = operations.every(
     ({ f, output, returned }) =>

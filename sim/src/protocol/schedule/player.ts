@@ -18,6 +18,9 @@ import type { ScheduledWorld } from './world.ts';
 
 type MemberStep = Extract<ProtocolStep, { member: string }>;
 
+/** The classes of faults that stop a member. */
+const STOPPING = /^(crash|amnesia|disk-full|disk-error|fsync-failure)/;
+
 export class SchedulePlayer {
   /** The steps that were not skipped, each delivery with its ordinal and source. */
   readonly performed: ProtocolStep[] = [];
@@ -112,11 +115,15 @@ export class SchedulePlayer {
 
   #crash(member: SimProtocolMember, kept: number, id: number | undefined): boolean {
     const world = this.#world;
-    if (!world.mayGoDown(member)) return false;
+    const { without = [] } = world.protocol;
+    const mayStop = [...this.#classes].some((name) => STOPPING.test(name));
+    if (!mayStop || !world.mayGoDown(member)) return false;
+    const mayTear = !without.includes('crash:torn');
+    const mayLose = mayTear || !without.includes('crash:dropped');
     world.executed(EventKind.Crash, member.id, 0, 0);
     this.#stalled.delete(member);
     const { written } = member.disk;
-    member.disk.keepRecords(kept, !world.protocol.without?.includes('crash:torn'));
+    member.disk.keepRecords(mayLose ? kept : Infinity, mayTear);
     this.performed.splice(-1, 1, {
       step: 'crash',
       member: member.name,

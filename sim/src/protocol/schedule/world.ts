@@ -4,6 +4,7 @@
 
 import { CLIENT_BASE, type Flight } from '../../engine/link.ts';
 import type { Observer } from '../../plan/observer.ts';
+import type { SimProtocolMember } from '../member.ts';
 import { ProtocolWorld } from '../world.ts';
 
 export class ScheduledWorld extends ProtocolWorld {
@@ -20,6 +21,11 @@ export class ScheduledWorld extends ProtocolWorld {
       onLost: (flight, loss) => trace.onLost(flight, loss),
     };
     super.start(observers);
+  }
+
+  /** Only a pause explains why a member has not had its Tick. */
+  override statusOf(member: SimProtocolMember): SimProtocolMember['status'] {
+    return member.deadline < member.clock() ? 'paused' : member.status;
   }
 
   override launch(flight: Flight): void {
