@@ -22,6 +22,7 @@ import { ApplicationEnd } from './application-end.ts';
 import { Drill } from './drill/drill.ts';
 import { WorkBounds } from './drill/work.ts';
 import { livenessPhase } from './liveness.ts';
+import { LivenessImpossible } from './liveness-core.ts';
 import { Nemesis } from './nemesis.ts';
 import { REPLAYED_ROLLOUT, Rollout, TABLES_ROLLOUT } from './rollout.ts';
 import { Trace } from './trace.ts';
@@ -111,14 +112,22 @@ export class RaftSystem implements System {
     if (this.#user?.settled !== undefined) yield* this.#settle(this.#user, verdict.core, end);
     // The disks are audited before the drill, since its restarts could clean them up.
     this.#auditDisks(verdict.core);
-    if (this.#work === null) return PASS;
+    return this.#work === null ? PASS : yield* this.#drill(this.#work);
+  }
 
-    const drill = new Drill(this.world, this.#nemesis, this.clients);
-    const { whyUnprepared } = drill;
-    if (whyUnprepared !== null) return inconclusive(whyUnprepared);
-    const checks = yield* drill.run(this.#work);
-    this.#live = { ...this.#live, ...checks };
-    return PASS;
+  *#drill(work: WorkBounds): Phase<RunOutcome> {
+    const timerRuns = (): number =>
+      (this.#run?.observed().handlers ?? [])
+        .filter(({ kind }) => kind === 'timer')
+        .reduce((sum, { accepted }) => sum + accepted, 0);
+    try {
+      const checks = yield* new Drill(this.world, this.#nemesis, this.clients, timerRuns).run(work);
+      this.#live = { ...this.#live, ...checks };
+      return PASS;
+    } catch (thrown) {
+      if (thrown instanceof LivenessImpossible) return inconclusive(thrown.message);
+      throw thrown;
+    }
   }
 
   #auditDisks(settled: readonly number[] = []): void {

@@ -16,6 +16,10 @@ const SHARE_OF_EACH_KIND = 300_000;
  * The shares of the seeds that end with a drill, in ppm. `machine` is mainly about the user's code.
  */
 const DRILLS = { swarm: 250_000, machine: 60_000 };
+/**
+ * A drill cannot pause the user's timers, so members catch up only if the leader stores its log.
+ */
+const DRILL_STORED_BYTES = 64 << 20;
 /** Each seed picks one of these probabilities, in ppm, for a limit to be small. */
 const SMALL_LIMITS = [0, 300_000, 500_000, 800_000];
 
@@ -32,10 +36,14 @@ export function forTables({ checks: _, ...plan }: Plan, scenario: Scenario): Pla
   const draw = new Randomness(plan.root).draw('plan.tables', 0);
   const state = isDrawn ? draw.pick('state', ['memory', 'disk', 'mixed'] as const) : 'memory';
   const tables = planLimits(plan, scenario, draw);
+  const isDrilled = hasDrill(plan, scenario, draw);
+  const storedBytes = cluster.snapshot?.storedBytes ?? DRILL_STORED_BYTES;
   return {
     ...plan,
     ...(Object.keys(tables).length > 0 && { tables }),
-    ...(hasDrill(plan, scenario, draw) && { liveness: true, drill: true }),
+    ...(isDrilled && { liveness: true, drill: true }),
+    ...(isDrilled &&
+      scenario.drill === undefined && { snapshot: { ...plan.snapshot, storedBytes } }),
     faults: swarm.includes('process') ? [...plan.faults, ...drawSlowHandlers(plan)] : plan.faults,
     raft: { ...plan.raft, maxEntryBytes: cluster.raft?.maxEntryBytes ?? ENTRY_BYTES },
     ...(plan.mixed && { mixed: plan.mixed.map(({ level: _level, ...settings }) => settings) }),

@@ -16,6 +16,8 @@ test.each(['all', 'machine'])('swarm: %s draws every limit, the real ones, and d
   const drawn = new Set(plans.flatMap(({ tables = {} }) => Object.keys(tables)));
   expect([...drawn, 'isAudited'].sort()).toEqual(Object.keys(TUNING).sort());
   expect(plans.some(({ tables }) => tables === undefined)).toBe(true);
+  for (const { snapshot } of plans.filter(({ drill }) => drill))
+    expect(snapshot.storedBytes).toBeGreaterThanOrEqual(500_000);
 
   const { seed, tables } = plans.find((plan) => plan.tables && plan.drill);
   const printed = planToScenario(planOf({ swarm }, seed));

@@ -1,4 +1,4 @@
-/** Proves: audits do not change a run, and a drill without a quorum decides nothing. */
+/** Proves: audits do not change a run, and only faults excuse a drill without a quorum. */
 import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { afterEach, expect, test, vi } from 'vitest';
 import { LogReadBack } from '../../../sim/src/disk/log-read-back.ts';
@@ -27,13 +27,19 @@ test('a run has the same events without the audits', () => {
   for (const audit of audits) expect(audit).toHaveBeenCalled();
 });
 
-test('a drill for which too few members start is inconclusive', () => {
+const EXCUSED = { verdict: 'inconclusive', reason: expect.stringContaining('cannot begin') };
+
+test.each([
+  ['is inconclusive if their disks are lost', true, EXCUSED],
+  ['fails if their disks are intact', false, { verdict: 'liveness', rule: 'L9' }],
+])('a drill in which most voters do not start %s', (_, areLost, expected) => {
   const { admit } = HealthyCluster.prototype;
-  vi.spyOn(HealthyCluster.prototype, 'admit').mockImplementation(function ([first]) {
+  vi.spyOn(HealthyCluster.prototype, 'admit').mockImplementation(function ([first, ...others]) {
+    for (const member of others) {
+      this.stop(member);
+      if (areLost) this.faults.lose(member);
+    }
     admit.call(this, [first]);
   });
-  expect(play({ drill: true, workload: { for: '600ms' } })).toMatchObject({
-    verdict: 'inconclusive',
-    reason: expect.stringContaining('the drill cannot begin'),
-  });
+  expect(play({ drill: true, workload: { for: '600ms' } })).toMatchObject(expected);
 });

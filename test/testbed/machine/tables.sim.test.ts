@@ -59,6 +59,44 @@ test.each([69, '964398461/439'])('swarm seed %s passes', (seed) => {
   expect(simulate(upgraded, 'swarm', seed)).toMatchObject(PASS);
 });
 
+test.each([
+  [0, { verdict: 'inconclusive', reason: expect.stringContaining('storedBytes to 500000') }],
+  [500_000, PASS],
+])(
+  'a periodic timer does not fail a drill with %i bytes of stored log',
+  (storedBytes, expected) => {
+    const machine = defineMachine({
+      state: () => ({ keys: table(), next: 0 }),
+      commands: {
+        put: {
+          input: z.int().min(0).max(9),
+          run(state, key, { time }) {
+            state.keys.set(key, 1);
+            state.next ||= time + 20;
+          },
+        },
+      },
+      queries: { size: ({ keys }) => keys.size },
+      timers: {
+        tick: {
+          at: ({ next }) => next || undefined,
+          run(state) {
+            state.next += 20;
+          },
+        },
+      },
+    });
+    const cluster = {
+      voters: 1,
+      raft: { snapshotChunkBytes: 32, maxInflightMessages: 1 },
+      snapshot: { everyEntries: 1, keep: 0, storedBytes },
+    };
+    const workload = { clients: 1, rate: 10, for: '1s' };
+    const scenario = { name: 'ticking', drill: true, cluster, workload };
+    expect(simulate({ machine }, scenario, 1)).toMatchObject(expected);
+  },
+);
+
 const named = (run) =>
   seatTable(booking(({ seats }, { seat }, context) => seats.set(seat, run(context)).get(seat)));
 

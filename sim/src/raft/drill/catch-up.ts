@@ -7,6 +7,7 @@ import type { Raft } from 'seedraft/core';
 import type { Phase } from '../../engine/system.ts';
 import type { Micros } from '../../time/clock.ts';
 import { msg } from '../../violations/text.ts';
+import { LivenessImpossible } from '../liveness-core.ts';
 import type { SimMember } from '../member.ts';
 import type { HealthyCluster } from './cluster.ts';
 import type { Load } from './load.ts';
@@ -57,6 +58,11 @@ export function* catchUp(
   for (const member of members) {
     let target = committed();
     let since = world.now;
+    const startedAt = world.now;
+    const timerRuns = keepsLog ? 0 : cluster.timerRuns();
+    let firstIndex = 0;
+    /** When the leader last compacted entries that the member lacked. */
+    let overtakenAt = startedAt;
 
     const hasCaughtUp = (): boolean => {
       const { replica } = member;
@@ -72,6 +78,8 @@ export function* catchUp(
         const isFollowing = keepsEntriesFor(peer, member);
         if (needsSnapshot) load.set('none');
         else if (isFollowing) load.set('light');
+        if (needsSnapshot && peer.log.firstIndex > firstIndex) overtakenAt = world.now;
+        firstIndex = peer.log.firstIndex;
         if (!isFollowing) return false;
       }
       if (appliedIndex < target || raft.repairUntil > 0) return false;
@@ -82,7 +90,16 @@ export function* catchUp(
     };
     cluster.checks.L9 += 1;
     const failing = msg`has not brought ${member} up to date under load`;
-    yield* cluster.demand('L9', failing, hasCaughtUp, isSlow ? 3 * cluster.bound : 0);
+    try {
+      yield* cluster.demand('L9', failing, hasCaughtUp, isSlow ? 3 * cluster.bound : 0);
+    } catch (thrown) {
+      // The drill can pause its own load, but not the user's timers.
+      const isStillOvertaken = overtakenAt > (startedAt + world.now) / 2;
+      if (!isStillOvertaken || cluster.timerRuns() === timerRuns) throw thrown;
+      throw new LivenessImpossible(
+        `the drill cannot bring ${member.name} up to date: timers keep writing, and the leader stores too little of its log. Set cluster.snapshot.storedBytes to ${ENOUGH_STORED} or more`,
+      );
+    }
   }
   isOver = true;
   cluster.heal();

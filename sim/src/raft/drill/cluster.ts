@@ -27,6 +27,8 @@ const MAX_DRIFT = 1_000;
 export class HealthyCluster {
   readonly world: World;
   readonly faults: Nemesis;
+  /** Counts the runs of the user's timers so far. */
+  readonly timerRuns: () => number;
   readonly limits: HealedLimits;
   readonly heartbeat: Micros;
   readonly shortestTimeout: Micros;
@@ -39,9 +41,10 @@ export class HealthyCluster {
   /** The members that are meant to run. */
   members: readonly SimMember[] = [];
 
-  constructor(world: World, faults: Nemesis) {
+  constructor(world: World, faults: Nemesis, timerRuns: () => number) {
     this.world = world;
     this.faults = faults;
+    this.timerRuns = timerRuns;
     const { plan } = world;
     const settings = everySetting(plan);
     this.heartbeat = plan.raft.heartbeatInterval * 1000;

@@ -20,6 +20,7 @@ import type { Draw } from '../../time/random.ts';
 import { BOUNDS } from '../../violations/checks.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { Backup } from '../backup.ts';
+import { LivenessImpossible } from '../liveness-core.ts';
 import type { SimMember } from '../member.ts';
 import type { Nemesis } from '../nemesis.ts';
 import type { World } from '../world.ts';
@@ -35,6 +36,7 @@ const HEAVY = 700_000;
 /** In ms. */
 const SESSION_TIMEOUT = 3_600_000;
 
+/** It throws `LivenessImpossible` where no correct cluster could pass. */
 export class Drill {
   readonly #world: World;
   readonly #cluster: HealthyCluster;
@@ -47,10 +49,10 @@ export class Drill {
   /** The term after the last election that the operator has caused. */
   #term = 0;
 
-  constructor(world: World, faults: Nemesis, clients: Clients) {
+  constructor(world: World, faults: Nemesis, clients: Clients, timerRuns: () => number) {
     this.#world = world;
     this.#clients = clients;
-    this.#cluster = new HealthyCluster(world, faults);
+    this.#cluster = new HealthyCluster(world, faults, timerRuns);
     this.#requests = new Requests(this.#cluster);
     this.#draw = world.randomness.draw('drill', 0);
     this.#query = clients.validQuery();
@@ -58,14 +60,6 @@ export class Drill {
     faults.dropPendingActions();
     this.#healAll();
     this.#load = new Load(this.#cluster, clients);
-  }
-
-  /** Says why no correct cluster could pass the drill from here, or returns null. */
-  get whyUnprepared(): string | null {
-    const { ids } = this.#cluster;
-    return isQuorum(this.#world.committedConfiguration, (id) => ids.includes(id))
-      ? null
-      : 'the drill cannot begin: too few voters could be started from their disks';
   }
 
   /** Returns the number of checks by rule. */
@@ -122,7 +116,15 @@ export class Drill {
     }
     cluster.admit(staying);
     // A member that has not bootstrapped needs all of the first members.
-    for (const member of cluster.members) if (member.replica?.bootstrap) cluster.stop(member);
+    const bootstrapping = cluster.members.filter(({ replica }) => replica?.bootstrap);
+    for (const member of bootstrapping) cluster.stop(member);
+
+    // A member is gone only if a fault has destroyed its disk. S11 checks each claim of damage.
+    const excused = [...bootstrapping, ...members.filter((one) => one.hasAmnesia || one.gone)];
+    if (isQuorum(committedConfiguration, (id) => !excused.some((one) => one.id === id))) return;
+    throw new LivenessImpossible(
+      'the drill cannot begin: too many voters have lost their disks, or have not bootstrapped',
+    );
   }
 
   /** Removes lost members, and the priorities by which leadership would move by itself. */
