@@ -22,6 +22,8 @@ export const TABLE_LIMITS = {
   sampledWrites: [1, 5],
   spareKeys: [2, 8],
   liveReads: [1, 3, 8],
+  allLiveReads: [1, 4, 20],
+  fewLiveReads: [1, 2],
   liveWork: [1, 2, 30],
 } as const;
 

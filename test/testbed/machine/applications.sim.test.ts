@@ -368,3 +368,10 @@ test('a model that ignores the results of effects is contradicted', () => {
 test('a member that repairs its log and has lost its snapshot takes none with a doubtful configuration', () => {
   expect(simulate(upgraded, 'swarm', 'c9341b8b8484/273')).toMatchObject(PASS);
 });
+
+test('live queries stay current once all read sets together are at their limit', () => {
+  const cluster = { ...CHANGING.cluster, tables: { allLiveReads: 1, fewLiveReads: 1 } };
+  const result = simulate(boxOffice, { ...CHANGING, cluster }, 1);
+  expect(result).toMatchObject(PASS);
+  expect(result.rules.S32).toBeGreaterThan(0);
+});

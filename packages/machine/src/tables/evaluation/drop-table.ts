@@ -11,6 +11,7 @@ import { lackedFields } from '../transactions/fields.ts';
 import { decodeStored } from '../transactions/stored-row.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 
+/** These limits are not in `TUNING`, because no simulated operator drops a table. */
 const MAX_ROWS = 500;
 const MAX_BYTES_READ = 2 << 20;
 /** The maximum bytes that a deletion adds to a log entry, besides the name of the row. */

@@ -24,9 +24,6 @@ import { Readers } from './readers.ts';
 /** The manual's page on live queries states these two limits. */
 const MAX_SUBSCRIBERS = 50_000;
 const MAX_INPUT_BYTES = 4096;
-/** Once all read sets together reach this size, each new one is limited to `FEW_READS`. */
-const MAX_ALL_READS = 300_000;
-const FEW_READS = 8;
 /**
  * Queries that read the time run again when it has advanced by this many ms. That is just under the
  * one-second interval of the entries that advance it.
@@ -199,13 +196,14 @@ export class LiveQueries implements Port {
   #publish({ query, first, view, run }: Run, index: number): void {
     const { outcome, milliseconds } = run.result!;
     const { failure } = outcome;
-    const { liveReads, liveWork } = this.#supervised.executor.tuning;
+    const { liveReads, allLiveReads, fewLiveReads, liveWork } = this.#supervised.executor.tuning;
     // A query that can be retried immediately stays outdated. If it must wait, its subscribers get
     // TRY_AGAIN below.
     if (failure?.kind === 'postponed' && failure.thrown.delay === 0) return;
     if (query.subscribers.size === 0) return;
     this.#outdated.delete(query);
-    this.#setReads(query, view.readSet(this.#readers.size < MAX_ALL_READS ? liveReads : FEW_READS));
+    const maxReads = this.#readers.size < allLiveReads ? liveReads : fewLiveReads;
+    this.#setReads(query, view.readSet(maxReads));
     if (run.readsTime) this.#timed.add(query);
     else this.#timed.delete(query);
     if (run.readsCaller) this.#restrictToCaller(query, first);

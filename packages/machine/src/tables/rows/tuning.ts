@@ -47,6 +47,9 @@ export const TUNING = {
 
   /** A larger read set of a live query is coarsened. */
   liveReads: 1000,
+  /** Once all read sets together reach this size, each new one is limited to `fewLiveReads`. */
+  allLiveReads: 300_000,
+  fewLiveReads: 8,
   /** This limits the live queries of one turn, in rows read plus KiB sent. */
   liveWork: 5000,
 

@@ -82,8 +82,11 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     this.#effects = effects;
     this.#version = version;
     this.#slowTasks = slowTasks;
+    const { liveReads, allLiveReads, fewLiveReads } = version.tuning;
     this.#subscribers = new Subscribers({
-      maxExactReads: version.tuning.liveReads,
+      // No run reaches the real limit of all read sets together.
+      maxExactReads:
+        allLiveReads < TUNING.allLiveReads ? Math.min(liveReads, fewLiveReads) : liveReads,
       name: () => this.#host.name,
       resultAt: (index, call) => results.at(index, version, call, this.#changedIndexes),
       suspect: () => this.#checkQueries(),
