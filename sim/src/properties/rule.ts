@@ -35,7 +35,7 @@ export interface RuleDefinition {
   readonly definition: string;
   /** Describes the cases that the `checks` counter counts. */
   readonly antecedent: string;
-  /** Planted bugs (test/mutants) that this rule must detect. */
+  /** Planted bugs (test/mutants) that this rule detects, unless another one ends the run first. */
   readonly catches: readonly string[];
 }
 

@@ -59,6 +59,8 @@ export class AnswersAreTrue extends Rule implements Hooks {
       'BATCH-END',
       'EXPIRY-EACH-SECOND',
       'SKIPPED-WRITE',
+      'M35',
+      'OLD-ROWS',
     ],
   };
   readonly steps = ['Read', 'Tick', 'replies'] as const;

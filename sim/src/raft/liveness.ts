@@ -129,7 +129,7 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     definition:
       'Within the bound every member of the core has answered every request that it received since it started.',
     antecedent: 'requests open at a member of the core when it was healed, or received since',
-    catches: [],
+    catches: ['SWALLOW', 'BATCH-END'],
   },
   {
     id: 'L8',

@@ -35,7 +35,6 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   c76658bae4: 'A sentence for people has another beginning.',
   '72ea4bf83d': 'A deadline that is never reached lies behind all others.',
   '3d8c93ca2b': 'An estimate of memory differs for values of one length.',
-  d92f54ef76: 'Encoded values say their own length, so none is the beginning of another.',
   da2a5e8273:
     'Any start that differs from the share begins the loop, and a share of 1 has returned before.',
   '4c24177449': 'An array grows when its places are set.',

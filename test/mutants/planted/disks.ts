@@ -92,7 +92,7 @@ export const disks: readonly Mutant[] = [
     file: 'packages/store/src/format/without-bytes.ts',
     find: '  return rows !== null && rows.lastIncludedIndex >= snapshot.lastIncludedIndex;',
     replace: '  return rows !== null && snapshot.size === 0;',
-    expectedRule: 'S5',
+    expectedRule: 'S23',
     scenarios: ['disks/one-store-at-a-time'],
     source: 'packages/store/FORMAT.md: the log and the rows are two databases',
   },

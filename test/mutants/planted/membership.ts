@@ -117,7 +117,7 @@ export const membership: readonly Mutant[] = [
     find: '  if (isChangeInFlight(raft) || raft.commitIndex < raft.termStartIndex) return;',
     replace:
       '  if (isChangeInFlight(raft) || configurationIndexInForce(raft) < raft.termStartIndex) return;',
-    expectedRule: 'L4',
+    expectedRule: 'S23',
     scenarios: ['membership/joint-leader-crash'],
     source:
       'dissertation, section 4.3: a new leader has to go on with the change it finds in its log',
