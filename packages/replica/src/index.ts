@@ -35,7 +35,6 @@ export type { BackupHeader, CapturedState } from './state/capture.ts';
 /** @internal */
 export { ClientWatches } from './client-watches.ts';
 /** @internal */
-/** @internal */
 export {
   BATCH,
   CLOSE_SESSION,

@@ -65,6 +65,25 @@ describe('S22 bounds', () => {
     answer(true);
   });
 
+  it('does not rely on what a follower acknowledged before its disk was damaged', () => {
+    const answer = (repairUntil: number): void => {
+      const cluster = leading();
+      const leader = cluster.member(1);
+      leader.stepDurably({ write: { entries: [2, 3, 4, 5].map((index) => entry(index, 1)) } });
+      send(cluster, 2, 4);
+      leader.receive(appended({ from: 2, to: 1, term: 1, matchIndex: 4 }));
+      cluster.member(2).crash();
+      cluster.member(2).boot({ repairUntil });
+      const snapshot = snapshotAt(3, 1, cluster.bootstrap);
+      leader.step({ send: [installing({ from: 1, to: 2, term: 1, snapshot })] });
+      // Entry 4 is now only on the leader's disk, so it cannot be sent in the same step.
+      Object.defineProperty(leader.raft.log, 'firstIndex', { value: 5, writable: true });
+      leader.receive(appended({ from: 2, to: 1, term: 1, matchIndex: 3 }));
+    };
+    expectViolation('S22', 'has acknowledged up to 4', () => answer(0));
+    answer(4);
+  });
+
   it('reports an uncaught error as a finding', () => {
     const violation = unhandledError('n2', new TypeError('x is not a function'));
     expect(violation.rule).toBe('S22');

@@ -237,7 +237,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
         advice:
           trial.cause?.() ??
           (isDuplicateKey
-            ? "DUPLICATE_KEY comes from seedraft's own check of a unique index. Report this as a bug of seedraft, with the run folder, unless the handler can write another key for the same input and rows."
+            ? "DUPLICATE_KEY comes from seedraft's own check of a unique index. One possible cause is module state, such as a counter outside of the state, from which the handler takes a key. Move it into state(). If there is none, report this as a bug of seedraft, with the run folder."
             : 'Likely cause: module state, such as a cache outside of the state. A handler may run more than once, and on any member. Move it into state(). If there is none, report this as a bug of seedraft.'),
       });
     },
