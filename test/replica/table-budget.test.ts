@@ -21,7 +21,12 @@ function start(options) {
   const definition = defineMachine({
     state: () => ({ rows: table() }),
     commands: handlers({ slow: taking('slow', 80), quick: taking('quick', 0) }),
-    queries: handlers({ scan: taking('scan', 80), board: taking('board', 80), one: () => 1 }),
+    queries: handlers({
+      scan: taking('scan', 80),
+      board: taking('board', 80),
+      one: () => 1,
+      time: (_, __, { time }) => time,
+    }),
   });
   const cluster = new TableCluster(definition, options);
   for (const { supervisor } of cluster.members) supervisor.now = () => spent;
@@ -117,4 +122,16 @@ test('the budget refills between runs, and its pause is at most a heartbeat inte
     [false, Infinity],
   ]);
   expect(leftAfter(0, 0)).toBe(20);
+});
+
+test('a read whose tick finds no room is answered at once, also if queries have their turn first', () => {
+  const { cluster } = start({ raft: { leaseReads: true, maxUncommittedBytes: 1 << 16 } });
+  cluster.command('slow');
+  cluster.run(200);
+  cluster.passes = () => false;
+  for (const size of [20_000, 2_000, 200, 0]) {
+    for (let n = 0; n < 12; n += 1) cluster.ask(1, command('quick', new Uint8Array(size)));
+  }
+  expect(cluster.answers([cluster.ask(1, command('quick'))])).toEqual(['UNCOMMITTED_LIMIT']);
+  expect(cluster.answers([cluster.ask(1, query('time', 'lease'))])).toEqual([expect.any(Number)]);
 });

@@ -118,6 +118,8 @@ export class Tables {
     const { now, raft } = this.#member;
     const hasRun = this.#budget.spendOn(this.#work, now);
     this.#hasTicked = false;
+    // A tick that the core has just refused frees its reads, whose turn may have passed.
+    if (hasRun && this.#reads.isDue) this.#budget.spendOn(this.#work, now);
     if (raft.leader === 0 && this.#reads.isDue) this.#reads.serve(0);
     if (hasRun) this.afterInput();
   }
