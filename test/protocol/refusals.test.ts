@@ -54,13 +54,15 @@ test.each([
   [0, 'n2 error no connection to n1 .* knows n2 with another data directory'],
   [1, 'n2 info connected to n1[^]*n2 info connected to n1'],
 ])('a member that has lost its disk, with mayLose %i', async (mayLose, line) => {
-  const { serve, folder, log } = await clusterOf(2, undefined, { mayLose });
+  const { serve, connect, seen, folder, log } = await clusterOf(2, undefined, { mayLose });
   const nodes = [await serve('n1'), await serve('n2')];
   await until('a link', () => log().includes('n2 info connected'));
   await Promise.all(nodes.map((node) => node.stop()));
   await serve('n1');
   await serve('n2', { data: path.join(folder, 'new') });
-  await expect.poll(log).toMatch(new RegExp(line));
+  await (await connect()).call({ f: 'read', to: 'n2' });
+  expect(seen('Request').map(({ name }) => name)).toEqual([mayLose ? 'n2' : 'n1']);
+  expect(log()).toMatch(new RegExp(line));
 });
 
 test.each([

@@ -34,6 +34,7 @@ import {
   readRefusalFrame,
 } from 'seedraft/wire';
 import { describe, expect, test } from 'vitest';
+import { encodePacket, readPacket } from '../../packages/protocol/src/packets.ts';
 import { clientFrame } from './messages.ts';
 
 const opened = (bytes: Uint8Array) => decodeFrame(bytes) as Frame;
@@ -113,6 +114,8 @@ describe('the vectors in packages/wire/PROTOCOL.md', () => {
   const introduction = (name: string, value: unknown, bytes: Uint8Array) => {
     const frame = opened(bytes);
     switch (name.split(/[ ,]+/)[1]) {
+      case 'packet':
+        return { encoded: encodePacket(value), read: readPacket(frame) };
       case 'proof':
         return { encoded: encodeProof(value as Uint8Array), read: readProofFrame(frame) };
       case 'whereabouts':

@@ -71,6 +71,8 @@ export interface Closing {
   readonly reason: string;
   /** Whether one end refused the other, which a retry will not change. */
   readonly isRefusal: boolean;
+  /** Whether the other end knows this member with another data directory. */
+  readonly isWiped?: boolean;
 }
 
 export interface ConnectionOwner {
@@ -161,18 +163,22 @@ export class Connection {
     this.#end(isOrdinary ? 'the connection was closed' : cause, /CERT|SSL|SIGNATURE/.test(code));
   }
 
-  #end(reason: string, isRefusal: boolean): void {
+  #end(reason: string, isRefusal: boolean, isWiped = false): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     clearInterval(this.#pings);
-    this.#owner.onClosed({ reason: sanitizeLine(reason.slice(0, 500)), isRefusal });
+    this.#owner.onClosed({ reason: sanitizeLine(reason.slice(0, 500)), isRefusal, isWiped });
   }
 
   #read(frame: Frame): void {
     if (frame.kind === FRAME_KIND.refusal) {
       const read = readRefusalFrame(frame);
       this.#socket.destroy();
-      this.#end(read.ok ? read.message.sentence : read.reason, true);
+      this.#end(
+        read.ok ? read.message.sentence : read.reason,
+        true,
+        read.ok && read.message.code === 'MEMBER_WIPED',
+      );
     } else if (this.#other !== null && !this.isOpen) this.#readProof(frame);
     else {
       const read = readPacket(frame);

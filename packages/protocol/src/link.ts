@@ -20,6 +20,13 @@ export class Link {
   /** The reasons that were logged since the link was last up. */
   readonly #logged = new Set<string>();
   #isClosed = false;
+  #onTried = (): void => {};
+  /** Resolves when the first attempt to connect has ended. */
+  readonly tried = new Promise<void>((resolve) => {
+    this.#onTried = resolve;
+  });
+  /** The other member's objection to this one's data directory, if it has one. */
+  objection: string | undefined;
 
   constructor(endpoint: Endpoint, target: Target, log: Log) {
     this.#endpoint = endpoint;
@@ -45,6 +52,8 @@ export class Link {
   #dial(): Connection {
     return new Connection(this.#endpoint, this.#target, {
       onOpen: () => {
+        this.#onTried();
+        this.objection = undefined;
         this.#logged.clear();
         this.#log('info', `connected to ${this.#target.name}`);
         for (const frame of this.#takeWaiting()) this.#connection.send(frame);
@@ -59,7 +68,9 @@ export class Link {
     return this.#waiting.splice(0);
   }
 
-  #onClosed({ reason, isRefusal }: Closing): void {
+  #onClosed({ reason, isRefusal, isWiped }: Closing): void {
+    if (isWiped) this.objection = reason;
+    this.#onTried();
     if (this.#isClosed) return;
     this.#takeWaiting();
     const redial = (): void => {

@@ -28,6 +28,7 @@ export class Server implements ProtocolNode {
   readonly #links = new Map<string, Link>();
   readonly #accepted = new Set<Connection>();
   readonly #throttle = new LogThrottle();
+  #introduced: Promise<unknown> = Promise.resolve();
   #listener: Listener | null = null;
   #onStopped: (cause: Error | null) => void = () => {};
   readonly stopped = new Promise<Error | null>((resolve) => {
@@ -84,6 +85,8 @@ export class Server implements ProtocolNode {
       if (name !== this.#settings.name)
         this.#links.set(name, new Link(this.#endpoint, { name, address }, log));
     }
+    // A member that has lost its disk must hear of that before it answers from an empty state.
+    this.#introduced = Promise.all(Array.from(this.#links.values(), ({ tried }) => tried));
     this.#member.start(records);
   }
 
@@ -185,10 +188,12 @@ export class Server implements ProtocolNode {
       connection.refuseFrame(decoded.reason);
       return;
     }
-    this.#ids.take(1).then((id) => {
+    Promise.all([this.#ids.take(1), this.#introduced]).then(([id]) => {
       this.#requests.open(id, connection, tag);
       const request = { id, operation, client, f, input: frozen(decoded.value) };
-      this.#member.step({ type: 'Request', request });
+      const refused = [...this.#links.values()].find((link) => link.objection)?.objection;
+      if (refused === undefined) this.#member.step({ type: 'Request', request });
+      else this.#requests.reply({ request: id, refused });
     }, this.#onWriteFailed);
   }
 
