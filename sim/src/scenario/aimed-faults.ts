@@ -118,6 +118,7 @@ export interface Aim {
 export function drawAimedFaults(draw: Draw, aim: Aim): Omit<FaultPlan, 'id'>[] {
   const plan = new AimedFaults(draw, aim);
   if (aim.hasStaleLeaders) plan.addStaleLeaders();
+  else if (draw.chance('lost writes', 120_000)) plan.addLostWrites();
   if (plan.faults.length > 0) return plan.faults;
 
   // Under all of these at once, a protocol would do nothing that could go wrong.
@@ -224,6 +225,19 @@ class AimedFaults {
         add(at + 3 * scale, 0, crash(one, this.#details(0).disk, AT_ONCE));
         add(at + 3 * scale - 1, scale, split([one, ...minority], rest));
       }
+    }
+  }
+
+  /** A disk stalls through some round trips and retries, and then all those writes are lost. */
+  addLostWrites(): void {
+    const { size, scale } = this.#aim;
+    for (const at of this.#times(scale)) {
+      const target = `n${this.#draw.between('member', 1, size)}`;
+      const length = Math.floor(scale / this.#draw.pick('stall', [2, 2, 8, 32]));
+      const stall: Part = ['disk-stall', { target, stall: length + AT_ONCE }];
+      if (at + length >= this.#aim.duration) return;
+      this.#add(at, this.#fewAllowed([() => [stall]]), length);
+      this.#add(at + length, this.#fewAllowed([({ disk }) => [crash(target, disk, AT_ONCE)]]), 0);
     }
   }
 

@@ -2,6 +2,7 @@
  * Proves that the recording of a protocol reads little of a large state, and says nothing false.
  */
 import fc from 'fast-check';
+import { register } from 'seedraft/check';
 import {
   defineScenario,
   planOptionsOf,
@@ -109,4 +110,22 @@ test.each([
     .steps.map(({ why }) => why)
     .join();
   expect(/first hears of (.*?), by/.exec(told)?.[1] ?? null).toBe(news);
+});
+
+test('a wrong answer is explained by the crash before it, and not by later ones', () => {
+  const member = (_, value = null) => ({
+    state: () => value,
+    step({ request }) {
+      value ??= request?.input ?? null;
+      return request && { replies: [{ request: request.id, output: value }] };
+    },
+  });
+  const workload = () => ({
+    next: ({ id }) => (id === 1 ? { f: 'write', input: 7 } : { f: 'read', readOnly: true }),
+  });
+  const faults = ['1s', '5s', '6s'].map((at) => ({ at, crash: 'n1', restart: '10ms' }));
+  const { steps } = relevantPast(
+    recorded({ members: 1, member, workload, model: register() }, () => true, faults),
+  );
+  expect(steps.filter(({ why }) => why.includes('goes down'))).toHaveLength(1);
 });

@@ -89,8 +89,8 @@ test('a result names the written faults that never struck, and no drawn ones', (
     { at: '600ms', crash: 'random', when: 'persist-pending', restart: '10ms' },
   ];
   expect(sentences(simulate(seatsWith(), { ...CALM, faults }, 1))).toEqual([
-    'the fault crash at 1ms never struck: it had no target',
-    'the fault crash at 400ms never struck: it had no target',
+    'the fault crash at 1ms never struck: it had no target, or its moment never came',
+    'the fault crash at 400ms never struck: it had no target, or its moment never came',
   ]);
   expect(() => struck(seatsWith(), { ...CALM, faults }, 1)).toThrow(/crash at 1ms never struck/);
 
@@ -104,7 +104,7 @@ test('a fault that struck in one scenario does not stand for the same line of an
   all.add({ writtenFaults: [{ ...line, scenario: 'slow', struck: 0, missed: 1 }] });
   all.add({ writtenFaults: [{ ...line, scenario: 'calm', struck: 1, missed: 0 }] });
   expect(sentences({ untested: untestedOf(all.sums, true) })).toEqual([
-    'the fault crash at 1s in slow never struck: it had no target',
+    'the fault crash at 1s in slow never struck: it had no target, or its moment never came',
   ]);
 });
 

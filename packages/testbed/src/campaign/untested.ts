@@ -149,7 +149,8 @@ export function untestedOf(
 function untestedFault(count: FaultCount, namesScenario: boolean): Untested {
   const { scenario, fault, at, missed, notDue } = count;
   const where = namesScenario ? ` in ${scenario}` : '';
-  const why = notDue === missed ? 'the workload ended before' : 'it had no target';
+  const why =
+    notDue === missed ? 'the workload ended before' : 'it had no target, or its moment never came';
   const sentence = `the fault ${fault} at ${formatDuration(at)}${where} never struck: ${why}`;
   return { kind: 'fault', name: fault, sentence };
 }

@@ -68,13 +68,22 @@ export class SchedulePlayer {
       // A step that breaks a rule throws, so it is listed first.
       this.performed.push(step);
       if (step.step === 'wait') this.#world.now += step.micros;
-      else if (!this.#perform(step)) this.performed.pop();
+      else if (!this.#perform(step)) this.#skip(step);
       this.#route(step.id);
       if (isMet?.()) return true;
       previous = step;
     }
     this.#completeWrites(previous?.id);
     return false;
+  }
+
+  #skip(step: ProtocolStep): void {
+    this.performed.pop();
+    this.#world.uses.warn(
+      'skipped',
+      () =>
+        `the step "${formatProtocolStep(step)}" was skipped: it is impossible there, or exceeds the assumptions`,
+    );
   }
 
   #perform(step: MemberStep): boolean {

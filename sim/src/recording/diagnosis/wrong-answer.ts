@@ -10,6 +10,7 @@ import type {
   RecordedOperation,
   StateComparison,
 } from '../format/recording.ts';
+import { leavesOf } from '../subject/news.ts';
 import type { Evidence, Findings } from './evidence.ts';
 import { eventOf, indexesOf, onSameKey, operationSteps, outcomeText } from './operations.ts';
 import { beforeAndAfter, lastTransition } from './state-history.ts';
@@ -29,7 +30,10 @@ export function wrongAnswer(evidence: Evidence, impossible: ImpossibleHistory): 
     impossible.related.includes(invoked),
   );
   const suspects = suspectsOf(evidence, failing);
-  const others = [...new Set([...related, ...suspects])].filter((one) => one !== failing);
+  const origin = system === 'protocol' ? writerOf(recording.operations, failing, impossible) : [];
+  const others = [...new Set([...origin, ...related, ...suspects])].filter(
+    (one) => one !== failing,
+  );
   const shown = [...others.slice(1 - MAX_BARS), failing];
   const event = eventOf(evidence, failing);
   const found = {
@@ -55,6 +59,20 @@ export function wrongAnswer(evidence: Evidence, impossible: ImpossibleHistory): 
     isComplete: isMachine && suspects.length === 0,
     states: isMachine ? changeBy(evidence, failing, event) : [],
   };
+}
+
+/** The illegal part of a history may begin long after the write whose value is missing. */
+function writerOf(
+  operations: readonly RecordedOperation[],
+  failing: RecordedOperation,
+  { expected }: ImpossibleHistory,
+): RecordedOperation[] {
+  const writes = operations.filter(
+    ({ readOnly, invoked }) => !readOnly && invoked < failing.invoked,
+  );
+  return writes
+    .filter(({ input }) => leavesOf(input, '').some(({ value }) => expected.includes(value)))
+    .slice(-1);
 }
 
 function headlineOf(

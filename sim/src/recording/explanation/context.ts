@@ -14,8 +14,14 @@ export function contextOf(
   steps: readonly EventNumber[],
 ): ReadonlyMap<EventNumber, Reason> {
   const { header, events, faults } = recording;
-  const end = header.violation ?? Infinity;
-  const mattered = new Set(steps);
+  const last = header.violation ?? Infinity;
+  // A history is checked after the run, and what followed the wrong answer has not caused it.
+  const end = header.rule === 'LIN' ? (header.diagnosis?.event ?? last) : last;
+  const told =
+    header.rule === 'LIN' && header.protocol
+      ? (header.diagnosis?.steps ?? []).map(({ event }) => event)
+      : [];
+  const mattered = new Set([...steps, ...told]);
   const before = events.filter(({ number }) => mattered.has(number) && number < end);
   const since = before.reduce((least, { number }) => Math.min(least, number), end);
   const involved = new Set([...header.about.members, ...before.map(({ where }) => where)]);
