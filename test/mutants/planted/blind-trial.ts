@@ -37,7 +37,7 @@ export const blindTrial: readonly (Planted & { readonly source: string })[] = [
     file: 'packages/replica/src/snapshots/snapshots.ts',
     find: '      this.#own.begin(state, this.#keep, state.disk === null || this.#awaitedByFollowers.size > 0);',
     replace: `      const applied = state.configuration;
-      state.configuration = this.#member.raft.configurations.at(-1)!;
+      state.configuration = this.#member.raft.configuration;
       this.#own.begin(state, this.#keep, !state.disk || this.#awaitedByFollowers.size > 0);
       state.configuration = applied;`,
     source: 'https://github.com/canonical/raft/pull/354',
