@@ -31,7 +31,7 @@ export class OneDurableVote extends Rule implements Hooks {
     definition:
       "A member's term never decreases and it votes once per term, even across crashes. Both are durable before a message depends on them.",
     antecedent: 'votes granted, and restarts with a vote on record',
-    catches: ['M1', 'M2', 'M3'],
+    catches: ['M1', 'M2', 'M3', 'STEP-DOWN-VOTE'],
   };
   readonly sends = NEED_DURABLE_TERM;
 

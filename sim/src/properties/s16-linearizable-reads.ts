@@ -46,6 +46,7 @@ export class LinearizableReads extends Rule implements Hooks {
       'LEASE-ALARM',
       'ROUND-GOES-BACK',
       'ROUND-OF-OLD-TERM',
+      'SOLE-VOTER-READ',
     ],
   };
   readonly steps = ['leader'] as const;

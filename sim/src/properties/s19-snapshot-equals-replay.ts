@@ -23,7 +23,15 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     definition:
       'Restoring a snapshot or a backup gives the state and the configuration that applying every entry up to its index gives.',
     antecedent: 'restores at an index that some member had reached entry by entry',
-    catches: ['M15', 'M16', 'SNAPSHOT-HALF', 'SESSIONS-CUT', 'STATE-CUT', 'FLUSH-IN-SNAPSHOT'],
+    catches: [
+      'M15',
+      'M16',
+      'SNAPSHOT-HALF',
+      'SESSIONS-CUT',
+      'STATE-CUT',
+      'FLUSH-IN-SNAPSHOT',
+      'SNAPSHOT-LATEST-MEMBERS',
+    ],
   };
   readonly #contents = new Map<string, { readonly checksum: number; readonly size: number }>();
 

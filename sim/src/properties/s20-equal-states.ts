@@ -28,7 +28,7 @@ export class EqualStates extends Rule implements Hooks {
     definition:
       'Members that have applied the same index have the same state, sessions and cluster time, and have sent watchers the same changes.',
     antecedent: 'entries applied whose resulting state is known from another member',
-    catches: ['M16', 'M33', 'OWN-CLOCK'],
+    catches: ['M16', 'M33', 'OWN-CLOCK', 'SESSION-RENEWED'],
   };
 
   /** The changes by index, as the first member reported them. */

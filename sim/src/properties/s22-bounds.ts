@@ -73,6 +73,8 @@ export class Bounds extends Rule implements Hooks {
       'SNAPSHOT-BESIDE-ROWS',
       'HALF-RECEIVED-STAYS',
       'ORPHANED-CHUNKS',
+      'SENT-SNAPSHOT-STAYS',
+      'TRUNCATION-AT-START',
     ],
   };
   readonly steps = ['Receive', 'Compact', 'persist', 'events'] as const;

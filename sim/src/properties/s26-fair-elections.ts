@@ -44,6 +44,8 @@ interface Elector {
   granted: MemberId[];
   /** True from a transfer request until it sends TimeoutNow. */
   isHandingOver: boolean;
+  /** When its leadership transfer began, or null if none is in progress. */
+  transferBeganAt: number | null;
 }
 
 export class FairElections extends Rule implements Hooks {
@@ -53,7 +55,7 @@ export class FairElections extends Rule implements Hooks {
     definition:
       'A follower waits at least an election timeout for its leader. Only a voter with a complete log campaigns, and with PreVote only if a quorum would elect it. No member votes while it is bound to a leader.',
     antecedent: 'requests for a vote or a pre-vote received',
-    catches: ['ONE-PRE-VOTE', 'M34', 'LEASE-ALARM', 'LEARNER-NO-VOTE'],
+    catches: ['ONE-PRE-VOTE', 'M34', 'LEASE-ALARM', 'LEARNER-NO-VOTE', 'TRANSFER-STAYS'],
   };
   readonly #electors: Elector[] = [];
 
@@ -69,6 +71,7 @@ export class FairElections extends Rule implements Hooks {
       ranked: null,
       granted: [],
       isHandingOver: false,
+      transferBeganAt: null,
     };
     this.#rank(this.#electors[id], id, view.raft!.configuration);
   }
@@ -84,6 +87,7 @@ export class FairElections extends Rule implements Hooks {
     else if (message.type === 'TransferLeadership') elector.isHandingOver ||= !isRefused(step);
 
     if (elector.isHandingOver) this.#checkTransfer(step, elector);
+    this.#checkTransferEnds(step, elector);
     if (step.role === 'candidate' && step.term !== shadow.term) this.#checkCampaign(step, elector);
     const { events } = step.effects;
     for (let i = 0; i < events.length; i += 1) {
@@ -165,6 +169,24 @@ export class FairElections extends Rule implements Hooks {
         msg`${shadow} hands over to ${ref.member(successor.id)}, which has its whole log, but does not tell it to campaign`,
       );
     }
+  }
+
+  /** A transfer blocks all writes. It begins with a request, or by itself at a leader's tick. */
+  #checkTransferEnds({ shadow, raft, role, message }: Step, elector: Elector): void {
+    const isRequest = message.type === 'TransferLeadership';
+    if (elector.transferBeganAt === null && !isRequest && message.type !== 'Tick') return;
+    const target = role === 'leader' ? raft.status().transferringTo : 0;
+    if (target === 0 || isRequest) elector.transferBeganAt = null;
+    if (target === 0) return;
+
+    elector.transferBeganAt ??= elector.now;
+    const lasted = elector.now - elector.transferBeganAt;
+    const { transferTimeout } = elector.config;
+    if (message.type !== 'Tick' || lasted <= transferTimeout) return;
+    throw violated(
+      'S26.delay',
+      msg`${shadow} still hands over to ${ref.member(target)} after ${lasted} ms, although its transferTimeout is ${transferTimeout} ms`,
+    );
   }
 
   #checkGrant(step: Step, elector: Elector, from: MemberId): void {

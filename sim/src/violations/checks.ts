@@ -189,7 +189,7 @@ const DEFINITIONS = {
   'S25.client-idle': efficiency('A client closes all but one of its idle connections.'),
 
   'S26.delay': efficiency(
-    `Nothing delays an election: a follower waits one election timeout (at most ${BOUNDS.outrankedTimeouts} if others have priority), voters grant what they may, a quorum takes effect at once, and so does a handover.`,
+    `Nothing delays an election: a follower waits one election timeout (at most ${BOUNDS.outrankedTimeouts} if others have priority), voters grant what they may, a quorum takes effect at once, and so does a handover. A leadership transfer ends by its timeout.`,
   ),
 
   'S30.commit': safety(
