@@ -71,7 +71,8 @@ export class Member {
     // From here on, `lastApplied` describes the state.
     for (const read of this.#reads)
       if (read.index <= this.raft.lastApplied && this.#reads.delete(read)) read.resolve();
-    if (this.#needsSnapshot && this.raft.lastApplied > 0) this.#takeSnapshot().catch(stop);
+    const hasNewState = this.raft.lastApplied > (this.raft.snapshot?.lastIncludedIndex ?? 0);
+    if (this.#needsSnapshot && hasNewState) this.#takeSnapshot().catch(stop);
     this.#scheduleTick();
   }
 

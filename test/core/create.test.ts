@@ -55,3 +55,24 @@ test('step refuses a message from a peer without its wrapper, and a Tick without
     { voteGranted: true },
   ]);
 });
+
+test('a SnapshotNeeded that comes before anything is applied is repeated once', () => {
+  const entry = {
+    term: 1,
+    kind: 'command',
+    data: new Uint8Array(200),
+    checksum: 0,
+    configuration: null,
+  };
+  const entries = Array.from({ length: 8 }, (_, at) => ({ ...entry, index: at + 1 }));
+  const stored = { hardState: { term: 1, votedFor: 1 }, entries };
+  const config = { maxLogBytes: 2048, maxEntryBytes: 256 };
+  const raft = Raft.create({ id: 1, voters: [1], at: 0, stored, config });
+  const asks = (message) =>
+    raft.step({ at: 5000, ...message }).events.some(({ type }) => type === 'SnapshotNeeded');
+
+  expect(asks({ type: 'Tick' })).toBe(true);
+  expect(() => raft.snapshotMetadata(1)).toThrow(/Skip SnapshotNeeded unless/);
+  expect([1, 2].map((seq) => asks({ type: 'Persisted', seq }))).toEqual([false, false]);
+  expect([1, 2].map((index) => asks({ type: 'Applied', index }))).toEqual([true, false]);
+});

@@ -262,6 +262,7 @@ function resize(raft: RaftState, limits: Partial<Limits>): void {
 
 function noteApplied(raft: RaftState, index: Index): void {
   assert(index <= raft.deliveredIndex, 'local', 'the driver applied an entry never delivered');
+  snapshot.repeatEarlyRequest(raft, index);
   if (index > raft.lastApplied) raft.lastApplied = index;
 }
 

@@ -53,6 +53,17 @@ export function requestSnapshot(raft: RaftState, reason: 'bytes' | 'lagging foll
   event(raft, { type: 'SnapshotNeeded', reason });
 }
 
+/**
+ * A request may come before anything new is applied, as after a restart. The replica can unload
+ * entries then, but other drivers can do nothing, so they are asked again once they can.
+ */
+export function repeatEarlyRequest(raft: RaftState, applied: Index): void {
+  if (!raft.snapshotRequested || isLogSmall(raft)) return;
+  const covered = raft.snapshot?.lastIncludedIndex ?? 0;
+  if (raft.lastApplied <= covered && applied > covered)
+    event(raft, { type: 'SnapshotNeeded', reason: 'bytes' });
+}
+
 /** Fills the window with chunks, and sends at least one. The replica fills in the bytes. */
 export function sendSnapshotChunks(raft: RaftState, progress: Progress): void {
   const { snapshotChunkBytes } = raft.config;
@@ -325,7 +336,11 @@ function sendSnapshotReply(
 export function metadataOfApplied(raft: RaftState, size: number): SnapshotMetadata {
   const { id, seed, lastApplied } = raft;
   const term = raft.log.termAt(lastApplied) ?? 0;
-  assert(term > 0, 'local', 'a snapshot needs applied entries: step Applied first');
+  assert(
+    term > 0,
+    'local',
+    'a snapshot needs applied entries: step Applied first. Skip SnapshotNeeded unless raft.lastApplied > (raft.snapshot?.lastIncludedIndex ?? 0); it comes again',
+  );
 
   const { index, configuration } = configurationAt(raft, lastApplied);
   return {
