@@ -64,6 +64,16 @@ const MISTAKES = [
     1,
     [STORAGE, 'return stored;', 'stored.hardState.votedFor = 0; return stored;'],
   ],
+  [
+    'durable',
+    /no vote, but had reported term \d+ and a vote/,
+    6,
+    [
+      STORAGE,
+      'push(persist)',
+      'push({ ...persist, hardState: (this[persist.hardState.term] ??= persist.hardState) })',
+    ],
+  ],
   ['durable', /Sync each write/, 2, NO_SYNC],
   [
     'durable',
@@ -74,7 +84,7 @@ const MISTAKES = [
   [
     'restart',
     /Apply the snapshot and truncateFrom/,
-    55,
+    1,
     [STORAGE, 'push(persist)', 'push({ ...persist, truncateFrom: 0 })'],
   ],
   ['restart', /started twice with the seed 7/, 1, [MEMBER, 'stored, at', 'stored, seed: 7, at']],
@@ -172,6 +182,28 @@ test('a core that replaces a failed one stays in its group', async () => {
     [CONFIG, 'raft: true', 'raft: ({ machine, position }) => position && machine'],
   );
   expect(simulate(config, CALM, 1).sentence).toBe(null);
+});
+
+test('a pass names the rare writes that no restart has followed', async () => {
+  const config = await configOf();
+  const untested = (write) =>
+    simulate(config, { ...CALM, faults: [{ at: '0ms', 'election-cut': write }] }, 1)
+      .untested.map(({ name }) => name)
+      .filter((name) => !name.includes('snapshot'));
+  expect(untested('vote')).toEqual(['a restart after a truncation']);
+  expect(untested('truncation')).toEqual(['a restart after a vote without a new term']);
+});
+
+test('members that keep exiting are named with their error', async () => {
+  const exiting = "setTimeout(() => stop('out of luck'), 40_000 + Math.random() * 10_000);";
+  const config = await configOf(
+    [MEMBER, 'const KEPT', `${exiting} const KEPT`],
+    [MEMBER, "this.step({ type: 'Tick' })", '{}'],
+  );
+  expect(simulate(config, CALM, 1)).toMatchObject({
+    rule: 'ALIVE',
+    sentence: expect.stringMatching(/has restarted \d+ times .* code 1: out of luck/),
+  });
 });
 
 test('programs without a core are no pass', async () => {

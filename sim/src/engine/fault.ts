@@ -195,7 +195,7 @@ export interface Fault<Given = Record<string, unknown>, W extends FaultWorld = F
   /** The systems that it can strike other than a Raft cluster. */
   readonly appliesTo?: readonly ('protocol' | 'programs')[];
   /** What those systems must have for it. `loss` is the permission to lose stored data. */
-  readonly needs?: 'clients' | 'files' | 'loss' | 'peers';
+  readonly needs?: 'clients' | 'cores' | 'files' | 'loss' | 'peers';
   /** One line for --help. */
   readonly summary: string;
   /** Accepts durations and ratios with units, and returns integers in microseconds and ppm. */

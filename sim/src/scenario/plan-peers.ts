@@ -15,7 +15,7 @@ import {
   planWorkload,
 } from './plan-common.ts';
 import type { Scenario } from './schema.ts';
-import { type drawFaults, drawTrafficCuts, drawUserFaults } from './swarm.ts';
+import { drawElectionCuts, type drawFaults, drawTrafficCuts, drawUserFaults } from './swarm.ts';
 
 interface PeerOptions {
   readonly classes: ReadonlySet<string>;
@@ -66,6 +66,7 @@ export function planPeers(
       ),
     );
     faults.push(...drawTrafficCuts(randomness, switches, duration, firstFree()));
+    faults.push(...drawElectionCuts(randomness, switches, duration, firstFree()));
   }
 
   return {

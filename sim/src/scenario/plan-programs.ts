@@ -36,7 +36,9 @@ export function planPrograms(named: Scenario, seed: string, programs: SimulatedP
   const scenario = withNumbers(named, programs.machines);
   const { machines, spared = [], without = [], hasClient = true } = programs;
   const peers = peersOf(programs, scenario.swarm.includes('process'));
-  const possible = PROGRAM_FAULTS.filter(({ name }) => !without.includes(name));
+  const possible = PROGRAM_FAULTS.filter(
+    ({ name, needs }) => !without.includes(name) && (needs !== 'cores' || programs.hasCores),
+  );
   const classes = new Set([
     ...classesFor(peers),
     ...possible.flatMap(classesOf).filter((name) => !without.includes(name)),

@@ -18,6 +18,7 @@ import {
   KNOB_GROUPS,
 } from '../faults/index.ts';
 import { own } from '../faults/own.ts';
+import { electionCut } from '../faults/programs/election-cut.ts';
 import { trafficCut } from '../faults/programs/traffic-cut.ts';
 import type { FaultPlan } from '../plan/plan.ts';
 import type { Draw, Randomness } from '../time/random.ts';
@@ -78,7 +79,7 @@ interface FaultClass {
 function shuffledClasses(draw: Draw, switches: ReadonlySet<string>): FaultClass[] {
   const classes: FaultClass[] = [];
   for (const fault of DRAWN_FAULTS) {
-    if (fault.name === trafficCut.name) continue;
+    if (fault.name === trafficCut.name || fault.name === electionCut.name) continue;
     for (const variant of fault.variants ?? [undefined]) {
       const name = variant === undefined ? fault.name : `${fault.name}:${variant}`;
       if (switches.has(name)) classes.push({ fault, variant, order: draw.uint32(`order.${name}`) });
@@ -178,6 +179,31 @@ export function drawTrafficCuts(
     }
   }
   return faults;
+}
+
+/**
+ * Draws two cuts among the enabled kinds. One is early, since other faults would disturb its
+ * elections. The other is later, when members have longer logs and snapshots.
+ */
+export function drawElectionCuts(
+  randomness: Randomness,
+  switches: ReadonlySet<string>,
+  duration: number,
+  firstId: number,
+): FaultPlan[] {
+  const variants = electionCut.variants!.filter((one) =>
+    switches.has(`${electionCut.name}:${one}`),
+  );
+  if (variants.length === 0) return [];
+  const draw = randomness.draw('plan.elections', 0);
+  return [0, Math.floor(duration / 2)].map((from, position) => {
+    const faultClass = { fault: electionCut, variant: draw.pick('write', variants), order: 0 };
+    const start = from + draw.between('start', 0, WARM_UP);
+    return planFault(randomness, faultClass, firstId + position, start, {
+      end: duration,
+      duration,
+    });
+  });
 }
 
 /**

@@ -3,17 +3,30 @@
  */
 import type { Effects, Message, Raft, RaftOptions } from 'seedraft/core';
 import { Violation } from 'seedraft/sim';
-import { DrivenGroup, type DrivenMember, msg, type Phase, UserMistake } from '#simulator';
+import {
+  DrivenGroup,
+  type DrivenMember,
+  type HandlerCount,
+  msg,
+  type Phase,
+  UserMistake,
+} from '#simulator';
 import type { ProgramsConfig } from '../define.ts';
 import type { Host } from './host.ts';
 import { type CoreModule, observedCore } from './observed-core.ts';
+import { ALIVE } from './phases.ts';
 import { describe } from './seen.ts';
+import type { Startup } from './startup.ts';
 import type { ProgramWorld } from './world.ts';
 
 export const DRIVER = 'DRIVER';
 
 /** In µs. A connection may take minutes to notice that its peer has lost power. */
 const PROGRESS_TIMEOUT = 180_000_000;
+/**
+ * A program that ends so often without a fault is the cause of a stall, whatever its core awaits.
+ */
+const CRASH_LOOP = 3;
 /** The rules keep their members in lists by id. */
 const MAX_ID = 65_535;
 const NAME_GROUPS =
@@ -55,6 +68,12 @@ export class Drivers {
 
   get hasCores(): boolean {
     return this.#groups.size > 0;
+  }
+
+  /** The names of the hosts that have ever had a core. */
+  get hosts(): string[] {
+    const members = [...this.#groups.values()].flatMap((group) => [...group.members.values()]);
+    return [...new Set(members.map(({ name }) => name))];
   }
 
   /** Returns the module that the running program of a host gets. */
@@ -162,7 +181,8 @@ export class Drivers {
   }
 
   /** Throws a Violation unless every group works soon. All faults must be over. */
-  *awaitProgress(): Phase<void> {
+  *awaitProgress(startups: readonly Startup[]): Phase<void> {
+    const boots = startups.map(({ host }) => host.boots);
     for (const group of this.#groups.values()) {
       const neglect = (): ReturnType<DrivenGroup['neglect']> => {
         this.#dropEnded();
@@ -171,12 +191,31 @@ export class Drivers {
       yield { until: this.#world.now + PROGRESS_TIMEOUT, isMet: () => neglect() === null };
       const [duty, what] = neglect() ?? [];
       if (duty === undefined) continue;
+      const hosts = [...group.members.values()].map(({ name }) => name);
+      for (const [at, { host, lastExit }] of startups.entries()) {
+        const restarts = host.boots - boots[at]!;
+        if (restarts < CRASH_LOOP || !hosts.includes(host.name)) continue;
+        throw new Violation(
+          ALIVE,
+          msg`${host} has restarted ${restarts} times since every fault was over, and last ended with ${lastExit}`,
+        );
+      }
       this.hasStalled = true;
       throw new Violation(
         duty,
         msg`${what!}, ${PROGRESS_TIMEOUT / 1e6} s after every fault was over`,
       );
     }
+  }
+
+  /** A pass lists those that no member has reached as not tested. */
+  moments(): HandlerCount[] {
+    const sums = new Map<string, number>();
+    for (const { members } of this.#groups.values())
+      for (const { moments } of members.values())
+        for (const [name, count] of Object.entries(moments))
+          sums.set(name, (sums.get(name) ?? 0) + count);
+    return [...sums].map(([name, accepted]) => ({ kind: 'moment', name, accepted, rejected: 0 }));
   }
 
   /** The number of relevant cases by rule. */

@@ -123,6 +123,10 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     return this.#undoable(this.#world.member(id).files.disk.interrupt(changes, crash));
   }
 
+  hasStored(id: MemberId, write: 'truncation' | 'vote'): boolean {
+    return this.#world.member(id).driven?.hasStored(write) === true;
+  }
+
   wallClockStep(id: MemberId, by: number): void {
     this.#world.member(id).wallOffset += by;
   }

@@ -31,6 +31,10 @@ const NEEDS: Readonly<Record<string, string>> = {
 export function refuseIdleFaults(faults: readonly FaultPlan[], config: ProgramsConfig): void {
   const machines = machinesOf(config);
   for (const planned of faults) {
+    if (!config.raft && needsOf(planned.fault) === 'cores')
+      throw new UserMistake(
+        `the fault ${planned.fault} needs a driver of seedraft/core; add raft: true to its config, or remove the fault`,
+      );
     const lacksClient = config.client === undefined && needsOf(planned.fault) === 'clients';
     const reason = lacksClient
       ? "needs a client; add client: './client.ts' to the config, or remove the fault"
@@ -50,7 +54,7 @@ function whyIdle(
   if (!offered.includes(fault)) {
     return fault in NEEDS
       ? `needs ${NEEDS[fault]} among the programs; add one, or remove the fault`
-      : `does not apply to programs; use one of ${offered.join(', ')}`;
+      : `does not apply to programs; use one of ${offered.filter((name) => needsOf(name) !== 'cores').join(', ')}`;
   }
 
   const { target, when, operation, types } = parameters;

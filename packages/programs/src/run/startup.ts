@@ -23,6 +23,8 @@ export class Startup {
   serves = false;
   /** How its latest start ended, unless one has come up since. */
   failure: string | null = null;
+  /** The code of its latest exit, and what it had printed last. */
+  lastExit = '';
   /** The number of starts that have failed. */
   failures = 0;
   /** Whether another machine has ever connected to it. */
@@ -136,15 +138,14 @@ export class Startup {
   /** The program is about to exit. */
   exits(code: number): void {
     this.#follow();
+    const { at } = this.#start;
+    const last = this.#world.printed.findLast((one) => one.host === this.host.name && one.at >= at);
+    this.lastExit = last === undefined ? `code ${code}` : `code ${code}: ${last.line}`;
     if (code === 0) {
       this.#hasFinished = true;
       this.failure = null;
     } else if (this.#hasComeUp()) this.failure = null;
     else if (!this.host.wasTerminated) {
-      const { at } = this.#start;
-      const last = this.#world.printed.findLast(
-        (one) => one.host === this.host.name && one.at >= at,
-      );
       this.failure = last?.line ?? `it ends with code ${code}`;
       this.failures += 1;
     }

@@ -329,7 +329,7 @@ export class ProgramsSystem implements System {
     world.reportFault('healed', 'every fault is over; clients begin nothing new');
 
     yield* awaitRecovery(world, this.#startups);
-    if (this.drivers !== null) yield* this.drivers.awaitProgress();
+    if (this.drivers !== null) yield* this.drivers.awaitProgress(this.#startups);
     if (!(yield { until: world.now + DRAIN_TIMEOUT, isMet: () => !this.#iterations.areBusy })) {
       const [open] = seen.open;
       const what =
@@ -454,6 +454,7 @@ export class ProgramsSystem implements System {
         ...this.#eventually.counts,
         ...(this.#config.model !== undefined && { LIN: this.#checkedOperations }),
       },
+      ...(this.drivers && { handlers: this.drivers.moments() }),
       messages: {},
       outcomes: this.seen.outcomes(),
       sometimes: this.#sometimes.counts,

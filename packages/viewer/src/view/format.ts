@@ -60,10 +60,18 @@ export function roleText({ status, role }: Pick<MemberState, 'status' | 'role'>)
   return status === 'up' ? role : status;
 }
 
-type Kind = Pick<RecordingHeader, 'protocol' | 'hasCores'>;
+type Kind = Pick<RecordingHeader, 'protocol' | 'drivers'>;
 
-export const hasTerms = ({ protocol, hasCores }: Kind): boolean =>
-  protocol === undefined || hasCores === true;
+export const hasTerms = ({ protocol, drivers }: Kind): boolean =>
+  protocol === undefined || drivers !== undefined;
+
+/** The names of the members that have a term and a log, which the hosts of clients do not. */
+export const raftMembers = ({ members, drivers }: RecordingHeader): string[] =>
+  members.map(({ name }) => name).filter((name) => drivers?.includes(name) ?? true);
+
+/** The width in px of a column of names in small type. It cuts very long ones. */
+export const namesWidth = (names: readonly string[]): number =>
+  Math.min(90, Math.max(30, ...names.map(({ length }) => 8 * length)));
 
 /**
  * `leader T3`, or `L T3` in narrow lanes; followers show only the term. A protocol has no terms.
@@ -74,7 +82,7 @@ export function statusLabel(
   header: Kind,
 ): string {
   // The hosts of clients have no core, and so stay in term 0.
-  if (!hasTerms(header) || (header.hasCores && term === 0))
+  if (!hasTerms(header) || (header.drivers && term === 0))
     return status === 'up' ? (role === 'leader' ? 'leads' : '') : status;
   if (status === 'up' && role === 'follower') return `T${term}`;
   const word = roleText({ status, role });

@@ -6,15 +6,15 @@ import { useEffect, useState } from 'preact/hooks';
 import { type GridRow, type LogGrid, logGrid } from '../model/log-grid.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { States } from '../model/state-timeline.ts';
-import { onTerm } from './format.ts';
+import { namesWidth, onTerm, px, raftMembers } from './format.ts';
 
 const COLUMNS = 16;
 
 export function LogPanel({ model, states }: { readonly model: RunModel; readonly states: States }) {
   const [back, setBack] = useState(0);
   useEffect(() => setBack(0), [model]);
-  const { about, members } = model.run.recording.header;
-  const names = members.map(({ name }) => name);
+  const { about } = model.run.recording.header;
+  const names = raftMembers(model.run.recording.header);
   const grid = logGrid(states, names, COLUMNS, back);
   if (grid.last === 0) return null;
   const step = COLUMNS / 2;
@@ -44,7 +44,7 @@ export function LogPanel({ model, states }: { readonly model: RunModel; readonly
       <table class="log">
         <thead>
           <tr>
-            <th scope="col">
+            <th scope="col" style={{ width: px(namesWidth(names)) }}>
               <span class="hidden">member</span>
             </th>
             {indexesOf(grid).map((index) => (

@@ -3,7 +3,7 @@ import type { MemberState } from 'seedraft/sim';
 import { lastIndex } from '../model/log-grid.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { States } from '../model/state-timeline.ts';
-import { onTerm, roleText } from './format.ts';
+import { onTerm, raftMembers, roleText } from './format.ts';
 
 type Column = readonly [
   title: string,
@@ -46,7 +46,7 @@ export function Members(props: {
           </tr>
         </thead>
         <tbody>
-          {model.run.recording.header.members.map(({ name }) => {
+          {raftMembers(model.run.recording.header).map((name) => {
             const [state, was] = [states.get(name), before.get(name)];
             return (
               <tr key={name} class={state === undefined ? 'unborn' : state.status}>

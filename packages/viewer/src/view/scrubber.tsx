@@ -6,7 +6,7 @@ import type { ComponentChildren, TargetedInputEvent } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { barColumns } from '../model/faults.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
-import { eventLabel, px, roleText, termHue, timeText } from './format.ts';
+import { eventLabel, namesWidth, px, roleText, termHue, timeText } from './format.ts';
 import type { Actions } from './keys.ts';
 
 const BAND = 9;
@@ -60,7 +60,7 @@ export function Scrubber({ model, position, actions, onSelect }: Props) {
           min={0}
           max={Math.max(0, events.length - 1)}
           value={position}
-          style={sliderStyle(events.length)}
+          style={sliderStyle(events.length, indentOf(model))}
           onInput={onInput}
         />
       </div>
@@ -68,11 +68,17 @@ export function Scrubber({ model, position, actions, onSelect }: Props) {
   );
 }
 
+const indentOf = ({ run }: RunModel): string =>
+  px(namesWidth(run.recording.header.members.map(({ name }) => name)));
+
 /** Positions the slider beside the names, so that its thumb is centred on an event. */
-function sliderStyle(events: number): { left: string; width: string } {
-  const whole = '(100% - 30px)';
+function sliderStyle(events: number, indent: string): { left: string; width: string } {
+  const whole = `(100% - ${indent})`;
   const half = 0.5 / Math.max(1, events);
-  return { left: `calc(30px + ${whole} * ${half})`, width: `calc(${whole} * ${1 - 2 * half})` };
+  return {
+    left: `calc(${indent} + ${whole} * ${half})`,
+    width: `calc(${whole} * ${1 - 2 * half})`,
+  };
 }
 
 function Button(props: {
@@ -97,7 +103,7 @@ function Overview({ model }: { readonly model: RunModel }) {
   const minWidth = events.length / 400;
   return (
     <div class="overview">
-      <div class="names" style={{ paddingTop: px(top) }}>
+      <div class="names" style={{ paddingTop: px(top), width: indentOf(model) }}>
         {members.map(({ name }) => (
           <span key={name} style={{ height: px(BAND + 2) }}>
             {name}

@@ -16,10 +16,10 @@ export function UserMembers(props: {
   readonly before: States;
 }) {
   const { model, states, before } = props;
-  const { members, about } = model.run.recording.header;
+  const { members, about, drivers } = model.run.recording.header;
   return (
     <section class="own-members">
-      <h2>Members</h2>
+      <h2>{drivers ? 'Programs' : 'Members'}</h2>
       {members.map(({ name }) => (
         <UserMember
           key={name}

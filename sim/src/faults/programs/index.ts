@@ -4,6 +4,7 @@ import { commitCut } from './commit-cut.ts';
 import { connectionDrop, connectionReset } from './connection.ts';
 import { crashInWrite } from './crash-in-write.ts';
 import { dnsFailure, dnsSlow } from './dns.ts';
+import { electionCut } from './election-cut.ts';
 import { failover } from './failover.ts';
 import { hang } from './hang.ts';
 import { trafficCut } from './traffic-cut.ts';
@@ -21,4 +22,5 @@ export const PROGRAM_FAULTS: readonly Fault[] = [
   dnsFailure,
   commitCut,
   failover,
+  electionCut,
 ].map(onlyForPrograms);

@@ -59,6 +59,8 @@ export interface ProgramFaultWorld extends FaultWorld {
    * may be partial. Returns a function that cancels this.
    */
   interruptWrites(id: MemberId, changes: number, crash: () => void): () => void;
+  /** See `DrivenMember.hasStored`. It is false for a program without a core. */
+  hasStored(id: MemberId, write: 'truncation' | 'vote'): boolean;
   wallClockStep(id: MemberId, by: Micros): void;
   /** The working connections between this machine and others. */
   connectionsOf(id: MemberId): readonly OpenConnection[];

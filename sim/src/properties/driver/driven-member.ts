@@ -1,5 +1,5 @@
 /** A core that a user's program drives, as the rules see it. The object outlasts its restarts. */
-import type { Effects, MemberId, Message, Raft, RaftOptions } from 'seedraft/core';
+import type { Effects, MemberId, Message, Persist, Raft, RaftOptions } from 'seedraft/core';
 import type { MemberView, StoreStep } from '../../plan/observer.ts';
 import { msg } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
@@ -25,10 +25,20 @@ export class DrivenMember implements MemberView {
   /** The snapshot that is arriving, and how many bytes were handed out and reported as stored. */
   incoming: { readonly id: string; readonly size: number; handed: number; stored: number } | null =
     null;
+  /** How often it has been in the situations that run the rarest code of a driver. */
+  readonly moments = {
+    'a restart after a truncation': 0,
+    'a restart after a vote without a new term': 0,
+    'a restart from a snapshot': 0,
+    'a snapshot from the leader': 0,
+  };
   #at = 0;
   #sealing = false;
   /** The seq of the last write that has truncated the log, until a snapshot hides its outcome. */
   #truncation = Infinity;
+  /** The seq of the last write that has changed the vote but not the term, until the next term. */
+  #vote = Infinity;
+  #hardState = { term: 0, votedFor: 0 };
 
   constructor(id: MemberId, name: string) {
     this.id = id;
@@ -44,14 +54,24 @@ export class DrivenMember implements MemberView {
   }
 
   isAt(step: StoreStep): boolean {
-    if (step === 'deleting') return this.persisted >= this.#truncation;
+    if (step === 'deleting') return this.hasStored('truncation');
     return step === 'snapshot-partial' ? this.incoming !== null : this.#sealing;
   }
 
+  /** Whether it has reported such a write as durable, and a restart would still show its loss. */
+  hasStored(write: 'truncation' | 'vote'): boolean {
+    return this.persisted >= (write === 'vote' ? this.#vote : this.#truncation);
+  }
+
   boot(raft: Raft, { at }: RaftOptions): void {
+    if (this.hasStored('truncation')) this.moments['a restart after a truncation'] += 1;
+    if (this.hasStored('vote')) this.moments['a restart after a vote without a new term'] += 1;
+    if (raft.snapshot !== null) this.moments['a restart from a snapshot'] += 1;
+
     this.raft = raft;
     this.#at = at;
-    this.#truncation = Infinity;
+    this.#hardState = { term: raft.currentTerm, votedFor: raft.votedFor };
+    [this.#truncation, this.#vote] = [Infinity, Infinity];
     [this.issued, this.persisted, this.incoming] = [0, 0, null];
     [this.hasFailed, this.needsSnapshot, this.#sealing] = [false, false, false];
   }
@@ -87,15 +107,23 @@ export class DrivenMember implements MemberView {
   }
 
   noteEffects({ type }: Message, { persist, snapshotChunk, events }: Effects): void {
-    this.issued = persist?.seq ?? this.issued;
     this.#sealing = type === 'Compact' || Boolean(persist?.snapshot);
     if (this.#sealing) [this.needsSnapshot, this.#truncation] = [false, Infinity];
-    if (persist?.truncateFrom) this.#truncation = persist.seq;
+    if (persist !== null) this.#noteWrite(persist);
     this.needsSnapshot ||= events.some((event) => event.type === 'SnapshotNeeded');
     if (snapshotChunk === null) return;
     const { snapshot, offset, data } = snapshotChunk;
     // A report on an earlier transfer of the same bytes may still be under way.
     if (this.incoming?.id !== snapshot.id) this.incoming = { ...snapshot, handed: 0, stored: 0 };
     this.incoming.handed = Math.max(this.incoming.handed, offset + data.length);
+  }
+
+  #noteWrite({ seq, hardState, truncateFrom, snapshot }: Persist): void {
+    this.issued = seq;
+    if (snapshot !== null) this.moments['a snapshot from the leader'] += 1;
+    else if (truncateFrom > 0) this.#truncation = seq;
+    if (hardState.term !== this.#hardState.term) this.#vote = Infinity;
+    else if (hardState.votedFor !== this.#hardState.votedFor) this.#vote = seq;
+    this.#hardState = { ...hardState };
   }
 }

@@ -89,8 +89,8 @@ export interface RecordingHeader {
     /** The definition of the broken rule if it is the user's, and otherwise null. */
     readonly definition: string | null;
   };
-  /** @internal Whether the programs of this run drive cores, and so have terms and logs. */
-  readonly hasCores?: boolean;
+  /** @internal The hosts whose programs drive cores, and so have terms and logs. */
+  readonly drivers?: readonly string[];
   /** @internal Of a run without a cluster: each step, with the rows that it has changed. */
   readonly calls?: readonly StateComparison[];
   /** What was cut, or null if this is the whole run. */

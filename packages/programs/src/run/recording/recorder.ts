@@ -37,6 +37,8 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 /** The number of printed lines shown in a host's state. */
 const LINES = 8;
 
+const NO_ROLE = { role: 'follower', term: 0, votedFor: null, leader: null } as const;
+
 class ProgramNotes extends EventNotes {
   readonly #operations = new Map<number, Mutable<Invocation>>();
 
@@ -130,7 +132,8 @@ export class ProgramRecorder {
         notes.did({ type: 'start', member: host.name, line });
         if (host.boots > 0) journal.add('start', host.name, line);
         this.#faults.onBoot(host);
-        this.#states.note(host.name, { status: 'up' });
+        // A program has no role or term until it creates its core.
+        this.#states.note(host.name, { status: 'up', ...(drivers && NO_ROLE) });
       },
       onEnd: (host) => {
         notes.downs(host.name);
@@ -199,6 +202,9 @@ export class ProgramRecorder {
 
     const choices = decodeChoices(result.choices ?? new Int32Array(0));
     const events = recordEvents(choices, this.#segments, notes, this.#hostName).map((event) => {
+      // The engine's name for this event would be taken for the input of a core.
+      if (event.kind === 'Persisted' && this.#system.drivers !== null)
+        return { ...event, what: `${event.where} completes a file operation` };
       const message = taken.get(event.number);
       return message === undefined ? event : { ...event, what: messageLine(message) };
     });
@@ -208,7 +214,11 @@ export class ProgramRecorder {
     const header = headerOf(this.#plan, result, notes, { members, protocol });
 
     const recording = {
-      header: { ...header, clients: 0, ...(this.#system.drivers && { hasCores: true }) },
+      header: {
+        ...header,
+        clients: 0,
+        ...(this.#system.drivers && { drivers: this.#system.drivers.hosts }),
+      },
       events,
       messages,
       states: this.#states.changes,
