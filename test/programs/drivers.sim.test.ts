@@ -78,7 +78,7 @@ const MISTAKES = [
   [
     'durable',
     /Sync each write/,
-    4,
+    7,
     [STORAGE, 'await this.#log.datasync();', 'this.#log.datasync().catch(() => process.exit(1));'],
   ],
   [
@@ -91,10 +91,10 @@ const MISTAKES = [
   [
     'snapshot',
     /do not match its checksum/,
-    1,
+    3,
     [MEMBER, 'rpc.offset, rpc.offset + rpc.length', '0, rpc.length'],
   ],
-  ['snapshot', /in place of 32 bytes/, 1, [MEMBER, 'rpc.offset + rpc.length', 'rpc.length']],
+  ['snapshot', /in place of 32 bytes/, 3, [MEMBER, 'rpc.offset + rpc.length', 'rpc.length']],
   [
     'failure',
     /was not restarted/,
@@ -113,7 +113,7 @@ const MISTAKES = [
     [MEMBER, 'if (persist) this', 'if (persist?.entries.length) this'],
   ],
   ['apply', /has not stepped Applied/, 1, [MEMBER, 'commits.length > 0', 'false']],
-  ['compact', /has not stepped Compact/, 1, [MEMBER, "=== 'SnapshotNeeded'", "=== 'Snapshot'"]],
+  ['compact', /has not stepped Compact/, 3, [MEMBER, "=== 'SnapshotNeeded'", "=== 'Snapshot'"]],
   [
     'send',
     /has no leader|has committed only/,

@@ -30,7 +30,7 @@ export function EventDetails({ model, position, onSelect }: PanelProps) {
       <h2>
         Event {event.number} <span class="count">{timeText(event.time, header)}</span>{' '}
         <span class="count">
-          {event.where} {event.kind}
+          {event.where} {header.drivers === undefined && event.kind}
         </span>
       </h2>
       <p class="came">{event.what}</p>
