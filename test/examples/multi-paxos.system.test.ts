@@ -133,6 +133,7 @@ test.each([
   ['protocol call get --members n1=a:1,n1=a:2', 'name each member once'],
   ['protocol call get --members n1=a:1 --to n2', 'n2 is not a member'],
   ['protocol serve n1 --data d --members n1=a:1', 'has no seedraft.config.ts'],
+  ['protocol serve n1 --data d --bootstrap --members n1=a:1 --config gone.ts', 'gone.ts'],
 ])('%s is a usage error', async (line, message) => {
   const { code, stderr } = await runInProcess({ cwd: temporaryFolder() }, ...line.split(' '));
   expect([code, stderr]).toEqual([64, expect.stringContaining(message)]);

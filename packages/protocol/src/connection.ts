@@ -59,7 +59,7 @@ export function endpointOf(
   return {
     identity,
     admit,
-    prover: new Prover(security, 'seedraft protocol'),
+    prover: new Prover(security, 'seedraft-protocol'),
     tls: security.kind === 'tls' ? security : null,
     turn: new Turn(nothing, nothing),
     clock: new HostClock(nothing),

@@ -48,7 +48,7 @@ export function refusalOfAbandoned(directory: string): Refused | null {
   if (existsSync(path.join(directory, RECORDS_DIRECTORY, 'TAIL')))
     return refused(
       'IDENTITY_MISMATCH',
-      `${directory} belongs to \`seedraft protocol serve\`: give this member its own directory`,
+      `${directory} belongs to a member of your own protocol: give this member its own directory`,
     );
   const traces = readdirSync(directory).filter(isOwn);
   if (traces.length === 0) return null;
