@@ -87,7 +87,8 @@ describe.each(KINDS)('in a run of a %s', (kind) => {
 
   test.each(OTHERS.map((fault) => [fault.name, fault]))('%s is refused', (name, fault) => {
     const drawn = fault.draw(new Randomness([1, 2, 3, 4]).draw('proof', 0));
-    const given = name === 'wall-clock-step' ? { by: '1s' } : { target: drawn.target };
+    const given =
+      name === 'wall-clock-step' ? { by: '1s' } : drawn.target ? { target: drawn.target } : {};
     expectRefusal(kind, scenarioOf({}, { [name]: given }), name);
   });
 });
