@@ -50,6 +50,12 @@ test('an updated copy equals a fresh one, and has the same differences', () => {
   }
 });
 
+test('the copy of a state that holds itself ends', () => {
+  const state = { peers: [] };
+  state.peers.push(state);
+  expect(updatedCopy(undefined, state).copy).toEqual({ peers: ['…'] });
+});
+
 test('a large state is read seldom, marked where it is old, and exact at the failure', () => {
   let reads = 0;
   const member = ({ name }) => {
