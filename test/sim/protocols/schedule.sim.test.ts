@@ -268,6 +268,11 @@ test('steps are not used where removing one would invent a failure', () => {
   expect(stepsWith({ check }, { without: ['pause'] })).toBeUndefined();
   expect(stepsWith({ check }, { without: ['drop'] })).toBeUndefined();
   expect(stepsWith({ end: fail })).toBeUndefined();
+  // The runs that were set aside for steps then go to the plan.
+  const { own } = noting({
+    rules: [{ name: 'never', definition: 'Never.', watch: () => ({ end: fail }) }],
+  });
+  expect(shrink(own, planOf(own, { workload: { for: '1s' } }), 6).runs).toBe(6);
 
   const member = () => ({
     state: () => 0,
