@@ -59,12 +59,15 @@ const MAX_COST_RATIO = ROWS <= CACHED_ROWS ? 2 : 4;
 /** A compaction doubles the cost while it lasts, so a measurement must span several. */
 const MEASURED_MS = 80_000;
 
+const RECORDED = { recordsPauses: true };
+
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-tables-'));
 const backup = path.join(folder, 'bank.backup');
 const { members, client } = await startBank(folder, HEAP, {
   size: values.short ? 1 : 3,
   timeouts,
   flags,
+  ...RECORDED,
 });
 const endpoints = members.map((member) => member.client).join();
 const failures: string[] = [];
@@ -141,7 +144,7 @@ async function underLoad(work: () => Promise<unknown>): Promise<void> {
 }
 
 async function addMember(): Promise<void> {
-  const added = new BankMember(path.join(folder, 'n4'), await freePorts(3), HEAP, flags);
+  const added = new BankMember(path.join(folder, 'n4'), await freePorts(3), HEAP, flags, RECORDED);
   const { appliedIndex } = await members[0]!.until(() => true);
   added.start(['--join', endpoints, ...(values.short ? ['--learner'] : [])]);
   members.push(added);
@@ -161,7 +164,13 @@ async function migrate(): Promise<void> {
 }
 
 async function restore(): Promise<void> {
-  const restored = new BankMember(path.join(folder, 'restored'), await freePorts(3), HEAP, flags);
+  const restored = new BankMember(
+    path.join(folder, 'restored'),
+    await freePorts(3),
+    HEAP,
+    flags,
+    RECORDED,
+  );
   const addresses = ['--members', `1=${restored.peer}/${restored.client}`, '--id', '1'];
   await seedraft('restore', backup, '--machine', MACHINE, '--data', restored.data, ...addresses);
   restored.start([]);

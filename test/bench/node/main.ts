@@ -3,7 +3,7 @@
  * of etcd, in interleaved rounds, with a target for each metric. Prints; never fails for speed.
  * `--only puts,gets,failover,silence` (the leader is killed, or stopped), `--timeouts 1000`
  * (election timeouts of those two), `--trials N` (of each), `--levels 1,64`, `--rounds N`;
- * `--leader`: both are told of the leader only; `--alone`: without etcd; `--beside 0.4.0`: also
+ * `--leader`: both are told of the leader only; `--alone`: without etcd; `--beside 0.5.0`: also
  * that version; `--spin N`: beside N busy processes; `--directory`: where data is kept (a new
  * folder in it, removed at the end); `--profile FOLDER`: CPU profiles of our processes. `--growth
  * [KEYS...]`: see growth.ts.

@@ -13,7 +13,7 @@ const { BANK_VERSION = '1', BANK_PAUSES } = process.env;
 const version = Number(BANK_VERSION);
 const unit = version === 1 ? 1 : 100;
 
-if (BANK_PAUSES !== undefined) {
+if (BANK_PAUSES) {
   let isRecording = false;
   // A member takes part in its cluster from its first connection on.
   for (const side of ['client', 'server'])

@@ -1,6 +1,6 @@
 /**
  * Transfers between two of 100,000 accounts, and queries of one: three members over TCP, beside
- * three of 0.4.0 and PostgreSQL. With `--rows`, the table has that size and 0.4.0 is left out.
+ * three of 0.5.0 and PostgreSQL. With `--rows`, the table has that size and 0.5.0 is left out.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -24,7 +24,7 @@ const ACCOUNTS = 100_000;
 const ROUND_MILLISECONDS = 3000;
 /** A round on a large table is longer, so that it includes LevelDB's compactions. */
 const LARGE_ROUND_MILLISECONDS = 10_000;
-const BASELINE = '0.4.0';
+const BASELINE = '0.5.0';
 const PARTS = ['uniform', 'hot', 'queries'];
 
 type Call = (caller: number) => Promise<unknown>;

@@ -27,6 +27,8 @@ interface BankOptions {
   readonly build?: string;
   /** The file of another definition, or '' for the key-value store. */
   readonly machine?: string;
+  /** `takePauses` needs this. It costs CPU time, even while the member is idle. */
+  readonly recordsPauses?: boolean;
 }
 
 export class BankMember {
@@ -47,7 +49,7 @@ export class BankMember {
     port: number,
     nodeFlags: readonly string[] = [],
     serveFlags: readonly string[] = [],
-    { build = ROOT, machine = MACHINE }: BankOptions = {},
+    { build = ROOT, machine = MACHINE, recordsPauses = false }: BankOptions = {},
   ) {
     [this.peer, this.client, this.#http] = [0, 1, 2].map((n) => `127.0.0.1:${port + n}`) as [
       string,
@@ -62,7 +64,7 @@ export class BankMember {
       'serve',
       ...(machine ? ['--machine', machine] : []),
     ];
-    this.#pauses = path.join(folder, 'pauses');
+    this.#pauses = recordsPauses ? path.join(folder, 'pauses') : '';
   }
 
   get data(): string {
