@@ -2,6 +2,7 @@
  * Proves what the client port allows and answers, and that no client can harm the member or another
  * client.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { get, KvMachine, put, watch } from 'seedraft/kv';
 import type { RunningNode } from 'seedraft/node';
 import { encodeClient, encodeFrame, FRAME_KIND } from 'seedraft/wire';
@@ -36,6 +37,24 @@ async function welcomed(node: RunningNode, token = ''): Promise<RawClient> {
 const status = { type: 'Status' } as const;
 const read = (key: string) =>
   ({ type: 'Query', mode: 'linearizable', query: get('', key) }) as const;
+
+test('a client that was idle is answered, and one that stops reading is disconnected', async () => {
+  const stall = 50;
+  const node = await alone({ limits: { stall, clientQueueBytes: 2 ** 40 } });
+  await node.request(command(put('', 'large', 'x'.repeat(500_000))));
+  const client = await welcomed(node);
+  await sleep(2 * stall);
+  client.ask(1, status);
+  expect(await client.message()).toMatchObject({ type: 'reply', requestId: 1 });
+
+  client.socket.pause();
+  let requestId = 1;
+  const slowClients = async () => {
+    client.ask(++requestId, read('large'));
+    return (await node.metrics()).transport.clients.slowClients;
+  };
+  await expect.poll(slowClients, { timeout: 30_000 }).toBeGreaterThan(0);
+});
 
 test('an applied command whose response exceeds the frame limit is never reported as refused', async () => {
   class Boastful extends KvMachine {

@@ -95,9 +95,9 @@ export class FrameSocket implements Flushable {
     return this.#frameBytes + this.#socket.writableLength;
   }
 
-  /** Time since the kernel last took bytes of the backlog, ms. */
+  /** The ms for which the kernel has taken nothing. Frames that it was not offered do not count. */
   get stalledFor(): number {
-    return this.backlog === 0 ? 0 : this.#clock.now() - this.#progressAt;
+    return this.#socket.writableLength === 0 ? 0 : this.#clock.now() - this.#progressAt;
   }
 
   get isClosing(): boolean {
