@@ -21,6 +21,26 @@ describe('reads', () => {
     },
   );
 
+  test('reads that arrive together share a request to the core, unless their modes differ', () => {
+    const modes = [];
+    const onStep = (message) => message.type === 'Read' && modes.push(message.mode);
+    const cluster = new TestCluster({ tracer: () => ({ onStep }) });
+    const leader = cluster.leader();
+    cluster.add(leader, 'x', 1);
+    cluster.add(leader, 'y', 2);
+    const ids = cluster.askAll(leader, [
+      query('lease'),
+      query('linearizable', 'y'),
+      query('linearizable'),
+    ]);
+    expect(modes).toEqual(['lease', 'readIndex']);
+
+    // The round that is under way began before this read, so it proves nothing for it.
+    expect(cluster.call(leader, query('linearizable')).value).toBe(1);
+    expect(modes).toEqual(['lease', 'readIndex', 'readIndex']);
+    expect(ids.map((id) => cluster.replies.get(id).value)).toEqual([1, 2, 1]);
+  });
+
   test('a linearizable read at a lagging follower waits until it has applied what was acknowledged before', () => {
     const reads: [number, number][] = [];
     const cluster = new TestCluster({

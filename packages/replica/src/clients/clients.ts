@@ -146,7 +146,7 @@ export class Clients {
 
   /**
    * Handles requests that arrived together, in order. Their commands are proposed together, which
-   * takes one write and one message to each follower.
+   * takes one write and one message to each follower. Their reads share one round of heartbeats.
    */
   ask(at: number, asked: readonly AskedRequest[]): void {
     const proposals: Proposal[] = [];
@@ -156,6 +156,7 @@ export class Clients {
         this.#answer(one.requestId, this.#refusal('OVERLOADED'));
       } else if (this.#window?.admits(one) !== false) this.#start(at, one, proposals);
     }
+    this.#reads.endBatch();
     if (proposals.length > 0) this.#member.put({ type: 'Propose', at, proposals });
   }
 
@@ -434,17 +435,18 @@ export class Clients {
   }
 
   #query(at: number, requestId: number, mode: ReadMode, query: unknown): ClientReply | null {
+    const read = { requestId, mode, query, readIndex: 0 };
     if (mode === 'stale') {
       if (!this.#snapshots.hasLoaded) return this.#refusal('NOT_READY');
       if (!this.#hasState()) return { ...this.#refusal('NOT_READY'), ...NO_STATE };
-      const read = { requestId, mode, query, readIndex: 0 };
       if (this.#member.state.disk === null && this.tableReads === null) return this.#serve(read);
       this.#reads.wait(read);
       this.serveReads();
       return null;
     }
+    if (this.#reads.joinBatch(read)) return null;
     const id = this.#member.nextId();
-    this.#reads.ask(id, requestId, mode, query);
+    this.#reads.ask(id, read);
     this.#member.put({ type: 'Read', at, id, mode: mode === 'lease' ? 'lease' : 'readIndex' });
     return null;
   }
@@ -554,13 +556,14 @@ export class Clients {
   }
 
   #onReadReply(id: number, result: ReadOutcome): void {
-    const read = this.#reads.take(id);
-    if (result.outcome === 'rejected') {
-      this.#answer(read.requestId, this.#refusal(result.code, result.leader));
-    } else {
-      read.readIndex = result.index;
-      this.#reads.wait(read);
-      this.serveReads();
+    for (const read of this.#reads.take(id)) {
+      if (result.outcome === 'rejected') {
+        this.#answer(read.requestId, this.#refusal(result.code, result.leader));
+      } else {
+        read.readIndex = result.index;
+        this.#reads.wait(read);
+        this.serveReads();
+      }
     }
   }
 

@@ -26,19 +26,35 @@ const NONE: readonly OpenRead[] = [];
 
 export class Reads {
   /** Reads that wait for the core, by their id in the core. */
-  readonly #asked = new Map<number, OpenRead>();
+  readonly #asked = new Map<number, OpenRead[]>();
+  /** The reads of the latest request to the core, until the core can have seen that request. */
+  #batch: OpenRead[] | null = null;
   /** Reads that have their index, in ascending order; the earlier read first among equals. */
   #waiting: OpenRead[] = [];
 
-  ask(id: number, requestId: number, mode: ReadMode, query: unknown): void {
-    this.#asked.set(id, { requestId, mode, query, readIndex: 0 });
+  /** Begins a batch, whose reads share the request `id` to the core. */
+  ask(id: number, read: OpenRead): void {
+    this.#batch = [read];
+    this.#asked.set(id, this.#batch);
   }
 
-  /** Removes a read that the core has finished, with any outcome. */
-  take(id: number): OpenRead {
-    const read = this.#asked.get(id)!;
+  /** Returns false if the read needs a request of its own. */
+  joinBatch(read: OpenRead): boolean {
+    if (this.#batch === null || this.#batch[0]!.mode !== read.mode) return false;
+    this.#batch.push(read);
+    return true;
+  }
+
+  /** This must precede the core's step, whose index would be too old for a later read. */
+  endBatch(): void {
+    this.#batch = null;
+  }
+
+  /** Removes the reads that the core has finished, with any outcome. */
+  take(id: number): readonly OpenRead[] {
+    const reads = this.#asked.get(id)!;
     this.#asked.delete(id);
-    return read;
+    return reads;
   }
 
   wait(read: OpenRead): void {
@@ -46,7 +62,8 @@ export class Reads {
     let at = waiting.length;
     // Indexes nearly always arrive in order, so this loop rarely runs.
     while (at > 0 && waiting[at - 1]!.readIndex > read.readIndex) at -= 1;
-    waiting.splice(at, 0, read);
+    if (at === waiting.length) waiting.push(read);
+    else waiting.splice(at, 0, read);
   }
 
   /** Removes and returns the reads that wait for more than `index`. */
