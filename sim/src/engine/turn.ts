@@ -3,7 +3,7 @@
  * handled together. Disk completions come first, then messages of peers, each as a separate step.
  * Then all requests follow in one call (`Replica.requestAll`), so that their commands share one
  * write and one message to each follower. The tick comes last, if it is due. Inputs of the same
- * kind keep their order.
+ * kind keep their order. The node's group commit only delays requests, as the network does here.
  */
 import { EventKind } from '../time/choices.ts';
 

@@ -22,6 +22,7 @@ import { beginCall, endCall, type Watched } from '../runtime/watchdog.ts';
 import type { ReplayFile } from '../storage/replay-file.ts';
 import { describeBootstrap } from './bootstrap-progress.ts';
 import { FlightRecorder } from './flight-recorder.ts';
+import { RequestQueue } from './request-queue.ts';
 import type { Input, StoreInbox } from './store-inbox.ts';
 import { StoreOutbox } from './store-outbox.ts';
 
@@ -105,7 +106,7 @@ export class ReplicaDriver implements Transport, Tracer {
   #leaderCommitIndex = 0;
   /** What the last turn has left of its messages. */
   #leftMessages: Input[] = [];
-  #requests: AskedRequest[] = [];
+  readonly #requests = new RequestQueue();
   #lastRequest = 0;
   #leader: MemberId = 0;
   #isFollowing = false;
@@ -176,7 +177,7 @@ export class ReplicaDriver implements Transport, Tracer {
   request(request: AskedRequest['request'], asker: Asker, tag: number): void {
     const requestId = ++this.#lastRequest;
     this.#pending.set(requestId, { asker, tag });
-    this.#requests.push({ requestId, request });
+    this.#requests.add({ requestId, request });
     this.#wake();
   }
 
@@ -202,7 +203,7 @@ export class ReplicaDriver implements Transport, Tracer {
       this.#noteBootstrap();
       this.#noteConfiguration();
       this.#noteLeader();
-      this.#clock.arm(this.replica.deadline);
+      this.#clock.arm(Math.min(this.replica.deadline, this.#requests.dueAt));
       this.#record();
     } catch (thrown) {
       this.#fail(thrown);
@@ -285,9 +286,9 @@ export class ReplicaDriver implements Transport, Tracer {
   }
 
   #deliverRequests(): void {
-    if (this.#requests.length === 0) return;
-    const requests = this.#requests;
-    this.#requests = [];
+    const write = this.#isFollowing ? undefined : this.#issued[0];
+    const requests = this.#requests.take(performance.now(), write?.at);
+    if (requests.length === 0) return;
     this.metrics.requests += requests.length;
     this.replica.requestAll(this.#clock.now(), requests);
   }
