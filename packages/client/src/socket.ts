@@ -47,12 +47,14 @@ const SILENT_END =
 /** Interval of TCP keep-alive probes, for connections without requests. */
 const KEEP_ALIVE_MS = 30_000;
 
+/** All connections read into this, since a decoder copies the bytes that it keeps. */
+const READ_BUFFER = new Uint8Array(64 * 1024);
+
 export class Sockets implements DrivenPort {
   readonly #tls: TlsOptions | null;
   readonly #maxRequestBytes: number;
   readonly #events: PortEvents;
   readonly #links = new Map<number, Link>();
-  readonly #dirty = new Set<Link>();
 
   constructor(tlsOptions: TlsOptions | null, maxRequestBytes: number, events: PortEvents) {
     this.#tls = tlsOptions;
@@ -61,7 +63,15 @@ export class Sockets implements DrivenPort {
   }
 
   dial(connection: number, address: string): void {
-    const socket = openSocket(address, this.#tls);
+    const socket = openSocket(address, this.#tls, {
+      buffer: READ_BUFFER,
+      callback: (length) => {
+        reason ??= 'the member closed the connection';
+        if (this.#links.has(connection))
+          this.#received(connection, link, READ_BUFFER.subarray(0, length));
+        return true;
+      },
+    });
     const link = { address, socket, decoder: new FrameDecoder(), isMember: false, unsent: [] };
     this.#links.set(connection, link);
     socket.setNoDelay(true);
@@ -79,12 +89,6 @@ export class Sockets implements DrivenPort {
     socket.on(this.#tls === null ? 'connect' : 'secureConnect', () => {
       if (this.#links.has(connection)) this.#events.opened(connection);
     });
-    socket.once('data', () => {
-      reason ??= 'the member closed the connection';
-    });
-    socket.on('data', (bytes: Uint8Array) => {
-      if (this.#links.has(connection)) this.#received(connection, link, bytes);
-    });
     socket.on('end', () => socket.end());
     socket.on('close', () => {
       if (this.#links.delete(connection))
@@ -98,7 +102,6 @@ export class Sockets implements DrivenPort {
     const bytes = encodeWithin(frame, this.#maxRequestBytes);
     if (!(bytes instanceof Uint8Array)) return bytes;
     link.unsent.push(bytes);
-    this.#dirty.add(link);
     return bytes.length;
   }
 
@@ -107,15 +110,13 @@ export class Sockets implements DrivenPort {
     if (link === undefined) return;
     this.#links.delete(connection);
     this.#write(link);
-    this.#dirty.delete(link);
     if (link.socket.connecting) link.socket.destroy();
     else link.socket.destroySoon();
   }
 
   /** Writes everything that was sent in this turn. */
   drain(): void {
-    for (const link of this.#dirty) this.#write(link);
-    this.#dirty.clear();
+    for (const link of this.#links.values()) this.#write(link);
   }
 
   #received(connection: number, link: Link, bytes: Uint8Array): void {
@@ -153,9 +154,14 @@ export class Sockets implements DrivenPort {
 }
 
 /** Connects to an address that `parseAddress` accepts; bytes may be written immediately. */
-export function openSocket(address: string, options: TlsOptions | null): net.Socket {
+export function openSocket(
+  address: string,
+  options: TlsOptions | null,
+  onread?: net.OnReadOpts,
+): net.Socket {
   const { host, port } = parseAddress(address)!;
-  if (options === null) return net.connect({ host, port });
+  const target = { host, port, ...(onread && { onread }) };
+  if (options === null) return net.connect(target);
   const servername = options.servername ?? (net.isIP(host) === 0 ? host : undefined);
-  return tls.connect({ ...options, host, port, ...(servername !== undefined && { servername }) });
+  return tls.connect({ ...options, ...target, ...(servername !== undefined && { servername }) });
 }

@@ -46,6 +46,10 @@ export function asciiDecode(bytes: Uint8Array, from = 0, to = bytes.length): str
   let hash = length;
   for (let i = from; i < to; i += 1) hash = Math.imul(hash ^ bytes[i]!, 0x9e3779b1);
   const slot = hash >>> CACHE_SHIFT;
+  if (hashes[slot] !== hash) {
+    hashes[slot] = hash;
+    return buildAscii(bytes, from, to);
+  }
   const known = cache[slot]!;
   if (known.length === length) {
     let i = 0;
@@ -66,6 +70,8 @@ export function asciiDecode(bytes: Uint8Array, from = 0, to = bytes.length): str
 const MAX_CACHED_LENGTH = 32;
 const CACHE_SHIFT = 22;
 const cache: string[] = new Array<string>(1 << (32 - CACHE_SHIFT)).fill('');
+/** A text is cached when its hash comes again, so the many keys that come once displace nothing. */
+const hashes = new Int32Array(1 << (32 - CACHE_SHIFT));
 
 /**
  * V8 concatenates longer texts than this to a tree, which their first reader must flatten. So these

@@ -75,7 +75,8 @@ export class Ledger {
   answer(call: Call, index: number, value: unknown): void {
     if (!call.open) return;
     this.#open.delete(call);
-    this.#lastErrors.clear();
+    // Clearing allocates a new table, even if the map is empty.
+    if (this.#lastErrors.size > 0) this.#lastErrors.clear();
     call.settle({ ok: true, index, value });
   }
 

@@ -39,6 +39,7 @@ export class Queries {
     const timeout =
       budget > 0
         ? this.#supervised.runJob(budget, this.#share, (job) => {
+            const catalog = executor.catalogOf(rows.view);
             for (const one of this.#share.inOrder(
               waiting,
               ({ query }) => query,
@@ -48,7 +49,7 @@ export class Queries {
               if (this.#refusalOf(query) !== null || shared.get(query) !== undefined) continue;
               const run = new QueryRun(executor.spec, query, rows.date);
               runs.set(one, run);
-              run.result = job.run(run.task, () => executor.run(run.task, rows), query);
+              run.result = job.run(run.task, () => executor.run(run.task, rows, catalog), query);
               shared.add(query, run);
               if (!job.hasBudget) return;
             }

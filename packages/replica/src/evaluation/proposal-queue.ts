@@ -16,7 +16,7 @@ export interface Queued {
 
 export class ProposalQueue {
   /** In the order of arrival. */
-  readonly #all = new Set<Queued>();
+  #all = new Set<Queued>();
   /** The forwarded proposals that the core knows nothing of. */
   readonly #unannounced = new Set<ForwardProposal>();
   #isReordered = false;
@@ -47,6 +47,8 @@ export class ProposalQueue {
 
   remove(queued: Queued): void {
     this.#all.delete(queued);
+    // V8 keeps the outgrown tables of an old set, with their items, until a full collection.
+    if (this.#all.size === 0) this.#all = new Set();
     if (queued.rpc !== null) this.#unannounced.delete(queued.rpc);
   }
 

@@ -20,7 +20,7 @@ const MAX_AUDITED_WRITES = 32;
 export class Overlay implements RowView {
   readonly #below: RowView;
   readonly #tuning: Tuning;
-  readonly #writes = new Map<string, Write>();
+  #writes = new Map<string, Write>();
   /** The sorted names of the writes. They are sorted lazily, since most commands read no range. */
   #sorted: string[] | null = null;
   /** Known gaps let `seek` find the head of a queue without stepping over every deleted row. */
@@ -55,6 +55,8 @@ export class Overlay implements RowView {
     }
     if (this.#writes.size > 0) return;
     this.#sorted = null;
+    // V8 keeps the outgrown tables of an old map, with their writes, until a full collection.
+    this.#writes = new Map();
     this.#gaps = [];
   }
 
