@@ -206,6 +206,26 @@ test('members that keep exiting are named with their error', async () => {
   });
 });
 
+test("an unhandled disk error has a remedy, and only the driver's frames", async () => {
+  const config = await configOf(
+    [STORAGE, '{ existsSync }', '{ existsSync, fsyncSync }'],
+    [STORAGE, 'await this.#log.datasync();', 'fsyncSync(this.#log.fd);'],
+    [MEMBER, 'seq }), stop)', 'seq }))'],
+  );
+  const faults = [{ at: '500ms', 'fsync-failure': 'node-1' }];
+  const { sentence } = simulate(config, { ...CALM, faults }, 1);
+  expect(sentence).toMatch(/ended by itself: Error: EIO.*storage.js.*then step PersistFailed/s);
+  expect(sentence).not.toContain('seedraft:');
+});
+
+test('a member that cannot start is told which file it has not synced', async () => {
+  const config = await configOf(NO_SYNC, [STORAGE, 'await file.sync();', '']);
+  const faults = [{ at: '0ms', crash: 'node-1', disk: 'dropped', restart: '10ms' }];
+  expect(simulate(config, { ...CALM, faults }, 1).sentence).toMatch(
+    /still fails at every start.*damaged log.*\/log: the file was not synced/s,
+  );
+});
+
 test('programs without a core are no pass', async () => {
   const config = await configOf(
     [CONFIG, "client: './client.js',", ''],

@@ -21,6 +21,8 @@ export class SimulatedFileSystem {
   readonly disk: Disk;
   readonly paths: PathCalls;
   readonly descriptors: Descriptors;
+  /** The files that power losses have changed, the latest last, with what was not synced. */
+  readonly losses: Map<string, 'the file' | 'its folder'> = new Map();
   readonly #tree: Tree;
   readonly #streams: readonly Inode[];
   readonly #locks = new Set<string>();
@@ -57,19 +59,21 @@ export class SimulatedFileSystem {
     disk.forgetProgram();
     if (how === 'kept') return;
 
-    const before = this.#observedContents();
+    // A power loss replaces the cache of a file, so these contents need no copy.
+    const before = Array.from(this.#tree.ownFiles(), ([path, file]) => ({
+      path,
+      file,
+      bytes: file.contents,
+    }));
     disk.losePower(how);
-    const after = this.#observedContents();
-    for (const [path, bytes] of before) {
-      const left = after.get(path);
-      if (left?.equals(bytes)) continue;
+    const after = new Map(this.#tree.ownFiles());
+    for (const { path, file, bytes } of before) {
+      const left = after.get(path)?.contents;
+      if (left !== undefined && Buffer.compare(left, bytes) === 0) continue;
+      this.losses.delete(path);
+      this.losses.set(path, after.get(path) === file ? 'the file' : 'its folder');
       disk.observer?.({ type: 'lost', path, before: bytes.length, after: left?.length ?? null });
     }
-  }
-
-  #observedContents(): ReadonlyMap<string, Buffer> {
-    const files = this.disk.observer === null ? [] : [...this.#tree.ownFiles()];
-    return new Map(files.map(([path, { contents }]) => [path, Buffer.from(contents)]));
   }
 
   // --- the project, and the operator's files

@@ -73,6 +73,10 @@ export function withProjectPaths(text: string): string {
   return withSourceLines(text).replaceAll(IN_PROJECT, '');
 }
 
+/** Removes the simulator's frames from a stack trace that a failure quotes. */
+export const withoutShimFrames = (text: string): string =>
+  text.replaceAll(/\n +at (?:.*[ (])?seedraft:\S+/g, '');
+
 const scriptOf = (site: NodeJS.CallSite): string => site.getScriptNameOrSourceURL() ?? '';
 const isOfProgram = (site: NodeJS.CallSite): boolean => scripts.has(scriptOf(site));
 

@@ -12,6 +12,7 @@ import {
   UserMistake,
 } from '#simulator';
 import type { ProgramsConfig } from '../define.ts';
+import { describeLosses } from './disk-advice.ts';
 import type { Host } from './host.ts';
 import { type CoreModule, observedCore } from './observed-core.ts';
 import { ALIVE } from './phases.ts';
@@ -197,7 +198,7 @@ export class Drivers {
         if (restarts < CRASH_LOOP || !hosts.includes(host.name)) continue;
         throw new Violation(
           ALIVE,
-          msg`${host} has restarted ${restarts} times since every fault was over, and last ended with ${lastExit}`,
+          msg`${host} has restarted ${restarts} times since every fault was over, and last ended with ${lastExit}${describeLosses(host)}`,
         );
       }
       this.hasStalled = true;

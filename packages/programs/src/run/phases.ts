@@ -5,6 +5,7 @@
 import { type Micros, Violation } from 'seedraft/sim';
 import { msg, type Phase, type Wait } from '#simulator';
 import type { ClientIterations } from './client-iterations.ts';
+import { describeLosses } from './disk-advice.ts';
 import type { ProgramNemesis } from './nemesis.ts';
 import { LISTENS_WITHIN, type Startup } from './startup.ts';
 import type { ProgramWorld } from './world.ts';
@@ -139,6 +140,6 @@ export function* awaitRecovery(world: ProgramWorld, startups: readonly Startup[]
   if (failing === undefined) return;
   throw new Violation(
     ALIVE,
-    msg`${failing.host} still fails at every start, ${Math.round(limit / 1e6)} s after every fault was over: ${failing.failure!}`,
+    msg`${failing.host} still fails at every start, ${Math.round(limit / 1e6)} s after every fault was over: ${failing.failure!}${describeLosses(failing.host)}`,
   );
 }

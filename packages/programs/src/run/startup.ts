@@ -5,6 +5,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Micros } from 'seedraft/sim';
 import type { Readiness } from '../define.ts';
+import { withoutShimFrames } from '../loader/stack-traces.ts';
 import type { Host } from './host.ts';
 import { probeHttp } from './http-probe.ts';
 import type { ProgramWorld } from './world.ts';
@@ -140,13 +141,14 @@ export class Startup {
     this.#follow();
     const { at } = this.#start;
     const last = this.#world.printed.findLast((one) => one.host === this.host.name && one.at >= at);
-    this.lastExit = last === undefined ? `code ${code}` : `code ${code}: ${last.line}`;
+    const line = last && withoutShimFrames(last.line);
+    this.lastExit = line === undefined ? `code ${code}` : `code ${code}: ${line}`;
     if (code === 0) {
       this.#hasFinished = true;
       this.failure = null;
     } else if (this.#hasComeUp()) this.failure = null;
     else if (!this.host.wasTerminated) {
-      this.failure = last?.line ?? `it ends with code ${code}`;
+      this.failure = line ?? `it ends with code ${code}`;
       this.failures += 1;
     }
   }

@@ -70,7 +70,7 @@ const SAME = 'SAME';
 
 /** The definitions of the built-in rules, beside LIN, which a config with a model gets. */
 export const PROGRAM_RULES: ReadonlyMap<string, string> = new Map([
-  [ALIVE, 'A program comes up, and then never ends unless it is stopped.'],
+  [ALIVE, 'A program comes up, and then has no unhandled error. No server exits without cause.'],
   [ANSWERED, 'Once every fault is over, clients finish all that they started.'],
   [SAME, 'Once every fault is over, the members of a cluster converge to the same state.'],
   [RACE, 'Two requests at once do what they would do in turn. A request and its retry act as one.'],

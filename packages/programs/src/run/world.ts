@@ -22,9 +22,10 @@ import type { Connection } from '../kernel/tcp.ts';
 import { PROGRAM_WIRE } from '../kernel/wire.ts';
 import { isLoadError } from '../loader/loader.ts';
 import { NotSimulated } from '../loader/refusal.ts';
-import { withProjectPaths, withSourceLines } from '../loader/stack-traces.ts';
+import { withoutShimFrames, withProjectPaths, withSourceLines } from '../loader/stack-traces.ts';
 import { emissionOf } from '../shims/realm/emitters.ts';
 import type { SharedChanges } from '../shims/realm/shared-objects.ts';
+import { diskErrorAdvice } from './disk-advice.ts';
 import { Host, type HostOptions } from './host.ts';
 import type { ProgramThread } from './program-thread.ts';
 
@@ -192,7 +193,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
       limit === null
         ? new Violation(
             'ALIVE',
-            msg`${host} ended by itself: ${withProjectPaths(what + emissionOf(thrown))}`,
+            msg`${host} ended by itself: ${withProjectPaths(withoutShimFrames(what) + emissionOf(thrown))}${diskErrorAdvice(host, thrown)}`,
           )
         : new LimitReached(limit.message.replace('the program', host.name)),
     );
