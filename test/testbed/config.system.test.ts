@@ -119,6 +119,13 @@ describe('a machine with a planted bug', () => {
     expect(ways[1]).toBe(ways[0]);
     const replayed = await runProgram('sh', ['-c', ways[0]!], { cwd: folder });
     expect(replayed.stdout).toMatch(/replayed: hash [0-9a-f]{16} agrees/);
+
+    let advice;
+    for (const command of ['shrink', 'report', 'explain']) {
+      [, advice] = /the recorded one: (.+)$/m.exec((await seedraft(folder, command, run)).stderr);
+      expect(advice).toBe(ways[0].replace(' replay ', ` ${command} `));
+    }
+    expect((await runProgram('sh', ['-c', advice], { cwd: folder })).code).toBe(10);
   });
 });
 

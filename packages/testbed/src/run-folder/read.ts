@@ -53,7 +53,7 @@ export function readRunFolder(folder: string, config: ConfigHere = null): RunFol
   assertSameBuild(folder, fields, config);
   const record = verifiedRecord(folder, fields);
   const parts = readParts(folder, record);
-  assertSameConfig(folder, record, parts.plan, config);
+  assertSameConfig(folder, record, parts.plan, config, 'replay');
   assertSameNode(folder, record, config);
   useReplies(folder, record, parts.plan, config);
   return { record, ...parts };
@@ -61,14 +61,18 @@ export function readRunFolder(folder: string, config: ConfigHere = null): RunFol
 
 /**
  * Reads a run folder for running its plan again, whichever build recorded it. If another build did,
- * the config may have changed too. Throws UsageError.
+ * the config may have changed too. Throws UsageError, whose advice names `command`.
  */
-export function readRecordedRun(folder: string, config: ConfigHere = null): RecordedRun {
+export function readRecordedRun(
+  folder: string,
+  config: ConfigHere = null,
+  command = 'replay',
+): RecordedRun {
   const fields = readFields(folder);
   const record = verifiedRecord(folder, fields);
   const otherBuild = describeOtherBuild(fields);
   const { plan } = readParts(folder, record);
-  if (otherBuild === null) assertSameConfig(folder, record, plan, config);
+  if (otherBuild === null) assertSameConfig(folder, record, plan, config, command);
   // Another build would ask the servers something else.
   if (otherBuild === null) useReplies(folder, record, plan, config);
   return { record, plan, otherBuild };
@@ -223,7 +227,13 @@ function versionMismatch(folder: string, record: RecordFields, config: ConfigHer
 }
 
 /** The code of a protocol may have changed, so that log lines can be added to a failure. */
-function assertSameConfig(folder: string, record: RunRecord, plan: Plan, here: ConfigHere): void {
+function assertSameConfig(
+  folder: string,
+  record: RunRecord,
+  plan: Plan,
+  here: ConfigHere,
+  command: string,
+): void {
   const { config = null } = record;
   if (config === null || (plan.workload.kind === 'protocol' && here !== null)) return;
   const isSame = config === here?.hash;
@@ -237,7 +247,7 @@ function assertSameConfig(folder: string, record: RunRecord, plan: Plan, here: C
   const kept = withSlashes(path.join(folder, CONFIG_FILE));
   throw new UsageError(
     `${folder} was recorded with another ${other}. ` +
-      `Replay it with the recorded one: ${commandLine('replay', folder, '--config', kept)}\n` +
+      `${command === 'replay' ? 'Replay it with' : 'Use'} the recorded one: ${commandLine(command, folder, '--config', kept)}\n` +
       `To test the current code, ${freshRunAdvice(record, here)}`,
   );
 }

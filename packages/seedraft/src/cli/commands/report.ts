@@ -40,7 +40,7 @@ export function addReport(program: CliCommand): void {
 }
 
 async function report(name: string, flags: ReportFlags): Promise<number> {
-  const one = await selectRun(name, flags, 'draw');
+  const one = await selectRun(name, flags, 'report');
   const drawn = one.folder === null ? [scenarioRun(one)] : folderRuns(one.folder, one.activeConfig);
   if (drawn === null) return EXIT.nondeterminism;
   const file =
@@ -70,7 +70,7 @@ function folderRuns(name: string, { bundle, config, words }: ActiveConfig): Repo
 
   const runs: ReportedRun[] = [];
   for (const [folder, runName] of folders) {
-    const { plan, record, otherBuild } = readRecordedRun(folder, bundle);
+    const { plan, record, otherBuild } = readRecordedRun(folder, bundle, 'report');
     const replay = commandLine('replay', shownPath(folder), ...words);
     const { run, result } = recordRun({ name: runName, plan, replay }, systemOf(config));
     if (otherBuild !== null) {

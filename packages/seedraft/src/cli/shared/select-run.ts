@@ -34,18 +34,18 @@ export interface SelectedRun {
   readonly recordedElsewhere: RecordedRun | null;
 }
 
-/** Resolves the <run> argument. `action` is the verb for error messages. Throws UsageError. */
+/** Resolves the <run> argument of a command. Throws UsageError. */
 export async function selectRun(
   name: string,
   { seed, config }: SelectRunFlags,
-  action: string,
+  command: 'explain' | 'report' | 'shrink',
 ): Promise<SelectedRun> {
   const activeConfig = await findConfig(config);
   if (existsSync(path.join(name, RECORD_FILE))) {
     if (seed !== undefined) {
       throw new UsageError('--seed is for scenarios; a run folder has its own.');
     }
-    const recorded = readRecordedRun(name, activeConfig.bundle);
+    const recorded = readRecordedRun(name, activeConfig.bundle, command);
     const { plan, record, otherBuild } = recorded;
     const recordedElsewhere = otherBuild === null ? null : recorded;
     if (otherBuild !== null) {
@@ -58,7 +58,7 @@ export async function selectRun(
 
   if (seed === undefined || seed === '') {
     throw new UsageError(
-      `${name} is not a run folder. To ${action} a run of a scenario, add its seed, such as --seed 17.`,
+      `${name} is not a run folder. To ${command === 'report' ? 'draw' : command} a run of a scenario, add its seed, such as --seed 17.`,
     );
   }
   const { plan, source } = planFor(name, seed, activeConfig);
