@@ -2,7 +2,7 @@
 // to the development server of seedraft.
 import { spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { parseEnv } from 'node:util';
@@ -43,6 +43,24 @@ function startMember(onLoad) {
       else process.stdout.write(text);
     });
   });
+}
+
+/** Node 20 joins a line without an assignment to the next name, so it parses only the values. */
+function variablesIn(file) {
+  if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return [];
+  const bytes = readFileSync(file);
+  // Windows PowerShell writes UTF-16.
+  const text = bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8').replace(/\r\n?/g, '\n');
+  const assignment =
+    /^[^\S\n]*(?:export\s+)?([\w.-]+)[^\S\n]*=[^\S\n]*("[^"]*"|'[^']*'|`[^`]*`|.*)(.*)/gm;
+  return [...text.matchAll(assignment)]
+    .filter(([, , , rest]) => /^\s*(#|$)/.test(rest))
+    .map(([, name, value]) => [name, parseEnv(`value=${value.trim()}\n`).value ?? '']);
+}
+
+/** The member reads these files alike. Vite's loader would expand `$name` in a secret. */
+function readEnv() {
+  return { ...Object.fromEntries(['.env', '.env.local'].flatMap(variablesIn)), ...process.env };
 }
 
 /** The folder ignores itself, so the secret stays out of git whatever the project ignores. */
@@ -96,15 +114,6 @@ async function refresh() {
 
 installIfNeeded();
 const { createServer, resolveConfig } = await import('vite');
-/** The member reads these files too. Vite's loader would expand `$name` in a secret. */
-function readEnv() {
-  const files = ['.env', '.env.local'].filter((file) => existsSync(file));
-  return Object.assign(
-    {},
-    ...files.map((file) => parseEnv(readFileSync(file, 'utf8').trim())),
-    process.env,
-  );
-}
 if (!readEnv().JWT_SECRET) process.env.JWT_SECRET = localSecret();
 
 let hasLoaded = false;

@@ -58,7 +58,8 @@ test('the login and the samples outlast a failed start, a new secret and a synta
   const [file, secret] = [`${cwd}/links.ts`, 'b'.repeat(32)];
   const good = readFileSync(file);
   writeFileSync(file, '(');
-  writeFileSync(`${cwd}/.env.local`, `JWT_SECRET=${'a'.repeat(32)}`);
+  writeFileSync(`${cwd}/.env.local`, `# a\n  \n  # b\nJWT_SECRET=${'a'.repeat(32)}`);
+  mkdirSync(`${cwd}/.env`);
   const { dev, site } = await start(cwd);
   const body = JSON.stringify({ id: 'ada', password: 'analytical', isNew: false });
   const logIn = async () => (await fetch(`${site}/login`, { method: 'POST', body })).text();
@@ -67,7 +68,7 @@ test('the login and the samples outlast a failed start, a new secret and a synta
 
   writeFileSync(file, good);
   await dev.said(/log in as ada/);
-  writeFileSync(`${cwd}/.env.local`, `JWT_SECRET=${secret}`);
+  writeFileSync(`${cwd}/.env.local`, `\ufeffJWT_SECRET=${secret}\r\n`, 'utf16le');
   await expect.poll(user).toBe('ada');
   writeFileSync(file, '(');
   await dev.said(/last good code/);
