@@ -40,7 +40,9 @@ withRelease('a pause names the member of 0.5.0, and works once that is upgraded'
     await until('its follower', () => nodes.every((one) => one.status().leader === leader.id));
     for (const asked of nodes) {
       expect((await run(asked, 'pause commands timers')).stderr).toContain('n2 still runs 0.5.0');
-      expect((await run(asked, 'resume commands')).stdout).toBe('Nothing is paused.\n');
+      expect((await run(asked, 'resume commands')).stdout).toBe(
+        'Resumed: commands.\nNothing is paused.\n',
+      );
     }
     expect((await run(leader, 'kv put k v')).code).toBe(0);
     expect(leader.status().level).toBe(1);

@@ -278,3 +278,13 @@ test.each([
   );
   expect([isWell(view), isExplained]).toEqual([expected, !expected]);
 });
+
+test.each(['COMMANDS_PAUSED', 'TIMERS_PAUSED', 'EFFECTS_PAUSED'])('%s is listed once', (code) => {
+  const problems = [{ code, subject: '', sentence: 'paused', since: 0 }];
+  const view = combineAnswers(three.map(({ id }) => answers(status(id, three, { problems }))));
+  expect(
+    advice(view, nobody)
+      .join()
+      .match(/paused/g),
+  ).toHaveLength(1);
+});

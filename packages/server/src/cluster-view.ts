@@ -323,6 +323,9 @@ function describeMixedMachines(view: ClusterView): string[] {
   ];
 }
 
+/** Every member reports these alike, so they are listed once. */
+const CLUSTER_WIDE = ['STATE_DIVERGED', 'COMMANDS_PAUSED', 'TIMERS_PAUSED', 'EFFECTS_PAUSED'];
+
 /**
  * Lists the cluster's problems with their remedies, one per line. `startLine` returns the command
  * that starts the member at an address, if it is known. `introduceSilent` begins the line about a
@@ -357,7 +360,7 @@ export function advice(
         (problem) => !isReportedElsewhere(problem, view),
       );
       const isNew = ({ code, sentence }: Problem): boolean =>
-        code !== 'STATE_DIVERGED' || !lines.some((line) => line.endsWith(sentence));
+        !CLUSTER_WIDE.includes(code) || !lines.some((line) => line.endsWith(sentence));
       lines.push(...problems.filter(isNew).map(({ sentence }) => `${name} reports: ${sentence}`));
     }
     if (row.member === null && row.status !== null && configuration !== undefined) {

@@ -22,7 +22,7 @@ const PROBLEMS = [
   [
     'effects',
     'EFFECTS_PAUSED',
-    'Effects are paused. After a restore or a forced configuration, the old cluster may have run them. Look at them with `npx seedraft effects list`, then run `npx seedraft effects resume`.',
+    'Effects are paused. After a restore or a forced configuration, the old cluster may have run them. Look at them with `npx seedraft effects list`, then run `npx seedraft resume effects`.',
   ],
 ] as const;
 

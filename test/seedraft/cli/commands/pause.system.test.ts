@@ -32,6 +32,7 @@ test('all three switches show, and leave queries, imports and backups alone', as
   const [http, httpAddress] = [await freeAddress(), await freeAddress()];
   const options = { machine: shop(mail), apis: { http }, httpAddress };
   const { node, text, json, write, seedraft, refuses } = await terminalWithMember(options);
+  expect(await text('effects list')).toBe('No effects are waiting.\n');
   await refuses('pause queries', 'there is no switch "queries"');
   expect(await text('pause effects')).toMatch(/^Paused: effects.*\nThe feature level is now 5/);
   await text('call order');
@@ -98,7 +99,9 @@ test.each(['memory', 'disk'])(
     const shown = replies.map(([error, value]) => error?.message.split(' ')[0] ?? value);
     expect(shown).toEqual(['PAUSED', 'v', 'PAUSED', 0]);
     await expect(redis.eval("return redis.call('del', 'k')", 0)).rejects.toThrow('PAUSED');
-    expect(await text('resume commands timers')).toBe('Nothing is paused.\n');
+    expect(await text('resume commands timers')).toBe(
+      'Resumed: commands, timers.\nNothing is paused.\n',
+    );
     await until('the expiry', async () => (await redis.get('k')) === null);
   },
 );

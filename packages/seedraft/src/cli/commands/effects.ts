@@ -38,7 +38,7 @@ export function addEffects(program: CliCommand): void {
     .use(addFilters)
     .examples(['effects list --failing', 'with the last error of each'])
     .runs((flags: SelectFlags) =>
-      withEffects(flags, async (send) => listed(await select(send, flags))),
+      withEffects(flags, async (send) => listed(await select(send, flags), flags)),
     );
 
   for (const [verb, description] of [
@@ -118,7 +118,7 @@ async function select(send: Send, { failing, name }: SelectFlags): Promise<Liste
   }
 }
 
-function listed(effects: readonly ListedEffect[]): Output {
+function listed(effects: readonly ListedEffect[], flags: SelectFlags): Output {
   const date = (time: number): string => new Date(time).toISOString();
   const lines = effects.flatMap(({ key, name, input, emittedAt, dueAt, failures, error }) => {
     const shown = input === undefined ? '' : sanitizeJson(toJson(input));
@@ -136,7 +136,9 @@ function listed(effects: readonly ListedEffect[]): Output {
     emittedAt: date(emittedAt),
     dueAt: date(dueAt),
   }));
-  return { text: lines.join('\n') || 'No such effect waits.', json: { effects: json } };
+  const isFiltered = flags.name !== undefined || flags.failing;
+  const none = isFiltered ? 'No such effect waits.' : 'No effects are waiting.';
+  return { text: lines.join('\n') || none, json: { effects: json } };
 }
 
 async function change(

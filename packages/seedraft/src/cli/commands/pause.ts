@@ -58,7 +58,8 @@ function setSwitches(
       });
     }
     if (hasEffects ? type === 'Pause' : rows?.effects?.isPaused) paused.push('effects');
-    return { text: describe(), json: { paused, level, hasRaisedLevel } };
+    const resumed = type === 'Resume' ? `Resumed: ${switches.join(', ')}.\n` : '';
+    return { text: resumed + describe(), json: { paused, level, hasRaisedLevel } };
   });
 }
 
