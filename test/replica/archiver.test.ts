@@ -122,6 +122,28 @@ test('entries behind a snapshot outlast a restart of all members', () => {
   expect(missing()).toEqual([]);
 });
 
+test('overwritten entries that a repaired log has behind its snapshot are not uploaded', () => {
+  const { cluster, store, rest, restart, write, lead, missing } = archiving();
+  lead(cluster.follower());
+  rest();
+  store.downFor = ALL;
+  write(20);
+  rest();
+  const repaired = cluster.follower();
+  const { disk } = cluster.member(repaired);
+  const recovered = disk.recover();
+  const entries = recovered.core.entries
+    .filter(({ index }) => index < disk.base.lastIncludedIndex)
+    .map((entry) => ({ ...entry, term: entry.term - 1 }));
+  const overwritten = missing().filter((index) => entries.some((entry) => entry.index === index));
+  expect(overwritten).not.toEqual([]);
+  disk.recover = () => ({ ...recovered, core: { ...recovered.core, entries } });
+  restart(repaired);
+  store.downFor = ALL.filter((id) => id !== repaired);
+  rest();
+  expect(missing()).toEqual(expect.arrayContaining(overwritten));
+});
+
 test.each([2, 5, 9])('a clone of the disks with %i entries of its own forks', (count) => {
   const original = archiving();
   const clone = archiving({ objects: original.store.objects });

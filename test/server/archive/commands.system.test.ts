@@ -3,7 +3,7 @@
  * refuse.
  */
 import { cpSync } from 'node:fs';
-import { StateOnDisk } from 'seedraft/replica';
+import { decodeSegment, encodeSegment, parseSegmentName, StateOnDisk } from 'seedraft/replica';
 import { expect, test } from 'vitest';
 import { spyOn } from '../../seedraft/cli/commands/terminal.ts';
 import { runSeedraft } from '../../tools/command.ts';
@@ -235,10 +235,10 @@ test.each([
   },
 );
 
-const counter = (step, helper = 0) => `const extra = () => ${helper};
+const counter = (step, helper = 0) => `const extra = (amount) => ${helper};
   export default class Counter {
     sum = 0;
-    apply(amount) { if (amount === 13) throw new Error('unlucky'); return (this.sum += ${step} * amount + extra()); }
+    apply(amount) { if (amount === 13) throw new Error('unlucky'); return (this.sum += ${step} * amount + extra(amount)); }
     query() { return this.sum; }
     digest() { return { hi: 0, lo: this.sum }; }
     *snapshot() { yield this.sum; }
@@ -290,4 +290,49 @@ test('a class is replayed only with the code that ran, and without the entries t
   const { code, stdout, stderr } = await cluster.seedraft(changes);
   expect([code, stdout.match(/"command":\d+/g)]).toEqual([1, ['"command":5', '"command":7']]);
   expect(stderr).toMatch(/left out: .* deployment .*left out: give --machine/s);
+});
+
+test('a stop warns of entries that are not archived, and a restore of those that no digest confirms', async () => {
+  const cluster = await deployment(1, '--archive-every 20ms');
+  const { store, members, list, write, seedraft } = cluster;
+  write('right.mjs', counter(1));
+  write('wrong.mjs', counter(1, 'Number(amount === 2)'));
+  const { history } = await cluster.bootstrap('--machine right.mjs');
+  const backup = Number(/entry-(\d+)/.exec(cluster.backupsOf(history.id)[0])[1]);
+  const client = await cluster.client();
+  const indexes = [];
+  for (const amount of [1, 2, 3, 4]) {
+    await client.command(amount);
+    indexes.push((await cluster.archived()).appliedIndex);
+  }
+  await store.stop();
+  await client.command(5);
+  await client.close();
+  await members[0].process.end('SIGTERM');
+  expect(members[0].process.output).toMatch(/\d+ entries may be missing from the archive/);
+  await store.start();
+
+  function removeDigests(first, last) {
+    for (const path of cluster.segments()) {
+      const [name, object] = [parseSegmentName(path.split('/log/')[1]), store.objects.get(path)];
+      if (name.last < first || name.last > last) continue;
+      const segment = { ...decodeSegment(history.id, name, object.bytes), digest: '' };
+      store.objects.set(path, { ...object, bytes: Buffer.from(encodeSegment(segment)) });
+    }
+  }
+  const restore = (to) =>
+    seedraft(`restore ${PREFIX} --to ${to} --data at-${to} --members ${list} --machine wrong.mjs`);
+  for (const confirmed of [indexes[0], backup]) {
+    removeDigests(confirmed + 1, indexes[2]);
+    expect((await restore(indexes[2])).stderr).toContain(`give --to ${confirmed},`);
+    expect(await restore(confirmed)).toMatchObject({
+      code: 0,
+      stderr: expect.not.stringContaining('warning'),
+    });
+  }
+  removeDigests(0, Infinity);
+  expect(await restore(indexes[2])).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('no digest confirms'),
+  });
 });

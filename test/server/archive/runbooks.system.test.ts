@@ -1,5 +1,5 @@
 /**
- * Runs the commands of the manual's two runbooks. Only hosts, times and placeholders are replaced.
+ * Runs the commands of the manual's runbooks. Only hosts, times and placeholders are replaced.
  */
 import { exec } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -13,13 +13,15 @@ import { ANY, deployment, moment, PREFIX } from './deployment.ts';
 
 const blocksOf = (text) => [...text.matchAll(/```sh\n(.*?)```/gs)].map(([, block]) => block.trim());
 
+const [RUNBOOK, LOCAL] = read(POINT_IN_TIME).split('## Try it locally');
+
 const BANK = `import { appendFileSync } from 'node:fs';
   import { defineMachine, table } from 'seedraft';
   export default defineMachine({
-    state: () => ({ accounts: table() }),
+    state: () => ({ accounts: table(), wipes: 0 }),
     commands: {
       open: { input: ${ANY}, run: ({ accounts }, name, { emit }) => { accounts.set(name, { name, balance: 5 }); emit.welcome(name); } },
-      wipe({ accounts }) { for (const account of accounts.values()) account.balance = 0; },
+      wipe(state) { state.wipes += 1; for (const account of state.accounts.values()) account.balance = 0; },
     },
     effects: { welcome: { input: ${ANY}, run: (name) => appendFileSync('mails', name + ' ') } },
   });`;
@@ -40,12 +42,14 @@ test('damage at 14:03, noticed at 14:20', async () => {
   await text('call open "ada"');
   words['14:02'] = await moment();
   await text('resume effects');
+  await archived();
+  // The archive lacks the damage until the runbook waits for it.
+  await cluster.store.stop();
   await text('call wipe');
   await text('call open "bob"');
   await effectsEnd();
-  await archived();
 
-  const blocks = blocksOf(read(POINT_IN_TIME));
+  const blocks = blocksOf(RUNBOOK);
   async function runNextBlock() {
     let output = '';
     for (const line of blocks.shift().split('\n')) {
@@ -69,11 +73,19 @@ test('damage at 14:03, noticed at 14:20', async () => {
       .split('\n')
       .map((line) => JSON.parse(line));
 
-  await runNextBlock();
+  expect(await runNextBlock()).toMatch(/archive: .* behind/);
+  await cluster.store.start();
+  await until('the archive', async () => (await text('status')).includes('archive: up to date'));
   expect((await cluster.seedraft('call wipe')).stderr).toMatch(/paused/i);
   expect(await runNextBlock()).toMatch(
     /entry \d+ {2}update accounts "ada" {2}balance: 5 -> 0 {2}by wipe\n/,
   );
+  const fields = `changes ${PREFIX} --table $fields --from`;
+  expect(await text(`${fields} ${words['14:02']}`)).toMatch(/^.* \$fields .*0 -> 1 {2}by wipe\n$/);
+  const now = await moment();
+  const { code, stderr } = await cluster.seedraft(`${fields} ${now}`);
+  const [, end] = /^0 changes .*the end of the archive, at (\S+);/.exec(stderr);
+  expect([code, words['14:02'] < end, end < now]).toEqual([0, true, true]);
   await refuses(
     `changes ${PREFIX} --table acounts`,
     /there is no table acounts; the state has accounts/,
@@ -86,7 +98,7 @@ test('damage at 14:03, noticed at 14:20', async () => {
 
   await members[0].process.end('SIGTERM');
   await runNextBlock();
-  expect(saved('lost.jsonl')).toMatchObject([
+  expect(saved('lost.jsonl').filter(({ table }) => table === 'accounts')).toMatchObject([
     { key: 'ada', change: 'update', commands: ['wipe'] },
     { key: 'bob', change: 'insert', cause: 'command' },
     { key: 'ada', cause: 'import', after: { balance: 5 } },
@@ -107,6 +119,24 @@ test('damage at 14:03, noticed at 14:20', async () => {
   expect(await runNextBlock()).toMatch(new RegExp(`history +${history.id}\\narchive +entries`));
   expect(blocks).toEqual([]);
   expect(await lines(`changes ${PREFIX} --from ${later} --json`)).toMatchObject([{ key: 'cy' }]);
+});
+
+test('the local walkthrough undoes its mistake', async () => {
+  const { members, list, start, archived, text } = await deployment(1);
+  let output = '';
+  for (const [, written] of LOCAL.matchAll(/^npx seedraft (.*?)(?: &)?$/gm)) {
+    const line = written
+      .replace('s3://backups/seedraft/', PREFIX)
+      .replace(/1=\S+/, list)
+      .replace('ENTRY', () => /entry (\d+)/.exec(output)[1]);
+    const [command, ...flags] = line.split(' ');
+    if (command === 'restore') await members[0].process.end('SIGTERM');
+    if (command === 'serve') await start(members[0], flags.join(' '));
+    else output = await text(line);
+    if (command === 'restore') expect(output).toContain('backups and the archive');
+    else await archived();
+  }
+  expect(output).toBe('right\n');
 });
 
 test('pods that have lost all volumes are restored while they wait', async () => {

@@ -42,7 +42,20 @@ export async function verifyCode(
     if (error.code !== 'REPLAY_DIFFERS') return false;
     throw new ArchiveError(
       error.code,
-      `${error.message}. If the cause lies after entry ${job.to}, give --to ${(chain[0]?.first ?? job.to) - 1}, where the segment before ends`,
+      `${error.message}. If the cause lies after entry ${job.to}, give --to ${await lastConfirmed(archive, job)}, the last entry that a digest or a backup confirms`,
     );
   }
+}
+
+/** The replay has already compared every digest before `job.to`. */
+async function lastConfirmed(
+  archive: S3Archive,
+  { backup, names, to }: ReplayJob,
+): Promise<number> {
+  const { chain } = new ArchiveCatalog([backup.about], names).rangeFrom(backup.about);
+  for await (const { name, digest } of archive.read(
+    chain.filter(({ last }) => last < to).reverse(),
+  ))
+    if (digest !== '') return name.last;
+  return backup.about.index;
 }

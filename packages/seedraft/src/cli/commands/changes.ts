@@ -47,7 +47,7 @@ export function addChanges(program: CliCommand): void {
     .option('--to <moment>', 'stop at this time or entry (default: the end of the archive)')
     .option(
       '--table <name>',
-      'only this table (`$fields` for the rest of the state), or this namespace of the key-value store',
+      "only this table (`'$fields'` for the rest of the state), or this namespace of the key-value store",
     )
     .option('--key <key>', 'only this key, as text or JSON, or the keys whose first part it is')
     .option('--machine <file>', 'the code that ran, for a machine without tables')
@@ -101,7 +101,7 @@ async function list(
   flags: ChangesFlags,
   folder: string,
 ): Promise<number> {
-  const { backups, lastIndex } = opened.catalog;
+  const { backups, segments, lastIndex } = opened.catalog;
   const last = to ? await indexWithin(opened, to) : lastIndex;
   const after = from
     ? await indexWithin(opened, from)
@@ -115,8 +115,8 @@ async function list(
     void lines.push(flags.json ? asJson(change) : sanitizeLine(asText(change)));
 
   /** Prints after each segment, so that the lines of only one are in memory. */
-  async function* printing(segments: AsyncIterable<Segment>): AsyncGenerator<Segment, void> {
-    for await (const segment of segments) {
+  async function* printing(source: AsyncIterable<Segment>): AsyncGenerator<Segment, void> {
+    for await (const segment of source) {
       yield segment;
       count += lines.length;
       if (lines.length > 0) out(lines.splice(0).join('\n'));
@@ -171,8 +171,16 @@ async function list(
     after === backups[0]?.index
       ? ` (the archive begins there, at ${showDate(backups[0].takenAt)})`
       : '';
+  const endDate = Math.max(
+    backups.at(-1)!.takenAt,
+    segments.findLast(({ date }) => date > 0)?.date ?? 0,
+  );
+  const end =
+    last === lastIndex
+      ? ` (the end of the archive, at ${showDate(endDate)}; a running cluster may have later changes)`
+      : '';
   note(
-    `${count} ${count === 1 ? 'change' : 'changes'} after entry ${after}${begin}, up to entry ${last}${last === lastIndex ? ' (the end of the archive)' : ''}`,
+    `${count} ${count === 1 ? 'change' : 'changes'} after entry ${after}${begin}, up to entry ${last}${end}`,
   );
   return isComplete ? EXIT.pass : EXIT.missing;
 }

@@ -111,7 +111,7 @@ function printResult(
 
   out(
     [
-      `Member ${id} is the only voter of cluster ${clusterId} now. Start it, with your security settings`,
+      `Member ${id} is the only voter of cluster ${clusterId} now. Start it, with your settings for security, backups and the archive`,
       '(remove any that name the cluster or its initial members; the directory records both):',
       `  ${start}`,
       'Then let others join it, each with an empty directory and addresses of its own:',

@@ -175,7 +175,7 @@ async function restoreFrom(
             'Members on one host need different ports for metrics, so the command below sets --http-listen.',
           ]
         : []),
-      'Start this member, with your security settings:',
+      'Start this member, and add your settings for security, backups and the archive:',
       `  ${start}`,
     ].join('\n'),
   );
