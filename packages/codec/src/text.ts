@@ -70,7 +70,7 @@ export function asciiDecode(bytes: Uint8Array, from = 0, to = bytes.length): str
 const MAX_CACHED_LENGTH = 32;
 const CACHE_SHIFT = 22;
 const cache: string[] = new Array<string>(1 << (32 - CACHE_SHIFT)).fill('');
-/** A text is cached when its hash comes again, so the many keys that come once displace nothing. */
+/** A text is cached when its hash comes again, so the many keys that come once are not kept. */
 const hashes = new Int32Array(1 << (32 - CACHE_SHIFT));
 
 /**

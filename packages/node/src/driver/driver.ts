@@ -1,5 +1,5 @@
 /**
- * Drives one Replica in real time, as the simulator does in virtual time. Each turn passes on all
+ * Drives one Replica in real time, as the simulator does in virtual time. Each turn passes on the
  * inputs that have arrived, and carries out the results on sockets and disk.
  *
  * The clock is read immediately before each step. The store's completions arrive on later turns.
@@ -182,9 +182,9 @@ export class ReplicaDriver implements Transport, Tracer {
   }
 
   /**
-   * Handles completions and messages, then all requests together, then the tick if it is due. The
-   * tick comes last because, after a pause of the process, the heartbeats waiting in the sockets
-   * must be read first.
+   * Handles completions and messages, then the requests (see `RequestQueue`), then the tick if it
+   * is due. The tick comes last because, after a pause of the process, the heartbeats waiting in
+   * the sockets must be read first.
    */
   turn(): void {
     if (this.#isStopped) return;

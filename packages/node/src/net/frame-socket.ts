@@ -95,7 +95,7 @@ export class FrameSocket implements Flushable {
     return this.#frameBytes + this.#socket.writableLength;
   }
 
-  /** The ms for which the kernel has taken nothing. Frames that it was not offered do not count. */
+  /** The ms for which no write has ended. Frames that wait for the end of the turn do not count. */
   get stalledFor(): number {
     return this.#socket.writableLength === 0 ? 0 : this.#clock.now() - this.#progressAt;
   }

@@ -146,7 +146,8 @@ export class Clients {
 
   /**
    * Handles requests that arrived together, in order. Their commands are proposed together, which
-   * takes one write and one message to each follower. Their reads share one round of heartbeats.
+   * takes one write and one message to each follower. Consecutive reads of one mode share a request
+   * to the core.
    */
   ask(at: number, asked: readonly AskedRequest[]): void {
     const proposals: Proposal[] = [];
@@ -164,6 +165,7 @@ export class Clients {
     const at = this.#member.now;
     const proposals: Proposal[] = [];
     for (const one of asked) this.#start(at, one, proposals);
+    this.#reads.endBatch();
     if (proposals.length > 0) this.#member.put({ type: 'Propose', at, proposals });
   }
 

@@ -7,7 +7,7 @@
  */
 
 import type { Effects, Index, Message, Reply } from 'seedraft/core';
-import type { AskedRequest, Replica } from 'seedraft/replica';
+import type { AskedRequest, ReadMode, Replica } from 'seedraft/replica';
 import type { HostedMachine } from '../../machine/application.ts';
 import { BOUNDS } from '../../violations/checks.ts';
 import { msg, ref } from '../../violations/text.ts';
@@ -18,7 +18,7 @@ import { CoreWork } from './core-work.ts';
 
 interface OpenRead {
   readonly isBackup: boolean;
-  readonly isStale: boolean;
+  readonly mode: ReadMode;
   /** The index that it waits for. It is Infinity until the core has found one. */
   index: Index;
 }
@@ -38,7 +38,7 @@ export class WakeUps {
   readonly #snapshots = new Set<number>();
   /** The reads of this input that have not reached the core. They do so in order. */
   readonly #unasked = new Set<number>();
-  readonly #readsInCore = new Map<number, OpenRead>();
+  readonly #readsInCore = new Map<number, readonly OpenRead[]>();
   /** The indexes of the proposals that the core has answered, until they are applied. */
   #committed: Index[] = [];
   #lastTick: Index = 0;
@@ -61,7 +61,7 @@ export class WakeUps {
     if (request.type === 'Query' || request.type === 'Capture') {
       const isStale = request.mode === 'stale';
       const isBackup = request.type === 'Capture';
-      this.#reads.set(requestId, { isBackup, isStale, index: isStale ? 0 : Infinity });
+      this.#reads.set(requestId, { isBackup, mode: request.mode, index: isStale ? 0 : Infinity });
       if (!isStale) this.#unasked.add(requestId);
     } else (request.type === 'Snapshot' ? this.#snapshots : this.#writes).add(requestId);
   }
@@ -75,20 +75,30 @@ export class WakeUps {
   onStep(message: Message, effects: Effects): void {
     this.#core.onStep(message, effects);
     if (message.type === 'Read' && this.#unasked.size > 0) {
-      const [requestId] = this.#unasked;
-      this.#unasked.delete(requestId!);
-      this.#readsInCore.set(message.id, this.#reads.get(requestId!)!);
+      this.#readsInCore.set(message.id, this.#takeUnasked());
     } else if (message.type === 'Applied') this.#appliedAt = message.at;
     else if (message.type === 'Propose' && this.#openTicks() > 0) this.#tickProposedAt = message.at;
     if (effects.snapshotChunk !== null) this.#hasChunks = true;
     for (const reply of effects.replies) this.#onReply(reply, message.at);
   }
 
+  /** Consecutive reads of one input and one mode share a request to the core. */
+  #takeUnasked(): OpenRead[] {
+    const reads: OpenRead[] = [];
+    for (const requestId of this.#unasked) {
+      const read = this.#reads.get(requestId)!;
+      if (reads.length > 0 && read.mode !== reads[0]!.mode) break;
+      this.#unasked.delete(requestId);
+      reads.push(read);
+    }
+    return reads;
+  }
+
   #onReply({ id, result }: Reply, at: number): void {
-    const read = this.#readsInCore.get(id);
-    if (read !== undefined) {
+    const reads = this.#readsInCore.get(id);
+    if (reads !== undefined) {
       this.#readsInCore.delete(id);
-      read.index = result.outcome === 'ready' ? result.index : 0;
+      for (const read of reads) read.index = result.outcome === 'ready' ? result.index : 0;
     } else if (this.#core.proposals.get(id)?.isTick) {
       if (result.outcome === 'committed') this.#lastTick = Math.max(this.#lastTick, result.index);
       else this.#tickRefusedAt = at;
@@ -194,9 +204,9 @@ export class WakeUps {
 
   #ofReads(isTicking: boolean, awaitsDisk: boolean): string | null {
     if (this.#reads.size === 0) return null;
-    for (const { isBackup, isStale, index } of this.#reads.values()) {
+    for (const { isBackup, mode, index } of this.#reads.values()) {
       // A backup waits until the rows are saved, and a read of the time waits for a tick.
-      const mayWait = isBackup ? awaitsDisk : isTicking && !isStale;
+      const mayWait = isBackup ? awaitsDisk : isTicking && mode !== 'stale';
       if (!mayWait && index <= this.#replica.appliedIndex) return isBackup ? 'a backup' : 'a read';
     }
     return this.#unasked.size > 0 ? 'a new read' : null;
