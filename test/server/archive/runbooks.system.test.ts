@@ -123,6 +123,8 @@ test('damage at 14:03, noticed at 14:20', async () => {
 
 test('the local walkthrough undoes its mistake', async () => {
   const { members, list, start, archived, text } = await deployment(1);
+  // `start` adds these flags itself, so the run would not miss them.
+  expect(LOCAL).toMatch(/^npx seedraft serve .*--backup .*--archive /m);
   let output = '';
   for (const [, written] of LOCAL.matchAll(/^npx seedraft (.*?)(?: &)?$/gm)) {
     const line = written
