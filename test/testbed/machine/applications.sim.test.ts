@@ -176,13 +176,13 @@ test('a payment without its key is found, with the story of its two runs', () =>
 });
 
 test('a seat that is sold twice after a late result is found, and its correction passes', () => {
-  const [result, steps] = stepsOf(tickets({ checksHold: false }), QUICK, 41);
+  const [result, steps] = stepsOf(tickets({ checksHold: false }), QUICK, 6);
   expect(result).toMatchObject({
     check: 'MACHINE.invariant',
     sentence: expect.stringMatching(/^charged\(/),
   });
   expect(steps).toMatch(/emits the effect.*the timer expire.*charged\(/s);
-  expect(simulate(tickets(), QUICK, 41)).toMatchObject({ ...PASS, untested: [] });
+  expect(simulate(tickets(), QUICK, 6)).toMatchObject({ ...PASS, untested: [] });
 });
 
 test.each([
