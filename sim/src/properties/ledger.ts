@@ -455,6 +455,8 @@ export class Ledger {
     if (shadow.forgotten > 0) {
       this.#keepFormer(shadow);
       this.#adopt(shadow, recovered);
+      // The crash may have kept the write that brought the lost entries back.
+      if (shadow.durable.lastIndex >= shadow.forgotten) shadow.forgotten = 0;
       return;
     }
 

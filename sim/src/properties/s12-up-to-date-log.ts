@@ -36,8 +36,21 @@ export class UpToDateLog extends Rule implements Hooks {
 
   /** By leader: the term in which it last sent TimeoutNow and remained leader. */
   readonly #handedOver = new Map<MemberId, Term>();
+  /**
+   * The uncommitted entries that were on a member's disk when a later leader cut its log. A deposed
+   * leader cannot know of that, and rightly trusts the acknowledgement that it has.
+   */
+  readonly #heldBefore = new Set<`${MemberId} ${Index}@${Term}`>();
 
-  onPersist({ shadow, raft, role, term }: CoreStep, { entries }: Persist): void {
+  onPersist({ shadow, raft, role, term }: CoreStep, persist: Persist): void {
+    const { entries, truncateFrom, snapshot } = persist;
+    if (truncateFrom > 0 || snapshot !== null) {
+      const { id, commit, durable } = shadow;
+      for (let index = Math.max(commit, durable.base) + 1; index <= durable.lastIndex; index += 1)
+        if (durable.termAt(index) < term)
+          this.#heldBefore.add(`${id} ${index}@${durable.termAt(index)}`);
+    }
+
     const [first] = entries;
     if (first === undefined || role !== 'leader' || this.#handedOver.get(shadow.id) !== term)
       return;
@@ -63,6 +76,7 @@ export class UpToDateLog extends Rule implements Hooks {
     this.#handedOver.set(shadow.id, message.term);
     const { lastIndex, lastTerm } = shadow.claimed;
     if (this.ledger.durablyHolds(message.to, lastIndex, lastTerm)) return;
+    if (this.#heldBefore.has(`${message.to} ${lastIndex}@${lastTerm}`)) return;
     throw this.violation(
       msg`${shadow} hands leadership of term ${ref.term(message.term)} over to ${ref.member(message.to)}, which does not have its last entry, ${ref.entry(lastIndex, lastTerm)}`,
     );

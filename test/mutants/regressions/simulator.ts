@@ -132,6 +132,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'yield* this.#holds(demanded)',
     replace: 'yield* demanded()',
   },
+  'repair-kept-by-a-crash': {
+    file: 'sim/src/properties/ledger.ts',
+    find: 'shadow.durable.lastIndex >= shadow.forgotten',
+    replace: 'false',
+  },
   'sessions-shorter-than-a-round-trip': {
     file: 'sim/src/clients/clients.ts',
     find: 'Math.max(longest, ofSession)',
@@ -174,6 +179,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     file: 'sim/src/properties/s23-answers-are-true.ts',
     find: "state !== 'snapshot' && voters",
     replace: 'voters',
+  },
+  'transfer-by-a-deposed-leader': {
+    file: 'sim/src/properties/s12-up-to-date-log.ts',
+    find: 'truncateFrom > 0 || snapshot !== null',
+    replace: 'false',
   },
   'unread-at-the-end': {
     file: 'sim/src/raft/nemesis.ts',
