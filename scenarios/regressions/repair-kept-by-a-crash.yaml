@@ -11,8 +11,8 @@ cluster:
       [
         { leaseReads: true, electionTimeout: [200, 400] },
         { leaseReads: true, electionTimeout: [400, 800] },
-        { leaseReads: true, electionTimeout: [800, 1600] }
-      ]
+        { leaseReads: true, electionTimeout: [800, 1600] },
+      ],
   }
 network: { asymmetry: 4862068ppm, duplicate: 3% }
 workload:
@@ -26,7 +26,7 @@ workload:
     newcomers: 30%,
     sessionTimeout: 3s,
     rate: 29,
-    for: 3831ms
+    for: 3831ms,
   }
 blackBox: false
 liveness: false

@@ -13,16 +13,16 @@ cluster:
         maxAppendBytes: 64,
         snapshotChunkBytes: 256,
         forwardProposals: true,
-        clockDriftBound: 5000ppm
+        clockDriftBound: 5000ppm,
       },
     mixed:
       [
         { leaseReads: false, electionTimeout: [150, 300] },
         { level: 1, leaseReads: false, electionTimeout: [150, 300] },
-        { leaseReads: false, electionTimeout: [150, 300] }
+        { leaseReads: false, electionTimeout: [150, 300] },
       ],
     snapshot: { everyEntries: 15, keep: 0, storedBytes: 20000 },
-    priorities: { n1: 2, n2: 2, n3: 1, n4: 2, n5: 2, n6: 1 }
+    priorities: { n1: 2, n2: 2, n3: 1, n4: 2, n5: 2, n6: 1 },
   }
 network:
   {
@@ -30,7 +30,7 @@ network:
     asymmetry: 2263580ppm,
     drop: 1%,
     corrupt: 5299ppm,
-    truncate: 2433ppm
+    truncate: 2433ppm,
   }
 disk: { fsync: { minimum: 1ms, mean: 5ms } }
 clocks:
@@ -38,7 +38,7 @@ clocks:
     n2: { offset: 596050us, drift: 5000ppm },
     n3: { offset: 2215211us, drift: 5000ppm },
     n5: { offset: 4416529us, drift: 5000ppm },
-    n6: { offset: 5254335us, drift: -5000ppm }
+    n6: { offset: 5254335us, drift: -5000ppm },
   }
 workload:
   {
@@ -52,7 +52,7 @@ workload:
     watchers: 20%,
     clients: 5,
     rate: 25,
-    for: 5758ms
+    for: 5758ms,
   }
 blackBox: false
 liveness: false

@@ -222,6 +222,22 @@ describe('S12 votes only for an up-to-date log', () => {
     });
   });
 
+  it('catches a transfer to a member that never had the last entry, even once its log is cut', () => {
+    const transfer = (replicated, isCut) => {
+      const cluster = new FakeCluster({ only: ['S12'] });
+      cluster.elect(1, 1);
+      cluster.settle(1);
+      cluster.replicate(cluster.append(1, 2).slice(0, replicated), [2]);
+      const write = { truncateFrom: 2, entries: [entry(2, 2)] };
+      if (isCut) cluster.member(2).stepDurably({ term: 2, write });
+      cluster.member(1).step({ send: [{ type: 'TimeoutNow', from: 1, to: 2, term: 1 }] });
+    };
+    for (const isCut of [false, true]) {
+      transfer(2, isCut);
+      expectViolation('S12', 'does not have its last entry', () => transfer(1, isCut));
+    }
+  });
+
   it('catches the vote of a member that is still repairing its log', () => {
     const cluster = new FakeCluster({ only: ['S12'] });
     const member = cluster.member(3);
