@@ -86,6 +86,7 @@ describe('order', () => {
   test.each([
     ['nanoseconds', '1700000000123456789', '1700000000123456788'],
     ['dates', '"2026-01-01T00:00:00.123456789Z"', '"2026-01-01T01:00:00.123456788+01:00"'],
+    ['seconds with nine decimals', '1700000000.123456789', '"1700000000.123446789"'],
     ['times of day', '"14:03:07.123456789"', '"14:03:07.123456788"'],
     ['times of day around midnight', '"00:00:01"', '"23:59:59"'],
   ])('%s are compared exactly', async (_, later, earlier) => {
@@ -98,22 +99,42 @@ describe('order', () => {
   });
 
   test.each([
-    ['none is understood', ['14h03', '14h04'], ['14h05', '14h06'], 1],
-    ['one is not understood', ['noon', 1], [2, 3], 1],
-    ['a time of day and a date', ['14:03:07', '14:03:08'], ['2026-01-01T14:03:09Z', 1], 3],
-  ])(
-    'incomparable times are reported, and refused only with --order time: %s',
-    async (_, wrote, read, line) => {
-      const text = operations([0, 'write', 1, 1, wrote], [0, 'read', null, 1, read]);
-      const { verdict, explanation } = await check(text, 'register');
-      expect([verdict, explanation]).toEqual([
-        'ok',
-        expect.stringContaining(`Line ${line} has no time`),
-      ]);
-      const refusal = `line ${line} has no time`;
-      await expect(check(text, 'register', { order: 'time' })).rejects.toThrow(refusal);
-    },
-  );
+    '2026-03-04T10:00:02+0000',
+    '2026-03-04T11:30:02+0130',
+    '2026-03-04 08:00:02-02',
+    '2026-03-04t10:00:02z',
+    '2026-03-04 10:00:02 UTC',
+    '2026-03-04 11:00:02.000000001 +0100 CET m=+0.001',
+    '2026-03-04T11:00:02+01:00[Europe/Paris]',
+    '2026/03/04 10:00:02',
+    '20260304T100002Z',
+    '04/Mar/2026:10:00:02 +0000',
+    'Wed, 04 Mar 2026 10:00:02 GMT',
+    'Wed Mar 04 2026 11:00:02 GMT+0100 (Central European Standard Time)',
+  ])('the time %s is read', async (time) => {
+    const [before, after] = ['2026-03-04T10:00:01.9Z', '2026-03-04T10:00:02.1Z'];
+    const text = operations(
+      [0, 'write', 1, 1, [before, before]],
+      [0, 'read', null, 1, [time, time]],
+      [0, 'write', 2, 2, [after, after]],
+    );
+    expect(await check(text, 'register')).toMatchObject({ verdict: 'ok', explanation: '' });
+  });
+
+  test.each([
+    ['has a time that cannot be read', '14h03'],
+    ['has a time that cannot be read', '03/04/2026 10:00:02'],
+    ['has a time that cannot be read', '2026-02-30T10:00:02Z'],
+    ['has a time that cannot be read', '2026-03-04 10:00:02 CST'],
+    ['has another form of time', '10:00:02'],
+    ['has no time', null],
+    ['has no time', undefined],
+  ])('a history is refused without --order lines if an event %s: %s', async (cause, time) => {
+    const text = operations([0, 'write', 1, 1, ['2026-03-04T10:00:01Z', time]]);
+    for (const assumed of [{}, { order: 'time' }])
+      await expect(check(text, 'register', assumed)).rejects.toThrow(`line 2 ${cause}`);
+    expect(await check(text, 'register', { order: 'lines' })).toMatchObject({ verdict: 'ok' });
+  });
 });
 
 describe('clients', () => {

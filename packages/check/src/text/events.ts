@@ -9,7 +9,7 @@ export interface Events {
   readonly events: readonly HistoryEvent[];
   /** The position of each event in the text. */
   readonly places: readonly Place[];
-  /** The time of each event: null if it is malformed, undefined if it is absent. */
+  /** The time of each event: null if it is malformed, undefined if it is absent or null. */
   readonly times: readonly (Time | null | undefined)[];
   /** Number of events of processes that are not clients, by process. */
   readonly others: ReadonlyMap<string, number>;
@@ -63,7 +63,9 @@ export class EventReader implements Events {
 
   add(node: Node): void {
     const fields = node.kind === 'map' ? fieldsOf(node) : null;
-    const time = fields?.time && exactTime(fields.time);
+    const written = fields?.time;
+    const isNull = written?.kind === 'literal' && written.value === null;
+    const time = written === undefined || isNull ? undefined : exactTime(written);
     const event = fields && simpleEvent(fields, this.isJson);
     this.lines.push({ place: node.place, time, event, fields: event === null ? fields : null });
   }

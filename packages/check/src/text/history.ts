@@ -43,6 +43,8 @@ export type ParsedOperations =
        * checked.
        */
       readonly untimed: Place | null;
+      /** Why the time of that event cannot be compared. */
+      readonly untimedCause: 'absent' | 'unreadable' | 'other kind' | null;
       readonly hasTimes: boolean;
     }
   | { readonly ok: false; readonly errors: readonly HistoryError[] };
@@ -82,8 +84,14 @@ export function parseOperations(text: string, format?: HistoryFormat): ParsedOpe
     order: byLines.ok ? 'lines' : 'time',
     byTime: byLines.ok && ranks !== null ? otherOrder(operations, ranks, places) : null,
     untimed: places[untimed] ?? null,
+    untimedCause: untimed === -1 ? null : causeOf(times[untimed]),
     hasTimes: times.some((time) => time !== undefined),
   };
+}
+
+function causeOf(time: Time | null | undefined): 'absent' | 'unreadable' | 'other kind' {
+  if (time === undefined) return 'absent';
+  return time === null ? 'unreadable' : 'other kind';
 }
 
 function read(text: string, format: HistoryFormat = guessFormat(text)): Events {

@@ -11,35 +11,74 @@ export interface Time {
 }
 
 const DAY = 86_400_000_000_000n;
-const DATE =
-  /^(?:(\d{4})-(\d\d)-(\d\d)[T ])?(\d\d):(\d\d):(\d\d)(?:[.,](\d{1,9}))?\d* ?(?:Z|([-+])(\d\d):(\d\d))?$/;
+const MONTHS = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ');
+
+const CLOCK = String.raw`(?<hour>[01]?\d|2[0-3]):(?<minute>[0-5]\d):(?<second>[0-5]\d|60)`;
+const FRACTION = String.raw`(?:[.,](?<fraction>\d{1,9})\d*)?`;
+/**
+ * Go, Java and JavaScript add the name of the zone to its offset. A name without an offset is
+ * ambiguous, unless it is UTC.
+ */
+const ZONE = String.raw` ?(?:Z|UTC|GMT)?(?:(?<sign>[-+])(?<hours>[01]\d|2[0-3])(?::?(?<minutes>[0-5]\d))?(?: [A-Z]{3,5}| [-+]\d+| \(.+\)|\[.+\])?|\[UTC\])?`;
+/** Go also prints the reading of its monotonic clock. */
+const MONOTONIC = String.raw`(?: m=[-+][\d.]+)?`;
+const WEEKDAY = '(?:[A-Z]{3},? )?';
+
+/** Forms such as 03/04/2026 are left out, since their day and month cannot be told apart. */
+const DATES = [
+  // 2026-03-04T10:00:01, 2026/03/04 10:00:01 and 10:00:01
+  String.raw`(?:(?<year>\d{4})[-/](?<month>\d\d)[-/](?<day>\d\d)[T ])?${CLOCK}`,
+  // 20260304T100001
+  String.raw`(?<year>\d{4})(?<month>\d\d)(?<day>\d\d)T(?<hour>[01]\d|2[0-3])(?<minute>[0-5]\d)(?<second>[0-5]\d)`,
+  // Wed, 04 Mar 2026 10:00:01 and 04/Mar/2026:10:00:01
+  String.raw`${WEEKDAY}(?<day>\d\d?)[-/ ](?<month>[A-Z]{3})[-/ ](?<year>\d{4})[: ]${CLOCK}`,
+  // Wed Mar 04 2026 10:00:01
+  String.raw`${WEEKDAY}(?<month>[A-Z]{3}) (?<day>\d\d?),? (?<year>\d{4}) ${CLOCK}`,
+].map((form) => new RegExp(`^${form}${FRACTION}${ZONE}${MONOTONIC}$`, 'i'));
 
 /**
  * Parses a number, a date (2026-01-31T12:00:00.123456789Z, UTC by default) or a time of day
  * (12:00:00.123). Returns null for anything else.
  */
 export function exactTime(node: Node): Time | null {
-  if (node.kind === 'number') return integer(node.text);
+  if (node.kind === 'number') return number(node.text);
   if (node.kind === 'tagged') return date(node.text);
   if (node.kind !== 'literal') return null;
   if (typeof node.value === 'number') return { value: node.value, kind: 'number' };
-  return typeof node.value === 'string' ? (integer(node.value) ?? date(node.value)) : null;
+  if (typeof node.value !== 'string') return null;
+  const text = node.value.trim();
+  return number(text) ?? date(text);
 }
 
-function integer(text: string): Time | null {
-  return /^-?\d+$/.test(text) ? { value: BigInt(text), kind: 'number' } : null;
+/** A fraction is rounded to a double, which keeps seconds since 1970 to a microsecond. */
+function number(text: string): Time | null {
+  if (/^-?\d+$/.test(text)) return { value: BigInt(text), kind: 'number' };
+  const isDecimal = /^-?\d+(\.\d+)?(e[-+]?\d+)?$/i.test(text) && Number.isFinite(Number(text));
+  return isDecimal ? { value: Number(text), kind: 'number' } : null;
 }
 
 function date(text: string): Time | null {
-  const found = DATE.exec(text);
-  if (found === null) return null;
-  const [year, month, day, hour, minute, second] = found.slice(1, 7).map(Number) as number[];
-  const [, , , , , , , fraction = '', sign, hours = 0, minutes = 0] = found;
-  const ahead = (Number(hours) * 60 + Number(minutes)) * (sign === '-' ? -1 : 1);
-  const days = found[1] === undefined ? 0 : daysSince0(year!, month!, day!);
-  const past = (days * 24 + hour!) * 60 + minute! - ahead;
-  const value = BigInt(past * 60 + second!) * 1_000_000_000n + BigInt(fraction.padEnd(9, '0'));
-  return { value, kind: found[1] === undefined ? 'time of day' : 'date' };
+  for (const form of DATES) {
+    const parts = form.exec(text)?.groups;
+    if (parts === undefined) continue;
+    const { year, month, day, hour, minute, second, fraction = '', sign } = parts;
+    const days = year === undefined ? 0 : dayOf(Number(year), month!, Number(day));
+    if (days === null) return null;
+    const ahead = Number(parts.hours ?? 0) * 60 + Number(parts.minutes ?? 0);
+    const past = (days * 24 + Number(hour)) * 60 + Number(minute) - (sign === '-' ? -ahead : ahead);
+    const seconds = BigInt(past * 60 + Number(second));
+    const value = seconds * 1_000_000_000n + BigInt(fraction.padEnd(9, '0'));
+    return { value, kind: year === undefined ? 'time of day' : 'date' };
+  }
+  return null;
+}
+
+/** Returns null for a day that the calendar lacks. `written` is a month's number or name. */
+function dayOf(year: number, written: string, day: number): number | null {
+  const month = Number(written) || MONTHS.indexOf(written.toLowerCase()) + 1;
+  if (month < 1 || month > 12 || day < 1) return null;
+  const days = daysSince0(year, month, day);
+  return days < daysSince0(year, month + 1, 1) ? days : null;
 }
 
 /**

@@ -44,7 +44,10 @@ export function checkHistory(
 ): CheckResult {
   try {
     const { byTime, order } = parsed;
-    if (assumed.order === 'time') return checkOrder(orderedByTime(parsed), choice, assumed);
+    if (assumed.order === 'time' || (assumed.order === undefined && parsed.hasTimes))
+      expectTimes(parsed);
+    if (assumed.order === 'time')
+      return checkOrder(byTime?.operations ?? parsed.operations, choice, assumed);
 
     const result = checkOrder(parsed.operations, choice, assumed);
     if (order === 'time') {
@@ -53,7 +56,7 @@ export function checkHistory(
       return { ...result, notes: [note, ...result.notes] };
     }
 
-    if (byTime === null || assumed.order === 'lines') return withClockNote(result, parsed, assumed);
+    if (byTime === null || assumed.order === 'lines') return result;
     const other = search(byTime.operations, choice, assumed, NO_WINDOW).verdict;
     return combineOrders(result, other, byTime.events);
   } catch (error) {
@@ -62,21 +65,18 @@ export function checkHistory(
   }
 }
 
-function orderedByTime({ byTime, operations, untimed }: ReadHistory): readonly Operation[] {
-  if (untimed === null) return byTime?.operations ?? operations;
-  throw new UsageError(
-    `--order time: line ${untimed.line} has no time that can be compared with the others. Give each event a number, or each a date such as 2026-01-31T12:00:00.123Z, or each a time of day such as 12:00:00.123.`,
-  );
-}
+const UNTIMED = {
+  absent: 'has no time',
+  unreadable: 'has a time that cannot be read',
+  'other kind': 'has another form of time than the first event',
+};
 
-function withClockNote(
-  result: CheckResult,
-  { untimed, hasTimes }: ReadHistory,
-  { order }: Assumptions,
-): CheckResult {
-  if (!hasTimes || untimed === null || order !== undefined) return result;
-  const note = `Line ${untimed.line} has no time that can be compared with the others, so only the order of the lines counts.`;
-  return { ...result, notes: [note, ...result.notes] };
+/** Without their times, the lines of joined logs would pass for the order of the events. */
+function expectTimes({ untimed, untimedCause }: ReadHistory): void {
+  if (untimed === null) return;
+  throw new UsageError(
+    `The event in line ${untimed.line} ${UNTIMED[untimedCause!]}. Give each event a number, or each a date such as "2026-01-31T12:00:00.123Z", or each a time of day such as "12:00:00.123". If one program wrote the lines as the events happened, give --order lines.`,
+  );
 }
 
 /** Skips the search for a minimal counterexample, where only the verdict matters. */
