@@ -127,6 +127,17 @@ describe.skipIf(executablePath === null)('the page of a protocol', () => {
     expect(await page.textContent('.sent')).toContain('lost on the way');
   });
 
+  test('a long answer leaves its operation at least half of the line', async () => {
+    await open(run);
+    const row = page.locator('.asked li').first();
+    await row.locator('.answer').evaluate((answer) => answer.append(' {"seat":1}'.repeat(40)));
+    const [line, question] = [
+      await row.boundingBox(),
+      await row.locator('.question').boundingBox(),
+    ];
+    expect(question.width).toBeGreaterThanOrEqual(line.width / 2);
+  });
+
   test('has nothing of Raft: no terms, no logs', async () => {
     await open(run);
     expect(await page.locator('.log, table.members').count()).toBe(0);
