@@ -10,5 +10,8 @@ const tsc = ['node_modules/@typescript/native/bin/tsc', '-b', ...process.argv.sl
 
 const { status } = spawnSync(process.execPath, tsc, { cwd: root, stdio: 'inherit' });
 if (status !== 0) process.exit(status ?? 1);
-await link(root);
+// `prepare` runs before a checkout is packed or installed from git, and also at the end of `npm
+// ci`.
+const { npm_lifecycle_event: script, npm_command: command } = process.env;
+await link(root, { isForPackage: script === 'prepare' && command !== 'ci' });
 await import('../../packages/viewer/build.mjs');

@@ -35,6 +35,8 @@ const PACKAGES = [
 
 /** `tsc` holds the input of the linker, which neither runs nor ships. */
 const LINKED_FILE = /^(?!tsc\/).*\.js$/;
+/** Only the files of a checkout end in the name of a source map. */
+const MAP_COMMENT = /\/\/# source\w+=\S+\n$/;
 
 /** The hash is the same with the path separators and line endings of any platform. */
 function buildHash(): string {
@@ -46,7 +48,7 @@ function buildHash(): string {
       .filter((file) => LINKED_FILE.test(file));
     for (const file of files.sort()) {
       const code = readFileSync(path.join(dist, file), 'latin1').replaceAll('\r\n', '\n');
-      hash.update(`${name}/${file}\0`).update(code, 'latin1');
+      hash.update(`${name}/${file}\0`).update(code.replace(MAP_COMMENT, ''), 'latin1');
     }
   }
   return hash.digest('hex').slice(0, 16);

@@ -66,7 +66,8 @@ export async function bundle(root, manifest, modules) {
           mangle: false,
           codegen: { removeWhitespace: false, asciiOnly: true },
         },
-        sourcemap: true,
+        // link.mjs adds the comments that name the maps.
+        sourcemap: 'hidden',
         sourcemapExcludeSources: true,
       },
     });

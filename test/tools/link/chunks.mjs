@@ -1,4 +1,5 @@
 // Decides which modules are joined into one file.
+import { posix } from 'node:path';
 
 /** These modules keep their code in their own file, because other code looks for it there. */
 const OWN_FILE = [
@@ -20,7 +21,7 @@ const FOLDERS = [
 const packageOf = (name) => name.split('/dist/')[0];
 
 /**
- * Returns the modules of each file, by its path. A chunk is named after its last module.
+ * Returns the modules of each file, by its path.
  *
  * The modules of a chunk belong to one package and are reached by the same entries, so no import
  * loads more code than it would without chunks.
@@ -54,12 +55,30 @@ export function chunksOf(graph) {
     const key = `${groupOf(name)} ${partOf(name)} ${level}`;
     chunks.set(key, [...(chunks.get(key) ?? []), name]);
   }
-  return new Map(
-    [...chunks.values()].map((names) => [
-      names.length === 1 ? names[0] : names.at(-1).replace(/js$/, 'chunk.js'),
-      names,
-    ]),
-  );
+  const files = new Map();
+  for (const names of [...chunks.values()].sort((one, other) => other.length - one.length)) {
+    const stem = stemOf(names, graph);
+    let file = names.length === 1 ? names[0] : `${stem}.chunk.js`;
+    for (let count = 2; files.has(file); count += 1) file = `${stem}-${count}.chunk.js`;
+    files.set(file, names);
+  }
+  return files;
+}
+
+/**
+ * Users read the names of chunks in stack traces. A chunk is named after its last module if that
+ * imports all the others, and otherwise after the folder or package that holds them all.
+ */
+function stemOf(names, graph) {
+  const last = names.at(-1);
+  const imported = new Set(names.flatMap((name) => graph.get(name).imports));
+  let folder = posix.dirname(last);
+  while (!names.every((name) => name.startsWith(`${folder}/`))) folder = posix.dirname(folder);
+  const stem = `${folder}/${posix.basename(folder.replace(/\/dist$/, ''))}`;
+
+  const staysInside = FOLDERS.every((one) => one.test(stem) === one.test(last));
+  const hasSeveralRoots = names.some((name) => name !== last && !imported.has(name));
+  return hasSeveralRoots && staysInside ? stem : last.replace(/\.js$/, '');
 }
 
 /** Returns, for each module, a text that lists the entries whose static imports lead to it. */

@@ -16,13 +16,17 @@ import {
 import path from 'node:path';
 
 const STAMP = 'packages/seedraft/dist/tsc/linked';
+const MAP_COMMENT = /\/\/# sourceMappingURL=\S+\n$/;
 
 const withSlashes = (file) => file.replaceAll(path.sep, '/');
 const filesIn = (folder) => readdirSync(folder, { recursive: true }).map(withSlashes).sort();
 const textOf = (file) => (existsSync(file) ? readFileSync(file, 'utf8') : undefined);
 
-/** Links the checkout at `root`, unless nothing has changed since the last time. */
-export async function link(root) {
+/**
+ * Links the checkout at `root`, unless nothing has changed since the last time. The package has no
+ * source maps, so with `isForPackage` no file names one.
+ */
+export async function link(root, { isForPackage = false } = {}) {
   const manifest = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
   const folders = manifest.files.filter((name) => /^[a-z/]+\/dist$/.test(name));
   const modules = new Map(folders.flatMap((folder) => modulesIn(root, folder)));
@@ -37,15 +41,23 @@ export async function link(root) {
   for (const tool of filesIn(new URL('.', import.meta.url)))
     inputs.update(textOf(new URL(tool, import.meta.url)));
   for (const [name, { code, map }] of modules) inputs.update(name).update(code).update(map);
-  const stamp = () => inputs.copy().update(linked().join()).digest('hex');
-  if (textOf(path.join(root, STAMP)) === stamp()) return;
+  const stamp = (forPackage) =>
+    `${inputs.copy().update(linked().join()).digest('hex')} ${forPackage}`;
+  const last = textOf(path.join(root, STAMP));
+  if (last === stamp(isForPackage)) return;
 
   rmSync(path.join(root, STAMP), { force: true });
-  const { bundle } = await import('./bundle.mjs');
-  const files = await bundle(root, manifest, modules);
-  for (const [name, text] of files) replaceFile(path.join(root, name), text);
+  const files =
+    last === stamp(!isForPackage)
+      ? new Map(linked().map((name) => [name, textOf(path.join(root, name))]))
+      : await (await import('./bundle.mjs')).bundle(root, manifest, modules);
+  for (const [name, text] of files) {
+    const hasComment = !isForPackage && files.has(`${name}.map`);
+    const comment = hasComment ? `//# sourceMappingURL=${path.basename(name)}.map\n` : '';
+    replaceFile(path.join(root, name), text.replace(MAP_COMMENT, '') + comment);
+  }
   for (const name of linked()) if (!files.has(name)) rmSync(path.join(root, name), { force: true });
-  writeFileSync(path.join(root, STAMP), stamp());
+  writeFileSync(path.join(root, STAMP), stamp(isForPackage));
 }
 
 /** The list comes from the sources, since tsc does not delete the output of a removed file. */

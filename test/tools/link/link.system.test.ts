@@ -71,7 +71,7 @@ const MODULES = {
 
 test('a module keeps its path, its names and one copy of its state', async () => {
   const root = await linked(MODULES);
-  expect(existsSync(path.join(root, DIST, 'deep/b.chunk.js'))).toBe(true);
+  expect(existsSync(path.join(root, DIST, 'seedraft.chunk.js'))).toBe(true);
   const program = `
     import { Counter, Other, later, url } from '#own/main';
     import * as a from '#own/a';
@@ -97,6 +97,33 @@ test('linking again follows an edit and a removal, and restores a lost file', as
   expect(await outputOf(root, program)).toBe('7');
 });
 
+test('a chunk is named after the module that imports the rest, or else after its folder', async () => {
+  const root = await linked({
+    one: "import './net/socket.js'; import './net/retry.js';",
+    other: "import './rows/table.js';",
+    'net/socket': '',
+    'net/retry': '',
+    'rows/table': "import './page.js';",
+    'rows/page': '',
+  });
+  const files = readdirSync(path.join(root, DIST), { recursive: true });
+  expect(files.filter((name) => name.endsWith('.chunk.js')).sort()).toEqual([
+    'net/net.chunk.js',
+    'rows/table.chunk.js',
+  ]);
+});
+
+test('a file names its source map in a checkout, and not in the package', async () => {
+  const root = await linked(MODULES);
+  const chunk = () => readFileSync(path.join(root, DIST, 'seedraft.chunk.js'), 'utf8');
+  const inCheckout = chunk();
+  await link(root, { isForPackage: true });
+  expect(chunk()).not.toContain('.map');
+  expect(inCheckout).toBe(`${chunk()}//# sourceMappingURL=seedraft.chunk.js.map\n`);
+  await link(root);
+  expect(chunk()).toBe(inCheckout);
+});
+
 test('the probes of coverage work in a chunk', async () => {
   const probed = Object.entries(MODULES).map(([name, code], at) => [
     name,
@@ -113,7 +140,7 @@ test('another folder and CRLF give the same bytes', async () => {
     name,
     code.replaceAll('\n', '\r\n'),
   ]);
-  const chunkIn = (root) => readFileSync(path.join(root, DIST, 'deep/b.chunk.js'), 'utf8');
+  const chunkIn = (root) => readFileSync(path.join(root, DIST, 'seedraft.chunk.js'), 'utf8');
   const other = await linked(Object.fromEntries(withCrlf), path.join(temporaryFolder(), 'a b'));
   expect(chunkIn(other)).toBe(chunkIn(await linked(MODULES)));
 });
@@ -207,7 +234,7 @@ test('a bundle has the libraries that Node loads lazily', async () => {
   expect(await outputOf(folder, program)).toBe('true');
 });
 
-test("the build's hash covers the linked code, whatever the line endings and separators", async () => {
+test("the build's hash covers the linked code, whatever the line endings, separators and source maps", async () => {
   const root = temporaryFolder();
   const filter = (file) => !/(\/src|\/tsc|\.ts|\.map)$/.test(file);
   for (const name of ['package.json', 'packages', 'sim'])
@@ -226,6 +253,8 @@ test("the build's hash covers the linked code, whatever the line endings and sep
   const code = readFileSync(path.join(core, chunk), 'utf8');
   write(core, chunk, code.replaceAll('\n', '\r\n'));
   expect(await outputOf(root, likeWindows + print)).toBe(original);
-  write(core, chunk, `${code};`);
+  write(core, chunk, code.replace(/\/\/# sourceMappingURL.*\n/, ''));
+  expect(await outputOf(root, print)).toBe(original);
+  write(core, chunk, `;${code}`);
   expect(await outputOf(root, print)).not.toBe(original);
 });
