@@ -48,11 +48,21 @@ export function equal(a: unknown, b: unknown): boolean {
 function structure(value: object): string {
   if (value instanceof ElementSet) return `#{${value.map(canonical).sort().join(',')}}`;
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
-  if (value instanceof Uint8Array) return `bytes(${value.join(' ')})`;
-  // eslint-disable-next-line no-restricted-globals -- a user's value; no clock is read.
-  if (value instanceof Date) return `date(${value.toJSON()})`;
-  if (value instanceof Set) return `set(${Array.from(value, canonical).sort().join(',')})`;
-  if (value instanceof Map) return `map(${Array.from(value, canonical).sort().join(',')})`;
+  // `instanceof` would miss the values of another realm, and all their Maps would be equal.
+  switch (Object.prototype.toString.call(value)) {
+    case '[object Uint8Array]':
+      return `bytes(${(value as Uint8Array).join(' ')})`;
+    case '[object Date]':
+      return `date(${(value as { toJSON(): string }).toJSON()})`;
+    case '[object Set]':
+      return `set(${Array.from(value as Set<unknown>, canonical)
+        .sort()
+        .join(',')})`;
+    case '[object Map]':
+      return `map(${Array.from(value as Map<unknown, unknown>, canonical)
+        .sort()
+        .join(',')})`;
+  }
   const members: string[] = [];
   for (const [name, member] of Object.entries(value).sort(byName)) {
     if (member !== undefined) members.push(`${JSON.stringify(name)}:${canonical(member)}`);

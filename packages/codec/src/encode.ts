@@ -9,8 +9,10 @@
  * the one the client sent would be a silent consistency bug. The key-value store copies these error
  * messages into replicated answers, so rewording one needs a feature level.
  */
+
 import { allocate, copyInto, MAX_POOLED } from './bytes.ts';
 import { CodecError, type Refused, refusalOf } from './error.ts';
+import { isBytes, isError, prototypeOf } from './realm.ts';
 import { isWellFormed, unitAt, utf8Encode, utf8Length } from './text.ts';
 
 /**
@@ -119,7 +121,7 @@ export function putValue(value: unknown): void {
     if (thrown instanceof CodecError) throw thrown;
     // A getter or Proxy of the caller: its error must not end the member or client that carries the
     // value.
-    const cause = thrown instanceof Error ? `: ${thrown.message}` : '';
+    const cause = isError(thrown) ? `: ${thrown.message}` : '';
     throw new CodecError('UNSUPPORTED', `reading the value throws an error${cause}`);
   }
 }
@@ -257,7 +259,7 @@ function writeObject(value: object | null): void {
     return;
   }
   const isArray = Array.isArray(value);
-  if (!isArray && value instanceof Uint8Array) {
+  if (!isArray && isBytes(value)) {
     writeBlock(2, value);
     return;
   }
@@ -274,7 +276,7 @@ function writeObject(value: object | null): void {
 }
 
 function writeRecord(record: Record<string, unknown>): void {
-  const prototype = Object.getPrototypeOf(record) as unknown;
+  const prototype = prototypeOf(record);
   if (prototype !== Object.prototype && prototype !== null) {
     throw new CodecError('UNSUPPORTED', 'only plain objects, arrays and Uint8Array can be encoded');
   }

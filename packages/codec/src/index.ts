@@ -36,6 +36,17 @@ export {
 /** @internal */
 export { hexOf } from './hash64.ts';
 /** @internal */
+export {
+  isBytes,
+  isDate,
+  isError,
+  isMap,
+  isPromise,
+  isRecord,
+  isSet,
+  prototypeOf,
+} from './realm.ts';
+/** @internal */
 export { asciiDecode, isWellFormed, unitAt, utf8Decode, utf8Encode, utf8Length } from './text.ts';
 /** @internal */
 export { MICROS, microsOf, TIME_FORM, timerDelay } from './time.ts';

@@ -1,4 +1,5 @@
 /** `defineBase`: gives handlers in other files their types, and lets them share guards. */
+import { isPromise } from 'seedraft/codec';
 import type { Access } from './access.ts';
 import { Rejection } from './rejection.ts';
 import { isAsync } from './spec.ts';
@@ -128,7 +129,7 @@ function withGuard(run: Run, check: Check): Run {
     const added = check(state, context);
     if (added === true) return run(state, input, context);
     // A promise is passed on, so that the machine reports it as it does for a handler.
-    if (added instanceof Rejection || added instanceof Promise) return added;
+    if (added instanceof Rejection || isPromise(added)) return added;
     // A guard that returns false, an error or an empty list must not let the call through.
     if (Object.prototype.toString.call(added) !== '[object Object]')
       throw new TypeError(

@@ -12,7 +12,7 @@
  *
  * Input, result, details and culprit are bytes (values/cbor.ts).
  */
-import { Hash64, isWellFormed } from 'seedraft/codec';
+import { Hash64, isPromise, isWellFormed } from 'seedraft/codec';
 import { type Culprit, RejectedError, Rejection } from './rejection.ts';
 import { decodeValue, decodeWritten, encodeValue } from './values/cbor.ts';
 import { unorderedDigest } from './values/digest.ts';
@@ -96,7 +96,7 @@ export function encodeAnswerOrFailure(returned: unknown): Answer {
   try {
     return encodeAnswer(returned);
   } catch (thrown) {
-    if (!(thrown instanceof UnstorableError) || returned instanceof Promise) throw thrown;
+    if (!(thrown instanceof UnstorableError) || isPromise(returned)) throw thrown;
     const { message } = thrown;
     if (returned instanceof Rejection) return encodeAnswer(new Rejection(returned.code, message));
     return unsendable(message);

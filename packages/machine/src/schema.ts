@@ -1,4 +1,5 @@
 /** Validates inputs by any Standard Schema (standardschema.dev): zod, valibot, arktype. */
+import { isPromise } from 'seedraft/codec';
 import { Rejection } from './rejection.ts';
 
 interface Issue {
@@ -39,7 +40,7 @@ export function parseInput(schema: Schema | undefined, input: unknown): Parsed {
 
   try {
     const result = schema['~standard'].validate(input);
-    if (result instanceof Promise) {
+    if (isPromise(result)) {
       result.catch(() => {});
       return invalid('its schema is asynchronous, or threw; members validate synchronously');
     }

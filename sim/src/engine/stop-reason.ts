@@ -3,6 +3,7 @@
  * claims more than was checked. Errors of the simulator itself are an `error`, and never a finding.
  */
 
+import { isError } from 'seedraft/codec';
 import type { Plan } from '../plan/plan.ts';
 import { NotLinearizable } from '../violations/impossible.ts';
 import { BrokenMachine, MachineViolation } from '../violations/machine.ts';
@@ -48,7 +49,7 @@ export function outcomeOfError(
   }
   if (thrown instanceof LimitReached) return inconclusive(thrown.message);
   if (thrown instanceof UserMistake) return mistake(thrown.message);
-  const reason = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
+  const reason = isError(thrown) ? (thrown.stack ?? thrown.message) : String(thrown);
   return { verdict: 'error', rule: null, sentence: null, reason };
 }
 
@@ -92,7 +93,7 @@ export class UserMistake extends Error {
 
 /** Formats an error as `TypeError: no such job (at machine.ts:12:3)`. */
 export function describeThrown(thrown: unknown): string {
-  if (!(thrown instanceof Error)) return String(thrown);
+  if (!isError(thrown)) return String(thrown);
   const location = locationOf(thrown);
   return `${thrown.name}: ${thrown.message}${location === null ? '' : ` (at ${location})`}`;
 }

@@ -1,5 +1,6 @@
 /** What a user's rule may return or throw, for programs and protocols alike. */
 
+import { isError } from 'seedraft/codec';
 import { Violation } from '../violations/violation.ts';
 import { UserMistake } from './stop-reason.ts';
 
@@ -13,7 +14,7 @@ export function askRule(what: string, rule: () => unknown): unknown {
     answer = rule();
   } catch (error) {
     if (error instanceof Violation || error instanceof UserMistake) throw error;
-    if (error instanceof Error && error.name === 'AssertionError') return error.message;
+    if (isError(error) && error.name === 'AssertionError') return error.message;
     throw new UserMistake(`${what} threw`, error);
   }
   if (answer instanceof Violation) throw answer;

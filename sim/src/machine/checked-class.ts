@@ -6,7 +6,7 @@
  * behaviour of a correct state machine.
  */
 
-import { encode, Hash64 } from 'seedraft/codec';
+import { encode, Hash64, isError } from 'seedraft/codec';
 import type { ApplyContext, MachineOnDisk, StateMachine } from 'seedraft/replica';
 import { describeThrown, locationOf, UserMistake } from '../engine/stop-reason.ts';
 import { HOSTS, onHost } from '../time/host.ts';
@@ -170,7 +170,7 @@ class CheckedClass implements SampledMachine {
     } catch (thrown) {
       const hint = isFrozenWrite(thrown) ? FROZEN_HINT : '';
       const threw = `threw ${describeThrown(thrown)}${hint}`;
-      const location = thrown instanceof Error ? locationOf(thrown) : null;
+      const location = isError(thrown) ? locationOf(thrown) : null;
       throw this.#error(`${method} ${threw}`, `${this.#operation()} ${threw}`, location);
     }
     if (isPromise(result)) {

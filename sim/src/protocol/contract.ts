@@ -3,7 +3,7 @@
  * and then frozen. This never changes the behaviour of a correct protocol.
  */
 
-import { crc32c, decode, encodeAfter, Hash64, tryEncode } from 'seedraft/codec';
+import { crc32c, decode, encodeAfter, Hash64, isMap, isSet, tryEncode } from 'seedraft/codec';
 import { describeThrown, UserMistake } from '../engine/stop-reason.ts';
 import type { Wire } from '../engine/wire.ts';
 import { runUserCode } from '../machine/system.ts';
@@ -77,7 +77,7 @@ function checkShapes({ send, persist, replies, deadline }: ProtocolEffects): voi
     throw new BrokenContract('replies must be a list: [{ request, output }]');
   }
   const records = persist === undefined ? NOTHING : persist?.records;
-  if (typeof records !== 'object' || records === null || records instanceof Map) {
+  if (typeof records !== 'object' || records === null || isMap(records)) {
     throw new BrokenContract(
       'persist must have a plain object of records: { records: { key: value }, tag }',
     );
@@ -172,8 +172,8 @@ const hash = new Hash64();
 function flattened(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value;
   if (Array.isArray(value)) return value.map(flattened);
-  if (value instanceof Map) return [...value].map(flattened);
-  if (value instanceof Set) return [...value].map(flattened);
+  if (isMap(value)) return [...value].map(flattened);
+  if (isSet(value)) return [...value].map(flattened);
   const fields = Object.entries(value).filter(([, one]) => one !== undefined);
   return Object.fromEntries(fields.map(([key, one]) => [key, flattened(one)]));
 }

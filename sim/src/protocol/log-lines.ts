@@ -1,4 +1,5 @@
 /** Turns what a protocol logs, also through `console`, into lines of the run. */
+import { isError } from 'seedraft/codec';
 import { clipped, shown } from '../values/show.ts';
 
 const METHODS = ['log', 'info', 'debug', 'warn', 'error'] as const;
@@ -27,7 +28,7 @@ export function withConsole<T>(take: (values: readonly unknown[]) => boolean, ac
 }
 
 const textOf = (value: unknown): string =>
-  typeof value === 'string' || value instanceof Error ? String(value) : shown(value, MAX_LENGTH);
+  typeof value === 'string' || isError(value) ? String(value) : shown(value, MAX_LENGTH);
 
 /** Formats values as `console.log` does, but on one line, and alike on every host. */
 export function logLine([first = '', ...others]: readonly unknown[]): string {

@@ -4,6 +4,7 @@
  * assertion, that is an error in the rule, and says nothing about the protocol.
  */
 
+import { isError } from 'seedraft/codec';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { askRule } from '../engine/user-rule.ts';
 import type { HostUses } from '../machine/host-uses.ts';
@@ -100,7 +101,7 @@ export function assertHolds(
 }
 
 function assertNoComplaint(rule: string, answer: unknown): void {
-  const message = answer instanceof Error ? answer.message : answer;
+  const message = isError(answer) ? answer.message : answer;
   if (typeof message === 'string' && message !== '') throw new Violation(rule, message);
 }
 

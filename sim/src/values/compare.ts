@@ -1,5 +1,6 @@
 /** Compares the values of users, part by part, and names each part by its path. */
 /* eslint-disable no-restricted-globals -- states hold users' Dates; no clock is read. */
+import { isDate, isMap, isSet, prototypeOf } from 'seedraft/codec';
 import { shown } from './show.ts';
 
 /**
@@ -22,8 +23,8 @@ export function isSame(one: unknown, other: unknown): boolean {
   if (Object.is(one, other)) return true;
   if (typeof one !== 'object' || typeof other !== 'object' || !one || !other) return false;
   if (!isSameClass(one, other)) return false;
-  if (one instanceof Date) return one.getTime() === (other as Date).getTime();
-  if (one instanceof Map || one instanceof Set) return isSame([...one], [...(other as Set<0>)]);
+  if (isDate(one)) return one.getTime() === (other as Date).getTime();
+  if (isMap(one) || isSet(one)) return isSame([...one], [...(other as Set<0>)]);
   if (Array.isArray(one)) {
     const items = other as unknown[];
     return one.length === items.length && one.every((item, at) => isSame(item, items[at]));
@@ -64,7 +65,7 @@ export function differencesOf(one: unknown, other: unknown, path: Path = []): Pa
 
 function unsharedPairs(one: unknown, other: unknown): Pair[] {
   if (isList(one) && isList(other)) return aligned(one, other, (a, b) => !Object.is(a, b));
-  if (one instanceof Set && other instanceof Set) {
+  if (isSet(one) && isSet(other)) {
     const only = (a: Set<unknown>, b: Set<unknown>): unknown =>
       new Set([...a].filter((item) => !b.has(item)));
     return pairsOf(only(one, other), only(other, one));
@@ -76,7 +77,7 @@ function unsharedPairs(one: unknown, other: unknown): Pair[] {
 }
 
 const hasPlainKeys = (value: unknown): value is ReadonlyMap<unknown, unknown> =>
-  value instanceof Map && [...value.keys()].every((key) => typeof key !== 'object');
+  isMap(value) && [...value.keys()].every((key) => typeof key !== 'object');
 
 export interface Difference {
   /** Such as `state.seats.get(3)`. */
@@ -104,7 +105,7 @@ export function firstDifferingPart(path: string, expected: unknown, actual: unkn
 }
 
 const isSameClass = (one: unknown, other: unknown): boolean =>
-  Object.getPrototypeOf(one) === Object.getPrototypeOf(other);
+  prototypeOf(one as object) === prototypeOf(other as object);
 
 /** Many lookups in values that do not change can share a `cache`. */
 export function valueAt(
@@ -161,11 +162,10 @@ function aligned(
 /** Returns the parts of a value by step, or null if it has none. */
 function partsOf(value: unknown): ReadonlyMap<string, unknown> | null {
   if (typeof value !== 'object' || value === null) return null;
-  if (value instanceof Date || ArrayBuffer.isView(value)) return null;
+  if (isDate(value) || ArrayBuffer.isView(value)) return null;
   if (isList(value)) return new Map(Array.from(value, (item, at) => [`[${at}]`, item]));
-  if (value instanceof Set)
-    return new Map(Array.from(value, (item) => [`.has(${shown(item)})`, true]));
-  if (value instanceof Map) return entriesOf(value);
+  if (isSet(value)) return new Map(Array.from(value, (item) => [`.has(${shown(item)})`, true]));
+  if (isMap(value)) return entriesOf(value);
 
   const fields = Array.isArray(value)
     ? (value as [string | number, unknown][])

@@ -1,7 +1,9 @@
 /** Copies, encodes and freezes the values of users. */
 /* eslint-disable no-restricted-globals -- states hold users' Dates; no clock is read. */
-import { tryEncode } from 'seedraft/codec';
+import { isDate, isMap, isRecord, isSet, tryEncode } from 'seedraft/codec';
 import { asTable, isTable, shown } from './show.ts';
+
+export { isRecord };
 
 /** Deeper parts are left out, which also ends cycles. */
 export const MAX_DEPTH = 12;
@@ -14,14 +16,14 @@ export function copyOf(value: unknown, above: readonly object[] = []): unknown {
   if (typeof value === 'function') return undefined;
   if (typeof value !== 'object' || value === null) return value;
   if (above.length >= MAX_DEPTH || above.includes(value)) return '…';
-  if (value instanceof Date) return new Date(value.getTime());
+  if (isDate(value)) return new Date(value.getTime());
   if (ArrayBuffer.isView(value)) return Array.from(value as Uint8Array);
 
   const inner = [...above, value];
   const copy = (one: unknown): unknown => copyOf(one, inner);
   if (Array.isArray(value)) return value.map(copy);
-  if (value instanceof Set) return new Set(Array.from(value, copy));
-  if (value instanceof Map) {
+  if (isSet(value)) return new Set(Array.from(value, copy));
+  if (isMap(value)) {
     const map = new Map(Array.from(value, ([key, one]) => [copy(key), copy(one)]));
     return isTable(value) ? asTable(map) : map;
   }
@@ -35,8 +37,8 @@ export function sorted(value: unknown, what: 'keys' | 'everything'): unknown {
     what === 'keys' ? Array.from(all, inner) : byText(Array.from(all, inner));
 
   if (Array.isArray(value)) return value.map(inner);
-  if (value instanceof Set) return new Set(entries(value));
-  if (value instanceof Map) return new Map(entries(value) as [unknown, unknown][]);
+  if (isSet(value)) return new Set(entries(value));
+  if (isMap(value)) return new Map(entries(value) as [unknown, unknown][]);
   if (!isRecord(value)) return value;
   const keys = Object.keys(value).sort();
   return Object.fromEntries(keys.map((key) => [key, inner(value[key])]));
@@ -47,12 +49,6 @@ function byText(all: readonly unknown[]): unknown[] {
     .map((one) => ({ one, text: shown(one, Infinity) }))
     .sort((a, b) => Number(a.text > b.text) - Number(a.text < b.text))
     .map(({ one }) => one);
-}
-
-export function isRecord(value: unknown): value is Record<string, unknown> {
-  return (
-    typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
-  );
 }
 
 /** Encodes a value as the cluster would. If that is impossible, it throws what `error` returns. */

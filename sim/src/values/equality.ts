@@ -1,4 +1,5 @@
 /** Deep comparisons of plain data. Rules call them for most events, so they allocate nothing. */
+import { isBytes } from 'seedraft/codec';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -18,8 +19,8 @@ function compare(one: unknown, other: unknown, isStrict: boolean): boolean {
   }
   if (one === other) return true;
   if (Array.isArray(one)) return Array.isArray(other) && compareLists(one, other, isStrict);
-  if (one instanceof Uint8Array) return other instanceof Uint8Array && hasSameBytes(one, other);
-  if (Array.isArray(other) || other instanceof Uint8Array) return false;
+  if (isBytes(one)) return isBytes(other) && hasSameBytes(one, other);
+  if (Array.isArray(other) || isBytes(other)) return false;
   return compareFields(one as Fields, other as Fields, isStrict);
 }
 

@@ -1,5 +1,5 @@
 /** Shows the values and operations of users on one line. */
-/* eslint-disable no-restricted-globals -- states hold users' Dates; no clock is read. */
+import { isDate, isMap, isRecord, isSet } from 'seedraft/codec';
 
 /** The default maximum length of a value, in characters. */
 const FIELD = 300;
@@ -94,9 +94,9 @@ function literalOf(root: unknown, limit: number): string {
 
   const showObject = (value: object): string => {
     if (Array.isArray(value)) return `[${list(value, show).join()}]`;
-    if (value instanceof Date) return `Date(${show(value.toJSON())})`;
-    if (value instanceof Set) return `Set {${list([...value], show).join(', ')}}`;
-    if (value instanceof Map)
+    if (isDate(value)) return `Date(${show(value.toJSON())})`;
+    if (isSet(value)) return `Set {${list([...value], show).join(', ')}}`;
+    if (isMap(value))
       return `${isTable(value) ? 'Table' : 'Map'} {${list([...value], entry).join(', ')}}`;
     if (ArrayBuffer.isView(value)) {
       const items = value as Uint8Array;
@@ -131,7 +131,7 @@ export function callText(f: string, input: unknown, limit = 120): string {
     const given = input.slice(1).map((one) => shown(one));
     return `${f}(${clipped(given.join(', '), limit)})`;
   }
-  if (Object.getPrototypeOf(input) !== Object.prototype) return `${f}(${shown(input, limit)})`;
+  if (!isRecord(input)) return `${f}(${shown(input, limit)})`;
 
   const fields = Object.entries(input).filter(([, value], at) => at > 0 || value !== f);
   return `${f}(${fields.length === 0 ? '' : shown(Object.fromEntries(fields), limit)})`;

@@ -2,8 +2,9 @@
  * Copies a value that changes a little at a time. The copy shares its unchanged parts with the
  * previous one, so it allocates little, and a comparison of the two skips those parts.
  */
+import { isDate, isMap, isRecord, isSet } from 'seedraft/codec';
 import { isSame } from './compare.ts';
-import { copyOf, isRecord, MAX_DEPTH } from './copy.ts';
+import { copyOf, MAX_DEPTH } from './copy.ts';
 
 /** Reading a field or an entry costs about as much as reading this many items of a list. */
 const ENTRY_COST = 8;
@@ -66,14 +67,13 @@ export function updatedCopy(previous: unknown, value: unknown): { copy: unknown;
         Array.isArray(old) ? old : [],
         Array.isArray(now) ? now : Array.from(now as Uint8Array),
       );
-    if (now instanceof Map) return updateMap(old instanceof Map ? old : new Map(), now);
-    if (now instanceof Set) {
-      const known = old instanceof Set ? old : new Set();
+    if (isMap(now)) return updateMap(isMap(old) ? old : new Map(), now);
+    if (isSet(now)) {
+      const known = isSet(old) ? old : new Set();
       const items = changedItems(known, now);
       return items === null ? known : new Set(items);
     }
-    // eslint-disable-next-line no-restricted-globals -- no clock is read.
-    if (now instanceof Date) return isSame(old, now) ? old : copyOf(now);
+    if (isDate(now)) return isSame(old, now) ? old : copyOf(now);
     return updateFields(isRecord(old) ? old : {}, now as Record<string, unknown>);
   };
 

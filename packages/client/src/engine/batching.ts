@@ -6,7 +6,7 @@
  * different data (`apart`), so each has the same result as it would alone, and no two versions of
  * the same data get the same index.
  */
-import { MAX_DEPTH } from 'seedraft/codec';
+import { isBytes, MAX_DEPTH } from 'seedraft/codec';
 import type { Call } from './call.ts';
 import type { Fifo } from './fifo.ts';
 
@@ -70,7 +70,7 @@ function roughBytes(value: unknown, depth: number): number {
   if (typeof value === 'string') return value.length + 3;
   if (typeof value !== 'object' || value === null) return 8;
   if (depth > MAX_DEPTH) return Infinity;
-  if (value instanceof Uint8Array) return value.length + 5;
+  if (isBytes(value)) return value.length + 5;
   let bytes = 8;
   for (const part of Array.isArray(value) ? value : Object.values(value)) {
     bytes += roughBytes(part, depth + 1);

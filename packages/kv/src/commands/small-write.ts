@@ -2,6 +2,7 @@
  * Recognises small commands with small answers. Several of them may share an entry of the log, and
  * with it the limit for the answers of one entry.
  */
+import { isBytes } from 'seedraft/codec';
 
 const COMMAND_BYTES = 64;
 
@@ -27,6 +28,6 @@ function hasSmallAnswer(options: unknown): boolean {
 
 function lengthOf(value: unknown): number {
   if (typeof value === 'string') return 3 * value.length;
-  if (value instanceof Uint8Array) return value.length;
+  if (isBytes(value)) return value.length;
   return typeof value === 'object' && value !== null ? Infinity : 8;
 }

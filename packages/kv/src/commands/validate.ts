@@ -7,7 +7,7 @@
  * A tuple is a name followed by its fields. A Field validates one value and returns an error
  * message, or null.
  */
-import { isWellFormed } from 'seedraft/codec';
+import { isBytes, isWellFormed } from 'seedraft/codec';
 import {
   type KvWatch,
   MAX_BLOOM_CAPACITY,
@@ -86,7 +86,7 @@ function isKey(value: unknown): boolean {
 }
 
 function isElement(value: unknown): boolean {
-  return value instanceof Uint8Array || (typeof value === 'string' && isWellFormed(value));
+  return isBytes(value) || (typeof value === 'string' && isWellFormed(value));
 }
 
 function integer(error: string, min: number, max: number): Field {

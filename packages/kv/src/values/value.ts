@@ -3,7 +3,7 @@
  * client's object cannot reach the state, equality is a comparison of bytes, and snapshots need no
  * encoding. Each read decodes the value.
  */
-import { decodeOrThrow, sameBytes, tryEncode, utf8Encode } from 'seedraft/codec';
+import { decodeOrThrow, isBytes, sameBytes, tryEncode, utf8Encode } from 'seedraft/codec';
 import type { KvExpectation, KvValue } from '../contract/command.ts';
 import type { Content, Entry } from '../storage/table.ts';
 import { Refusal } from './refusal.ts';
@@ -42,7 +42,7 @@ export function meets(current: Entry | undefined, expected: KvExpectation): bool
 }
 
 function depthOf(value: KvValue): number {
-  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return 0;
+  if (value === null || typeof value !== 'object' || isBytes(value)) return 0;
   let deepest = 0;
   for (const inner of Array.isArray(value) ? value : Object.values(value)) {
     if (typeof inner === 'object') deepest = Math.max(deepest, depthOf(inner));
@@ -52,7 +52,7 @@ function depthOf(value: KvValue): number {
 
 /** The bytes of a text, of bytes, or of the decimal text of a number; null for other values. */
 export function bytesOfText(value: KvValue): Uint8Array | null {
-  if (value instanceof Uint8Array) return value;
+  if (isBytes(value)) return value;
   if (typeof value === 'string') return utf8Encode(value);
   return typeof value === 'number' ? utf8Encode(String(value)) : null;
 }

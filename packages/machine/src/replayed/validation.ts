@@ -2,7 +2,9 @@
  * From feature level 3 an entry records whether each of its commands was valid for the member that
  * proposed it. So the log decides what is rejected, and not the code that replays it.
  */
+
 import { isDeepStrictEqual } from 'node:util';
+import { prototypeOf } from 'seedraft/codec';
 import { inputOf, type Request } from '../protocol.ts';
 import { type Rejection, reject } from '../rejection.ts';
 import type { Spec } from '../spec.ts';
@@ -62,4 +64,4 @@ function droppedKey(input: unknown, parsed: unknown): string | null {
 }
 
 const isContainer = (value: unknown): value is object =>
-  Array.isArray(value) || (value != null && Object.getPrototypeOf(value) === Object.prototype);
+  Array.isArray(value) || (value != null && prototypeOf(value) === Object.prototype);

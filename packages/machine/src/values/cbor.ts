@@ -52,7 +52,7 @@ export function encodeValue(value: unknown, root: string): Uint8Array {
       `it is larger than ${formatBytes(MAX_VALUE_LENGTH)}. Split it into parts`,
     );
   }
-  return encode(traits.needsEscapes ? withTags(value) : value, traits);
+  return encode(traits.needsEscapes || traits.needsCopy ? withTags(value) : value, traits);
 }
 
 /**
@@ -97,7 +97,7 @@ function encodeChecked(
 ): { bytes: Uint8Array; format: 1 | 2 } {
   const views = overlapping(keepsOverlaps ? traits.typedArrays : []);
   const format = traits.needsEscapes || views.size > 0 ? 2 : 1;
-  const isPlain = format === 1 && traits.shared.size === 0;
+  const isPlain = format === 1 && traits.shared.size === 0 && !traits.needsCopy;
   return { bytes: encode(isPlain ? state : withTags(state, traits.shared, views), traits), format };
 }
 

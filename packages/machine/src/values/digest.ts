@@ -1,7 +1,7 @@
 /**
  * The digests of a value. They cover what a handler can observe, but not which objects are shared.
  */
-import { type Digest, Hash64 } from 'seedraft/codec';
+import { type Digest, Hash64, isBytes, isDate, isMap, isSet } from 'seedraft/codec';
 import { MAX_DEPTH } from './kinds.ts';
 import { assertStorable } from './storable.ts';
 
@@ -25,11 +25,11 @@ function add(hash: Hash64, value: unknown): void {
   // NaN has many bit patterns, and engines differ in which they make.
   else if (typeof value === 'number' && !Number.isNaN(value)) hash.word(2).number(value);
   else if (typeof value !== 'object' || value === null) hash.word(3).text(String(value));
-  else if (value instanceof Date) hash.word(4).number(value.getTime());
-  else if (value instanceof Uint8Array) hash.word(5).bytes(value);
+  else if (isDate(value)) hash.word(4).number(value.getTime());
+  else if (isBytes(value)) hash.word(5).bytes(value);
   else if (Array.isArray(value)) addAll(hash.word(6), value);
-  else if (value instanceof Set) addAll(hash.word(7), value);
-  else if (value instanceof Map) addEntries(hash.word(8), value);
+  else if (isSet(value)) addAll(hash.word(7), value);
+  else if (isMap(value)) addEntries(hash.word(8), value);
   else if (ArrayBuffer.isView(value)) {
     addAll(hash.word(9).text(value.constructor.name), value as Int8Array);
   } else addEntries(hash.word(10), Object.entries(value));
@@ -107,7 +107,7 @@ class TreeHash {
     if (Array.isArray(object)) {
       for (const element of object) this.#add(hash, element, depth + 1);
       hash.word(6);
-    } else if (ArrayBuffer.isView(object) || object instanceof Date) {
+    } else if (ArrayBuffer.isView(object) || isDate(object)) {
       this.#steps += ArrayBuffer.isView(object) ? object.byteLength >> 4 : 0;
       add(hash, object instanceof DataView ? null : object);
     } else this.#addEntries(hash, object, depth + 1);
@@ -121,7 +121,7 @@ class TreeHash {
 
   /** Sums the hashes of the entries, which makes their order irrelevant. */
   #addEntries(hash: Hash64, object: object, depth: number): void {
-    const kind = object instanceof Set ? 7 : object instanceof Map ? 8 : 10;
+    const kind = isSet(object) ? 7 : isMap(object) ? 8 : 10;
     let hi = 0;
     let lo = 0;
     let count = 0;

@@ -3,6 +3,7 @@
  * JSON lacks is an object with one key that begins with `$`: `{"$date":
  * "2030-01-01T00:00:00.000Z"}`.
  */
+import { isBytes, isDate, isMap, isSet } from 'seedraft/codec';
 import { MAX_BIGINT_BYTES, MAX_DEPTH, propertyStep, TYPED_ARRAYS } from './kinds.ts';
 
 export type Json = null | boolean | number | string | readonly Json[] | { [key: string]: Json };
@@ -16,10 +17,10 @@ export function toJson(value: unknown): Json {
   if (typeof value !== 'object' || value === null) return value as Json;
 
   if (Array.isArray(value)) return value.map(toJson);
-  if (value instanceof Date) return { $date: value.toISOString() };
-  if (value instanceof Map) return { $map: Array.from(value, toJson) };
-  if (value instanceof Set) return { $set: Array.from(value, toJson) };
-  if (value instanceof Uint8Array) return { $bytes: toBase64(value) };
+  if (isDate(value)) return { $date: value.toISOString() };
+  if (isMap(value)) return { $map: Array.from(value, toJson) };
+  if (isSet(value)) return { $set: Array.from(value, toJson) };
+  if (isBytes(value)) return { $bytes: toBase64(value) };
   if (ArrayBuffer.isView(value)) {
     return { [`$${value.constructor.name}`]: Array.from(value as Int8Array, toJson) };
   }

@@ -1,4 +1,5 @@
 /** Estimates the size of a state without encoding it. */
+import { isDate, isMap, isSet } from 'seedraft/codec';
 
 export interface Size {
   /** About the length of its encoding. */
@@ -71,15 +72,15 @@ export function sizeOf(state: object): Size {
     if (Array.isArray(object)) {
       heapBytes += HEAP.array + object.length * HEAP.element;
       object.forEach(add);
-    } else if (object instanceof Map || object instanceof Set) {
+    } else if (isMap(object) || isSet(object)) {
       bytes += 3;
       heapBytes += HEAP.table + object.size * HEAP.entry;
-      if (object instanceof Map) for (const key of object.keys()) add(key);
+      if (isMap(object)) for (const key of object.keys()) add(key);
       for (const value of object.values()) add(value);
     } else if (ArrayBuffer.isView(object)) {
       bytes += 4 + object.byteLength;
       heapBytes += HEAP.typedArray;
-    } else if (object instanceof Date) {
+    } else if (isDate(object)) {
       bytes += 9;
       heapBytes += HEAP.date;
     } else addRecord(object);

@@ -3,7 +3,7 @@
  * their encoding. Any other would make a member that restored a snapshot differ from the rest.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isWellFormed } from 'seedraft/codec';
+import { isBytes, isMap, isPromise, isSet, isWellFormed, prototypeOf } from 'seedraft/codec';
 import {
   MAX_BIGINT_BYTES,
   MAX_DEPTH,
@@ -40,6 +40,8 @@ export interface Traits {
   readonly hasNegativeZero: boolean;
   /** It holds a string or a key for which `needsEscape` or `needsEscapeAsKey` is true. */
   readonly needsEscapes: boolean;
+  /** It holds an object of another realm, which cbor-x would not recognise. */
+  readonly needsCopy: boolean;
   /** The objects that it holds more than once. */
   readonly shared: ReadonlySet<object>;
   readonly typedArrays: readonly ArrayBufferView[];
@@ -96,6 +98,7 @@ const NONE = new Set<object>();
 class Walk implements Traits {
   hasNegativeZero = false;
   needsEscapes = false;
+  needsCopy = false;
   shared = NONE;
   readonly typedArrays: ArrayBufferView[] = [];
   length = 0;
@@ -169,7 +172,10 @@ class Walk implements Traits {
   }
 
   #problemInObject(value: object, depth: number): Problem | null {
-    const prototype: unknown = Object.getPrototypeOf(value);
+    const own: unknown = Object.getPrototypeOf(value);
+    const prototype =
+      own === Object.prototype || own === Array.prototype ? own : prototypeOf(value);
+    if (prototype !== own) this.needsCopy = true;
     if (prototype === Object.prototype) return this.#problemInRecord(value, depth);
     if (prototype === Array.prototype) return this.#problemInArray(value as unknown[], depth);
     if (TYPED_PROTOTYPES.has(prototype)) return this.#problemInTypedArray(value as Uint8Array);
@@ -178,8 +184,8 @@ class Walk implements Traits {
       return refuse(describeForeign(value));
     }
     if (Reflect.ownKeys(value).length > 0) return refuse('its own properties would be lost');
-    if (value instanceof Map) return this.#problemInMap(value, depth);
-    if (value instanceof Set) return this.#problemInSet(value, depth);
+    if (isMap(value)) return this.#problemInMap(value, depth);
+    if (isSet(value)) return this.#problemInSet(value, depth);
     return problemInDate((value as Date).getTime());
   }
 
@@ -257,8 +263,8 @@ function describeForeign(value: object): string {
   const tag = (value as { readonly [Symbol.toStringTag]?: unknown })[Symbol.toStringTag];
   const isTagged = typeof tag === 'string' && !ArrayBuffer.isView(value) && !(tag in globalThis);
   const name = isTagged ? tag : value.constructor?.name || 'a class';
-  if (value instanceof Promise) return 'it is a promise. Handlers must be synchronous';
-  if (value instanceof Uint8Array) return `it is a ${name}. Use new Uint8Array(value)`;
+  if (isPromise(value)) return 'it is a promise. Handlers must be synchronous';
+  if (isBytes(value)) return `it is a ${name}. Use new Uint8Array(value)`;
   return `it is an instance of ${name}, and would lose its class. Use a plain object`;
 }
 

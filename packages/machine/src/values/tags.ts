@@ -2,7 +2,9 @@
  * CBOR tags for what cbor-x would not bring back equal. Its own references have ids of 16 bits, so
  * they are written here too.
  */
+
 import { addExtension, Tag } from 'cbor-x/index-no-eval';
+import { isDate, isMap, isSet, prototypeOf } from 'seedraft/codec';
 import { TYPED_ARRAYS } from './kinds.ts';
 import { needsEscape, needsEscapeAsKey } from './storable.ts';
 
@@ -21,6 +23,17 @@ const ALIGNMENT = 8;
 
 /** For each typed array that overlaps another, the bytes that hold all of those. */
 type Views = ReadonlyMap<ArrayBufferView, Uint8Array>;
+
+type TypedArrayName = keyof typeof TYPED_ARRAYS;
+
+function viewOf(
+  type: TypedArrayName,
+  buffer: ArrayBufferLike,
+  offset: number,
+  length: number,
+): ArrayBufferView {
+  return new (TYPED_ARRAYS[type] as Uint8ArrayConstructor)(buffer, offset, length);
+}
 
 export function overlapping(arrays: readonly ArrayBufferView[]): Views {
   const byBuffer = new Map<ArrayBufferLike, ArrayBufferView[]>();
@@ -49,7 +62,7 @@ export function overlapping(arrays: readonly ArrayBufferView[]): Views {
   return views;
 }
 
-/** A storable value with tags in it. Parts that need none are not copied. */
+/** A storable value with tags in it. Only the parts with tags or of another realm are copied. */
 export function withTags(
   root: unknown,
   shared: ReadonlySet<object> = new Set(),
@@ -84,22 +97,25 @@ export function withTags(
   }
 
   function content(value: object): unknown {
-    if (Array.isArray(value)) return all(value);
-    if (value instanceof Date) return value;
+    const isForeign = prototypeOf(value) !== Object.getPrototypeOf(value);
+    if (Array.isArray(value)) return all(isForeign ? [...value] : value);
+    if (isDate(value)) return isForeign ? new Date(value.getTime()) : value;
     if (ArrayBuffer.isView(value)) {
       const bytes = views.get(value);
-      if (bytes === undefined) return value;
-      const { constructor: type, byteOffset, length } = value as Uint8Array;
-      return new Tag([type.name, once(bytes), byteOffset - bytes.byteOffset, length], VIEW_TAG);
+      if (bytes === undefined && !isForeign) return value;
+      const { buffer, byteOffset, length } = value as Uint8Array;
+      const type = value.constructor.name as TypedArrayName;
+      if (bytes === undefined) return viewOf(type, buffer, byteOffset, length);
+      return new Tag([type, once(bytes), byteOffset - bytes.byteOffset, length], VIEW_TAG);
     }
 
-    const isRecord = !(value instanceof Set || value instanceof Map);
-    const parts = value instanceof Set ? [...value] : keysAndValues(value);
+    const hasFields = !(isSet(value) || isMap(value));
+    const parts = isSet(value) ? [...value] : keysAndValues(value);
     const changed = all(parts);
-    if (isRecord && Object.keys(value).some(needsEscapeAsKey)) return new Tag(changed, RECORD_TAG);
-    if (changed === parts) return value;
-    if (value instanceof Set) return new Set(changed);
-    return isRecord ? Object.fromEntries(pairsOf(changed)) : new Map(pairsOf(changed));
+    if (hasFields && Object.keys(value).some(needsEscapeAsKey)) return new Tag(changed, RECORD_TAG);
+    if (changed === parts && !isForeign) return value;
+    if (isSet(value)) return new Set(changed);
+    return hasFields ? Object.fromEntries(pairsOf(changed)) : new Map(pairsOf(changed));
   }
 
   return tagged(root);
@@ -107,7 +123,7 @@ export function withTags(
 
 function keysAndValues(value: object): unknown[] {
   const parts: unknown[] = [];
-  for (const [key, one] of value instanceof Map ? value : Object.entries(value)) {
+  for (const [key, one] of isMap(value) ? value : Object.entries(value)) {
     parts.push(key, one);
   }
   return parts;
@@ -140,8 +156,8 @@ const DECODERS: readonly (readonly [tag: number, decode: (content: never) => unk
   ],
   [
     VIEW_TAG,
-    ([type, bytes, offset, length]: [keyof typeof TYPED_ARRAYS, Uint8Array, number, number]) =>
-      new (TYPED_ARRAYS[type] as Uint8ArrayConstructor)(bytes.buffer, offset, length),
+    ([type, bytes, offset, length]: [TypedArrayName, Uint8Array, number, number]) =>
+      viewOf(type, bytes.buffer, offset, length),
   ],
 ];
 

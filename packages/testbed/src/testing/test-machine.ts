@@ -1,4 +1,5 @@
 /** Unit tests of a definition with tables, on the runner of the search. */
+import { isError } from 'seedraft/codec';
 import {
   assertNotServerOnly,
   type Input,
@@ -194,10 +195,7 @@ function checked<T>(runner: Runner, action: () => T): T {
   } catch (thrown) {
     if (!(thrown instanceof MachineFailure)) throw thrown;
     const cause = runner.last.transactions.at(-1)?.outcome.failure?.thrown;
-    throw Object.assign(
-      new SimulationFailure(thrown.sentence),
-      cause instanceof Error && { cause },
-    );
+    throw Object.assign(new SimulationFailure(thrown.sentence), isError(cause) && { cause });
   }
 }
 

@@ -1,4 +1,5 @@
 /** Turns the outcome of a transaction into the answer for its caller. */
+import { isError } from 'seedraft/codec';
 import { refusalMessage } from 'seedraft/replica';
 import { type Answer, encodeAnswer, tryAgain } from '../../protocol.ts';
 import { Rejection, reject } from '../../rejection.ts';
@@ -50,7 +51,7 @@ export function answerOf({ answer, failure }: Outcome): Answer {
 export function describeThrown(thrown: unknown): string {
   try {
     if (thrown instanceof Rejection) return `${thrown.code}: ${String(thrown.details)}`;
-    return thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown);
+    return isError(thrown) ? `${thrown.name}: ${thrown.message}` : String(thrown);
   } catch {
     return 'a value that is no Error';
   }

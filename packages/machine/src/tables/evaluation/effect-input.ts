@@ -7,7 +7,9 @@
  * transforms twice. So random defaults are filled into the stored input. Other values that the
  * schema has computed are stored beside the input, and override the values of each later parse.
  */
+
 import { isDeepStrictEqual } from 'node:util';
+import { isRecord, prototypeOf } from 'seedraft/codec';
 import { parseInput, type Schema } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
 import { decodeWritten, encodeRow, encodeValue } from '../../values/cbor.ts';
@@ -142,7 +144,7 @@ function restore(changes: Changes, given: unknown, output: unknown, ofEffect?: u
   }
   const [stored] = changes;
   const isRepeatable = given !== undefined && isDeepStrictEqual(stored, ofEffect);
-  return isRepeatable || prototypeOf(stored) !== prototypeOf(output) ? output : stored;
+  return isRepeatable || typeOf(stored) !== typeOf(output) ? output : stored;
 }
 
 /** Copies the container if a part changes, since a schema's output may be frozen or shared. */
@@ -161,11 +163,9 @@ function withParts(
     : { ...container, ...parts };
 }
 
-const prototypeOf = (value: unknown): unknown =>
-  value == null ? value : Object.getPrototypeOf(value);
+const typeOf = (value: unknown): unknown => (value == null ? value : prototypeOf(Object(value)));
 
-const isContainer = (value: unknown): value is Container =>
-  Array.isArray(value) || prototypeOf(value) === Object.prototype;
+const isContainer = (value: unknown): value is Container => Array.isArray(value) || isRecord(value);
 
 const part = (value: unknown, key: string): unknown =>
   isContainer(value) && Object.hasOwn(value, key) ? value[key] : undefined;

@@ -2,6 +2,7 @@
  * Runs one function of a definition as a transaction over given rows. It keeps no state of its own.
  */
 
+import { isPromise } from 'seedraft/codec';
 import { MemberStopped, type TransactionKind } from 'seedraft/replica';
 import { type Answer, encodeAnswer } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
@@ -181,7 +182,7 @@ export class Executor {
       returned = thrown;
     }
     transaction.assertOpen();
-    if (!(returned instanceof Promise)) return returned;
+    if (!isPromise(returned)) return returned;
     // The promise rejects if the handler uses the state later. That must not crash the process.
     returned.catch(() => {});
     throw new TypeError('it returned a promise. Handlers must be synchronous');

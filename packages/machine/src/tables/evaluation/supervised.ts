@@ -1,6 +1,7 @@
 /**
  * Runs the user's code under the member's timeout, and tells the member how each task has ended.
  */
+import { isError } from 'seedraft/codec';
 import type { Supervisor, TransactionReport } from 'seedraft/replica';
 import { Rejection } from '../../rejection.ts';
 import { decodeKey } from '../rows/keys.ts';
@@ -26,7 +27,7 @@ export const UNSUPERVISED: Supervisor = {
 };
 
 export function errorOf(thrown: unknown, prefix = ''): NonNullable<TransactionReport['error']> {
-  const stack = thrown instanceof Error ? String(thrown.stack) : '';
+  const stack = isError(thrown) ? String(thrown.stack) : '';
   return { message: prefix + describeThrown(thrown), frames: stack.match(/^ +at .*/gm) ?? [] };
 }
 

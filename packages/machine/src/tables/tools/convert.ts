@@ -3,6 +3,7 @@
  * is acceptable because members have always held the old state in memory.
  */
 
+import { isMap, isSet, prototypeOf } from 'seedraft/codec';
 import { readWritten } from '../../replayed/snapshot.ts';
 import { SnapshotError, writerOf } from '../../snapshot.ts';
 import type { MigrationContext } from '../../types.ts';
@@ -62,7 +63,7 @@ export function convertToTables(
 }
 
 const isRecord = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
+  typeof value === 'object' && value !== null && prototypeOf(value) === Object.prototype;
 
 function fieldsOf(state: unknown): ReadonlyMap<string, unknown> {
   if (isRecord(state)) return new Map(Object.entries(state));
@@ -75,8 +76,8 @@ type Entry = readonly [key: unknown, row: unknown];
 
 /** Returns null if the value is not a collection. */
 function rowsOf(value: unknown): readonly [kind: string, rows: Iterable<Entry>] | null {
-  if (value instanceof Map) return ['a Map', value];
-  if (value instanceof Set) return ['a Set', Array.from(value, (key) => [key, true] as const)];
+  if (isMap(value)) return ['a Map', value];
+  if (isSet(value)) return ['a Set', Array.from(value, (key) => [key, true] as const)];
   if (Array.isArray(value)) return ['an array', value.entries()];
   return isRecord(value) ? ['an object', Object.entries(value)] : null;
 }

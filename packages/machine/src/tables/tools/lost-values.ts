@@ -2,6 +2,7 @@
  * Finds the traces of a misspelled property in a migrated row: undefined, NaN, an invalid date, or
  * a string that contains "undefined" or "NaN".
  */
+import { isDate, isMap, isSet } from 'seedraft/codec';
 import { propertyStep } from '../../values/kinds.ts';
 
 /** Returns the findings that are new in `after`, such as `.contacts[].value is undefined`. */
@@ -24,9 +25,9 @@ function suspectsIn(root: unknown): Set<string> {
     if (typeof value === 'string' && /undefined|NaN/.test(value)) found.add(`${path} ${IN_TEXT}`);
     if (typeof value !== 'object' || value === null || seen.has(value)) return;
     seen.add(value);
-    if (value instanceof Date) {
+    if (isDate(value)) {
       if (Number.isNaN(value.getTime())) found.add(`${path} is an invalid date`);
-    } else if (Array.isArray(value) || value instanceof Set || value instanceof Map) {
+    } else if (Array.isArray(value) || isSet(value) || isMap(value)) {
       for (const item of value.values()) visit(item, `${path}[]`);
     } else if (!ArrayBuffer.isView(value)) {
       for (const [key, part] of Object.entries(value)) visit(part, path + propertyStep(key));

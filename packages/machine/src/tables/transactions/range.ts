@@ -1,4 +1,5 @@
 /** Translates a user's range of keys into a range of row names. */
+import { isDate } from 'seedraft/codec';
 import { AFTER, encodeKey, encodePrefix, isKey, type Key, type KeyPart } from '../rows/keys.ts';
 
 /** A key, or the first parts of a tuple, which stand for all tuples that begin with them. */
@@ -74,7 +75,7 @@ function boundOf(range: Range, option: keyof Range): Key {
 export function assertKey(key: unknown, what: string): Key {
   if (isKey(key)) return key;
   const parts: unknown[] = Array.isArray(key) ? Array.from(key.slice(0, MAX_SHOWN_PARTS)) : [key];
-  const hint = parts.some((part) => part instanceof Date) ? '. Use getTime() of a Date' : '';
+  const hint = parts.some((part) => isDate(part)) ? '. Use getTime() of a Date' : '';
   const more = Array.isArray(key) && key.length > parts.length ? ', ...' : '';
   const kind = Array.isArray(key)
     ? `[${parts.map(describePart).join(', ')}${more}]`

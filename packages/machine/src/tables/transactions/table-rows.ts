@@ -1,7 +1,7 @@
 /**
  * One table as one transaction sees it: the rows that it has read or set, and their index entries.
  */
-import { decodeOrThrow, encode } from 'seedraft/codec';
+import { decodeOrThrow, encode, isSet } from 'seedraft/codec';
 import { Rejection } from '../../rejection.ts';
 import { decodeWritten } from '../../values/cbor.ts';
 import { propertyStep } from '../../values/kinds.ts';
@@ -335,7 +335,7 @@ export class TableRows {
     return this.#table.indexes.map(({ name, keyOf, isMulti }) => {
       if (only !== undefined && only.name !== name) return undefined;
       const returned = keyOf(value, cell.key!);
-      return isMulti && returned instanceof Set ? [...returned] : returned;
+      return isMulti && isSet(returned) ? [...returned] : returned;
     });
   }
 

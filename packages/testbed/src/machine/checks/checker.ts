@@ -1,4 +1,5 @@
 /** Calls the checks of a run. It tracks which handler is running, to attribute exceptions to it. */
+import { isError } from 'seedraft/codec';
 import { type Operation, Rejection, SnapshotError, type Spec, UnstorableError } from '#machine';
 import { locationOf, MachineFailure } from '#simulator';
 import { type MachineStep, restored, stepText } from '../step.ts';
@@ -130,7 +131,7 @@ export class Checker {
 
 /** Returns null for seedraft's own errors, whose source location would not help the user. */
 function userLocationOf(thrown: unknown): string | null {
-  if (!(thrown instanceof Error)) return null;
+  if (!isError(thrown)) return null;
   const frame = /^\s+at .*/m.exec(thrown.stack ?? '')?.[0] ?? '';
   return /packages[/\\]machine[/\\](src|dist)[/\\]/.test(frame) ? null : locationOf(thrown);
 }

@@ -2,6 +2,7 @@
  * The checks for a machine made by `defineMachine`. Each implements hooks from hooks.ts, and words
  * its own finding. Checks run in the order of this list, and the first finding ends the run.
  */
+import { isError } from 'seedraft/codec';
 import {
   AmbientAccess,
   type Difference,
@@ -390,7 +391,7 @@ function differs(
 
 function threwText(given: Thrown): string {
   const { thrown } = given;
-  const what = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : shown(thrown);
+  const what = isError(thrown) ? `${thrown.name}: ${thrown.message}` : shown(thrown);
   return `threw ${what}${placeText(given)}`;
 }
 

@@ -1,4 +1,5 @@
 /** Writes values as JavaScript. */
+import { types } from 'node:util';
 import { isRecord } from '#simulator';
 import { dateText, isDate } from './dates.ts';
 
@@ -36,7 +37,7 @@ export function sourceOf(
     if (typeof value !== 'object' || value === null)
       return Object.is(value, -0) ? '-0' : String(value);
     if (Array.isArray(value)) return list(value);
-    if (value instanceof Date) return `new Date(${quoted(value.toJSON() ?? '')})`;
+    if (types.isDate(value)) return `new Date(${quoted(value.toJSON() ?? '')})`;
     if (Buffer.isBuffer(value)) return `Buffer.from(${list(value)})`;
     if (!isRecord(value))
       return `new ${value.constructor.name}(${list(value as Iterable<unknown>)})`;

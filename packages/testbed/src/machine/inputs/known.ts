@@ -3,6 +3,7 @@
  * inputs and results of accepted operations. They come in rows, so that the fields of one input can
  * belong together, as the id and the owner of a lock do.
  */
+import { isMap, isSet } from 'seedraft/codec';
 import { isRecord } from '#simulator';
 import type { Below } from './pattern.ts';
 
@@ -36,11 +37,11 @@ export function rowOf(root: unknown, field: string, below: Below): Known[] {
 
   let node = root;
   for (let step = 0; step < MAX_STEPS && isObject(node); step += 1) {
-    if (node instanceof Map) {
+    if (isMap(node)) {
       const [key, value] = pick(node, node.size, below) ?? [];
       add(key, null);
       node = value;
-    } else if (node instanceof Set) node = pick(node, node.size, below);
+    } else if (isSet(node)) node = pick(node, node.size, below);
     else if (Array.isArray(node)) node = node[position(node.length, below)];
     else node = isRecord(node) ? enter(node, step === 0 ? stem : null, below, add) : undefined;
   }

@@ -1,4 +1,5 @@
 /** Draws values for a schema of zod 4, including the types that JSON Schema lacks. */
+import { isDate } from 'seedraft/codec';
 import { z } from 'zod';
 import { fromPool, type Generate, generatorOf, type JsonSchema, listOf } from './json-schema.ts';
 import { datePool, LOCAL_TIMES, numberPool } from './pools.ts';
@@ -86,7 +87,7 @@ function richGenerator(definition: Definition): Generate | null {
     case 'date':
       return fromPool(
         datePool(minimum, maximum),
-        { type, fits: (one) => one instanceof Date && isWithin(one) },
+        { type, fits: (one) => isDate(one) && isWithin(one) },
         coerce ? LOCAL_TIMES : [],
       );
     case 'bigint': {

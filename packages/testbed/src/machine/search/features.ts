@@ -3,6 +3,7 @@
  * describes what a transaction did, coarsely enough that only a limited number exist. A state that
  * produces a new feature is worth exploring further.
  */
+import { isDate } from 'seedraft/codec';
 import { answerOf } from '#machine';
 import { FIRST_DATE, isRecord } from '#simulator';
 import { hasWritten, type Transaction } from '../runner/steps.ts';
@@ -140,7 +141,7 @@ export class Features {
   /** Abstracts a value to its shape. Counters and lengths are reported as separate features. */
   #shape(value: unknown, before: unknown, column: string, depth: number): string {
     if (typeof value === 'string') return this.#stateIn(column, value, before);
-    if (typeof value === 'number' || typeof value === 'bigint' || value instanceof Date) {
+    if (typeof value === 'number' || typeof value === 'bigint' || isDate(value)) {
       const number = Number(value);
       const isEdge = number > EARLIEST_DATE ? new Date(number).getUTCDate() > 28 : number > LARGE;
       if (isEdge && value !== before)

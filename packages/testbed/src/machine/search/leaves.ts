@@ -1,4 +1,5 @@
 /** Visits and replaces the scalar values inside inputs, results and rows. */
+import { isDate, isMap, isSet } from 'seedraft/codec';
 import { isRecord } from '#simulator';
 
 export type Leaf = string | number | bigint | Date;
@@ -13,7 +14,7 @@ export const isLeaf = (value: unknown): value is Leaf =>
   typeof value === 'string' ||
   typeof value === 'number' ||
   typeof value === 'bigint' ||
-  value instanceof Date;
+  isDate(value);
 
 /** A key that does not look like a field name is treated as data, as in a dictionary. */
 export const isFieldName = (key: string): boolean => FIELD_NAME.test(key);
@@ -32,7 +33,7 @@ export function visitLeaves(
 ): void {
   if (isLeaf(value)) visit(value, field, parent);
   else if (typeof value !== 'object' || value === null || depth === MAX_DEPTH) return;
-  else if (Array.isArray(value) || value instanceof Set || value instanceof Map) {
+  else if (Array.isArray(value) || isSet(value) || isMap(value)) {
     const items: unknown[] = Array.isArray(value) ? value : [...value];
     for (let at = Math.max(0, items.length - MAX_ITEMS); at < items.length; at += 1)
       visitLeaves(items[at], field, visit, parent, depth + 1);
@@ -55,8 +56,8 @@ export function mapLeaves(
   if (depth === MAX_DEPTH) return value;
   const inner = (item: unknown): unknown => mapLeaves(item, field, replace, depth + 1);
   if (Array.isArray(value)) return value.map(inner);
-  if (value instanceof Set) return new Set(Array.from(value, inner));
-  if (value instanceof Map) return new Map(Array.from(value, inner) as [unknown, unknown][]);
+  if (isSet(value)) return new Set(Array.from(value, inner));
+  if (isMap(value)) return new Map(Array.from(value, inner) as [unknown, unknown][]);
   if (!isRecord(value)) return value;
   return Object.fromEntries(
     Object.entries(value).map(([key, item]) =>

@@ -1,4 +1,5 @@
 /** Generates values close to a known one, since that is where handlers most often go wrong. */
+import { isDate } from 'seedraft/codec';
 import type { Domain } from '../inputs/dice.ts';
 import type { Leaf } from './leaves.ts';
 import type { Literals } from './literals.ts';
@@ -59,7 +60,7 @@ export function mutate(
 ): Leaf {
   if (typeof value === 'string') return mutateText(random, value, literals);
   if (typeof value === 'bigint') return value + random.pick([1n, -1n]);
-  if (value instanceof Date) return new Date(value.getTime() + random.pick([1, -1, DAY, -DAY]));
+  if (isDate(value)) return new Date(value.getTime() + random.pick([1, -1, DAY, -DAY]));
   const other = random.pick(others.filter((one) => typeof one === 'number')) ?? 2;
   return random.pick([
     value + 1,
@@ -92,7 +93,7 @@ function mutateText(random: Random, text: string, { strings }: Literals): string
 
 /** Returns the nth of a series of distinct variants of `value`, or undefined if none fits. */
 export function numbered(value: Leaf, n: number, { fits }: Domain): Leaf | undefined {
-  if (value instanceof Date) return new Date(value.getTime() + n * DAY);
+  if (isDate(value)) return new Date(value.getTime() + n * DAY);
   if (typeof value !== 'string') return typeof value === 'bigint' ? value + BigInt(n) : value + n;
   const digits = String(n);
   const letters = digits.replace(/\d/g, (digit) => 'abcdefghij'[Number(digit)]!);
