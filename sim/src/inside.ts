@@ -80,6 +80,7 @@ export { checkAgainstModel } from './protocol/checked-history.ts';
 export { checkedEffects, memberFailure } from './protocol/contract.ts';
 export { describeEvent } from './protocol/describe-event.ts';
 export type { Invocation } from './protocol/early-observer.ts';
+export { withConsole } from './protocol/log-lines.ts';
 export { type Roster, roleOf, rosterOf, sizesOf } from './protocol/roster.ts';
 export { userPatch } from './recording/format/user-state.ts';
 export { EventNotes } from './recording/recorder/event-notes.ts';

@@ -43,6 +43,12 @@ export function userPositionOf({ stack }: Error): string | undefined {
   return position && path.basename(position);
 }
 
+/** The user's files in a stack, innermost first. */
+export function userFilesOf({ stack }: Error): string[] {
+  const positions = positionsIn(stack).filter((one) => !FOREIGN.test(one));
+  return [...new Set(positions.map((one) => one.replace(/:\d+:\d+$/, '')))];
+}
+
 const positionsIn = (stack = ''): string[] =>
   Array.from(stack.matchAll(FRAME), ([, file, at]) => pathOf(file!) + at!);
 

@@ -1,6 +1,7 @@
 /** What a user's rule may return or throw, for programs and protocols alike. */
 
 import { isError } from 'seedraft/codec';
+import { current } from '../time/host.ts';
 import { Violation } from '../violations/violation.ts';
 import { UserMistake } from './stop-reason.ts';
 
@@ -10,12 +11,16 @@ import { UserMistake } from './stop-reason.ts';
  */
 export function askRule(what: string, rule: () => unknown): unknown {
   let answer: unknown;
+  const { handler } = current;
+  current.handler ??= what;
   try {
     answer = rule();
   } catch (error) {
     if (error instanceof Violation || error instanceof UserMistake) throw error;
     if (isError(error) && error.name === 'AssertionError') return error.message;
     throw new UserMistake(`${what} threw`, error);
+  } finally {
+    current.handler = handler;
   }
   if (answer instanceof Violation) throw answer;
   const promise = answer as { catch?(handler: () => void): unknown } | null | undefined;

@@ -94,6 +94,7 @@ export class SimProtocolMember extends Process implements MemberView {
    */
   readonly struck = new Map<string, number>();
   readonly #world: MemberWorld;
+  readonly #stepName: string;
   readonly #requests = new Map<number, Submission>();
   readonly #streams = new Map<string, Stream>();
   #deadline = Infinity;
@@ -102,6 +103,7 @@ export class SimProtocolMember extends Process implements MemberView {
   constructor(world: MemberWorld, id: number, name: string, time: Clock) {
     super(world, id, name, time);
     this.#world = world;
+    this.#stepName = `step() of ${name}`;
     this.role = roleOf(world.roster, name);
     this.disk = new RecordDisk(
       {
@@ -163,7 +165,7 @@ export class SimProtocolMember extends Process implements MemberView {
     };
     const start = { type: 'Start', at: this.clock() } as const;
     world.earlyObserver?.onInput?.(this.name, start, 0);
-    this.instance = this.#guarded(() => {
+    this.instance = this.#guarded(`member() of ${this.name}`, () => {
       const member = protocol.member(ports);
       if (typeof member?.step === 'function' && typeof member.state === 'function') return member;
       throw new BrokenContract('member(ports) must return an object with step(input) and state()');
@@ -241,7 +243,7 @@ export class SimProtocolMember extends Process implements MemberView {
     const { names, protocol } = this.#world;
     const instance = this.instance!;
     if (input.type !== 'Start') this.#world.earlyObserver?.onInput?.(this.name, input, ordinal);
-    const effects = this.#guarded(() =>
+    const effects = this.#guarded(this.#stepName, () =>
       checkedEffects(
         this.#world.isBreakpoint()
           ? stepInDebugger(instance, input)
@@ -285,9 +287,9 @@ export class SimProtocolMember extends Process implements MemberView {
     this.#world.network.sendReply(this.id, submission.client, { submission, reply });
   }
 
-  #guarded<T>(action: () => T): T {
+  #guarded<T>(handler: string, action: () => T): T {
     try {
-      return this.#world.uses.during('a member', action);
+      return this.#world.uses.during(handler, action);
     } catch (thrown) {
       throw this.#violation(memberFailure(thrown));
     }

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { scenarioTests } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { runSeedraft } from '../../tools/command.ts';
+import { temporaryFolder } from '../../tools/members/embedded.ts';
 import { hasServer } from '../servers/installed.ts';
 import { configOf, findingsIn, search, shopWith } from './shop.ts';
 
@@ -51,7 +52,10 @@ describe.skipIf(!hasServer('postgres'))('seedraft races', () => {
       text: expect.stringContaining('explain'),
     });
 
-    const [{ run }] = scenarioTests('races', { config: await configOf(shop) });
+    const [{ run }] = scenarioTests('races', {
+      config: await configOf(shop),
+      out: temporaryFolder(),
+    });
     expect(run).toThrow(/accounts.balance: \+5 instead of \+10[\s\S]*\| second Ann's/);
 
     const { races } = new Function(`return { ${allow} }`)();

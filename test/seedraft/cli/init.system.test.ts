@@ -55,7 +55,13 @@ describe('a package of a larger repository', () => {
       run: 'pnpm install --frozen-lockfile',
       'working-directory': '.',
     });
-    expect(rest[1].run).toBe('pnpm exec seedraft fuzz --for 2m');
+    const [fuzz, tests, nightly, upload] = rest;
+    expect(fuzz.run).toBe('pnpm exec seedraft fuzz --for 2m');
+    expect(tests.run).toBe('pnpm exec vitest run');
+    for (const later of [tests, nightly]) expect(later.if).toContain('!cancelled()');
+    expect(upload.if).toBe('always()');
+    const minutes = [fuzz, tests, nightly].reduce((sum, step) => sum + step['timeout-minutes'], 0);
+    expect(jobs.fuzz['timeout-minutes']).toBeGreaterThan(minutes);
     expect(rest.at(-1).with.path).toBe('apps/shop/runs');
     const [first] = read('apps/shop/scenarios/leader-crashes.yaml').split('\n');
     const [, schema] = /^# yaml-language-server: \$schema=(\S+)$/.exec(first!) ?? [];
@@ -76,9 +82,11 @@ describe('a package of a larger repository', () => {
       'corepack enable',
       'yarn install --immutable',
       'cd "$CI_PROJECT_DIR/apps/shop"',
-      'yarn vitest run',
-      'yarn seedraft fuzz --for 2m',
+      'timeout -k 1m 10m yarn seedraft fuzz --for 2m || failed=$?',
+      expect.stringContaining('timeout -k 1m 15m yarn vitest run || failed='),
+      expect.stringMatching(/^exit .*failed/),
     ]);
+    expect(parse(own('.gitlab-ci.yml')).seedraft.artifacts.when).toBe('always');
     const beside = await inRepository({ '.gitlab-ci.yml': 'test: {}\n' });
     expect(beside('.gitlab-ci.yml')).toBe('test: {}\n');
     expect(parse(beside('.gitlab/seedraft.yml')).seedraft.image).toBe('node:24');

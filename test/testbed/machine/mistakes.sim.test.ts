@@ -16,6 +16,7 @@ import {
   seatsWith,
   seatTable,
 } from '../../machine/fixtures.ts';
+import { temporaryFolder } from '../../tools/members/embedded.ts';
 
 const README = new URL('../../../packages/testbed/src/machine/README.md', import.meta.url);
 const HERE = expect.stringMatching(/^mistakes\.sim\.test\.ts:\d+:\d+$/);
@@ -439,7 +440,7 @@ test('the failure of a test says what `fuzz` says', () => {
       queries: { free: ({ seats }) => 50 - seats.size },
     },
   };
-  const [{ run }] = scenarioTests(SHORT, { config, seeds: 1 });
+  const [{ run }] = scenarioTests(SHORT, { config, seeds: 1, out: temporaryFolder() });
   expect(run).toThrow(/^short, seed 1: .*\n {2}`free\(\)` returned 50; the model expects 4\d\n/);
 });
 

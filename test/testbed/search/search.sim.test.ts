@@ -9,6 +9,7 @@ import { z } from 'zod';
 import boxOffice from '../../machine/box-office.ts';
 import { booking, SEATS, SHORT, seatsWith, seatTable } from '../../machine/fixtures.ts';
 import shop from '../../machine/shop.ts';
+import { temporaryFolder } from '../../tools/members/embedded.ts';
 import { blog, rules } from './blog.ts';
 import { search } from './searching.ts';
 import { create as tracker } from './tracker.ts';
@@ -395,7 +396,11 @@ test('a promise and a password hash get warnings, and the hash is not called oft
 });
 
 test('a test runner has the search, and prints its calls and its test', () => {
-  const [{ run }] = scenarioTests('machine', { config: blog('literal'), seeds: 1 });
+  const [{ run }] = scenarioTests('machine', {
+    config: blog('literal'),
+    seeds: 1,
+    out: temporaryFolder(),
+  });
   expect(run).toThrow(/seed 1\+search: .* 3\. redeem\("SPRING-30"\).*Keep it as a test/s);
 });
 

@@ -103,9 +103,13 @@ async function hostWarnings(
  * ```
  */
 export async function loadConfig(file: string | URL): Promise<Config> {
-  const { config } = await findConfig(file instanceof URL ? fileURLToPath(file) : file);
-  return config!;
+  const loaded = await findConfig(file instanceof URL ? fileURLToPath(file) : file);
+  loadedFrom.set(loaded.config!, loaded);
+  return loaded.config!;
 }
+
+/** Holds the file and the bundle of each result of `loadConfig`. */
+export const loadedFrom = new WeakMap<Config, ActiveConfig>();
 
 /** The paths at which `findDefaultConfig` would find a config. */
 export const defaultConfigPaths = (): string[] =>

@@ -4,7 +4,7 @@ import type { PublishedHandler } from './published-handler.ts';
 /** Samples are counted and no clock is read, so that a paused process does not look stuck. */
 export const SAMPLE_MS = 1000;
 /** A handler takes microseconds, so no load of the host explains this. */
-const ENDLESS_MS = 8000;
+export const ENDLESS_MS = 8000;
 
 export class EndlessCall {
   #calls = -1;
@@ -18,7 +18,11 @@ export class EndlessCall {
   }
 }
 
-export function describeEndless(handler: string, position: string | undefined): string {
+export function describeEndless(
+  handler: string,
+  position: string | undefined,
+  milliseconds = ENDLESS_MS,
+): string {
   const at = position === undefined ? '' : ` at ${position}`;
-  return `${handler} has not returned after ${ENDLESS_MS / 1000} s${at}. Likely cause: an endless loop, which would stop every member`;
+  return `${handler} has not returned after ${milliseconds / 1000} s${at}. Likely cause: an endless loop, which would stop every member`;
 }

@@ -1,6 +1,8 @@
 /** Saves, reads and shrinks a run. */
 
 export {
+  configNeeded,
+  lacksConfig,
   type RecordedRun,
   type RunFolder,
   readRecordedRun,

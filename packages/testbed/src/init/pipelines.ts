@@ -1,7 +1,11 @@
-/** CI configuration that runs the tests and the fuzzer: a GitHub workflow or a GitLab job. */
+/** CI configuration that runs the fuzzer and the tests: a GitHub workflow or a GitLab job. */
 import type { Layout } from './layout.ts';
 
 const FUZZ = 'seedraft fuzz --for 2m';
+
+/** In minutes. Only the steps that can hang get a limit; the job's is the sum, so that it still uploads. */
+const LIMITS = { install: 10, fuzz: 10, tests: 15, nightly: 70, upload: 15 };
+const { install, fuzz, tests, nightly, upload } = LIMITS;
 
 export function githubWorkflow({ folder, lockfileFolder, manager, node }: Layout): string {
   const { name, runs, installs } = manager;
@@ -28,19 +32,24 @@ on:
 jobs:
   fuzz:
     runs-on: ubuntu-latest
+    timeout-minutes: ${install + fuzz + tests + nightly + upload}
 ${defaults}    steps:
       - uses: actions/checkout@v6
 ${enable}      - uses: actions/setup-node@v6
         with: { node-version: ${node}${cache}${lockfile} }
       - run: ${installs}${inLockfileFolder}
-      - run: ${runs} vitest run
-      # The same seeds on every change, and new ones every night.
+      # The same seeds on every change, and new ones every night. A failed step skips no other.
       - run: ${runs} ${FUZZ}
-      - if: github.event_name == 'schedule'
+        timeout-minutes: ${fuzz}
+      - if: \${{ !cancelled() }}
+        run: ${runs} vitest run
+        timeout-minutes: ${tests}
+      - if: \${{ !cancelled() && github.event_name == 'schedule' }}
         run: ${runs} seedraft fuzz --root random --for 1h
-      - if: failure()
+        timeout-minutes: ${nightly}
+      - if: always()
         uses: actions/upload-artifact@v7
-        with: { name: runs, path: ${folder === '.' ? '' : `${folder}/`}runs }
+        with: { name: runs, path: ${folder === '.' ? '' : `${folder}/`}runs, if-no-files-found: ignore }
 `;
 }
 
@@ -49,13 +58,16 @@ export function gitlabJob({ folder, lockfileFolder, manager, node }: Layout): st
   const up = (from: string): string => (from === '.' ? '' : `cd "$CI_PROJECT_DIR/${from}" && `);
   return `seedraft:
   image: node:${node}
+  # GitLab uploads nothing after this limit, so each command has a shorter one.
+  timeout: ${install + fuzz + tests + upload}m
   script:
 ${name === 'npm' ? '' : '    - corepack enable\n'}    - ${up(lockfileFolder)}${installs}
     - cd "$CI_PROJECT_DIR/${folder === '.' ? '' : folder}"
-    - ${runs} vitest run
-    - ${runs} ${FUZZ}
+    - timeout -k 1m ${fuzz}m ${runs} ${FUZZ} || failed=$?
+    - timeout -k 1m ${tests}m ${runs} vitest run || failed=\${failed:-$?}
+    - exit \${failed:-0}
   artifacts:
-    when: on_failure
+    when: always
     paths: [${folder === '.' ? '' : `${folder}/`}runs]
 `;
 }

@@ -114,7 +114,7 @@ const schemaLine = ({ installation }: Layout): string =>
 
 export function pipeline(layout: Layout): Template {
   const { top, folder, gitlab } = layout;
-  const about = 'tests and two minutes of fuzzing on every change';
+  const about = 'two minutes of fuzzing and the tests on every change';
   if (gitlab === null) {
     // The packages of one repository have a workflow each.
     const name = folder === '.' ? 'seedraft' : `seedraft-${folder.replaceAll('/', '-')}`;

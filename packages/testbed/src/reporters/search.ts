@@ -1,14 +1,13 @@
 /** What is printed about the search without a cluster: its depth, and the test of a finding. */
-import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import pc from 'picocolors';
 import type { Diagnosis } from 'seedraft/sim';
 import type { HandlerCount } from '#simulator';
 import { sanitizeLine } from '#support/escape';
-import { foldersUp } from '#support/package-manager';
 import type { Exercised } from '../campaign/untested.ts';
 import { quoted } from '../machine/findings/source.ts';
 import { number, plural } from './layout.ts';
+import { frameworkOfProject } from './test-framework.ts';
 
 /** Fewer successes of a command leave most of its cases untried. */
 const FEW_SUCCESSES = 20;
@@ -44,17 +43,6 @@ export function depthLines({ search, handlers = [] }: Exercised): string[] {
 export function importPath(folder: string, file: string): string {
   const relative = path.relative(folder, file).replaceAll(path.sep, '/');
   return /^\.\.?\//.test(relative) ? relative : `./${relative}`;
-}
-
-/** The test framework that the project has, or else Node's own. */
-function frameworkOfProject(): string {
-  for (const folder of foldersUp()) {
-    const file = path.join(folder, 'package.json');
-    const [, name] =
-      (existsSync(file) && /"(vitest|jest)"\s*:/.exec(readFileSync(file, 'utf8'))) || [];
-    if (name !== undefined) return name === 'jest' ? '@jest/globals' : name;
-  }
-  return 'node:test';
 }
 
 type Test = NonNullable<Diagnosis['test']>;

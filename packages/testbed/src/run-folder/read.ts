@@ -4,7 +4,7 @@
  */
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
-import type { Plan } from 'seedraft/sim';
+import { isUsersSystem, type Plan } from 'seedraft/sim';
 import { buildIdentity } from '#support/build-identity';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
@@ -226,6 +226,19 @@ function versionMismatch(folder: string, record: RecordFields, config: ConfigHer
   );
 }
 
+/** A test that defines its config itself leaves such a folder. */
+export const lacksConfig = ({ record, plan }: Pick<RunFolder, 'record' | 'plan'>): boolean =>
+  record.config === null && isUsersSystem(plan.workload.kind);
+
+/** `other` is a config that has given another run. */
+export function configNeeded(folder: string, command: string, other?: string): UsageError {
+  const tried = other === undefined ? '' : `, and ${other} gives another run`;
+  return new UsageError(
+    `${folder} was recorded by a test whose config is not the default export of a file${tried}. ` +
+      `Export it from one, and name that: ${commandLine(command, folder, '--config', 'YOUR_CONFIG')}`,
+  );
+}
+
 /** The code of a protocol may have changed, so that log lines can be added to a failure. */
 function assertSameConfig(
   folder: string,
@@ -235,6 +248,7 @@ function assertSameConfig(
   command: string,
 ): void {
   const { config = null } = record;
+  if (here === null && lacksConfig({ record, plan })) throw configNeeded(folder, command);
   if (config === null || (plan.workload.kind === 'protocol' && here !== null)) return;
   const isSame = config === here?.hash;
   const changed = isSame ? (here.attachments?.useSavedFiles(folder) ?? null) : null;

@@ -32,7 +32,7 @@ import {
   sha256,
 } from './record.ts';
 
-interface SavedBundle extends Pick<Bundle, 'text' | 'hash'> {
+export interface SavedBundle extends Pick<Bundle, 'text' | 'hash'> {
   readonly file?: string;
   readonly attachments?: Pick<NonNullable<Bundle['attachments']>, 'of'>;
 }

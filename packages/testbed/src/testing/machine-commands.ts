@@ -5,9 +5,10 @@
 
 import * as fc from 'fast-check';
 import { checkLinearizability, explain, type Operation } from 'seedraft/check';
-import type { UserDraw } from 'seedraft/sim';
+import type { UserDraw, UserSystem } from 'seedraft/sim';
 import { MachineFailure } from '#simulator';
-import { type MachineConfig, machineSystemOf } from '../config/define.ts';
+import { configOf, type MachineConfig, machineSystemOf } from '../config/define.ts';
+import { LONGEST_MS, withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
 import { runAlone, type SoloStep } from '../machine/replayed/run-alone.ts';
 import { playDrawnSteps } from '../machine/runner/drawn-steps.ts';
@@ -61,17 +62,27 @@ function readable(commands: readonly MachineCommand[]): readonly MachineCommand[
 
 /** Milliseconds between two steps of a definition, so that its timers fall due. A class gets 1. */
 const STEP_TIME = 100;
+/** The test's own timeout is not known here, so an endless handler is looked for after these ms. */
+const LOOK_AFTER = 10_000;
 
 /**
  * Runs commands one after another on a single state machine, and passes its state through
  * snapshots. Compares every answer with the model, and checks that all commands and answers are
- * plain data that nobody changes. Returns the operations. Throws SimulationFailure.
+ * plain data that nobody changes. Returns the operations. Throws SimulationFailure, also if a
+ * handler has not returned after 10 s.
  */
 export function runCommands(
   config: MachineConfig | DefinitionConfig | AnyDefinition,
   commands: readonly MachineCommand[],
 ): Operation[] {
   const user = machineSystemOf(config);
+  const limit = { subject: configOf(config), timeout: LONGEST_MS, lookAfter: LOOK_AFTER };
+  const ended = withTestLimit(limit, () => play(user, commands));
+  if ('problem' in ended) throw new SimulationFailure(ended.problem);
+  return ended.value;
+}
+
+function play(user: UserSystem, commands: readonly MachineCommand[]): Operation[] {
   const transcript: string[] = [];
   transcripts.set(commands, transcript);
 

@@ -3,11 +3,16 @@
  * that it can be named, filtered and repeated. For thousands of seeds, use `fuzz`.
  */
 
-import { type Plan, type RunResult, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
-import { searchPlan } from '#simulator';
+import {
+  type RunResult,
+  run,
+  type Scenario,
+  type ScenarioInput,
+  scenarioToPlan,
+} from 'seedraft/sim';
+import { searchPlan, withCalls } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
 import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import { isFailure } from '../campaign/unit.ts';
@@ -21,12 +26,14 @@ import {
 } from '../campaign/untested.ts';
 import { type Config, configOf, planOptions, systemOf } from '../config/define.ts';
 import { warningsOf } from '../config/load.ts';
+import { type Limited, LONGEST_MS, withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { caveatLines } from '../reporters/outcomes.ts';
 import { runWithStory } from '../reporters/recent-events.ts';
 import { untestedText } from '../reporters/untested.ts';
 import { findScenarios, loadScenario } from '../scenarios.ts';
+import { Evidence, type FailedRun } from './evidence.ts';
 import { assertPass, type FailureDetails, SimulationFailure } from './failure-message.ts';
 
 export interface ScenarioRunOptions {
@@ -44,6 +51,13 @@ export interface ScenarioRunOptions {
    * Default: they are named in a warning, once all seeds have run.
    */
   readonly failOnUntested?: boolean;
+  /** The directory for the run folders of failures, like `fuzz --out`. Default: `runs`. */
+  readonly out?: string;
+  /**
+   * Time limit for one seed of your machine or protocol, ms. Default: 5 minutes, but an endless
+   * handler is stopped after 30 s.
+   */
+  readonly timeout?: number;
 }
 
 /** A test for any test runner. */
@@ -73,7 +87,7 @@ export function scenarioTests(
       name: `${file}, seed ${seed}`,
       run: () => {
         const { result, details } = execute();
-        assertPass(result, details);
+        if (result.verdict !== 'pass') assertPass(result, details());
       },
     })),
     ...(options.failOnUntested
@@ -93,14 +107,23 @@ export const NOTHING_UNTESTED = 'leaves nothing untested';
 
 export interface SeedRun {
   readonly seed: string;
-  readonly execute: () => { readonly result: RunResult; readonly details: FailureDetails };
+  /**
+   * Throws SimulationFailure if the run does not end. `again` is the runner's command for this test.
+   */
+  readonly execute: (again?: string) => {
+    readonly result: RunResult;
+    /** Saves and diagnoses a run that did not pass. */
+    readonly details: () => FailureDetails;
+  };
 }
 
 const DEFAULT_SEEDS = 10;
+/** Without a `timeout`, an endless handler is looked for after these ms. */
+const LOOK_AFTER = 30_000;
 
 export function scenarioRuns(
   scenario: string | ScenarioInput,
-  { seeds, root = '', config: tested, failOnUntested }: ScenarioRunOptions,
+  { seeds, root = '', config: tested, failOnUntested, out = 'runs', timeout }: ScenarioRunOptions,
 ): readonly ScenarioRuns[] {
   const config = configOf(tested);
   return sourcesOf(scenario, config).map((source) => {
@@ -108,21 +131,22 @@ export function scenarioRuns(
     const parsed = loadScenario(source);
     // Another seed would search the same races.
     const range = rangeOf(seeds ?? (parsed.races === undefined ? DEFAULT_SEEDS : 1));
+    const evidence = new Evidence(source, config, out);
     const results = new Map<string, SeedResult>();
     const written = seeds === undefined && root === '' ? parsed.seeds : undefined;
     const chosen =
       written ??
       Array.from({ length: seedsIn(range) }, (_, at) => seedText(root, range.first + at));
     const runs = [...new Set(chosen)].map((seed): SeedRun => {
-      const execute: SeedRun['execute'] = () => {
-        const [own, options] = [systemOf(config), planOptions(config)];
-        const search = searchPlan(parsed, seed, options);
-        const searched = search && run(search, { own });
-        const isFound = searched !== null && searched.verdict !== 'pass';
-        const plan = isFound ? search! : scenarioToPlan(parsed, seed, options);
-        const { result, story } = isFound
-          ? { result: searched, story: [] }
-          : runWithStory(plan, own, { choices: false, history: false });
+      const execute: SeedRun['execute'] = (again) => {
+        const ended = limited(config, timeout, () => runSeed(parsed, seed, config));
+        if ('problem' in ended) {
+          const lines = [sanitizeLine(`${file}, seed ${seed}: ${ended.problem}`)];
+          throw new SimulationFailure([...lines, ...evidence.ofEndless(again)].join('\n'));
+        }
+        const { plan, story, searched } = ended.value;
+        // A test runner would print the recorded events with the error.
+        const { choices: _, history: __, ...result } = ended.value.result;
         const { verdict, races } = result;
         const warnings = [...warningsOf(config), ...(result.warnings ?? [])];
         results.set(
@@ -134,10 +158,12 @@ export function scenarioRuns(
         );
         if (results.size === runs.length) warnOf(file, [...results.values()], !failOnUntested);
 
-        // The command line also knows the constants of the module, so its search would differ.
-        const lines = typeof scenario === 'string' && !isFound ? linesFor(file, plan) : [];
-        const diagnosis = recordFailure(plan, result, own)?.header.diagnosis;
-        return { result, details: { scenario: file, seed: plan.seed, diagnosis, story, lines } };
+        const details = (): FailureDetails => {
+          const diagnosis = recordFailure(plan, result, systemOf(config))?.header.diagnosis;
+          const lines = evidence.keep(ended.value, again);
+          return { scenario: file, seed: plan.seed, diagnosis, story, lines };
+        };
+        return { result, details };
       };
       return { seed, execute };
     });
@@ -148,6 +174,39 @@ export function scenarioRuns(
     };
     return { file, seeds: runs, assertTested };
   });
+}
+
+/** The built-in store has no code of the user's, and programs run in a thread with its own limit. */
+function limited<T>(
+  config: Config | undefined,
+  timeout: number | undefined,
+  action: () => T,
+): Limited<T> {
+  if (config === undefined || 'programs' in config) return { value: action() };
+  const limit =
+    timeout === undefined
+      ? { timeout: LONGEST_MS, lookAfter: LOOK_AFTER }
+      : { timeout: timeout > 0 ? timeout : Infinity };
+  return withTestLimit({ subject: config, ...limit }, action);
+}
+
+interface Ran extends FailedRun {
+  readonly story: readonly string[];
+  readonly searched: RunResult | null;
+}
+
+function runSeed(scenario: Scenario, seed: string, config: Config | undefined): Ran {
+  const [own, options] = [systemOf(config), planOptions(config)];
+  const search = searchPlan(scenario, seed, options);
+  const searched = search && run(search, { own });
+  if (searched !== null && searched.verdict !== 'pass') {
+    const plan = withCalls(search!, searched);
+    const { choices, history } = plan.calls ? runWithStory(plan, own).result : searched;
+    const result = { ...searched, ...(choices && { choices }), ...(history && { history }) };
+    return { plan, result, story: [], searched };
+  }
+  const plan = scenarioToPlan(scenario, seed, options);
+  return { plan, ...runWithStory(plan, own), searched };
 }
 
 type SeedResult = Exercised &
@@ -183,12 +242,4 @@ function sourcesOf(scenario: string | ScenarioInput, config?: Config): ScenarioS
   const holder = { ...(config ?? ({} as Config)), scenarios };
   const activeConfig = { config: config || !isNamed ? holder : null, bundle: null, words: [] };
   return findScenarios([isNamed ? scenario : scenario.name], activeConfig);
-}
-
-function linesFor(file: string, { seed, races }: Plan): string[] {
-  if (races === 'all') return [`Save each race:   ${commandLine('races', '--seed', seed)}`];
-  return [
-    `Run it again:     ${commandLine('run', file, '--seed', seed)}`,
-    `Shrink it:        ${commandLine('shrink', file, '--seed', seed)}`,
-  ];
 }

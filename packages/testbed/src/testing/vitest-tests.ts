@@ -3,7 +3,9 @@
  * suite.
  */
 import type { ScenarioInput } from 'seedraft/sim';
-import { afterAll, describe, test } from 'vitest';
+import { afterAll, describe, type TestContext, test } from 'vitest';
+import { packageManager } from '#support/package-manager';
+import { shellWord, shownPath } from '#support/shell';
 import { assertPass } from './failure-message.ts';
 import {
   NOTHING_UNTESTED,
@@ -35,7 +37,7 @@ export function testScenario(
   scenario: string | ScenarioInput,
   { timeout = TIMEOUT, ...options }: ScenarioTestOptions = {},
 ): void {
-  for (const { file, seeds, assertTested } of scenarioRuns(scenario, options)) {
+  for (const { file, seeds, assertTested } of scenarioRuns(scenario, { ...options, timeout })) {
     describe(file, () => {
       declareTests(seeds, timeout);
       const limit = { timeout: timeout * seeds.length };
@@ -48,15 +50,16 @@ function declareTests(runs: readonly SeedRun[], timeout: number): void {
   let completed = 0;
   let undecided = 0;
   for (const { seed, execute } of runs) {
-    test(`seed ${seed}`, { timeout }, async ({ annotate, skip }) => {
-      const { result, details } = execute();
-      await annotate(`seed ${seed}, hash ${result.hash}`, 'seedraft');
+    test(`seed ${seed}`, { timeout }, ({ annotate, skip, task }) => {
+      const { result, details } = execute(commandOf(task));
+      // Vitest awaits this itself. After an await here, a timeout could hide the failure.
+      void annotate(`seed ${seed}, hash ${result.hash}`, 'seedraft');
       completed += 1;
       if (result.verdict === 'inconclusive') {
         undecided += 1;
         skip(`not decided: ${result.reason}`);
       }
-      assertPass(result, details);
+      if (result.verdict !== 'pass') assertPass(result, details());
     });
   }
 
@@ -66,4 +69,11 @@ function declareTests(runs: readonly SeedRun[], timeout: number): void {
       `${undecided} of ${completed} seeds could not be decided; at most 5 % are allowed.`,
     );
   });
+}
+
+/** Returns the command that runs only this test. */
+function commandOf({ file, suite, name }: TestContext['task']): string {
+  const pattern = `${suite?.name} ${name}`.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&');
+  const words = [shownPath(file.filepath), `--testNamePattern=${pattern}$`].map(shellWord);
+  return `${packageManager().runs} vitest run ${words.join(' ')}`;
 }

@@ -1,14 +1,29 @@
 /** A time limit for users' code outside of a worker. */
-import { withoutAmbient } from '#simulator';
+import { withConsole, withoutAmbient, withSubstitutes } from '#simulator';
 import { timeLimit } from '#support/time-limit';
 
-/** Runs code that may never return, with the traps set. Returns null if it takes too long. */
-export function within<T>(timeout: number, action: () => T): T | null {
-  const { inTime } = timeLimit(timeout);
+/** Node's `vm` takes no longer limit. */
+const MAX_TIMEOUT = 2 ** 31 - 1;
+
+/**
+ * Runs code that may never return, with the traps set. Returns null if it takes too long. `onStop`
+ * still sees `current` as the stopped code has left it.
+ */
+export function within<T>(timeout: number, action: () => T, onStop?: () => void): T | null {
+  const { inTime } = timeLimit(Math.min(Math.ceil(timeout), MAX_TIMEOUT));
   let result: T | null = null;
   const run = (): void => {
-    result = action();
+    const isInTime = inTime(() => {
+      result = action();
+    });
+    if (isInTime) return;
+    result = null;
+    onStop?.();
   };
-  // The traps are outside, since an action that is stopped skips its `finally` blocks.
-  return withoutAmbient(() => inTime(run), true) ? result : null;
+  // A stopped action skips its `finally` blocks, so what it may replace is restored out here.
+  withConsole(
+    () => false,
+    () => withSubstitutes(null, () => withoutAmbient(run, true)),
+  );
+  return result;
 }

@@ -15,7 +15,13 @@ import {
   runText,
   runWithStory,
 } from '#testbed/exports/reports';
-import { CONFIG_FILE, type RunFolder, readRunFolder } from '#testbed/exports/runs';
+import {
+  CONFIG_FILE,
+  configNeeded,
+  lacksConfig,
+  type RunFolder,
+  readRunFolder,
+} from '#testbed/exports/runs';
 import { wrap } from '#testbed/exports/terminal';
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
@@ -73,6 +79,7 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const isChanged = Boolean(kept.record.config) && kept.record.config !== bundle?.hash;
   if (isChanged) assertNoMistake(result);
   const { agrees, message } = agreementOf(kept, result, { own, isChanged });
+  if (!agrees && lacksConfig(kept)) throw configNeeded(path, 'replay', bundle?.file);
 
   const folder = shownPath(path);
   const again = commandLine('replay', folder, ...words);

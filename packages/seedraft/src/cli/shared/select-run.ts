@@ -2,11 +2,17 @@
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import type { Plan, RunResult } from 'seedraft/sim';
+import { type Plan, type RunResult, run } from 'seedraft/sim';
 import { sanitizeBlock } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
-import { type ActiveConfig, findConfig } from '#testbed/exports/config';
-import { RECORD_FILE, type RecordedRun, readRecordedRun } from '#testbed/exports/runs';
+import { type ActiveConfig, findConfig, systemOf } from '#testbed/exports/config';
+import {
+  configNeeded,
+  lacksConfig,
+  RECORD_FILE,
+  type RecordedRun,
+  readRecordedRun,
+} from '#testbed/exports/runs';
 import type { CliCommand } from '../command.ts';
 import { assertNoMistake, planFor, verdictExit } from '../commands/run.ts';
 import { note } from '../output.ts';
@@ -50,6 +56,10 @@ export async function selectRun(
     const recordedElsewhere = otherBuild === null ? null : recorded;
     if (otherBuild !== null) {
       note(`${name} was recorded by ${otherBuild}: its plan runs with the code of this build.`);
+    } else if (lacksConfig(recorded)) {
+      const { hash, rule } = run(plan, { own: systemOf(activeConfig.config) });
+      if (hash !== record.hash || rule !== record.rule)
+        throw configNeeded(name, command, activeConfig.bundle?.file);
     } else if (record.config && record.config !== activeConfig.bundle?.hash) {
       note(`${name} was recorded with other code: its plan runs with the current protocol.`);
     }

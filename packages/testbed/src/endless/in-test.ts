@@ -1,0 +1,86 @@
+/**
+ * Ends a test whose handler never returns. A test runner cannot interrupt synchronous code, and the
+ * watchdog of main-thread.ts would end the process with all its other tests.
+ */
+import { current } from '#simulator';
+import { within } from '../testing/within.ts';
+import { describeEndless, ENDLESS_MS } from './endless-call.ts';
+
+export interface TestLimit {
+  /** The config under test. */
+  readonly subject: object;
+  /** The time limit in ms, after which the action fails even if no handler is to blame. */
+  readonly timeout: number;
+  /** An earlier time in ms at which to look for an endless handler. */
+  readonly lookAfter?: number | undefined;
+}
+
+export type Limited<T> = { readonly value: T } | { readonly problem: string };
+
+/** This is the default time limit, as `--unit-timeout` is that of a campaign. */
+export const LONGEST_MS = 300_000;
+/** Further seeds, and fast-check's shrinking, must not wait as long again for the same handler. */
+const LIMITS_OF_KNOWN = [250, 2_000];
+/** At the time limit, a call that has lasted this long is taken to be the cause. */
+const SUSPECT_MS = 1_000;
+
+/** Holds the message about the endless handler of a config. */
+const known = new WeakMap<object, { readonly handler: string; readonly problem: string }>();
+
+/** Traps and fake timers replace `performance.now` later. */
+const now = performance.now.bind(performance);
+
+/**
+ * Returns the value of `action`, or says why it did not end. An action that is stopped before
+ * `timeout`, and has no endless handler, begins again.
+ */
+export function withTestLimit<T>(
+  { subject, timeout, lookAfter = timeout }: TestLimit,
+  action: () => T,
+): Limited<T> {
+  const earlier = known.get(subject);
+  const looks = [...(earlier ? LIMITS_OF_KNOWN : []), lookAfter].filter((one) => one < timeout);
+  for (const limit of [...looks, timeout]) {
+    const ended = attempt(limit, action);
+    if ('value' in ended) return ended;
+
+    const { handler, lasted } = ended;
+    if (handler === earlier?.handler && lasted >= limit / 2) return earlier;
+    const enough = limit === timeout ? Math.min(SUSPECT_MS, limit / 2) : ENDLESS_MS;
+    if (handler === null || lasted < enough) continue;
+    const problem = describeEndless(handler, undefined, limit);
+    known.set(subject, { handler, problem });
+    return { problem };
+  }
+  return {
+    problem: `the run has not ended after ${timeout / 1000} s. Shorten it or raise its timeout, or look for an endless loop in the workload or the model`,
+  };
+}
+
+/** The handler that was running when an action was stopped, and for how many ms it had run. */
+interface Stopped {
+  readonly handler: string | null;
+  readonly lasted: number;
+}
+
+function attempt<T>(limit: number, action: () => T): { readonly value: T } | Stopped {
+  const plain = Object.getOwnPropertyDescriptor(current, 'handler')!;
+  let { handler } = current;
+  let since = now();
+  let stopped: Stopped | undefined;
+  Object.defineProperty(current, 'handler', {
+    get: () => handler,
+    set(name: string | null) {
+      handler = name;
+      since = now();
+    },
+  });
+  const onStop = (): void => {
+    stopped = { handler, lasted: now() - since };
+  };
+  try {
+    return within(limit, () => ({ value: action() }), onStop) ?? stopped!;
+  } finally {
+    Object.defineProperty(current, 'handler', plain);
+  }
+}

@@ -1,0 +1,29 @@
+/** Chooses the test runner for which a printed test is written. */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { foldersUp } from '#support/package-manager';
+
+/** `init` writes these files, which need vitest even before it is installed. */
+const VITEST_USERS = ['seedraft.test.ts', 'seedraft.test.mts'];
+
+/** Returns the module that exports `test`: that of the project's runner, or else Node's own. */
+export function frameworkOfProject(): string {
+  for (const folder of foldersUp()) {
+    const manifest = textOf(path.join(folder, 'package.json'));
+    if (VITEST_USERS.some((file) => /['"/]vitest['"]/.test(textOf(path.join(folder, file)))))
+      return 'vitest';
+    // A dependency comes first, and then a script that starts the runner.
+    const [, name] =
+      /"(vitest|jest)"\s*:/.exec(manifest) ?? /[" ](vitest|jest)[" ]/.exec(manifest) ?? [];
+    if (name !== undefined) return name === 'jest' ? '@jest/globals' : name;
+  }
+  return 'node:test';
+}
+
+function textOf(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    return '';
+  }
+}

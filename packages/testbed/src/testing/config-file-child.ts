@@ -1,0 +1,51 @@
+/** The process of config-file.ts. It tries the files that a test imports, the nearest first. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { json } from 'node:stream/consumers';
+import { build } from 'esbuild';
+import { run } from 'seedraft/sim';
+import { systemOf } from '../config/define.ts';
+import { findConfig } from '../config/load.ts';
+import type { ConfigFile, Wanted } from './config-file.ts';
+
+const ANSWER = 3;
+/** Loading a file runs it, so only those are tried that look like a config or a definition. */
+const SIGNS = [/\bdefault\b|module\.exports/, /seedraft|\bmachine\b|\bprotocol\b/];
+
+async function importsOf(testFile: string): Promise<string[]> {
+  const { metafile } = await build({
+    entryPoints: [testFile],
+    bundle: true,
+    write: false,
+    metafile: true,
+    format: 'esm',
+    platform: 'node',
+    packages: 'external',
+    logLevel: 'silent',
+  });
+  const files = new Set(Object.values(metafile.outputs).flatMap((one) => one.entryPoint ?? []));
+  for (const file of files)
+    for (const one of metafile.inputs[file]?.imports ?? []) if (!one.external) files.add(one.path);
+  return [...files];
+}
+
+async function tryFile(file: string, wanted: Wanted): Promise<ConfigFile | null> {
+  const source = readFileSync(file, 'utf8');
+  if (wanted.testFiles.includes(path.resolve(file)) || !SIGNS.every((one) => one.test(source)))
+    return null;
+  const { config, bundle, words } = await findConfig(file);
+  const { hash, verdict, rule } = run(wanted.plan, { own: systemOf(config) });
+  if (hash !== wanted.hash || verdict !== wanted.verdict || rule !== wanted.rule) return null;
+  return { bundle: { file: bundle!.file, text: bundle!.text, hash: bundle!.hash }, words };
+}
+
+const wanted = (await json(process.stdin)) as Wanted;
+const imports = await Promise.all(wanted.testFiles.map((one) => importsOf(one).catch(() => [])));
+for (const file of new Set(imports.flat())) {
+  const found = await tryFile(file, wanted).catch(() => null);
+  if (found === null) continue;
+  writeFileSync(ANSWER, JSON.stringify(found));
+  break;
+}
+// The user's code may have left a timer or a socket open.
+process.exit(0);

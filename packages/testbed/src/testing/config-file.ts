@@ -1,0 +1,53 @@
+/**
+ * Finds the file of a config that a test has passed as an object. A file counts only if it gives
+ * the same run, so that no printed command tests another machine.
+ */
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import type { Plan, RunResult } from 'seedraft/sim';
+import { userFilesOf } from '#support/import-bundle';
+import type { SavedBundle } from '../run-folder/write.ts';
+
+export interface ConfigFile {
+  readonly bundle: SavedBundle | null;
+  /** The CLI arguments that select it. */
+  readonly words: readonly string[];
+}
+
+export interface Wanted extends Pick<RunResult, 'hash' | 'verdict' | 'rule'> {
+  readonly testFiles: readonly string[];
+  readonly plan: Plan;
+}
+
+const MAX_FRAMES = 50;
+/** Another machine may never end this plan. */
+const TIMEOUT = 120_000;
+
+/** Returns the user's files on the stack. */
+export function callingFiles(): string[] {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = MAX_FRAMES;
+  const error = new Error();
+  Error.stackTraceLimit = stackTraceLimit;
+  return userFilesOf(error);
+}
+
+/** A test is synchronous and bundling is not, so a child process does it. Null if it finds none. */
+export function findConfigFile(
+  testFiles: readonly string[],
+  plan: Plan,
+  { hash, verdict, rule }: RunResult,
+): ConfigFile | null {
+  const wanted: Wanted = { testFiles, plan, hash, verdict, rule };
+  const child = fileURLToPath(new URL('./config-file-child.js', import.meta.url));
+  const { status, output } = spawnSync(process.execPath, [child], {
+    input: JSON.stringify(wanted),
+    // The answer has a pipe of its own, since the user's code may print.
+    stdio: ['pipe', 'ignore', 'ignore', 'pipe'],
+    encoding: 'utf8',
+    maxBuffer: Infinity,
+    timeout: TIMEOUT,
+  });
+  const answer = status === 0 && output[3];
+  return answer ? (JSON.parse(answer) as ConfigFile) : null;
+}

@@ -1,0 +1,112 @@
+/** Saves the failed runs of a test, and gives the commands that repeat them. */
+import path from 'node:path';
+import { isUsersSystem, type Plan, type RunResult } from 'seedraft/sim';
+import { sanitizeLine } from '#support/escape';
+import { commandLine, shellWord, shownPath } from '#support/shell';
+import { DETAILED_FAILURES } from '../campaign/failure-detail.ts';
+import type { ScenarioSource } from '../campaign/task.ts';
+import type { Config } from '../config/define.ts';
+import { findDefaultConfig, loadedFrom } from '../config/load.ts';
+import { writeRunFolder } from '../run-folder/write.ts';
+import { type ConfigFile, callingFiles, findConfigFile } from './config-file.ts';
+
+export interface FailedRun {
+  readonly plan: Plan;
+  /** It has the recorded choices. */
+  readonly result: RunResult;
+}
+
+const NO_FILE =
+  'No file that this test imports has its config as the default export. The command line needs such a file';
+
+/** The evidence of one scenario. It must be created while the test file declares its tests. */
+export class Evidence {
+  readonly #source: ScenarioSource;
+  readonly #config: Config | undefined;
+  readonly #out: string;
+  readonly #testFiles = callingFiles();
+  #kept = 0;
+
+  constructor(source: ScenarioSource, config: Config | undefined, out: string) {
+    this.#source = source;
+    this.#config = config;
+    this.#out = out;
+  }
+
+  /**
+   * Returns the last lines of a failure's message. `again` is the runner's command for this test.
+   * Never throws, since an error here must not hide the failure.
+   */
+  keep(run: FailedRun, again?: string): string[] {
+    try {
+      this.#kept += 1;
+      if (this.#kept <= DETAILED_FAILURES) return this.#keep(run, again);
+      const why = `only the first ${DETAILED_FAILURES} failures get one; run this test alone`;
+      return [line('No run folder', why), ...command('Replay it', again)];
+    } catch (error) {
+      return [line('No run folder', (error as Error).message), ...command('Replay it', again)];
+    }
+  }
+
+  /** A run that was stopped has no folder. */
+  ofEndless(again?: string): string[] {
+    return command('Replay it', again);
+  }
+
+  #keep(run: FailedRun, again?: string): string[] {
+    const { plan, result } = run;
+    const found = this.#fileOf(run);
+    // A scenario that is written in the test has no name on the command line.
+    const source = this.#source.origin === undefined ? this.#source.file : '';
+    const lines: string[] = [];
+    let folder: string | undefined;
+    try {
+      if (result.verdict !== 'inconclusive' && result.verdict !== 'mistake') {
+        const bundle = found?.bundle ?? null;
+        folder = shownPath(writeRunFolder(this.#out, { source, plan, result, bundle }));
+      }
+    } catch (error) {
+      lines.push(line('No run folder', (error as Error).message));
+    }
+
+    if (found === null) {
+      const replay = commandLine('replay', folder ?? '', '--config', 'YOUR_CONFIG');
+      const kept =
+        folder === undefined ? [] : [line('Run folder', folder), `${NO_FILE}: ${replay}`];
+      return [...lines, ...command('Replay it', again), ...kept];
+    }
+
+    const own = (label: string, ...words: string[]): string[] =>
+      command(label, commandLine(...words, ...found.words));
+    lines.push(...(folder ? own('Replay it', 'replay', folder) : command('Replay it', again)));
+    if (plan.races === 'all')
+      return [...lines, ...own('Save each race', 'races', '--seed', plan.seed)];
+    // The calls of a search are shrunk already. The command line also knows the constants of the
+    // module, so its search would differ.
+    if (result.search !== undefined) return lines;
+    if (folder && result.rule !== null) lines.push(...own('Explain it', 'explain', folder));
+    const seed = [source, '--seed', plan.seed];
+    if (source !== '') lines.push(...own('Run it again', 'run', ...seed));
+    const shrunk = source === '' ? folder && [folder] : seed;
+    if (shrunk && result.rule !== null) lines.push(...own('Shrink it', 'shrink', ...shrunk));
+    return lines;
+  }
+
+  #fileOf({ plan, result }: FailedRun): ConfigFile | null {
+    if (!isUsersSystem(plan.workload.kind))
+      return { bundle: null, words: findDefaultConfig(false) === undefined ? [] : ['--no-config'] };
+    if (this.#config === undefined) return null;
+    return loadedFrom.get(this.#config) ?? findConfigFile(this.#testFiles, plan, result);
+  }
+}
+
+const line = (label: string, text: string): string =>
+  `${`${label}:`.padEnd(17)} ${sanitizeLine(text)}`;
+
+/** A package manager runs a script in its package's folder, and not where the user has typed it. */
+function command(label: string, text: string | undefined): string[] {
+  if (text === undefined) return [];
+  const [here, typedIn = here] = [process.cwd(), process.env.INIT_CWD];
+  const isElsewhere = path.resolve(typedIn) !== here;
+  return [line(label, isElsewhere ? `cd ${shellWord(shownPath(here, typedIn))} && ${text}` : text)];
+}

@@ -1,0 +1,138 @@
+/**
+ * Proves that a failure under a test runner leaves a run folder and commands that test the same
+ * machine, and that an endless handler is named.
+ */
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { LINKED } from '../../docs/run-page.ts';
+import { ROOT } from '../../mutants/root.ts';
+import { runProgram, runSeedraft } from '../../tools/command.ts';
+
+const cwd = mkdtempSync(path.join(tmpdir(), 'seedraft-evidence-'));
+afterAll(() => rmSync(cwd, { recursive: true }));
+const env = { VITEST: '', CI: '', INIT_CWD: undefined };
+
+const HEAD = `import * as fc from 'fast-check';
+import { defineMachine, loadConfig, table } from 'seedraft';
+import { machineCommands, runCommands } from 'seedraft/fast-check';
+import { testScenario } from 'seedraft/vitest';
+import { test } from 'vitest';
+const short = (name) => ({ name, cluster: { voters: 1 }, workload: { for: '1s' } });
+`;
+const machine = (limit: string, add = ''): string => `defineMachine({
+  state: () => ({ rows: table() }),
+  commands: { add: ({ rows }) => { ${add}; rows.set(rows.size, 1); } },
+  invariants: { few: ({ rows }) => rows.size < ${limit} },
+})`;
+const exported = (limit: string): string =>
+  `import { defineMachine, table } from 'seedraft';\nexport default ${machine(limit)};\n`;
+
+const FILES = {
+  'package.json': '{ "type": "module" }',
+  'vitest.config.mjs': LINKED,
+  'short.yaml': 'name: short\ncluster: { voters: 1 }\nworkload: { for: 1s }\n',
+  'wrong.yaml': 'name: wrong\nworkload: { for: 1s }\nexpect: violation S3\n',
+  'not-a-folder': '',
+  'seedraft.config.ts': exported('Infinity'),
+  'other/machine.ts': exported('3'),
+  'other/second.ts': "import machine from './machine.js';\nexport default { machine };\n",
+  'other/failing.test.ts': `${HEAD}
+import correct from '../seedraft.config.ts';
+import config from './second.ts';
+testScenario(short('correct'), { config: correct, seeds: 1 });
+testScenario('short.yaml', { config, seeds: 1 });
+testScenario(short('loaded'), { config: await loadConfig('other/machine.ts'), seeds: 1 });
+testScenario('machine', { config, seeds: 1 });
+testScenario('wrong.yaml', { seeds: 1 });
+testScenario(short('unwritable'), { config, seeds: 1, out: 'not-a-folder' });`,
+  'inline.test.ts': `${HEAD}
+import './seedraft.config.ts';
+testScenario(short('inline (1)'), { config: ${machine('4')}, seeds: 1 });`,
+  'endless.test.ts': `${HEAD}
+const config = ${machine('Infinity', 'for (;;)')};
+const invariant = defineMachine({
+  state: () => ({ n: 0 }),
+  commands: { add: (state) => void state.n++ },
+  invariants: { spins: () => { for (;;); } },
+});
+testScenario(short('endless'), { config, seeds: 2, timeout: 4000 });
+testScenario(short('invariant'), { config: invariant, seeds: 1, timeout: 4000 });
+test('commands', async () => {
+  await fc.assert(fc.property(machineCommands({ maxLength: 3 }), (all) => void runCommands(config, all)));
+}, 400_000);
+testScenario(short('afterwards'), { config: ${machine('Infinity')}, seeds: 1, timeout: 400_000 });`,
+};
+
+/** The message of each test's failure, by the test's full name. That of a pass is empty. */
+const messages = new Map<string, string>();
+
+beforeAll(async () => {
+  mkdirSync(path.join(cwd, 'other'));
+  symlinkSync(path.join(ROOT, 'node_modules'), path.join(cwd, 'node_modules'));
+  for (const [file, text] of Object.entries(FILES)) writeFileSync(path.join(cwd, file), text);
+  const words = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json', '--maxWorkers=1'];
+  const { stdout } = await runProgram(process.execPath, words, { cwd, env });
+  for (const { assertionResults } of JSON.parse(stdout.slice(stdout.indexOf('{"'))).testResults)
+    for (const { fullName, failureMessages } of assertionResults)
+      messages.set(fullName, failureMessages.join('\n'));
+});
+
+const printed = (name: string, label: string): string =>
+  new RegExp(`^${label}: +(.*)$`, 'm').exec(messages.get(`${name} seed 1`)!)![1]!;
+const paste = (command: string) => runProgram('sh', ['-c', command], { cwd, env });
+
+describe('a failure under vitest', () => {
+  test.each([
+    ['short.yaml', 'Replay it', '--config other/second.ts'],
+    ['short.yaml', 'Run it again', '--config other/second.ts'],
+    ['loaded', 'Replay it', '--config other/machine.ts'],
+    ['machine', 'Replay it', '--config other/second.ts'],
+    ['wrong.yaml', 'Run it again', '--no-config'],
+  ])('of %s fails again by the command after "%s"', async (name, label, words) => {
+    const command = printed(name, label);
+    expect(command).toContain(words);
+    expect(await paste(command)).toMatchObject({ code: 10 });
+  });
+
+  test('is still reported if its folder cannot be written', () => {
+    expect(messages.get('unwritable seed 1')).toMatch(/invariant "few".*No run folder: /s);
+  });
+
+  test('with a config in the test gives the command of vitest, and says what is missing', async () => {
+    expect(messages.get('inline (1) seed 1')).toMatch(/default export.*--config YOUR_CONFIG/);
+    const { code, stdout } = await paste(printed('inline (1)', 'Replay it'));
+    expect([code, stdout]).toEqual([1, expect.stringContaining('1 failed')]);
+  });
+
+  test('with a config in the test leaves a folder that refuses any other machine', async () => {
+    const folder = printed('inline (1)', 'Run folder');
+    for (const words of [['replay'], ['explain'], ['replay', '--no-config']]) {
+      const { code, stderr } = await runSeedraft({ cwd }, ...words, folder);
+      expect([code, stderr]).toEqual([64, expect.stringContaining('YOUR_CONFIG')]);
+    }
+    writeFileSync(path.join(cwd, 'moved.ts'), exported('4'));
+    expect((await runSeedraft({ cwd }, 'replay', folder, '--config', 'moved.ts')).code).toBe(10);
+  });
+
+  test('is the only run that leaves a folder', () => {
+    expect(messages.get('correct seed 1')).toBe('');
+    expect(readdirSync(path.join(cwd, 'runs'))).not.toContain('correct-seed-1');
+  });
+});
+
+describe('an endless loop under vitest', () => {
+  test.each([
+    ['endless seed 1', 'endless, seed 1: the command add has not returned'],
+    ['endless seed 2', 'endless, seed 2: the command add has not returned'],
+    ['invariant seed 1', 'invariant, seed 1: the invariant "spins" has not returned'],
+    ['commands', 'Counterexample'],
+  ])('ends the test "%s", and is named', (name, text) => {
+    expect(messages.get(name)).toContain(text);
+  });
+
+  test('does not disturb the tests after it', () => {
+    expect(messages.get('afterwards seed 1')).toBe('');
+  });
+});
