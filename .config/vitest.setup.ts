@@ -16,7 +16,7 @@ setV8Flags(SIMULATOR_FLAGS);
 // seed.
 fc.configureGlobal({ seed: Number(process.env.SEEDRAFT_PROPERTIES ?? 1) });
 
-// Under `npm run coverage`, each file has its own log of probes (test/coverage/probes.ts).
+// Under `npm run coverage`, each file has its own log of probes (test/coverage/recorder.ts).
 if (process.env.PROBE_LOGS !== undefined) {
   const name = encodeURIComponent(expect.getState().testPath!);
   process.env.PROBE_LOG = `${process.env.PROBE_LOGS}/${name}`;

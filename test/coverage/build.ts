@@ -1,5 +1,5 @@
 /** Finds the probes of the compiled packages, and their places in the source. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapping } from 'node:module';
 import path from 'node:path';
 import type { Position } from 'acorn';
@@ -22,13 +22,13 @@ export const compiledFile = (file: string): string =>
   file.replace(/\/src\/(.+)\.ts$/, '/dist/tsc/$1.js');
 
 /** The viewer is left out, since it runs in a browser. */
-function sourceFiles(root: string): string[] {
+export function sourceFiles(root: string): string[] {
   const packages = readdirSync(path.join(root, 'packages')).filter((name) => name !== 'viewer');
   return [...packages.map((name) => `packages/${name}/src`), 'sim/src']
     .flatMap((folder) =>
       readdirSync(path.join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`),
     )
-    .filter((file) => file.endsWith('.ts') && existsSync(path.join(root, compiledFile(file))))
+    .filter((file) => /(?<!\.d)\.ts$/.test(file))
     .sort();
 }
 

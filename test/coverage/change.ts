@@ -14,16 +14,31 @@ const DIFF = 'diff -U0 --inter-hunk-context=0 -M --no-prefix --no-color --no-ext
 const range = (first: number, length: number): number[] =>
   Array.from({ length }, (_, at) => first + at);
 
-/** Compares the working tree, new files included, with its common ancestor with `revision`. */
-export function changeSince(root: string, revision: string): Change {
-  const git = (...args: string[]): string =>
+const gitIn =
+  (root: string) =>
+  (...args: string[]): string =>
     execFileSync('git', args, { cwd: root, encoding: 'utf8', stdio: 'pipe', maxBuffer: Infinity });
-  let base: string;
+
+function commonAncestor(root: string, revision: string): string {
   try {
-    base = git('merge-base', '--end-of-options', revision, 'HEAD').trim();
+    return gitIn(root)('merge-base', '--end-of-options', revision, 'HEAD').trim();
   } catch {
     throw new UsageError(`--since takes a commit or a branch, such as HEAD, not "${revision}"`);
   }
+}
+
+/** Returns the files of each commit since `revision`. What is not committed counts as one more. */
+export function commitsSince(root: string, revision: string): string[][] {
+  const git = gitIn(root);
+  const log = git('log', '--name-only', '--format=%x00', `${commonAncestor(root, revision)}..HEAD`);
+  const open = git('diff', '--name-only', 'HEAD') + git('ls-files', '-o', '--exclude-standard');
+  return [open, ...log.split('\0')].map((names) => names.match(/.+/g) ?? []);
+}
+
+/** Compares the working tree, new files included, with its common ancestor with `revision`. */
+export function changeSince(root: string, revision: string): Change {
+  const git = gitIn(root);
+  const base = commonAncestor(root, revision);
 
   const change = new Map<string, ReadonlySet<number>>();
   for (const part of git(...DIFF, base, ...SOURCE).split(/^diff --git /m)) {

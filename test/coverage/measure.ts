@@ -1,11 +1,12 @@
 /** Runs tests on a copy of the repository whose build has probes, and records what they reach. */
-import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import type { Reporter } from 'vitest/node';
 import { ROOT } from '../mutants/root.ts';
 import { copyRepository, linkCopy } from '../tools/repository-copy.ts';
 import { compiledFile, type Module } from './build.ts';
+import { readReached } from './recorder.ts';
 import { writeRecord } from './records.ts';
 
 /** `filters` choose test files, as for Vitest, which sets the exit code if a test fails. */
@@ -26,14 +27,10 @@ export async function measure(
   const recorder: Reporter = {
     onTestModuleEnd(file) {
       const log = path.join(logs, encodeURIComponent(file.moduleId));
-      const { buffer } = new Uint8Array(existsSync(log) ? readFileSync(log) : []);
-      const { collectDuration, duration } = file.diagnostic();
       writeRecord(ROOT, {
         test: file.relativeModuleId,
         isPassed: file.ok(),
-        cpuSeconds: (file.meta() as { cpuSeconds?: number }).cpuSeconds ?? 0,
-        realSeconds: (collectDuration + duration) / 1000,
-        reached: [...new Set(new Uint32Array(buffer))].map((probe) => keys[probe]!),
+        reached: [...readReached(log)].map((probe) => keys[probe]!),
       });
     },
   };

@@ -1,14 +1,9 @@
-/**
- * Puts a probe into each function of a compiled module, and before each statement inside one.
- *
- * A probe appends its number to a file when it is first reached. V8's coverage and Istanbul's
- * counters are saved only when a process exits in good order, whereas tests end most members with
- * SIGKILL. V8's offsets are also wrong for the modules that the loader of programs transforms.
- */
+/** Puts a probe into each function of a compiled module, and before each statement inside one. */
 import { createHash } from 'node:crypto';
 import { type AnyNode, type Function as FunctionNode, type Node, parse } from 'acorn';
 import { fullAncestor } from 'acorn-walk';
 import MagicString from 'magic-string';
+import { probeOf, RECORDER } from './recorder.ts';
 
 export interface Probe {
   /** The key stays the same as long as the text of the innermost function around the probe does. */
@@ -17,30 +12,6 @@ export interface Probe {
   readonly name?: string;
   readonly node: Node;
 }
-
-const MAX_PROBES = 1 << 18;
-
-/**
- * The recorder is part of each module, since an import would change what bundles and packages hold.
- * It appends to the file that PROBE_LOG names, so a browser, or a process that was started without
- * that variable, records nothing. `.config/vitest.setup.ts` calls `reopen` for each test file.
- */
-const HEADER = `const { reached: $reached, reach: $reach } = globalThis.$probes ?? (() => {
-    const host = globalThis.process, { openSync, writeSync, closeSync } = host?.getBuiltinModule?.('fs') ?? {};
-    const reached = new Uint8Array(${MAX_PROBES}), word = new Uint32Array(1);
-    let log;
-    const value = {
-      reached,
-      reach(probe) { word[0] = probe; try { writeSync(log, word); } catch {} reached[probe] = 1; },
-      reopen() {
-        reached.fill(0);
-        try { if (log) closeSync(log); log = openSync(host.env.PROBE_LOG, 'a'); } catch {}
-      },
-    };
-    value.reopen();
-    Object.defineProperty(globalThis, '$probes', { value });
-    return value;
-  })();`.replace(/\n\s*/g, ' ');
 
 const isFunction = (node: AnyNode): node is AnyNode & FunctionNode => /Function/.test(node.type);
 
@@ -74,9 +45,8 @@ export function instrument(
       .update(`${file} ${counts.get(text)} ${text}`)
       .digest();
     const number = first + probes.length;
-    if (number >= MAX_PROBES) throw new Error('there are too many probes: raise MAX_PROBES');
     probes.push({ key: hash.readUIntBE(0, 6), node, ...(name !== undefined && { name }) });
-    return `$reached[${number}]||$reach(${number})`;
+    return probeOf(number);
   };
 
   // The walk visits inner nodes first, so each wrapper goes around the earlier ones.
@@ -98,5 +68,5 @@ export function instrument(
       else wrap(node, `{${probe};`, '}');
     }
   });
-  return { code: probes.length === 0 ? code : HEADER + edited.toString(), probes };
+  return { code: probes.length === 0 ? code : RECORDER + edited.toString(), probes };
 }

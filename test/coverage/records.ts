@@ -9,8 +9,6 @@ export interface TestRecord {
   /** The path of the test file, from the repository's root. */
   readonly test: string;
   readonly isPassed: boolean;
-  readonly cpuSeconds: number;
-  readonly realSeconds: number;
   /** The keys of the probes. */
   readonly reached: readonly number[];
 }

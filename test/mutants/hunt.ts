@@ -6,7 +6,7 @@ import { parseScenario, shrinkRun } from 'seedraft';
 import { type Plan, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
 import { SIMULATOR_FLAGS } from '#support/simulator-flags';
 import { setV8Flags } from '#support/v8-flags';
-import { probes } from './probed.ts';
+import { takeReached } from '../coverage/recorder.ts';
 
 export interface Target {
   readonly scenario: string;
@@ -73,7 +73,7 @@ export interface HuntResult {
 }
 
 export interface Probed {
-  /** For each probe, the seeds that triggered it. */
+  /** By the number of each probe, the seeds that triggered it. */
   readonly met: Readonly<Record<string, readonly string[]>>;
   /** For each seed, the CPU time of its run. */
   readonly seconds: Readonly<Record<string, number>>;
@@ -171,14 +171,13 @@ function shrink({ scenario, text, seed, timeout }: ShrinkTask): Shrunk | null {
 }
 
 /** Probes that were triggered while the code loaded count for every seed. */
-const always = [...probes.met];
+const always = takeReached();
 
 function probe({ targets, secondsEach = Infinity }: ProbeTask): Probed {
   const met: Record<string, string[]> = {};
   const seconds: Record<string, number> = {};
 
   const measure = ({ scenario, text }: Target, seed: string): number => {
-    probes.met = new Set(always);
     const plan = planOf(scenario, text, seed);
     const before = process.cpuUsage();
     const { verdict, sentence, reason } = run(plan);
@@ -186,7 +185,8 @@ function probe({ targets, secondsEach = Infinity }: ProbeTask): Probed {
     if (verdict !== 'pass' && verdict !== 'inconclusive') {
       throw new Error(`${scenario}, seed ${seed}, fails without a mutant: ${sentence ?? reason}`);
     }
-    for (const id of probes.met) met[id] = [...(met[id] ?? []), seed];
+    for (const number of new Set([...always, ...takeReached()]))
+      met[number] = [...(met[number] ?? []), seed];
     return (user + system) / 1e6;
   };
 

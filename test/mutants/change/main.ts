@@ -2,35 +2,31 @@
  * `npm run mutants -- --since COMMIT` mutates the lines of a change. See
  * docs/project/development.md.
  */
-import { chmodSync } from 'node:fs';
-import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { UsageError } from 'seedraft';
-import { type Module, readModules } from '../../coverage/build.ts';
-import { type Change, changeSince } from '../../coverage/change.ts';
-import { measure } from '../../coverage/measure.ts';
-import { readRecords } from '../../coverage/records.ts';
+import { sourceFiles } from '../../coverage/build.ts';
+import { type Change, changeSince, commitsSince } from '../../coverage/change.ts';
 import { positive, runCommand } from '../../tools/developer-command.ts';
 import { drawn, type FileMutation, mutationsInFile } from '../generated/mutations.ts';
-import { mapConcurrently } from '../parallel.ts';
 import { ROOT } from '../root.ts';
 import { compiles, LENIENT, TypeChecker } from '../types.ts';
-import { Sandbox } from './sandbox.ts';
-import { Trials, testsReaching } from './trial.ts';
+import { createSandbox } from './sandbox.ts';
+import { relevanceIn, type TestFile, testFiles } from './test-files.ts';
+import { Trials, type Verdict } from './trials.ts';
 
 const USAGE = `npm run mutants -- --since COMMIT [FILTER...] [options]
 
-  FILTERs       first measure the coverage of the test files whose path contains one. Without any,
-                the records of \`npm run coverage\` are used; if there are none, all tests are measured
-  --sample N    the number of mutants that compile (default 60)
+  FILTERs       run only the test files whose path contains one (default: any, the most promising first)
+  --sample N    the number of mutants that compile (default 30)
   --draw TEXT   the seed of the sample (default 1)
   --id ID       test this mutant in place of a sample; may be repeated
-  --seconds N   start no further test file after this CPU time for one mutant (default 120)
-  --workers N   mutants to test in parallel (default 2)`;
+  --seconds N   once a test has executed a mutant, start further tests for this long (default 45)
+  --minutes N   start no test that would end later than this after the build (default 13)
+  --workers N   test files to run in parallel (default 2)`;
 
-async function mutate(modules: readonly Module[], change: Change): Promise<FileMutation[]> {
+async function mutate(change: Change): Promise<FileMutation[]> {
   const all: FileMutation[] = [];
-  for (const { file } of modules) {
+  for (const file of sourceFiles(ROOT)) {
     const lines = change.get(file);
     if (lines) all.push(...(await mutationsInFile(file)).filter(({ line }) => lines.has(line)));
   }
@@ -44,57 +40,85 @@ function firstThatCompile(candidates: readonly FileMutation[], count: number): F
   return sample;
 }
 
+function testsMatching(filters: readonly string[]): TestFile[] {
+  const all = testFiles(ROOT);
+  const unknown = filters.find((part) => !all.some(({ name }) => name.includes(part)));
+  if (unknown !== undefined)
+    throw new UsageError(`no test file has ${unknown} in its path. Leave it out to use any test`);
+  return all.filter(
+    ({ name }) => filters.length === 0 || filters.some((part) => name.includes(part)),
+  );
+}
+
+function summaryOf(verdicts: readonly Verdict[]): string {
+  const count = (kind: Verdict['kind']): number =>
+    verdicts.filter((one) => one.kind === kind).length;
+  const [killed, survived] = [count('killed'), count('survived')];
+  const decided = killed + survived;
+  const score = decided === 0 ? '' : ` (${((100 * killed) / decided).toFixed(1)} %)`;
+  return [
+    `${decided} of ${verdicts.length} mutants were decided: ${killed} killed${score}, ${survived} survived.`,
+    `Outside the score: ${count('not reached')} not reached, ${count('not measured')} not measured.`,
+  ].join('\n');
+}
+
 await runCommand(async (folder) => {
   const { values, positionals: filters } = parseArgs({
     allowPositionals: true,
     options: {
       help: { type: 'boolean' },
       since: { type: 'string', default: 'HEAD' },
-      sample: { type: 'string', default: '60' },
+      sample: { type: 'string', default: '30' },
       draw: { type: 'string', default: '1' },
       id: { type: 'string', multiple: true },
-      seconds: { type: 'string', default: '120' },
+      seconds: { type: 'string', default: '45' },
+      minutes: { type: 'string', default: '13' },
       workers: { type: 'string', default: '2' },
     },
   });
   if (values.help) return console.log(USAGE);
   const [count, workers] = [positive('sample', values.sample), positive('workers', values.workers)];
-  const trials = new Trials(positive('seconds', values.seconds));
+  const secondsEach = positive('seconds', values.seconds);
+  const deadline = 60 * positive('minutes', values.minutes);
+  const tests = testsMatching(filters);
 
-  const change = changeSince(ROOT, values.since);
-  const modules = readModules(ROOT);
-  const all = await mutate(modules, change);
+  const all = await mutate(changeSince(ROOT, values.since));
   const named = values.id?.map((id) => {
     const mutant = all.find((one) => one.id === id);
     if (mutant !== undefined) return mutant;
     throw new UsageError(`the change has no mutant ${id}. Leave --id out to draw a new sample`);
   });
-  const sample = firstThatCompile(named ?? drawn(all, all.length, values.draw), count);
+  const sample = firstThatCompile(
+    named ?? drawn(all, all.length, values.draw),
+    named?.length ?? count,
+  );
   console.log(`The change has ${all.length} mutants. Testing ${sample.length} that compile.`);
   if (sample.length === 0) return;
 
-  if (filters.length > 0 || readRecords(ROOT).length === 0) await measure(modules, filters, folder);
-  const records = readRecords(ROOT);
-  // Database servers run as another user, who must reach the cache.
-  chmodSync(folder, 0o755);
-  const idle: Sandbox[] = [];
-  const verdicts = await mapConcurrently(sample, workers, async (mutant) => {
-    const { id, file, line, title } = mutant;
-    const sandbox = idle.pop() ?? new Sandbox(path.join(folder, id));
-    const { places } = modules.find((module) => module.file === file)!;
-    const verdict = await trials.run(mutant, testsReaching(mutant, places, records), sandbox);
-    idle.push(sandbox);
-    console.log(`${id}  ${file}:${line}  ${title}\n    ${verdict.text}`);
-    return verdict;
+  const relevance = relevanceIn(ROOT, commitsSince(ROOT, values.since));
+  const verdicts = new Map<string, Verdict>();
+  const trials = new Trials({
+    candidates: sample.map(({ file }) =>
+      tests.map((test) => ({ ...test, relevance: relevance(test.name, file) })),
+    ),
+    run: await createSandbox(folder, sample),
+    workers,
+    secondsEach,
+    secondsLeft: () => deadline - process.uptime(),
+    onVerdict(mutant, verdict) {
+      const { id, file, line, title } = sample[mutant]!;
+      verdicts.set(id, verdict);
+      console.log(`${id}  ${file}:${line}  ${title}\n    ${verdict.kind}: ${verdict.reason}`);
+    },
   });
+  await trials.run();
 
-  for (const { test } of [...records.filter(({ isPassed }) => !isPassed), ...trials.broken])
-    console.log(`${test} was left out, since it fails without a mutant.`);
-  const killed = verdicts.filter(({ isKilled }) => isKilled).length;
-  const percent = ((100 * killed) / sample.length).toFixed(1);
-  console.log(`\n${killed} of ${sample.length} mutants were killed (${percent} %).`);
-  if (killed < sample.length)
-    console.log(
-      `After an edit of a function or its tests, name them: npm run mutants -- --since ${values.since} TEST_FILE`,
-    );
+  for (const test of trials.broken) console.log(`${test} is broken: it fails without a mutant.`);
+  console.log(`\n${summaryOf([...verdicts.values()])}`);
+  const alive = [...verdicts].filter(([, { kind }]) => kind !== 'killed');
+  if (alive.length === 0) return;
+  const ids = alive.map(([id]) => `--id ${id}`).join(' ');
+  console.log(
+    `To test again those that were not killed: npm run mutants -- --since ${values.since} ${ids}`,
+  );
 });

@@ -18,7 +18,7 @@ import {
   type PackageName,
   SOURCE_FOLDERS,
 } from './mutations.ts';
-import { occasionsOf, type Search } from './probes.ts';
+import { occasionsOf, type Search } from './occasions.ts';
 import { type Race, race } from './race.ts';
 import { swarmSeeds } from './seeds.ts';
 import { ALIVE, type Fate, fateOf, NOT_COMPILED, tryMutation } from './trial.ts';

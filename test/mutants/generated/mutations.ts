@@ -1,12 +1,14 @@
 /**
  * Generates mutations with StrykerJS's instrumenter: conditions, bounds, operators and dropped
- * statements. Each is a patch of one location, so it is built and tested like a hand-planted bug.
+ * statements. Each is a patch of one location, like a hand-planted bug. `withSwitches` puts many of
+ * them into one build.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { Instrumenter } from '@stryker-mutator/instrumenter';
-import type { Planted } from '../mutant.ts';
+import { probeOf, RECORDER } from '../../coverage/recorder.ts';
+import type { Patch, Planted } from '../mutant.ts';
 import { ROOT } from '../root.ts';
 
 /**
@@ -22,12 +24,13 @@ export const SOURCE_FOLDERS = {
 } as const;
 export type PackageName = keyof typeof SOURCE_FOLDERS;
 
+type Location = Record<'start' | 'end', { readonly line: number; readonly column: number }>;
+
 export interface FileMutation extends Planted {
   readonly line: number;
-  readonly column: number;
   readonly at: number;
-  /** `value`: an expression that may be wrapped in a call. */
-  readonly kind: 'block' | 'value' | 'other';
+  /** Lines and columns count from 0 here, as Stryker's do. */
+  readonly location: Location;
 }
 
 export interface Mutation extends FileMutation {
@@ -98,38 +101,97 @@ export async function mutationsIn(packages: readonly PackageName[]): Promise<Mut
   return found;
 }
 
-export async function mutationsInFile(file: string): Promise<FileMutation[]> {
-  const text = readFileSync(path.join(ROOT, file), 'utf8');
-  const lines = text.split('\n');
+/** `shown` is the code before and after the mutation, cut short. */
+type StrykerMutant = Omit<FileMutation, 'line' | 'title'> & { readonly shown: string[] };
+
+/**
+ * Returns Stryker's mutants of the text, or of some parts of it, and the text with all of them in
+ * it.
+ */
+async function instrument(
+  file: string,
+  text: string,
+  mutate: true | Location[],
+): Promise<{ readonly code: string; readonly mutants: StrykerMutant[] }> {
   const starts = [0];
-  for (const line of lines) starts.push(starts.at(-1)! + line.length + 1);
-  const { mutants } = await new Instrumenter(LOGGER).instrument(
-    [{ name: file, content: text, mutate: true }],
+  for (const line of text.split('\n')) starts.push(starts.at(-1)! + line.length + 1);
+  const { files, mutants } = await new Instrumenter(LOGGER).instrument(
+    [{ name: file, content: text, mutate }],
     { plugins: null, excludedMutations: EXCLUDED, ignorers: [WITHOUT_ASSERTIONS], noHeader: true },
   );
   const realistic = mutants.filter(
     ({ status, replacement }) => status !== 'Ignored' && !replacement.includes('Stryker was here'),
   );
+  return {
+    code: files[0]!.content,
+    mutants: realistic.map(({ id, location, mutatorName, replacement }) => {
+      const { start, end } = location;
+      const at = starts[start.line]! + start.column;
+      const find = text.slice(at, starts[end.line]! + end.column);
+      const isExpression =
+        mutatorName !== 'BlockStatement' && !/^(case\b|default:|for\b)/.test(find);
+      const replace = isExpression ? `(${replacement})` : replacement;
+      const shown = [shorten(find), shorten(replacement)];
+      return { id, shown, file, find, replace, at, location };
+    }),
+  };
+}
+
+export async function mutationsInFile(file: string, root = ROOT): Promise<FileMutation[]> {
+  const text = readFileSync(path.join(root, file), 'utf8');
+  const lines = text.split('\n');
   const counts = new Map<string, number>();
-  return realistic.map(({ location: { start, end }, mutatorName, replacement }) => {
-    const at = starts[start.line]! + start.column;
-    const find = text.slice(at, starts[end.line]! + end.column);
-    const isExpression = mutatorName !== 'BlockStatement' && !/^(case\b|default:|for\b)/.test(find);
-    const isLink = find.includes('?.') && /^\s*[.([!]/.test(text.slice(at + find.length));
-    const isValue = isExpression && !isLink && mutatorName !== 'OptionalChaining';
-    const kind = mutatorName === 'BlockStatement' ? 'block' : isValue ? 'value' : 'other';
-    const replace = isExpression ? `(${replacement})` : replacement;
-    const shown = [lines[start.line]!.trim(), shorten(find), shorten(replacement)] as const;
+  return (await instrument(file, text, true)).mutants.map(({ shown, ...mutant }) => {
+    const { line } = mutant.location.start;
     const hash = createHash('sha256')
-      .update([file, ...shown].join('\n'))
+      .update([file, lines[line]!.trim(), ...shown].join('\n'))
       .digest('hex')
       .slice(0, 10);
     const count = (counts.get(hash) ?? 0) + 1;
     counts.set(hash, count);
     const id = count === 1 ? hash : `${hash}-${count}`;
-    const title = `${shown[1]} becomes ${shown[2]}`;
-    return { id, title, file, line: start.line + 1, column: start.column, find, replace, at, kind };
+    return { ...mutant, id, title: shown.join(' becomes '), line: line + 1 };
   });
+}
+
+/**
+ * Returns a patch for each file of the mutations, which puts all of them behind switches (mutant
+ * schemata). A mutation's position in the list is the number of its switch, and of the probe that
+ * records when the switch is reached.
+ */
+export async function withSwitches(
+  mutations: readonly FileMutation[],
+  root = ROOT,
+): Promise<Patch[]> {
+  const patches: Patch[] = [];
+  for (const file of new Set(mutations.map((one) => one.file))) {
+    const text = readFileSync(path.join(root, file), 'utf8');
+    const here = mutations.filter((one) => one.file === file);
+    const { code, mutants } = await instrument(
+      file,
+      text,
+      here.map(({ location }) => location),
+    );
+
+    const numbers = new Map<string, number>();
+    for (const one of here) {
+      const same = mutants.find(
+        ({ id, at, find, replace }) =>
+          !numbers.has(id) && at === one.at && find === one.find && replace === one.replace,
+      );
+      if (same === undefined) throw new Error(`${file} has changed since ${one.id} was made`);
+      numbers.set(same.id, mutations.indexOf(one));
+    }
+    // Stryker also makes switches for the mutants inside those that were asked for. They stay off.
+    const switched = code
+      .replace(/stryCov_\w+\([^)]*\)/g, 'void 0')
+      .replace(/stryMutAct_\w+\("(\d+)"\)/g, (_, id: string) => {
+        const number = numbers.get(id);
+        return number === undefined ? 'false' : `(${probeOf(number)},$mutant===${number})`;
+      });
+    patches.push({ file, find: text, replace: RECORDER + switched, at: 0 });
+  }
+  return patches;
 }
 
 function shorten(code: string): string {

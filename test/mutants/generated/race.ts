@@ -6,7 +6,7 @@
 
 import type { Planted } from '../mutant.ts';
 import { mapConcurrently } from '../parallel.ts';
-import { type Occasions, occasionsOf } from './probes.ts';
+import { type Occasions, occasionsOf } from './occasions.ts';
 import { swarmSeeds } from './seeds.ts';
 import { Hunter } from './trial.ts';
 

@@ -21,14 +21,11 @@ export interface Fate {
   readonly line: number;
   readonly title: string;
   /**
-   * What killed the mutation: a rule's name, a test file, `never ends`, `ends the process`, `ERROR`
+   * What killed the mutation: a rule's name, `never ends`, `ends the process`, `ERROR`
    * or `not compiled`. Null if it survived.
    */
   readonly rule: string | null;
-  /**
-   * The number of seeds or test files in which the mutation changes anything, as far as its probe
-   * can tell.
-   */
+  /** The number of seeds that reach the mutation. */
   readonly occasions: number;
   /** The position of the seed that found it, or 0 if no seed did. */
   readonly seed: number;
@@ -43,7 +40,7 @@ export function fateOf(mutation: Mutation, end: End, occasions = 0, seconds = 0)
 }
 
 /**
- * Tests a mutation. `seeds` are all seeds in order; `met` are those in which it changes anything.
+ * Tests a mutation. `seeds` are all seeds in order; `met` are those that reach it.
  */
 export async function tryMutation(
   mutation: Mutation,
