@@ -3,7 +3,8 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import path from 'node:path';
 import fc from 'fast-check';
 import { openRecords } from 'seedraft/store/level';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { DirectoryNames } from '../../../packages/store/src/level/directory-names.ts';
 import { temporaryFolder } from '../../tools/members.ts';
 
 const key = fc.constantFrom('head', '', '1', '\ud800', 'ü', '__proto__', ...'abcdefgh');
@@ -24,6 +25,17 @@ async function filled(starts) {
 
 test('it behaves as a Map through restarts, with the order of its keys', async () => {
   expect((await filled(15)).model.size).toBeGreaterThan(9);
+});
+
+// LevelDB may have begun a new log file, which a power loss takes away unless its name is synced.
+test('a write fails if the directory cannot be synced after it', async () => {
+  const { store } = await openRecords(temporaryFolder(), true);
+  const sync = vi.spyOn(DirectoryNames.prototype, 'sync').mockRejectedValue(new Error('EIO'));
+  onTestFinished(async () => {
+    sync.mockRestore();
+    await store.close();
+  });
+  await expect(store.write([['a', new Uint8Array(1)]])).rejects.toThrow('EIO');
 });
 
 test.each([

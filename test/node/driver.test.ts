@@ -1,0 +1,90 @@
+/** Proves that the driver groups the commands of a leader, and arms a timer for those that wait. */
+
+import { defaultConfig } from 'seedraft/core';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { ReplicaDriver } from '../../packages/node/src/driver/driver.ts';
+import { StoreInbox } from '../../packages/node/src/driver/store-inbox.ts';
+import { HostClock } from '../../packages/node/src/runtime/clock.ts';
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
+afterEach(() => void vi.useRealTimers());
+
+const ignore = () => {};
+
+/** The only member of a cluster, whose writes end when the test says so. */
+function leader() {
+  const writes = [];
+  const inbox = new StoreInbox();
+  const turn = () => {
+    driver.turn();
+    driver.endTurn();
+  };
+  const members = [{ id: 1, name: 'n1', role: 'voter', address: '', clientAddress: '' }];
+  const driver = new ReplicaDriver({
+    id: 1,
+    raft: defaultConfig,
+    seed: [1, 2, 3, 4],
+    snapshot: { everyEntries: 1000, everyBytes: 1e6, keep: 0 },
+    recovered: {
+      incarnation: 'first',
+      core: {
+        hardState: { term: 0, votedFor: 0 },
+        snapshot: null,
+        entries: [],
+        configuration: { members, outgoing: null, highestId: 1 },
+        applied: 0,
+        repairUntil: 0,
+      },
+    },
+    machine: { apply: () => null, query: () => null },
+    store: { persist: (write) => void writes.push(write) },
+    clock: new HostClock(turn),
+    inbox,
+    host: {
+      ...Object.fromEntries(
+        ['send', 'onConfiguration', 'onLeader', 'onRole'].map((name) => [name, ignore]),
+      ),
+      onFatalError(thrown) {
+        throw thrown;
+      },
+    },
+    log: ignore,
+    wake: ignore,
+  });
+  const finishWrites = () => {
+    inbox.persisted(writes.at(-1).seq);
+    turn();
+  };
+  const command = () => {
+    const request = { type: 'Command', sessionId: 0, sequence: 0, firstIncomplete: 0, command: 1 };
+    driver.request(request, { answered: ignore }, 0);
+    turn();
+  };
+
+  turn();
+  while (writes.length === 0) vi.advanceTimersToNextTimer();
+  while (inbox.persistedSeq < writes.at(-1).seq) finishWrites();
+  expect(driver.replica.raft.role).toBe('leader');
+  const elected = writes.length;
+  const entriesPerWrite = () => writes.slice(elected).map(({ entries }) => entries.length);
+  return { driver, command, finishWrites, entriesPerWrite };
+}
+
+test('commands that reach a leader during a write share the next write', () => {
+  const { command, finishWrites, entriesPerWrite } = leader();
+  for (let n = 0; n < 3; n += 1) command();
+  expect(entriesPerWrite()).toEqual([1]);
+  finishWrites();
+  expect(entriesPerWrite()).toEqual([1, 2]);
+});
+
+test('if a write does not end, a timer releases the waiting command before the next tick', () => {
+  const { driver, command, entriesPerWrite } = leader();
+  command();
+  command();
+  expect(entriesPerWrite()).toEqual([1]);
+  const tick = driver.replica.deadline;
+  vi.advanceTimersToNextTimer();
+  expect(entriesPerWrite()).toEqual([1, 1]);
+  expect(performance.now()).toBeLessThan(tick);
+});
