@@ -1,11 +1,13 @@
 /**
- * Proves that each regression scenario fails with its bug switched on, under one of its seeds.
- * test/sim/scenarios/files.sim.test.ts proves that the same runs pass without it.
+ * Proves that each regression scenario fails with its bug switched on, under one of its seeds or
+ * of a range. test/sim/scenarios/files.sim.test.ts proves that its own seeds pass without the bug.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { seedsToTry } from '../../tools/seeds.ts';
+import { targetOf } from '../hunt-process.ts';
 import {
   bugOf,
   FORMER_BUGS,
@@ -14,6 +16,8 @@ import {
   REGRESSIONS,
   seedsOf,
 } from './regressions.ts';
+
+const FURTHER_SEEDS = 200;
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-regressions-'));
 let hunter;
@@ -32,12 +36,18 @@ test('every former bug has its scenario', () => {
 
 test.each(REGRESSIONS)('%s fails with its bug', async (name) => {
   expect(bugOf(name), 'add a patch that undoes its fix to test/mutants/regressions').toBeDefined();
-  const found = await failureWithBug(hunter, name, seedsOf(name));
+  const pinned = seedsOf(name);
+  expect(pinned, 'give the scenario its seeds').not.toEqual([]);
+  const found = await failureWithBug(hunter, name, seedsToTry(pinned, FURTHER_SEEDS));
   expect(
     found,
-    `find other seeds: node test/dist/mutants/regressions/main.js ${name}`,
+    `change the scenario, or search further: node test/dist/mutants/regressions/main.js ${name}`,
   ).not.toBeNull();
   // A patch that names what no longer exists would fail every run.
   expect(found.rule, found.sentence).not.toBe('ERROR');
   expect(found.sentence).not.toMatch(/ReferenceError|is not a function/);
+  if (pinned.includes(found.seed)) return;
+
+  const targets = [targetOf(`regressions/${name}`, [found.seed])];
+  expect((await hunter.hunt({ rules: null, targets })).found, 'without the bug').toBeNull();
 });
