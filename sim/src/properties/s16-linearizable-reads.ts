@@ -47,6 +47,7 @@ export class LinearizableReads extends Rule implements Hooks {
       'ROUND-GOES-BACK',
       'ROUND-OF-OLD-TERM',
       'SOLE-VOTER-READ',
+      'SHARED-READ-INDEX',
     ],
   };
   readonly steps = ['leader'] as const;
@@ -227,7 +228,7 @@ export class LinearizableReads extends Rule implements Hooks {
     shadow: MemberShadow,
     operation: ClientOperation | null,
     mode: ReadMode,
-    _readIndex: Index,
+    readIndex: Index,
     appliedIndex: Index,
   ): void {
     if (operation === null || !this.ledger.promises(mode, operation.invokedAt)) return;
@@ -235,9 +236,15 @@ export class LinearizableReads extends Rule implements Hooks {
     if (floor === undefined) return;
     const { now, leaderChangedAt } = this.ledger;
     if (floor > 0 && now - leaderChangedAt <= this.#recent) this.checks += 1;
-    if (appliedIndex >= floor) return;
+    // S17 checks the index of each request to the core. Several reads may share one request, so
+    // the index that each of them has received is checked here.
+    if (appliedIndex >= floor && readIndex >= floor) return;
+    const at =
+      appliedIndex < floor
+        ? msg`index ${ref.index(appliedIndex)}`
+        : msg`read index ${ref.index(readIndex)}`;
     throw this.violation(
-      msg`${shadow} served a ${mode} ${ref.operation(operation.id, 'read')} of client ${operation.client} at index ${ref.index(appliedIndex)}, but index ${ref.index(floor)} had been acknowledged to a client before the read began at ${seconds(operation.invokedAt)}`,
+      msg`${shadow} served a ${mode} ${ref.operation(operation.id, 'read')} of client ${operation.client} at ${at}, but index ${ref.index(floor)} had been acknowledged to a client before the read began at ${seconds(operation.invokedAt)}`,
     );
   }
 

@@ -151,4 +151,16 @@ export const reads: readonly Mutant[] = [
     source:
       'failure detectors are only suspicions (Chandra and Toueg, 1996); a lease needs a promise',
   },
+  {
+    id: 'SHARED-READ-INDEX',
+    title: 'of the reads that share a request to the core, only the first gets its index',
+    file: 'packages/replica/src/clients/clients.ts',
+    find: '        this.#reads.wait(read);\n        this.serveReads();\n',
+    replace:
+      '        this.#reads.wait(read);\n        this.serveReads();\n' +
+      '        result = { ...result, index: 0 };\n',
+    expectedRule: 'S16',
+    scenarios: ['reads/shared-index'],
+    source: 'dissertation, section 6.4: one round of heartbeats may serve many reads',
+  },
 ];
