@@ -41,8 +41,9 @@ import { SimulatedLevel } from './leveldb.ts';
 import { LogReadBack } from './log-read-back.ts';
 import { RecordAudit } from './record-audit.ts';
 import { SimulatedRows } from './rows.ts';
-import { StoreEfficiencyRules, storeViolation } from './store-efficiency-rules.ts';
+import { StoreEfficiencyRules } from './store-efficiency-rules.ts';
 import { StoreParts } from './store-parts.ts';
+import { storeViolation } from './store-violation.ts';
 
 /** Delay until an unsynced change of the tail marker is synced, as in the production engine. */
 const TAIL_MARKER_DELAY = 100_000;
@@ -208,7 +209,11 @@ export class ByteDisk implements Disk, Engine {
 
   #checkAwake(): void {
     if (this.#operations > 0 || this.#hasWriteFailed || !this.pending) return;
-    throw storeViolation('S23.wake-up', 'leaves a write waiting, while its disk is idle');
+    throw storeViolation(
+      this.#host,
+      'S23.wake-up',
+      'leaves a write waiting, while its disk is idle',
+    );
   }
 
   #checkAtRest(): void {
@@ -256,10 +261,10 @@ export class ByteDisk implements Disk, Engine {
     }
 
     const records = verdict.rewrite?.puts ?? scan.records;
-    this.#readBack = new LogReadBack(records, verdict.member.core);
+    this.#readBack = new LogReadBack(this.#host, records, verdict.member.core);
     this.#open(verdict);
     const keys = records.map(({ key }) => key);
-    this.#audit = new RecordAudit(keys, verdict.resumption, BATCHES.deletes);
+    this.#audit = new RecordAudit(this.#host, keys, verdict.resumption, BATCHES.deletes);
     this.#chain = verdict.resumption.chain;
     this.#serve(verdict.resumption);
     this.#readBack.checkEntries(this.#running());
@@ -301,7 +306,7 @@ export class ByteDisk implements Disk, Engine {
 
   #serve(resumption: Resumption): void {
     const durability = this.#durability;
-    this.#efficiencyRules = new StoreEfficiencyRules(resumption, BATCHES);
+    this.#efficiencyRules = new StoreEfficiencyRules(this.#host, resumption, BATCHES);
     this.#store = new MemberStore({
       engine: this,
       events: this.#readBack.eventsFor(this.#host),

@@ -18,6 +18,10 @@ import { Text } from '../violations/text.ts';
 export interface DiskHost extends StoreEvents {
   /** Runs `action` after this many simulated microseconds. */
   after(delay: number, action: () => void): void;
+  /** @internal The member's name, for messages. */
+  readonly name?: string;
+  /** @internal Whether the store is read back after every batch. */
+  readonly auditsAll?: boolean;
   /** Whether the member runs a definition with tables. */
   readonly hasTables?: boolean;
   /** Returns a random uint32. Each purpose has its own sequence. */

@@ -10,7 +10,7 @@ import type { Entry, Index, Persist, Recovered, SnapshotMetadata } from 'seedraf
 import type { Batch, MemberStore, Put, StoreEvents } from 'seedraft/store';
 import { hasSameBytes, isSame } from '../values/equality.ts';
 import { forwardedTo } from './forwarded-events.ts';
-import { storeViolation } from './store-efficiency-rules.ts';
+import { type Audited, storeViolation } from './store-violation.ts';
 
 /** A log that only grows is read back after this many batches. */
 const BATCHES_PER_AUDIT = 32;
@@ -18,12 +18,14 @@ const ENTRIES_PER_READ = 4;
 
 /** Audits one boot. */
 export class LogReadBack {
+  readonly #member: Audited;
   readonly #records = new Map<string, Uint8Array>();
   /** The durable entries that the member has not released. */
   #entries: Entry[];
   #snapshot: SnapshotMetadata | null = null;
   /** The writes that are not durable yet, by seq. */
   readonly #writes = new Map<number, Persist>();
+  #durableSeq = 0;
   readonly #chunks = new Map<string, Uint8Array[]>();
   /** The index of the last truncation. */
   #cut: Index = 0;
@@ -34,7 +36,8 @@ export class LogReadBack {
   #asked: (readonly [token: number, key: string])[] | null = null;
   #answer: readonly Entry[] | Uint8Array | null = null;
 
-  constructor(records: readonly Put[], { entries }: Recovered) {
+  constructor(member: Audited, records: readonly Put[], { entries }: Recovered) {
+    this.#member = member;
     for (const { key, value } of records) this.#records.set(key, value.slice());
     this.#entries = [...entries];
   }
@@ -64,7 +67,9 @@ export class LogReadBack {
   }
 
   onPersist(write: Persist): void {
-    this.#writes.set(write.seq, write);
+    // After a full disk, a member repeats every write whose end it has not seen. Some of them are
+    // durable already, and the store ignores those.
+    if (write.seq > this.#durableSeq) this.#writes.set(write.seq, write);
   }
 
   onSnapshotWrite(id: string, offset: number, bytes: Uint8Array): void {
@@ -81,6 +86,7 @@ export class LogReadBack {
   }
 
   #onDurable(upTo: number): void {
+    this.#durableSeq = upTo;
     for (const { seq, snapshot, truncateFrom, entries } of this.#writes.values()) {
       if (seq > upTo) return;
       this.#writes.delete(seq);
@@ -99,7 +105,8 @@ export class LogReadBack {
     for (const key of deletes) this.#records.delete(key);
     for (const { key, value } of puts) this.#records.set(key, value);
     this.#batches += 1;
-    if (this.#urgent === 0 && this.#batches % BATCHES_PER_AUDIT !== 0) return;
+    const isDue = this.#urgent > 0 || this.#batches % BATCHES_PER_AUDIT === 0;
+    if (!isDue && !this.#member.auditsAll) return;
     this.#urgent = Math.max(0, this.#urgent - 1);
     this.checkEntries(store);
     if (snapshot !== null && snapshot !== this.#snapshot) this.#checkSnapshot(store, snapshot);
@@ -121,6 +128,7 @@ export class LogReadBack {
       const expected = entries.slice(at, at + Math.max(2, found.length));
       if (isSame(found, expected)) continue;
       throw storeViolation(
+        this.#member,
         'S22.read-back',
         `would return ${listed(found)} from index ${first + at}, but was given ${listed(expected)}`,
       );
@@ -143,6 +151,7 @@ export class LogReadBack {
       if (found && hasSameBytes(found as Uint8Array, whole.subarray(offset, offset + half)))
         continue;
       throw storeViolation(
+        this.#member,
         'S22.read-back',
         `would not return the bytes of the snapshot ${id} from offset ${offset}`,
       );

@@ -7,12 +7,13 @@
 import type { Index } from 'seedraft/core';
 import { type Batch, parseKey, type Resumption } from 'seedraft/store';
 import { BOUNDS } from '../violations/checks.ts';
-import { storeViolation } from './store-efficiency-rules.ts';
+import { type Audited, storeViolation } from './store-violation.ts';
 
 type Parsed = NonNullable<ReturnType<typeof parseKey>>;
 
 /** Audits one boot. */
 export class RecordAudit {
+  readonly #member: Audited;
   readonly #chain: Resumption['chain'];
   /** The most deletions in one batch. */
   readonly #deletes: number;
@@ -30,7 +31,8 @@ export class RecordAudit {
   #writes = 0;
   #hasWritten = false;
 
-  constructor(keys: Iterable<string>, { chain }: Resumption, deletes: number) {
+  constructor(member: Audited, keys: Iterable<string>, { chain }: Resumption, deletes: number) {
+    this.#member = member;
     this.#chain = chain;
     this.#deletes = deletes;
     for (const key of keys) this.#add(key);
@@ -118,6 +120,10 @@ export class RecordAudit {
   #reject([first, ...more]: readonly string[]): void {
     if (first === undefined) return;
     const others = more.length > 0 ? ` and ${more.length} more` : '';
-    throw storeViolation('S22.records', `keeps the record ${first}${others}, which nothing needs`);
+    throw storeViolation(
+      this.#member,
+      'S22.records',
+      `keeps the record ${first}${others}, which nothing needs`,
+    );
   }
 }

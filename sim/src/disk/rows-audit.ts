@@ -6,19 +6,21 @@
 import { type FoundRows, openRow, recoverRows, spaceIn } from 'seedraft/store';
 import { BOUNDS } from '../violations/checks.ts';
 import type { ContentTable } from './contents.ts';
-import { storeViolation } from './store-efficiency-rules.ts';
+import { type Audited, storeViolation } from './store-violation.ts';
 
 interface Rows extends Pick<FoundRows, 'get'> {
   keys(first?: string, last?: string): Iterable<string>;
 }
 
 export class RowsAudit {
+  readonly #member: Audited;
   readonly #rows: Rows;
   readonly #incarnation: string;
   /** The prefixes that the saved state has dropped, and whose rows may still be there. */
   #dropped: readonly string[] = [];
 
-  constructor(rows: Rows, incarnation: string) {
+  constructor(member: Audited, rows: Rows, incarnation: string) {
+    this.#member = member;
     this.#rows = rows;
     this.#incarnation = incarnation;
   }
@@ -43,7 +45,7 @@ export class RowsAudit {
     const [key] = this.#rows.keys(prefix, `${prefix}\uffff`);
     if (key === undefined) return;
     const what = `keeps the row ${JSON.stringify(key)}, which is no part of its state`;
-    throw storeViolation('S22.rows-space', what);
+    throw storeViolation(this.#member, 'S22.rows-space', what);
   }
 
   /** Checks an idle store. With `hasReaders`, frozen views may need earlier contents. */
@@ -57,6 +59,6 @@ export class RowsAudit {
     }
     if (stored <= BOUNDS.contentsFactor * (needed + spare)) return;
     const what = `keeps ${stored} bytes of contents, of which its rows need ${needed}`;
-    throw storeViolation('S22.rows-space', what);
+    throw storeViolation(this.#member, 'S22.rows-space', what);
   }
 }

@@ -4,7 +4,7 @@ import type { Row, RowBatch } from 'seedraft/replica';
 import { MemberRows, type StoreEvents } from 'seedraft/store';
 import { isSame } from '../values/equality.ts';
 import { forwardedTo } from './forwarded-events.ts';
-import { storeViolation } from './store-efficiency-rules.ts';
+import { type Audited, storeViolation } from './store-violation.ts';
 
 /** Each batch is read back, and all rows are after this many, since their contents may move. */
 const BATCHES_PER_AUDIT = 16;
@@ -14,6 +14,7 @@ type Engine = Given[0] & { readonly isIntact: boolean };
 
 /** Audits one boot. */
 export class ReadBackRows extends MemberRows {
+  readonly #member: Audited;
   readonly #engine: Engine;
   readonly #rows = new Map<string, Row>();
   /** The writes in progress, by token. Null stands for the deletion of all rows. */
@@ -23,13 +24,14 @@ export class ReadBackRows extends MemberRows {
   /** `names` are those of the rows that the start has found. */
   constructor(
     engine: Engine,
-    host: StoreEvents,
+    host: StoreEvents & Audited,
     incarnation: string,
     policy: Given[3],
     names: Iterable<string>,
   ) {
     const events = forwardedTo(host);
     super(engine, events, incarnation, policy);
+    this.#member = host;
     this.#engine = engine;
     for (const name of names) {
       const row = this.peek(name);
@@ -74,13 +76,13 @@ export class ReadBackRows extends MemberRows {
 
     this.#batches += 1;
     for (const name of deletes) this.#check(name);
-    for (const { key } of this.#batches % BATCHES_PER_AUDIT === 0 ? rows.values() : puts)
-      this.#check(key);
+    const readsAll = this.#member.auditsAll || this.#batches % BATCHES_PER_AUDIT === 0;
+    for (const { key } of readsAll ? rows.values() : puts) this.#check(key);
   }
 
   #check(name: string): void {
     if (isSame(this.peek(name), this.#rows.get(name)) || !this.#engine.isIntact) return;
     const what = `would not return what was last written to the row ${JSON.stringify(name)}`;
-    throw storeViolation('S22.read-back', what);
+    throw storeViolation(this.#member, 'S22.read-back', what);
   }
 }

@@ -26,7 +26,7 @@ import { SimulatedFiles } from './files.ts';
 import { SimulatedLevel } from './leveldb.ts';
 import { RowsAudit } from './rows-audit.ts';
 import { ReadBackRows } from './rows-read-back.ts';
-import { storeViolation } from './store-efficiency-rules.ts';
+import { storeViolation } from './store-violation.ts';
 
 type Done = (failure: WriteFailure | null) => void;
 
@@ -188,7 +188,7 @@ export class SimulatedRows implements RowEngine {
     this.#faults = faults;
     this.#incarnation = incarnation;
     this.#table = writeBuffer === null ? new ObjectTable() : new LevelTable(host, writeBuffer);
-    this.#audit = new RowsAudit(this.#table, incarnation);
+    this.#audit = new RowsAudit(host, this.#table, incarnation);
   }
 
   get isBusy(): boolean {
@@ -341,6 +341,7 @@ export class SimulatedRows implements RowEngine {
     const isCollecting = this.step === 'contents-moving' && batch.deletes.length === 0;
     if (isCollecting && this.#contents.end <= CONTENTS.spare) {
       throw storeViolation(
+        this.#host,
         'S25.collect',
         `frees the space of contents, which take ${this.#contents.end} bytes`,
       );
@@ -392,6 +393,7 @@ export class SimulatedRows implements RowEngine {
     const bytes = places.reduce((sum, { length }) => sum + length, 0);
     if (places.length > 1 && bytes > CONTENTS.pageBytes) {
       throw storeViolation(
+        this.#host,
         'S22.page',
         `reads ${bytes} bytes of contents at once, above ${CONTENTS.pageBytes}`,
       );
@@ -481,6 +483,7 @@ export class SimulatedRows implements RowEngine {
       action();
       if (!this.isBusy && this.#store?.isWriting)
         throw storeViolation(
+          this.#host,
           'S23.wake-up',
           'leaves a write of rows waiting, while its disk is idle',
         );

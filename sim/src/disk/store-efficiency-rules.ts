@@ -12,13 +12,11 @@ import {
   parseKey,
   type Resumption,
 } from 'seedraft/store';
-import type { CheckId } from '../violations/checks.ts';
 import { BOUNDS } from '../violations/checks.ts';
-import { msg } from '../violations/text.ts';
-import type { Violation } from '../violations/violation.ts';
-import { violated } from '../violations/violation.ts';
+import { type Audited, storeViolation } from './store-violation.ts';
 
 export class StoreEfficiencyRules {
+  readonly #member: Audited;
   readonly #chain: Resumption['chain'];
   readonly #policy: BatchPolicy;
   #synced: HardState;
@@ -37,7 +35,8 @@ export class StoreEfficiencyRules {
   /** Writes since a compacted group was first left undeleted. */
   #overdue = 0;
 
-  constructor({ chain }: Resumption, policy: BatchPolicy) {
+  constructor(member: Audited, { chain }: Resumption, policy: BatchPolicy) {
+    this.#member = member;
     this.#chain = chain;
     this.#policy = policy;
     this.#synced = chain.hardState;
@@ -58,7 +57,7 @@ export class StoreEfficiencyRules {
   /** Records a durable batch, before the store is notified. */
   onWritten({ deletes, puts }: Batch): void {
     if (deletes.length + puts.length === 0)
-      throw storeViolation('S25.sync', 'syncs a batch with nothing in it');
+      throw storeViolation(this.#member, 'S25.sync', 'syncs a batch with nothing in it');
     let groups = 0;
     for (const key of deletes) {
       const parsed = parseKey(key);
@@ -76,7 +75,11 @@ export class StoreEfficiencyRules {
     else if (deletes.length === 0 && this.#unreported >= 0) this.#unreported += 1;
 
     if (this.#unreported > BOUNDS.writesUntilDeleted) {
-      throw storeViolation('S22.store-space', 'does not free the space of deleted groups');
+      throw storeViolation(
+        this.#member,
+        'S22.store-space',
+        'does not free the space of deleted groups',
+      );
     }
   }
 
@@ -92,6 +95,7 @@ export class StoreEfficiencyRules {
     this.#overdue = chain.base.firstSeq < this.#firstNeeded ? this.#overdue + 1 : 0;
     if (this.#overdue > BOUNDS.writesUntilDeleted) {
       throw storeViolation(
+        this.#member,
         'S22.store-space',
         `keeps group ${chain.base.firstSeq}, which a snapshot has replaced`,
       );
@@ -112,7 +116,11 @@ export class StoreEfficiencyRules {
       else if (id !== this.#chain.snapshot?.id) left += chunks;
     }
     if (left < this.#policy.deletes) return;
-    throw storeViolation('S22.store-space', `keeps ${left} chunks of snapshots that were dropped`);
+    throw storeViolation(
+      this.#member,
+      'S22.store-space',
+      `keeps ${left} chunks of snapshots that were dropped`,
+    );
   }
 
   /**
@@ -122,12 +130,16 @@ export class StoreEfficiencyRules {
   onTailMarkerSync(bytes: Uint8Array, isAsked: boolean): void {
     const opened = openTailMarker(bytes);
     if (opened.status !== 'intact')
-      throw storeViolation('S22.store', 'writes a tail marker that cannot be read');
+      throw storeViolation(this.#member, 'S22.store', 'writes a tail marker that cannot be read');
     const { term, votedFor } = this.#synced;
     const next = opened.witness.hardState;
     this.#synced = next;
     if (isAsked || next.term !== term || next.votedFor !== votedFor) return;
-    throw storeViolation('S25.sync', 'syncs its tail marker, although term and vote are the same');
+    throw storeViolation(
+      this.#member,
+      'S25.sync',
+      'syncs its tail marker, although term and vote are the same',
+    );
   }
 
   /**
@@ -138,6 +150,7 @@ export class StoreEfficiencyRules {
   onReclaim(first: string, last: string, kept?: string): void {
     if (kept !== undefined)
       throw storeViolation(
+        this.#member,
         'S22.store',
         `says that ${first} to ${last} are deleted, but ${kept} is not`,
       );
@@ -146,10 +159,10 @@ export class StoreEfficiencyRules {
     const chunks = [...this.#deletedChunks].filter((key) => key >= first && key <= last);
     for (const key of chunks) this.#deletedChunks.delete(key);
     if (chunks.length <= 2 * this.#policy.reclaimedChunks) return;
-    throw storeViolation('S22.store-batch', `has ${chunks.length} chunks compacted at once`);
+    throw storeViolation(
+      this.#member,
+      'S22.store-batch',
+      `has ${chunks.length} chunks compacted at once`,
+    );
   }
-}
-
-export function storeViolation(check: CheckId, what: string): Violation {
-  return violated(check, msg`a member's store ${what}`);
 }

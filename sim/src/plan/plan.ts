@@ -275,6 +275,11 @@ export interface Plan {
    * Raft are left out. A run that fails is repeated with every check. Default: every check.
    */
   readonly checks?: 'sampled';
+  /**
+   * Stores are read back after every batch, and caches are compared with their data after every
+   * entry. The events stay the same. Default: both happen at intervals, which is faster.
+   */
+  readonly audits?: 'all';
   readonly limits: {
     readonly maxEvents: number;
     readonly maxSimulatedTime: number;

@@ -8,7 +8,7 @@ import type { MemberStopped, RowBatch, RowStore } from 'seedraft/replica';
 import type { CheckId } from '../violations/checks.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import type { Part } from '../violations/text.ts';
-import { msg } from '../violations/text.ts';
+import { msg, ref } from '../violations/text.ts';
 import type { Violation } from '../violations/violation.ts';
 import { violated } from '../violations/violation.ts';
 
@@ -156,6 +156,6 @@ export class CheckedRows implements RowStore {
   }
 
   #violation(check: CheckId, what: Part): Violation {
-    return violated(check, msg`${{ name: this.#name }} ${what}`);
+    return violated(check, msg`${ref.store(this.#name, this.#name)} ${what}`);
   }
 }

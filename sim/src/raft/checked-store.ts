@@ -196,6 +196,7 @@ export class CheckedStore implements Store {
   }
 
   #violation(rule: CheckId | 'S8', what: Part): Violation {
-    return new Violation(rule, msg`${this.#user} ${what}`);
+    const { name } = this.#user;
+    return new Violation(rule, msg`${ref.store(name, name)} ${what}`);
   }
 }

@@ -551,6 +551,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
 
   // --- DiskHost
 
+  get auditsAll(): boolean {
+    return this.#world.plan.audits === 'all';
+  }
   get hasTables(): boolean {
     return this.machine?.evaluation !== undefined;
   }

@@ -7,7 +7,7 @@ import type { Effects, SnapshotMetadata } from 'seedraft/core';
 import type { Plan } from '../plan/plan.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import { BOUNDS } from '../violations/checks.ts';
-import { msg } from '../violations/text.ts';
+import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { SimMember } from './member.ts';
 
@@ -68,7 +68,7 @@ export class SnapshotAudit {
     if (needless.length === 0) return;
     throw violated(
       'S22.old-snapshots',
-      msg`${member} keeps snapshots that nothing needs: ${needless.join(', ')}`,
+      msg`${ref.store(member.name, member.name)} keeps snapshots that nothing needs: ${needless.join(', ')}`,
     );
   }
 
@@ -79,7 +79,7 @@ export class SnapshotAudit {
     if (stored === undefined || !member.rows?.isUsed || member.raft!.snapshot?.size !== 0) return;
     throw violated(
       'S22.old-snapshots',
-      msg`${member} keeps the snapshot ${stored}, although its rows have replaced it`,
+      msg`${ref.store(member.name, member.name)} keeps the snapshot ${stored}, although its rows have replaced it`,
     );
   }
 

@@ -32,7 +32,7 @@ export class StateAudit {
     if (stored === null || member.diskFaultState.allowsStop) return;
     const { appliedIndex } = replica!;
     const size = machine!.auditCaches === undefined ? 0 : machine!.size!();
-    this.#dueIndex = appliedIndex + MIN_ENTRIES + size / BYTES_PER_ENTRY;
+    this.#dueIndex = appliedIndex + (member.auditsAll ? 1 : MIN_ENTRIES + size / BYTES_PER_ENTRY);
     const wrong = replica!.auditCaches(stored);
     if (wrong === null) return;
     throw violated(

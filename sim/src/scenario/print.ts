@@ -64,6 +64,7 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
     bytes: plan.bytes,
     blackBox: plan.blackBox,
     ...(plan.checks !== undefined && { checks: plan.checks }),
+    ...(plan.audits !== undefined && { audits: plan.audits }),
     ...(plan.races !== undefined && { races: plan.races }),
     ...(plan.raceStep !== undefined && { raceStep: plan.raceStep }),
     liveness: plan.liveness,

@@ -288,6 +288,8 @@ export const scenarioSchema = z.strictObject({
   blackBox: z.boolean().optional(),
   /** For a user's machine (see Plan). Default: `sampled` with `swarm: machine`, or else `all`. */
   checks: z.enum(['all', 'sampled']).optional(),
+  /** Audits stores and caches after every change (see Plan). */
+  audits: z.literal('all').optional(),
   /** Checks afterwards that a healed majority works again. */
   liveness: z.boolean().default(true),
   /**

@@ -21,6 +21,10 @@ export interface Failure {
 export interface Trial {
   readonly events: number;
   readonly simulatedMicros: number;
+  /** @internal The sub-id of the check that failed. */
+  readonly check?: string;
+  /** @internal True if the rule is about a member's store. */
+  readonly isAboutStore?: true;
 }
 
 /** Runs a plan. Returns null unless it fails in the same way within `atMost` events. */
@@ -49,8 +53,13 @@ export function sameFailureAs(
     // `maxEvents` ends the run of a plan, and `stopAt` that of a schedule.
     const result = run(limited, { ...options, stopAt: maxEvents + 1 });
 
-    const { events, simulatedMicros } = result;
-    return isFailure(failure, result) && events <= atMost ? { events, simulatedMicros } : null;
+    const { events, simulatedMicros, check, subject } = result;
+    const kind = {
+      ...(check && { check }),
+      ...(subject?.store && { isAboutStore: true as const }),
+    };
+    const trial: Trial = { events, simulatedMicros, ...kind };
+    return isFailure(failure, result) && events <= atMost ? trial : null;
   };
 }
 

@@ -13,6 +13,7 @@ import { withEveryCheck } from '../run/sampled.ts';
 import { derived } from '../scenario/plan-common.ts';
 import { planToScenario } from '../scenario/print.ts';
 import { readScenario } from '../scenario/scenario.ts';
+import { SAMPLED_AUDITS } from '../violations/checks.ts';
 import { ddmin } from './ddmin.ts';
 import {
   classEdits,
@@ -30,6 +31,7 @@ import {
 } from './edits.ts';
 import { planSize } from './measure.ts';
 import type { SameFailure } from './same-failure.ts';
+import { onSlowDisks } from './slow-disks.ts';
 
 export interface ShrinkBudget {
   /** The maximum of new runs. */
@@ -69,6 +71,8 @@ const FEW_EVENTS = 40;
  */
 const LONG_RUN = 400;
 const MORE_SEEDS = 60;
+/** How many seeds a failure of the store gets to occur in a short plan with slow disks. */
+const SLOW_DISK_SEEDS = 40;
 
 /** Shrinks a plan that fails as `sameFailure` demands. The result fails in the same way. */
 export function shrinkPlan(
@@ -161,9 +165,26 @@ export function shrinkPlan(
     return all(edits);
   };
 
+  const failsWithSomeSeed = (what: string, edited: Plan): boolean =>
+    seedEdits(edited, 0, SLOW_DISK_SEEDS).some(({ apply }) =>
+      attempt(what, apply(edited) ?? edited),
+    );
+
   const soonerSeeds = (): boolean => otherSeeds(SEEDS, FEW_EVENTS) && cut();
 
+  // A smaller run may end before the next audit, or hide its failure between two audits.
+  if (SAMPLED_AUDITS.includes(first.check ?? '')) {
+    const audited: Plan = { ...best, audits: 'all' };
+    const found = sameFailure(audited, first.events);
+    runs += 1;
+    if (found !== null) [best, trial] = [audited, found];
+  }
+
   cut();
+  if (first.isAboutStore && trial.events > LONG_RUN) {
+    const short = onSlowDisks(best);
+    if (short !== null && failsWithSomeSeed('the speed of the disks', short)) cut();
+  }
   // Such a plan has many operations, which make every later candidate slow.
   if (plan.checks !== undefined && all(loadEdits())) cut();
   soonerSeeds();

@@ -268,6 +268,9 @@ const DEFINITIONS = {
 
 export type CheckId = keyof typeof DEFINITIONS;
 
+/** These checks run at intervals, unless a plan has `audits: 'all'`. */
+export const SAMPLED_AUDITS: readonly string[] = ['S22.read-back', 'S22.cache'] satisfies CheckId[];
+
 /** In the order of their rules. Those of MACHINE are in machine/checks.ts. */
 export const RULE_CHECKS: readonly CheckDefinition[] = Object.entries(DEFINITIONS).map(
   ([id, definition]) => ({ id, rule: id.slice(0, id.indexOf('.')), ...definition }),

@@ -18,6 +18,8 @@ export interface ViolationSubject {
   readonly terms: readonly Term[];
   readonly indexes: readonly Index[];
   readonly operations: readonly OperationRef[];
+  /** The member whose store, or use of its store, has broken the rule. */
+  readonly store?: string;
 }
 
 /** A message, or a part of one, together with its subject. */
@@ -26,7 +28,7 @@ export class Text {
   readonly #words: string;
 
   constructor(words: string | number, subject: Partial<ViolationSubject> = {}) {
-    const { members = [], terms = [], indexes = [], operations = [] } = subject;
+    const { members = [], terms = [], indexes = [], operations = [], store } = subject;
     this.#words = String(words);
     this.subject = {
       members: [...new Set(members)],
@@ -34,6 +36,7 @@ export class Text {
       terms: [...new Set(terms)].filter((term) => term > 0),
       indexes: [...new Set(indexes)].filter((index) => index > 0),
       operations,
+      ...(store !== undefined && { store }),
     };
   }
 
@@ -56,11 +59,13 @@ export function msg(words: TemplateStringsArray, ...parts: readonly Part[]): Tex
 /** Joins parts like `Array.join`, and merges their subjects. */
 export function join(parts: readonly Part[], separator = ', '): Text {
   const texts = parts.map(toText);
+  const store = texts.find(({ subject }) => subject.store !== undefined)?.subject.store;
   return new Text(texts.join(separator), {
     members: texts.flatMap(({ subject }) => subject.members),
     terms: texts.flatMap(({ subject }) => subject.terms),
     indexes: texts.flatMap(({ subject }) => subject.indexes),
     operations: texts.flatMap(({ subject }) => subject.operations),
+    ...(store !== undefined && { store }),
   });
 }
 
@@ -86,6 +91,10 @@ export const ref = {
     const more = learners.length === 0 ? '' : msg` + ${ref.members(learners)}`;
     return msg`{${ref.members(voters)}}${joint}${more}`;
   },
+
+  /** Prints `the store of n1`, or `label` if one is given. */
+  store: (name: string, label = `the store of ${name}`): Text =>
+    new Text(label, { members: [name], store: name }),
 
   term: (term: Term): Text => new Text(term, { terms: [term] }),
 

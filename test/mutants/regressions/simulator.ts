@@ -27,6 +27,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: ' + forwarded.length',
     replace: '',
   },
+  'durable-write-repeated': {
+    file: 'sim/src/disk/log-read-back.ts',
+    find: 'if (write.seq > this.#durableSeq) ',
+    replace: '',
+  },
   'drill-after-a-delayed-transfer': {
     file: 'sim/src/raft/drill/drill.ts',
     find: 'if (delay > 0) yield* cluster.wait(delay);',

@@ -9,7 +9,12 @@ import { expectViolation } from '../properties/violates.ts';
 const key = (kind, seq) => `${kind}/${String(seq).padStart(14, '0')}`;
 
 function startAndWrite(keys) {
-  const audit = new RecordAudit(keys, { chain: { nextSeq: 7, lastIndex: 9, snapshot: null } }, 8);
+  const audit = new RecordAudit(
+    { name: 'n1' },
+    keys,
+    { chain: { nextSeq: 7, lastIndex: 9, snapshot: null } },
+    8,
+  );
   for (let n = 0; n <= BOUNDS.writesUntilDeleted; n += 1)
     audit.onWritten({ deletes: [], puts: [] });
 }

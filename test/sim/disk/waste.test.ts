@@ -23,7 +23,11 @@ describe('a store', () => {
     };
     return {
       chain,
-      rules: new StoreEfficiencyRules({ chain }, { deletes: 3, reclaimedChunks: 1 }),
+      rules: new StoreEfficiencyRules(
+        { name: 'n1' },
+        { chain },
+        { deletes: 3, reclaimedChunks: 1 },
+      ),
     };
   }
 

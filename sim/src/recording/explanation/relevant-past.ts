@@ -16,6 +16,7 @@ import type { EventReasons } from './event-reasons.ts';
 import { ProtocolReasons } from './protocol-reasons.ts';
 import { RaftReasons } from './raft-reasons.ts';
 import { decisive, type Reason } from './reason.ts';
+import { StoreReasons } from './store-reasons.ts';
 
 export interface RelevantStep {
   readonly event: EventNumber;
@@ -60,12 +61,8 @@ export function relevantPast(recording: Recording, limit: number = LIMIT): Relev
 
 /** Follows the violation back through messages, writes and elections. */
 function causesOf(recording: Recording, violation: EventNumber): Map<EventNumber, Reason> {
-  const { protocol, isJudgedAtEnd } = recording.header;
-  const ofProtocol = protocol === undefined ? null : new ProtocolReasons(recording);
-  const starts = [...startsOf(recording), ...(ofProtocol?.arrivals ?? [])];
-  const past = new Set(causalPast(recording, ...starts));
-  const events = recording.events.filter(({ number }) => past.has(number));
-  const reasons = ofProtocol ?? new RaftReasons(recording, events);
+  const { isJudgedAtEnd } = recording.header;
+  const [events, reasons] = candidatesOf(recording);
   const found = new Map<EventNumber, Reason>();
   for (const event of events) {
     const reason = reasons.of(event);
@@ -78,6 +75,20 @@ function causesOf(recording: Recording, violation: EventNumber): Map<EventNumber
   const end = isJudgedAtEnd ? 'the last event; the rule is checked after it' : broken;
   const steps = folded(found, reasons).set(violation, decisive(end));
   return new Map([...contextOf(recording, [...steps.keys()]), ...steps]);
+}
+
+/** Returns the events that may be relevant, and what decides it. */
+function candidatesOf(recording: Recording): [readonly RecordedEvent[], EventReasons] {
+  const { protocol, about } = recording.header;
+  // A store depends only on what its own member has given it.
+  if (about.store !== undefined)
+    return [recording.events, new StoreReasons(recording, about.store)];
+
+  const ofProtocol = protocol === undefined ? null : new ProtocolReasons(recording);
+  const starts = [...startsOf(recording), ...(ofProtocol?.arrivals ?? [])];
+  const past = new Set(causalPast(recording, ...starts));
+  const events = recording.events.filter(({ number }) => past.has(number));
+  return [events, ofProtocol ?? new RaftReasons(recording, events)];
 }
 
 /** Folds repetitions into their first step, which states their number. */

@@ -50,3 +50,11 @@ export function joined(runs: readonly LogRun[]): LogRun[] {
 export function covers(runs: readonly LogRun[], index: Index): boolean {
   return runs.some(({ first, last }) => first <= index && index <= last);
 }
+
+/** Formats entries as `7@3..9@3`. */
+export function formatRuns(runs: readonly LogRun[]): string {
+  const [first, last] = [runs[0], runs.at(-1)];
+  if (first === undefined || last === undefined) return 'none';
+  const start = `${first.first}@${first.term}`;
+  return first.first === last.last ? start : `${start}..${last.last}@${last.term}`;
+}

@@ -424,4 +424,6 @@ export interface About {
    * none.
    */
   readonly values?: readonly string[];
+  /** For a rule of the store: the member that it belongs to. */
+  readonly store?: string;
 }

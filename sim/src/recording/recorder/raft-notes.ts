@@ -15,7 +15,7 @@ import {
   formatSnapshot,
 } from '../../raft/trace.ts';
 import type { Micros } from '../../time/clock.ts';
-import { joined, runsOf } from '../format/log-runs.ts';
+import { formatRuns, joined, runsOf } from '../format/log-runs.ts';
 import type { Action, EventNumber, LogRun, MemberState } from '../format/recording.ts';
 import { BEFORE_BOOT } from '../format/state-at.ts';
 import { EventNotes } from './event-notes.ts';
@@ -211,12 +211,4 @@ export class RaftNotes extends EventNotes {
     this.#writes.set(id, writes);
     return writes;
   }
-}
-
-/** Formats entries as `7@3..9@3`. */
-function formatRuns(runs: readonly LogRun[]): string {
-  const [first, last] = [runs[0], runs.at(-1)];
-  if (first === undefined || last === undefined) return 'none';
-  const start = `${first.first}@${first.term}`;
-  return first.first === last.last ? start : `${start}..${last.last}@${last.term}`;
 }

@@ -1,0 +1,12 @@
+/** Creates the violations of all rules about a member's store. */
+import type { CheckId } from '../violations/checks.ts';
+import { msg, ref } from '../violations/text.ts';
+import { type Violation, violated } from '../violations/violation.ts';
+import type { DiskHost } from './disk.ts';
+
+/** The member whose store is audited. */
+export type Audited = Pick<DiskHost, 'name' | 'auditsAll'>;
+
+export function storeViolation({ name }: Audited, check: CheckId, what: string): Violation {
+  return violated(check, msg`${name === undefined ? 'the store' : ref.store(name)} ${what}`);
+}

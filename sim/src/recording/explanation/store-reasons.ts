@@ -1,0 +1,63 @@
+/** Why an event is relevant to a rule of the store: it is a write of that member, or ends one. */
+import { formatRuns } from '../format/log-runs.ts';
+import type { Action, RecordedEvent, Recording } from '../format/recording.ts';
+import { EventReasons } from './event-reasons.ts';
+import { combined, major, minor, type Reason } from './reason.ts';
+
+/** What the store reports with each kind of event, except for the writes of the log. */
+const REPORTS: Partial<Record<RecordedEvent['kind'], string>> = {
+  SnapshotWritten: 'a part of a snapshot is written',
+  SnapshotSealed: 'a snapshot is sealed',
+  SnapshotFailed: 'a read or write of a snapshot fails',
+  BootstrapWritten: 'the first configuration is written',
+  BootstrapFailed: 'the write of the first configuration fails',
+  RowsWritten: 'rows are written',
+  RowsFailed: 'a read or write of rows fails',
+};
+
+/** Writes have the least weight, so that the latest ones are shown beside all failures and faults. */
+export class StoreReasons extends EventReasons {
+  readonly #member: string;
+
+  constructor(recording: Recording, member: string) {
+    super(recording);
+    this.#member = member;
+  }
+
+  of(event: RecordedEvent): Reason | null {
+    const actions = event.did.map((action) => this.#ofAction(action));
+    const reason = combined([this.#ofReport(event), ...actions]);
+    if (reason === null || isFailure(event)) return reason;
+    // Every boot numbers its writes anew, so equal words are no repetition.
+    return { ...reason, content: String(event.number) };
+  }
+
+  #ofReport(event: RecordedEvent): Reason | null {
+    const report = event.where === this.#member ? reportOf(event) : undefined;
+    if (report === undefined) return null;
+    const why = `the store of ${this.#member} reports that ${report}`;
+    return isFailure(event) ? major(why) : minor(why);
+  }
+
+  #ofAction(action: Action): Reason | null {
+    if (action.type !== 'persist' || action.member !== this.#member) return null;
+    const { seq, term, truncateFrom, entries, snapshotIndex } = action;
+    const parts = [
+      ...(snapshotIndex > 0 ? [`the snapshot up to ${snapshotIndex}`] : []),
+      ...(truncateFrom > 0 ? [`a truncation from ${truncateFrom}`] : []),
+      ...(entries.length > 0 ? [formatRuns(entries)] : []),
+    ];
+    const content = parts.join(' and ') || `term ${term} and its vote`;
+    return minor(`${this.#member} begins write ${seq}, of ${content}`);
+  }
+}
+
+const isFailure = ({ kind }: RecordedEvent): boolean => kind.endsWith('Failed');
+
+function reportOf({ kind, what }: RecordedEvent): string | undefined {
+  if (kind !== 'Persisted' && kind !== 'PersistFailed') return REPORTS[kind];
+  // A recording has the number and the error of a write only in the line of its input.
+  const [, seq, code] = /seq=(\d+) ?(\w*)/.exec(what) ?? [];
+  if (seq === undefined) return kind === 'Persisted' ? 'a write is durable' : 'a write has failed';
+  return code ? `write ${seq} has failed with ${code}` : `write ${seq} is durable`;
+}
