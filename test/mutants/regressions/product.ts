@@ -2,6 +2,12 @@
 import type { Patch } from '../mutant.ts';
 
 export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
+  'archive-and-compaction-at-a-start': {
+    file: 'packages/replica/src/archive/archiver.ts',
+    find: 'this.#recovered = { kept,',
+    replace:
+      'this.#recovered = { kept: kept.filter(({ index }) => index < member.raft.log.firstIndex),',
+  },
   'answers-all-at-once': {
     file: 'packages/core/src/replication.ts',
     find: ' && rpc.round >= progress.refusedRound',

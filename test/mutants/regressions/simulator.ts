@@ -7,6 +7,16 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'match >= window.snapshot',
     replace: '(message.success || holds)',
   },
+  'archive-dates-of-an-added-member': {
+    file: 'sim/src/raft/archive/restores.ts',
+    find: 'Math.abs(time.initialDrift)',
+    replace: 'Math.abs(time.drift)',
+  },
+  'backups-on-a-slow-network': {
+    file: 'sim/src/raft/archive/archive.ts',
+    find: 'this.#world.member(leader.id).unanswered > 0',
+    replace: 'false',
+  },
   'clocks-apart-beside-tight-timeouts': {
     file: 'sim/src/raft/timing.ts',
     find: 'Math.min(clockDriftBound, apart)',

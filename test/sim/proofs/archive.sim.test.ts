@@ -1,9 +1,8 @@
 /** Proves that the archive holds for every kind of machine, and that each check of S34 can fail. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { parseScenario } from 'seedraft';
 import { CHECKS } from 'seedraft/sim';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
@@ -11,6 +10,7 @@ import boxOffice from '../../machine/box-office.ts';
 import { buildWith } from '../../mutants/build.ts';
 import { ARCHIVE } from '../../mutants/planted/archive.ts';
 import { switchable } from '../../mutants/switchable.ts';
+import { withSomeSeed } from '../../tools/seeds.ts';
 import { play, SYSTEMS } from './kinds.ts';
 
 const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8];
@@ -61,20 +61,6 @@ test.each([
   for (const note of seeds === SEEDS ? all : ['failure']) expect(seen).toContain(`archive:${note}`);
 });
 
-test('entries outlast a compaction that comes before the snapshot is loaded', () => {
-  const text = readFileSync(new URL('../../../scenarios/archive.yaml', import.meta.url), 'utf8');
-  const result = play(systemOf(boxOffice), parseScenario(text).scenario, 23);
-  expect(result).toMatchObject({ verdict: 'pass', sentence: null });
-});
-
-test.each([
-  ['backups on a slow network leave no request open', 'last-29313/346'],
-  ['dates allow for the drift that an added member had before healing', 'last-29313/480'],
-])('%s', (_, seed) => {
-  const text = readFileSync(new URL('../../../scenarios/archive.yaml', import.meta.url), 'utf8');
-  expect(play(undefined, parseScenario(text).scenario, seed)).toMatchObject({ verdict: 'pass' });
-});
-
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-archive-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -104,6 +90,6 @@ describe('with a planted bug', () => {
   test.each(ARCHIVE)('a seed catches $id', (bug) => {
     vi.stubGlobal('plantedBug', bug.id);
     const catches = (seed) => lab.play(undefined, SCENARIO, seed).check === checkOf(bug);
-    expect(SEEDS.some(catches)).toBe(true);
+    withSomeSeed(checkOf(bug), 1, catches);
   });
 });

@@ -1,0 +1,12 @@
+# The simulator asks for backups so often that on a slow network the requests overlap. After the
+# workload it waits for each answer, since L7 demands a moment at which no request is open.
+name: backups on a slow network
+story: Backups take longer than their interval. Once the workload has ended, no request stays open.
+seeds: [1]
+cluster: { voters: 3, raft: { heartbeatInterval: 1000, electionTimeout: [6000, 12000] } }
+network: { latency: 250ms }
+archive: { backupEvery: 1ms, latency: 1ms, failures: 0%, downtime: 0% }
+workload: { clients: 1, rate: 5, timeout: 2s, for: 2s }
+drill: false
+faults:
+  - { at: 0s, campaign: n1 }
