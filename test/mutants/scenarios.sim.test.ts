@@ -6,10 +6,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { HuntProcess, seedRange, targetOf } from './hunt-process.ts';
+import { seedsToTry } from '../tools/seeds.ts';
+import { HuntProcess, targetOf } from './hunt-process.ts';
 import { MUTANTS } from './mutants.ts';
 import { switchable } from './switchable.ts';
-import { SEEDS_PER_SCENARIO } from './trials.ts';
 
 const BUGS = MUTANTS.filter(({ scenarios }) => scenarios.length > 0);
 /** These change more than the bodies of functions, so each needs a build of its own. */
@@ -42,7 +42,7 @@ test.each(BUGS)('$id breaks $expectedRule in $scenarios.0', async (bug) => {
     rules: [bug.expectedRule],
     // Other rules take time, and may end the run first. S21 and S28 use the results of S18.
     only: [bug.expectedRule, ...(['S21', 'S28'].includes(bug.expectedRule) ? ['S18'] : [])],
-    targets: [targetOf(bug.scenarios[0], seedRange(1, SEEDS_PER_SCENARIO))],
+    targets: [targetOf(bug.scenarios[0], seedsToTry(1, 100))],
   });
   expect(found, `other rules that failed: ${JSON.stringify(others)}`).not.toBeNull();
 });

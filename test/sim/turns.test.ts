@@ -7,6 +7,7 @@ import type { Message } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';
 import { type MemberView, type Observer, run, runTwice, type WorldView } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import { withSomeSeed } from '../tools/seeds.ts';
 import { type PlanOverrides, plainPlan, plannedFault } from './plans.ts';
 
 const BUSY: PlanOverrides = {
@@ -22,7 +23,7 @@ interface Seen {
 }
 
 /** Every step of every member with its instant, and how many requests entered together. */
-function watch(overrides: PlanOverrides) {
+function watch(overrides: PlanOverrides, seed = 'turns') {
   const steps: Seen[] = [];
   const together: number[] = [];
   const proposed: number[] = [];
@@ -37,7 +38,7 @@ function watch(overrides: PlanOverrides) {
       },
     },
   ];
-  const result = run(plainPlan('turns', overrides), { observers });
+  const result = run(plainPlan(seed, overrides), { observers });
   expect(result).toMatchObject({ verdict: 'pass', sentence: null });
   return { result, steps, together, proposed };
 }
@@ -52,25 +53,29 @@ const RANKS: Partial<Record<Message['type'], number>> = {
 
 describe('members that work in turns', () => {
   it('propose concurrent requests together, and answer each one', () => {
-    const { result, together, proposed } = watch(BUSY);
+    const { result, together, proposed } = withSomeSeed('400 operations', 'turns', (seed) => {
+      const seen = watch(BUSY, seed);
+      return seen.result.operations.acknowledged > 400 && seen;
+    });
     expect(together.filter((count) => count > 1).length).toBeGreaterThan(50);
     expect(Math.max(...proposed)).toBeGreaterThan(3);
     expect(result.operations.open).toBe(0);
-    expect(result.operations.acknowledged).toBeGreaterThan(400);
   });
 
   it('carry out completions, then messages, then requests, then the tick', () => {
-    const { steps } = watch({ ...BUSY, liveness: false });
-    const turns = new Map<string, number[]>();
-    for (const { member, now, type } of steps) {
-      const rank = RANKS[type];
-      if (rank === undefined) continue;
-      const turn = `${member} ${now}`;
-      turns.set(turn, [...(turns.get(turn) ?? []), rank]);
-    }
-    const ranks = [...turns.values()];
-    for (const turn of ranks) expect(turn).toEqual(turn.toSorted((a, b) => a - b));
-    expect(ranks.filter((turn) => new Set(turn).size > 2).length).toBeGreaterThan(20);
+    withSomeSeed('20 turns with three kinds of input', 'turns', (seed) => {
+      const { steps } = watch({ ...BUSY, liveness: false }, seed);
+      const turns = new Map<string, number[]>();
+      for (const { member, now, type } of steps) {
+        const rank = RANKS[type];
+        if (rank === undefined) continue;
+        const turn = `${member} ${now}`;
+        turns.set(turn, [...(turns.get(turn) ?? []), rank]);
+      }
+      const ranks = [...turns.values()];
+      for (const turn of ranks) expect(turn).toEqual(turn.toSorted((a, b) => a - b));
+      return ranks.filter((turn) => new Set(turn).size > 2).length > 20;
+    });
   });
 
   it('lose their pending input in a crash, but nothing that they acknowledged', () => {

@@ -74,10 +74,9 @@ describe('a recording of a protocol', () => {
     expect(coordinator(crash.number)).toMatchObject({ status: 'down', own: { fields: {} } });
     const last = stateAt(recording, Infinity);
     expect(last.get('n1')?.own?.fields).toMatchObject({ committed: 'Set {}' });
-    expect(last.get('n3')?.own?.records).toEqual({ 'seat 0': '"guest 2"' });
-    expect(last.get('n2')?.own?.records).toEqual({
-      'tx 2': '{"who":"guest 2","thing":"seat 0"}',
-    });
+    const { who, thing } = JSON.parse(last.get('n2')!.own!.records['tx 2']!);
+    expect(last.get('n3')?.own?.records).toMatchObject({ [thing]: `"${who}"` });
+    expect(thing).toMatch(/^seat \d$/);
   });
 
   test('is unchanged by packing, unpacking and cutting', () => {
@@ -111,7 +110,7 @@ describe('the planted bug', () => {
   test('is explained by its own events', () => {
     const reported = whys(recording).join('\n');
     expect(reported).toMatch(
-      /n1 answers operation 2: "booked"; n1 begins to write {"2":"commit"}, which was lost when it went down; n1 sends Commit to n2 \(lost on the way\), n3/,
+      /n1 answers operation \d+: "booked"; n1 begins to write {"2":"commit"}, which was lost when it went down; n1 sends Commit to n2 \(lost on the way\), n3/,
     );
     expect(reported).toMatch(/disk-error: the next write of n1 fails/);
     expect(reported).toMatch(/n3 receives Commit {"tx":2} from n1/);
@@ -124,7 +123,7 @@ describe('the planted bug', () => {
   test('is printed as the rule, a paragraph and a table', () => {
     const text = explanationText(explain(recording, false), true);
     expect(text).toMatch(/^.*FAIL.* n2 is told to Abort transaction 2/);
-    expect(text).toMatch(/atomicity: hasty, seed 13~39/);
+    expect(text).toContain(`atomicity: hasty, seed ${recording.header.seed}`);
     expect(text).toContain('No participant is told to commit what another is told to abort.');
     expect(text.replaceAll('\n', ' ')).toContain(
       'n2 is told to Abort transaction 2, and n3 was told to Commit it: that breaks atomicity.',

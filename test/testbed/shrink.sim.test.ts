@@ -27,6 +27,7 @@ import type * as Lab from '../mutants/lab.ts';
 import { ROOT } from '../mutants/root.ts';
 import { importWithBug } from '../tools/planted.ts';
 import { property } from '../tools/property.ts';
+import { withSomeSeed } from '../tools/seeds.ts';
 
 const labWith = (id: string): Promise<typeof Lab> => importWithBug(id, 'test/mutants/lab.ts');
 
@@ -46,14 +47,19 @@ describe.each([
   let shrunk: NonNullable<ReturnType<typeof Lab.shrinkRun>>;
   beforeAll(async () => {
     lab = await labWith(id);
-    for (let seed = 1; shrunk === undefined; seed += 1) {
-      const plan = swarm(`${seed}`);
-      const result = lab.run(plan);
-      if (result.rule !== rule) continue;
-      const origin = { scenario: 'swarm', seed: plan.seed };
-      const options = { own: undefined, origin, budget: { runs: 150 }, onProgress: () => {} };
-      shrunk = lab.shrinkRun(plan, result, options)!;
-    }
+    shrunk = withSomeSeed(
+      rule,
+      1,
+      (seed) => {
+        const plan = swarm(seed);
+        const result = lab.run(plan);
+        if (result.rule !== rule) return null;
+        const origin = { scenario: 'swarm', seed: plan.seed };
+        const options = { own: undefined, origin, budget: { runs: 150 }, onProgress: () => {} };
+        return lab.shrinkRun(plan, result, options);
+      },
+      200,
+    );
   });
 
   test('becomes one of few events, by the same rule', () => {
@@ -83,9 +89,12 @@ test('a failure of a disk becomes steps: it does not end with the plan', async (
     liveness: false,
     faults: [{ at: '200ms', 'bit-rot': { target: 'leader', restart: '300ms' } }],
   });
-  const plan = scenarioToPlan(scenario, '5');
+  const plan = withSomeSeed('a bit that is read', 5, (seed) => {
+    const tried = scenarioToPlan(scenario, seed);
+    return lab.run(tried).verdict !== 'pass' && tried;
+  });
   const options = { own: undefined, budget: { runs: 60 }, onProgress: () => {} };
-  const origin = { scenario: 'one fault', seed: '5' };
+  const origin = { scenario: 'one fault', seed: plan.seed };
   const shrunk = lab.shrinkRun(plan, lab.run(plan), { ...options, origin });
   expect(shrunk?.result).toMatchObject({ verdict: 'violation', rule: 'S11' });
   expect(shrunk?.plan.schedule?.some((text) => text.startsWith('bit-rot'))).toBe(true);
@@ -192,7 +201,10 @@ test('the brief scenario of a plan reproduces that plan, and has no redundant se
   if (!read.ok) throw new Error('it is no scenario');
   const { beyondDriftBound, ...rest } = plan;
   expect(scenarioToPlan(read.scenario, '3')).toMatchObject(rest);
-  const calm = scenarioToPlan(defineScenario({ name: 'calm', bytes: false }), '1');
+  const calm = withSomeSeed('a plan without bytes', 1, (seed) => {
+    const tried = scenarioToPlan(defineScenario({ name: 'calm' }), seed);
+    return !tried.bytes && tried;
+  });
   expect(planToBriefScenario(calm)).toEqual({ name: 'calm' });
 });
 

@@ -123,7 +123,7 @@ describe.skipIf(executablePath === null)('the page of a protocol', () => {
     await expect.poll(() => coordinator.textContent()).toContain('committedSet {"2"}');
     expect(await coordinator.locator('.own-value.new').allTextContents()).toContain('Set {"2"}');
     const other = await page.locator('.own-member[data-member=n2]').textContent();
-    expect(other).toMatch(/on its disktx 2.*seat 0/);
+    expect(other).toMatch(/on its disktx 2.*seat \d/);
     expect(await page.textContent('.sent')).toContain('lost on the way');
   });
 

@@ -48,6 +48,7 @@ test.each(REGRESSIONS)('%s fails with its bug', async (name) => {
   expect(found.sentence).not.toMatch(/ReferenceError|is not a function/);
   if (pinned.includes(found.seed)) return;
 
+  console.info(`${name} reaches its case sooner with seeds: [${found.seed}]`);
   const targets = [targetOf(`regressions/${name}`, [found.seed])];
   expect((await hunter.hunt({ rules: null, targets })).found, 'without the bug').toBeNull();
 });

@@ -3,6 +3,7 @@
  */
 import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { withSomeSeed } from '../../tools/seeds.ts';
 
 const QUIET = [
   { at: '0s', campaign: 'n1' },
@@ -23,15 +24,20 @@ test('a start from the rows deletes the snapshot that they have replaced', () =>
     disk: { fsync: '60ms' },
     liveness: false,
   });
-  let start;
-  const onBoot = (member, { replacedSnapshot, core }) => {
-    start = { member, replacedSnapshot, applied: core.applied };
-  };
-  const result = run(scenarioToPlan(scenario, '1'), { observers: () => [{ onBoot }] });
-  expect(result.verdict, result.sentence).toBe('pass');
+  const { member, replacedSnapshot, applied } = withSomeSeed(
+    'a start with a replaced snapshot',
+    1,
+    (seed) => {
+      let start;
+      const onBoot = (member, { replacedSnapshot, core }) => {
+        start = { member, replacedSnapshot, applied: core.applied };
+      };
+      const result = run(scenarioToPlan(scenario, seed), { observers: () => [{ onBoot }] });
+      expect(result.verdict, result.sentence).toBe('pass');
+      return start.replacedSnapshot !== undefined && start;
+    },
+  );
 
-  const { member, replacedSnapshot, applied } = start;
-  expect(replacedSnapshot).toBeDefined();
   expect(member.replica.appliedIndex).toBe(applied);
   expect(member.disk.storedSnapshot).toBeUndefined();
   expect(member.store.snapshots).not.toContain(replacedSnapshot);

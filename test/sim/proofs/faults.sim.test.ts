@@ -8,12 +8,10 @@ import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
 import { PROGRAM_FAULTS } from '../../../sim/src/faults/programs/index.ts';
 import { slowHandlers } from '../../../sim/src/faults/slow-handlers.ts';
 import { switches } from '../../../sim/src/faults/switches.ts';
+import { withSomeSeed } from '../../tools/seeds.ts';
 import { FAULT_PROOFS, REFUSED } from './faults.ts';
 import { KINDS, play, SYSTEMS } from './kinds.ts';
 import { watch } from './seen.ts';
-
-/** Where a fault lands depends on the seed: a flipped bit may hit a byte that nothing reads. */
-const SEEDS = 40;
 
 /** Their proofs need programs (programs/proofs) or tables (testbed/machine). */
 const OTHERS = [...PROGRAM_FAULTS, slowHandlers, switches];
@@ -80,9 +78,8 @@ describe.each(KINDS)('in a run of a %s', (kind) => {
       return;
     }
 
-    let seed = 1;
-    while (!isSeen(kind, proof, seed))
-      expect(++seed, 'its effect was not seen').toBeLessThan(SEEDS);
+    // Where a fault lands depends on the seed: a flipped bit may hit a byte that nothing reads.
+    const seed = withSomeSeed('its effect', 1, (tried) => isSeen(kind, proof, tried) && tried);
     expect(proof.effect(controlOf(kind, scenarioOf(proof), seed)), 'without the fault').toBe(false);
   });
 

@@ -13,11 +13,9 @@ import { buildWith } from '../../mutants/build.ts';
 import { MUTANTS } from '../../mutants/mutants.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { switchable } from '../../mutants/switchable.ts';
+import { withSomeSeed } from '../../tools/seeds.ts';
 import { beater, beats, KINDS, play } from './kinds.ts';
 import { CALM, RULE_PROOFS } from './rules.ts';
-
-/** Most bugs are caught with the first seed. */
-const SEEDS = 8;
 
 const ruleOf = (id) => id.split('.')[0];
 const bugOf = (id, { bug }) =>
@@ -55,17 +53,15 @@ function withBug(id, action) {
 function expectCaught(id, proof, own, changes = {}) {
   const scenario = { ...scenarioOf(proof), ...changes };
   const rules = [ruleOf(id), ...(proof.needs ?? [])];
-  const outcomes = [];
-  for (let seed = 1; seed <= SEEDS; seed += 1) {
+  withSomeSeed(`a violation of ${id}`, 1, (seed) => {
     const result = withBug(bugOf(id, proof).id, () => lab.play(own, scenario, seed, { rules }));
-    outcomes.push(result.check ?? result.rule ?? result.reason ?? result.verdict);
-    if (outcomes.at(-1) !== id) continue;
+    expect(['error', 'mistake'], result.reason).not.toContain(result.verdict);
+    if ((result.check ?? result.rule) !== id) return false;
     expect(result.subject, 'a built-in rule gives its subject as data').toBeDefined();
     const control = lab.play(own, scenario, seed, { rules, stopAt: result.events + 1 });
     expect(control.verdict, `without the bug: ${control.sentence}`).toBe('pass');
-    return;
-  }
-  expect.fail(`the runs ended with: ${outcomes.join(', ')}`);
+    return true;
+  });
 }
 
 test('every rule and every check has a proof, and every proof a rule', () => {

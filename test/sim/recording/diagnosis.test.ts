@@ -162,11 +162,11 @@ describe('a protocol without clients and without a disk', () => {
     ).header;
     const told = diagnosis.details.join('\n');
     expect(told).toMatch(
-      /^`n2` is \{"status":"dead","inc":1\} on n\d and \{"status":"alive","inc":0\} on n2/,
+      /^`n2` is \{("status":"dead","inc":1|"inc":1,"status":"dead")\} on n\d and \{"status":"alive","inc":0\} on n2/,
     );
     expect(told).toContain('n2 starts again: `n2.inc` 1 → 0');
     expect(told).toMatch(
-      /n2 receives \w+ from n\d with `view.n2` \{"status":"dead","inc":1\}, and keeps its own/,
+      /n2 receives \w+ from n\d with `view.n2` \{("status":"dead","inc":1|"inc":1,"status":"dead")\}, and keeps its own/,
     );
   });
 });

@@ -17,6 +17,7 @@ import {
   seatTable,
 } from '../../machine/fixtures.ts';
 import { temporaryFolder } from '../../tools/members/embedded.ts';
+import { withSomeSeed } from '../../tools/seeds.ts';
 
 const README = new URL('../../../packages/testbed/src/machine/README.md', import.meta.url);
 const HERE = expect.stringMatching(/^mistakes\.sim\.test\.ts:\d+:\d+$/);
@@ -380,7 +381,13 @@ test.each(MISTAKES)('%s', (_, create, name, finding, sentence) => {
   const { check, hook } = HOOKS.get(name);
   const spy = vi.spyOn(check, hook);
   onTestFinished(() => spy.mockRestore());
-  expect(runOf(create())).toMatchObject({
+  // Which hook sees a mistake first depends on the order of the calls.
+  const failed = withSomeSeed(`a finding of ${name}`, 1, (seed) => {
+    spy.mockClear();
+    const result = runOf(create(), seed);
+    return spy.mock.results.at(-1)?.value ? result : null;
+  });
+  expect(failed).toMatchObject({
     verdict: 'violation',
     rule: 'MACHINE',
     check: check.id,
@@ -389,7 +396,8 @@ test.each(MISTAKES)('%s', (_, create, name, finding, sentence) => {
     subject: { members: [expect.stringMatching(/^n\d$/)] },
   });
   expect(spy).toHaveLastReturnedWith(expect.objectContaining(finding));
-  expect(simulate(create(), SAMPLED, 1).check).toBe(check.id);
+  const sampled = (seed) => simulate(create(), SAMPLED, seed).check;
+  expect(withSomeSeed('a failure with sampled checks', 1, sampled)).toBe(check.id);
 });
 
 test('a wrong answer is found by an own model, and only by that', () => {

@@ -15,6 +15,7 @@ import { TABLE_LIMITS } from '../../../sim/src/plan/table-limits.ts';
 import { booking, runOf, SEATS, SHORT, seatsWith, seatTable } from '../../machine/fixtures.ts';
 import upgraded from '../../machine/shop.ts';
 import { CROWDED, CUT_OFF, ROTTEN, UPGRADE } from '../../machine/table-scenarios.ts';
+import { withSomeSeed } from '../../tools/seeds.ts';
 import { simulate } from '../../tools/struck.ts';
 import { search } from '../search/searching.ts';
 
@@ -276,7 +277,11 @@ test.each([
     /of the earlier version threw .* Raise version/,
   ],
 ])('a cluster and the search find %s', (name, config, check, sentence) => {
-  expect(runOf(config, 4)).toMatchObject({
+  const failed = withSomeSeed('a failure', 4, (seed) => {
+    const result = runOf(config, seed);
+    return result.verdict !== 'pass' && result;
+  });
+  expect(failed).toMatchObject({
     check: `MACHINE.${check}`,
     sentence: expect.stringMatching(sentence),
   });
@@ -452,7 +457,10 @@ test('a DUPLICATE_KEY that the member misses is not blamed on module state', () 
     });
   }
   onTestFinished(() => vi.restoreAllMocks());
-  const { check, finding, sentence } = simulate({ machine }, CUT_OFF, 1);
-  expect(check, sentence).toBe('MACHINE.transaction');
+  // The bookkeeping of tables has index entries too, so another rule may fail first.
+  const { finding } = withSomeSeed('MACHINE.transaction', 1, (seed) => {
+    const result = simulate({ machine }, CUT_OFF, seed);
+    return result.check === 'MACHINE.transaction' && result;
+  });
   expect(finding.advice).toMatch(/^DUPLICATE_KEY comes from seedraft's own check/);
 });
