@@ -49,13 +49,15 @@ test.each([
   expect(() => encodeState(runInNewContext(code))).toThrow(reason);
 });
 
-test('a machine takes, stores and returns such values', () => {
+test('a machine takes, stores, emits and returns such values', () => {
   const machine = defineMachine({
     state: () => ({ rows: table(), last: runInNewContext('[]') }),
+    effects: { remind: { input: z.date(), run: async () => {} } },
     commands: {
       put: {
         input: z.any(),
-        run(state, input) {
+        run(state, input, { emit }) {
+          emit.remind(runInNewContext('new Date(5)'));
           state.rows.set(1, runInNewContext(ALL));
           state.last = runInNewContext(ALL);
           return input;

@@ -55,6 +55,17 @@ export function encodeValue(value: unknown, root: string): Uint8Array {
   return encode(traits.needsEscapes || traits.needsCopy ? withTags(value) : value, traits);
 }
 
+/** Returns the input, or a copy of it if it holds objects of another realm. */
+export function inThisRealm(input: unknown): unknown {
+  try {
+    if (!assertStorable(input, 'input').needsCopy) return input;
+    return decodeWritten(encodeValue(input, 'input'));
+  } catch (thrown) {
+    if (thrown instanceof UnstorableError) return input;
+    throw thrown;
+  }
+}
+
 /**
  * Decodes bytes from any source. Throws unless they hold a storable value. `mayEscape` is false for
  * entries that 0.3.0 may apply too, which knows no escapes.

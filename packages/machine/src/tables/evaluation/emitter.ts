@@ -3,6 +3,7 @@
 import { formatBytes } from '../../format-limit.ts';
 import { parseInput } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
+import { inThisRealm } from '../../values/cbor.ts';
 import { addEffects, type Emitted, MAX_EFFECT_BYTES } from '../built-in/effects.ts';
 import { CHANGES_TOO_MANY, exceeded, MAX_ROWS_CHANGED } from '../transactions/limits.ts';
 import type { Transaction } from '../transactions/transaction.ts';
@@ -24,8 +25,11 @@ export class Emitter {
       return;
     }
     const methods = Array.from(effects, ([name, { input: schema }]) => {
-      const emit = (input: unknown): void => {
-        const parsed = parseInput(schema, input);
+      const emit = (given: unknown): void => {
+        const first = parseInput(schema, given);
+        // Schemas recognise a Map, a Set or a Date by `instanceof`.
+        const input = first.ok ? given : inThisRealm(given);
+        const parsed = input === given ? first : parseInput(schema, input);
         if (!parsed.ok) throw new TypeError(`emit.${name} got an invalid ${parsed.message}`);
         this.#add(
           pinInput(spec, name, input, parsed.value, {
