@@ -1,5 +1,4 @@
 /** Compares the values of users, part by part, and names each part by its path. */
-/* eslint-disable no-restricted-globals -- states hold users' Dates; no clock is read. */
 import { isDate, isMap, isSet, prototypeOf } from 'seedraft/codec';
 import { shown } from './show.ts';
 
