@@ -45,7 +45,9 @@ export type {
   LiveClient,
   MachineHost,
 } from './machine/application.ts';
+export { asHandler, firstExecution, withHandlerLogs } from './machine/handler-logs.ts';
 export { callerOf, culpritOf, HOST_ADVICE, HostUses, isFromNode } from './machine/host-uses.ts';
+export { askInMix } from './machine/in-mix.ts';
 export {
   type CheckedRun,
   type MachineView,
@@ -80,7 +82,6 @@ export { checkAgainstModel } from './protocol/checked-history.ts';
 export { checkedEffects, memberFailure } from './protocol/contract.ts';
 export { describeEvent } from './protocol/describe-event.ts';
 export type { Invocation } from './protocol/early-observer.ts';
-export { withConsole } from './protocol/log-lines.ts';
 export { type Roster, roleOf, rosterOf, sizesOf } from './protocol/roster.ts';
 export { userPatch } from './recording/format/user-state.ts';
 export { EventNotes } from './recording/recorder/event-notes.ts';
@@ -93,6 +94,10 @@ export { StateLog } from './recording/recorder/state-log.ts';
 export { withSubject } from './recording/subject/about.ts';
 export { fieldsIn, fieldValue, mentions, wordsOf } from './recording/subject/matcher.ts';
 export { NO_COUNTS, Run } from './run/run.ts';
+export { WHOLE_EXAMPLE } from './scenario/examples.ts';
+export { writtenFaultsOf } from './scenario/expand-faults.ts';
+export { kindNamed } from './scenario/fault-line.ts';
+export type { OwnOperations } from './scenario/mix.ts';
 export { hasSearch, searchPlan } from './scenario/search.ts';
 export { ENTRY_BYTES } from './scenario/tables.ts';
 export { ddmin } from './shrink/ddmin.ts';

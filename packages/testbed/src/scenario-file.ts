@@ -2,8 +2,9 @@
  * Parses scenario files (YAML, which includes JSON), and reports problems with line and column.
  * Never throws, whatever the file contains.
  */
-import { faultNamed, formatPath, type Problem, readScenario, type Scenario } from 'seedraft/sim';
+import { formatPath, type Problem, readScenario, type Scenario } from 'seedraft/sim';
 import type { Document, LineCounter, Node, Pair } from 'yaml';
+import { kindNamed, type OwnOperations, WHOLE_EXAMPLE } from '#simulator';
 import { commandLine } from '#support/shell';
 import { yamlProblem } from '#support/yaml-problem';
 import { loadYaml } from '#yaml';
@@ -19,6 +20,8 @@ export interface FileProblem {
   readonly message: string;
   /** The word that was probably meant. */
   readonly suggestion: string | null;
+  /** Valid YAML for the top-level key of `path`, or for a whole scenario. */
+  readonly example?: string;
 }
 
 export type ScenarioFile =
@@ -27,9 +30,13 @@ export type ScenarioFile =
 
 /**
  * Parses the text of a scenario file. Returns the scenario, or all problems in the order of the
- * file. `members` lists the member names that it may use, as for `readScenario`.
+ * file. `members` and `operations` are the names that it may use, as for `readScenario`.
  */
-export function parseScenario(text: string, members?: readonly string[]): ScenarioFile {
+export function parseScenario(
+  text: string,
+  members?: readonly string[],
+  operations?: OwnOperations,
+): ScenarioFile {
   if (text.trim() === '') return { ok: false, problems: [atStart('the file is empty')] };
 
   const yaml = loadYaml();
@@ -51,19 +58,20 @@ export function parseScenario(text: string, members?: readonly string[]): Scenar
     return { ok: false, problems: [atStart(yamlProblem(message))] };
   }
 
-  const result = readScenario(value, members);
+  const result = readScenario(value, members, operations);
   if (result.ok) return result;
   if (readPlan(value).ok) {
     const command = commandLine('replay', 'FOLDER');
     const message = `this is the plan of a recorded run, not a scenario; run it with its folder: ${command}`;
-    return { ok: false, problems: [atStart(message)] };
+    const { example: _, ...problem } = atStart(message);
+    return { ok: false, problems: [problem] };
   }
   const problems = result.problems.map((problem) => locate(document.contents, lines, problem));
   return { ok: false, problems: problems.sort(byPosition) };
 }
 
 function atStart(message: string): FileProblem {
-  return { line: 1, column: 1, path: '', message, suggestion: null };
+  return { line: 1, column: 1, path: '', message, suggestion: null, example: WHOLE_EXAMPLE };
 }
 
 const byPosition = (left: FileProblem, right: FileProblem): number =>
@@ -97,6 +105,7 @@ function locate(root: Node | null, lines: LineCounter, problem: Problem): FilePr
     path: formatPath(problem.path),
     message: problem.message,
     suggestion: problem.suggestion,
+    ...(problem.example !== undefined && { example: problem.example }),
   };
 }
 
@@ -128,7 +137,7 @@ function stepInto(node: unknown, part: string | number): { offset: number; node:
   if (pair !== undefined) return entryOf(pair);
   // A fault's parameter may be one level deeper (`partition: { groups: ... }`), or be the value
   // itself (`crash: n9`).
-  const fault = node.items.find((candidate) => faultNamed(keyOf(candidate) ?? '') !== null);
+  const fault = node.items.find((candidate) => kindNamed(keyOf(candidate) ?? '') !== null);
   return fault === undefined ? null : (stepInto(fault.value, part) ?? entryOf(fault));
 }
 

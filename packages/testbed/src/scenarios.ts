@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { isUsersSystem, type Scenario } from 'seedraft/sim';
+import type { OwnOperations } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { TOP } from '#support/installation';
 import { nearestNames } from '#support/nearest-names';
@@ -14,6 +15,7 @@ import { commandLine, shownPath, withSlashes } from '#support/shell';
 import type { ScenarioSource } from './campaign/task.ts';
 import { type Config, fixedMembers, hasDefinition } from './config/define.ts';
 import { type ActiveConfig, NO_CONFIG } from './config/load.ts';
+import { operationNames } from './machine/workload.ts';
 import { parseScenario, type ScenarioFile } from './scenario-file.ts';
 
 const FILE = /\.(ya?ml|json)$/;
@@ -39,12 +41,14 @@ function filesBelow(folder: string): string[] {
   return files.sort();
 }
 
-/** Returns a name like `paper/figure-8` for a shipped file, otherwise its path. */
-function nameOf(file: string): string {
+/** Returns a name like `paper/figure-8`, or null if the file is not a shipped one. */
+function shippedName(file: string): string | null {
   const relative = path.relative(shippedFolder(), path.resolve(file));
   const isShipped = !relative.startsWith('..') && !path.isAbsolute(relative);
-  return isShipped ? withSlashes(relative).replace(FILE, '') : shownPath(file);
+  return isShipped ? withSlashes(relative).replace(FILE, '') : null;
 }
+
+const nameOf = (file: string): string => shippedName(file) ?? shownPath(file);
 
 function filesAt(location: string): string[] {
   if (!existsSync(location)) return [];
@@ -87,10 +91,15 @@ export function findScenarios(
   const inline = config === null ? [] : inlineScenarios(config, bundle?.file ?? 'the config');
   const asked = names.length > 0 ? names : defaultNames(config, bundle);
   const members = fixedMembers(config);
+  const known = config && operationsOf(config);
+  const operations = known ? { operations: known } : {};
   const builtIn = config !== null && 'programs' in config ? [RACES] : [];
   const found = asked.flatMap((name): ScenarioSource[] => {
     const own = [...inline, ...builtIn].find(({ file }) => file === name);
-    const sources = own === undefined ? filesOf(name).map(sourceAt) : [own];
+    // The mix of a shipped scenario is the store's, even if a user's system has the same names.
+    const sources = own
+      ? [{ ...own, ...operations }]
+      : filesOf(name).map((file) => ({ ...sourceAt(file), ...(!shippedName(file) && operations) }));
     return sources.map((source) => ({ ...source, ...(members && { members }) }));
   });
 
@@ -103,6 +112,18 @@ export function findScenarios(
   }
   if (problems.length > 0) throw new UsageError(problems.join('\n'));
   return [...sources.values()];
+}
+
+/** A class or a protocol names its operations only in its model, if that is from `defineModel`. */
+function operationsOf(config: Config): OwnOperations | undefined {
+  if ('programs' in config)
+    return { names: [], whyNone: 'the client of programs chooses its operations itself' };
+  if (hasDefinition(config)) return { names: operationNames(config.machine.spec) };
+  if ('protocol' in config && config.protocol?.workload === undefined)
+    return { names: [], whyNone: 'this protocol has no workload' };
+  const names = ('protocol' in config ? config.protocol : config).model?.operations;
+  // The stub that holds an inline scenario has no system.
+  return 'protocol' in config || 'machine' in config ? { names } : undefined;
 }
 
 /** It is no shipped file, since all of those run on the built-in store. */
@@ -161,7 +182,8 @@ const parsed = new WeakMap<ScenarioSource, ScenarioFile>();
 
 /** A campaign asks for each of its scenarios several times. */
 function parse(source: ScenarioSource): ScenarioFile {
-  if (!parsed.has(source)) parsed.set(source, parseScenario(source.text, source.members));
+  if (!parsed.has(source))
+    parsed.set(source, parseScenario(source.text, source.members, source.operations));
   return parsed.get(source)!;
 }
 
@@ -185,8 +207,12 @@ function problemsOf(source: ScenarioSource, hasConfig: boolean): string[] {
   const lines = loaded.problems.slice(0, PROBLEMS_SHOWN).map((problem) => {
     const location = source.origin ?? `${source.file}:${problem.line}:${problem.column}`;
     const at = problem.path === '' ? '' : ` ${problem.path}:`;
-    const hint = problem.suggestion === null ? '' : `. Did you mean ${problem.suggestion}?`;
-    return `${location}:${at} ${problem.message}${hint}`;
+    const { message, suggestion, example } = problem;
+    const hint = suggestion === null ? '' : `. Did you mean ${suggestion}?`;
+    const text = `${location}:${at} ${message}${hint}`;
+    return example === undefined
+      ? text
+      : `${text.replace(/(?<![.?])$/, '.')} For example: ${example}`;
   });
   const more = loaded.problems.length - lines.length;
   return more > 0 ? [...lines, `${source.file}: and ${more} more problems`] : lines;

@@ -8,6 +8,7 @@ import { z } from 'zod';
 import { described } from '../engine/fault.ts';
 import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Draw } from '../time/random.ts';
+import { range } from '../time/range.ts';
 import { duration, ratio } from '../time/units.ts';
 import type { Part } from '../violations/text.ts';
 import { msg } from '../violations/text.ts';
@@ -21,6 +22,11 @@ export const latencySchema = z.union([
     distribution: 'uniform' as const,
     minimum: fixed,
     mean: fixed,
+  })),
+  range().transform(([minimum, most]) => ({
+    distribution: 'uniform' as const,
+    minimum,
+    mean: Math.round((minimum + most) / 2),
   })),
   z.strictObject({
     distribution: z.enum(['uniform', 'exponential', 'bimodal']).default('uniform'),

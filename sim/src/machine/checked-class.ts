@@ -13,6 +13,7 @@ import { HOSTS, onHost } from '../time/host.ts';
 import { encodedOr, frozen, isFrozenWrite } from '../values/copy.ts';
 import { shown } from '../values/show.ts';
 import { BrokenMachine } from '../violations/machine.ts';
+import { firstExecution } from './handler-logs.ts';
 import type { HostUses } from './host-uses.ts';
 import { NO_DIGEST, runUserCode, type SampledMachine, type Sampling } from './system.ts';
 
@@ -20,6 +21,12 @@ type QueryContext = Parameters<StateMachine['query']>[1];
 type Digest = { readonly hi: number; readonly lo: number };
 
 type Watched = <T>(method: string, action: () => T) => T;
+
+/** An entry can hold several steps, which `ordinal` counts. */
+interface Position {
+  index: number;
+  ordinal: number;
+}
 
 const hash = new Hash64();
 
@@ -34,6 +41,7 @@ export function withContractChecks(
   uses: HostUses,
 ): () => SampledMachine {
   const given = new WeakSet<StateMachine>();
+  const latest: Position = { index: 0, ordinal: 0 };
   let count = 0;
   return () => {
     const host = HOSTS[count % HOSTS.length]!;
@@ -51,7 +59,7 @@ export function withContractChecks(
       );
     }
     given.add(machine);
-    return new CheckedClass(machine, sampling, watched);
+    return new CheckedClass(machine, sampling, watched, latest);
   };
 }
 
@@ -65,13 +73,22 @@ class CheckedClass implements SampledMachine {
   readonly disk?: MachineOnDisk;
   readonly #sampling: Sampling | undefined;
   readonly #watched: Watched;
+  /** The last step that any member has taken, and that this one has. */
+  readonly #latest: Position;
+  readonly #own: Position = { index: 0, ordinal: 0 };
   #index = 0;
   /** The method that runs, and its command or query. */
   #method = '';
   #request: unknown;
   #digest: Digest | null = null;
 
-  constructor(machine: StateMachine, sampling: Sampling | undefined, watched: Watched) {
+  constructor(
+    machine: StateMachine,
+    sampling: Sampling | undefined,
+    watched: Watched,
+    latest: Position,
+  ) {
+    this.#latest = latest;
     this.#watched = watched;
     this.machine = machine;
     this.#sampling = sampling;
@@ -81,12 +98,16 @@ class CheckedClass implements SampledMachine {
   apply(command: unknown, context: ApplyContext): unknown {
     this.#index = context.index;
     this.#digest = null;
-    return this.#answer('apply', command, () => this.machine.apply(command, context));
+    return this.#step(() =>
+      this.#answer('apply', command, () => this.machine.apply(command, context)),
+    );
   }
 
   query(query: unknown, context: QueryContext): unknown {
     this.#index = 0;
-    return this.#answer('query', query, () => this.machine.query(query, context));
+    return firstExecution(() =>
+      this.#answer('query', query, () => this.machine.query(query, context)),
+    );
   }
 
   snapshot(): Iterator<unknown> {
@@ -113,7 +134,7 @@ class CheckedClass implements SampledMachine {
   onTime(time: number, index: number): void {
     this.#index = index;
     this.#digest = null;
-    this.#call('onTime', () => this.machine.onTime?.(time, index));
+    this.#step(() => this.#call('onTime', () => this.machine.onTime?.(time, index)));
   }
 
   size(): number {
@@ -128,6 +149,15 @@ class CheckedClass implements SampledMachine {
     if (this.machine.digest !== undefined) return this.#userDigest();
     this.#digest ??= this.#digestOfSnapshot();
     return this.#digest;
+  }
+
+  #step<T>(action: () => T): T {
+    const [own, latest] = [this.#own, this.#latest];
+    own.ordinal = own.index === this.#index ? own.ordinal + 1 : 0;
+    own.index = this.#index;
+    if ((own.index - latest.index || own.ordinal - latest.ordinal) <= 0) return action();
+    Object.assign(latest, own);
+    return firstExecution(action);
   }
 
   #userDigest(): Digest {

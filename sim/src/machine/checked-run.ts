@@ -1,6 +1,7 @@
 /** Where a run gets a user's machines, which check themselves. */
 import { withContractChecks } from './checked-class.ts';
 import { HostUses } from './host-uses.ts';
+import { clientInMix } from './in-mix.ts';
 import type { CheckedRun, RunSetting, UserSystem } from './system.ts';
 
 export function checkedRunOf(system: UserSystem, run: RunSetting): CheckedRun {
@@ -11,7 +12,7 @@ export function checkedRunOf(system: UserSystem, run: RunSetting): CheckedRun {
   return {
     machine,
     replay: machine,
-    workload: system.workload,
+    workload: (client) => clientInMix(system.workload(client)),
     observed: () => ({ warnings: uses.warnings }),
   };
 }

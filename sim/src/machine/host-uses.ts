@@ -4,6 +4,7 @@
  */
 import { locationOf } from '../engine/stop-reason.ts';
 import { current, type HostUse } from '../time/host.ts';
+import { asHandler } from './handler-logs.ts';
 
 export const HOST_ADVICE = {
   'time zone':
@@ -31,14 +32,12 @@ export class HostUses {
 
   /** Runs a function of the user's, which warnings call `handler`. */
   during<T>(handler: string, action: () => T): T {
-    const { listener, handler: outer } = current;
+    const { listener } = current;
     current.listener = this.#listener;
-    current.handler = handler;
     try {
-      return action();
+      return asHandler(handler, action);
     } finally {
       current.listener = listener;
-      current.handler = outer;
     }
   }
 

@@ -56,6 +56,8 @@ export interface UserDraw {
   weighted<Name extends string>(weights: Readonly<Record<Name, number>>): Name;
   /** `k0`, `k1`, ... with the number and skew in the plan. */
   key(): string;
+  /** @internal The weights that the scenario gives to the operations, if it gives any. */
+  readonly mix?: Readonly<Record<string, number>> | undefined;
 }
 
 /** One client of the workload, with its state. */

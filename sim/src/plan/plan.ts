@@ -86,6 +86,8 @@ export interface WorkloadPlan {
     /** sketches: unions. */
     readonly merge?: number | undefined;
   };
+  /** Relative weights of the operations of a user's system. Default: its workload decides. */
+  readonly operations?: Readonly<Record<string, number>>;
   readonly reads: { readonly linearizable: number; readonly lease: number; readonly stale: number };
   readonly valueBytes: number;
   readonly timeout: number;

@@ -11,6 +11,7 @@ import type { ClientHandlers } from '../engine/engine.ts';
 import { CLIENT_BASE } from '../engine/link.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { type Completion, markOf, type OperationCounts, Tally } from '../engine/tally.ts';
+import { askInMix } from '../machine/in-mix.ts';
 import { runUserCode } from '../machine/system.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
@@ -224,7 +225,7 @@ export class ProtocolClients implements ClientHandlers {
     client.draw.id = id;
     return runUserCode('next of the workload', () => {
       client.user ??= protocol.workload!(client.index);
-      const asked = client.user.next(client.draw);
+      const asked = askInMix(client.draw, () => client.user!.next(client.draw));
       if (typeof asked?.f !== 'string') {
         throw new UserMistake(
           "next of the workload must return an operation: { f: 'write', input: ... }",

@@ -4,12 +4,12 @@
  */
 
 import type { Flight, Loss } from '../engine/link.ts';
+import { logLine } from '../engine/log-lines.ts';
 import type { NetworkTrace } from '../engine/network.ts';
 import type { TraceRange } from '../engine/result.ts';
 import type { Observer } from '../plan/observer.ts';
 import { seconds } from '../time/clock.ts';
 import type { ProtocolObserver } from './early-observer.ts';
-import { logLine } from './log-lines.ts';
 import type { ProtocolEffects, ProtocolInput, ProtocolOutcome } from './protocol.ts';
 import type { ProtocolWorld } from './world.ts';
 

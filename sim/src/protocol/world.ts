@@ -6,6 +6,7 @@
 
 import { Engine } from '../engine/engine.ts';
 import { endpointName } from '../engine/link.ts';
+import { logLine, withConsole } from '../engine/log-lines.ts';
 import type { Debugging } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { HostUses } from '../machine/host-uses.ts';
@@ -19,7 +20,6 @@ import { msg } from '../violations/text.ts';
 import { mayGoDown } from './assumptions.ts';
 import { BrokenContract, digestOf, wireOf } from './contract.ts';
 import type { ProtocolObserver } from './early-observer.ts';
-import { logLine, withConsole } from './log-lines.ts';
 import { DiskFailed, RESTART_DELAY, SimProtocolMember } from './member.ts';
 import type { Protocol, ProtocolEffects, ProtocolEvent, ProtocolInput } from './protocol.ts';
 import { type Roster, rosterOf } from './roster.ts';
@@ -58,6 +58,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   /** The moments that the current step has reached. */
   #reached: string[] = [];
   debugging: Debugging = {};
+  #isLogging = false;
   #requestId = 0;
 
   constructor({ plan, protocol, keepChoices, digests, only }: ProtocolWorldOptions) {
@@ -118,15 +119,21 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   log(who: string, values: readonly unknown[]): void {
     this.earlyObserver?.onLog?.(who, values);
     const { onLog } = this.debugging;
-    if (onLog !== undefined)
-      withAmbient(() =>
-        onLog(`#${this.choices.events - 1} t=${seconds(this.now)} ${who} logs: ${logLine(values)}`),
-      );
+    if (onLog === undefined) return;
+    const line = `#${this.choices.events - 1} t=${seconds(this.now)} ${who} logs: ${logLine(values)}`;
+    this.#isLogging = true;
+    try {
+      withAmbient(() => onLog(line));
+    } finally {
+      this.#isLogging = false;
+    }
   }
 
   /** Runs `action`, and logs what members and rules print meanwhile. */
   capturingConsole<T>(action: () => T): T {
     const take = (values: readonly unknown[]): boolean => {
+      // `onLog` may print the line, which must not be logged again.
+      if (this.#isLogging) return false;
       const who = this.hosting > 0 ? 'a rule' : this.acting?.name;
       if (who !== undefined) this.log(who, values);
       return who !== undefined;

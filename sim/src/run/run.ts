@@ -11,6 +11,7 @@ import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import { expected, mistake, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
+import { withHandlerLogs } from '../machine/handler-logs.ts';
 import { type UserSystem, type WithoutCluster, withoutClusterFor } from '../machine/system.ts';
 import type { Plan } from '../plan/plan.ts';
 import { isProtocol } from '../protocol/contract.ts';
@@ -20,6 +21,7 @@ import { RaftSystem } from '../raft/system.ts';
 import { knobClassesOf } from '../scenario/knob-classes.ts';
 import { StepsSystem } from '../steps/system.ts';
 import { setRunTraps, withoutAmbient } from '../time/ambient.ts';
+import { seconds } from '../time/clock.ts';
 import { runSampled } from './sampled.ts';
 
 export interface RunOptions extends PlayOptions {
@@ -43,10 +45,19 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
   switch (chosen.kind) {
     case 'cluster':
       return execute(plan, options);
-    case 'sampled cluster':
-      return runSampled(plan, options, execute);
+    case 'sampled cluster': {
+      // A failure runs again with the same events, whose log lines would be repeated.
+      let { debugging = {} } = options;
+      return runSampled(plan, options, (one, given) => {
+        const result = execute(one, { ...given, debugging });
+        debugging = {};
+        return result;
+      });
+    }
     case 'without cluster':
-      return chosen.runner.run(plan, options.record);
+      return withHandlerLogs(options.debugging?.onLog, () =>
+        chosen.runner.run(plan, options.record),
+      );
     case 'programs':
       return chosen.programs.play(plan, playOptions);
     case 'refused':
@@ -91,11 +102,16 @@ function execute(plan: Plan, options: RunOptions): RunResult {
   // Each step also sets the traps, which costs more than some steps do. Setting them once here
   // avoids that.
   const removeTraps = setRunTraps(options.own !== undefined);
-  try {
+  const finish = (): RunResult => {
     for (;;) {
       const result = steps.next();
       if (result !== null) return result;
     }
+  };
+  const onLog = options.debugging?.onLog;
+  try {
+    if (plan.workload.kind !== 'own') return finish();
+    return withHandlerLogs(onLog && ((line) => onLog(`${steps.position} ${line}`)), finish);
   } finally {
     removeTraps();
   }
@@ -133,6 +149,12 @@ export class Run {
     this.#plan = plan;
     this.#options = options;
     this.#create = create;
+  }
+
+  /** @internal The current event and time, for a log line. */
+  get position(): string {
+    const world = this.#system?.world;
+    return `#${Math.max(0, (world?.choices.events ?? 0) - 1)} t=${seconds(world?.now ?? 0)}`;
   }
 
   /** Executes the next step. Returns the result, or null if the run continues. */

@@ -13,12 +13,14 @@ import { isSearchSeed, SEARCH_SUFFIX } from '../plan/search.ts';
 import { isProtocol } from '../protocol/contract.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
+import { withDrawnTimes } from './expand-faults.ts';
 import { drawMachineScenario, withRestarts } from './machine.ts';
 import { planCluster } from './plan-cluster.ts';
 import { derived } from './plan-common.ts';
 import { planPrograms } from './plan-programs.ts';
 import { planProtocol } from './plan-protocol.ts';
 import type { Scenario } from './schema.ts';
+import { withOthersNamed } from './short-forms.ts';
 import { forSearch, forTables } from './tables.ts';
 
 export interface PlanOptions {
@@ -50,6 +52,10 @@ export function planOptionsOf(
 
 /** The complete plan of one run. */
 export function scenarioToPlan(scenario: Scenario, seed: string, options: PlanOptions = {}): Plan {
+  return withOthersNamed(planOf(withDrawnTimes(scenario, seed), seed, options));
+}
+
+function planOf(scenario: Scenario, seed: string, options: PlanOptions): Plan {
   const { protocol, programs, isSettling = false } = options;
   if (scenario.races !== undefined) return planRaces(scenario, seed, options);
   if (scenario.calls !== undefined) {

@@ -7,11 +7,13 @@
 import { z } from 'zod';
 import type { Fault } from '../engine/fault.ts';
 import { faultNamed, NAMED_FAULTS } from '../faults/index.ts';
-import { MEMBER_NAME } from '../faults/target.ts';
+import { MEMBER_NAME, target } from '../faults/target.ts';
 import type { Trigger } from '../plan/plan.ts';
-import { duration } from '../time/units.ts';
+import { durationOrRange, isRange, type Range, range } from '../time/range.ts';
+import { duration, formatDuration } from '../time/units.ts';
 import { nearest } from '../values/nearest.ts';
-import { keysOf } from './schema-walk.ts';
+import { fieldOf, keysOf, metaOf } from './schema-walk.ts';
+import { ISOLATE, partitionOf } from './short-forms.ts';
 
 export interface FaultLine {
   /**
@@ -44,61 +46,177 @@ export const triggerSchema = z
     'a trigger needs exactly one of reached, sent and received',
   );
 
+/** A line as it is written, which expand-faults.ts turns into single faults. */
+export interface WrittenLine extends Pick<FaultLine, 'id' | 'trigger'> {
+  readonly at: Range;
+  readonly duration: Range;
+  readonly every?: Range | undefined;
+  readonly until?: number | undefined;
+  readonly times?: number | undefined;
+  /** The name of a fault or of a step. */
+  readonly fault: string;
+  /** The parameters for each target of a list. Those in `ranges` have their least value. */
+  readonly each: readonly FaultLine['parameters'][];
+  readonly ranges: Readonly<Record<string, Range>>;
+}
+
 /** Fields that every line may have. */
 const common = z.object({
-  at: duration().default(0),
-  for: duration().default(0),
+  at: durationOrRange().optional(),
+  for: durationOrRange().optional(),
+  every: durationOrRange()
+    .refine(([least]) => least > 0, 'the period must be above 0')
+    .optional(),
+  until: duration().optional(),
+  times: z.int().min(1).optional(),
   id: z.int().min(0).nullable().default(null),
   trigger: triggerSchema.optional(),
 });
-const COMMON_KEYS = new Set(Object.keys(common.shape));
+export const COMMON_KEYS: readonly string[] = Object.keys(common.shape);
+
+/** What a key of a line can name: a fault, or a step that ends earlier faults. */
+export type Kind = Pick<Fault, 'name' | 'schema' | 'subject' | 'summary'>;
+
+const step = (name: string, summary: string, word: z.ZodType<string>): Kind => ({
+  name,
+  summary,
+  subject: 'target',
+  schema: z.strictObject({ target: word.default('all') }),
+});
+
+export const STEPS: readonly Kind[] = [
+  step(
+    'heal',
+    'ends earlier faults: all of them, those of one name, or those with this target',
+    z.string({ error: 'expected all, the name of a fault, or its target' }).meta({ list: true }),
+  ),
+  step('restart', 'starts crashed members again, or briefly stops running ones', target()),
+];
+
+export const isStep = (name: string): boolean => STEPS.some((one) => one.name === name);
+
+export const kindNamed = (key: string): Kind | null =>
+  STEPS.find(({ name }) => name === key) ?? faultNamed(key === ISOLATE ? 'partition' : key);
 
 /** The schema of a line. Its JSON Schema is the union over all faults (json-schema.ts). */
 export function faultLine() {
   return z
     .record(z.string(), z.unknown())
-    .transform((line, context): FaultLine => {
-      const fault = namedFault(line, context);
-      if (fault === null) return z.NEVER;
+    .transform((line, context): WrittenLine => {
+      const key = keyOfFault(line, context);
+      if (key === null) return z.NEVER;
 
-      const shared = common.safeParse(line);
-      const { parameters, pathOf } = gather(line, fault.name, fault.subject);
-      const checked = fault.schema.safeParse(parameters, { reportInput: true });
-      if (shared.success && checked.success) {
-        const { at, for: span, id, trigger } = shared.data;
-        return {
-          id,
-          at,
-          duration: span,
-          fault: fault.name,
-          parameters: checked.data,
-          ...(trigger && { trigger }),
-        };
-      }
-
-      for (const issue of shared.error?.issues ?? []) report(context, issue, [...issue.path]);
-      for (const issue of checked.error?.issues ?? []) {
-        if (issue.code !== 'unrecognized_keys') report(context, issue, pathOf(issue.path));
-        else reportUnknownKeys(context, issue.keys, fault, pathOf);
-      }
-      return z.NEVER;
+      const kind = kindNamed(key)!;
+      const known = context.issues.length;
+      const { shared, parameters, pathOf } = gather(line, key, kind);
+      const timing = readTiming(shared, kind, context, pathOf);
+      const ranges = takeRanges(parameters, kind, context, pathOf);
+      const each = forEachTarget(parameters, kind).map((one) => {
+        const { data, error } = kind.schema.safeParse(one, { reportInput: true });
+        for (const issue of error?.issues ?? []) {
+          if (issue.code !== 'unrecognized_keys') report(context, issue, pathOf(issue.path));
+          else reportUnknownKeys(context, issue.keys, kind, pathOf);
+        }
+        return data!;
+      });
+      if (timing === null || context.issues.length > known) return z.NEVER;
+      return { ...timing, fault: kind.name, each, ranges };
     })
     .meta({ faultLine: true });
+}
+
+type PathOf = (path: readonly PropertyKey[]) => PropertyKey[];
+
+function readTiming(
+  shared: Record<string, unknown>,
+  { name }: Kind,
+  context: Context,
+  pathOf: PathOf,
+): Omit<WrittenLine, 'fault' | 'each' | 'ranges'> | null {
+  const { data, error } = common.safeParse(shared);
+  for (const issue of error?.issues ?? []) report(context, issue, pathOf(issue.path));
+  if (data === undefined) return null;
+
+  // At the start nobody leads yet, so a repetition begins after its first period.
+  const { every, at = every ?? [0, 0], until, times, id, trigger } = data;
+  const refuse = (key: string, message: string): void =>
+    context.addIssue({ code: 'custom', path: [key], message });
+  if (times !== undefined && !every) refuse('times', 'times needs a period; add every');
+  if (until !== undefined && until <= at[1])
+    refuse('until', `it must be after the beginning, at ${at[1] / 1e6} s`);
+  if (until !== undefined && !every && data.for)
+    refuse('until', 'until and for both give the end; remove one, or add every');
+  for (const key of isStep(name) ? ['for', 'trigger', ...(every ? [] : ['until'])] : [])
+    if (shared[key] !== undefined) refuse(key, `${name} takes no ${key}; remove it`);
+  const duration = data.for ?? [0, 0];
+  return { id, at, duration, every, until, times, ...(trigger && { trigger }) };
+}
+
+/** Returns the durations that are given as ranges, and leaves their least value in `parameters`. */
+function takeRanges(
+  parameters: Record<string, unknown>,
+  { schema }: Kind,
+  context: Context,
+  pathOf: PathOf,
+): WrittenLine['ranges'] {
+  const ranges: Record<string, Range> = {};
+  for (const [key, value] of Object.entries(parameters)) {
+    const field = keysOf(schema).includes(key) ? fieldOf(schema, key) : null;
+    if (!isRange(value) || field === null || metaOf(field, 'unit') !== 'duration') continue;
+    const { data = [0, 0], error } = range().safeParse(value);
+    for (const issue of error?.issues ?? []) report(context, issue, pathOf([key]));
+    ranges[key] = data;
+    parameters[key] = formatDuration(data[0]);
+  }
+  return ranges;
+}
+
+/** Whether a parameter names one member or target, so that a list stands for a fault of each. */
+export function takesList({ schema }: Kind, key: string): boolean {
+  const field = keysOf(schema).includes(key) ? fieldOf(schema, key) : null;
+  return field !== null && ['target', 'newcomer', 'list'].some((mark) => metaOf(field, mark));
+}
+
+/** Only the first list is spread, and the schema of the fault refuses a second one. */
+function forEachTarget(parameters: Record<string, unknown>, kind: Kind): Record<string, unknown>[] {
+  for (const [key, value] of Object.entries(parameters))
+    if (Array.isArray(value) && value.length > 0 && takesList(kind, key))
+      return value.map((one) => ({ ...parameters, [key]: one }));
+  return [parameters];
 }
 
 type Context = z.core.$RefinementCtx;
 
 /** Whether `key` is a parameter of the fault that is not already nested in the fault's value. */
 const isParameter = (line: Record<string, unknown>, fault: string, key: string): boolean =>
-  keysOf(faultNamed(fault)!.schema).includes(key) && !Object.hasOwn(Object(line[fault]), key);
+  keysOf(kindNamed(fault)!.schema).includes(key) && !Object.hasOwn(Object(line[fault]), key);
 
-function namedFault(line: Record<string, unknown>, context: Context) {
-  const candidates = Object.keys(line).filter((key) => faultNamed(key) !== null);
+/** Returns the keys of a line that name a fault, or else a step. A valid line has one. */
+export function keysOfFaults(line: Record<string, unknown>): string[] {
+  const keys = Object.keys(line).filter((key) => kindNamed(key) !== null);
+  const candidates = keys.every(isStep) ? keys : keys.filter((key) => !isStep(key));
   // A parameter may have the name of another fault, as `pause` of `backup` does.
-  const named = candidates.filter(
+  return candidates.filter(
     (key) => !candidates.some((other) => other !== key && isParameter(line, other, key)),
   );
-  if (named.length === 1) return faultNamed(named[0] ?? '');
+}
+
+/** Other tools have these names for faults and steps. */
+const OTHER_NAMES: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    crash: ['kill', 'stop', 'down'],
+    restart: ['start', 'reboot', 'recover'],
+    heal: ['resume', 'reconnect'],
+    pause: ['freeze', 'suspend'],
+    partition: ['split', 'disconnect'],
+    network: ['drop', 'loss', 'delay', 'latency'],
+    'clock-step': ['skew', 'clock-skew'],
+  }).flatMap(([name, others]) => others.map((other) => [other, name] as const)),
+);
+
+function keyOfFault(line: Record<string, unknown>, context: Context): string | null {
+  const named = keysOfFaults(line);
+  if (named.length === 1) return named[0]!;
   if (named.length > 1) {
     context.addIssue({
       code: 'custom',
@@ -107,10 +225,10 @@ function namedFault(line: Record<string, unknown>, context: Context) {
     return null;
   }
 
-  const known = NAMED_FAULTS.map((fault) => fault.name);
-  const keys = Object.keys(line).filter((key) => !COMMON_KEYS.has(key));
+  const known = [...[...NAMED_FAULTS, ...STEPS].map(({ name }) => name), ISOLATE];
+  const keys = Object.keys(line).filter((key) => !COMMON_KEYS.includes(key));
   for (const key of keys) {
-    const suggestion = nearest(key, known);
+    const suggestion = OTHER_NAMES.get(key) ?? nearest(key, known);
     if (suggestion === null) continue;
     context.addIssue({
       code: 'custom',
@@ -130,13 +248,19 @@ function namedFault(line: Record<string, unknown>, context: Context) {
 }
 
 /** Combines the three ways to write parameters, and remembers the position of each in the file. */
-function gather(line: Record<string, unknown>, name: string, subject: string | undefined) {
+function gather(line: Record<string, unknown>, name: string, kind: Kind) {
+  const shared: Record<string, unknown> = {};
   const parameters: Record<string, unknown> = {};
   const paths = new Map<string, PropertyKey[]>();
-  for (const key of Object.keys(line)) {
-    if (COMMON_KEYS.has(key) || key === name) continue;
-    parameters[key] = line[key];
-    paths.set(key, [key]);
+  // Some faults have a parameter `times` or `from` of their own.
+  const isOwnTimes = !('every' in line) && keysOf(kind.schema).includes('times');
+  const isStart = !('at' in line) && typeof line.from === 'string' && /^\d/.test(line.from);
+  for (const [key, value] of Object.entries(line)) {
+    if (key === name) continue;
+    const meant = key === 'from' && isStart ? 'at' : key;
+    const isShared = COMMON_KEYS.includes(meant) && !(key === 'times' && isOwnTimes);
+    (isShared ? shared : parameters)[meant] = value;
+    paths.set(meant, [key]);
   }
 
   const value = line[name];
@@ -146,28 +270,43 @@ function gather(line: Record<string, unknown>, name: string, subject: string | u
       paths.set(key, [name, key]);
     }
   } else if (value !== null && value !== true && value !== undefined) {
-    parameters[subject ?? name] = value;
-    paths.set(subject ?? name, [name]);
+    const direct = name === ISOLATE ? 'target' : (kind.subject ?? name);
+    const meant = name === 'partition' ? partitionOf(value) : { [direct]: value };
+    for (const [key, given] of Object.entries(meant)) {
+      parameters[key] = given;
+      paths.set(key, [name]);
+    }
   }
+  if (name === ISOLATE) parameters.shape ??= 'isolate';
 
-  const pathOf = (path: readonly PropertyKey[]): PropertyKey[] => {
-    const [first, ...rest] = path;
-    if (first === undefined) return [name];
-    return [...(paths.get(String(first)) ?? [name]), ...rest];
+  const pathOf: PathOf = ([first, ...rest]) => {
+    const path = first === undefined ? [name] : (paths.get(String(first)) ?? [name]);
+    // A short form has no place for the rest.
+    return path.length === 1 && path[0] === 'partition' ? path : [...path, ...rest];
   };
-  return { parameters, pathOf };
+  return { shared, parameters, pathOf };
 }
 
 function report(context: Context, issue: z.core.$ZodIssue, path: PropertyKey[]): void {
   context.addIssue({ ...issue, path } as Parameters<Context['addIssue']>[0]);
 }
 
+const OTHER_KEYS: ReadonlyMap<string, string> = new Map([
+  ['duration', 'for'],
+  ['heal', 'for'],
+  ['after', 'at'],
+  ['interval', 'every'],
+  ['repeat', 'times'],
+  ['count', 'times'],
+  ['to', 'until'],
+]);
+
 /** Reports each unknown key at its position. */
 function reportUnknownKeys(
   context: Context,
   keys: readonly string[],
-  fault: Fault,
-  pathOf: (path: readonly PropertyKey[]) => PropertyKey[],
+  fault: Kind,
+  pathOf: PathOf,
 ): void {
   const known = keysOf(fault.schema);
   for (const key of keys) {
@@ -175,7 +314,7 @@ function reportUnknownKeys(
       code: 'custom',
       path: pathOf([key]),
       message: `${fault.name} has no parameter ${key}; it has ${known.join(', ')}`,
-      params: { suggestion: nearest(key, [...known, ...COMMON_KEYS]) },
+      params: { suggestion: OTHER_KEYS.get(key) ?? nearest(key, [...known, ...COMMON_KEYS]) },
     });
   }
 }

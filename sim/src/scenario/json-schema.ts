@@ -4,18 +4,22 @@
  * current.
  */
 import { z } from 'zod';
-import type { Fault } from '../engine/fault.ts';
-import { NAMED_FAULTS } from '../faults/index.ts';
+import { faultNamed, NAMED_FAULTS } from '../faults/index.ts';
+import { memberName, target } from '../faults/target.ts';
+import { range } from '../time/range.ts';
 import { duration } from '../time/units.ts';
-import { triggerSchema } from './fault-line.ts';
+import { isStep, type Kind, STEPS, takesList, triggerSchema } from './fault-line.ts';
 import { scenarioSchema } from './schema.ts';
-import { fieldOf } from './schema-walk.ts';
+import { ISOLATE } from './short-forms.ts';
 
 type Json = Record<string, unknown>;
 
 /** The whole schema as plain JSON, with keys in a fixed order. */
 export function scenarioJsonSchema(): Json {
-  const lines = NAMED_FAULTS.map(lineSchemaOf);
+  const lines = [
+    ...[...NAMED_FAULTS, ...STEPS].map((kind) => lineSchemaOf(kind)),
+    lineSchemaOf({ ...faultNamed('partition')!, subject: 'target' }, ISOLATE),
+  ];
   const schema = z.toJSONSchema(scenarioSchema, {
     io: 'input',
     override: ({ zodSchema, jsonSchema }) => {
@@ -33,28 +37,54 @@ export function scenarioJsonSchema(): Json {
   return { title: 'A seedraft scenario', ...referring, $defs };
 }
 
-/** A line of `faults:` with this fault. */
-function lineSchemaOf(fault: Fault): Json {
-  const whole = inputSchema(fault.schema);
-  const fields = (whole.properties ?? {}) as Json;
-  const time = inputSchema(duration());
-  const subject = fault.subject === undefined ? null : fieldOf(fault.schema, fault.subject);
-  const ways = [whole, ...(subject === null ? [{ const: true }] : [inputSchema(subject)])];
+/** A line of `faults:` with this fault or step, under the key `name`. */
+function lineSchemaOf(kind: Kind, name = kind.name): Json {
+  const single = inputSchema(kind.schema);
+  const fields = Object.fromEntries(
+    Object.entries(single.properties as Record<string, Json>).map(([key, field]) => {
+      if (takesList(kind, key)) return [key, { anyOf: [field, listOf(field)] }];
+      return [
+        key,
+        field.unit === 'duration' ? { ...timeOrRange(), default: field.default } : field,
+      ];
+    }),
+  );
+  const whole = { ...single, properties: fields };
+  const ways = [whole, ...(kind.subject === undefined ? [] : [fields[kind.subject]])];
+  if (kind.subject === undefined || isStep(name)) ways.push({ const: true });
+  if (name === 'partition') {
+    const member = inputSchema(target());
+    ways.push(member, listOf({ anyOf: [member, listOf(inputSchema(memberName()))] }));
+  }
+  const time = timeOrRange();
   return {
     type: 'object',
-    description: fault.summary,
+    description: kind.summary,
     properties: {
       at: time,
       for: time,
+      every: time,
+      until: inputSchema(duration()),
+      times: { type: 'integer', minimum: 1 },
       id: { type: 'integer', minimum: 0 },
-      ...(fault.appliesTo?.includes('protocol') && { trigger: { $ref: '#/$defs/trigger' } }),
-      [fault.name]: { anyOf: ways },
+      ...(faultNamed(kind.name)?.appliesTo?.includes('protocol') && {
+        trigger: { $ref: '#/$defs/trigger' },
+      }),
+      [name]: { anyOf: ways },
       ...fields,
+      from: fields.from ? { anyOf: [fields.from, time] } : time,
     },
-    required: [fault.name],
+    required: [name],
     additionalProperties: false,
   };
 }
+
+const listOf = (items: Json): Json => ({ type: 'array', minItems: 1, items });
+
+const timeOrRange = (): Json => ({
+  unit: 'duration-or-range',
+  anyOf: [inputSchema(duration()), inputSchema(range())],
+});
 
 function inputSchema(schema: z.ZodType): Json {
   const { $schema: _, ...rest } = z.toJSONSchema(schema, { io: 'input' }) as Json;
@@ -74,7 +104,9 @@ function withReferences(value: unknown, definitions: Json): unknown {
   if (Array.isArray(value)) return value.map((item) => withReferences(item, definitions));
   if (typeof value !== 'object' || value === null) return value;
   const kept: Json = {};
-  for (const [key, item] of Object.entries(value)) kept[key] = withReferences(item, definitions);
+  for (const [key, item] of Object.entries(value))
+    if (item !== undefined && !(key === 'list' && item === true))
+      kept[key] = withReferences(item, definitions);
   const mark = markOf(kept);
   if (mark === null) return kept;
   const {

@@ -247,6 +247,7 @@ function drawSoloScenario(given: Scenario, seed: string, number: number): Scenar
   }
 
   const { keys, skew } = under(given.workload, drawKeys(draw));
+  const { operations: weights } = given.workload;
   const clients = given.workload.clients ?? (number % 2 === 1 ? 1 : 3);
   return {
     name: given.name,
@@ -254,7 +255,15 @@ function drawSoloScenario(given: Scenario, seed: string, number: number): Scenar
     network: { latency: INSTANT },
     disk: { write: INSTANT, fsync: INSTANT, read: INSTANT },
     clocks: {},
-    workload: { clients, callers: 1, rate: SOLO_RATE, keys, skew, for: duration },
+    workload: {
+      clients,
+      callers: 1,
+      rate: SOLO_RATE,
+      keys,
+      skew,
+      operations: weights,
+      for: duration,
+    },
     faults: numbered(faults, 0),
     swarm: [],
     bytes: false,

@@ -13,6 +13,8 @@ export interface Problem {
   readonly message: string;
   /** The word that was probably meant; null if none is near. */
   readonly suggestion: string | null;
+  /** Valid YAML for the top-level key of `path`, or for a whole scenario. */
+  readonly example?: string;
 }
 
 /** Formats a path as `faults[0].crash`. */
@@ -53,7 +55,13 @@ function fromIssue(issue: z.core.$ZodIssue, prefix: readonly (string | number)[]
       return [{ path, message, suggestion: null }];
     }
     const message = `expected ${values.length > 1 ? 'one of ' : ''}${values.join(', ')}`;
-    return [{ path, message, suggestion: nearest(String(issue.input), values) }];
+    return [
+      {
+        path,
+        message,
+        suggestion: typeof issue.input === 'object' ? null : nearest(String(issue.input), values),
+      },
+    ];
   }
   if (issue.code === 'invalid_key') {
     return [{ path, message: issue.issues[0]?.message ?? issue.message, suggestion: null }];
@@ -87,5 +95,8 @@ function alternatives(issue: z.core.$ZodIssueInvalidUnion): string {
 function simplify(message: string): string {
   return message
     .replace(/^Invalid input: /, '')
-    .replace(/, received undefined$/, ', but it is missing');
+    .replace(/, received undefined$/, ', but it is missing')
+    .replace(/\b(expected|received) (tuple|array)\b/g, '$1 a list')
+    .replace(/\bexpected record\b/, 'expected object')
+    .replace(/\bexpected int\b/, 'expected a whole number');
 }

@@ -11,8 +11,9 @@ import { MEMBER_NAME } from '../faults/target.ts';
 import { RACE_KINDS, WORKLOAD_KINDS } from '../plan/plan.ts';
 import { TABLE_LIMITS } from '../plan/table-limits.ts';
 import { MAX_MEMBERS } from '../protocol/roster.ts';
+import { range } from '../time/range.ts';
 import { drift, duration, factor, ratio } from '../time/units.ts';
-import { type FaultLine, faultLine } from './fault-line.ts';
+import { type FaultLine, faultLine, type WrittenLine } from './fault-line.ts';
 
 const name = z.string().regex(MEMBER_NAME, 'expected a member: n1, n2, ...');
 const terms = z.array(z.int().min(1)).max(1_000);
@@ -28,7 +29,17 @@ function milliseconds() {
 
 const raftSchema = z.strictObject({
   /** Drawn from [shortest, longest] for each wait. */
-  electionTimeout: z.tuple([milliseconds(), milliseconds()]).optional(),
+  electionTimeout: z
+    .union(
+      [
+        z.tuple([milliseconds(), milliseconds()]),
+        range().transform(
+          (ends) => ends.map((micros) => Math.round(micros / 1000)) as [number, number],
+        ),
+      ],
+      { error: 'expected the shortest and the longest timeout' },
+    )
+    .optional(),
   heartbeatInterval: milliseconds().optional(),
   preVote: z.boolean().optional(),
   checkQuorum: z.boolean().optional(),
@@ -140,6 +151,22 @@ const archiveSchema = z.strictObject({
   pageSize: z.int().min(1).optional(),
 });
 
+export const storeMixSchema = z.object({
+  get: weight.default(0),
+  put: weight.default(0),
+  cas: weight.default(0),
+  delete: weight.default(0),
+  expire: weight.default(0),
+  batch: weight.default(0),
+  increment: weight.optional(),
+  transact: weight.optional(),
+  any: weight.optional(),
+  touch: weight.optional(),
+  add: weight.optional(),
+  remove: weight.optional(),
+  merge: weight.optional(),
+});
+
 const workloadSchema = z.strictObject({
   kind: z.enum(WORKLOAD_KINDS).optional(),
   clients: z.int().min(0).max(1_000).optional(),
@@ -150,23 +177,10 @@ const workloadSchema = z.strictObject({
   keys: z.int().min(1).max(1_000_000).optional(),
   /** Share of the operations that use one key. */
   skew: ratio().optional(),
-  mix: z
-    .strictObject({
-      get: weight.default(0),
-      put: weight.default(0),
-      cas: weight.default(0),
-      delete: weight.default(0),
-      expire: weight.default(0),
-      batch: weight.default(0),
-      increment: weight.optional(),
-      transact: weight.optional(),
-      any: weight.optional(),
-      touch: weight.optional(),
-      add: weight.optional(),
-      remove: weight.optional(),
-      merge: weight.optional(),
-    })
-    .optional(),
+  /** It may also name the operations of a user's system, which mix.ts moves to `operations`. */
+  mix: storeMixSchema.catchall(weight).optional(),
+  /** The weights of a user's operations, even if the built-in store has the same names. */
+  operations: z.record(z.string(), weight).optional(),
   reads: z
     .strictObject({
       linearizable: weight.default(0),
@@ -319,16 +333,26 @@ export type ScenarioInput = Omit<z.input<typeof scenarioSchema>, 'faults'> & {
 };
 /**
  * One fault: its time, its duration, and one key with its name. Its parameters are siblings of that
- * key, or nested in it.
+ * key, or nested in it. A time may be a range such as `1s..3s`, and a target may be a list.
  */
 export type FaultLineInput = {
   readonly at?: string | 0;
   readonly for?: string | 0;
+  /** Repeats the line with this period, at most `times` times, and only before `until`. */
+  readonly every?: string;
+  readonly times?: number;
+  readonly until?: string;
   readonly id?: number;
 } & {
   readonly [key: string]: unknown;
 };
 /** A valid scenario, in the plan's units. */
-export type Scenario = Omit<z.output<typeof scenarioSchema>, 'faults'> & {
+export type Scenario = Omit<z.output<typeof scenarioSchema>, 'faults' | 'workload'> & {
+  readonly workload: Omit<z.output<typeof workloadSchema>, 'mix'> & {
+    mix?: z.output<typeof storeMixSchema> | undefined;
+  };
+  /** Single faults. A range has its least value here. */
   readonly faults: readonly FaultLine[];
+  /** @internal The written lines, if they have ranges from which a seed draws. */
+  readonly ranged?: readonly WrittenLine[];
 };

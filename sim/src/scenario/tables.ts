@@ -78,13 +78,13 @@ function hasDrill({ seed }: Plan, { drill, liveness, swarm }: Scenario, draw: Dr
 
 /** A search takes only its size and its limits from the cluster of its seed. */
 export function forSearch(scenario: Scenario, { workload, duration }: Plan): Scenario {
-  const { clients, rate, keys, skew } = workload;
+  const { clients, rate, keys, skew, operations } = workload;
   return {
     ...scenario,
     cluster: {},
     clocks: {},
     archive: undefined,
-    workload: { clients, rate, keys, skew, for: duration },
+    workload: { clients, rate, keys, skew, operations, for: duration },
     faults: [],
     swarm: [],
   };

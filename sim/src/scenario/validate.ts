@@ -10,10 +10,12 @@ import { EXPECTED_PROTOCOL_STEP, parseProtocolStep } from '../protocol/schedule/
 import { EXPECTED_STEP, parseStep } from '../steps/parse.ts';
 import { nearest } from '../values/nearest.ts';
 import { DEFAULTS } from './defaults.ts';
+import { takesDuration } from './expand-faults.ts';
 import type { FaultLine } from './fault-line.ts';
 import type { Problem } from './problems.ts';
 import type { Scenario } from './schema.ts';
 import { fieldOf, metaOf, unwrap } from './schema-walk.ts';
+import { OTHERS } from './short-forms.ts';
 
 /**
  * Returns all problems of a scenario that matches the schema, or none if it can run. `own` names
@@ -155,8 +157,10 @@ function checkWorkload({ workload, swarm, cluster }: Scenario): Problem[] {
   const problems: Problem[] = [];
   if (workload.for === 0)
     problems.push(problem(['workload', 'for'], 'the duration must be above 0'));
-  const { mix, reads, kind } = workload;
-  if (mix !== undefined && Object.values(mix).every((share) => share === 0) && kind !== 'none') {
+  const { operations, mix, reads, kind } = workload;
+  const isIdle = (weights?: object): boolean =>
+    weights !== undefined && Object.values(weights).every((share) => share === 0);
+  if ((isIdle(mix) || isIdle(operations)) && kind !== 'none') {
     const message = 'every weight is 0; a run without operations is kind: none';
     problems.push(problem(['workload', 'mix'], message));
   }
@@ -186,7 +190,7 @@ function checkFaults(scenario: Scenario, members: Members): Problem[] {
       problems.push(problem([...path, 'for'], message));
     }
 
-    if (line.duration > 0 && !takesDuration(line)) {
+    if (line.duration > 0 && !takesDuration(line.fault)) {
       problems.push(
         problem(
           [...path, 'for'],
@@ -195,6 +199,8 @@ function checkFaults(scenario: Scenario, members: Members): Problem[] {
       );
     }
     problems.push(...checkNames(line, path, members));
+    if ([line.parameters.groups].flat(2).filter((name) => name === OTHERS).length > 1)
+      problems.push(problem([...path, 'groups'], 'only one group can hold the others'));
     const by = line.trigger?.by;
     if (by)
       problems.push(...checkMemberExists([...path, 'trigger', 'by'], by, members.all, members));
@@ -277,12 +283,6 @@ function checkRuleAndMessageNames({ workload, expect, faults }: Scenario): Probl
   return problems;
 }
 
-/** Whether the fault has a duration, or can be healed. */
-function takesDuration(line: FaultLine): boolean {
-  const fault = faultNamed(line.fault);
-  return fault?.window !== undefined || line.fault === 'crash' || line.fault === 'crash-all';
-}
-
 function countNewcomers(line: FaultLine): number {
   const { parameters } = line;
   if (line.fault === 'wipe' || line.fault === 'amnesia') return 1;
@@ -305,7 +305,7 @@ function checkNames(
     const field = fieldOf(fault.schema, key);
     if (field === null || !namesMembers(field)) continue;
     for (const name of [value].flat(2)) {
-      if (line.trigger === undefined && TRIGGER_WORDS.includes(name as string)) {
+      if (line.trigger === undefined && name !== OTHERS && TRIGGER_WORDS.includes(name as string)) {
         problems.push(
           problem([...path, key], `${name} needs a trigger; add one, or name a member`),
         );

@@ -288,6 +288,11 @@ export class WorkloadDraw extends StreamDraw implements UserDraw {
     this.#plan = plan;
   }
 
+  /** @internal */
+  get mix(): UserDraw['mix'] {
+    return this.#plan.operations;
+  }
+
   key(): string {
     return drawKey(this.#plan, this.#stream);
   }

@@ -1,5 +1,7 @@
 /** The data that workers receive: the campaign once, then one task after another. */
+
 import type { Scenario } from 'seedraft/sim';
+import type { OwnOperations } from '#simulator';
 import type { Bundle } from '#support/bundle';
 import type { UnitResult } from './unit.ts';
 
@@ -11,6 +13,8 @@ export interface ScenarioSource {
   readonly origin?: string;
   /** The member names that the scenario may use, if the config fixes them. */
   readonly members?: readonly string[];
+  /** The names that its `mix` may use, if there is a config. */
+  readonly operations?: OwnOperations;
 }
 
 /** The same for every task of a campaign. */

@@ -8,9 +8,9 @@ import type { Plan, RunResult, Scenario } from 'seedraft/sim';
 import {
   formatDuration,
   type HandlerCount,
-  isSoloSeed,
   type MissedFault,
   type SearchDepth,
+  writtenFaultsOf,
 } from '#simulator';
 
 /** A fault that is written in a scenario, with the runs in which it struck and those it missed. */
@@ -36,10 +36,10 @@ export interface Untested {
   readonly sentence: string;
 }
 
-/** The counts of one run. A plan begins with the written faults, except that of a solo seed. */
+/** The counts of one run. */
 export function exercisedBy(scenario: Scenario, plan: Plan, result: RunResult): Exercised {
   const { handlers, search, missedFaults = [] } = result;
-  const written = isSoloSeed(plan.seed) ? [] : plan.faults.slice(0, scenario.faults.length);
+  const written = writtenFaultsOf(scenario, plan);
   const endedEarly = result.verdict !== 'pass' || plan.expect !== 'pass';
   const writtenFaults = written.flatMap(({ id, fault, at }): FaultCount[] => {
     const reason = missedFaults.find((one) => one.id === id)?.reason;

@@ -17,6 +17,8 @@ import { operationNamed } from './view.ts';
 type Item = readonly [f: string, inputs: Inputs];
 export type Menu = Record<'commands' | 'queries', readonly Item[]> & {
   readonly isEarlier: boolean;
+  /** True if a workload has named the operation, so that the scenario's mix does not apply. */
+  readonly isFixed?: boolean;
 };
 
 /** Each command in rotation is favoured for this many operations, so that states fill and drain. */
@@ -73,7 +75,12 @@ export class DrawnCalls {
     if (this.#recent.push(values) > MAX_RECENT) this.#recent.shift();
   }
 
-  #choose({ commands, queries }: Menu, draw: UserDraw): Item | undefined {
+  #choose({ commands, queries, isFixed }: Menu, draw: UserDraw): Item | undefined {
+    if (draw.mix !== undefined && !isFixed) {
+      // An earlier version may lack the operation.
+      const name = draw.weighted(draw.mix);
+      return [...commands, ...queries].find(([f]) => f === name);
+    }
     // The list is empty if all commands are internal.
     if (commands.length === 0) return queries.length > 0 ? draw.pick(queries) : undefined;
     const roll = draw.integer(0, 99);

@@ -14,7 +14,7 @@ import {
   type Spec,
   specOf,
 } from '#machine';
-import { shown, snapshotOf, sorted } from '#simulator';
+import { asHandler, shown, snapshotOf, sorted } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import type { AnySpecification } from './config.ts';
 import { takeStep } from './step.ts';
@@ -89,8 +89,10 @@ function perform(machine: DefinedMachine, { f, input: timed }: Operation): unkno
   const { input, time } = timed as TimedInput;
   const request = encodeRequest(f, inputFromJson(spec, f, input));
   const kind = spec.commands.has(f) ? 'command' : 'query';
-  takeStep(machine, { kind: 'timers', time, index: 0 });
-  return decodeAnswer(takeStep(machine, { kind, request, time, index: 0 }));
+  return asHandler(`the ${kind} ${f}`, () => {
+    takeStep(machine, { kind: 'timers', time, index: 0 });
+    return decodeAnswer(takeStep(machine, { kind, request, time, index: 0 }));
+  });
 }
 
 /** Compares two results, ignoring the order of keys and of the entries of a Map or Set. */

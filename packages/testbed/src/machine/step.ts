@@ -11,7 +11,7 @@ import {
   Rejection,
   type Request,
 } from '#machine';
-import { type Difference, firstDifferingPart, sorted } from '#simulator';
+import { type Difference, firstDifferingPart, firstExecution, sorted } from '#simulator';
 import { RESULT } from './checks/hooks.ts';
 import { noticingPromises } from './checks/promises.ts';
 import { showRequest, showReturned } from './view.ts';
@@ -22,8 +22,20 @@ export type MachineStep = { readonly index: number; readonly time: number } & (
   | { readonly kind: 'timers' }
 );
 
+/** The step that no machine has taken yet. Checks may take earlier steps again before it. */
+let untaken: MachineStep | null = null;
+
+/** Lets the first machine that takes this step print its log lines. */
+export function markNew(step: MachineStep): void {
+  untaken = step;
+}
+
 /** The reference, the members and the model all run the user's handlers through this. */
 export function takeStep(machine: DefinedMachine, step: MachineStep): Answer | null {
+  if (step === untaken) {
+    untaken = null;
+    return firstExecution(() => takeStep(machine, step));
+  }
   return noticingPromises(() => {
     if (step.kind === 'command') return machine.apply(step.request, step);
     if (step.kind === 'query') return machine.query(step.request, step);

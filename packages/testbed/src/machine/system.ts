@@ -128,6 +128,13 @@ function replayedSystem(config: DefinitionConfig, common: Common, workload: Work
   };
 }
 
+/** The model's functions have the names of the machine's, so messages must tell them apart. */
+class ModelWatch extends Watch {
+  override during<T>(handler: string, action: () => T): T {
+    return super.during(`in the model, ${handler}`, action);
+  }
+}
+
 function modelsOf(
   spec: Spec,
   { model, timed = false }: DefinitionConfig,
@@ -135,6 +142,8 @@ function modelsOf(
   if (isModel(model)) return { model: adaptedModel(spec, model, timed) };
   // A user's model is watched for changes to built-in objects. Members already check the machine.
   const copied =
-    model === undefined ? spec : new Watch().of(specificationOf(spec, model as AnySpecification));
+    model === undefined
+      ? spec
+      : new ModelWatch().of(specificationOf(spec, model as AnySpecification));
   return { model: copyModel(copied), inPlaceModel: inPlaceModel(copied) };
 }

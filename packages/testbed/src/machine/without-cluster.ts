@@ -20,6 +20,7 @@ import {
   shown,
   UserMistake,
   type WithoutCluster,
+  withHandlerLogs,
   withoutAmbient,
 } from '#simulator';
 import { isValidCaller } from './callers.ts';
@@ -46,6 +47,9 @@ interface Played {
 const NOT_REPEATED =
   'The same calls passed when they ran again. Likely cause: module state, such as a cache outside of the state. Move it into state().';
 
+/** Only the calls of a finding print their log lines. */
+const quietly = <T>(action: () => T): T => withHandlerLogs(undefined, action);
+
 export class RunsWithoutCluster implements WithoutCluster {
   readonly application: TableApplication;
   readonly workload: Workload;
@@ -65,6 +69,10 @@ export class RunsWithoutCluster implements WithoutCluster {
   }
 
   shrink(plan: Plan): ReturnType<WithoutCluster['shrink']> {
+    return quietly(() => this.#shrink(plan));
+  }
+
+  #shrink(plan: Plan): ReturnType<WithoutCluster['shrink']> {
     const { result, replayed } = this.#play(plan, {});
     const failure = replayed?.failure;
     if (!failure) return { calls: result.calls ?? [], finished: true };
@@ -95,7 +103,7 @@ export class RunsWithoutCluster implements WithoutCluster {
     const log = new ChoiceLog(asked.choices === true);
     const search = new Search(session, plan, log);
     try {
-      search.run(searchBudget(plan));
+      quietly(() => search.run(searchBudget(plan)));
       return {
         result: { ...resultOf(plan, PASS, session, log), search: search.depth },
         replayed: null,
@@ -103,11 +111,8 @@ export class RunsWithoutCluster implements WithoutCluster {
     } catch (thrown) {
       if (!(thrown instanceof MachineFailure)) throw thrown;
       this.application.deadline?.onFinding();
-      const { steps, isFinished } = shrinkSteps(
-        this.application,
-        search.steps,
-        thrown,
-        plan.tables,
+      const { steps, isFinished } = quietly(() =>
+        shrinkSteps(this.application, search.steps, thrown, plan.tables),
       );
       const again = this.#replay(plan, steps);
       if (!isFinished && again.taken.length > 1)

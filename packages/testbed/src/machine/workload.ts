@@ -16,7 +16,7 @@ import {
   Rejection,
   type Spec,
 } from '#machine';
-import { isRecord, shown, UserMistake } from '#simulator';
+import { askInMix, isRecord, shown, UserMistake } from '#simulator';
 import {
   Callers,
   callerFor,
@@ -129,6 +129,7 @@ export function userWorkload(
           commands,
           queries: queries.length > 0 ? queries : commands,
           isEarlier: false,
+          isFixed: named !== undefined,
         };
         const { f, input, caller } = calls.next(menu, draw, (one) =>
           callerFor(operationNamed(spec, one)!, ownCaller(draw), draw),
@@ -139,7 +140,7 @@ export function userWorkload(
         next(draw) {
           const call = validated(
             spec,
-            client.next(draw, (named) => drawn(draw, named)),
+            askInMix(draw, () => client.next(draw, (named) => drawn(draw, named))),
           );
           const { f, input, mode } = call;
           const caller = 'caller' in call ? givenCaller(spec, f, call.caller) : ownCaller(draw);

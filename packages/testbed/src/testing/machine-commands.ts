@@ -6,7 +6,7 @@
 import * as fc from 'fast-check';
 import { checkLinearizability, explain, type Operation } from 'seedraft/check';
 import type { UserDraw, UserSystem } from 'seedraft/sim';
-import { MachineFailure } from '#simulator';
+import { MachineFailure, withHandlerLogs } from '#simulator';
 import { configOf, type MachineConfig, machineSystemOf } from '../config/define.ts';
 import { LONGEST_MS, withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
@@ -77,7 +77,12 @@ export function runCommands(
 ): Operation[] {
   const user = machineSystemOf(config);
   const limit = { subject: configOf(config), timeout: LONGEST_MS, lookAfter: LOOK_AFTER };
-  const ended = withTestLimit(limit, () => play(user, commands));
+  const ended = withTestLimit(limit, () =>
+    withHandlerLogs(
+      (line) => console.log(line),
+      () => play(user, commands),
+    ),
+  );
   if ('problem' in ended) throw new SimulationFailure(ended.problem);
   return ended.value;
 }

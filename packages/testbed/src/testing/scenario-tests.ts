@@ -108,7 +108,8 @@ export const NOTHING_UNTESTED = 'leaves nothing untested';
 export interface SeedRun {
   readonly seed: string;
   /**
-   * Throws SimulationFailure if the run does not end. `again` is the runner's command for this test.
+   * Throws SimulationFailure if the run does not end. `again` is the runner's command for this
+   * test.
    */
   readonly execute: (again?: string) => {
     readonly result: RunResult;
@@ -176,7 +177,9 @@ export function scenarioRuns(
   });
 }
 
-/** The built-in store has no code of the user's, and programs run in a thread with its own limit. */
+/**
+ * The built-in store has no code of the user's, and programs run in a thread with its own limit.
+ */
 function limited<T>(
   config: Config | undefined,
   timeout: number | undefined,
@@ -197,16 +200,19 @@ interface Ran extends FailedRun {
 
 function runSeed(scenario: Scenario, seed: string, config: Config | undefined): Ran {
   const [own, options] = [systemOf(config), planOptions(config)];
+  const debugging = options.own ? { onLog: (line: string) => console.log(line) } : {};
   const search = searchPlan(scenario, seed, options);
   const searched = search && run(search, { own });
   if (searched !== null && searched.verdict !== 'pass') {
     const plan = withCalls(search!, searched);
-    const { choices, history } = plan.calls ? runWithStory(plan, own).result : searched;
+    const { choices, history } = plan.calls
+      ? runWithStory(plan, own, {}, debugging).result
+      : searched;
     const result = { ...searched, ...(choices && { choices }), ...(history && { history }) };
     return { plan, result, story: [], searched };
   }
   const plan = scenarioToPlan(scenario, seed, options);
-  return { plan, ...runWithStory(plan, own), searched };
+  return { plan, ...runWithStory(plan, own, {}, debugging), searched };
 }
 
 type SeedResult = Exercised &

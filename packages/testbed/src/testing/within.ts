@@ -1,13 +1,13 @@
 /** A time limit for users' code outside of a worker. */
-import { withConsole, withoutAmbient, withSubstitutes } from '#simulator';
+import { withHandlerLogs, withoutAmbient, withSubstitutes } from '#simulator';
 import { timeLimit } from '#support/time-limit';
 
 /** Node's `vm` takes no longer limit. */
 const MAX_TIMEOUT = 2 ** 31 - 1;
 
 /**
- * Runs code that may never return, with the traps set. Returns null if it takes too long. `onStop`
- * still sees `current` as the stopped code has left it.
+ * Runs code that may never return, with the traps set and without the output of handlers. Returns
+ * null if it takes too long. `onStop` still sees `current` as the stopped code has left it.
  */
 export function within<T>(timeout: number, action: () => T, onStop?: () => void): T | null {
   const { inTime } = timeLimit(Math.min(Math.ceil(timeout), MAX_TIMEOUT));
@@ -21,9 +21,6 @@ export function within<T>(timeout: number, action: () => T, onStop?: () => void)
     onStop?.();
   };
   // A stopped action skips its `finally` blocks, so what it may replace is restored out here.
-  withConsole(
-    () => false,
-    () => withSubstitutes(null, () => withoutAmbient(run, true)),
-  );
+  withHandlerLogs(undefined, () => withSubstitutes(null, () => withoutAmbient(run, true)));
   return result;
 }

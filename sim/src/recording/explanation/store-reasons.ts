@@ -15,7 +15,9 @@ const REPORTS: Partial<Record<RecordedEvent['kind'], string>> = {
   RowsFailed: 'a read or write of rows fails',
 };
 
-/** Writes have the least weight, so that the latest ones are shown beside all failures and faults. */
+/**
+ * Writes have the least weight, so that the latest ones are shown beside all failures and faults.
+ */
 export class StoreReasons extends EventReasons {
   readonly #member: string;
 

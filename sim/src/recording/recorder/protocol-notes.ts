@@ -5,9 +5,9 @@
 
 import { encode } from 'seedraft/codec';
 import type { Mutable } from '../../clients/client.ts';
+import { logLine } from '../../engine/log-lines.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import type { ProtocolObserver } from '../../protocol/early-observer.ts';
-import { logLine } from '../../protocol/log-lines.ts';
 import type { SimProtocolMember } from '../../protocol/member.ts';
 import type { ProtocolEffects, ProtocolInput } from '../../protocol/protocol.ts';
 import { formatInput } from '../../protocol/trace.ts';

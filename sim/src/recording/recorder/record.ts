@@ -5,6 +5,7 @@
 
 import type { SimulatedPrograms } from '../../engine/programs.ts';
 import type { RunResult } from '../../engine/result.ts';
+import { withHandlerLogs } from '../../machine/handler-logs.ts';
 import { type UserSystem, withoutClusterFor } from '../../machine/system.ts';
 import type { Observer } from '../../plan/observer.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -49,6 +50,12 @@ export function record(
   plan: Plan,
   options: Omit<RunOptions, 'earlyObservers' | 'witnesses'> = {},
 ): Recorded {
+  // A diagnosis runs the machine again.
+  if (plan.workload.kind !== 'own') return recorded(plan, options);
+  return withHandlerLogs(undefined, () => recorded(plan, options));
+}
+
+function recorded(plan: Plan, options: Omit<RunOptions, 'earlyObservers' | 'witnesses'>): Recorded {
   const { own } = options;
   const withoutCluster = withoutClusterFor(plan, own);
   if (withoutCluster !== undefined) return withoutCluster.record(plan, options.record) as Recorded;

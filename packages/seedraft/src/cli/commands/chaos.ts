@@ -27,7 +27,13 @@ import { EXIT, UsageError } from '#support/exit-codes';
 import { didYouMean } from '#support/nearest-names';
 import { shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';
-import { findScenarios, loadScenario } from '#testbed/exports/config';
+import {
+  type Config,
+  configOf,
+  findScenarios,
+  loadScenario,
+  NO_CONFIG,
+} from '#testbed/exports/config';
 import { assertWritable } from '#testbed/exports/runs';
 import { columns } from '#testbed/exports/terminal';
 import { statusLine } from '#testbed/reporters/status-line';
@@ -119,7 +125,7 @@ async function chaos(names: readonly string[], flags: ChaosFlags): Promise<numbe
   const inputs =
     names.length === 0
       ? [randomRun(seed, flags, loaded?.form === 'tables')]
-      : scenarioRuns(names, seed, flags, loaded !== null);
+      : scenarioRuns(names, seed, flags, loaded);
   const apis = parseApis(flags.api, inputs);
   if (loaded !== null) assertFits(loaded, inputs, apis);
   const machine = loaded === null ? undefined : await chaosMachineOf(loaded);
@@ -271,17 +277,20 @@ function scenarioRuns(
   names: readonly string[],
   seed: string,
   flags: ChaosFlags,
-  hasOwnMachine: boolean,
+  loaded: LoadedMachine | null,
 ): ChaosInput[] {
   const given = SCENARIO_OPTIONS.find((name) => flags[name] !== undefined);
   if (given !== undefined) {
     throw new UsageError(`--${given}: the scenario file sets this itself; give one or the other.`);
   }
 
-  const sources = findScenarios(names);
+  // A scenario's mix may name the operations of the machine.
+  const exported = loaded && configOf(loaded.exported);
+  const config = 'machine' in Object(exported) ? (exported as Config) : null;
+  const sources = findScenarios(names, { ...NO_CONFIG, config });
   const scenarios = sources.map(loadScenario);
   const wrong = scenarios.flatMap((scenario, at) =>
-    refusalsOf(scenario, hasOwnMachine).map((why) => `${sources[at]!.file}: ${why}`),
+    refusalsOf(scenario, loaded !== null).map((why) => `${sources[at]!.file}: ${why}`),
   );
   if (wrong.length > 0) {
     throw new UsageError(`this cannot run on real processes:\n${wrong.join('\n')}`);

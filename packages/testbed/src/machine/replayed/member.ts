@@ -30,7 +30,7 @@ import {
 import type { Checker } from '../checks/checker.ts';
 import { farDeadline } from '../look-ahead.ts';
 import { type MemberState, Positions, type Progress } from '../progress.ts';
-import { type MachineStep, type Outcomes, takeStep } from '../step.ts';
+import { type MachineStep, markNew, type Outcomes, takeStep } from '../step.ts';
 import { EMPTY_READ } from '../workload.ts';
 import type { DateProbe } from './date-probe.ts';
 import type { Reference } from './reference.ts';
@@ -130,6 +130,7 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
     if (request[0] === EMPTY_READ.f) return encodeAnswer(null);
     const step: MachineStep = { kind: 'query', request, index, time };
     this.#shared.dates.before(this.#member, request);
+    markNew(step);
     const answer = this.#take(step);
     this.#shared.progress.answered(step, answer);
     return answer;
@@ -187,6 +188,7 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
     const { progress, dates, sampled } = this.#shared;
     const isFirst = progress.begin(position, this.#member, step.time);
     if (isFirst && 'request' in step) dates.before(this.#member, step.request);
+    if (isFirst) markNew(step);
     const answer = this.#take(step);
     if (!isFirst) return answer;
     progress.answered(step, answer);

@@ -23,7 +23,7 @@ import {
   type RowView,
   type Task,
 } from '#machine';
-import { ENTRY_BYTES, FIRST_DATE, TIMER_HORIZON } from '#simulator';
+import { ENTRY_BYTES, FIRST_DATE, firstExecution, TIMER_HORIZON } from '#simulator';
 import { decodeRow, type Written, writtenOver } from '../tables/changes.ts';
 import { Judge } from '../tables/judge.ts';
 import type { Seed } from '../tables/seeded.ts';
@@ -112,10 +112,12 @@ export class Runner {
       this.#view = new WatchedRows(this.rows, (name, found) => {
         if (!this.#isReadingDeadline) onRead(name, found);
       });
-    if ('f' in step) this.#call(step);
-    else if ('effect' in step) this.#endRun(step);
-    else if ('upgrade' in step) this.#upgrade();
-    else this.#wait(this.endOfWait(step) - this.time);
+    firstExecution(() => {
+      if ('f' in step) this.#call(step);
+      else if ('effect' in step) this.#endRun(step);
+      else if ('upgrade' in step) this.#upgrade();
+      else this.#wait(this.endOfWait(step) - this.time);
+    });
     return this.#finish();
   }
 

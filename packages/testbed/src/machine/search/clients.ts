@@ -4,7 +4,7 @@
  */
 import { type Plan, Randomness } from 'seedraft/sim';
 import { type Answer, decodeAnswer, encodeRequest, inputOf, mayCall } from '#machine';
-import { runUserCode, WorkloadDraw } from '#simulator';
+import { askInMix, runUserCode, WorkloadDraw } from '#simulator';
 import { callersOfClients } from '../callers.ts';
 import type { AnyClient } from '../config.ts';
 import type { Session } from '../runner/session.ts';
@@ -128,7 +128,7 @@ export class Clients {
     draw.id = id;
     return runUserCode('next of the workload', () => {
       this.#clients[client] ??= this.#application.workload!(client);
-      return this.#clients[client].next(draw, (f) => copyOfCall(drawn(f)));
+      return askInMix(draw, () => this.#clients[client]!.next(draw, (f) => copyOfCall(drawn(f))));
     });
   }
 

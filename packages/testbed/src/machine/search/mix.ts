@@ -2,6 +2,7 @@
  * A mix holds the probabilities for one stretch of steps. Many bugs need some operations to run
  * often and others never, so each mix nearly disables a random subset (swarm testing).
  */
+import type { WorkloadPlan } from 'seedraft/sim';
 import { publicNames, type Spec } from '#machine';
 import type { Progress } from '../progress.ts';
 import type { Runner } from '../runner/runner.ts';
@@ -36,11 +37,22 @@ export interface Mix {
 export const UNLIKELY = 0.05;
 const WEIGHT_OF_CHOSEN_TABLE = 6;
 
-/** As in a cluster, a query that the `current` version has removed is never called. */
-export function drawMix(random: Random, { spec, known }: Situation, current: Spec): Mix {
+const weightIn = (given: WorkloadPlan['operations'], f: string): number =>
+  given === undefined ? 1 : Object.hasOwn(given, f) ? given[f]! : 0;
+
+/**
+ * As in a cluster, a query that the `current` version has removed is never called. `given` are
+ * the scenario's weights, which multiply the drawn ones.
+ */
+export function drawMix(
+  random: Random,
+  { spec, known }: Situation,
+  current: Spec,
+  given: WorkloadPlan['operations'],
+): Mix {
   const [commands, queries] = [
-    publicNames(spec.commands),
-    [...spec.queries.keys()].filter((f) => current.queries.has(f)),
+    publicNames(spec.commands).filter((f) => weightIn(given, f) > 0),
+    [...spec.queries.keys()].filter((f) => current.queries.has(f) && weightIn(given, f) > 0),
   ];
   const isBalanced = random.chance(0.6);
   const weights = commands.map(() =>
@@ -49,9 +61,10 @@ export function drawMix(random: Random, { spec, known }: Situation, current: Spe
   const total = weights.reduce((sum, one) => sum + one, 0.01);
   const ofQuery = (total * random.pick([0.02, 0.05, 0.3])) / queries.length;
   const rows = known.recent.filter(({ source }) => source.kind === 'table');
+  const operations = [...commands, ...queries];
   return {
-    operations: [...commands, ...queries],
-    weights: [...weights, ...queries.map(() => ofQuery)],
+    operations,
+    weights: operations.map((f, at) => (weights[at] ?? ofQuery) * weightIn(given, f)),
     results: random.pick([0.05, 0.3, 0.7]),
     waits: random.pick(spec.timers.size > 0 ? [0, 0.02, 0.1, 0.3] : [0, 0.02, 0.1]),
     bursts: random.pick([0, 0, 0.2]),

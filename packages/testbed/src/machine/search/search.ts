@@ -168,6 +168,7 @@ export class Search {
     const times = (count: number, step: () => void): (() => void)[] => Array(count).fill(step);
     const steps = [
       ...publicNames(version.spec.commands)
+        .filter((f) => walker.mix.operations.includes(f))
         .filter((f) => this.#guide.profile(f).isEnabled(from.known) || random.chance(UNLIKELY))
         .map((f) => () => this.#variants.call(f, [], 2)),
       ...times(walker.awaitsResult ? 4 : 0, () => walker.endEffect()),

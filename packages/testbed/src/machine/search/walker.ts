@@ -153,8 +153,8 @@ export class Walker implements Situation {
   }
 
   changeMix(): void {
-    const { session, random, guide } = this.#parts;
-    this.mix = drawMix(random, this, session.application.spec);
+    const { session, plan, random, guide } = this.#parts;
+    this.mix = drawMix(random, this, session.application.spec, plan.workload.operations);
     guide.noise = this.mix.noise;
     guide.plainness = this.mix.plainness;
   }

@@ -23,6 +23,7 @@ import {
 import {
   BrokenRule,
   type DatedTimers,
+  firstExecution,
   type HostedMachine,
   type MachineHost,
   msg,
@@ -277,7 +278,9 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   #around(task: Task, run: () => Outcome): Outcome {
     const reference = this.#reference;
     const seed = reference.seedOf(task, this.rows.head.index);
-    const outcome = reference.judge.guarded(task, () => this.#version.around(task, seed, run));
+    const outcome = reference.judge.guarded(task, () =>
+      firstExecution(() => this.#version.around(task, seed, run), this.#host?.name),
+    );
     if (outcome.failure?.thrown === TIME_IS_OVER) return outcome;
     if (task.kind === 'dry run') {
       const check = this.evaluation.indexes.check();

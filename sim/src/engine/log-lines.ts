@@ -1,4 +1,4 @@
-/** Turns what a protocol logs, also through `console`, into lines of the run. */
+/** Turns what a protocol or a machine logs, also through `console`, into lines of the run. */
 import { isError } from 'seedraft/codec';
 import { clipped, shown } from '../values/show.ts';
 

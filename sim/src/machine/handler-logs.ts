@@ -1,0 +1,82 @@
+/**
+ * Turns what a user's machine prints into labelled lines. Checks and further members repeat each
+ * operation, so only its first execution is printed. Other code, such as an invariant, prints each
+ * distinct line once.
+ */
+import { logLine, withConsole } from '../engine/log-lines.ts';
+import { withAmbient } from '../time/ambient.ts';
+import { current } from '../time/host.ts';
+
+const OPERATION = /^(the (command|query|timer) |(apply|query|onTime)$)/;
+
+interface Execution {
+  readonly member: string | undefined;
+  /** For each handler, the call that has printed first. */
+  readonly calls: Map<string, number>;
+}
+
+let isPrinting = false;
+let execution: Execution | null = null;
+let [calls, call] = [0, 0];
+
+/** Runs a function of the user's, which messages call `handler`. */
+export function asHandler<T>(handler: string, action: () => T): T {
+  const [outer, outerCall] = [current.handler, call];
+  current.handler = handler;
+  calls += 1;
+  call = calls;
+  try {
+    return action();
+  } finally {
+    current.handler = outer;
+    call = outerCall;
+  }
+}
+
+/** Marks the first execution of a step. It may include checks that run its handler again. */
+export function firstExecution<T>(action: () => T, member?: string): T {
+  if (!isPrinting) return action();
+  const outer = execution;
+  execution = { member, calls: new Map() };
+  try {
+    return action();
+  } finally {
+    execution = outer;
+  }
+}
+
+/** Runs `action`, and passes the lines of handlers to `onLog`. Without it they are dropped. */
+export function withHandlerLogs<T>(
+  onLog: ((line: string) => void) | undefined,
+  action: () => T,
+): T {
+  const printed = new Set<string>();
+  const take = (values: readonly unknown[]): boolean => {
+    const { handler, listener } = current;
+    if (handler === null || onLog === undefined) return handler !== null;
+    const isOperation = OPERATION.test(handler);
+    if (isOperation && (execution === null || (execution.calls.get(handler) ?? call) !== call))
+      return true;
+    execution?.calls.set(handler, call);
+
+    const where = isOperation && execution?.member ? ` on ${execution.member}` : '';
+    // Printing is no part of the handler, and an outer call of this function must let it pass.
+    Object.assign(current, { handler: null, listener: null });
+    try {
+      const line = `${handler}${where} logs: ${logLine(values)}`;
+      if (isOperation || !printed.has(line)) withAmbient(() => onLog(line));
+      if (!isOperation) printed.add(line);
+    } finally {
+      Object.assign(current, { handler, listener });
+    }
+    return true;
+  };
+
+  const outer = { isPrinting, execution };
+  [isPrinting, execution] = [onLog !== undefined, null];
+  try {
+    return withConsole(take, action);
+  } finally {
+    ({ isPrinting, execution } = outer);
+  }
+}

@@ -1,0 +1,43 @@
+/** Makes a user's workload follow the weights that a scenario gives to its operations. */
+import { UserMistake } from '../engine/stop-reason.ts';
+import { nearest } from '../values/nearest.ts';
+import type { UserClient, UserDraw } from './system.ts';
+
+const MAX_TRIES = 200;
+
+/**
+ * A workload cannot be told what to return, so it is asked until it returns the drawn operation. If
+ * it does not, as a client with a state may, another operation of the mix takes its place.
+ */
+export function askInMix<Asked extends { readonly f: string }>(
+  draw: UserDraw,
+  ask: () => Asked,
+): Asked {
+  const { mix } = draw;
+  if (mix === undefined) return ask();
+  const wanted = draw.weighted(mix);
+  const unlisted = new Set<string>();
+  let other: Asked | undefined;
+  for (let tries = 0; tries < MAX_TRIES; tries += 1) {
+    const asked = ask();
+    // The caller reports a result that is no operation.
+    if (typeof asked?.f !== 'string' || asked.f === wanted) return asked;
+    if (!Object.hasOwn(mix, asked.f)) unlisted.add(asked.f);
+    else if (mix[asked.f]! > 0) other = asked;
+  }
+  if (other !== undefined) return other;
+  const near = nearest(wanted, [...unlisted]);
+  throw new UserMistake(
+    `the scenario's mix asks for ${wanted}, but in ${MAX_TRIES} calls the workload returned no operation of the mix. ` +
+      (near === null
+        ? `Add those that it returns: ${[...unlisted].sort().join(', ')}`
+        : `Did you mean ${near}?`),
+  );
+}
+
+export function clientInMix(client: UserClient): UserClient {
+  return {
+    next: (draw) => askInMix(draw, () => client.next(draw)),
+    learn: (operation, output) => client.learn?.(operation, output),
+  };
+}

@@ -1,0 +1,206 @@
+/**
+ * Turns the written lines of `faults:` into single faults with fixed times. This is the only place
+ * that knows repetition, ranges, lists of targets, and the steps `heal` and `restart`; a plan has
+ * none of them.
+ */
+import { faultNamed } from '../faults/index.ts';
+import { MEMBER_NAME } from '../faults/target.ts';
+import type { FaultPlan, Plan } from '../plan/plan.ts';
+import { isSoloSeed } from '../plan/solo-seeds.ts';
+import { expandSeed, Randomness } from '../time/random.ts';
+import type { Range } from '../time/range.ts';
+import { DEFAULTS } from './defaults.ts';
+import { type FaultLine, isStep, type WrittenLine } from './fault-line.ts';
+import type { Problem } from './problems.ts';
+import type { Scenario } from './schema.ts';
+import { lineageOf } from './variation.ts';
+
+/** Repetition and lists may add this many faults to the written ones. */
+export const MAX_ADDED = 1_000;
+/** A member is down for this long if `restart` names one that no line has crashed. */
+const DOWNTIME = 100_000;
+
+/** Chooses a value of a range in the line at this position. */
+type Choose = (range: Range, position: number, purpose: string) => number;
+
+export interface Expansion {
+  readonly faults: readonly FaultLine[];
+  /** For each fault, the position of its line. */
+  readonly positions: readonly number[];
+  readonly problems: readonly Problem[];
+}
+
+type Expanded = { -readonly [Key in keyof FaultLine]: FaultLine[Key] } & { position: number };
+
+const varies = (range: Range | undefined): boolean => range !== undefined && range[0] < range[1];
+
+export const hasRanges = ({ at, duration, every, ranges }: WrittenLine): boolean =>
+  [at, duration, every, ...Object.values(ranges)].some(varies);
+
+export const isEndless = ({ every, until, times }: WrittenLine): boolean =>
+  every !== undefined && until === undefined && times === undefined;
+
+/** Whether the fault has a duration, or can be healed. */
+export const takesDuration = (fault: string): boolean =>
+  faultNamed(fault)?.window !== undefined || isCrash(fault);
+
+const isCrash = (fault: string): boolean => fault === 'crash' || fault === 'crash-all';
+
+/**
+ * Returns the expansions that are most likely to be invalid: the earliest, which has the most
+ * faults; the latest; and that with late faults and early steps.
+ */
+export function extremesOf(lines: readonly WrittenLine[], end: number): Expansion[] {
+  const earliest = expand(lines, end, ([least]) => least);
+  if (!lines.some(hasRanges)) return [earliest];
+  const opposite: Choose = (range, position) => range[isStep(lines[position]!.fault) ? 0 : 1];
+  return [earliest, expand(lines, end, ([, most]) => most), expand(lines, end, opposite)];
+}
+
+/** Returns the scenario with the times that this seed draws from its ranges. */
+export function withDrawnTimes(given: Scenario, seed: string): Scenario {
+  const { ranged, ...scenario } = given;
+  if (ranged === undefined) return given;
+  const randomness = new Randomness(expandSeed(lineageOf(seed)[0]!));
+  const { faults, positions } = expand(
+    ranged,
+    scenario.workload.for ?? DEFAULTS.duration,
+    ([least, most], position, purpose) => {
+      const unit = least % 1_000 === 0 && most % 1_000 === 0 ? 1_000 : 1;
+      const draw = randomness.draw('plan.ranges', position);
+      return unit * draw.between(purpose, least / unit, most / unit);
+    },
+  );
+  // A seed may repeat a line less often than the earliest expansion does. The faults after it keep
+  // their ids, by which a campaign counts them.
+  const earliest = expand(ranged, scenario.workload.for ?? DEFAULTS.duration, ([least]) => least);
+  const numbered = faults.map((fault, index) => {
+    const position = positions[index]!;
+    const id = earliest.positions.indexOf(position) + index - positions.indexOf(position);
+    return { ...fault, id: fault.id ?? id };
+  });
+  return { ...scenario, faults: numbered };
+}
+
+/** Returns the faults of a plan that its scenario has written, each with its earliest time. */
+export function writtenFaultsOf(scenario: Scenario, { seed, faults }: Plan): readonly FaultPlan[] {
+  if (isSoloSeed(seed)) return [];
+  const written = faults.slice(0, withDrawnTimes(scenario, seed).faults.length);
+  if (scenario.ranged === undefined) return written;
+  const times = new Map(scenario.faults.map(({ id, at }, index) => [id ?? index, at]));
+  return written.map((one) => ({ ...one, at: times.get(one.id) ?? one.at }));
+}
+
+/** `end` is the end of the run. */
+function expand(written: readonly WrittenLine[], end: number, choose: Choose): Expansion {
+  const lines = written.map((line) => asCrash(line, written));
+  const all: Expanded[] = [];
+  const problems: Problem[] = [];
+  for (const [position, line] of lines.entries()) {
+    const before = all.length;
+    for (const one of occurrencesOf(line, position, end, choose)) {
+      if (all.push(one) <= position + 1 + MAX_ADDED) continue;
+      const message = `repetition and lists may add at most ${MAX_ADDED} faults to a scenario; repeat less often, or add until or times`;
+      return { faults: [], positions: [], problems: [problem(position, 'every', message)] };
+    }
+    if (line.id !== null && all.length > before + 1)
+      problems.push(problem(position, 'id', 'this line stands for several faults; remove its id'));
+  }
+
+  const faults = all.filter(({ fault }) => !isStep(fault));
+  const steps = all.filter(({ fault }) => isStep(fault)).sort((one, other) => one.at - other.at);
+  const useful = new Set(steps.filter((step) => endFaults(step, faults)).map(keyOf));
+  for (const step of steps) {
+    if (useful.has(keyOf(step))) continue;
+    useful.add(keyOf(step));
+    problems.push(problem(step.position, step.fault, endsNothing(step)));
+  }
+  return {
+    faults: faults.map(({ position: _, ...fault }) => fault),
+    positions: faults.map(({ position }) => position),
+    problems,
+  };
+}
+
+const keyOf = ({ position, parameters }: Expanded): string => `${position} ${parameters.target}`;
+
+const problem = (position: number, key: string, message: string): Problem => ({
+  path: ['faults', position, key],
+  message,
+  suggestion: null,
+});
+
+/**
+ * The first occurrence is always there, so that a time after the end is reported. So are those that
+ * `times` asks for.
+ */
+function* occurrencesOf(
+  line: WrittenLine,
+  position: number,
+  end: number,
+  choose: Choose,
+): Generator<Expanded> {
+  const { id, fault, trigger, every, until, times } = line;
+  let at = choose(line.at, position, 'at');
+  for (let count = 0; count < (every ? (times ?? Infinity) : 1); count += 1) {
+    const pick = (range: Range, name: string): number =>
+      choose(range, position, `${name} ${count}`);
+    const duration = until !== undefined && !every ? until - at : pick(line.duration, 'for');
+    const isTooLate = times === undefined && (at >= end || at + duration > end);
+    if (count > 0 && (isTooLate || at >= (until ?? Infinity))) return;
+
+    for (const [target, given] of line.each.entries()) {
+      const parameters = { ...given };
+      for (const [key, range] of Object.entries(line.ranges))
+        parameters[key] = pick(range, `${key} ${target}`);
+      yield { id, at, duration, fault, parameters, ...(trigger && { trigger }), position };
+    }
+    if (every) at += pick(every, 'every');
+  }
+}
+
+const targetOf = (fault: string, { target }: FaultLine['parameters']): unknown =>
+  fault === 'crash-all' ? 'all' : target;
+
+const isName = (target: unknown): boolean => MEMBER_NAME.test(String(target));
+
+/** `restart` of members that no earlier line can have left down is a short crash. */
+function asCrash(line: WrittenLine, lines: readonly WrittenLine[]): WrittenLine {
+  if (line.fault !== 'restart') return line;
+  const down = lines
+    .filter((one) => one.fault === 'crash' && one.at[0] < line.at[1])
+    .filter((one) => one.duration[1] === 0 && (one.until === undefined || one.every))
+    .flatMap(({ each }) => each.filter(({ restart }) => restart === undefined));
+  const mayBeDown = ({ target }: FaultLine['parameters']): boolean =>
+    down.some((one) => one.target === target || !isName(one.target) || !isName(target));
+  if (line.each.some(mayBeDown)) return line;
+  const { schema } = faultNamed('crash')!;
+  const each = line.each.map(({ target }) => ({
+    ...schema.parse({ target, disk: 'kept' }),
+    restart: DOWNTIME,
+  }));
+  return { ...line, fault: 'crash', each };
+}
+
+/**
+ * Ends the faults that are in force at a step, and that it names. Returns false if there is none.
+ */
+function endFaults(step: Expanded, faults: readonly Expanded[]): boolean {
+  const { target: named } = step.parameters;
+  const ended = faults.filter(({ fault, at, duration, parameters, trigger }) => {
+    const lasts = Math.min(duration || Infinity, Number(parameters.restart ?? Infinity));
+    if (trigger || !takesDuration(fault) || at >= step.at || at + lasts <= step.at) return false;
+    if (step.fault === 'restart' && !isCrash(fault)) return false;
+    const names = ['all', fault, faultNamed(fault)!.group, targetOf(fault, parameters)];
+    return names.includes(named) || (named === 'network' && fault === 'partition');
+  });
+  for (const fault of ended) fault.duration = step.at - fault.at;
+  return ended.length > 0;
+}
+
+function endsNothing({ fault, at, parameters: { target } }: Expanded): string {
+  const which = target === 'all' ? '' : ` of ${target}`;
+  return fault === 'heal'
+    ? `no fault${which} is in force at ${at / 1e6} s; heal ends earlier faults that have no trigger`
+    : `no crash${which} is in force at ${at / 1e6} s; name the target as its crash does, or write restart: all`;
+}

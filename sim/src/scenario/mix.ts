@@ -1,0 +1,62 @@
+/** Decides whether a scenario's `mix` names the operations of the built-in store or a user's. */
+
+import { nearest } from '../values/nearest.ts';
+import { isUsersSystem } from '../workloads/built-in.ts';
+import { flow } from './examples.ts';
+import type { Problem } from './problems.ts';
+import { type Scenario, storeMixSchema } from './schema.ts';
+
+/** What is known about the operations of a user's system. */
+export interface OwnOperations {
+  /** Absent if only its runs show them. */
+  readonly names?: readonly string[] | undefined;
+  /** Says why `names` is empty. */
+  readonly whyNone?: string;
+}
+
+type Workload = Scenario['workload'];
+
+const STORE = Object.keys(storeMixSchema.shape);
+
+/**
+ * Moves the weights of a user's operations from `mix` to `operations`. `written` are the keys of
+ * `mix`. One with the store's names stays as it is unless the user's system has them all, since
+ * a scenario for the store also runs on other machines.
+ */
+export function withOwnOperations(
+  given: Workload,
+  written: readonly string[],
+  own: OwnOperations | undefined,
+): { readonly workload: Workload; readonly problems: readonly Problem[] } {
+  const system = own ?? (isUsersSystem(given.kind) ? {} : undefined);
+  const isOwn =
+    written.some((name) => !STORE.includes(name)) ||
+    (written.length > 0 && written.every((name) => system?.names?.includes(name)));
+  const { mix, ...rest } = given;
+  const weights = mix as Readonly<Record<string, number>>;
+  const operations = isOwn
+    ? Object.fromEntries(written.map((name) => [name, weights[name]!]))
+    : given.operations;
+  if (operations === undefined) return { workload: given, problems: [] };
+
+  const known = system === undefined ? (isOwn ? STORE : []) : system.names;
+  const problems = Object.keys(operations)
+    .filter((name) => known !== undefined && !known.includes(name))
+    .map((name): Problem => {
+      const listed = system === undefined ? STORE : known!;
+      const mix = Object.fromEntries(listed.slice(0, 2).map((one, at) => [one, 2 - at]));
+      return {
+        path: ['workload', isOwn ? 'mix' : 'operations', name],
+        message: `there is no operation ${name}; ${hasText(listed, system)}`,
+        suggestion: nearest(name, listed),
+        example: `workload: ${flow(listed.length > 0 ? { mix } : { clients: 4 })}`,
+      };
+    });
+  return { workload: { ...(isOwn ? rest : given), operations }, problems };
+}
+
+function hasText(names: readonly string[], system: OwnOperations | undefined): string {
+  if (system === undefined)
+    return `without a config, the built-in store runs, which has ${names.join(', ')}`;
+  return system.whyNone ?? `your config has ${names.join(', ') || 'none'}`;
+}
