@@ -87,12 +87,22 @@ export class MessageLog implements NetworkTrace, Mail {
   ): RecordedMessage | null {
     const row = this.#byKey.get(keyOf(from, to, key));
     if (row === undefined) return null;
-    if (row.deliveredAt === null) {
-      row.deliveredAt = event;
-      row.arrivesAt ??= at;
-      return row;
+    // A copy that a fault has held back has the key of its original, and either may be lost.
+    const lostAt = row.lost?.at ?? at;
+    if (row.deliveredAt !== null || lostAt < at) {
+      return this.#addCopy(row, { arrivesAt: at, deliveredAt: event, lost: null });
     }
-    const copy = { ...row, id: this.rows.length, isCopy: true, arrivesAt: at, deliveredAt: event };
+    if (lostAt > at) {
+      this.#addCopy(row, { arrivesAt: lostAt });
+      row.lost = null;
+    }
+    row.deliveredAt = event;
+    row.arrivesAt ??= at;
+    return row;
+  }
+
+  #addCopy(row: Row, fate: Partial<Row>): Row {
+    const copy: Row = { ...row, id: this.rows.length, isCopy: true, ...fate };
     this.rows.push(copy);
     this.#sent.set(copy.id, this.#sent.get(row.id));
     return copy;
