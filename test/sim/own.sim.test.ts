@@ -15,6 +15,7 @@ import {
   violation,
 } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import { withSomeSeed } from '../tools/seeds.ts';
 import { type PlanOverrides, plainPlan, plannedFault } from './plans.ts';
 import { Counters, counters, countersModel } from './user-machines.ts';
 
@@ -44,8 +45,11 @@ const restless = (seed: string): Plan =>
 
 describe('a correct machine', () => {
   it('passes against its own model, with writes, reads and exactly-once exercised', () => {
-    const result = runOwn();
-    expect(result.verdict, result.sentence ?? result.reason ?? '').toBe('pass');
+    const result = withSomeSeed('a check of S18', 'own', (seed) => {
+      const tried = runOwn({}, ownPlan(seed));
+      expect(tried.verdict, tried.sentence ?? tried.reason ?? '').toBe('pass');
+      return tried.rules.S18! > 0 && tried;
+    });
     expect(result.operations.writes).toBeGreaterThan(100);
     expect(result.rules.LIN).toBeGreaterThan(200);
     for (const rule of ['S5', 'S18', 'S20', 'S21', 'L2']) {

@@ -89,10 +89,15 @@ test('a failure of a disk becomes steps: it does not end with the plan', async (
     liveness: false,
     faults: [{ at: '200ms', 'bit-rot': { target: 'leader', restart: '300ms' } }],
   });
-  const plan = withSomeSeed('a bit that is read', 5, (seed) => {
-    const tried = scenarioToPlan(scenario, seed);
-    return lab.run(tried).verdict !== 'pass' && tried;
-  });
+  const plan = withSomeSeed(
+    'a bit that is read',
+    5,
+    (seed) => {
+      const tried = scenarioToPlan(scenario, seed);
+      return lab.run(tried).verdict !== 'pass' && tried;
+    },
+    1000,
+  );
   const options = { own: undefined, budget: { runs: 60 }, onProgress: () => {} };
   const origin = { scenario: 'one fault', seed: plan.seed };
   const shrunk = lab.shrinkRun(plan, lab.run(plan), { ...options, origin });

@@ -101,7 +101,10 @@ describe('histories', () => {
     const verdicts = seeds(12).map(
       (seed) => play(oneServer(DATA_TYPES.store, true), SWARM, seed).verdict,
     );
-    expect(new Set(verdicts)).toEqual(new Set(['pass', 'violation']));
+    // The search for an order has a limit, which an occasional history reaches.
+    const decided = verdicts.filter((verdict) => verdict !== 'inconclusive');
+    expect(new Set(decided)).toEqual(new Set(['pass', 'violation']));
+    expect(decided.length).toBeGreaterThanOrEqual(10);
   });
 
   const text = fc.constantFrom('a', 'b', 'ab', 'c;', 'd;');

@@ -376,10 +376,6 @@ test('a model that ignores the results of effects is contradicted', () => {
   expect(simulate({ machine, model: deaf }, BRIEF, 1).rule).toBe('LIN');
 });
 
-test('a member that repairs its log and has lost its snapshot takes none with a doubtful configuration', () => {
-  expect(simulate(upgraded, 'swarm', 'c9341b8b8484/273')).toMatchObject(PASS);
-});
-
 test('live queries stay current once all read sets together are at their limit', () => {
   const cluster = { ...CHANGING.cluster, tables: { allLiveReads: 1, fewLiveReads: 1 } };
   const result = simulate(boxOffice, { ...CHANGING, cluster }, 1);

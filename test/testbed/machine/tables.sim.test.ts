@@ -54,10 +54,9 @@ test('timers and migrations pass with the limits that seeds draw', () => {
   for (const seed of [3, 4]) expect(simulate(upgraded, 'swarm', seed)).toMatchObject(PASS);
 });
 
-// In 69, sessions expire under a leader of the earlier version. In the last, a leader removes
-// itself, and leaves one voter, whose clock is a year ahead.
-test.each([69, '964398461/439'])('swarm seed %s passes', (seed) => {
-  expect(simulate(upgraded, 'swarm', seed)).toMatchObject(PASS);
+// In 69, sessions expire under a leader of the earlier version.
+test('swarm seed 69 passes', () => {
+  expect(simulate(upgraded, 'swarm', 69)).toMatchObject(PASS);
 });
 
 test.each([
@@ -438,13 +437,6 @@ test.each([
   ],
 ])('a config that cannot work says why (%#)', (config, message) => {
   expect(() => runOf(config)).toThrow(message);
-});
-
-test('a switch that a pause has put off leaves the rows and indexes of the earlier version', () => {
-  expect(simulate(upgraded, 'swarm', '861cf0461e92/33')).toMatchObject({
-    ...PASS,
-    faults: { 'slow-handlers:pause': 1 },
-  });
 });
 
 test('a DUPLICATE_KEY that the member misses is not blamed on module state', () => {

@@ -1,0 +1,79 @@
+/**
+ * Regressions that need a machine with tables, which those in scenarios/regressions cannot have.
+ * Each run fails with a patch that undoes its fix, and passes without it.
+ */
+import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { UPGRADE } from '../../machine/table-scenarios.ts';
+import { buildWith } from '../../mutants/build.ts';
+import { ROOT } from '../../mutants/root.ts';
+import { switchable } from '../../mutants/switchable.ts';
+import { withSomeSeed } from '../../tools/seeds.ts';
+
+const BUGS = [
+  {
+    id: 'a member that repairs its log and has lost its snapshot need not take one',
+    file: 'sim/src/raft/member-progress-rules.ts',
+    find: '(raft.repairUntil > 0 && raft.configurationIndex === 0)',
+    replace: 'false',
+    machine: 'boxOffice',
+    seed: 'c9341b8b8484/273',
+    sentence: /since its snapshot and takes none/,
+  },
+  {
+    id: 'a leader that removes itself does not take the date from the one voter that is left',
+    file: 'packages/replica/src/evaluation/announcements.ts',
+    find: 'const dates = [own, ',
+    replace: 'const dates = [...(this.#voterIds.includes(self) ? [own] : []), ',
+    machine: 'shop',
+    seed: '964398461/439',
+    sentence: /ahead of the clocks of a majority/,
+  },
+  {
+    id: 'a switch that a pause has put off leaves the rows and indexes of the earlier version',
+    file: 'packages/testbed/src/machine/tables/judge.ts',
+    find: 'if (version.executor.catalogOf(rows).version < version.spec.version) return;',
+    replace: '',
+    machine: 'shop',
+    scenario: {
+      ...UPGRADE,
+      workload: { ...UPGRADE.workload, for: '3s' },
+      liveness: false,
+      faults: [{ at: '300ms', 'slow-handlers': 'pause', share: '50%', for: '2700ms' }],
+    },
+    seed: 1,
+    sentence: /the index .* and its function returns/,
+  },
+];
+
+const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-former-bugs-'));
+let lab;
+let swarm;
+
+beforeAll(async () => {
+  const file = path.join(folder, 'lab.mjs');
+  // The bundle loads its parser only when a machine needs it.
+  symlinkSync(path.join(ROOT, 'node_modules'), path.join(folder, 'node_modules'));
+  await buildWith([switchable(BUGS)], 'test/testbed/machine/former-bugs.lab.ts', file);
+  lab = createRequire(import.meta.url)(file);
+  const text = readFileSync(path.join(ROOT, 'scenarios/swarm.yaml'), 'utf8');
+  swarm = lab.parseScenario(text).scenario;
+});
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => vi.unstubAllGlobals());
+
+test.each(BUGS)('$id', ({ id, machine, scenario, seed: pinned, sentence }) => {
+  const planned = scenario === undefined ? swarm : lab.defineScenario(scenario);
+  const play = (seed) => lab.play(lab.systemOf(lab[machine]), planned, seed);
+  vi.stubGlobal('plantedBug', id);
+  const seed = withSomeSeed(
+    id,
+    pinned,
+    (tried) => sentence.test(play(tried).sentence ?? '') && tried,
+  );
+  vi.unstubAllGlobals();
+  expect(play(seed)).toMatchObject({ verdict: 'pass', sentence: null });
+});
