@@ -15,7 +15,7 @@ afterAll(() => rmSync(cwd, { recursive: true }));
 const env = { VITEST: '', CI: '', INIT_CWD: undefined };
 
 const HEAD = `import * as fc from 'fast-check';
-import { defineMachine, loadConfig, table } from 'seedraft';
+import { defineMachine, defineProtocol, loadConfig, table } from 'seedraft';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { testScenario } from 'seedraft/vitest';
 import { test } from 'vitest';
@@ -57,12 +57,17 @@ const invariant = defineMachine({
   commands: { add: (state) => void state.n++ },
   invariants: { spins: () => { for (;;); } },
 });
+const member = () => ({ step() { for (;;); }, state: () => ({}), deadline: () => 0, nextDeadline: () => 0 });
+const protocol = defineProtocol({ name: 'spins', members: 1, messages: ['A'], member });
+// This run loads what the others need, so that they reach their loops at once.
+testScenario(short('before'), { config: ${machine('Infinity')}, seeds: 1, timeout: 0 });
+testScenario(short('protocol'), { config: { protocol }, seeds: 1, timeout: 4000 });
 testScenario(short('endless'), { config, seeds: 2, timeout: 4000 });
 testScenario(short('invariant'), { config: invariant, seeds: 1, timeout: 4000 });
 test('commands', async () => {
   await fc.assert(fc.property(machineCommands({ maxLength: 3 }), (all) => void runCommands(config, all)));
 }, 400_000);
-testScenario(short('afterwards'), { config: ${machine('Infinity')}, seeds: 1, timeout: 400_000 });`,
+testScenario(short('afterwards'), { config: ${machine('Infinity')}, seeds: 1, timeout: 0 });`,
 };
 
 /** The message of each test's failure, by the test's full name. That of a pass is empty. */
@@ -127,6 +132,7 @@ describe('an endless loop under vitest', () => {
     ['endless seed 1', 'endless, seed 1: the command add has not returned'],
     ['endless seed 2', 'endless, seed 2: the command add has not returned'],
     ['invariant seed 1', 'invariant, seed 1: the invariant "spins" has not returned'],
+    ['protocol seed 1', 'protocol, seed 1: step() of n1 has not returned'],
     ['commands', 'Counterexample'],
   ])('ends the test "%s", and is named', (name, text) => {
     expect(messages.get(name)).toContain(text);

@@ -10,15 +10,15 @@ export interface TestLimit {
   /** The config under test. */
   readonly subject: object;
   /** The time limit in ms, after which the action fails even if no handler is to blame. */
-  readonly timeout: number;
-  /** An earlier time in ms at which to look for an endless handler. */
-  readonly lookAfter?: number | undefined;
+  readonly timeout?: number | undefined;
+  /** Without a `timeout`: the time in ms at which to look for an endless handler. */
+  readonly lookAfter: number;
 }
 
 export type Limited<T> = { readonly value: T } | { readonly problem: string };
 
-/** This is the default time limit, as `--unit-timeout` is that of a campaign. */
-export const LONGEST_MS = 300_000;
+/** A slow run may meet its endless handler only after the first look. */
+const SECOND_LOOK_MS = 300_000;
 /** Further seeds, and fast-check's shrinking, must not wait as long again for the same handler. */
 const LIMITS_OF_KNOWN = [250, 2_000];
 /** At the time limit, a call that has lasted this long is taken to be the cause. */
@@ -35,12 +35,17 @@ const now = performance.now.bind(performance);
  * `timeout`, and has no endless handler, begins again.
  */
 export function withTestLimit<T>(
-  { subject, timeout, lookAfter = timeout }: TestLimit,
+  { subject, timeout: given, lookAfter }: TestLimit,
   action: () => T,
 ): Limited<T> {
   const earlier = known.get(subject);
-  const looks = [...(earlier ? LIMITS_OF_KNOWN : []), lookAfter].filter((one) => one < timeout);
-  for (const limit of [...looks, timeout]) {
+  // For vitest, a timeout of 0 means none.
+  const timeout = given !== undefined && given > 0 ? given : Infinity;
+  const looks = [
+    ...(earlier ? LIMITS_OF_KNOWN : []),
+    ...(given === undefined ? [lookAfter, SECOND_LOOK_MS] : []),
+  ];
+  for (const limit of [...looks.filter((one) => one < timeout), timeout]) {
     const ended = attempt(limit, action);
     if ('value' in ended) return ended;
 

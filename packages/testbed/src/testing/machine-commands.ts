@@ -8,7 +8,7 @@ import { checkLinearizability, explain, type Operation } from 'seedraft/check';
 import type { UserDraw, UserSystem } from 'seedraft/sim';
 import { MachineFailure, withHandlerLogs } from '#simulator';
 import { configOf, type MachineConfig, machineSystemOf } from '../config/define.ts';
-import { LONGEST_MS, withTestLimit } from '../endless/in-test.ts';
+import { withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
 import { runAlone, type SoloStep } from '../machine/replayed/run-alone.ts';
 import { playDrawnSteps } from '../machine/runner/drawn-steps.ts';
@@ -76,7 +76,7 @@ export function runCommands(
   commands: readonly MachineCommand[],
 ): Operation[] {
   const user = machineSystemOf(config);
-  const limit = { subject: configOf(config), timeout: LONGEST_MS, lookAfter: LOOK_AFTER };
+  const limit = { subject: configOf(config), lookAfter: LOOK_AFTER };
   const ended = withTestLimit(limit, () =>
     withHandlerLogs(
       (line) => console.log(line),

@@ -26,7 +26,7 @@ import {
 } from '../campaign/untested.ts';
 import { type Config, configOf, planOptions, systemOf } from '../config/define.ts';
 import { warningsOf } from '../config/load.ts';
-import { type Limited, LONGEST_MS, withTestLimit } from '../endless/in-test.ts';
+import { type Limited, withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { caveatLines } from '../reporters/outcomes.ts';
@@ -54,7 +54,7 @@ export interface ScenarioRunOptions {
   /** The directory for the run folders of failures, like `fuzz --out`. Default: `runs`. */
   readonly out?: string;
   /**
-   * Time limit for one seed of your machine or protocol, ms. Default: 5 minutes, but an endless
+   * Time limit for one seed of your machine or protocol, ms. Default: none, but an endless
    * handler is stopped after 30 s.
    */
   readonly timeout?: number;
@@ -186,11 +186,7 @@ function limited<T>(
   action: () => T,
 ): Limited<T> {
   if (config === undefined || 'programs' in config) return { value: action() };
-  const limit =
-    timeout === undefined
-      ? { timeout: LONGEST_MS, lookAfter: LOOK_AFTER }
-      : { timeout: timeout > 0 ? timeout : Infinity };
-  return withTestLimit({ subject: config, ...limit }, action);
+  return withTestLimit({ subject: config, timeout, lookAfter: LOOK_AFTER }, action);
 }
 
 interface Ran extends FailedRun {
