@@ -125,6 +125,7 @@ describe('order', () => {
     ['has a time that cannot be read', '14h03'],
     ['has a time that cannot be read', '03/04/2026 10:00:02'],
     ['has a time that cannot be read', '2026-02-30T10:00:02Z'],
+    ['has a time that cannot be read', '2026-13-03T10:00:02Z'],
     ['has a time that cannot be read', '2026-03-04 10:00:02 CST'],
     ['has another form of time', '10:00:02'],
     ['has no time', null],

@@ -1,5 +1,5 @@
 /** Bundles a program from the sources, with bugs planted in it. A build takes milliseconds. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { build, type Plugin } from 'esbuild';
 import { applyMutant, type Planted, patchesOf } from './mutant.ts';
@@ -18,12 +18,20 @@ function patchedFiles(mutants: readonly Planted[]): Map<string, string> {
   return patched;
 }
 
+/**
+ * Where `change/sandbox.ts` puts a source file with the switches of its mutants. The source itself
+ * must stay as it is, or planted bugs would no longer apply.
+ */
+export const switchedFile = (file: string): string => `${file}.switched`;
+
 function plantPlugin(patched: ReadonlyMap<string, string>): Plugin {
   return {
     name: 'plant bugs',
     setup(builder) {
       builder.onLoad({ filter: /\.ts$/ }, ({ path: file }) => {
-        const contents = patched.get(file);
+        const switched = switchedFile(file);
+        const contents =
+          patched.get(file) ?? (existsSync(switched) ? readFileSync(switched, 'utf8') : undefined);
         return contents === undefined ? undefined : { contents, loader: 'ts' };
       });
     },

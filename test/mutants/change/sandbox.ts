@@ -8,6 +8,7 @@ import ts from 'typescript';
 import { compiledFile } from '../../coverage/build.ts';
 import { readReached } from '../../coverage/recorder.ts';
 import { copyRepository, linkCopy } from '../../tools/repository-copy.ts';
+import { switchedFile } from '../build.ts';
 import { type FileMutation, withSwitches } from '../generated/mutations.ts';
 import type { RunTest, TestRun } from './trials.ts';
 
@@ -35,6 +36,7 @@ export async function createSandbox(
   for (const { file, replace } of await withSwitches(mutants)) {
     const { outputText } = ts.transpileModule(replace, { compilerOptions });
     writeFileSync(path.join(copy, compiledFile(file)), outputText);
+    writeFileSync(switchedFile(path.join(copy, file)), replace);
   }
   await linkCopy(copy);
 

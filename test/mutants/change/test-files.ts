@@ -11,8 +11,9 @@ export interface TestFile {
   readonly seconds: number;
 }
 
-/** These tests check the repository, or build from the sources, where no mutant is switched on. */
-const WITHOUT_BUILD = /\.(ci|bookkeeping)\.test\.ts$|^test\/(coverage|mutants|tools)\//;
+/** These tests check the repository and its tools, and not the product. */
+const OF_REPOSITORY =
+  /\.(ci|bookkeeping)\.test\.ts$|^test\/(coverage|mutants\/(change|generated)|tools)\//;
 
 const filesIn = (root: string, folder: string): string[] =>
   readdirSync(path.join(root, folder), { recursive: true, encoding: 'utf8' })
@@ -25,7 +26,7 @@ export function testFiles(root: string): TestFile[] {
     number
   >;
   return [...filesIn(root, 'test'), ...filesIn(root, 'examples')]
-    .filter((name) => name.endsWith('.test.ts') && !WITHOUT_BUILD.test(name))
+    .filter((name) => name.endsWith('.test.ts') && !OF_REPOSITORY.test(name))
     .sort()
     .map((name) => ({ name, seconds: costs[name] ?? (/\.(sim|system)\./.test(name) ? 8 : 1) }));
 }

@@ -123,8 +123,9 @@ export class Trials {
   #nextTests(trial: Trial): Candidate[] {
     if (trial.secondsExecuted >= this.#options.secondsEach) return [];
     const secondsLeft = this.#options.secondsLeft();
+    // The square keeps the many quick tests of a package from all coming before the right one.
     const promise = (test: Candidate): number =>
-      (Math.max(MIN_RELEVANCE, test.relevance) *
+      (Math.max(MIN_RELEVANCE, test.relevance) ** 2 *
         (this.#passes.has(test.name) ? KNOWN_TO_REACH : 1)) /
       this.#cost(test);
     return this.#possibleTests(trial)
