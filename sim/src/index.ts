@@ -302,5 +302,6 @@ export { EventQueue } from './time/queue.ts';
 export { expandSeed, Randomness, type Root, Stream, scale } from './time/random.ts';
 /** @internal */
 export { formatDuration, formatRatio, parseDuration, parseRatio } from './time/units.ts';
+export type { FindingIdentity, KnownFinding } from './violations/identity.ts';
 /** @internal */
 export { builtInSystem, isBuiltInSystem, isUsersSystem } from './workloads/built-in.ts';

@@ -63,6 +63,7 @@ export {
   withoutClusterFor,
   withTimeOf,
 } from './machine/system.ts';
+export type { WrittenCall } from './plan/plan.ts';
 export {
   isSearchSeed,
   type PlannedCall,
@@ -83,6 +84,7 @@ export { checkedEffects, memberFailure } from './protocol/contract.ts';
 export { describeEvent } from './protocol/describe-event.ts';
 export type { Invocation } from './protocol/early-observer.ts';
 export { type Roster, roleOf, rosterOf, sizesOf } from './protocol/roster.ts';
+export { parseProtocolStep } from './protocol/schedule/step.ts';
 export { userPatch } from './recording/format/user-state.ts';
 export { EventNotes } from './recording/recorder/event-notes.ts';
 export { messageLine, recordEvents } from './recording/recorder/events.ts';
@@ -94,13 +96,17 @@ export { StateLog } from './recording/recorder/state-log.ts';
 export { withSubject } from './recording/subject/about.ts';
 export { fieldsIn, fieldValue, mentions, wordsOf } from './recording/subject/matcher.ts';
 export { NO_COUNTS, Run } from './run/run.ts';
+export { withEveryCheck } from './run/sampled.ts';
+export { withNames } from './scenario/brief.ts';
 export { WHOLE_EXAMPLE } from './scenario/examples.ts';
 export { writtenFaultsOf } from './scenario/expand-faults.ts';
 export { kindNamed } from './scenario/fault-line.ts';
 export type { OwnOperations } from './scenario/mix.ts';
+export { derived } from './scenario/plan-common.ts';
 export { hasSearch, searchPlan } from './scenario/search.ts';
 export { ENTRY_BYTES } from './scenario/tables.ts';
 export { ddmin } from './shrink/ddmin.ts';
+export { isFailure } from './shrink/same-failure.ts';
 export { shrinkProtocol } from './shrink/shrink-protocol.ts';
 export {
   AmbientAccess,
@@ -124,6 +130,7 @@ export {
 export { encodedOr, frozen, isRecord, sorted } from './values/copy.ts';
 export { hasSameBytes } from './values/equality.ts';
 export { asTable, shown } from './values/show.ts';
+export { exceptionOf, IDENTITY_FIELDS, identityText, knownEntryOf } from './violations/identity.ts';
 export { BrokenRule, MachineFailure, type MachineFinding } from './violations/machine.ts';
 export type { MachineCheckId } from './violations/machine-checks.ts';
 export { join, msg, ref } from './violations/text.ts';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { type CampaignOptions, runCampaign } from 'seedraft';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { detailFailures } from '../../packages/testbed/src/campaign/failure-detail.ts';
+import { FailureSaver } from '../../packages/testbed/src/campaign/failure-detail.ts';
 import { NO_CONFIG } from '../../packages/testbed/src/config/load.ts';
 
 afterEach(() => void vi.restoreAllMocks());
@@ -86,13 +86,9 @@ test('after the time limit only the first failure of a kind is saved', async () 
   const failing = scenario('expect: violation S1\n');
   const { tally } = await campaign({ scenarios: [failing], seeds: { first: 1, last: 3 } });
   const saved = (hasTime) =>
-    detailFailures(
-      tally.failures,
-      () => failing,
-      out,
-      NO_CONFIG,
-      () => hasTime,
-    ).map(({ folder }) => folder !== null);
+    new FailureSaver(() => failing, out, NO_CONFIG)
+      .detail(tally.failures, () => hasTime)
+      .map(({ folder }) => folder !== null);
   expect(saved(true)).toEqual([true, true, true]);
   expect(saved(false)).toEqual([true, false, false]);
 });

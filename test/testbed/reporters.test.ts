@@ -94,7 +94,7 @@ describe('JUnit XML', () => {
     expect(story!.testcase.map(({ name }) => name)).toEqual([
       'seeds 1..4: 31 of 33 runs passed',
       'seeds 1..4: 1 inconclusive',
-      'seed 3',
+      'seed 3: S5',
     ]);
     expect(campaign).toMatchObject({ name: 'campaign', tests: '1', failures: '0' });
   });

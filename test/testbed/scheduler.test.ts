@@ -11,6 +11,7 @@ import {
   type SchedulerSettings,
 } from '../../packages/testbed/src/campaign/scheduler.ts';
 import type { UnitVerdict } from '../../packages/testbed/src/campaign/unit.ts';
+import { kindOf } from '../../packages/testbed/src/campaign/unit.ts';
 import { property } from '../tools/property.ts';
 import { unitResult } from './unit-results.ts';
 
@@ -253,7 +254,10 @@ describe('any campaign', () => {
       .filter(({ result }) => ['violation', 'error'].includes(result.verdict))
       .map(({ result }) => result.unit);
     expect(reported).toEqual(expect.arrayContaining(seen));
-    expect(of('first failure')).toHaveLength(Math.min(1, reported.length));
+    const findings = new Set([...ledger.tally.failures, ...ledger.beyond].map(kindOf));
+    const firsts = of('first failure').map(({ result }) => kindOf(result));
+    expect(firsts).toEqual([...new Set(firsts)]);
+    expect(firsts).toEqual(expect.arrayContaining([...findings]));
   });
 
   property([worlds])('that ends at a failure reports the lowest one first', (world) => {

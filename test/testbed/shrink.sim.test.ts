@@ -63,7 +63,7 @@ describe.each([
   });
 
   test('becomes one of few events, by the same rule', () => {
-    expect(shrunk.failure).toEqual({ verdict: 'violation', rule });
+    expect(shrunk.failure).toEqual({ verdict: 'violation', rule, identity: { rule } });
     expect(shrunk.result).toMatchObject({ verdict: 'violation', rule });
     expect(shrunk.result.events).toBeLessThanOrEqual(atMost);
     expect(shrunk.plan.faults.length).toBeLessThanOrEqual(1);
@@ -75,7 +75,7 @@ describe.each([
     const again = scenarioToPlan(read.scenario, shrunk.plan.seed);
     expect(lab.run(again)).toMatchObject({ rule, hash: shrunk.result.hash });
     expect(run(again)).toMatchObject({ verdict: 'pass', rule: null });
-    expect(shrunk.artifacts.test).toContain(`"${shrunk.plan.scenario} keeps ${rule} `);
+    expect(shrunk.artifacts.test).toContain(`"${shrunk.plan.scenario}: ${rule} is fixed"`);
   });
 });
 

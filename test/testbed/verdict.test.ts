@@ -105,7 +105,7 @@ describe('exit codes', () => {
 
   test.each([
     [['S22.memory'], 'an efficiency check failed in 1 run (S22)'],
-    [['S22.memory', 'S23.level'], 'safety was violated in 2 runs (S22, S23)'],
+    [['S22.memory', 'S23.level'], 'safety was violated in 2 runs (S22, S23), with 2 findings'],
   ])('a failed efficiency check is no violation of safety, and hides none: %j', (ids, message) => {
     const failures = ids.map((check, unit) =>
       unitResult(unit, { verdict: 'violation', rule: check.slice(0, 3), check }),

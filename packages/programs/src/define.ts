@@ -7,6 +7,7 @@
 
 import type { ProtocolName } from 'seedraft/api';
 import type { Model } from 'seedraft/check';
+import type { KnownFinding } from 'seedraft/sim';
 
 /** A service: a file with everything that it imports, as `node FILE` would run it. */
 export interface ProgramDefinition {
@@ -360,6 +361,8 @@ export interface ProgramsConfig {
    * shipped scenarios. Default: `swarm`.
    */
   readonly scenarios?: readonly (string | Readonly<Record<string, unknown>>)[];
+  /** Findings that `fuzz` counts and goes on from, each with a reason. */
+  readonly known?: readonly KnownFinding[];
 }
 
 /** Returns its argument, and gives it the right type. */

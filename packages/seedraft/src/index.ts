@@ -99,6 +99,7 @@ export {
   writeRunFolder,
 } from '#testbed/exports/runs';
 export {
+  assertFixed,
   assertLinearizable,
   assertPass,
   describeRun,

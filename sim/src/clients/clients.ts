@@ -92,7 +92,14 @@ export class Clients extends Invocations implements ClientHandlers {
   }
 
   start(): void {
-    for (const client of this.#clients) this.#pace.awaitArrival(client);
+    for (const client of this.#clients) this.#awaitNext(client);
+  }
+
+  #awaitNext(client: Client): void {
+    const at = client.workload.nextAt?.();
+    if (at === undefined) this.#pace.awaitArrival(client);
+    else if (at === Infinity) this.#pace.silence(client);
+    else this.#pace.wakeAt(client, at);
   }
 
   #add(index: number, core: readonly MemberId[] | null): Client {
@@ -198,6 +205,11 @@ export class Clients extends Invocations implements ClientHandlers {
       return;
     }
     if (token !== client.token || this.#retired) return;
+    // A fault that changes the rate wakes the clients, but written calls keep their times.
+    if ((client.workload.nextAt?.() ?? 0) > this.#world.now) {
+      this.#awaitNext(client);
+      return;
+    }
 
     const id = this.operations.length + 1;
     this.#world.executed(EventKind.ClientInvoke, CLIENT_BASE + index, 0, id);
@@ -374,7 +386,7 @@ export class Clients extends Invocations implements ClientHandlers {
   #idle(client: Client): void {
     client.operation = null;
     if (client.core !== null) this.#askNext(client);
-    else if (!this.#retired) this.#pace.awaitArrival(client);
+    else if (!this.#retired) this.#awaitNext(client);
   }
 
   // Clients of the liveness phase (liveness.ts), which ask only the core and never give up.

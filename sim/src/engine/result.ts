@@ -4,6 +4,7 @@ import type { Observer, WorldView } from '../plan/observer.ts';
 import type { FaultPlan } from '../plan/plan.ts';
 import type { PlannedCall, SearchDepth } from '../plan/search.ts';
 import type { Checkpoint } from '../time/choices.ts';
+import type { FindingIdentity } from '../violations/identity.ts';
 import type { ImpossibleHistory } from '../violations/impossible.ts';
 import type { MachineFinding } from '../violations/machine.ts';
 import type { ViolationSubject } from '../violations/text.ts';
@@ -65,6 +66,10 @@ export interface RunResult {
   readonly impossible?: ImpossibleHistory;
   /** The fields of a mistake in the user's machine. */
   readonly finding?: MachineFinding;
+  /** Tells this violation from others. A run that passed has it if its scenario expected one. */
+  readonly identity?: FindingIdentity;
+  /** For a search without a cluster: the known findings that it has met, and gone on from. */
+  readonly known?: readonly FindingIdentity[];
   /** Describes the violation. */
   readonly sentence: string | null;
   /** Why the run is inconclusive, or an error. */

@@ -6,7 +6,7 @@
 import { isError } from 'seedraft/codec';
 import type { Plan } from '../plan/plan.ts';
 import { NotLinearizable } from '../violations/impossible.ts';
-import { BrokenMachine, MachineViolation } from '../violations/machine.ts';
+import { BrokenMachine, identityOfFinding, MachineViolation } from '../violations/machine.ts';
 import { Text } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import { LimitReached } from './engine.ts';
@@ -20,6 +20,7 @@ export type RunOutcome = Pick<
   | 'subject'
   | 'summary'
   | 'finding'
+  | 'identity'
   | 'impossible'
   | 'sentence'
   | 'reason'
@@ -33,15 +34,17 @@ export function outcomeOfError(
   isLiveness: (rule: string) => boolean = () => false,
 ): RunOutcome {
   if (thrown instanceof Violation) {
-    const { rule, check, subject, summary, message } = thrown;
+    const { rule, check, subject, summary, message, cause } = thrown;
+    const ofClass = cause instanceof BrokenMachine ? cause.finding : undefined;
+    const finding = thrown instanceof MachineViolation ? thrown.finding : ofClass;
     return {
       verdict: isLiveness(rule) ? 'liveness' : 'violation',
       rule,
       ...(check !== null && { check }),
       ...(subject !== null && { subject }),
       ...(summary !== message && { summary }),
-      ...(thrown instanceof MachineViolation && { finding: thrown.finding }),
-      ...(thrown.cause instanceof BrokenMachine && { finding: thrown.cause.finding }),
+      ...(finding !== undefined && { finding }),
+      identity: finding ? identityOfFinding(check ?? rule, finding) : thrown.identity(),
       ...(thrown instanceof NotLinearizable && { impossible: thrown.impossible }),
       sentence: message,
       reason: null,
@@ -66,7 +69,8 @@ export function expected(plan: Plan, outcome: RunOutcome): RunOutcome {
   if (plan.expect === 'pass') return outcome;
   const { violation } = plan.expect;
   if (outcome.rule === violation || outcome.check === violation) {
-    return { ...PASS, sentence: `as expected: ${outcome.sentence}` };
+    const { identity, sentence } = outcome;
+    return { ...PASS, ...(identity && { identity }), sentence: `as expected: ${sentence}` };
   }
   if (outcome.verdict !== 'pass') return outcome;
 

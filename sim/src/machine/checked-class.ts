@@ -12,7 +12,8 @@ import { describeThrown, locationOf, UserMistake } from '../engine/stop-reason.t
 import { HOSTS, onHost } from '../time/host.ts';
 import { encodedOr, frozen, isFrozenWrite } from '../values/copy.ts';
 import { shown } from '../values/show.ts';
-import { BrokenMachine } from '../violations/machine.ts';
+import { exceptionOf } from '../violations/identity.ts';
+import { BrokenMachine, type MachineFinding } from '../violations/machine.ts';
 import { firstExecution } from './handler-logs.ts';
 import type { HostUses } from './host-uses.ts';
 import { NO_DIGEST, runUserCode, type SampledMachine, type Sampling } from './system.ts';
@@ -201,7 +202,10 @@ class CheckedClass implements SampledMachine {
       const hint = isFrozenWrite(thrown) ? FROZEN_HINT : '';
       const threw = `threw ${describeThrown(thrown)}${hint}`;
       const location = isError(thrown) ? locationOf(thrown) : null;
-      throw this.#error(`${method} ${threw}`, `${this.#operation()} ${threw}`, location);
+      throw this.#error(`${method} ${threw}`, `${this.#operation()} ${threw}`, {
+        ...(location !== null && { location }),
+        exception: exceptionOf(thrown),
+      });
     }
     if (isPromise(result)) {
       throw this.#error(
@@ -218,13 +222,9 @@ class CheckedClass implements SampledMachine {
   #error(
     message: string,
     problem = `in ${this.#operation()}, ${message}`,
-    location: string | null = null,
+    thrown: Pick<MachineFinding, 'location' | 'exception'> = {},
   ): BrokenMachine {
-    const finding = {
-      problem,
-      operation: this.#operation(),
-      ...(location !== null && { location }),
-    };
+    const finding = { problem, operation: this.#operation(), ...thrown };
     return new BrokenMachine(this.#index, `the machine broke its contract: ${message}`, finding);
   }
 }

@@ -10,9 +10,10 @@ import type { Digest } from 'seedraft/codec';
 import type { ReadMode, StateMachine } from 'seedraft/replica';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan, WrittenCall } from '../plan/plan.ts';
 import { isSearchSeed, type PlannedCall } from '../plan/search.ts';
 import type { Root } from '../time/random.ts';
+import type { FindingIdentity } from '../violations/identity.ts';
 import { Violation } from '../violations/violation.ts';
 import type { Application } from './application.ts';
 
@@ -65,6 +66,8 @@ export interface UserClient {
   next(draw: UserDraw): UserOperation;
   /** Called when an operation of this client was acknowledged with this output. */
   learn?(operation: { readonly f: string; readonly input: unknown }, output: unknown): void;
+  /** @internal With written calls: the time of the next one in µs, or Infinity after the last. */
+  nextAt?(): number;
 }
 
 export interface UserSystem {
@@ -123,6 +126,10 @@ export interface RunSetting {
   readonly root: Root;
   readonly latestDate: () => number;
   readonly limits?: Plan['tables'];
+  /** The plan's written calls, and the number of its clients. */
+  readonly written?:
+    | { readonly calls: readonly WrittenCall[]; readonly clients: number }
+    | undefined;
 }
 
 /** @internal An operation that has taken effect, with `trailing` more after it in its entry. */
@@ -140,6 +147,8 @@ export interface WithoutCluster {
   record(plan: Plan, asked?: PlayOptions['record']): unknown;
   /** The fewest calls that fail as this plan does. */
   shrink(plan: Plan): { readonly calls: readonly PlannedCall[]; readonly finished: boolean };
+  /** Searches for calls that have this finding, and goes on from all others. */
+  searchFor(plan: Plan, wanted: FindingIdentity): readonly PlannedCall[] | undefined;
 }
 
 /** @internal Returns undefined for a plan that needs a cluster. */

@@ -48,6 +48,21 @@ export const WORKLOAD_KINDS = [
   'none',
 ] as const;
 
+/** A call of a definition, with its values in their JSON forms. */
+export interface WrittenCall {
+  /** Its client sends it at this time, or once its previous call has ended. */
+  readonly at: number;
+  /** Default: 0. With fewer clients, the numbers wrap around. */
+  readonly client?: number | undefined;
+  readonly f: string;
+  readonly input?: unknown;
+  readonly caller?: unknown;
+  /** The idempotency key of a command. */
+  readonly key?: string | undefined;
+  /** For a query. Default: drawn from `reads`. */
+  readonly mode?: keyof WorkloadPlan['reads'] | undefined;
+}
+
 export interface WorkloadPlan {
   /**
    * `ring`, `expiry`, `sketches` and `locks` exercise parts of the built-in state machine, each
@@ -117,6 +132,8 @@ export interface WorkloadPlan {
   readonly backoff?: boolean;
   /** For a protocol: the share of the operations, in ppm, that begin at a random member. */
   readonly roaming?: number;
+  /** For a machine of `defineMachine`: its clients send these calls, and draw none. */
+  readonly calls?: readonly WrittenCall[];
 }
 
 /** A fault that begins at `at` and is healed after `duration`. A duration of 0 means no healing. */

@@ -243,14 +243,17 @@ export class SimProtocolMember extends Process implements MemberView {
     const { names, protocol } = this.#world;
     const instance = this.instance!;
     if (input.type !== 'Start') this.#world.earlyObserver?.onInput?.(this.name, input, ordinal);
-    const effects = this.#guarded(this.#stepName, () =>
-      checkedEffects(
-        this.#world.isBreakpoint()
-          ? stepInDebugger(instance, input)
-          : instance.step(Object.freeze(input)),
-        names,
-        protocol.messages,
-      ),
+    const effects = this.#guarded(
+      this.#stepName,
+      () =>
+        checkedEffects(
+          this.#world.isBreakpoint()
+            ? stepInDebugger(instance, input)
+            : instance.step(Object.freeze(input)),
+          names,
+          protocol.messages,
+        ),
+      input,
     );
     this.#world.ran(this, input, effects);
     this.#execute(effects);
@@ -287,11 +290,13 @@ export class SimProtocolMember extends Process implements MemberView {
     this.#world.network.sendReply(this.id, submission.client, { submission, reply });
   }
 
-  #guarded<T>(handler: string, action: () => T): T {
+  #guarded<T>(handler: string, action: () => T, input?: ProtocolInput): T {
     try {
       return this.#world.uses.during(handler, action);
     } catch (thrown) {
-      throw this.#violation(memberFailure(thrown));
+      const found = this.#violation(memberFailure(thrown));
+      found.operation = input && handledBy(input);
+      throw found;
     }
   }
 
@@ -313,6 +318,12 @@ export class SimProtocolMember extends Process implements MemberView {
     }
     return stream.uint32();
   }
+}
+
+/** Names what a step handles: a type of message, an operation, or another input. */
+function handledBy(input: ProtocolInput): string {
+  if (input.type === 'Receive') return input.message.type;
+  return input.type === 'Request' ? input.request.f : input.type;
 }
 
 function stepInDebugger(member: ProtocolMember, input: ProtocolInput): unknown {

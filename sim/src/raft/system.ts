@@ -58,7 +58,16 @@ export class RaftSystem implements System {
     this.#user = plan.workload.kind === 'own' ? (own ?? null) : null;
     const isUpgraded = (): boolean => this.world.roster.rollout?.isComplete ?? true;
     const latestDate = (): number => this.world.roster.wallClocks.latest();
-    const setting = { isUpgraded, sampling, root: plan.root, latestDate, limits: plan.tables };
+    const { calls, clients } = plan.workload;
+    const written = calls && { calls, clients };
+    const setting = {
+      isUpgraded,
+      sampling,
+      root: plan.root,
+      latestDate,
+      limits: plan.tables,
+      written,
+    };
     const checked = this.#user && checkedRunOf(this.#user, setting);
     this.#run = checked;
     this.#subject = subjectOf(plan, own && { ...own, ...checked }, machine, isSampled);

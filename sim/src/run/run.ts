@@ -70,6 +70,9 @@ function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
   if (runner !== undefined) return { kind: 'without cluster', runner };
   if (plan.calls !== undefined)
     return refused('calls needs a definition with tables: name its file with --config');
+  const isDefinition = plan.workload.kind === 'own' && (own as UserSystem | undefined)?.view;
+  if (plan.workload.calls !== undefined && !isDefinition)
+    return refused('workload.calls needs a machine of defineMachine: name its file with --config');
   const unfit = plan.workload.kind === 'protocol' ? null : onlyForProtocols(plan);
   if (unfit !== null) return refused(unfit);
 

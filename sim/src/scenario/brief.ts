@@ -4,6 +4,7 @@
  * no list of defaults is needed that could become outdated.
  */
 
+import { replaceWords } from '../faults/target.ts';
 import type { Plan } from '../plan/plan.ts';
 import { type PlanOptions, scenarioToPlan } from './draw-plan.ts';
 import { planToScenario } from './print.ts';
@@ -38,12 +39,32 @@ export function planToBriefScenario(
   return whole as unknown as ScenarioInput;
 }
 
+/** Replaces n1, n2, ... by the names that a user's system gives its members. */
+export function withNames(scenario: ScenarioInput, names: readonly string[]): ScenarioInput {
+  const byNumber = new Map(names.map((name, position) => [`n${position + 1}`, name]));
+  const faults = scenario.faults?.map((line) => {
+    const named = Object.entries(line).map(([key, value]) => [
+      key,
+      isBranch(value) ? replaceWords(value, byNumber) : value,
+    ]);
+    return Object.fromEntries(named) as typeof line;
+  });
+  const clocks = Object.entries(scenario.clocks ?? {}).map(
+    ([name, clock]) => [byNumber.get(name) ?? name, clock] as const,
+  );
+  return {
+    ...scenario,
+    ...(scenario.clocks && { clocks: Object.fromEntries(clocks) }),
+    ...(faults && { faults }),
+  };
+}
+
 /** Removes unnecessary parts, whole branches first. */
 function prune(branch: Branch, producesPlan: () => boolean, kept: ReadonlySet<string>): void {
   const all = Object.entries(branch);
   const gone = new Set<string>();
   for (const [key, value] of all) {
-    if (kept.has(key)) continue;
+    if (kept.has(key) || key === 'calls') continue;
     delete branch[key];
     if (producesPlan()) {
       gone.add(key);
@@ -63,8 +84,9 @@ function deepCopy(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(deepCopy);
   if (!isBranch(value)) return value;
   const branch: Branch = {};
+  // Calls are never pruned, and their inputs may have any key, even `__proto__`.
   for (const [key, one] of Object.entries(value))
-    if (one !== undefined) branch[key] = deepCopy(one);
+    if (one !== undefined) branch[key] = key === 'calls' ? one : deepCopy(one);
   return branch;
 }
 

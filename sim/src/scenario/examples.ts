@@ -46,6 +46,7 @@ const VALUES: Readonly<Fields> = {
   'workload.mix': { get: 5, put: 4 },
   'workload.reads': { linearizable: 4, stale: 1 },
   'workload.for': '5s',
+  'workload.calls': [{ at: '1s', f: 'deposit', input: 5 }],
 };
 
 /** The first of these that a field accepts is its example. */

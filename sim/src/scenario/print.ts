@@ -31,7 +31,10 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
     priority === undefined ? [] : [[name, priority] as const],
   );
   const clocks = plan.members.map(({ name, clock }) => [name, clock] as const);
-  const { clients, rate, ...workload } = plan.workload;
+  const { clients, rate, calls: written, ...workload } = plan.workload;
+  const timedCalls = written?.map(({ at, ...call }) =>
+    at === 0 ? call : { at: formatDuration(at), ...call },
+  );
 
   const plain = {
     name: plan.scenario,
@@ -59,7 +62,7 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
     disk: plan.disk,
     ...(plan.archive !== undefined && { archive: plan.archive }),
     clocks: Object.fromEntries(clocks),
-    workload: { ...workload, clients, rate, for: plan.duration },
+    workload: { ...workload, clients, rate, for: plan.duration, calls: timedCalls },
     swarm: 'none',
     bytes: plan.bytes,
     blackBox: plan.blackBox,

@@ -205,6 +205,21 @@ const workloadSchema = z.strictObject({
   /** For a protocol: share of the operations that begin at a random member. */
   roaming: ratio().optional(),
   sessionTimeout: duration().optional(),
+  /** For a machine of `defineMachine`: its clients send these calls, and draw none. */
+  calls: z
+    .array(
+      z.strictObject({
+        at: duration().default(0),
+        client: z.int().min(0).optional(),
+        f: z.string(),
+        input: z.unknown().optional(),
+        caller: z.unknown().optional(),
+        key: z.string().optional(),
+        mode: z.enum(['linearizable', 'lease', 'stale']).optional(),
+      }),
+    )
+    .max(100_000)
+    .optional(),
   /** Duration of the safety phase, before the check of liveness. */
   for: duration().optional(),
 });

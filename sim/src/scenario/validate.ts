@@ -164,6 +164,10 @@ function checkWorkload({ workload, swarm, cluster }: Scenario): Problem[] {
     const message = 'every weight is 0; a run without operations is kind: none';
     problems.push(problem(['workload', 'mix'], message));
   }
+  for (const key of workload.calls ? (['clients', 'rate'] as const) : []) {
+    const message = `with 0, no client would send the calls; remove it, or write ${key}: 1`;
+    if (workload[key] === 0) problems.push(problem(['workload', key], message));
+  }
   const leases = cluster.raft?.leaseReads ?? swarm.includes('raft');
   if ((reads?.lease ?? 0) > 0 && !leases) {
     const message = 'there are no lease reads unless cluster.raft.leaseReads is true';
@@ -270,7 +274,12 @@ function checkRuleAndMessageNames({ workload, expect, faults }: Scenario): Probl
   if (workload.kind === 'protocol' || workload.kind === 'programs') return [];
   const problems: Problem[] = [];
   if (expect !== 'pass' && !/^([SL][0-9]+|MACHINE)$/.test(expect.violation)) {
-    problems.push(problem(['expect'], 'expected pass, or a rule: violation S16'));
+    problems.push(
+      problem(
+        ['expect'],
+        'expected pass, or a whole rule. To set one finding aside, add it to known in the config',
+      ),
+    );
   }
   faults.forEach(({ fault, parameters }, index) => {
     for (const type of fault === 'partition' ? [parameters.types ?? []].flat() : []) {

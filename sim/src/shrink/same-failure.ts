@@ -1,6 +1,6 @@
 /**
- * The test for shrinking: does a new run of the plan still fail the same check of the same rule?
- * Another check, an inconclusive run or an error in the user's workload does not count.
+ * The test for shrinking: does a new run of the plan still have the same finding?
+ * Another finding, an inconclusive run or an error in the user's workload does not count.
  */
 
 import type { RunResult } from '../engine/result.ts';
@@ -8,6 +8,7 @@ import type { Plan } from '../plan/plan.ts';
 import { CHECKS } from '../run/checks.ts';
 import type { RunOptions } from '../run/run.ts';
 import { run } from '../run/run.ts';
+import { type FindingIdentity, identityText } from '../violations/identity.ts';
 
 /** The verdict and rule that must stay the same. */
 export interface Failure {
@@ -15,6 +16,10 @@ export interface Failure {
   readonly rule: string;
   /** The sub-id, such as `S22.frame`. Null matches only a check without one; absent matches any. */
   readonly check?: string | null;
+  /** The invariant, exception and operation as well. If it is absent, any of them match. */
+  readonly identity?: FindingIdentity;
+  /** The line at which a machine threw. It tells two bugs of one function apart. */
+  readonly location?: string;
 }
 
 /** A run that failed in the same way. */
@@ -31,12 +36,18 @@ export interface Trial {
 export type SameFailure = (plan: Plan, atMost: number) => Trial | null;
 
 /** Returns the result's failure, or null if other plans cannot be compared with it. */
-export function failureOf({ verdict, rule, check }: RunResult): Failure | null {
+export function failureOf({ verdict, rule, check, identity, finding }: RunResult): Failure | null {
   if (verdict !== 'violation' && verdict !== 'liveness') return null;
   // EXPECT is about what did not happen.
   if (rule === null || rule === 'EXPECT') return null;
   const hasChecks = CHECKS.some((known) => known.rule === rule);
-  return { verdict, rule, ...(hasChecks && { check: check ?? null }) };
+  return {
+    verdict,
+    rule,
+    ...(hasChecks && { check: check ?? null }),
+    ...(identity && { identity }),
+    ...(finding?.location && { location: finding.location }),
+  };
 }
 
 /**
@@ -63,7 +74,10 @@ export function sameFailureAs(
   };
 }
 
-export function isFailure(failure: Failure, { verdict, rule, check }: RunResult): boolean {
+export function isFailure(failure: Failure, result: RunResult): boolean {
+  const { verdict, rule, check = null, identity = {} } = result;
   if (verdict !== failure.verdict || rule !== failure.rule) return false;
-  return failure.check === undefined || failure.check === (check ?? null);
+  if (failure.identity && identityText(failure.identity) !== identityText(identity)) return false;
+  if (failure.location && failure.location !== result.finding?.location) return false;
+  return failure.check === undefined || failure.check === check;
 }

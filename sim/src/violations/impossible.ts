@@ -25,5 +25,6 @@ export class NotLinearizable extends Violation {
   constructor(message: Text, impossible: ImpossibleHistory) {
     super('LIN', message);
     this.impossible = impossible;
+    this.operation = impossible.f;
   }
 }

@@ -1,6 +1,7 @@
 /** The rule MACHINE: a machine of `defineMachine` checks itself, and reports in its own terms. */
 import { MachineError } from 'seedraft/replica';
 import type { CheckId } from './checks.ts';
+import { type ExceptionIdentity, type FindingIdentity, identityOf } from './identity.ts';
 import { Text } from './text.ts';
 import { Violation } from './violation.ts';
 
@@ -27,6 +28,28 @@ export interface MachineFinding {
   readonly location?: string;
   /** The name of the effect that the finding is about. */
   readonly effect?: string;
+  /** What the user's code threw. */
+  readonly exception?: ExceptionIdentity;
+}
+
+/** These find the names in `MachineFinding.operation`, which also has arguments, keys and times. */
+const CHECKED_BY = /^the (invariant|rule) "(.*?)" (?:after|for) /s;
+const HANDLER = /^(?:(?:at\(\) of )?the timer )?(.*?)(?:\.get\(|\(| of the earlier version$|$)/s;
+const TIME_PASSES = /^the time \d/;
+
+/** `check` is the sub-id of the failed check. A rule of the config takes its place. */
+export function identityOfFinding(check: string, finding: MachineFinding): FindingIdentity {
+  const [checker = '', kind, name] = CHECKED_BY.exec(finding.operation) ?? [];
+  const running = finding.operation.slice(checker.length);
+  const handler = TIME_PASSES.test(running) ? undefined : HANDLER.exec(running)![1];
+  return identityOf({
+    rule: finding.rule ?? (kind === 'rule' ? name! : check),
+    invariant: finding.invariant ?? (kind === 'invariant' ? name : undefined),
+    ...finding.exception,
+    // The function of an invariant or a rule has the same name.
+    ...(finding.exception?.function === name && { function: undefined }),
+    operation: finding.effect ?? handler,
+  });
 }
 
 /** Thrown for a class that broke its contract, which is a violation of S22. */
@@ -63,6 +86,10 @@ export class MachineFailure extends MachineError {
     this.check = check;
     this.finding = finding;
     this.sentence = sentence;
+  }
+
+  identity(): FindingIdentity {
+    return identityOfFinding(this.check, this.finding);
   }
 }
 

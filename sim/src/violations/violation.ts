@@ -1,5 +1,6 @@
 /** The error that ends a run when a rule is broken. */
 import { type CheckId, checkNamed } from './checks.ts';
+import { exceptionOf, type FindingIdentity, identityOf } from './identity.ts';
 import { join, type Text, type ViolationSubject } from './text.ts';
 
 /** Thrown by a rule, and ends the run. */
@@ -12,6 +13,8 @@ export class Violation extends Error {
   readonly subject: ViolationSubject | null;
   /** The message without the appended details. */
   readonly summary: string;
+  /** @internal The name of the operation that is to blame, if one is. */
+  operation: string | undefined;
 
   /** `id` is a rule or a sub-id. `details` are appended to the message. */
   constructor(id: string, message: string | Text, details?: Text) {
@@ -24,6 +27,16 @@ export class Violation extends Error {
     this.check = check?.id ?? null;
     this.subject = typeof whole === 'string' ? null : whole.subject;
     this.summary = String(message);
+  }
+
+  /** @internal If an exception has broken the rule, it is the `cause`. */
+  identity(): FindingIdentity {
+    const { check, rule, cause, operation } = this;
+    return identityOf({
+      rule: check ?? rule,
+      ...(cause !== undefined && exceptionOf(cause)),
+      operation,
+    });
   }
 }
 

@@ -59,6 +59,8 @@ export interface ClientTraits {
 export interface ClientWorkload {
   /** Returns the operation with the number `id`, or null if the mix is empty. */
   next(id: number): Intent | null;
+  /** With written calls: the time of the next one, or Infinity. Otherwise times are drawn. */
+  nextAt?(): number | undefined;
   /** Called with the result of an operation. */
   learn(f: string, input: unknown, output: unknown): void;
 }

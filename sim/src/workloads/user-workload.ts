@@ -172,6 +172,7 @@ class UserWorkload implements ClientWorkload {
   readonly #modes: ReturnType<typeof readModes>;
   readonly #mode: Stream;
   readonly #onlyReads: boolean;
+  readonly #isWritten: boolean;
   #client: UserClient | null = null;
 
   constructor(
@@ -181,7 +182,8 @@ class UserWorkload implements ClientWorkload {
     index: number,
     { isReader }: ClientTraits,
   ) {
-    this.#onlyReads = isReader;
+    this.#isWritten = plan.workload.calls !== undefined;
+    this.#onlyReads = isReader && !this.#isWritten;
     this.#create = () => user.workload(index);
     this.#draw = new WorkloadDraw(randomness.stream('client.own', index), index, plan.workload);
     this.#modes = readModes(plan.workload);
@@ -195,6 +197,12 @@ class UserWorkload implements ClientWorkload {
       operation = this.#ask();
     }
     return this.#intentFor(operation);
+  }
+
+  nextAt(): number | undefined {
+    if (!this.#isWritten) return undefined;
+    this.#client ??= this.#create();
+    return this.#client.nextAt?.();
   }
 
   learn(f: string, input: unknown, output: unknown): void {

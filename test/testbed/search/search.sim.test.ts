@@ -73,17 +73,12 @@ test('a finding shows its calls, their rows and the origin of its caller', () =>
     4. the effect charge("ID") returns true
          users.get("ID").isPro: false -> true
     Callers: "ID" is a key of users from step 1. If no token can stand for such a caller, say in the config who exists: callers: (state) => [...]
-    const app = testMachine(config);
-    try {
+    testMachine(config).replay((app) => {
       const step1 = app.commands.signUp('aaaa');
       app.as({ id: step1.id }).commands.subscribe();
       app.advance(86_400_000);
       app.effects('charge')[0]?.resolve(true);
-    } catch (error) {
-      // A fix may reject one of these calls. If so, assert that rejection instead.
-      if (!(error instanceof RejectedError)) throw error;
-      console.warn('The test ended early:', error.message);
-    }"
+    });"
   `);
 });
 
@@ -414,7 +409,7 @@ test.each([
 });
 
 test.each([
-  [seatTable(), { f: 'bok' }, 'calls[0]: no client can call "bok"'],
+  [seatTable(), { f: 'bok' }, 'calls[0]: the operation bok is gone'],
   [seatTable(), { f: 'taken', caller: { id: 1 } }, 'is not a valid caller'],
   [seatTable(), { f: 'book', input: 3 }, 'the schema of book refuses 3'],
   [seatTable(), { f: 'book', input: { $no: 1 } }, 'calls[0].input'],

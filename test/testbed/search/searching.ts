@@ -1,5 +1,5 @@
 /** Runs a search in this process, and the test that its finding prints. */
-import { RejectedError, testMachine } from 'seedraft';
+import { testMachine } from 'seedraft';
 import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/sim';
 import { configOf, systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { replay } from '../../../packages/testbed/src/machine/findings/replay.ts';
@@ -16,12 +16,7 @@ export function search(config, { size = 100, seed = 1 } = {}) {
   const { result, recording } = record(plan, { own });
   const { diagnosis } = recording.header;
   const source = diagnosis?.test?.body.join('\n');
-  const test = (tested) =>
-    new Function('testMachine', 'RejectedError', 'config', source)(
-      testMachine,
-      RejectedError,
-      tested,
-    );
+  const test = (tested) => new Function('testMachine', 'config', source)(testMachine, tested);
   return { ...result, diagnosis, source, test };
 }
 

@@ -1,6 +1,6 @@
 /** Proves what a unit test can do with `testMachine`, and what a rule gets. */
 import { defineMachine, RejectedError, SimulationFailure, table, testMachine } from 'seedraft';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { booking, seatsWith, seatTable } from '../../machine/fixtures.ts';
 import { blog } from './blog.ts';
@@ -188,4 +188,19 @@ test.each([
   [() => Object.assign(testMachine(blog()), { seed: 'a' }), 'must be an integer'],
 ])('a mistake in a test is named (%#)', (action, message) => {
   expect(action).toThrow(message);
+});
+
+test('kept calls note a step that a fix has made impossible, and go on', () => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  testMachine(blog()).replay((app) => {
+    app.effects('charge')[0]?.resolve(true);
+    app.as(app.commands.signUp('anna')).commands.subscribe();
+    app.effects('charge')[0]?.resolve(true);
+    app.commands.signUp('ANNA');
+  });
+  expect(warn.mock.calls.flat()).toEqual([
+    'note: a kept step was skipped, since that effect charge is not waiting',
+    expect.stringContaining('ended early: signUp was rejected: DUPLICATE_KEY'),
+  ]);
 });

@@ -39,7 +39,7 @@ export interface HostOptions {
   /** Called with the exit code when the program exits by itself. */
   readonly ended?: (code: number) => void;
   /** Follows its starts. An error before it has come up only makes it exit. */
-  readonly startup?: () => Pick<Startup, 'isStarting' | 'exits'>;
+  readonly startup?: () => Pick<Startup, 'isStarting' | 'threw' | 'exits'>;
   /** Called with the exports of the program's file once it has loaded. */
   readonly loaded?: (host: Host, exports: unknown) => void;
   /** Returns what its program gets as `seedraft/core`. */

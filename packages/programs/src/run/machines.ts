@@ -120,6 +120,7 @@ const KNOWN_KEYS = Object.keys({
   settles: true,
   model: true,
   scenarios: true,
+  known: true,
   replace: true,
   addons: true,
 } satisfies Record<keyof ProgramsConfig, true>);

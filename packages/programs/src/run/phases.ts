@@ -46,8 +46,9 @@ export function* awaitReadiness(
     if (failing.length < awaited.length)
       excused = Math.max(0, ...failing.map((one) => one.failures));
     if (failing.length > 0 && (isLate || failuresOf(failing) >= excused + MAX_FAILED_STARTS)) {
-      const { host, failure } = failing[0]!;
-      throw new Violation(ALIVE, msg`${host} fails at every start: ${failure!}`);
+      const { host, failure, thrown } = failing[0]!;
+      const message = msg`${host} fails at every start: ${failure!}`;
+      throw Object.assign(new Violation(ALIVE, message), { cause: thrown });
     }
     if (isLate) {
       throw new Violation(
@@ -138,8 +139,6 @@ export function* awaitRecovery(world: ProgramWorld, startups: readonly Startup[]
 
   const failing = startups.find(({ failure }) => failure !== null);
   if (failing === undefined) return;
-  throw new Violation(
-    ALIVE,
-    msg`${failing.host} still fails at every start, ${Math.round(limit / 1e6)} s after every fault was over: ${failing.failure!}${describeLosses(failing.host)}`,
-  );
+  const message = msg`${failing.host} still fails at every start, ${Math.round(limit / 1e6)} s after every fault was over: ${failing.failure!}${describeLosses(failing.host)}`;
+  throw Object.assign(new Violation(ALIVE, message), { cause: failing.thrown });
 }

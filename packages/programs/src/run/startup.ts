@@ -24,6 +24,8 @@ export class Startup {
   serves = false;
   /** How its latest start ended, unless one has come up since. */
   failure: string | null = null;
+  /** The exception behind `failure`, if there is one. */
+  thrown: unknown;
   /** The code of its latest exit, and what it had printed last. */
   lastExit = '';
   /** The number of starts that have failed. */
@@ -31,6 +33,8 @@ export class Startup {
   /** Whether another machine has ever connected to it. */
   hasAccepted = false;
   readonly #world: ProgramWorld;
+  /** The number of the boot that `thrown` has ended. */
+  #threwIn = 0;
   #start = { boot: 0, at: 0, lines: 0, isReady: false, isHealthy: false };
   #answeredAt: Micros | null = null;
   #hasDialed = false;
@@ -136,6 +140,12 @@ export class Startup {
     this.#hasWorked = true;
   }
 
+  /** An exception is about to end the program. */
+  threw(thrown: unknown): void {
+    this.#threwIn = this.host.boots;
+    this.thrown = thrown;
+  }
+
   /** The program is about to exit. */
   exits(code: number): void {
     this.#follow();
@@ -148,6 +158,7 @@ export class Startup {
       this.failure = null;
     } else if (this.#hasComeUp()) this.failure = null;
     else if (!this.host.wasTerminated) {
+      if (this.#threwIn !== this.host.boots) this.thrown = undefined;
       this.failure = line ?? `it ends with code ${code}`;
       this.failures += 1;
     }

@@ -336,10 +336,8 @@ export class ProgramsSystem implements System {
         open === undefined
           ? 'an iteration of a client has not finished'
           : msg`${open.client} still waits for ${ref.operation(open.id)} (${open.name})`;
-      throw new Violation(
-        ANSWERED,
-        msg`${what}, ${DRAIN_TIMEOUT / 1e6} s after every fault was over`,
-      );
+      const message = msg`${what}, ${DRAIN_TIMEOUT / 1e6} s after every fault was over`;
+      throw Object.assign(new Violation(ANSWERED, message), { operation: open?.name });
     }
 
     const { settles = SETTLES_MS } = this.#config;

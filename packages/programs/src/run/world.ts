@@ -186,17 +186,14 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     const what = thrown instanceof Error ? (thrown.stack ?? thrown.message) : inspect(thrown);
     if (limit === null && host.options.startup?.().isStarting) {
       this.print(host, withProjectPaths(what));
+      host.options.startup().threw(thrown);
       this.exited(host, 1);
       return;
     }
-    this.fail(
-      limit === null
-        ? new Violation(
-            'ALIVE',
-            msg`${host} ended by itself: ${withProjectPaths(withoutShimFrames(what) + emissionOf(thrown))}${diskErrorAdvice(host, thrown)}`,
-          )
-        : new LimitReached(limit.message.replace('the program', host.name)),
-    );
+    if (limit === null) {
+      const message = msg`${host} ended by itself: ${withProjectPaths(withoutShimFrames(what) + emissionOf(thrown))}${diskErrorAdvice(host, thrown)}`;
+      this.fail(Object.assign(new Violation('ALIVE', message), { cause: thrown }));
+    } else this.fail(new LimitReached(limit.message.replace('the program', host.name)));
     host.kill();
   }
 

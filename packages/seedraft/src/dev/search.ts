@@ -13,7 +13,7 @@ import {
   systemOf,
 } from '#testbed/exports/config';
 import type { RunsWithoutCluster } from '#testbed/exports/machines';
-import { ExercisedSums, hardlyRan } from '#testbed/exports/reports';
+import { ExercisedSums, hardlyRan, knownNotes } from '#testbed/exports/reports';
 import { causeLines } from '#testbed/reporters/failure';
 import type { FuzzReport } from '#viewer';
 import { type FileReads, recordReads } from './file-reads.ts';
@@ -86,7 +86,10 @@ function search({ file, config }: Subject, variables: readonly string[]): FuzzRe
       };
     }
     if (result.verdict !== 'pass') throw new Error(result.reason ?? result.verdict);
-    passed.push(result);
+    passed.push({
+      ...result,
+      warnings: [...(result.warnings ?? []), ...knownNotes(config.known, result)],
+    });
     seeds += Math.min(1, (clock.stoppedAt ?? Infinity) / searchBudget(plan));
   } while (clock.elapsed < SEARCH_TIME);
   const extent = `${seeds < 1 ? `${Math.max(1, Math.floor(100 * seeds))} % of a seed` : `${seeds.toFixed(1)} seeds`} in ${Math.round(clock.elapsed / 1000)} s`;
@@ -106,7 +109,7 @@ export function describePass(results: readonly RunResult[], extent: string): str
   const untested = new Set(handlers.map(({ name }) => name));
   for (const { name, accepted } of handlers) if (accepted > 0) untested.delete(name);
   return [
-    `Nothing broke in ${operations.toLocaleString('en')} operations, up to ${steps.toLocaleString('en')} steps deep (${extent}).`,
+    `Nothing ${results.some(({ known }) => known) ? 'new ' : ''}broke in ${operations.toLocaleString('en')} operations, up to ${steps.toLocaleString('en')} steps deep (${extent}).`,
     ...(untested.size > 0
       ? [`These never succeeded, and so are untested: ${[...untested].join(', ')}.`]
       : []),

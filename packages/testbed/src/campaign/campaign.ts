@@ -44,7 +44,7 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
   readonly savedFailures?: number;
   /** @internal Ends the campaign at the first finding of a search without a cluster. */
   readonly endsWithSearch?: boolean;
-  /** @internal Called when a run fails for the first time. */
+  /** @internal Called with the first failure of each finding. */
   readonly onFirstFailure?: (result: UnitResult) => void;
   /** Number of worker threads. */
   readonly workers: number;
@@ -111,8 +111,8 @@ export const defaultWorkers = (): number => availableParallelism();
  * ```
  */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignResult> {
-  const planned = options.config ? planOptions(await runBundle(options.config)) : {};
-  return await new Driver(options, planned).run();
+  const config = options.config && (await runBundle(options.config));
+  return await new Driver(options, planOptions(config), config?.known).run();
 }
 
 class Driver {
@@ -127,12 +127,13 @@ class Driver {
   #stop = (): void => {};
   #fail = (_error: unknown): void => {};
 
-  constructor(options: CampaignOptions, planned: PlanOptions) {
+  constructor(options: CampaignOptions, planned: PlanOptions, known: ParsedWork['known']) {
     const { scenarios, root, config, guide, maxFailures = Infinity, savedFailures = 0 } = options;
     const work = {
       scenarios,
       parsed: scenarios.map(loadScenario),
       root,
+      known,
       ...(config && { config: { file: config.file, module: config.module } }),
     };
     this.#options = options;

@@ -3,11 +3,12 @@
  * If it does not fail in the same way, it is reported as nondeterministic.
  */
 
-import { type RunResult, scenarioToPlan } from 'seedraft/sim';
+import { type Plan, type RunResult, scenarioToPlan } from 'seedraft/sim';
 import { withCalls } from '#simulator';
 import { commandLine, shownPath } from '#support/shell';
 import { planOptions, systemOf } from '../config/define.ts';
 import type { ActiveConfig } from '../config/load.ts';
+import type { RemotePrograms } from '../programs/remote.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { drawFailure } from '../report/write.ts';
 import type { Cause } from '../reporters/failure.ts';
@@ -16,7 +17,13 @@ import { testToKeep } from '../reporters/search.ts';
 import { writeRunFolder } from '../run-folder/write.ts';
 import { loadScenario } from '../scenarios.ts';
 import type { ScenarioSource } from './task.ts';
-import { kindOf, notReproduced, type UnitResult, withUnrepeatableServer } from './unit.ts';
+import {
+  byFinding,
+  MAX_SAVED_FINDINGS,
+  notReproduced,
+  type UnitResult,
+  withUnrepeatableServer,
+} from './unit.ts';
 
 export interface DetailedFailure {
   readonly unit: UnitResult;
@@ -33,7 +40,7 @@ export interface DetailedFailure {
   readonly shrunk?: string | null;
   /** A test file that fails in the same way. */
   readonly test?: string | null;
-  /** Only the first failure of each kind has one. */
+  /** Only the first failure of each finding has one. */
   readonly diagnosis?: Cause | undefined;
 }
 
@@ -47,71 +54,119 @@ export function listFailure(
   return { unit, story: [], folder: null, replay, picture: null, note: null };
 }
 
-/** Number of failures that get a run folder and a list of events. The others are only listed. */
+/**
+ * Number of failures that get a run folder and a list of events, unless there are more findings.
+ */
 export const DETAILED_FAILURES = 10;
 
-/**
- * Reruns and saves the first failure of each kind, and then the earliest of the others, as long as
- * `hasTime` allows.
- */
-export function detailFailures(
-  units: readonly UnitResult[],
-  sourceOf: (unit: number) => ScenarioSource,
-  out: string,
-  activeConfig: ActiveConfig,
-  hasTime: () => boolean,
-): DetailedFailure[] {
-  const firsts = new Set(new Map(units.toReversed().map((unit) => [kindOf(unit), unit])).values());
-  const byPriority = [...units.filter((unit) => firsts.has(unit)), ...units];
-  const detailed = new Map<UnitResult, DetailedFailure>();
-  for (const unit of [...new Set(byPriority)].slice(0, DETAILED_FAILURES)) {
-    const isFirst = firsts.has(unit);
-    if (!isFirst && !hasTime()) break;
-    detailed.set(unit, detailFailure(sourceOf(unit.unit), unit, out, activeConfig, isFirst));
-  }
-  return units.map(
-    (unit) => detailed.get(unit) ?? listFailure(sourceOf(unit.unit), unit, activeConfig),
-  );
+interface Saved {
+  readonly plan: Plan;
+  readonly result: RunResult;
+  readonly story: readonly string[];
+  readonly folder: string;
 }
 
-/** Never throws, since an error here must not hide the failure. */
-function detailFailure(
-  source: ScenarioSource,
-  unit: UnitResult,
-  out: string,
-  activeConfig: ActiveConfig,
-  isFirst: boolean,
-): DetailedFailure {
-  const plain = listFailure(source, unit, activeConfig);
-  // A run that crashed or hung its worker would do the same to this process.
-  if (unit.verdict === 'error' || unit.verdict === 'unfinished') return plain;
+/** Writes the run folders of one campaign, each of them once. No method throws. */
+export class FailureSaver {
+  readonly #sourceOf: (unit: number) => ScenarioSource;
+  readonly #out: string;
+  readonly #activeConfig: ActiveConfig;
+  readonly #saved = new Map<number, Saved>();
+  /** The config's own thread for programs is busy with the campaign, so this one saves them. */
+  readonly #spare: RemotePrograms | undefined;
 
-  try {
-    const { config, bundle, words } = activeConfig;
-    const plan = withCalls(
-      scenarioToPlan(loadScenario(source), unit.seed, planOptions(config)),
-      unit,
-    );
-    const own = systemOf(config);
-    const { result, story } = runWithStory(plan, own);
+  constructor(sourceOf: (unit: number) => ScenarioSource, out: string, activeConfig: ActiveConfig) {
+    this.#sourceOf = sourceOf;
+    this.#out = out;
+    this.#activeConfig = activeConfig;
+    this.#spare = (activeConfig.bundle?.attachments as RemotePrograms | undefined)?.withOwnThread();
+  }
 
-    const folder = shownPath(writeRunFolder(out, { source: source.file, plan, result, bundle }));
-    const replay = commandLine('replay', folder, ...words);
-    const recording = isFirst ? recordFailure(plan, result, own) : undefined;
-    const runs = [{ name: 'raw', plan, replay, recording }] as const;
-    const picture = isFirst
-      ? drawFailure(folder, runs, result.events, own, words)
-      : commandLine('report', folder, ...words);
+  /** Saves a failure while the campaign goes on. Returns the command that replays it, or null. */
+  saveNow(unit: UnitResult): string | null {
+    try {
+      return canRunAgain(unit) ? this.#replayOf(this.#save(unit, this.#spare)) : null;
+    } catch {
+      // `detail` tries again, and reports the error.
+      return null;
+    }
+  }
 
-    const checked = checkReproduced(unit, result);
-    const found = recording?.header.diagnosis;
-    const diagnosis = found && checked !== unit ? unrepeatable(found) : found;
-    const test = bundle && testToKeep(diagnosis, bundle.file);
-    return { ...plain, unit: checked, story, folder, replay, picture, diagnosis, test };
-  } catch (error) {
-    return { ...plain, note: error instanceof Error ? error.message : String(error) };
+  async close(): Promise<void> {
+    await this.#spare?.close();
+  }
+
+  /**
+   * Saves and explains the first failure of each finding, and then saves the earliest of the
+   * others, as long as `hasTime` allows.
+   */
+  detail(units: readonly UnitResult[], hasTime: () => boolean): DetailedFailure[] {
+    const firsts = byFinding(units, (unit) => unit)
+      .slice(0, MAX_SAVED_FINDINGS)
+      .map(([first]) => first);
+    const detailed = new Map(firsts.map((unit) => [unit, this.#detailOf(unit, true)]));
+    for (const unit of units) {
+      if (detailed.has(unit)) continue;
+      if (detailed.size >= DETAILED_FAILURES || !hasTime()) break;
+      detailed.set(unit, this.#detailOf(unit, false));
+    }
+    return units.map((unit) => detailed.get(unit) ?? this.#list(unit));
+  }
+
+  #list(unit: UnitResult): DetailedFailure {
+    return listFailure(this.#sourceOf(unit.unit), unit, this.#activeConfig);
+  }
+
+  #replayOf({ folder }: Saved): string {
+    return commandLine('replay', folder, ...this.#activeConfig.words);
+  }
+
+  #save(unit: UnitResult, programs?: RemotePrograms): Saved {
+    const known = this.#saved.get(unit.unit);
+    if (known !== undefined) return known;
+
+    const { config, bundle: own } = this.#activeConfig;
+    const source = this.#sourceOf(unit.unit);
+    const drawn = scenarioToPlan(loadScenario(source), unit.seed, planOptions(config));
+    const plan = withCalls(drawn, unit);
+    const { result, story } = runWithStory(plan, programs ?? systemOf(config));
+    const bundle = programs ? { ...own!, attachments: programs } : own;
+    const folder = writeRunFolder(this.#out, { source: source.file, plan, result, bundle });
+    const saved = { plan, result, story, folder: shownPath(folder) };
+    this.#saved.set(unit.unit, saved);
+    return saved;
+  }
+
+  #detailOf(unit: UnitResult, isFirst: boolean): DetailedFailure {
+    const plain = this.#list(unit);
+    if (!canRunAgain(unit)) return plain;
+
+    try {
+      const { config, bundle, words } = this.#activeConfig;
+      const saved = this.#save(unit);
+      const { plan, result, story, folder } = saved;
+      const [own, replay] = [systemOf(config), this.#replayOf(saved)];
+      const recording = isFirst ? recordFailure(plan, result, own) : undefined;
+      const runs = [{ name: 'raw', plan, replay, recording }] as const;
+      const picture = isFirst
+        ? drawFailure(folder, runs, result.events, own, words)
+        : commandLine('report', folder, ...words);
+
+      const checked = checkReproduced(unit, result);
+      const found = recording?.header.diagnosis;
+      const diagnosis = found && checked !== unit ? unrepeatable(found) : found;
+      const test = bundle && testToKeep(diagnosis, bundle.file);
+      return { ...plain, unit: checked, story, folder, replay, picture, diagnosis, test };
+    } catch (error) {
+      // An error here must not hide the failure.
+      return { ...plain, note: error instanceof Error ? error.message : String(error) };
+    }
   }
 }
+
+/** A run that crashed or hung its worker would do the same to this process. */
+const canRunAgain = ({ verdict }: UnitResult): boolean =>
+  verdict !== 'error' && verdict !== 'unfinished';
 
 const UNREPEATABLE =
   'The same seed gave another run the second time, so something keeps its value from run to run, such as a variable of the module.';

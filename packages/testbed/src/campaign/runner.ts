@@ -18,6 +18,7 @@ import { NO_SUCCESS, searchPlan, withCalls } from '#simulator';
 import type { CoverageMeter } from './coverage.ts';
 import { seedText } from './seeds.ts';
 import type { CampaignTask, CampaignWork, ParsedWork } from './task.ts';
+import { withKnown } from './tolerated.ts';
 import {
   type MeasuredResult,
   notReproduced,
@@ -96,7 +97,8 @@ export class UnitRunner {
       const plan = isFound ? search! : withCalls(this.#planOf(unit, seed), first ?? {});
       const ran = isFound ? searched : yield plan;
       const own = { ...unitResultOf(unit, plan, ran), ...exercisedBy(scenario, plan, ran) };
-      const result = isFound ? own : withSearch(own, searched);
+      const both = isFound ? own : withSearch(own, searched);
+      const result = withKnown(both, searched ?? ran, this.#work.known);
       return this.#meter === null ? result : { ...result, coverage: this.#meter.take(result) };
     } catch (error) {
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -118,13 +120,16 @@ export class UnitRunner {
     // A service may need longer to start.
     const result = short.reason === NO_SUCCESS ? yield { ...plan, liveness: true } : short;
     this.#meter?.reset();
-    return unitResultOf(unit, plan, result);
+    return withKnown(unitResultOf(unit, plan, result), null, this.#work.known);
   }
 
   /** The search for a divergence is rare, and blocks this thread. */
   *#again(first: UnitResult): Steps<UnitResult> {
     const second = yield* this.#once(first.unit, first.seed, first);
-    if (second.hash === first.hash && second.verdict === first.verdict) {
+    // Only the first run has the search, which may have met a known finding.
+    const isAlike =
+      second.verdict === first.verdict || (first.verdict === 'known' && second.verdict === 'pass');
+    if (second.hash === first.hash && isAlike) {
       return { ...first, twice: true };
     }
 
@@ -165,7 +170,7 @@ export const seedOf = (work: CampaignWork, unit: number): string =>
 function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
   const { verdict, rule, check, definition, hash, events, simulatedMicros } = result;
   const { faults, rules, messages, sometimes, outcomes, finding, impossible } = result;
-  const { limits, sharedChanges, warnings, calls, search } = result;
+  const { limits, sharedChanges, warnings, calls, search, identity } = result;
   const culprit =
     finding?.invariant ??
     finding?.rule ??
@@ -182,6 +187,7 @@ function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
     ...(definition !== undefined && { definition }),
     sentence: result.sentence ?? result.reason,
     ...(culprit !== undefined && { culprit }),
+    ...(identity !== undefined && { identity }),
     hash,
     events,
     simulatedMicros,

@@ -6,7 +6,14 @@ import type { Coverage } from './coverage.ts';
 import { CampaignLedger, type CompleteSeed, type Totals } from './ledger.ts';
 import { type Estimate, UnitOrder } from './order.ts';
 import { type SeedRange, seedsIn } from './seeds.ts';
-import { isFailure, isFoundBySearch, type MeasuredResult, type UnitResult } from './unit.ts';
+import {
+  isFailure,
+  isFoundBySearch,
+  kindOf,
+  MAX_SAVED_FINDINGS,
+  type MeasuredResult,
+  type UnitResult,
+} from './unit.ts';
 
 export interface SchedulerSettings {
   readonly seeds: SeedRange;
@@ -83,6 +90,8 @@ const FIRST_SAVING_MILLISECONDS = 1_000;
 /** Inconclusive runs that confirm that a service does not work. */
 const FUTILE_RUNS = 4;
 
+const isBroken = ({ verdict }: UnitResult): boolean => verdict !== 'pass' && verdict !== 'known';
+
 export class Scheduler {
   readonly ledger: CampaignLedger;
   /** The result of the run without faults, if it has one that says something about the programs. */
@@ -92,6 +101,8 @@ export class Scheduler {
   readonly #first: number;
   readonly #order: UnitOrder;
   readonly #workers: WorkerState[];
+  /** The names of the findings whose first failure has been reported. */
+  readonly #findings = new Set<string>();
 
   #phase: 'without faults' | 'running' | 'stopped';
   /** Jobs that were done before the run without faults. */
@@ -175,8 +186,8 @@ export class Scheduler {
 
   /** The opening looks for a first failure. */
   #isOpeningOver(): boolean {
-    const isBroken = this.withoutFaults !== null && this.withoutFaults.verdict !== 'pass';
-    const hasFailed = isBroken || this.ledger.totals.failed > 0;
+    const doesNotWork = this.withoutFaults !== null && isBroken(this.withoutFaults);
+    const hasFailed = doesNotWork || this.ledger.totals.failed > 0;
     return hasFailed || this.#settings.keepsOrder || this.#isPastOpeningTime();
   }
 
@@ -229,7 +240,7 @@ export class Scheduler {
     this.#phase = 'running';
     if (result === null || result.verdict === 'error' || result.verdict === 'unfinished') return;
     this.withoutFaults = result;
-    if (result.verdict !== 'pass') this.#actions.push({ type: 'broken', result });
+    if (isBroken(result)) this.#actions.push({ type: 'broken', result });
   }
 
   #afterFirstRun(worker: WorkerState, measured: MeasuredResult, milliseconds: number): void {
@@ -240,7 +251,7 @@ export class Scheduler {
       this.#savingMilliseconds += SAVING_FACTOR * milliseconds;
     }
     if (isFailure(result)) this.#fail(result);
-    if (this.#settings.endsWithSearch && isFoundBySearch(result))
+    if (this.#settings.endsWithSearch && isFailure(result) && isFoundBySearch(result))
       this.#limit = Math.min(this.#limit, this.#endOfSeed(result.unit));
     if (!this.#runsTwice(result)) this.#finish(result, coverage);
     else worker.secondRuns.push({ kind: 'second run', unit: result.unit, first: result, coverage });
@@ -252,7 +263,11 @@ export class Scheduler {
   }
 
   #fail(result: UnitResult): void {
-    if (this.ledger.totals.failed === 0) this.#actions.push({ type: 'first failure', result });
+    const kind = kindOf(result);
+    if (!this.#findings.has(kind) && this.#findings.size < MAX_SAVED_FINDINGS) {
+      this.#findings.add(kind);
+      this.#actions.push({ type: 'first failure', result });
+    }
     this.ledger.fail(result);
   }
 

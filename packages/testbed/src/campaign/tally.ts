@@ -5,6 +5,7 @@
  */
 import { hash64, hexOf } from 'seedraft/codec';
 import { type OperationOutcomes, OutcomeSums } from '#simulator';
+import { type Tolerated, ToleratedSums, toleratedIn } from './tolerated.ts';
 import { isFailure, type UnitResult } from './unit.ts';
 import { type Exercised, ExercisedSums, type Untested, untestedOf } from './untested.ts';
 
@@ -19,7 +20,10 @@ export interface Undecided {
 }
 
 /** Totals for one scenario. */
-export type ScenarioCounts = Record<'runs' | 'inconclusive' | 'simulatedMicros', number>;
+export type ScenarioCounts = Record<'runs' | 'inconclusive' | 'simulatedMicros', number> & {
+  /** The runs that have met only known findings. It is absent if there are none. */
+  known?: number;
+};
 
 export const NUMBERS = [
   'units',
@@ -44,6 +48,7 @@ export interface TallyRecord
   /** One rounded value per unit, in any order, since medians cannot be added up. */
   readonly simulated: readonly number[];
   readonly operations: readonly number[];
+  readonly tolerated?: readonly Tolerated[];
   /** Only for programs. */
   readonly outcomes?: readonly OperationOutcomes[];
   readonly limits?: readonly string[];
@@ -92,6 +97,9 @@ class Histogram {
   }
 }
 
+export const knownRuns = ({ scenarios }: Pick<TallyRecord, 'scenarios'>): number =>
+  Object.values(scenarios).reduce((sum, { known = 0 }) => sum + known, 0);
+
 const byUnit = (a: { unit: number }, b: { unit: number }): number => a.unit - b.unit;
 
 export class CampaignTally {
@@ -116,6 +124,7 @@ export class CampaignTally {
   readonly #simulated = new Histogram();
   readonly #operations = new Histogram();
   readonly #outcomes = new OutcomeSums();
+  readonly #tolerated = new ToleratedSums();
   readonly #limits = new Set<string>();
   readonly #sharedChanges = new Set<string>();
   readonly #warnings = new Set<string>();
@@ -148,6 +157,7 @@ export class CampaignTally {
     for (const value of other.simulated) this.#simulated.add(value);
     for (const value of other.operations) this.#operations.add(value);
     for (const one of other.outcomes ?? []) this.#outcomes.add(one);
+    for (const one of other.tolerated ?? []) this.#tolerated.add(one);
     for (const one of other.limits ?? []) this.#limits.add(one);
     for (const one of other.sharedChanges ?? []) this.#sharedChanges.add(one);
     this.warn(other.warnings);
@@ -181,6 +191,16 @@ export class CampaignTally {
     return this.#outcomes.list();
   }
 
+  /** The number of runs that have met known findings, and no other. */
+  get known(): number {
+    return knownRuns(this);
+  }
+
+  /** The known and the expected violations, each with its number of runs. */
+  get tolerated(): readonly Tolerated[] {
+    return this.#tolerated.list();
+  }
+
   /** How often each written fault struck, and each command, query and timer ran. */
   get exercised(): Exercised {
     return this.#exercised.sums;
@@ -202,7 +222,7 @@ export class CampaignTally {
   }
 
   record(): TallyRecord {
-    const { hash, outcomes } = this;
+    const { hash, outcomes, tolerated } = this;
     return {
       ...this,
       failures: [...this.failures],
@@ -210,6 +230,7 @@ export class CampaignTally {
       simulated: this.#simulated.values(),
       operations: this.#operations.values(),
       ...(outcomes.length > 0 && { outcomes }),
+      ...(tolerated.length > 0 && { tolerated }),
       ...this.caveats,
       ...this.exercised,
     };
@@ -236,7 +257,15 @@ function recordOf(result: UnitResult): TallyRecord {
     messages: result.messages,
     sometimes: result.sometimes,
     reasons: isUndecided ? { [reason]: 1 } : {},
-    scenarios: { [scenario]: { runs: 1, inconclusive, simulatedMicros } },
+    scenarios: {
+      [scenario]: {
+        runs: 1,
+        inconclusive,
+        simulatedMicros,
+        ...(verdict === 'known' && { known: 1 }),
+      },
+    },
+    tolerated: toleratedIn(result),
     failures: isFailure(result) ? [result] : [],
     undecided: isUndecided ? [{ unit, scenario, seed, reason }] : [],
     simulated: [simulatedMicros],

@@ -1,6 +1,5 @@
 /** The data that workers receive: the campaign once, then one task after another. */
-
-import type { Scenario } from 'seedraft/sim';
+import type { KnownFinding, Scenario } from 'seedraft/sim';
 import type { OwnOperations } from '#simulator';
 import type { Bundle } from '#support/bundle';
 import type { UnitResult } from './unit.ts';
@@ -28,6 +27,8 @@ export interface CampaignWork {
 export interface ParsedWork extends CampaignWork {
   /** The scenarios once more, so that workers need no parser. */
   readonly parsed: readonly Scenario[];
+  /** The findings that the config sets aside. */
+  readonly known?: readonly KnownFinding[] | undefined;
 }
 
 export interface WorkerData {

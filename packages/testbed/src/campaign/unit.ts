@@ -4,17 +4,22 @@
  * or in many shards.
  */
 import type { Divergence, RunResult } from 'seedraft/sim';
+import { identityText } from '#simulator';
 import type { Coverage } from './coverage.ts';
 import type { Exercised } from './untested.ts';
 
-/** A campaign can also find that a run was not reproducible, or exceeded its time limit. */
-export type UnitVerdict = RunResult['verdict'] | 'nondeterminism' | 'unfinished';
+/**
+ * A campaign can also find that a run was not reproducible, exceeded its time limit, or met only
+ * findings that the config lists as known.
+ */
+export type UnitVerdict = RunResult['verdict'] | 'nondeterminism' | 'unfinished' | 'known';
 
 /** The result of one run in a campaign; small plain data that can be sent between threads. */
 export interface UnitResult
   extends Pick<RunResult, 'rule' | 'check' | 'definition' | 'hash' | 'events' | 'simulatedMicros'>,
     Pick<RunResult, 'faults' | 'rules' | 'messages' | 'sometimes'>,
     Pick<RunResult, 'outcomes' | 'limits' | 'sharedChanges' | 'warnings' | 'calls'>,
+    Pick<RunResult, 'identity' | 'known'>,
     Exercised {
   /** Seed number times the number of scenarios, plus the position of its scenario. */
   readonly unit: number;
@@ -23,7 +28,7 @@ export interface UnitResult
   readonly verdict: UnitVerdict;
   /** Describes the failure, or why the run was inconclusive. */
   readonly sentence: string | null;
-  /** What failed in the user's machine: an invariant, a line, or an operation. */
+  /** What failed in the user's machine: an invariant, a line, or an operation. See `identity`. */
   readonly culprit?: string;
   readonly acknowledged: number;
   /** Whether this unit also ran a second time, after others, for a comparison. */
@@ -41,17 +46,36 @@ export interface MeasuredResult extends UnitResult {
 export const ENDLESS = 'a handler did not return';
 
 export const isFailure = ({ verdict }: Pick<UnitResult, 'verdict'>): boolean =>
-  verdict !== 'pass' && verdict !== 'inconclusive';
+  verdict !== 'pass' && verdict !== 'inconclusive' && verdict !== 'known';
 
 /** Whether a rule was broken, other than the expectation of a scenario. */
 export const isFinding = ({ verdict, rule }: { verdict: string; rule: string | null }): boolean =>
   (verdict === 'violation' || verdict === 'liveness') && rule !== 'EXPECT';
 
-/** Failures of one kind are told once. */
-export function kindOf({ verdict, rule, check, culprit, sentence }: UnitResult): string {
+/** Names a failure. Failures with the same name are one finding, which is told and counted once. */
+export function kindOf({ verdict, rule, check, identity, culprit, sentence }: UnitResult): string {
+  if (identity !== undefined && isFinding({ verdict, rule })) return identityText(identity);
   // Without a rule the message is all that tells failures apart, and its numbers vary.
-  const what = rule === null ? sentence?.replaceAll(/\d+/g, '') : culprit;
-  return [verdict, check ?? rule, what].join(' ');
+  if (rule === null) return `${verdict}: ${sentence?.replaceAll(/\d+/g, '')}`;
+  // The results of 0.6.0 and earlier have no identity.
+  return [check ?? rule, culprit ?? []].flat().join(' ');
+}
+
+/** A rule whose name holds a drawn value could otherwise fill the disk with run folders. */
+export const MAX_SAVED_FINDINGS = 50;
+
+/** Groups failures by their finding, in the order of each group's first one. */
+export function byFinding<T>(
+  failures: readonly T[],
+  unitOf: (one: T) => UnitResult,
+): [T, ...T[]][] {
+  const groups = new Map<string, [T, ...T[]]>();
+  for (const failure of failures) {
+    const kind = kindOf(unitOf(failure));
+    if (groups.has(kind)) groups.get(kind)!.push(failure);
+    else groups.set(kind, [failure]);
+  }
+  return [...groups.values()];
 }
 
 export const isFoundBySearch = ({ search, calls }: UnitResult): boolean =>
@@ -88,7 +112,7 @@ export function notReproduced(
     return { ...first, sentence: `${first.sentence}. Besides, ${difference}. ${CAUSES}` };
   }
   const sentence = `${difference}. ${CAUSES}`;
-  const { check: _, ...unit } = first;
+  const { check: _check, identity: _identity, ...unit } = first;
   return { ...unit, verdict: 'nondeterminism', rule: 'determinism', sentence };
 }
 

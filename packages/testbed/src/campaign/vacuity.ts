@@ -16,7 +16,7 @@ import {
   VACUITY_RUNS,
   vacuityGaps,
 } from 'seedraft/sim';
-import type { CampaignTally } from './tally.ts';
+import { type CampaignTally, knownRuns } from './tally.ts';
 
 export interface Vacuity {
   /** Number of runs of fully random scenarios. */
@@ -74,7 +74,8 @@ export function checkVacuity(
   tally: CampaignTally,
   expected: Expected,
 ): Vacuity {
-  const runs = (randomScenarios * tally.units) / scenarios;
+  // A run that has ended at a known finding had no time to exercise everything.
+  const runs = (randomScenarios * (tally.units - knownRuns(tally))) / scenarios;
   const isCluster = EVERYTHING.sometimes.some((point) => expected.sometimes.includes(point));
   const needed = isCluster ? RARE_RUNS : expected.without ? RARE_PROTOCOL_RUNS : 0;
   const due = runs < needed ? { ...expected, faults: [], sometimes: [] } : expected;

@@ -6,7 +6,7 @@ import { NO_SUCCESS } from '#simulator';
 import { EXIT } from '#support/exit-codes';
 import { brokenRule, compareRules } from '../rules.ts';
 import type { CampaignResult } from './campaign.ts';
-import { ENDLESS, type UnitResult, type UnitVerdict } from './unit.ts';
+import { ENDLESS, isFinding, kindOf, type UnitResult, type UnitVerdict } from './unit.ts';
 import type { Vacuity } from './vacuity.ts';
 
 export interface CampaignVerdict {
@@ -65,12 +65,24 @@ export function campaignVerdict(
     return { exit: EXIT.vacuity, message };
   }
   const { length } = result.tally.untested;
-  if (failOnUntested && length > 0) return { exit: EXIT.vacuity, message: untestedMessage(length) };
-  return { exit: EXIT.pass, message: 'no rule was violated' };
+  const message = passMessage(result.tally);
+  if (!failOnUntested || length === 0) return { exit: EXIT.pass, message };
+  const parts = `${length} ${length === 1 ? 'part was' : 'parts were'}`;
+  return { exit: EXIT.vacuity, message: `${message}, but ${parts} not tested` };
 }
 
-export const untestedMessage = (count: number): string =>
-  `no rule was violated, but ${count} ${count === 1 ? 'part was' : 'parts were'} not tested`;
+function passMessage({ known, tolerated }: CampaignResult['tally']): string {
+  const expected = tolerated.reduce((sum, one) => sum + (one.isExpected ? one.runs : 0), 0);
+  const parts = [
+    ...(known > 0 ? [`known findings, in ${runsText(known)}`] : []),
+    ...(expected > 0 ? [`expected violations, in ${runsText(expected)}`] : []),
+  ];
+  if (parts.length > 0) return `only ${parts.join(', and ')}`;
+  // A search may have met a known finding before its cluster was inconclusive.
+  return tolerated.length > 0 ? 'only known findings' : 'no rule was violated';
+}
+
+const runsText = (count: number): string => `${count} run${count === 1 ? '' : 's'}`;
 
 /** Describes failures for which the usual words of their verdict would be wrong. */
 function specialPrefix(failures: readonly UnitResult[]): string | null {
@@ -82,9 +94,10 @@ function specialPrefix(failures: readonly UnitResult[]): string | null {
   return isUnmet ? 'an expected violation did not occur in' : null;
 }
 
-/** Returns text like `3 runs (S1, S5)`. */
+/** Returns text like `3 runs (S1, S5), with 2 findings`. */
 function runsAndRules(failures: readonly UnitResult[]): string {
   const rules = new Set(failures.flatMap(({ rule }) => (rule === null ? [] : [rule])));
   const named = rules.size === 0 ? '' : ` (${[...rules].sort(compareRules).join(', ')})`;
-  return `${failures.length} run${failures.length === 1 ? '' : 's'}${named}`;
+  const { size } = new Set(failures.filter(isFinding).map(kindOf));
+  return `${runsText(failures.length)}${named}${size > 1 ? `, with ${size} findings` : ''}`;
 }

@@ -7,6 +7,7 @@ import type { Model } from 'seedraft/check';
 import type { ProgramsConfig } from 'seedraft/programs';
 import type { StateMachine } from 'seedraft/replica';
 import {
+  type KnownFinding,
   type PlanOptions,
   type Protocol,
   planOptionsOf,
@@ -24,13 +25,16 @@ import { rosterOf, sizesOf } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
 import { definedSystem } from '../machine/system.ts';
+import { validateKnown } from './known.ts';
 
-interface Scenarios {
+interface CampaignKeys {
   /**
    * The scenarios that `fuzz` runs by default: objects, files relative to the config, or names of
    * shipped scenarios. Default: `swarm`.
    */
   readonly scenarios?: readonly (string | ScenarioInput)[];
+  /** Findings that `fuzz` counts and goes on from, each with a reason. */
+  readonly known?: readonly KnownFinding[];
 }
 
 /** An operation whose command or query fits the methods of the class. */
@@ -46,7 +50,7 @@ type OperationOf<Machine extends StateMachine> = UserOperation &
  */
 export interface MachineConfig<Machine extends StateMachine = StateMachine>
   extends Pick<UserSystem, 'timed' | 'settles'>,
-    Scenarios {
+    CampaignKeys {
   /** Creates a new state machine in its initial state at each call. */
   readonly machine: () => Machine;
   /** Creates a new client for each number, since a client's state must not outlive a run. */
@@ -63,7 +67,7 @@ export interface MachineConfig<Machine extends StateMachine = StateMachine>
 }
 
 /** The configuration that tests your own protocol, in place of Raft. */
-export interface ProtocolConfig extends Scenarios {
+export interface ProtocolConfig extends CampaignKeys {
   /** The result of `defineProtocol`. */
   // biome-ignore lint/suspicious/noExplicitAny: message and state types are private to it.
   readonly protocol: Protocol<any, any>;
@@ -73,7 +77,7 @@ export interface ProtocolConfig extends Scenarios {
 export type Config = DefinitionConfig | MachineConfig | ProtocolConfig | LoadedProgramsConfig;
 
 /** A configuration that tests programs, as `loadConfig` returns it. `system` runs them. */
-export interface LoadedProgramsConfig extends Omit<ProgramsConfig, 'scenarios'>, Scenarios {
+export interface LoadedProgramsConfig extends Omit<ProgramsConfig, 'scenarios'>, CampaignKeys {
   readonly system: SimulatedPrograms;
 }
 
@@ -147,7 +151,11 @@ export function planOptions(config: Config | null | undefined): PlanOptions {
   return planOptionsOf(systemOf(config));
 }
 
-const PROTOCOL_KEYS: Record<keyof ProtocolConfig, true> = { protocol: true, scenarios: true };
+const PROTOCOL_KEYS: Record<keyof ProtocolConfig, true> = {
+  protocol: true,
+  scenarios: true,
+  known: true,
+};
 const MACHINE_KEYS: Record<keyof MachineConfig | keyof DefinitionConfig, true> = {
   machine: true,
   workload: true,
@@ -159,6 +167,7 @@ const MACHINE_KEYS: Record<keyof MachineConfig | keyof DefinitionConfig, true> =
   before: true,
   rules: true,
   callers: true,
+  known: true,
 };
 
 /** Checks the shape of a config. Returns an error message, or null if it is valid. */
@@ -170,6 +179,8 @@ export async function validateConfig(value: unknown): Promise<string | null> {
   const config = value as Record<string, unknown>;
   const { scenarios } = config;
   if (scenarios !== undefined && !Array.isArray(scenarios)) return 'scenarios must be a list';
+  const ofKnown = validateKnown(config.known);
+  if (ofKnown !== null) return ofKnown;
   if ('programs' in config) return (await import('#programs/config')).validatePrograms(config);
   const problem =
     'protocol' in config ? validateProtocol(config.protocol) : validateMachine(config);

@@ -7,9 +7,9 @@
 
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import type { PlannedCall } from '#simulator';
+import { IDENTITY_FIELDS, type PlannedCall } from '#simulator';
 import { buildIdentity } from '#support/build-identity';
-import { COUNTS, NUMBERS, type TallyRecord } from '../campaign/tally.ts';
+import { COUNTS, knownRuns, NUMBERS, type TallyRecord } from '../campaign/tally.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import type { UnitVerdict } from '../campaign/unit.ts';
 import { expectedFrom, isFullyRandom } from '../campaign/vacuity.ts';
@@ -27,7 +27,10 @@ export type CampaignLine = z.infer<typeof campaign>;
  * Everything that determines the result of a seed: results with different identities cannot be
  * added.
  */
-export type CampaignIdentity = Omit<CampaignLine, 'corpus' | 'type' | 'id' | 'configFile'>;
+export type CampaignIdentity = Omit<
+  CampaignLine,
+  'corpus' | 'type' | 'id' | 'configFile' | 'known'
+>;
 export type SeedsLine = z.infer<typeof seeds>;
 export type CorpusLine = CampaignLine | SeedsLine;
 
@@ -53,7 +56,8 @@ export function campaignLine(
   };
   const id = identityHash(identity);
   const configFile = bundle?.file ?? null;
-  return { corpus: CORPUS_FORMAT, type: 'campaign', id, ...identity, configFile };
+  const known = config?.known && { known: config.known };
+  return { corpus: CORPUS_FORMAT, type: 'campaign', id, ...identity, configFile, ...known };
 }
 
 /** Hashes the identity without the commit: two checkouts with the same code are the same. */
@@ -134,6 +138,9 @@ const exercised = {
   warnings: z.array(z.string()).exactOptional(),
 };
 
+const findingFields = each(IDENTITY_FIELDS, z.string().exactOptional());
+const findingIdentity = z.strictObject({ ...findingFields, rule: z.string() });
+
 const failure = z.strictObject({
   unit: count,
   scenario: z.string(),
@@ -144,6 +151,8 @@ const failure = z.strictObject({
   definition: z.string().exactOptional(),
   sentence: z.string().nullable(),
   culprit: z.string().exactOptional(),
+  identity: findingIdentity.exactOptional(),
+  known: z.array(findingIdentity).exactOptional(),
   hash: z.string(),
   events: count,
   simulatedMicros: count,
@@ -165,12 +174,27 @@ const tally: z.ZodType<TallyRecord> = z.strictObject({
   ...each(COUNTS, counts),
   scenarios: z.record(
     z.string(),
-    z.strictObject({ runs: count, inconclusive: count, simulatedMicros: count }),
+    z.strictObject({
+      runs: count,
+      inconclusive: count,
+      simulatedMicros: count,
+      known: count.exactOptional(),
+    }),
   ),
   failures: z.array(failure),
   undecided: z.array(
     z.strictObject({ unit: count, scenario: z.string(), seed: z.string(), reason: z.string() }),
   ),
+  tolerated: z
+    .array(
+      z.strictObject({
+        identity: findingIdentity,
+        isExpected: z.boolean(),
+        runs: count,
+        example: z.strictObject({ unit: count, seed: z.string() }).exactOptional(),
+      }),
+    )
+    .exactOptional(),
   simulated: z.array(count),
   operations: z.array(count),
   ...ofPrograms,
@@ -208,6 +232,11 @@ const campaign = z
     }),
     /** Path of the config, if any, for printed commands. It may differ between machines. */
     configFile: z.string().nullable(),
+    /** The config's known findings, which its hash covers. */
+    known: z
+      .array(z.strictObject({ ...findingFields, reason: z.string() }))
+      .readonly()
+      .exactOptional(),
   })
   .readonly();
 
@@ -278,7 +307,7 @@ function validateLine(parsed: CorpusLine): string | null {
 
   const { first, last, tally: found } = parsed;
   if (last < first) return `covers no seed: ${first}..${last}`;
-  const outcomes = found.passed + found.inconclusive + found.failures.length;
+  const outcomes = found.passed + found.inconclusive + found.failures.length + knownRuns(found);
   const runs = Object.values(found.scenarios).reduce((sum, one) => sum + one.runs, 0);
   const lengths = [outcomes, runs, found.simulated.length, found.operations.length];
   return lengths.every((length) => length === found.units) ? null : 'does not add up';

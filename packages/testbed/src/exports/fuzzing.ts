@@ -3,7 +3,7 @@
 export {
   DETAILED_FAILURES,
   type DetailedFailure,
-  detailFailures,
+  FailureSaver,
   listFailure,
 } from '../campaign/failure-detail.ts';
 export { searchWithoutCluster } from '../campaign/solo.ts';

@@ -11,6 +11,7 @@ export {
   explanationNdjson,
   explanationText,
 } from '../reporters/explanation.ts';
+export { knownNotes } from '../reporters/known.ts';
 export { allowingLine, alsoInLines, raceText, searchLines } from '../reporters/races.ts';
 export { runWithStory } from '../reporters/recent-events.ts';
 export { runJson, runText } from '../reporters/run.ts';

@@ -1,5 +1,6 @@
 /** Runs simulations under any test runner. */
 
+export { assertFixed } from '../testing/assert-fixed.ts';
 export {
   assertLinearizable,
   assertPass,

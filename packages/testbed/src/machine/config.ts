@@ -3,7 +3,7 @@
  */
 import type { Model } from 'seedraft/check';
 import type { ReadMode } from 'seedraft/replica';
-import type { ScenarioInput, UserDraw } from 'seedraft/sim';
+import type { KnownFinding, ScenarioInput, UserDraw } from 'seedraft/sim';
 import type {
   HandlerContext,
   Input,
@@ -179,4 +179,6 @@ export interface DefinitionConfig<
   settled?(machine: { readonly state: NoInfer<State> }): void;
   /** The scenarios that `fuzz` runs by default: objects, files or names. Default: `machine`. */
   readonly scenarios?: readonly (string | ScenarioInput)[];
+  /** Findings that `fuzz` counts and goes on from, each with a reason. */
+  readonly known?: readonly KnownFinding[];
 }

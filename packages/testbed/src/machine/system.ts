@@ -27,6 +27,7 @@ import { tableRuns } from './tables/run.ts';
 import { viewOf } from './view.ts';
 import { RunsWithoutCluster } from './without-cluster.ts';
 import { drawnWorkload, userWorkload, type Workload } from './workload.ts';
+import { withWrittenCalls } from './written-calls.ts';
 
 /** The parts of a system that are the same for both kinds of definition. */
 type Common = Omit<UserSystem, 'model'> & Required<Pick<UserSystem, 'view'>>;
@@ -36,7 +37,13 @@ const systems = new WeakMap<object, UserSystem>();
 
 /** Builds a config's system once. Throws UsageError if it is invalid or inputs cannot be drawn. */
 export function definedSystem(config: DefinitionConfig): UserSystem {
-  if (!systems.has(config)) systems.set(config, complete(config));
+  if (!systems.has(config)) {
+    const system = complete(config);
+    const versions = [config.machine.spec, config.before?.spec] as const;
+    const forRun: UserSystem['forRun'] = (setting) =>
+      withWrittenCalls(system.forRun!(setting), versions, setting);
+    systems.set(config, { ...system, forRun });
+  }
   return systems.get(config)!;
 }
 

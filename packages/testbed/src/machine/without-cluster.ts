@@ -4,12 +4,14 @@
  * returned.
  */
 import { Hash64 } from 'seedraft/codec';
-import type { Plan, Recorded, RunOptions, RunResult } from 'seedraft/sim';
+import type { FindingIdentity, Plan, Recorded, RunOptions, RunResult } from 'seedraft/sim';
 import {
   ChoiceLog,
   EventKind,
   expected,
   FIRST_DATE,
+  identityText,
+  knownEntryOf,
   MachineFailure,
   NO_COUNTS,
   outcomeOfError,
@@ -34,8 +36,8 @@ import { Session } from './runner/session.ts';
 import { fromPlanned, type RunnerStep, type Taken, toPlanned } from './runner/steps.ts';
 import { Search } from './search/search.ts';
 import type { TableApplication } from './tables/application.ts';
-import { operationNamed } from './view.ts';
-import { isValidInput, type Workload } from './workload.ts';
+import type { Workload } from './workload.ts';
+import { refusalOf } from './written-calls.ts';
 
 type Asked = NonNullable<RunOptions['record']>;
 
@@ -49,6 +51,9 @@ const NOT_REPEATED =
 
 /** Only the calls of a finding print their log lines. */
 const quietly = <T>(action: () => T): T => withHandlerLogs(undefined, action);
+
+/** The operations that a search for a given finding may spend, which takes a few seconds. */
+const BUDGET_FOR_ONE = 30_000;
 
 export class RunsWithoutCluster implements WithoutCluster {
   readonly application: TableApplication;
@@ -83,6 +88,11 @@ export class RunsWithoutCluster implements WithoutCluster {
     }, true);
   }
 
+  searchFor(plan: Plan, wanted: FindingIdentity): readonly PlannedCall[] | undefined {
+    const isOther = (one: FindingIdentity): boolean => identityText(one) !== identityText(wanted);
+    return withoutAmbient(() => this.#search(plan, {}, isOther, BUDGET_FOR_ONE), true).result.calls;
+  }
+
   #play(plan: Plan, asked: Asked): Played {
     const { calls } = plan;
     try {
@@ -98,41 +108,65 @@ export class RunsWithoutCluster implements WithoutCluster {
     }
   }
 
-  #search(plan: Plan, asked: Asked): Played {
+  /** The search goes on from the findings that `isSetAside` accepts, by default the known ones. */
+  #search(
+    plan: Plan,
+    asked: Asked,
+    isSetAside = (one: FindingIdentity): boolean =>
+      knownEntryOf(this.application.config.known, one) !== undefined,
+    budget = searchBudget(plan),
+  ): Played {
     const session = new Session(this.application, plan.tables);
     const log = new ChoiceLog(asked.choices === true);
     const search = new Search(session, plan, log);
+    const met = new Map<string, FindingIdentity>();
+    let found!: MachineFailure;
+    const goesOn = (thrown: MachineFailure): boolean => {
+      const { steps } = search;
+      // A search defers some checks, so with all of them its steps may fail in another way.
+      found = (isSetAside(thrown.identity()) ? null : this.#replay(plan, steps).failure) ?? thrown;
+      // If the initial state fails, there is no other state to go on from.
+      if (steps.length === 0 || !isSetAside(found.identity())) return false;
+      met.set(identityText(found.identity()), found.identity());
+      return true;
+    };
+    const searched = (): Pick<RunResult, 'search' | 'known'> => ({
+      search: search.depth,
+      ...(met.size > 0 && { known: [...met.values()] }),
+    });
+
     try {
-      quietly(() => search.run(searchBudget(plan)));
-      return {
-        result: { ...resultOf(plan, PASS, session, log), search: search.depth },
-        replayed: null,
-      };
+      quietly(() => search.run(budget, goesOn));
+      return { result: { ...resultOf(plan, PASS, session, log), ...searched() }, replayed: null };
     } catch (thrown) {
       if (!(thrown instanceof MachineFailure)) throw thrown;
-      this.application.deadline?.onFinding();
-      const { steps, isFinished } = quietly(() =>
-        shrinkSteps(this.application, search.steps, thrown, plan.tables),
-      );
-      const again = this.#replay(plan, steps);
-      if (!isFinished && again.taken.length > 1)
-        session.parts.checker.watch.warn(
-          'shrinking',
-          () =>
-            `shrinking gave up at ${again.taken.length} steps, so some of them may have nothing to do with the failure`,
-        );
-      const failure =
-        again.failure ??
-        new MachineFailure(0, thrown.check, { ...thrown.finding, advice: NOT_REPEATED });
-      const { result, replayed } = playedOf(plan, { ...again, failure }, asked);
-      return { result: { ...result, ...warningsOf(session), search: search.depth }, replayed };
+      const shrunk = this.#shrunk(plan, session, search.steps, found);
+      const { result, replayed } = playedOf(plan, shrunk, asked);
+      return { result: { ...result, ...warningsOf(session), ...searched() }, replayed };
     }
+  }
+
+  #shrunk(plan: Plan, session: Session, given: RunnerStep[], found: MachineFailure): Replayed {
+    this.application.deadline?.onFinding();
+    const { steps, isFinished } = quietly(() =>
+      shrinkSteps(this.application, given, found, plan.tables),
+    );
+    const again = this.#replay(plan, steps);
+    if (!isFinished && again.taken.length > 1)
+      session.parts.checker.watch.warn(
+        'shrinking',
+        () =>
+          `shrinking gave up at ${again.taken.length} steps, so some of them may have nothing to do with the failure`,
+      );
+    const failure =
+      again.failure ??
+      new MachineFailure(0, found.check, { ...found.finding, advice: NOT_REPEATED });
+    return { ...again, failure };
   }
 
   #replay(plan: Plan, steps: readonly RunnerStep[]): Replayed {
     return replay(new Session(this.application, plan.tables), steps, (runner, step, at) => {
-      assertTakable(runner, step, at);
-      runner.take(step, ALL_CHECKS);
+      if (isTakable(runner, step, at)) runner.take(step, ALL_CHECKS);
     });
   }
 }
@@ -145,30 +179,32 @@ function stepsOf(calls: readonly PlannedCall[]): RunnerStep[] {
   }
 }
 
-/** Rejects an impossible step, so that a scenario for other code cannot pass by doing nothing. */
-function assertTakable(
+/**
+ * Throws UserMistake for a step that does not fit, so that a scenario for other code cannot pass by
+ * doing nothing. A step that a fix may have made impossible only gets a note.
+ */
+function isTakable(
   { version: { spec, isEarlier }, waiting, session }: Runner,
   step: RunnerStep,
   at: number,
-): void {
+): boolean {
   const refuse = (problem: string): never => {
     throw new UserMistake(`calls[${at}]: ${problem}`);
   };
   if ('upgrade' in step && !isEarlier)
     refuse('an upgrade needs before in the config, and can happen only once. Remove this step');
-  // This is only a warning, since a fix may rightly have stopped emitting the effect.
   if ('effect' in step && !waiting.some(({ key }) => key === step.effect))
     session.parts.checker.watch.warn(
       'no effect',
       () => `calls[${at}] did nothing, since no effect with its key was waiting`,
     );
-  if (!('f' in step)) return;
-  if (operationNamed(spec, step.f)?.isInternal !== false)
-    refuse(`no client can call ${shown(step.f)}. Correct its name`);
-  if (!isValidInput(spec, step))
-    refuse(`the schema of ${step.f} refuses ${shown(step.input)}. Correct the input`);
+  if (!('f' in step)) return true;
+  const refusal = refusalOf(spec, step, `calls[${at}]`);
   if (!isValidCaller(spec, step.caller, null))
     refuse(`${shown(step.caller)} is not a valid caller of this definition. Correct or remove it`);
+  if (refusal !== null)
+    session.parts.checker.watch.warn('skipped', () => `calls[${at}] was skipped, since ${refusal}`);
+  return refusal === null;
 }
 
 const plannedCalls = (replayed: Replayed): PlannedCall[] => [
@@ -212,9 +248,11 @@ function digestOf({ transactions }: Taken): number {
   return hash.digest().lo | 0;
 }
 
-function outcomeOf({ check, finding, sentence }: MachineFailure): RunOutcome {
+function outcomeOf(failure: MachineFailure): RunOutcome {
+  const { check, finding, sentence } = failure;
   const rule = check === 'LIN' ? { rule: check } : { rule: 'MACHINE', check };
-  return { verdict: 'violation', ...rule, finding, sentence, reason: null };
+  const identity = failure.identity();
+  return { verdict: 'violation', ...rule, finding, identity, sentence, reason: null };
 }
 
 function warningsOf({ parts }: Session): Pick<RunResult, 'warnings'> {

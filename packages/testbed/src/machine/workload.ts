@@ -251,7 +251,7 @@ function dropsKeys(input: unknown, parsed: unknown): boolean {
 const outputOf = (answer: unknown): unknown => outputToJson(decodeAnswer(answer));
 
 /** Callers and keys are sent as a member passes them on. The scope of a key is its caller. */
-function operationOf(spec: Spec, sending: Sending, mode?: ReadMode): UserOperation {
+export function operationOf(spec: Spec, sending: Sending, mode?: ReadMode): UserOperation {
   const { f, input: given, caller, key } = sending;
   const request = encodeRequest(f, given);
   const input = sentToJson({ input: inputToJson(spec, f, given), caller: caller?.json, key });

@@ -33,6 +33,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly sometimes: readonly string[];
   /** It is set in the thread that has bundled the config. */
   location: Location | null = null;
+  readonly #config: ProgramsConfig;
   readonly #bundle: Work['bundle'];
   /** The recorded replies of real servers, by `keyOf` a plan. */
   readonly #replies = new Map<string, Uint8Array>();
@@ -49,7 +50,15 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
     this.#needsPreparing = machinesOf(config).some(({ server }) => server !== undefined);
     this.rules = Object.keys({ ...always, ...eventually });
     this.sometimes = Object.keys(sometimes);
+    this.#config = config;
     this.#bundle = bundle;
+  }
+
+  /**
+   * Returns the same programs, which can run while these are busy. Their thread starts when used.
+   */
+  withOwnThread(): RemotePrograms {
+    return new RemotePrograms(this.#config, this.#bundle);
   }
 
   /** Runs a plan. Observers receive its faults in order, but only after the run has ended. */

@@ -1,7 +1,9 @@
 /** The JSON object of `fuzz --json` and `corpus merge --json`. */
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
+import { byFinding, isFinding, kindOf, type UnitResult } from '../campaign/unit.ts';
 import { checkJson } from '../rules.ts';
 import type { CampaignReport } from './campaign-report.ts';
+import { knownCounts, unusedEntries } from './known.ts';
 
 export function campaignJson(report: CampaignReport): Record<string, unknown> {
   const { result, failures, vacuity, verdict } = report;
@@ -52,9 +54,21 @@ export function campaignJson(report: CampaignReport): Record<string, unknown> {
     vacuityJudged: vacuity.isEnforced,
     vacuity: vacuity.gaps,
     scenarios: tally.scenarios,
+    findings: byFinding(failures, ({ unit }) => unit).map((all) => ({
+      name: kindOf(all[0].unit),
+      identity: identityIn(all[0].unit),
+      runs: all.length,
+      replay: all[0].replay,
+    })),
+    knownRuns: tally.known,
+    known: knownCounts(report).map(({ identity, runs, reason }) => ({ identity, runs, reason })),
+    knownUnused: unusedEntries(report),
     failures: failures.map(failureJson),
   };
 }
+
+const identityIn = (unit: UnitResult): UnitResult['identity'] | null =>
+  (isFinding(unit) && unit.identity) || null;
 
 function failureJson(failure: DetailedFailure): Record<string, unknown> {
   const { unit, replay, folder, picture, note, shrunk = null } = failure;
@@ -64,6 +78,7 @@ function failureJson(failure: DetailedFailure): Record<string, unknown> {
     seed,
     rule,
     ...checkJson(unit),
+    identity: identityIn(unit),
     verdict,
     sentence,
     folder,

@@ -1,9 +1,10 @@
 /**
  * The contents of a campaign's report, for all output formats: text, JSON, JUnit XML and GitHub.
  */
+import type { KnownFinding } from 'seedraft/sim';
 import type { CampaignResult } from '../campaign/campaign.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
-import type { Undecided } from '../campaign/tally.ts';
+import type { UnitResult } from '../campaign/unit.ts';
 import type { Vacuity } from '../campaign/vacuity.ts';
 import type { CampaignVerdict } from '../campaign/verdict.ts';
 import type { Overview } from './overview.ts';
@@ -16,6 +17,8 @@ export interface CampaignReport {
   >;
   /** All failures, including those after the counted seeds. */
   readonly failures: readonly DetailedFailure[];
+  /** The findings that the config sets aside. It is absent if the campaign has no config. */
+  readonly known?: readonly KnownFinding[];
   readonly vacuity: Vacuity;
   readonly verdict: CampaignVerdict;
   readonly scenarios: number;
@@ -30,6 +33,6 @@ export interface CampaignReport {
   /** The time limit has decided the number of seeds. */
   readonly isOpenEnded?: boolean;
   readonly overview?: Overview;
-  /** Returns the command that repeats an inconclusive run. */
-  readonly lineOf: (undecided: Undecided) => string;
+  /** Returns the command that repeats a run. */
+  readonly lineOf: (run: Pick<UnitResult, 'unit' | 'seed'>) => string;
 }

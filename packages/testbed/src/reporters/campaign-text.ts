@@ -2,16 +2,23 @@
 
 import pc from 'picocolors';
 import { VACUITY_RUNS } from 'seedraft/sim';
-import { isSoloSeed, NO_SUCCESS } from '#simulator';
+import { identityText, isSoloSeed, NO_SUCCESS } from '#simulator';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { EXIT } from '#support/exit-codes';
 import { shellWord } from '#support/shell';
 import type { CampaignProgress } from '../campaign/campaign.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
-import { isFoundBySearch, kindOf, type UnitResult } from '../campaign/unit.ts';
+import {
+  byFinding,
+  isFinding,
+  isFoundBySearch,
+  kindOf,
+  type UnitResult,
+} from '../campaign/unit.ts';
 import type { Vacuity } from '../campaign/vacuity.ts';
 import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
+import { knownLines } from './known.ts';
 import { number, plural, wrap } from './layout.ts';
 import { caveatLines, outcomeLines } from './outcomes.ts';
 import { overviewLines } from './overview.ts';
@@ -57,6 +64,7 @@ export function campaignText(report: CampaignReport, isVerbose: boolean): string
   const { tally } = report.result;
   const lines = [
     ...(isVerbose ? verboseLines(report) : briefLines(report)),
+    ...knownLines(report),
     ...(report.overview ? overviewLines(tally, report.overview, isVerbose) : []),
     ...(report.failures.length === 0 ? depthLines(tally.exercised) : []),
     isVerbose ? `${verdict} (exit ${exit})` : `${verdict}; ${briefCounts(report)}`,
@@ -67,9 +75,7 @@ export function campaignText(report: CampaignReport, isVerbose: boolean): string
 
 function briefLines(report: CampaignReport): string[] {
   const { failures, vacuity, verdict } = report;
-  const blocks = distinct(failures).map(([{ unit, ...detail }, ...others]) => {
-    return `${failureText({ ...unit, ...detail, others: others.length }, false)}\n`;
-  });
+  const blocks = findingBlocks(report);
 
   // A limit of the simulator is worth a line, however few runs met it.
   const hasUndecided = verdict.exit === EXIT.inconclusive || report.result.withoutFaults;
@@ -104,26 +110,46 @@ function briefCounts(report: CampaignReport): string {
   return `${plural(units, 'run')}${undecided}${each}, ${seedsText(report)}`;
 }
 
-type Group = [DetailedFailure, ...DetailedFailure[]];
-
-/** Groups the failures by their likely mistake. One mistake may break several rules. */
-function distinct(failures: readonly DetailedFailure[]): Group[] {
-  const causes = new Map<string, string>();
-  const groups = new Map<string, Group>();
-  for (const failure of failures) {
-    const kind = kindOf(failure.unit);
-    const cause = causes.get(kind) ?? failure.diagnosis?.kind ?? kind;
-    causes.set(kind, cause);
-    if (groups.has(cause)) groups.get(cause)!.push(failure);
-    else groups.set(cause, [failure]);
+/**
+ * One mistake may break several rules. A finding with the cause of an earlier one gets one line.
+ */
+function findingBlocks({ failures, known }: CampaignReport): string[] {
+  const byCause = new Map<string, string[]>();
+  for (const [first, ...others] of byFinding(failures, ({ unit }) => unit)) {
+    const { unit, ...detail } = first;
+    const cause = detail.diagnosis?.kind ?? kindOf(unit);
+    const setAside = known && unit.identity;
+    const lines = byCause.get(cause);
+    if (lines === undefined)
+      byCause.set(cause, [
+        failureText({ ...unit, ...detail, others: others.length, setAside }, false),
+      ]);
+    else {
+      const text = sanitizeLine(`${kindOf(unit)}, in ${plural(1 + others.length, 'run')}`);
+      lines.push(`${pc.bold('Likely the same cause:')} ${text}: ${detail.replay}`);
+    }
   }
-  return [...groups.values()];
+  return Array.from(byCause.values(), (lines) => `${lines.join('\n')}\n`);
+}
+
+function findingLines({ failures, result }: CampaignReport): string[] {
+  const line = (label: string, name: string, runs: number): string =>
+    `${label} ${sanitizeLine(name)}, in ${plural(runs, 'run')}`;
+  const found = failures.filter(({ unit }) => isFinding(unit));
+  const expected = result.tally.tolerated.filter(({ isExpected }) => isExpected);
+  return [
+    ...byFinding(found, ({ unit }) => unit).map((all) =>
+      line('finding:', kindOf(all[0].unit), all.length),
+    ),
+    ...expected.map(({ identity, runs }) => line('expected:', identityText(identity), runs)),
+  ];
 }
 
 function verboseLines(report: CampaignReport): string[] {
   const { result, failures, vacuity, scenarios } = report;
   return [
     ...failures.map(failureLines),
+    ...findingLines(report),
     `${plural(result.tally.units, 'run')}: ${plural(scenarios, 'scenario')}, ${seedsText(report)}`,
     ...statisticsLines(result, failures.length),
     ...operationLines(report, true),
@@ -158,9 +184,10 @@ function statisticsLines(result: CampaignReport['result'], failed: number): stri
   const perSecond = tally.events / Math.max(wallSeconds, 1e-3);
   const seconds = Math.round(tally.simulatedMicros / 1e6);
   const years = tally.simulatedMicros / 1e6 / SECONDS_PER_YEAR;
+  const known = tally.known > 0 ? `, ${tally.known} known` : '';
   const inYears = years < 0.01 ? '' : ` (${years.toFixed(2)} years)`;
   return [
-    `${pc.green(`${tally.passed} passed`)}, ${failed > 0 ? pc.red(`${failed} failed`) : '0 failed'}, ${tally.inconclusive} inconclusive (${share} %); ${tally.twice} repeated and compared`,
+    `${pc.green(`${tally.passed} passed`)}, ${failed > 0 ? pc.red(`${failed} failed`) : '0 failed'}${known}, ${tally.inconclusive} inconclusive (${share} %); ${tally.twice} repeated and compared`,
     `${plural(tally.events, 'event')}, ${number(perSecond)} a second on ${plural(workers, 'worker')}; ` +
       `${plural(seconds, 'simulated second')}${inYears} in ${wallSeconds.toFixed(1)} s; ${plural(tally.acknowledged, 'acknowledged operation')}`,
   ];

@@ -7,8 +7,10 @@
 import { sanitize } from '#support/escape';
 import { EXIT } from '#support/exit-codes';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
+import { byFinding } from '../campaign/unit.ts';
 import { ruleDefinition } from '../rules.ts';
 import type { CampaignReport } from './campaign-report.ts';
+import { knownCounts, knownText, unusedEntries, unusedText } from './known.ts';
 import { number, plural } from './layout.ts';
 import { linesOfOutcome } from './outcomes.ts';
 
@@ -24,12 +26,23 @@ const escapeProperty = (text: string): string =>
 export const annotation = (title: string, text: string): string =>
   `::error title=${escapeProperty(title)}::${escapeData(text)}`;
 
-export function annotations({ failures, verdict, result }: CampaignReport): string[] {
-  const lines = failures.slice(0, MAX_ANNOTATIONS).map(({ unit, replay }) => {
-    const title = `${unit.rule ?? unit.verdict}: ${unit.scenario}, seed ${unit.seed}`;
-    const text = `${unit.sentence ?? 'no reason was given'}\nReplay it: ${replay}`;
-    return annotation(title, text);
-  });
+/**
+ * Puts the first failure of each finding first, so that a frequent one does not displace others.
+ */
+function firstsFirst(failures: readonly DetailedFailure[]): DetailedFailure[] {
+  const firsts = byFinding(failures, ({ unit }) => unit).map(([first]) => first);
+  return [...new Set([...firsts, ...failures])];
+}
+
+export function annotations(report: CampaignReport): string[] {
+  const { failures, verdict, result } = report;
+  const lines = firstsFirst(failures)
+    .slice(0, MAX_ANNOTATIONS)
+    .map(({ unit, replay }) => {
+      const title = `${unit.rule ?? unit.verdict}: ${unit.scenario}, seed ${unit.seed}`;
+      const text = `${unit.sentence ?? 'no reason was given'}\nReplay it: ${replay}`;
+      return annotation(title, text);
+    });
   if (lines.length > 0) return lines;
   const untested = result.tally.untested.map(({ sentence }) => sentence).join('\n');
   return [
@@ -37,8 +50,14 @@ export function annotations({ failures, verdict, result }: CampaignReport): stri
       ? []
       : [`::error title=seedraft::${escapeData(verdict.message)}`]),
     ...(untested === '' ? [] : [`::warning title=not tested::${escapeData(untested)}`]),
+    ...knownTexts(report).map((text) => `::warning title=known finding::${escapeData(text)}`),
   ];
 }
+
+const knownTexts = (report: CampaignReport): string[] => [
+  ...knownCounts(report).map(knownText),
+  ...unusedEntries(report).map(unusedText),
+];
 
 const escapeCell = (text: string): string =>
   text
@@ -73,6 +92,8 @@ export function stepSummary(report: CampaignReport): string {
       ),
     );
   if (failures.length > 0) lines.push('', ...failureTable(failures));
+  const known = knownTexts(report).map((text) => `- ${escapeCell(text)}`);
+  if (known.length > 0) lines.push('', 'Known findings:', '', ...known);
   if (vacuity.isEnforced && vacuity.gaps.length > 0) {
     lines.push('', 'Never exercised:', '', ...vacuity.gaps.map((gap) => `- ${escapeCell(gap)}`));
   }
@@ -82,12 +103,14 @@ export function stepSummary(report: CampaignReport): string {
 }
 
 function failureTable(failures: readonly DetailedFailure[]): string[] {
-  const rows = failures.slice(0, MAX_TABLE_ROWS).map(({ unit, replay }) => {
-    const name = unit.rule === null ? '' : (ruleDefinition(unit.rule)?.name ?? '');
-    const rule = escapeCell(`${unit.rule ?? unit.verdict} ${name}`.trim());
-    const seen = escapeCell(unit.sentence ?? '');
-    return `| ${rule} | ${escapeCell(unit.scenario)} | ${escapeCell(unit.seed)} | ${seen} | <code>${escapeCell(replay)}</code> |`;
-  });
+  const rows = firstsFirst(failures)
+    .slice(0, MAX_TABLE_ROWS)
+    .map(({ unit, replay }) => {
+      const name = unit.rule === null ? '' : (ruleDefinition(unit.rule)?.name ?? '');
+      const rule = escapeCell(`${unit.rule ?? unit.verdict} ${name}`.trim());
+      const seen = escapeCell(unit.sentence ?? '');
+      return `| ${rule} | ${escapeCell(unit.scenario)} | ${escapeCell(unit.seed)} | ${seen} | <code>${escapeCell(replay)}</code> |`;
+    });
   const more = failures.length - rows.length;
   return [
     '| rule | scenario | seed | what was seen | replay it |',

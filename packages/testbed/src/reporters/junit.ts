@@ -1,15 +1,19 @@
 /**
  * Reports a campaign as JUnit XML for CI systems: a test suite for each scenario, with one test for
- * all runs that passed, one for each failure, and a skipped one for inconclusive runs. Results of
- * the whole campaign have a suite of their own, with a skipped test for each untested part.
+ * all runs that passed, one for each failure, and a skipped one for inconclusive runs. A failure's
+ * test is named after its finding. Results of the whole campaign have a suite of their own, with a
+ * skipped test for each untested part and each known finding.
  */
 import { stripVTControlCharacters } from 'node:util';
 import { create, type XMLElement } from 'xmlbuilder';
+import { identityText } from '#simulator';
 import { EXIT } from '#support/exit-codes';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import type { ScenarioCounts } from '../campaign/tally.ts';
+import { isFinding, kindOf } from '../campaign/unit.ts';
 import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
+import { knownCounts, knownText } from './known.ts';
 import { wrap } from './layout.ts';
 import { untestedText } from './untested.ts';
 
@@ -49,7 +53,7 @@ function addScenarioSuite(
   seeds: string | null,
 ): void {
   const counted = Math.min(failed.length, counts.runs);
-  const passed = counts.runs - counts.inconclusive - counted;
+  const passed = counts.runs - counts.inconclusive - (counts.known ?? 0) - counted;
   const skipped = counts.inconclusive > 0 ? 1 : 0;
   const tests = (passed > 0 ? 1 : 0) + skipped + failed.length;
   const node = root.ele('testsuite', { name, tests, failures: failed.length, errors: 0, skipped });
@@ -68,34 +72,37 @@ function addScenarioSuite(
     const text = stripVTControlCharacters(
       wrap(failureText({ ...unit, ...failure }, true), Infinity),
     );
-    test(`seed ${unit.seed}`).ele('failure', { type, message }, text);
+    const finding = isFinding(unit) ? `: ${kindOf(unit)}` : '';
+    test(`seed ${unit.seed}${finding}`).ele('failure', { type, message }, text);
   }
 }
 
 /** Adds a suite for the campaign itself. Without it, a campaign-level failure would look green. */
-function addCampaignSuite(
-  root: XMLElement,
-  { verdict, failures, vacuity, result }: CampaignReport,
-): void {
+function addCampaignSuite(root: XMLElement, report: CampaignReport): void {
+  const { verdict, failures, vacuity, result } = report;
   const hasFailed =
     CAMPAIGN_FAILURES.some((code) => code === verdict.exit) && failures.length === 0;
   const { untested } = result.tally;
+  const skipped = [
+    ...untested.map((part) => ({ name: untestedText(part), message: part.sentence })),
+    ...knownCounts(report).map((one) => ({
+      name: `known: ${identityText(one.identity)}`,
+      message: knownText(one),
+    })),
+  ];
   const node = root.ele('testsuite', {
     name: 'campaign',
-    tests: 1 + untested.length,
+    tests: 1 + skipped.length,
     failures: hasFailed ? 1 : 0,
     errors: 0,
-    skipped: untested.length,
+    skipped: skipped.length,
   });
   const test = node.ele('testcase', {
     classname: 'seedraft.campaign',
     name: `campaign hash ${result.tally.hash}`,
   });
-  for (const part of untested) {
-    node
-      .ele('testcase', { classname: 'seedraft.campaign', name: untestedText(part) })
-      .ele('skipped', { message: part.sentence });
-  }
+  for (const { name, message } of skipped)
+    node.ele('testcase', { classname: 'seedraft.campaign', name }).ele('skipped', { message });
   if (!hasFailed) return;
   const gaps = vacuity.isEnforced ? vacuity.gaps : [];
   const text = [...gaps, ...untested.map(untestedText)].join('\n');

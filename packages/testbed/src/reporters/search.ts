@@ -57,7 +57,7 @@ export const testLines = ({ name, body }: Test): string[] => [
 export function testFile(test: Test, config: string, framework = frameworkOfProject()): string {
   return [
     `import { test } from '${framework}';`,
-    "import { RejectedError, testMachine } from 'seedraft';",
+    "import { testMachine } from 'seedraft';",
     `import config from ${quoted(config)};`,
     '',
     ...testLines(test),

@@ -6,6 +6,7 @@ import pc from 'picocolors';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { shellWord } from '#support/shell';
 import { brokenRule, checkJson } from '../rules.ts';
+import { weaknessOf } from '../shrink/kept-test.ts';
 import type { ShrunkRun } from '../shrink/shrink-run.ts';
 import { type Cause, causeLines, ruleText, storyLines } from './failure.ts';
 import { lastEvent } from './last-event.ts';
@@ -78,7 +79,10 @@ function sizeOf({ plan: { members, workload, faults, schedule, calls } }: Shrunk
   if (calls !== undefined) return `${plural(calls.length, 'step')} without a cluster`;
   const who = plural(members.length, workload.kind === 'programs' ? 'host' : 'member');
   if (schedule !== undefined) return `${who}, ${plural(schedule.length, 'step')}`;
-  return `${who}, ${plural(workload.clients, 'client')}, ${plural(faults.length, 'fault')}`;
+  const load = workload.calls
+    ? plural(workload.calls.length, 'call')
+    : plural(workload.clients, 'client');
+  return `${who}, ${load}, ${plural(faults.length, 'fault')}`;
 }
 
 function detailLines({ shrunk: { result, story, artifacts }, folder }: ShrunkReport): string[] {
@@ -97,9 +101,11 @@ function detailLines({ shrunk: { result, story, artifacts }, folder }: ShrunkRep
 
 function fileLines({ shrunk, raw, folder, replay, picture }: ShrunkReport): string[] {
   if (folder === null || replay === null) return [`Run folder before shrinking: ${shellWord(raw)}`];
+  const weakness = weaknessOf(shrunk.plan, shrunk.sample);
   const test = shellWord(`${folder}/${shrunk.artifacts.testFile}`);
   return [
     `${pc.bold('As a test:')}  ${test} (vitest; fails until the bug is gone)`,
+    ...(weakness === null ? [] : [`${pc.yellow('warning:')} ${weakness}`]),
     `${pc.bold('Replay it:')}  ${replay}`,
     `${pc.bold('Explain it:')} ${replay.replace(' replay ', ' explain ')}`,
     ...(picture === null ? [] : [`${pc.bold('See both:')}   ${sanitizeLine(picture)}`]),

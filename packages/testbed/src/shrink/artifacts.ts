@@ -1,17 +1,13 @@
 /**
- * Writes a shrunk failure as a scenario and a vitest test. Both are verified first: each is read
- * back and run, and must fail exactly like the shrunk run, event for event.
+ * Writes a shrunk failure as a scenario and a vitest test. The scenario, which the test holds too,
+ * is verified first: it is read back and run, and must fail exactly like the shrunk run, event for
+ * event.
  */
 
 import {
-  isUsersSystem,
   type Plan,
-  type PlanOptions,
-  planOptionsOf,
-  planToBriefScenario,
   type RunOptions,
   type RunResult,
-  readScenario,
   run,
   type Scenario,
   scenarioToPlan,
@@ -20,9 +16,11 @@ import { safeName } from '#support/shell';
 import { loadYaml } from '#yaml';
 import { recordFailure } from '../report/record-run.ts';
 import { testFile as unitTestFile } from '../reporters/search.ts';
-import { ruleDefinition } from '../rules.ts';
 import { CONFIG_FILE } from '../run-folder/record.ts';
 import { parseScenario } from '../scenario-file.ts';
+import { keptTest } from './kept-test.ts';
+import { membersOf, planOptionsFor, scenarioOf } from './scenario.ts';
+import type { SeedSample } from './seeds.ts';
 
 export interface Artifacts {
   /** The text of scenario.yaml. */
@@ -43,55 +41,44 @@ export interface Origin {
 const WIDTH = 110;
 const RECORDED_CONFIG = `// A run folder's ${CONFIG_FILE} has the recorded code. To test a fix, load your own config instead.\n`;
 
-/** Generates both files. Throws if one does not fail like `result`, which is a bug in seedraft. */
+/**
+ * Generates both files. Throws if the scenario does not fail like `result`, which is a bug in
+ * seedraft.
+ */
 export function artifactsOf(
   plan: Plan,
   result: RunResult,
   origin: Origin,
   own: RunOptions['own'],
+  sample?: SeedSample,
 ): Artifacts {
   const story = `Shrunk from ${origin.scenario}, seed ${origin.seed}. It breaks ${result.rule}: ${result.sentence}.`;
-  const options = planOptionsFor(plan, own);
-  const input = planToBriefScenario(plan, story, options);
+  const input = scenarioOf(plan, own, story);
   const scenario = scenarioText(input, plan.seed);
-  const parsed = parseScenario(scenario);
+  const parsed = parseScenario(scenario, membersOf(own));
   if (!parsed.ok)
     throw new Error(`the generated scenario does not parse: ${parsed.problems[0]?.message}`);
-  verify('scenario.yaml', parsed.scenario, plan, result, own);
+  verify(parsed.scenario, plan, result, own);
 
-  const literal = JSON.stringify(input, null, 2);
+  const { story: _, ...kept } = input;
   const testFile = `${safeName(plan.scenario)}-${safeName(result.rule ?? '')}.test.ts`;
   const config = origin.config ?? './seedraft.config.ts';
   const unitTest = plan.calls && recordFailure(plan, result, own)?.header.diagnosis?.test;
   const test = unitTest
     ? unitTestFile(unitTest, config, 'vitest')
-    : testText(literal, plan, result, config);
-  const read = readScenario(JSON.parse(literal));
-  if (!read.ok) throw new Error('the scenario of the generated test is invalid');
-  verify(testFile, read.scenario, plan, result, own);
+    : keptTest({ plan, result, scenario: kept, sample, config });
   const isRecorded = config.endsWith(`/${CONFIG_FILE}`);
   return { scenario, testFile, test: isRecorded ? RECORDED_CONFIG + test : test };
 }
 
-/** Returns the plan's options. A plan for the built-in system ignores the current config. */
-function planOptionsFor({ workload }: Plan, own: RunOptions['own']): PlanOptions {
-  return isUsersSystem(workload.kind) ? planOptionsOf(own) : {};
-}
-
-function verify(
-  file: string,
-  scenario: Scenario,
-  shrunk: Plan,
-  result: RunResult,
-  own: RunOptions['own'],
-): void {
+function verify(scenario: Scenario, shrunk: Plan, result: RunResult, own: RunOptions['own']): void {
   const plan = scenarioToPlan(scenario, shrunk.seed, planOptionsFor(shrunk, own));
   const again = run(plan, { own });
   if (again.rule === result.rule && again.hash === result.hash) return;
   // The user's code keeps something from run to run, which is the failure itself.
   if (own !== undefined && run(shrunk, { own }).hash !== result.hash) return;
   throw new Error(
-    `${file} gives ${again.rule ?? again.verdict} (hash ${again.hash}), the shrunk run ${result.rule} (hash ${result.hash})`,
+    `scenario.yaml gives ${again.rule ?? again.verdict} (hash ${again.hash}), the shrunk run ${result.rule} (hash ${result.hash})`,
   );
 }
 
@@ -102,54 +89,11 @@ function scenarioText(input: object, seed: string): string {
   document.commentBefore = ` Fails under --seed ${seed}`;
   if (isMap(document.contents)) {
     for (const { value } of document.contents.items) {
-      if (isMap(value)) value.flow = true;
-      if (isSeq(value)) for (const item of value.items) if (isMap(item)) item.flow = true;
+      const calls = isMap(value) ? value.get('calls') : undefined;
+      if (isMap(value)) value.flow = calls === undefined;
+      const list = calls ?? value;
+      if (isSeq(list)) for (const item of list.items) if (isMap(item)) item.flow = true;
     }
   }
   return document.toString({ lineWidth: WIDTH, flowCollectionPadding: true });
-}
-
-/** Returns the test's imports. Programs need `loadConfig`, which bundles them. */
-function importsOf(kind: Plan['workload']['kind'], config: string): string[] {
-  const types = "import type { ScenarioInput } from 'seedraft/sim';";
-  if (kind !== 'programs')
-    return ["import { simulate } from 'seedraft';", types, `import config from ${config};`];
-  return [
-    "import { loadConfig, simulate } from 'seedraft';",
-    types,
-    '',
-    `const config = await loadConfig(new URL(${config}, import.meta.url));`,
-  ];
-}
-
-function testText(
-  literal: string,
-  { scenario, seed, workload }: Plan,
-  result: RunResult,
-  config: string,
-): string {
-  const rule = result.rule === null ? undefined : ruleDefinition(result.rule);
-  const title = `${scenario} keeps ${result.rule} (${rule?.name ?? 'its rule'})`;
-  const isOfUser = isUsersSystem(workload.kind);
-  const imports = isOfUser
-    ? importsOf(workload.kind, JSON.stringify(config))
-    : ["import { defineScenario, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';"];
-  const act = isOfUser
-    ? `simulate(config, scenario, ${JSON.stringify(seed)})`
-    : `run(scenarioToPlan(defineScenario(scenario), ${JSON.stringify(seed)}))`;
-
-  return `/**
- * ${(result.sentence ?? '').replaceAll('*/', '* /')}.
- * Fails as long as the bug is there, and passes once it is gone.${isOfUser ? ' If you move it, update its imports.' : ''}
- */
-import { expect, test } from 'vitest';
-${imports.join('\n')}
-
-const scenario: ScenarioInput = ${literal};
-
-test(${JSON.stringify(title)}, () => {
-  const { verdict, rule, sentence } = ${act};
-  expect({ verdict, rule, sentence }).toEqual({ verdict: 'pass', rule: null, sentence: null });
-});
-`;
 }

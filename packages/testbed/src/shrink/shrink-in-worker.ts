@@ -9,7 +9,7 @@ import { timerDelay } from 'seedraft/wire';
 import type { Smallest } from './shrink-run.ts';
 import type { ShrinkMessage, ShrinkWork } from './work.ts';
 
-export interface ShrinkInWorkerOptions extends Omit<ShrinkWork, 'failure'> {
+export interface ShrinkInWorkerOptions extends Omit<ShrinkWork, 'failure' | 'shrunk'> {
   /** The result of the plan, which broke a rule. */
   readonly raw: RunResult;
   /** After this time, or when the signal is aborted, the smallest run so far is the result. */
@@ -21,10 +21,24 @@ export interface ShrinkInWorkerOptions extends Omit<ShrinkWork, 'failure'> {
 /** A candidate that needs a larger heap ends the search. */
 const MAX_HEAP_MEGABYTES = 768;
 
-/** Rejects with the worker's error, unless it ran out of memory. */
-export function shrinkInWorker(options: ShrinkInWorkerOptions): Promise<Smallest> {
-  const { raw, milliseconds, signal, onProgress, plan, runs, config } = options;
-  const workerData: ShrinkWork = { plan, runs, config, failure: failureOf(raw)! };
+/**
+ * Shrinks the plan, and then samples the seeds of its test, each within the time limit. Rejects
+ * with the worker's error, unless it ran out of memory.
+ */
+export async function shrinkInWorker(options: ShrinkInWorkerOptions): Promise<Smallest> {
+  const { raw, plan, runs, config, signal } = options;
+  const work: ShrinkWork = { plan, runs, config, failure: failureOf(raw)! };
+  const first = { plan: startOf(plan), planEvents: raw.events, runs: 1, finished: false };
+  const shrunk = await improved(first, work, options);
+  if (signal.aborted || shrunk.plan.calls !== undefined) return shrunk;
+  return await improved(shrunk, { ...work, shrunk }, options);
+}
+
+function improved(
+  first: Smallest,
+  workerData: ShrinkWork,
+  { milliseconds, signal, onProgress }: ShrinkInWorkerOptions,
+): Promise<Smallest> {
   const worker = new Worker(new URL('./worker.js', import.meta.url), {
     workerData,
     resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MEGABYTES },
@@ -39,7 +53,7 @@ export function shrinkInWorker(options: ShrinkInWorkerOptions): Promise<Smallest
   signal.addEventListener('abort', stop);
   if (signal.aborted) stop();
 
-  let best: Smallest = { plan: startOf(plan), planEvents: raw.events, runs: 1, finished: false };
+  let best = first;
   worker.on('message', ({ progress, smallest, isLast }: ShrinkMessage) => {
     best = { ...best, ...smallest };
     if (progress !== undefined) onProgress(progress);

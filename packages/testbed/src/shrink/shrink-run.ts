@@ -18,10 +18,14 @@ import {
   sameFailureAs,
   shrinkPlan,
   shrinkSchedule,
+  startOf,
+  type UserSystem,
 } from 'seedraft/sim';
-import { shrinkProtocol, withoutClusterFor } from '#simulator';
+import { shrinkProtocol, withEveryCheck, withoutClusterFor } from '#simulator';
 import { runWithStory } from '../reporters/recent-events.ts';
 import { type Artifacts, artifactsOf, type Origin } from './artifacts.ts';
+import { operationsOf, shrinkCalls, withOperations, withoutCluster } from './calls.ts';
+import { type SeedSample, sampleSeeds } from './seeds.ts';
 
 export interface ShrunkRun {
   readonly failure: Failure;
@@ -37,6 +41,8 @@ export interface ShrunkRun {
   readonly finished: boolean;
   readonly story: readonly string[];
   readonly artifacts: Artifacts;
+  /** @internal How the seeds of the test have ended. Calls without a cluster need no seeds. */
+  readonly sample?: SeedSample | undefined;
 }
 
 export interface ShrinkRunOptions {
@@ -47,7 +53,11 @@ export interface ShrinkRunOptions {
 }
 
 /** The smallest failing plan so far. */
-export type Smallest = Pick<ShrunkRun, 'plan' | 'planEvents' | 'runs' | 'finished'>;
+export interface Smallest
+  extends Pick<ShrunkRun, 'plan' | 'planEvents' | 'runs' | 'finished' | 'sample'> {
+  /** If `plan` has become a schedule: the smallest plan that runs in time. */
+  readonly timed?: Plan | undefined;
+}
 
 /**
  * Finds the smallest run that fails in the same way. `raw` is the result of `plan`. Returns null if
@@ -56,24 +66,104 @@ export type Smallest = Pick<ShrunkRun, 'plan' | 'planEvents' | 'runs' | 'finishe
 export function shrinkRun(plan: Plan, raw: RunResult, options: ShrinkRunOptions): ShrunkRun | null {
   const failure = failureOf(raw);
   if (failure === null) return null;
-  return shrunkRunOf(findSmallest(plan, failure, options), raw, options);
+  const smallest = findSmallest(plan, failure, options);
+  let sample: SeedSample | undefined;
+  for (sample of samplesFor(smallest, plan, failure, options.own))
+    if (options.budget.stop?.()) break;
+  return shrunkRunOf({ ...smallest, sample }, raw, options);
 }
+
+/** Yields ever better samples of the seeds for the test, or none if it needs no seeds. */
+export function samplesFor(
+  { plan, timed: shrunk = plan }: Pick<Smallest, 'plan' | 'timed'>,
+  original: Plan,
+  failure: Failure,
+  own: RunOptions['own'],
+): Iterable<SeedSample> {
+  const isTimed = (shrunk.calls ?? shrunk.schedule) === undefined;
+  return isTimed ? sampleSeeds({ shrunk, original }, failure, own) : [];
+}
+
+type Options = Omit<ShrinkRunOptions, 'origin'>;
+type OnSmaller = (smaller: Pick<Smallest, 'plan' | 'planEvents' | 'timed'>) => void;
 
 /** `onSmaller` gets each result that the search would return if it ended then. */
 export function findSmallest(
   plan: Plan,
   failure: Failure,
-  { own, budget, onProgress }: Omit<ShrinkRunOptions, 'origin'>,
-  onSmaller: (smaller: Pick<Smallest, 'plan' | 'planEvents'>) => void = () => {},
+  options: Options,
+  onSmaller: OnSmaller = () => {},
 ): Smallest {
-  const alone = withoutClusterFor(plan, own)?.shrink(plan);
-  if (alone !== undefined) {
-    const { calls, finished } = alone;
+  const { own } = options;
+  const runner = withoutClusterFor(plan, own);
+  if (runner !== undefined) {
+    const { calls, finished } = runner.shrink(plan);
     return { plan: { ...plan, calls }, planEvents: 1 + calls.length, runs: 1, finished };
   }
+  const user = plan.workload.kind === 'own' ? (own as UserSystem) : undefined;
+  if (user?.view === undefined) return smallestInTime(plan, failure, options, onSmaller);
 
+  const start = startOf(withEveryCheck(plan));
+  const operations = operationsOf(start, user);
+  const alone = withoutCluster(start, operations, failure, user);
+  if (alone !== null) {
+    onSmaller({ plan: alone, planEvents: 1 + alone.calls!.length });
+    return findSmallest(alone, failure, options);
+  }
+  const written = withOperations(start, operations, user);
+  const trial = sameFailureAs(failure, { own })(written, Infinity);
+  if (trial === null) return smallestInTime(plan, failure, options, onSmaller);
+  return smallestWithCalls(
+    { plan: written, planEvents: trial.events },
+    failure,
+    options,
+    onSmaller,
+  );
+}
+
+/** Fewer calls make all further runs cheaper, and fewer faults may make more calls needless. */
+function smallestWithCalls(
+  first: Pick<Smallest, 'plan' | 'planEvents'>,
+  failure: Failure,
+  options: Options,
+  onSmaller: OnSmaller,
+): Smallest {
+  const { own, budget } = options;
+  let best = first;
+  let runs = 0;
+  const take: OnSmaller = (smaller) => {
+    best = smaller;
+    onSmaller(smaller);
+  };
+  const fewerCalls = (limit: number): void => {
+    runs += shrinkCalls(
+      { plan: best.plan, events: best.planEvents },
+      sameFailureAs(failure, { own }),
+      (spent) => runs + spent < limit && budget.stop?.() !== true,
+      (plan, planEvents) => take({ plan, planEvents }),
+    );
+  };
+
+  take(first);
+  fewerCalls(Math.ceil((3 * budget.runs) / 4));
+  const left = { ...options, budget: { ...budget, runs: budget.runs - runs } };
+  const { finished, runs: more, ...smaller } = smallestInTime(best.plan, failure, left, take);
+  take(smaller);
+  runs += more;
+  fewerCalls(budget.runs);
+  return { ...best, runs, finished: finished && runs < budget.runs };
+}
+
+/** Shrinks the plan, and then the steps of its run if it can be written as a schedule. */
+function smallestInTime(
+  plan: Plan,
+  failure: Failure,
+  { own, budget, onProgress }: Options,
+  onSmaller: OnSmaller,
+): Smallest {
   const oracle = sameFailureAs(failure, { own });
-  const onPlan = (best: Plan, planEvents: number): void => onSmaller({ plan: best, planEvents });
+  const onPlan = (best: Plan, planEvents: number): void =>
+    onSmaller({ plan: best, planEvents, timed: undefined });
   const protocol = plan.workload.kind === 'protocol' ? (own as Protocol) : null;
   const mayHaveSteps =
     failure.verdict !== 'liveness' && (protocol !== null || !isUnschedulable(plan));
@@ -85,7 +175,7 @@ export function findSmallest(
 
   const planEvents = shrunk.events;
   const onBest = (best: Plan, events: number): void => {
-    if (events <= planEvents) onPlan(best, planEvents);
+    if (events <= planEvents) onSmaller({ plan: best, planEvents, timed: shrunk.plan });
   };
   const left = { ...budget, runs: budget.runs - shrunk.runs, onBest };
   const shrinkSteps = (): ScheduleShrink | null =>
@@ -95,7 +185,7 @@ export function findSmallest(
   const steps = mayHaveSteps ? shrinkSteps() : null;
   const runs = shrunk.runs + (steps?.runs ?? 0);
   if (steps !== null && oracle(steps.plan, planEvents) !== null)
-    return { plan: steps.plan, planEvents, runs, finished: steps.finished };
+    return { plan: steps.plan, timed: shrunk.plan, planEvents, runs, finished: steps.finished };
   if (shrunk.finished || runs >= budget.runs)
     return { plan: shrunk.plan, planEvents, runs, finished: shrunk.finished };
 
@@ -119,7 +209,7 @@ const PROTOCOL_PLAN_RUNS = 40;
 
 /** Runs the smallest plan once more, and creates its files. `raw` must have broken a rule. */
 export function shrunkRunOf(
-  smallest: Smallest,
+  { timed: _, ...smallest }: Smallest,
   raw: RunResult,
   { own, origin }: Pick<ShrinkRunOptions, 'own' | 'origin'>,
 ): ShrunkRun {
@@ -130,7 +220,7 @@ export function shrunkRunOf(
     result,
     rawEvents: raw.events,
     story,
-    artifacts: artifactsOf(smallest.plan, result, origin, own),
+    artifacts: artifactsOf(smallest.plan, result, origin, own, smallest.sample),
   };
 }
 

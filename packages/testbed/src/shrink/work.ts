@@ -7,6 +7,10 @@ export interface ShrinkWork {
   /** The plan of a run that broke a rule. */
   readonly plan: Plan;
   readonly failure: Failure;
+  /**
+   * If this is set, the plan has been shrunk to it, and the thread samples the seeds of its test.
+   */
+  readonly shrunk?: Pick<Smallest, 'plan' | 'timed'>;
   /** Maximum number of runs. */
   readonly runs: number;
   /** The user's system, if the run is about one. */

@@ -6,10 +6,10 @@ import { parentPort, workerData } from 'node:worker_threads';
 import type { ShrinkProgress } from 'seedraft/sim';
 import { systemOf } from '../config/define.ts';
 import { runBundle } from '../config/load.ts';
-import { findSmallest } from './shrink-run.ts';
+import { findSmallest, samplesFor } from './shrink-run.ts';
 import type { ShrinkMessage, ShrinkWork } from './work.ts';
 
-const { plan, failure, runs, config } = workerData as ShrinkWork;
+const { plan, failure, runs, config, shrunk } = workerData as ShrinkWork;
 const post = (message: ShrinkMessage): void => parentPort?.postMessage(message);
 
 const options = {
@@ -17,5 +17,11 @@ const options = {
   budget: { runs },
   onProgress: (progress: ShrinkProgress) => post({ progress, smallest: { runs: progress.runs } }),
 };
-const smallest = findSmallest(plan, failure, options, (smaller) => post({ smallest: smaller }));
-post({ smallest, isLast: true });
+if (shrunk === undefined) {
+  const smallest = findSmallest(plan, failure, options, (smaller) => post({ smallest: smaller }));
+  post({ smallest: { timed: undefined, ...smallest }, isLast: true });
+} else {
+  for (const sample of samplesFor(shrunk, plan, failure, options.own))
+    post({ smallest: { sample } });
+  post({ smallest: {}, isLast: true });
+}

@@ -6,7 +6,7 @@
 import * as fc from 'fast-check';
 import { checkLinearizability, explain, type Operation } from 'seedraft/check';
 import type { UserDraw, UserSystem } from 'seedraft/sim';
-import { MachineFailure, withHandlerLogs } from '#simulator';
+import { knownEntryOf, MachineFailure, withHandlerLogs } from '#simulator';
 import { configOf, type MachineConfig, machineSystemOf } from '../config/define.ts';
 import { withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
@@ -68,8 +68,8 @@ const LOOK_AFTER = 10_000;
 /**
  * Runs commands one after another on a single state machine, and passes its state through
  * snapshots. Compares every answer with the model, and checks that all commands and answers are
- * plain data that nobody changes. Returns the operations. Throws SimulationFailure, also if a
- * handler has not returned after 10 s.
+ * plain data that nobody changes. Returns the operations, or none if they end at a known finding.
+ * Throws SimulationFailure, also if a handler has not returned after 10 s.
  */
 export function runCommands(
   config: MachineConfig | DefinitionConfig | AnyDefinition,
@@ -80,14 +80,18 @@ export function runCommands(
   const ended = withTestLimit(limit, () =>
     withHandlerLogs(
       (line) => console.log(line),
-      () => play(user, commands),
+      () => play(user, commands, limit.subject.known),
     ),
   );
   if ('problem' in ended) throw new SimulationFailure(ended.problem);
   return ended.value;
 }
 
-function play(user: UserSystem, commands: readonly MachineCommand[]): Operation[] {
+function play(
+  user: UserSystem,
+  commands: readonly MachineCommand[],
+  known: MachineConfig['known'],
+): Operation[] {
   const transcript: string[] = [];
   transcripts.set(commands, transcript);
 
@@ -108,10 +112,17 @@ function play(user: UserSystem, commands: readonly MachineCommand[]): Operation[
       onRestore: () => transcript.push('snapshot and restore'),
     });
   } catch (thrown) {
-    throw thrown instanceof MachineFailure ? new SimulationFailure(thrown.sentence) : thrown;
+    if (!(thrown instanceof MachineFailure)) throw thrown;
+    if (knownEntryOf(known, thrown.identity())) return [];
+    throw new SimulationFailure(thrown.sentence);
   }
 
   const verdict = checkLinearizability(history, user.model);
+  if (
+    verdict.verdict === 'illegal' &&
+    knownEntryOf(known, { rule: 'LIN', operation: verdict.blocking.f })
+  )
+    return [];
   if (verdict.verdict !== 'ok') throw new SimulationFailure(explain(verdict, user.model));
   return history;
 }

@@ -10,12 +10,12 @@ import {
   type ScenarioInput,
   scenarioToPlan,
 } from 'seedraft/sim';
-import { searchPlan, withCalls } from '#simulator';
+import { knownEntryOf, searchPlan, withCalls } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
 import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
-import { isFailure } from '../campaign/unit.ts';
+import { isFailure, isFinding } from '../campaign/unit.ts';
 import {
   type Exercised,
   ExercisedSums,
@@ -29,6 +29,7 @@ import { warningsOf } from '../config/load.ts';
 import { type Limited, withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { recordFailure } from '../report/record-run.ts';
+import { knownNotes } from '../reporters/known.ts';
 import { caveatLines } from '../reporters/outcomes.ts';
 import { runWithStory } from '../reporters/recent-events.ts';
 import { untestedText } from '../reporters/untested.ts';
@@ -64,7 +65,10 @@ export interface ScenarioRunOptions {
 export interface ScenarioTest {
   /** For example `short.yaml, seed 3`. */
   readonly name: string;
-  /** Runs the seed, and throws SimulationFailure unless it passes. An inconclusive run fails. */
+  /**
+   * Runs the seed, and throws SimulationFailure unless it passes or ends at a known finding. An
+   * inconclusive run fails.
+   */
   readonly run: () => void;
 }
 
@@ -86,8 +90,8 @@ export function scenarioTests(
     ...seeds.map(({ seed, execute }) => ({
       name: `${file}, seed ${seed}`,
       run: () => {
-        const { result, details } = execute();
-        if (result.verdict !== 'pass') assertPass(result, details());
+        const { result, details, known } = execute();
+        if (result.verdict !== 'pass' && known === null) assertPass(result, details());
       },
     })),
     ...(options.failOnUntested
@@ -115,6 +119,8 @@ export interface SeedRun {
     readonly result: RunResult;
     /** Saves and diagnoses a run that did not pass. */
     readonly details: () => FailureDetails;
+    /** If the run has ended at a known finding, this names it with its reason. */
+    readonly known: string | null;
   };
 }
 
@@ -125,6 +131,7 @@ const LOOK_AFTER = 30_000;
 export function scenarioRuns(
   scenario: string | ScenarioInput,
   { seeds, root = '', config: tested, failOnUntested, out = 'runs', timeout }: ScenarioRunOptions,
+  isSilent = false,
 ): readonly ScenarioRuns[] {
   const config = configOf(tested);
   return sourcesOf(scenario, config).map((source) => {
@@ -149,7 +156,10 @@ export function scenarioRuns(
         // A test runner would print the recorded events with the error.
         const { choices: _, history: __, ...result } = ended.value.result;
         const { verdict, races } = result;
-        const warnings = [...warningsOf(config), ...(result.warnings ?? [])];
+        const known = [searched, result].flatMap((one) =>
+          one ? knownNotes(config?.known, one) : [],
+        );
+        const warnings = [...warningsOf(config), ...(result.warnings ?? []), ...known];
         results.set(
           seed,
           withSearch(
@@ -157,14 +167,17 @@ export function scenarioRuns(
             searched,
           ),
         );
-        if (results.size === runs.length) warnOf(file, [...results.values()], !failOnUntested);
+        if (results.size === runs.length && !isSilent)
+          warnOf(file, [...results.values()], !failOnUntested);
 
         const details = (): FailureDetails => {
           const diagnosis = recordFailure(plan, result, systemOf(config))?.header.diagnosis;
           const lines = evidence.keep(ended.value, again);
           return { scenario: file, seed: plan.seed, diagnosis, story, lines };
         };
-        return { result, details };
+        const isKnown =
+          isFinding(result) && knownEntryOf(config?.known, result.identity) !== undefined;
+        return { result, details, known: isKnown ? known.at(-1)! : null };
       };
       return { seed, execute };
     });

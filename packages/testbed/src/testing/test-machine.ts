@@ -18,6 +18,7 @@ import { Session } from '../machine/runner/session.ts';
 import type { RunnerStep, Taken } from '../machine/runner/steps.ts';
 import { TableApplication } from '../machine/tables/application.ts';
 import { SimulationFailure } from './failure-message.ts';
+import { replayCalls } from './replay-calls.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: these values have types only at run time.
 type Any = any;
@@ -75,6 +76,11 @@ export interface TestMachine<State = Any, Commands = Any, Queries = Any>
   seed: number;
   /** With the option `before`: migrates the rows, and goes on with the current version. */
   upgrade(): void;
+  /**
+   * Makes the calls of a kept failure. A fix may reject one of them, which ends them with a note. A
+   * call whose operation is gone, or whose input has another shape now, throws.
+   */
+  replay(calls: (app: TestMachine) => unknown): void;
 }
 
 /** A handler runs once, so that a spy or a breakpoint sees each call once. */
@@ -126,7 +132,7 @@ export function testMachine(
   }
 
   checked(runner, () => runner.start(CHECKS));
-  return {
+  const app: TestMachine = {
     ...callsBy('server'),
     as(caller) {
       if (specs.some((spec) => spec.caller !== undefined)) return callsBy('user', caller);
@@ -171,7 +177,9 @@ export function testMachine(
         );
       take({ upgrade: true });
     },
+    replay: (calls) => replayCalls(app, () => runner.version.spec, calls),
   };
+  return app;
 }
 
 function createRunner(tested: AnyDefinition | DefinitionConfig, startsEarlier: boolean): Runner {

@@ -51,7 +51,7 @@ function declareTests(runs: readonly SeedRun[], timeout: number): void {
   let undecided = 0;
   for (const { seed, execute } of runs) {
     test(`seed ${seed}`, { timeout }, ({ annotate, skip, task }) => {
-      const { result, details } = execute(commandOf(task));
+      const { result, details, known } = execute(commandOf(task));
       // Vitest awaits this itself. After an await here, a timeout could hide the failure.
       void annotate(`seed ${seed}, hash ${result.hash}`, 'seedraft');
       completed += 1;
@@ -59,6 +59,7 @@ function declareTests(runs: readonly SeedRun[], timeout: number): void {
         undecided += 1;
         skip(`not decided: ${result.reason}`);
       }
+      if (known !== null) skip(known);
       if (result.verdict !== 'pass') assertPass(result, details());
     });
   }

@@ -1,4 +1,5 @@
 /** Says what went wrong in a failed run. Each kind of failure has its own file. */
+import { identityText } from '../../violations/identity.ts';
 import type { ImpossibleHistory } from '../../violations/impossible.ts';
 import type { Diagnosis, RecordingHeader } from '../format/recording.ts';
 import { clusterFailure } from './cluster-failure.ts';
@@ -19,12 +20,12 @@ const OF_DIVERGENCE: ReadonlySet<string> = new Set(['S5', 'S18', 'S19', 'S20']);
  * The run must have broken a rule. `cause` is the diagnosis in one text, if it tells anything new.
  */
 export function diagnose(evidence: Evidence): { diagnosis: Diagnosis; cause?: string } {
-  const { rule, check, summary, sentence, violation } = evidence.recording.header;
+  const { summary, sentence, violation } = evidence.recording.header;
   const findings = withEffects(evidence, findingsOf(evidence));
   const { likelyCause, ...found } = withTrace(findings, evidence.recording.header);
   const diagnosis: Diagnosis = {
     headline: summary ?? sentence!,
-    kind: check ?? rule!,
+    kind: identityText(evidence.result.identity ?? { rule: evidence.result.rule! }),
     event: violation!,
     subject: null,
     isComplete: false,

@@ -13,13 +13,12 @@ import { code, keyIn } from './text.ts';
 const MAX_ROWS = 3;
 
 export function machineFailure(evidence: Evidence, finding: MachineFinding): Findings {
-  const { recording, result } = evidence;
-  const { problem, state, advice, operation, invariant, location } = finding;
+  const { recording } = evidence;
+  const { problem, state, advice, operation, invariant } = finding;
   const { about, violation } = recording.header;
   const told = {
     headline: problem.replace(/\.$/, ''),
     details: [state && `State: ${state}`, advice].filter((line) => line !== undefined),
-    kind: `${result.check} ${invariant ?? finding.rule ?? location ?? finding.effect ?? ''}`,
     isComplete: true,
   };
   // Its runs are the steps (effects.ts).

@@ -55,7 +55,6 @@ export function wrongAnswer(evidence: Evidence, impossible: ImpossibleHistory): 
       ...differenceOf(evidence, failing.output, impossible.expected),
       ...statesOf(impossible),
     ],
-    kind: `LIN ${failing.f}`,
     isComplete: isMachine && suspects.length === 0,
     states: isMachine ? changeBy(evidence, failing, event) : [],
   };

@@ -129,6 +129,7 @@ function reportOf(
     failures: tally.failures.map((unit) =>
       listFailure({ file: fileOf(unit.unit), text: '' }, unit, { ...NO_CONFIG, words }),
     ),
+    ...(campaign.config !== null && { known: campaign.known ?? [] }),
     vacuity,
     verdict: withMergeProblems(verdict, merged.disagreements, missing),
     scenarios: campaign.scenarios.length,

@@ -44,8 +44,8 @@ import {
   checkVacuity,
   DETAILED_FAILURES,
   type DetailedFailure,
-  detailFailures,
   expectedFrom,
+  FailureSaver,
   isFullyRandom,
   Learning,
   Steering,
@@ -95,7 +95,7 @@ export function addFuzz(program: CliCommand): void {
     .command('fuzz')
     .description(
       'Runs scenarios under many seeds and checks every rule after every event. Prints the ' +
-        'cause of each distinct failure, with the command that replays it. The same seeds give the same campaign hash on ' +
+        'cause of each finding, with the command that replays it. The same seeds give the same campaign hash on ' +
         'any machine, with any number of workers.',
     )
     .argument(
@@ -196,13 +196,18 @@ async function fuzz(names: readonly string[], flags: FuzzFlags): Promise<number>
   const recorder = recorderFor(request);
   const learning = request.guide instanceof Learning ? request.guide : null;
   let example: UnitResult | undefined;
-  const result = await execute(request, learning, (seed, results) => {
+  const saver = new FailureSaver(
+    (unit) => sourceOf(request, unit),
+    flags.out,
+    request.activeConfig,
+  );
+  const result = await execute(request, learning, saver, (seed, results) => {
     recorder?.take(seed, results);
     for (const one of results) if (isBetterExample(one, example)) example = one;
   }).finally(() => recorder?.flush());
   const lost = [recorder?.problem, learning?.problem].flatMap((problem) => problem ?? []);
   result.tally.warn(warningsOf(request.activeConfig.config));
-  const report = reportOf(request, result, example);
+  const report = reportOf(request, result, saver, example);
 
   const shortest = flags.shrink ? shortestFailure(report) : undefined;
   if (shortest === undefined) return await publish(report, flags, lost);
@@ -254,6 +259,7 @@ async function tryShrink(
 function execute(
   request: Request,
   learning: Learning | null,
+  saver: FailureSaver,
   onSeed: (seed: number, results: readonly UnitResult[]) => void,
 ): Promise<CampaignResult> {
   const { guide, ...options } = request;
@@ -282,9 +288,13 @@ function execute(
         onProgress: (now) => status.update(() => campaignProgress(now, runs, scenarios.length)),
         onSeed,
         onFirstFailure: (result) => {
-          if (quiet || runs === 1 || isFoundBySearch(result)) return;
+          // The job may be killed at any time, so a failure is saved before it is named.
+          const replay = saver.saveNow(result);
+          const isLast = runs === 1 || (isFoundBySearch(result) && flags.results === undefined);
+          if (quiet || isLast) return;
           status.print(runLine(request, result, `failed (${result.rule ?? result.verdict})`));
           status.print(causeLine(result));
+          if (replay !== null) status.print(`  Saved: ${replay}`);
         },
         onBroken: (result) => {
           if (!quiet) remark(brokenText(result));
@@ -296,6 +306,7 @@ function execute(
       });
     } finally {
       status.stop();
+      await saver.close();
       const kept = learning?.finish();
       if (!quiet && learning?.problem === null) note(`seeds kept in ${flags.learn}: ${kept}`);
     }
@@ -317,6 +328,8 @@ async function withoutCluster(request: Request): Promise<CampaignResult | null> 
   if (config === null || bundle === null || !('machine' in config)) return null;
   // With tables, each seed has a search of its own.
   if (planOptions(config).hasTables) return null;
+  // This search is no part of the campaign, so it could not count the known findings that it meets.
+  if (config.known?.length) return null;
   // A run folder replays only if no earlier run has changed the variables of the module.
   const load = async () => systemOf(await runBundle(bundle, 'solo')) as UserSystem;
   return await searchWithoutCluster(request, load);
@@ -325,18 +338,21 @@ async function withoutCluster(request: Request): Promise<CampaignResult | null> 
 const machineHint = ({ words }: ActiveConfig): string =>
   `tip: ${commandLine('fuzz', 'machine', ...words)} tests your machine faster than swarm`;
 
+const sourceOf = (request: Request, unit: number): ScenarioSource =>
+  request.scenarios[splitUnit(request, unit).scenario]!;
+
 /** Tells of a run while the campaign goes on, with the command that repeats it. */
 function runLine(
   request: Request,
   { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>,
   what: string,
 ): string {
-  const { file } = request.scenarios[splitUnit(request, unit).scenario]!;
+  const { file } = sourceOf(request, unit);
   return `${sanitizeLine(`${file}, seed ${seed} ${what}`)}: ${runCommand(request, { unit, seed })}`;
 }
 
 function runCommand(request: Request, { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>): string {
-  const { file } = request.scenarios[splitUnit(request, unit).scenario]!;
+  const { file } = sourceOf(request, unit);
   return commandLine('run', file, '--seed', seed, ...request.activeConfig.words);
 }
 
@@ -357,16 +373,20 @@ function recorderFor(request: Request): CorpusRecorder | null {
   return new CorpusRecorder(flags.results, campaign, warningsOf(activeConfig.config));
 }
 
-function reportOf(request: Request, result: CampaignResult, example?: UnitResult): CampaignReport {
+function reportOf(
+  request: Request,
+  result: CampaignResult,
+  saver: FailureSaver,
+  example?: UnitResult,
+): CampaignReport {
   const { scenarios, flags, activeConfig, root, seeds } = request;
-  const sourceOf = (unit: number): ScenarioSource => scenarios[unit % scenarios.length]!;
   const all = [...result.tally.failures, ...result.beyond];
   const units = flags.results === undefined ? withoutRepeatsOfSearch(all, scenarios.length) : all;
   // Programs run again for their folders, which takes long enough to look like a hang.
   const isSlow = units.length > 0 && activeConfig.bundle?.attachments !== undefined;
   if (isSlow && flags.json !== true) note('saving the failed runs');
   const hasTime = (): boolean => performance.now() < request.forMilliseconds;
-  const failures = detailFailures(units, sourceOf, flags.out, activeConfig, hasTime);
+  const failures = saver.detail(units, hasTime);
 
   const free = scenarios.filter((source) => isFullyRandom(loadScenario(source))).length;
   const expected = expectedFrom(systemOf(activeConfig.config));
@@ -389,6 +409,7 @@ function reportOf(request: Request, result: CampaignResult, example?: UnitResult
   return {
     result,
     failures,
+    ...(activeConfig.config && { known: activeConfig.config.known ?? [] }),
     vacuity,
     verdict,
     scenarios: scenarios.length,

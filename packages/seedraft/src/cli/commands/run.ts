@@ -19,6 +19,7 @@ import {
 } from '#testbed/exports/config';
 import {
   drawFailure,
+  knownNotes,
   recordFailure,
   runJson,
   runText,
@@ -119,7 +120,11 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
   const isMachine = config !== null && 'machine' in config;
   const { result: ran, story } = isMachine ? await withWatchdog(execute) : execute();
   const plan = withCalls(drawn, ran);
-  const warnings = [...warningsOf(config), ...(ran.warnings ?? [])];
+  const warnings = [
+    ...warningsOf(config),
+    ...(ran.warnings ?? []),
+    ...knownNotes(config?.known, ran),
+  ];
   const result = withUntested(loadScenario(source), plan, {
     ...ran,
     ...(warnings.length > 0 && { warnings }),

@@ -1,4 +1,4 @@
-/** `seedraft shrink`: reduces a failed run to the smallest one that breaks the same rule. */
+/** `seedraft shrink`: reduces a failed run to the smallest one that has the same finding. */
 
 import path from 'node:path';
 import { failureOf, type Plan, type RunResult, run, type ShrinkProgress } from 'seedraft/sim';
@@ -57,7 +57,7 @@ export function addShrink(program: CliCommand): void {
   program
     .command('shrink')
     .description(
-      'Removes everything from a failed run that is not needed to break the same rule. Writes the ' +
+      'Removes everything from a failed run that is not needed for the same finding. Writes the ' +
         'result to shrunk/ in the run folder, with a scenario file and a Vitest test that reproduce it.',
     )
     .use(addRunArgument)
@@ -66,7 +66,11 @@ export function addShrink(program: CliCommand): void {
       'try at most this many runs; the same number gives the same result',
       DEFAULT_RUNS,
     )
-    .option('--for <time>', 'stop after this much real time', DEFAULT_TIME)
+    .option(
+      '--for <time>',
+      'stop after this much real time; finding seeds for the test may take as long again',
+      DEFAULT_TIME,
+    )
     .option('--out <dir>', 'for a scenario: directory for its run folder', 'runs')
     .option('--quiet', 'do not show progress')
     .use(addVerboseFlag)

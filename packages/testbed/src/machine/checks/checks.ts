@@ -6,6 +6,7 @@ import { isError } from 'seedraft/codec';
 import {
   AmbientAccess,
   type Difference,
+  exceptionOf,
   firstDifferingPart,
   HOSTS,
   isSame,
@@ -184,8 +185,8 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
     },
     onThrow(given) {
       const { thrown, operation, isUnreadable, isMigration, isRollback } = given;
-      if (isMigration) return { ...blamed(given, threwText(given)), advice: MIGRATE };
-      if (isRollback) return { ...blamed(given, threwText(given)), advice: ROLL_BACK };
+      if (isMigration) return { ...blamedForThrow(given), advice: MIGRATE };
+      if (isRollback) return { ...blamedForThrow(given), advice: ROLL_BACK };
       if (!isUnreadable) return null;
       const problem = `The current version cannot open a snapshot of the earlier one: ${(thrown as Error).message}.`;
       return { problem, operation };
@@ -258,7 +259,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
     id: 'MACHINE.exception',
     onThrow(given, kind) {
       const { operation, deadlineOf, canReject } = given;
-      const finding = blamed(given, threwText(given));
+      const finding = blamedForThrow(given);
       if (deadlineOf !== null) return { ...finding, advice: RETURN_A_TIME };
       return canReject
         ? { ...finding, advice: inheritedKeyAdvice(operation) ?? kind.howToReject }
@@ -389,10 +390,10 @@ function differs(
   return { problem, advice, operation, ...difference };
 }
 
-function threwText(given: Thrown): string {
+function blamedForThrow(given: Thrown): MachineFinding {
   const { thrown } = given;
   const what = isError(thrown) ? `${thrown.name}: ${thrown.message}` : shown(thrown);
-  return `threw ${what}${placeText(given)}`;
+  return { ...blamed(given, `threw ${what}${placeText(given)}`), exception: exceptionOf(thrown) };
 }
 
 function changeText({ path, expected, actual }: Difference): string {

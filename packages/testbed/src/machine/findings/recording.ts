@@ -1,8 +1,8 @@
 /** Builds the recording of a run without a cluster, for `explain` and the report page. */
 import type { Diagnosis, Plan, Recording, RunResult, StateComparison } from 'seedraft/sim';
-import { FIRST_DATE, headerOf, type MachineFailure } from '#simulator';
+import { FIRST_DATE, headerOf, identityText, type MachineFailure } from '#simulator';
 import { withDates } from './dates.ts';
-import { kindOfFailure, needsRepeats, type Replayed } from './replay.ts';
+import { needsRepeats, type Replayed } from './replay.ts';
 import { testBody } from './test-source.ts';
 import { describeStep, originOfCallers, transcriptLines } from './transcript.ts';
 
@@ -50,7 +50,7 @@ function diagnosisOf(
   return {
     headline: withDates(problem.replace(/\.$/, '')),
     details: [...details.map(withDates), ...originOfCallers(runner.session.application, taken)],
-    kind: kindOfFailure(failure),
+    kind: identityText(failure.identity()),
     event: calls.length,
     subject: null,
     steps: calls.map(({ title }, at) => ({ event: at + 1, why: title })),

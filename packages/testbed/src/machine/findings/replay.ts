@@ -1,5 +1,5 @@
 /** Takes given steps from the initial state, until one fails. */
-import { MachineFailure } from '#simulator';
+import { identityText, MachineFailure } from '#simulator';
 import { ALL_CHECKS, Runner } from '../runner/runner.ts';
 import type { Session } from '../runner/session.ts';
 import { hasUpgrade, type RunnerStep, type Taken } from '../runner/steps.ts';
@@ -47,11 +47,11 @@ export function replay<Given extends RunnerStep>(
 export const trailingUpgrade = ({ taken, startsEarlier }: Replayed): { upgrade: true }[] =>
   startsEarlier && !hasUpgrade(taken.map(({ step }) => step)) ? [{ upgrade: true }] : [];
 
-/** Returns a key that is equal for failures that most likely have the same cause. */
-export function kindOfFailure({ check, finding }: MachineFailure): string {
-  const { invariant, rule, location, effect, operation } = finding;
-  return `${check} ${invariant ?? rule ?? location ?? effect ?? operation.replace(/\(.*/s, '')}`;
-}
+/**
+ * The code does not change while it is shrunk, so the line tells two bugs of one function apart.
+ */
+export const kindOfFailure = (failure: MachineFailure): string =>
+  `${identityText(failure.identity())} ${failure.finding.location}`;
 
 /** These failures appear only when a handler runs twice, which a unit test does not do. */
 export const needsRepeats = ({ check }: MachineFailure): boolean =>

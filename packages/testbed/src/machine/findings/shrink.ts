@@ -55,7 +55,6 @@ export function shrinkSteps(
   // The first attempt checks invariants only after the last step, which is much faster. It misses a
   // violation that a timer repairs or that the earlier version causes, and its result may break
   // another invariant on the way. So the second checks all steps.
-  let otherFinding: Shrunk | undefined;
   for (const invariants of [false, true]) {
     const session = new Session(application, limits);
     const shrunk = new Shrinker(session, steps, failure, invariants).run();
@@ -63,12 +62,9 @@ export function shrinkSteps(
     const again = replay(session, shrunk.steps, (runner, step) =>
       runner.take(step, ALL_CHECKS),
     ).failure;
-    if (again === null) continue;
-    if (kindOfFailure(again) === kindOfFailure(failure)) return shrunk;
-    otherFinding ??= shrunk;
+    if (again !== null && kindOfFailure(again) === kindOfFailure(failure)) return shrunk;
   }
-  // A search skips some checks, so its own steps may fail in another way when all are made.
-  return otherFinding ?? { steps, isFinished: false };
+  return { steps, isFinished: false };
 }
 
 class Shrinker {

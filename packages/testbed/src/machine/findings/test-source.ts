@@ -14,7 +14,7 @@ export function testBody({ taken, startsEarlier, runner }: Replayed): string[] {
     const statement = statementOf(one, spec, generated.source);
     // A rejection before the last step must not end the test.
     const isRejected = 'f' in one.step && one.answer?.[1] !== undefined && at < taken.length - 1;
-    const text = isRejected ? `try { ${statement}; } catch {}` : statement;
+    const text = isRejected ? `app.replay((app) => ${statement})` : statement;
     return {
       text,
       variables: generated.add(one, at + 1),
@@ -34,14 +34,9 @@ export function testBody({ taken, startsEarlier, runner }: Replayed): string[] {
     );
   }
   return [
-    `const app = testMachine(config${startsEarlier ? ', { before: true }' : ''});`,
-    'try {',
+    `testMachine(config${startsEarlier ? ', { before: true }' : ''}).replay((app) => {`,
     ...withLoops(lines).map((line) => `  ${line}`),
-    '} catch (error) {',
-    '  // A fix may reject one of these calls. If so, assert that rejection instead.',
-    '  if (!(error instanceof RejectedError)) throw error;',
-    "  console.warn('The test ended early:', error.message);",
-    '}',
+    '});',
   ];
 }
 

@@ -104,14 +104,18 @@ export class Mutator {
     walker.begin(isTakenAgain ? (startsEarlier ? parts.before! : parts.current) : entry.state);
     this.#inAllCalls = random.chance(0.55) ? random.pick(IN_ALL_CALLS)! : [];
     [guide.noise, guide.plainness] = [random.pick([0.3, 1]), random.pick([0.3, 0.8])];
-    if (!isTakenAgain || this.#takeMutated(sequence)) {
-      let goal = walker.last;
-      for (let left = random.pick([4, 8, 12]); left > 0 && goal && afterStep(); left -= 1)
-        goal = this.#goOn(goal);
+    try {
+      if (!isTakenAgain || this.#takeMutated(sequence)) {
+        let goal = walker.last;
+        for (let left = random.pick([4, 8, 12]); left > 0 && goal && afterStep(); left -= 1)
+          goal = this.#goOn(goal);
+      }
+      afterStep();
+    } finally {
+      // Otherwise a handler that leads to a known finding would be picked for ever.
+      entry.spent += (session.cost - cost) / 4;
+      this.#spent.set(handler, this.#spent.get(handler)! + session.cost - cost);
     }
-    afterStep();
-    entry.spent += (session.cost - cost) / 4;
-    this.#spent.set(handler, this.#spent.get(handler)! + session.cost - cost);
   }
 
   /** A handler weighs more the more others it needs. One that has never written may need many. */

@@ -5,7 +5,7 @@
  */
 import { type Plan, Randomness } from 'seedraft/sim';
 import { publicNames } from '#machine';
-import type { ChoiceLog, SearchDepth } from '#simulator';
+import { type ChoiceLog, MachineFailure, type SearchDepth } from '#simulator';
 import type { Session } from '../runner/session.ts';
 import type { RunnerStep } from '../runner/steps.ts';
 import type { Version } from '../tables/version.ts';
@@ -46,6 +46,7 @@ export class Search {
   /** The longest burst of each kind so far, in rounds. A shorter one seldom finds anything new. */
   readonly #longestBursts = new Map<string, number>();
   #budget = 0;
+  #isSetAside = (_failure: MachineFailure): boolean => false;
 
   constructor(session: Session, plan: Plan, log: ChoiceLog) {
     const random = new Random(new Randomness(plan.root).stream('search'));
@@ -72,20 +73,24 @@ export class Search {
     });
   }
 
-  /** `budget` is in operations. If this throws MachineFailure, `steps` reproduces the failure. */
-  run(budget: number): void {
+  /**
+   * `budget` is in operations. If this throws MachineFailure, `steps` reproduces the failure. A
+   * failure that `isSetAside` accepts only ends its sequence, and the search goes on from another.
+   */
+  run(budget: number, isSetAside: (failure: MachineFailure) => boolean): void {
     this.#budget = budget;
+    this.#isSetAside = isSetAside;
     const random = this.#random;
     const commands = Math.min(16, 2 + this.#session.application.spec.commands.size);
     const { before, current } = this.#session.parts;
     // Each version needs states of its own in the corpus.
     const versions =
       before === undefined ? ([current] as const) : ([before, before, current] as const);
-    for (const version of versions) this.#walk(version, 50);
+    for (const version of versions) this.#attempt(() => this.#walk(version, 50));
     while (this.#session.cost < budget) {
       const { cost } = this.#session;
       if (this.#choosesCalls && this.#spent.mutations < MUTATION_SHARE * cost) {
-        this.#mutator.run();
+        this.#attempt(() => this.#mutator.run());
         this.#spent.mutations += this.#session.cost - cost;
         continue;
       }
@@ -93,11 +98,24 @@ export class Search {
       const untried = isSystematic ? this.#corpus.takeUntried() : undefined;
       const entry = untried === undefined && random.chance(0.98) ? this.#pick() : undefined;
       const from = untried ?? entry?.state;
-      if (from === undefined) this.#walk(random.pick(versions), random.pick([20, 50, 120]));
-      else if (isSystematic) this.#tryEach(from);
-      else this.#walk(from, commands * random.pick([1, 1, 2, 4]));
+      this.#attempt(() => {
+        if (from === undefined) this.#walk(random.pick(versions), random.pick([20, 50, 120]));
+        else if (isSystematic) this.#tryEach(from);
+        else this.#walk(from, commands * random.pick([1, 1, 2, 4]));
+      });
       if (isSystematic) this.#spent.systematic += this.#session.cost - cost;
       if (entry !== undefined) entry.spent += this.#session.cost - cost;
+    }
+  }
+
+  /** Returns false if a failure that is set aside has ended these steps. */
+  #attempt(steps: () => void): boolean {
+    try {
+      steps();
+      return true;
+    } catch (thrown) {
+      if (thrown instanceof MachineFailure && this.#isSetAside(thrown)) return false;
+      throw thrown;
     }
   }
 
@@ -179,8 +197,8 @@ export class Search {
     for (const step of steps) {
       if (!walker.isAt(from)) walker.begin(from);
       if (!this.#mayGoOn) break;
-      step();
-      this.#keepIfNew();
+      if (this.#attempt(step)) this.#keepIfNew();
+      else walker.begin(from);
     }
     this.#guide.isFocused = false;
   }
@@ -195,7 +213,12 @@ export class Search {
     const calls = walker.accepted.slice(-random.pick([1, 1, 1, 2, 2, 3]));
     const burst = new Burst(random, calls, rounds, walker.callers() === null);
     if (rounds <= (this.#longestBursts.get(burst.kind) ?? 0) && random.chance(0.9)) return;
-    walker.repeat(burst, cost + MAX_COST_OF_BURST);
+    try {
+      walker.repeat(burst, cost + MAX_COST_OF_BURST);
+    } catch (thrown) {
+      this.#spent.bursts += this.#session.cost - cost;
+      throw thrown;
+    }
     if (burst.isOver)
       this.#longestBursts.set(
         burst.kind,

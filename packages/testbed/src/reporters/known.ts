@@ -1,0 +1,61 @@
+/** What is printed about known findings: how to set one aside, and which have occurred. */
+import pc from 'picocolors';
+import type { FindingIdentity, KnownFinding, RunResult } from 'seedraft/sim';
+import { identityText, knownEntryOf } from '#simulator';
+import { sanitizeLine } from '#support/escape';
+import { type Tolerated, withKnown } from '../campaign/tolerated.ts';
+import { sourceOf } from '../machine/findings/source.ts';
+import type { CampaignReport } from './campaign-report.ts';
+import { plural, unwrapped } from './layout.ts';
+
+type Report = Pick<CampaignReport, 'known' | 'result' | 'failures' | 'lineOf'>;
+
+export interface KnownCount extends Omit<Tolerated, 'isExpected'> {
+  readonly reason: string;
+}
+
+/** The known findings that have occurred, each with the reason of its entry. */
+export function knownCounts({ known, result }: Report): KnownCount[] {
+  return result.tally.tolerated.flatMap(({ isExpected, ...count }) =>
+    isExpected ? [] : { ...count, reason: knownEntryOf(known, count.identity)?.reason ?? '' },
+  );
+}
+
+/** The entries that no run has met. A failure ends a run early, so none is named after one. */
+export function unusedEntries({ known = [], result, failures }: Report): KnownFinding[] {
+  if (failures.length > 0 || result.tally.units === 0) return [];
+  const met = result.tally.tolerated.filter(({ isExpected }) => !isExpected);
+  return known.filter((entry) => !met.some(({ identity }) => knownEntryOf([entry], identity)));
+}
+
+export const knownText = ({ identity, runs, reason }: KnownCount): string =>
+  `${identityText(identity)}, in ${plural(runs, 'run')}: ${reason}`;
+
+export const unusedText = (entry: KnownFinding): string =>
+  `the known finding ${identityText(entry)} did not occur. If it is fixed, remove it from known`;
+
+export function knownLines(report: Report): string[] {
+  return [
+    ...knownCounts(report).flatMap((count) => [
+      `${pc.yellow('known:')} ${sanitizeLine(knownText(count))}`,
+      ...(count.example ? [`  ${report.lineOf(count.example)}`] : []),
+    ]),
+    ...unusedEntries(report).map((one) => `${pc.yellow('note:')} ${sanitizeLine(unusedText(one))}`),
+  ];
+}
+
+/** The line with which a config sets this finding aside. */
+export function setAsideLine(identity: FindingIdentity): string {
+  const entries = sourceOf([{ ...identity, reason: 'not fixed yet' }], () => undefined);
+  return unwrapped(`${pc.bold('Set aside:')}  known: ${entries}`);
+}
+
+/** Notes about the known findings of one run: those that its search has met, and its failure. */
+export function knownNotes(
+  known: readonly KnownFinding[] | undefined,
+  result: Pick<RunResult, 'verdict' | 'rule' | 'identity' | 'known'>,
+): string[] {
+  return (withKnown(result, result, known).known ?? []).map(
+    (one) => `${identityText(one)} is a known finding: ${knownEntryOf(known, one)!.reason}`,
+  );
+}

@@ -1,0 +1,131 @@
+/**
+ * Writes out the calls of a definition's failure in a cluster. A seed draws other calls as soon as
+ * the definition gains an operation or a field, but written calls stay what they are.
+ */
+import {
+  type ClientOperation,
+  defineScenario,
+  type Failure,
+  type Plan,
+  planOptionsOf,
+  run,
+  type SameFailure,
+  scenarioToPlan,
+  type UserSystem,
+} from 'seedraft/sim';
+import { ddmin, isFailure, type PlannedCall, type WrittenCall } from '#simulator';
+import { sentFromJson } from '../machine/view.ts';
+import { EMPTY_READ } from '../machine/workload.ts';
+
+/** Returns the operations of the plan's own clients, in the order in which they began. */
+export function operationsOf(plan: Plan, own: UserSystem): ClientOperation[] {
+  const operations: ClientOperation[] = [];
+  run(plan, { own, earlyObservers: () => [{ onInvoke: (one) => void operations.push(one) }] });
+  const isCall = ({ client, f }: ClientOperation): boolean =>
+    client < plan.workload.clients && f !== EMPTY_READ.f;
+  return operations.filter(isCall);
+}
+
+function callOf({ f, input: sent }: ClientOperation, own: UserSystem): Omit<WrittenCall, 'at'> {
+  const { input, caller, key } = sentFromJson(sent);
+  // A history has null for the input of an operation that takes none.
+  const hasInput = input !== null || own.view!.call(f, input) !== `${f}()`;
+  return {
+    f,
+    ...(hasInput && { input }),
+    ...(caller !== undefined && { caller }),
+    ...(key && { key }),
+  };
+}
+
+/** With tables: returns calls that have the same finding without a cluster, or null. */
+export function withoutCluster(
+  plan: Plan,
+  operations: readonly ClientOperation[],
+  failure: Failure,
+  own: UserSystem,
+): Plan | null {
+  const runner = own.withoutCluster;
+  const isOfHandlers = failure.rule === 'MACHINE' || failure.rule === 'LIN';
+  if (runner === undefined || !isOfHandlers) return null;
+  const planOf = (calls: readonly PlannedCall[]): Plan =>
+    scenarioToPlan(
+      defineScenario({ name: plan.scenario, calls: [...calls] }),
+      plan.seed,
+      planOptionsOf(own),
+    );
+  const failing = (calls: readonly PlannedCall[] | undefined): Plan | null =>
+    calls !== undefined && isFailure(failure, run(planOf(calls), { own })) ? planOf(calls) : null;
+
+  // Commands took effect in the order of their answers, and those without one came last.
+  const inOrder = operations
+    .filter(({ outcome }) => outcome !== 'fail')
+    .toSorted((one, other) => (one.index || Infinity) - (other.index || Infinity) || 0);
+  let now = 0;
+  const recorded = inOrder.flatMap((operation): PlannedCall[] => {
+    const { key: _, ...call } = callOf(operation, own);
+    const wait = Math.max(0, Math.floor(operation.invokedAt / 1000) - now);
+    now += wait;
+    return wait === 0 ? [call] : [{ wait }, call];
+  });
+  // Generated ids and the results of effects differ without a cluster, so a search may be needed.
+  return failing(recorded) ?? failing(runner.searchFor(plan, failure.identity!));
+}
+
+const withWritten = (plan: Plan, calls: readonly WrittenCall[]): Plan => ({
+  ...plan,
+  workload: { ...plan.workload, calls },
+});
+
+/** Returns the plan with these operations in place of its drawn workload. */
+export function withOperations(
+  plan: Plan,
+  operations: readonly ClientOperation[],
+  own: UserSystem,
+): Plan {
+  const calls = operations.map((operation): WrittenCall => {
+    const { invokedAt: at, client, mode } = operation;
+    return {
+      at,
+      ...(client > 0 && { client }),
+      ...callOf(operation, own),
+      ...(mode !== 'write' && { mode }),
+    };
+  });
+  return withWritten(plan, calls);
+}
+
+/** Other calls may shift an election, so a smaller plan may need this many more events. */
+const SLACK = { factor: 2, events: 500 };
+
+/**
+ * Removes written calls, and then tries to send the rest from one client, one after the other,
+ * which does not depend on timing. Returns the number of runs.
+ */
+export function shrinkCalls(
+  first: { readonly plan: Plan; readonly events: number },
+  sameFailure: SameFailure,
+  mayRun: (runs: number) => boolean,
+  onBest: (plan: Plan, events: number) => void,
+): number {
+  let { plan, events } = first;
+  let runs = 0;
+  const fails = (calls: readonly WrittenCall[]): boolean => {
+    if (!mayRun(runs)) return false;
+    runs += 1;
+    const candidate = withWritten(plan, calls);
+    const trial = sameFailure(candidate, SLACK.factor * events + SLACK.events);
+    if (trial === null) return false;
+    [plan, events] = [candidate, trial.events];
+    onBest(plan, events);
+    return true;
+  };
+
+  const calls = (): readonly WrittenCall[] => plan.workload.calls!;
+  for (const name of new Set(calls().map(({ f }) => f)))
+    fails(calls().filter(({ f }) => f !== name));
+  ddmin(calls(), fails);
+  if (calls().some(({ client }) => client)) fails(calls().map(({ client: _, ...call }) => call));
+  if (calls().some(({ at }) => at > 0)) fails(calls().map((call) => ({ ...call, at: 0 })));
+  return runs;
+}

@@ -1,0 +1,118 @@
+/** The text of the vitest test that keeps a shrunk failure. testing/assert-fixed.ts runs it. */
+import { isUsersSystem, type Plan, type RunResult, type ScenarioInput } from 'seedraft/sim';
+import { identityText } from '#simulator';
+import { type SeedSample, seedsFor, WANTED_FAILURES } from './seeds.ts';
+
+export interface Kept {
+  readonly plan: Plan;
+  readonly result: RunResult;
+  /** It repeats `plan` under its seed. */
+  readonly scenario: ScenarioInput;
+  readonly sample: SeedSample | undefined;
+  /** The path from which the test imports the user's config. */
+  readonly config: string;
+}
+
+/** In ms. The runs are synchronous, so a shorter limit could only fail a test that has passed. */
+const TIMEOUT = '3_600_000';
+const WIDTH = 96;
+
+const isWrittenOut = ({ calls, schedule, workload }: Plan): boolean =>
+  (calls ?? schedule ?? workload.calls) !== undefined;
+
+export function keptTest(kept: Kept): string {
+  const { plan, result, scenario, sample } = kept;
+  const seed = `seed: ${JSON.stringify(plan.seed)}`;
+  const hasShrunk = plan.schedule !== undefined || !sample?.failsAsShrunk;
+  const runs = [
+    ...(hasShrunk ? [{ name: 'shrunk', scenario, seeds: seed }] : []),
+    ...(sample === undefined
+      ? []
+      : [
+          {
+            name: 'scenario',
+            scenario: sample.scenario,
+            seeds: `${sample.failsAsShrunk ? `${seed}, ` : ''}seeds: ${seedsFor(sample)}`,
+          },
+        ]),
+  ];
+  const isOfUser = isUsersSystem(plan.workload.kind);
+  const title = `${plan.scenario}: ${identityText(result.identity!)} is fixed`;
+  const header = [
+    `${result.sentence?.replace(/\.$/, '')}.`,
+    `${methodText(kept)}${isOfUser ? ' If you move this file, update its imports.' : ''}`,
+  ];
+
+  return `/**
+${header.map(commentLines).join('\n *\n')}
+ */
+${importsOf(kept).join('\n')}
+
+${runs.map((one) => `const ${one.name}: ScenarioInput = ${literalOf(one.scenario)};\n`).join('\n')}
+test(${JSON.stringify(title)}, { timeout: ${TIMEOUT} }, () => {
+  assertFixed({${isOfUser ? '\n    config,' : ''}
+    finding: ${JSON.stringify(result.identity)},
+    runs: [${runs.map(({ name, seeds }) => `{ scenario${name === 'scenario' ? '' : `: ${name}`}, ${seeds} }`).join(', ')}],
+  });
+});
+`;
+}
+
+function methodText({ plan, sample }: Kept): string {
+  if (plan.calls !== undefined) return 'The test repeats the calls that led to this.';
+  const held = plan.schedule ? 'steps' : 'calls and faults';
+  const first = isWrittenOut(plan)
+    ? `The test holds the ${held} that led to this.`
+    : 'The calls of this failure cannot be written out, so the test holds its faults.';
+  if (sample === undefined)
+    return `${first} No other seed was tried, so an unrelated edit may make it pass.`;
+
+  const { tried, failed, isOriginal } = sample;
+  const seeds = seedsFor(sample);
+  const among = seeds === tried ? 'them' : `the first ${tried}`;
+  const second = `It runs the ${isOriginal ? 'original' : 'shrunk'} scenario on ${seeds} seeds; ${failed} of ${among} failed when it was written.`;
+  return [first, second, weaknessOf(plan, sample) ?? []].flat().join(' ');
+}
+
+/** Warns of a test whose seeds alone have to find its bug, and seldom do. */
+export function weaknessOf(plan: Plan, sample: SeedSample | undefined): string | null {
+  if (isWrittenOut(plan) || (sample?.failed ?? 0) >= WANTED_FAILURES / 2) return null;
+  return 'Too few seeds fail, so an unrelated edit may make the test pass. Shrink again with a longer --for, or raise its seeds.';
+}
+
+/** Programs need `loadConfig`, which bundles them. */
+function importsOf({ plan: { workload }, config }: Kept): string[] {
+  const file = JSON.stringify(config);
+  const isPrograms = workload.kind === 'programs';
+  return [
+    `import { assertFixed${isPrograms ? ', loadConfig' : ''} } from 'seedraft';`,
+    "import type { ScenarioInput } from 'seedraft/sim';",
+    "import { test } from 'vitest';",
+    ...(isPrograms
+      ? ['', `const config = await loadConfig(new URL(${file}, import.meta.url));`]
+      : []),
+    ...(isUsersSystem(workload.kind) && !isPrograms ? [`import config from ${file};`] : []),
+  ];
+}
+
+function commentLines(paragraph: string): string {
+  const words = paragraph.replaceAll('*/', '* /').replaceAll(/\s+/g, ' ');
+  const lines = words.match(new RegExp(`\\S.{0,${WIDTH}}(?= |$)|\\S+`, 'g')) ?? [];
+  return lines.map((line) => ` * ${line}`).join('\n');
+}
+
+/** Writes JSON with one line for each value that fits, such as a call or a fault. */
+function literalOf(value: unknown, indent = ''): string {
+  // In a literal, a plain `__proto__` key would set the prototype, where JSON makes a field.
+  const keyOf = (key: string): string =>
+    key === '__proto__' ? '["__proto__"]' : JSON.stringify(key);
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  const inner = `${indent}  `;
+  const parts = Array.isArray(value)
+    ? value.map((one) => literalOf(one, inner))
+    : Object.entries(value).map(([key, one]) => `${keyOf(key)}: ${literalOf(one, inner)}`);
+  const [open, close] = Array.isArray(value) ? '[]' : '{}';
+  const line = parts.join(', ');
+  if (inner.length + line.length <= WIDTH && !line.includes('\n')) return `${open}${line}${close}`;
+  return `${open}\n${parts.map((part) => `${inner}${part},\n`).join('')}${indent}${close}`;
+}

@@ -1,0 +1,85 @@
+/**
+ * Measures how often a shrunk scenario fails under other seeds. An edit of the code changes what a
+ * seed does, so a kept test needs enough of them to meet its bug again.
+ */
+import {
+  type Failure,
+  type Plan,
+  type RunOptions,
+  readScenario,
+  run,
+  type ScenarioInput,
+  scenarioToPlan,
+  startOf,
+} from 'seedraft/sim';
+import { derived, isFailure } from '#simulator';
+import { membersOf, planOptionsFor, scenarioOf } from './scenario.ts';
+
+/** A scenario, and how its seeds 1 to `tried` have ended. */
+export interface SeedSample {
+  readonly scenario: ScenarioInput;
+  readonly tried: number;
+  readonly failed: number;
+  /** Whether it fails under the seed of the shrunk run. */
+  readonly failsAsShrunk: boolean;
+  /** It is the scenario from before shrinking, which fails more often for its cost. */
+  readonly isOriginal: boolean;
+}
+
+/** If this many seeds fail, all of them pass after an unrelated edit in about one case of 1,000. */
+export const WANTED_FAILURES = 10;
+const MAX_RUNS = 600;
+const MAX_SEEDS = 1_000;
+/** Starting a run costs about this many events. */
+const COST_OF_START = 200;
+/**
+ * The original is harder to read and may meet other bugs, so it gets a smaller share of the runs.
+ */
+const COST_OF_ORIGINAL = 4;
+
+/** The number of seeds of which `WANTED_FAILURES` are likely to fail. */
+export const seedsFor = ({ tried, failed }: SeedSample): number =>
+  failed === 0 ? tried : Math.min(MAX_SEEDS, Math.ceil((tried * WANTED_FAILURES) / failed));
+
+/** A shrunk plan ends at its failure, which under another seed may come later. */
+const longer = (plan: Plan, factor: number): Plan =>
+  derived({ ...plan, duration: factor * (plan.duration + 250_000) });
+
+/**
+ * Tries the shrunk plan in two lengths, and the original, always the one that has cost least so
+ * far. It yields the one with the most failures after each run, and ends when that has enough.
+ */
+export function* sampleSeeds(
+  { shrunk, original }: { readonly shrunk: Plan; readonly original: Plan },
+  failure: Failure,
+  own: RunOptions['own'],
+): Generator<SeedSample> {
+  const isWritten = shrunk.workload.calls !== undefined;
+  const plans = [longer(shrunk, 2), longer(shrunk, 8), ...(isWritten ? [] : [startOf(original)])];
+  const candidates = plans.map((plan, at) => {
+    const scenario = scenarioOf(plan, own);
+    const read = readScenario(scenario, membersOf(own));
+    if (!read.ok)
+      throw new Error(`the generated scenario is invalid: ${read.problems[0]?.message}`);
+    const play = (seed: string): ReturnType<typeof run> =>
+      run(scenarioToPlan(read.scenario, seed, planOptionsFor(plan, own)), { own });
+    const sample = { scenario, tried: 0, failed: 0, failsAsShrunk: false, isOriginal: at === 2 };
+    return { play, sample, cost: 0 };
+  });
+
+  for (let runs = 0; runs < MAX_RUNS; runs += 1) {
+    const next = candidates.reduce((least, one) => (one.cost < least.cost ? one : least));
+    const { sample } = next;
+    if (sample.tried === 0) sample.failsAsShrunk = isFailure(failure, next.play(shrunk.seed));
+    sample.tried += 1;
+    const result = next.play(String(sample.tried));
+    if (isFailure(failure, result)) sample.failed += 1;
+    next.cost += (COST_OF_START + result.events) * (sample.isOriginal ? COST_OF_ORIGINAL : 1);
+
+    const best = candidates.reduce((most, one) =>
+      one.sample.failed > most.sample.failed ? one : most,
+    );
+    yield { ...best.sample };
+    if (sample.failed === WANTED_FAILURES) return;
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * The identity of a finding, by which runs are counted, shrunk and set aside. It has to survive
+ * unrelated edits, so it holds only names: no line number, member or drawn value.
+ */
+
+/** Tells one bug from another. Runs with equal identities count as one finding. */
+export interface FindingIdentity {
+  /** The broken rule or its sub-id, such as `LIN` or `MACHINE.invariant`, or your rule's name. */
+  readonly rule: string;
+  /** The name of the invariant that was broken, or that threw. */
+  readonly invariant?: string;
+  /** The class of the exception, such as `TypeError`. */
+  readonly error?: string;
+  /** The `code` of the exception, such as `ENOENT`. */
+  readonly code?: string;
+  /** The function that threw, unless it is the handler of the operation. */
+  readonly function?: string;
+  /** The command, query, timer, effect or type of message that is to blame, if one is. */
+  readonly operation?: string;
+}
+
+export type ExceptionIdentity = Pick<FindingIdentity, 'error' | 'code' | 'function'>;
+
+/** An entry of `known` in a config. It sets aside each finding that has all of its fields. */
+export interface KnownFinding extends Partial<FindingIdentity> {
+  /** Why the bug is not fixed yet. The verdict prints it. */
+  readonly reason: string;
+}
+
+export const IDENTITY_FIELDS = [
+  'rule',
+  'invariant',
+  'error',
+  'code',
+  'function',
+  'operation',
+] as const;
+
+/** Returns the fields that are set, always in the same order, so that equal ones print alike. */
+export function identityOf(
+  fields: { readonly rule: string } & { readonly [Key in keyof FindingIdentity]?: unknown },
+): FindingIdentity {
+  const isHandler = fields.function === fields.operation || fields.function === 'run';
+  const entries = IDENTITY_FIELDS.filter(
+    (key) => fields[key] !== undefined && !(key === 'function' && isHandler),
+  ).map((key) => [key, fields[key]]);
+  return Object.fromEntries(entries) as FindingIdentity;
+}
+
+/** Returns text like `MACHINE.invariant "money is kept" in move`. It also serves as a key. */
+export function identityText(identity: Partial<FindingIdentity>): string {
+  const { rule, invariant, error, code, function: thrower, operation } = identity;
+  const parts = [
+    rule,
+    invariant !== undefined && `"${invariant}"`,
+    error,
+    code,
+    thrower && `from ${thrower}`,
+    operation && `in ${operation}`,
+  ];
+  return parts.filter(Boolean).join(' ');
+}
+
+/** A bundler appends a digit to a function or class whose name another file also has. */
+const withoutSuffix = (name: string | undefined): string | undefined =>
+  name?.replace(/(?<=\D)[2-9]$/, '');
+
+/** Returns the first entry that sets this finding aside. */
+export function knownEntryOf(
+  known: readonly KnownFinding[] | undefined,
+  identity: FindingIdentity | undefined,
+): KnownFinding | undefined {
+  if (identity === undefined) return undefined;
+  const fits = (key: keyof FindingIdentity, wanted: string | undefined): boolean =>
+    key === 'function' || key === 'error'
+      ? withoutSuffix(wanted) === withoutSuffix(identity[key])
+      : wanted === identity[key];
+  return known?.find((entry) =>
+    IDENTITY_FIELDS.every((key) => entry[key] === undefined || fits(key, entry[key])),
+  );
+}
+
+/** The exception may come from another realm, so it is recognised by its stack. */
+export function exceptionOf(thrown: unknown): ExceptionIdentity {
+  const { name, code, stack, constructor: type } = Object(thrown) as Record<string, unknown>;
+  const hasCode = typeof code === 'string' || typeof code === 'number';
+  const coded = hasCode && { code: String(code) };
+  if (typeof stack !== 'string') return { error: typeof thrown, ...coded };
+
+  // A subclass need not set its name. A bundler may prefix that of its class with an underscore.
+  const own = name === 'Error' ? (type as { name?: string } | undefined)?.name : name;
+  const thrower = throwerIn(stack);
+  return {
+    error: typeof own === 'string' && own !== '' ? own.replace(/^_/, '') : 'Error',
+    ...coded,
+    ...(thrower !== undefined && { function: thrower }),
+  };
+}
+
+const FRAME = /^\s+at (?:async )?(?:new )?(?:(.+?)(?: \[as .+\])? \()?(.+):\d+:\d+\)?$/;
+/** Code of Node and of seedraft, whose names change with their versions. */
+const PLATFORM =
+  /^(?:node|seedraft):|<anonymous>|\.chunk\.js$|node_modules[/\\]seedraft[/\\]|[/\\](?:sim|packages[/\\](?:machine|programs|testbed))[/\\]dist[/\\]/;
+const LIBRARY = /[/\\]node_modules[/\\]/;
+
+/**
+ * Returns the innermost named function of the user's code, or else of a library. If all of them are
+ * anonymous, as the routes of a service often are, it returns the name of the file.
+ */
+function throwerIn(stack: string): string | undefined {
+  const frames = stack.split('\n').flatMap((line) => {
+    const [, called = '', file] = FRAME.exec(line) ?? [];
+    const name = called.split('.').at(-1)!;
+    const isNamed = /^#?[\p{L}$_][\p{L}\p{N}$_]*$/u.test(name) && name !== 'eval';
+    return file === undefined || PLATFORM.test(file) ? [] : { name, isNamed, file };
+  });
+  const own = frames.filter(({ file }) => !LIBRARY.test(file));
+  const among = own.length > 0 ? own : frames;
+  return among.find(({ isNamed }) => isNamed)?.name ?? among[0]?.file.split(/[/\\]/).at(-1);
+}
