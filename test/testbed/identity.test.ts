@@ -1,0 +1,85 @@
+/** Proves that an identity holds names only, and that a known entry matches no other finding. */
+import { describe, expect, test } from 'vitest';
+import { validateKnown } from '../../packages/testbed/src/config/known.ts';
+import { exceptionOf, identityText, knownEntryOf } from '../../sim/src/violations/identity.ts';
+import { identityOfFinding } from '../../sim/src/violations/machine.ts';
+
+test.each([
+  ['book({"seat":3}) by {"id":"ann"} with the key "k1"', 'X in book'],
+  ['book(3) of the earlier version', 'X in book'],
+  ['the timer expire of the earlier version', 'X in expire'],
+  ['at() of the timer expire', 'X in expire'],
+  ['the time 1234', 'X'],
+  ['the migration of state.seats.get(7)', 'X in the migration of state.seats'],
+  ['the invariant "few (or none)" after book(1)', 'X "few (or none)" in book'],
+  ['the rule "owners only" for drop(1)', 'owners only in drop'],
+])('a finding after %s is named without its values', (operation, name) => {
+  expect(identityText(identityOfFinding('X', { problem: '', operation }))).toBe(name);
+});
+
+describe('an exception', () => {
+  const thrownAt = (...frames) =>
+    Object.assign(new TypeError('row 17'), {
+      stack: ['TypeError: row 17', ...frames].join('\n    at '),
+    });
+
+  test.each([
+    ['total', ['Object.total [as sum] (/app/a.ts:1:2)', 'run (/app/a.ts:9:2)']],
+    [
+      'total',
+      ['/app/a.ts:1:2', 'Array.map (<anonymous>)', 'async Cart.total (file:///app/a.ts:3:2)'],
+    ],
+    [
+      'total',
+      ['JSON.parse (<anonymous>)', 'parse (/app/node_modules/x/i.js:1:1)', 'total (/app/a.ts:3:2)'],
+    ],
+    ['parse', ['readSync (node:fs:1:1)', 'parse (/app/node_modules/x/i.js:1:1)']],
+    ['server.js', ['Server.<anonymous> (/app/server.js:4:1)', 'emit (seedraft:shims/net.js:1:1)']],
+    [undefined, ['set (/app/node_modules/seedraft/packages/machine/dist/index.js:1:1)']],
+  ])('is blamed on the function %s', (name, frames) => {
+    expect(exceptionOf(thrownAt(...frames))).toEqual({ error: 'TypeError', function: name });
+  });
+
+  test('is named by its class and its code, also if it is no error', () => {
+    class SoldOut extends Error {
+      code = 409;
+    }
+    expect(exceptionOf(new SoldOut('seat 3'))).toMatchObject({ error: 'SoldOut', code: '409' });
+    expect(exceptionOf('seat 3')).toEqual({ error: 'string' });
+    expect(exceptionOf(null)).toEqual({ error: 'object' });
+  });
+});
+
+test('a known entry matches a finding only if all of its fields do', () => {
+  const finding = {
+    rule: 'MACHINE.exception',
+    error: 'TypeError',
+    function: 'parse2',
+    operation: 'pay',
+  };
+  const matches = (entry) => knownEntryOf([{ ...entry, reason: 'r' }], finding) !== undefined;
+  const fitting = [finding, { operation: 'pay' }, { function: 'parse' }];
+  const others = [
+    { ...finding, operation: 'pay2' },
+    { function: 'pars' },
+    { code: 'E' },
+    { rule: 'LIN' },
+  ];
+  expect(fitting.filter(matches)).toEqual(fitting);
+  expect(others.filter(matches)).toEqual([]);
+});
+
+test.each([
+  [{}, /must be a list/],
+  [['money is kept'], /known\[0\] must be an object/],
+  [[{ invariant: 'a' }], /needs a reason/],
+  [[{ invariant: 'a', reason: ' ' }], /needs a text for reason/],
+  [[{ invariant: undefined, reason: 'r' }], /needs a text for invariant/],
+  [[{ reason: 'r' }], /would set every bug aside/],
+  [[{ rule: 'MACHINE', reason: 'r' }], /stands for many rules/],
+  [[{ command: 'a', reason: 'r' }], /has command, but the keys are rule, /],
+])('known: %j is refused with an example that is valid', (known, message) => {
+  const refusal = validateKnown(known);
+  expect(refusal).toMatch(message);
+  expect(validateKnown(new Function(`return ${/known: (\[.*\])$/.exec(refusal)[1]}`)())).toBeNull();
+});

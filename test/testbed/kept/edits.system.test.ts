@@ -1,0 +1,66 @@
+/**
+ * Proves that the test which `shrink` writes fails as long as its bug is there, whatever else is
+ * edited, and passes once the bug is fixed.
+ */
+import { readdirSync } from 'node:fs';
+import path from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { runSeedraft } from '../../tools/command.ts';
+import { Project } from './project.ts';
+import { edited, SUBJECTS } from './subjects.ts';
+
+const project = new Project();
+afterAll(() => project.remove());
+
+describe.each(Object.entries(SUBJECTS))('the kept test of %s', (name, subject) => {
+  const { files, unrelated, fixes, removals } = subject;
+  let kept;
+  let ran;
+
+  beforeAll(async () => {
+    const cwd = project.write(`${name}/original`, files);
+    const found = await runSeedraft({ cwd }, 'fuzz', 'scenario.yaml', '--workers=1', '--json');
+    const { folder } = JSON.parse(found.stdout).failures[0];
+    await runSeedraft({ cwd }, 'shrink', folder, '--runs', '60', '--for', '5m');
+    const file = readdirSync(path.join(cwd, folder, 'shrunk')).find((one) => one.endsWith('.ts'));
+    kept = project.read(name, 'original', folder, 'shrunk', file);
+
+    const edits = {
+      unrelated,
+      fix: fixes.map(([edit]) => edit),
+      removal: removals.map(([edit]) => edit),
+    };
+    for (const [kind, all] of Object.entries(edits))
+      for (const [at, edit] of all.entries()) {
+        const moved = { 'kept.test.ts': kept.replace('../../../', './') };
+        project.write(`${name}/edited/${kind}-${at}`, { ...edited(files, edit), ...moved });
+      }
+    ran = await project.vitest(`${name}/edited`);
+  });
+  const resultOf = (kind, at) => ran.files[`${kind}-${at}/kept.test.ts`];
+
+  test('holds its calls, steps or faults', () => {
+    expect(kept).toMatch(subject.holds);
+  });
+
+  test('fails with its bug after each of ten unrelated edits', () => {
+    expect(unrelated.map((_, at) => resultOf('unrelated', at))).toEqual(
+      Array(10).fill({ statuses: ['failed'], message: expect.stringMatching(subject.bug) }),
+    );
+  });
+
+  test('passes after a fix, with a note about what has become impossible', () => {
+    for (const [at, [, note = '']] of fixes.entries()) {
+      expect(resultOf('fix', at)).toEqual({ statuses: ['passed'], message: '' });
+      expect(ran.output).toMatch(note);
+    }
+  });
+
+  test('fails and says so if it names something that is gone', () => {
+    for (const [at, [, message]] of removals.entries())
+      expect(resultOf('removal', at)).toEqual({
+        statuses: ['failed'],
+        message: expect.stringMatching(message),
+      });
+  });
+});
