@@ -103,6 +103,10 @@ function expand(written: readonly WrittenLine[], end: number, choose: Choose): E
       const message = `repetition and lists may add at most ${MAX_ADDED} faults to a scenario; repeat less often, or add until or times`;
       return { faults: [], positions: [], problems: [problem(position, 'every', message)] };
     }
+    if (line.every !== undefined && (line.until ?? 0) > end) {
+      const message = `it repeats until ${line.until! / 1e6} s, and the run ends at ${end / 1e6} s; raise workload.for`;
+      problems.push(problem(position, 'until', message));
+    }
     if (line.id !== null && all.length > before + 1)
       problems.push(problem(position, 'id', 'this line stands for several faults; remove its id'));
   }
@@ -164,15 +168,26 @@ const targetOf = (fault: string, { target }: FaultLine['parameters']): unknown =
 
 const isName = (target: unknown): boolean => MEMBER_NAME.test(String(target));
 
+/** The latest time at which a crash of this line ends by itself. */
+function latestEnd(line: WrittenLine, { restart = Infinity }: FaultLine['parameters']): number {
+  const { at, duration, every, until, times = Infinity, ranges } = line;
+  const lasts = Math.min(duration[1] || Infinity, ranges.restart?.[1] ?? Number(restart));
+  if (every === undefined) return Math.min(until ?? Infinity, at[1] + lasts);
+  return Math.min(until ?? Infinity, at[1] + (times - 1) * every[1]) + lasts;
+}
+
 /** `restart` of members that no earlier line can have left down is a short crash. */
 function asCrash(line: WrittenLine, lines: readonly WrittenLine[]): WrittenLine {
   if (line.fault !== 'restart') return line;
   const down = lines
-    .filter((one) => one.fault === 'crash' && one.at[0] < line.at[1])
-    .filter((one) => one.duration[1] === 0 && (one.until === undefined || one.every))
-    .flatMap(({ each }) => each.filter(({ restart }) => restart === undefined));
+    .filter((one) => isCrash(one.fault) && one.at[0] < line.at[1])
+    .flatMap((one) =>
+      one.each
+        .filter((given) => latestEnd(one, given) > line.at[0])
+        .map((given) => targetOf(one.fault, given)),
+    );
   const mayBeDown = ({ target }: FaultLine['parameters']): boolean =>
-    down.some((one) => one.target === target || !isName(one.target) || !isName(target));
+    down.some((one) => one === target || !isName(one) || !isName(target));
   if (line.each.some(mayBeDown)) return line;
   const { schema } = faultNamed('crash')!;
   const each = line.each.map(({ target }) => ({

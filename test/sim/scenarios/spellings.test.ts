@@ -77,6 +77,11 @@ describe('a short form gives the plan of its long form', () => {
       '{ at: 1s, crash: [n1, n2] }, { at: 2s, restart: n1 }, { at: 3s, restart: [n2] }',
       '{ at: 1s, crash: n1, for: 1s }, { at: 1s, crash: n2, for: 2s }',
     ],
+    ['{ at: 1s, crash: n1, for: 4s }, { at: 2s, restart: n1 }', at([1], 'crash: n1, for: 1s')],
+    [
+      '{ at: 1s, crash: n1, restart: 4s }, { at: 2s, restart: all }',
+      at([1], 'crash: n1, restart: 4s, for: 1s'),
+    ],
     ['{ at: 1s, restart: n1 }', at([1], 'crash: n1, disk: kept, restart: 100ms')],
     [
       '{ network: { latency: 10ms..30ms } }',
@@ -176,6 +181,7 @@ describe('a refusal shows a valid example', () => {
     ['{ at: 1s, crash: leader }, { at: 2s, restart: n1 }', /as its crash does/],
     ['{ at: 1s, restart: 500ms }', /expected a member.*restart: leader/],
     ['{ at: 1s, restart: n1, for: 1s }', /takes no for/],
+    ['{ every: 10s, until: 60s, crash: n1 }', /raise workload.for/],
     ['{ at: 1s, restart: n7 }', /no member n7/],
     ['crash leader', /expected object.*crash: leader/],
   ])('of the fault %s', (lines, expected) => {
