@@ -121,6 +121,14 @@ describe('order', () => {
     expect(await check(text, 'register')).toMatchObject({ verdict: 'ok', explanation: '' });
   });
 
+  test('events may lack a time only if the other times agree with the lines', async () => {
+    const withTimes = (first, second) =>
+      operations([0, 'write', 1, 1, [first, undefined]], [0, 'read', null, 1, [second, null]]);
+    expect(await check(withTimes(1, 2), 'register')).toMatchObject({ verdict: 'ok' });
+    await expect(check(withTimes(2, 1), 'register')).rejects.toThrow('line 2 has no time');
+    await expect(check(withTimes(1, 2), 'register', { order: 'time' })).rejects.toThrow('no time');
+  });
+
   test.each([
     ['has a time that cannot be read', '14h03'],
     ['has a time that cannot be read', '03/04/2026 10:00:02'],
@@ -128,8 +136,6 @@ describe('order', () => {
     ['has a time that cannot be read', '2026-13-03T10:00:02Z'],
     ['has a time that cannot be read', '2026-03-04 10:00:02 CST'],
     ['has another form of time', '10:00:02'],
-    ['has no time', null],
-    ['has no time', undefined],
   ])('a history is refused without --order lines if an event %s: %s', async (cause, time) => {
     const text = operations([0, 'write', 1, 1, ['2026-03-04T10:00:01Z', time]]);
     for (const assumed of [{}, { order: 'time' }])

@@ -45,6 +45,8 @@ export type ParsedOperations =
       readonly untimed: Place | null;
       /** Why the time of that event cannot be compared. */
       readonly untimedCause: 'absent' | 'unreadable' | 'other kind' | null;
+      /** Whether the times that are given can all be read, and never fall from line to line. */
+      readonly areTimesInOrder: boolean;
       readonly hasTimes: boolean;
     }
   | { readonly ok: false; readonly errors: readonly HistoryError[] };
@@ -85,9 +87,14 @@ export function parseOperations(text: string, format?: HistoryFormat): ParsedOpe
     byTime: byLines.ok && ranks !== null ? otherOrder(operations, ranks, places) : null,
     untimed: places[untimed] ?? null,
     untimedCause: untimed === -1 ? null : causeOf(times[untimed]),
+    areTimesInOrder: areInOrder(times.filter((time) => time !== undefined)),
     hasTimes: times.some((time) => time !== undefined),
   };
 }
+
+const areInOrder = (times: readonly (Time | null)[]): boolean =>
+  firstUntimed(times) === -1 &&
+  times.every((time, at) => at === 0 || times[at - 1]!.value <= time!.value);
 
 function causeOf(time: Time | null | undefined): 'absent' | 'unreadable' | 'other kind' {
   if (time === undefined) return 'absent';

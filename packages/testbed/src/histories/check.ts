@@ -44,7 +44,7 @@ export function checkHistory(
 ): CheckResult {
   try {
     const { byTime, order } = parsed;
-    if (assumed.order === 'time' || (assumed.order === undefined && parsed.hasTimes))
+    if (assumed.order === 'time' || (assumed.order === undefined && !parsed.areTimesInOrder))
       expectTimes(parsed);
     if (assumed.order === 'time')
       return checkOrder(byTime?.operations ?? parsed.operations, choice, assumed);
