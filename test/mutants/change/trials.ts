@@ -61,6 +61,8 @@ export class Trials {
   readonly #open: Set<Trial>;
   /** By test, a run that passed. A later failure of that test is therefore a mutant's doing. */
   readonly #passes = new Map<string, TestRun>();
+  /** The tests whose passing run executed no mutant. A mutant may skip the code of another. */
+  readonly #unchanged = new Set<string>();
   /** The runs in progress, and their tests. */
   readonly #running = new Map<Promise<void>, string>();
 
@@ -115,7 +117,9 @@ export class Trials {
   /** The untried tests that reach the mutant, or have not run yet. */
   #possibleTests({ mutant, untried }: Trial): Candidate[] {
     return [...untried].filter(
-      ({ name }) => !this.broken.has(name) && this.#passes.get(name)?.reached.has(mutant) !== false,
+      ({ name }) =>
+        !this.broken.has(name) &&
+        (!this.#unchanged.has(name) || this.#passes.get(name)!.reached.has(mutant)),
     );
   }
 
@@ -126,7 +130,7 @@ export class Trials {
     // The square keeps the many quick tests of a package from all coming before the right one.
     const promise = (test: Candidate): number =>
       (Math.max(MIN_RELEVANCE, test.relevance) ** 2 *
-        (this.#passes.has(test.name) ? KNOWN_TO_REACH : 1)) /
+        (this.#passes.get(test.name)?.reached.has(trial.mutant) ? KNOWN_TO_REACH : 1)) /
       this.#cost(test);
     return this.#possibleTests(trial)
       .filter((test) => this.#cost(test) <= secondsLeft)
@@ -144,7 +148,8 @@ export class Trials {
     if (isExecuted || trial.survived.length > 0) trial.secondsExecuted += run.seconds;
 
     if (run.outcome === 'passed') {
-      if (!this.#passes.has(name)) this.#passes.set(name, run);
+      if (!this.#passes.has(name) || !isExecuted) this.#passes.set(name, run);
+      if (!isExecuted) this.#unchanged.add(name);
       if (isExecuted) trial.survived.push(name);
       return;
     }
@@ -155,6 +160,7 @@ export class Trials {
       const clean = await this.#options.run(name, null, 3 * limit);
       if (clean.outcome !== 'passed') return void this.broken.add(name);
       this.#passes.set(name, clean);
+      this.#unchanged.add(name);
       if (run.outcome === 'timed out' && 2 * clean.seconds > limit) {
         trial.secondsExecuted = Math.max(0, trial.secondsExecuted - run.seconds);
         return void trial.untried.add(test);
