@@ -54,6 +54,8 @@ describe('a package of a larger repository', () => {
     expect(install).toEqual({
       run: 'pnpm install --frozen-lockfile',
       'working-directory': '.',
+      id: 'install',
+      'timeout-minutes': 10,
     });
     const [fuzz, tests, nightly, upload] = rest;
     expect(fuzz.run).toBe('pnpm exec seedraft fuzz --for 2m');

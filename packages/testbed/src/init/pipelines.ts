@@ -40,14 +40,16 @@ ${defaults}    steps:
       - uses: actions/checkout@v6
 ${enable}      - uses: actions/setup-node@v6
         with: { node-version: ${node}${cache}${lockfile} }
-      - run: ${installs}${inLockfileFolder}
+      - id: install
+        run: ${installs}${inLockfileFolder}
+        timeout-minutes: ${install}
       # The same seeds on every change, and new ones every night. A failed step skips no other.
       - run: ${runs} ${FUZZ}
         timeout-minutes: ${fuzz}
-      - if: \${{ !cancelled() }}
+      - if: \${{ !cancelled() && steps.install.outcome == 'success' }}
         run: ${runs} vitest run
         timeout-minutes: ${tests}
-      - if: \${{ !cancelled() && github.event_name == 'schedule' }}
+      - if: \${{ !cancelled() && steps.install.outcome == 'success' && github.event_name == 'schedule' }}
         run: ${runs} seedraft fuzz --root random --for 1h
         timeout-minutes: ${nightly}
       - if: always()
