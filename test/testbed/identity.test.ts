@@ -69,6 +69,23 @@ test('a known entry matches a finding only if all of its fields do', () => {
   expect(others.filter(matches)).toEqual([]);
 });
 
+test('an entry that fuzz prints covers no other exception', () => {
+  const inHandler = { rule: 'MACHINE.exception', error: 'TypeError', operation: 'pay' };
+  const findings = [
+    inHandler,
+    { ...inHandler, function: 'migrateV2' },
+    { ...inHandler, function: 'migrateV3' },
+    { ...inHandler, code: 'E' },
+    { ...inHandler, invariant: 'paid' },
+    { rule: 'ALIVE' },
+    { rule: 'ALIVE', error: 'Error' },
+  ];
+  for (const entry of findings)
+    expect(findings.filter((one) => knownEntryOf([{ ...entry, reason: 'r' }], one))).toEqual([
+      entry,
+    ]);
+});
+
 test.each([
   [{}, /must be a list/],
   [['money is kept'], /known\[0\] must be an object/],
@@ -76,6 +93,7 @@ test.each([
   [[{ invariant: 'a', reason: ' ' }], /needs a text for reason/],
   [[{ invariant: undefined, reason: 'r' }], /needs a text for invariant/],
   [[{ reason: 'r' }], /would set every bug aside/],
+  [[{ rule: 'MACHINE.exception', reason: 'r' }], /names no error/],
   [[{ rule: 'MACHINE', reason: 'r' }], /stands for many rules/],
   [[{ command: 'a', reason: 'r' }], /has command, but the keys are rule, /],
 ])('known: %j is refused with an example that is valid', (known, message) => {

@@ -11,6 +11,7 @@ import type { MemberView, Observer } from '../plan/observer.ts';
 import type { Observers } from '../plan/observers.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
+import { isSame } from '../values/compare.ts';
 import { clusterTimes, historyOf, type Invocation } from '../workloads/history.ts';
 import type { Subject } from '../workloads/kv.ts';
 import type { Mutable } from './client.ts';
@@ -140,6 +141,17 @@ export abstract class Invocations implements Observer {
         witness: { read: false, index },
       })),
     );
+  }
+
+  /** Returns the name of the operation that has sent this command or query, if one has. */
+  nameOf(request: unknown): string | null {
+    const sender = this.operations.findLast(({ intent }) => {
+      const ask = this.subject.askFor(intent);
+      return 'command' in ask
+        ? isSame(ask.command, request)
+        : 'query' in ask && isSame(ask.query, request);
+    });
+    return sender?.f ?? null;
   }
 
   /** Counts the open operations at the end of a run. */

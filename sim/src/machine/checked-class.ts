@@ -225,7 +225,12 @@ class CheckedClass implements SampledMachine {
     thrown: Pick<MachineFinding, 'location' | 'exception'> = {},
   ): BrokenMachine {
     const finding = { problem, operation: this.#operation(), ...thrown };
-    return new BrokenMachine(this.#index, `the machine broke its contract: ${message}`, finding);
+    return new BrokenMachine(
+      this.#index,
+      `the machine broke its contract: ${message}`,
+      finding,
+      this.#request,
+    );
   }
 }
 

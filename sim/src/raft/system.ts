@@ -16,6 +16,8 @@ import { type CheckedRun, runUserCode, type Sampling, type UserSystem } from '..
 import type { Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Rulebook } from '../properties/rulebook.ts';
+import { identityOf } from '../violations/identity.ts';
+import { BrokenMachine } from '../violations/machine.ts';
 import type { Subject } from '../workloads/kv.ts';
 import { subjectOf } from '../workloads/subject.ts';
 import { ApplicationEnd } from './application-end.ts';
@@ -181,7 +183,12 @@ export class RaftSystem implements System {
   }
 
   outcomeOfError(thrown: unknown): RunOutcome {
-    return outcomeOfError(thrown, (rule) => rule.startsWith('L') && rule !== 'LIN');
+    const outcome = outcomeOfError(thrown, (rule) => rule.startsWith('L') && rule !== 'LIN');
+    // A class has one method for all commands, so only the workload knows their names.
+    const { cause } = Object(thrown) as Error;
+    const operation = cause instanceof BrokenMachine ? this.clients.nameOf(cause.request) : null;
+    if (operation === null || outcome.identity === undefined) return outcome;
+    return { ...outcome, identity: identityOf({ ...outcome.identity, operation }) };
   }
 
   supports(): boolean {

@@ -21,7 +21,7 @@ export interface FindingIdentity {
 
 export type ExceptionIdentity = Pick<FindingIdentity, 'error' | 'code' | 'function'>;
 
-/** An entry of `known` in a config. It sets aside each finding that has all of its fields. */
+/** An entry of `known` in a config. It sets aside the findings that have all of its fields. */
 export interface KnownFinding extends Partial<FindingIdentity> {
   /** Why the bug is not fixed yet. The verdict prints it. */
   readonly reason: string;
@@ -62,22 +62,27 @@ export function identityText(identity: Partial<FindingIdentity>): string {
 }
 
 /** A bundler appends a digit to a function or class whose name another file also has. */
-const withoutSuffix = (name: string | undefined): string | undefined =>
-  name?.replace(/(?<=\D)[2-9]$/, '');
+const isRenamed = (one: string | undefined, other: string | undefined): boolean =>
+  one !== undefined && other !== undefined && one.replace(/(?<=\D)[2-9]$/, '') === other;
 
-/** Returns the first entry that sets this finding aside. */
+/**
+ * Returns the first entry that sets this finding aside. An entry with a rule covers no exception
+ * but the one that it names, so that one which `fuzz` has printed hides no later crash.
+ */
 export function knownEntryOf(
   known: readonly KnownFinding[] | undefined,
   identity: FindingIdentity | undefined,
 ): KnownFinding | undefined {
   if (identity === undefined) return undefined;
-  const fits = (key: keyof FindingIdentity, wanted: string | undefined): boolean =>
-    key === 'function' || key === 'error'
-      ? withoutSuffix(wanted) === withoutSuffix(identity[key])
-      : wanted === identity[key];
-  return known?.find((entry) =>
-    IDENTITY_FIELDS.every((key) => entry[key] === undefined || fits(key, entry[key])),
-  );
+  const fits = (entry: KnownFinding, key: keyof FindingIdentity): boolean => {
+    const [wanted, found] = [entry[key], identity[key]];
+    if (wanted === found) return true;
+    if (wanted === undefined)
+      return key === 'operation' || entry.rule === undefined || identity.error === undefined;
+    const isOfCode = key === 'function' || key === 'error';
+    return isOfCode && (isRenamed(wanted, found) || isRenamed(found, wanted));
+  };
+  return known?.find((entry) => IDENTITY_FIELDS.every((key) => fits(entry, key)));
 }
 
 /** The exception may come from another realm, so it is recognised by its stack. */

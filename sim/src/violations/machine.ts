@@ -55,10 +55,13 @@ export function identityOfFinding(check: string, finding: MachineFinding): Findi
 /** Thrown for a class that broke its contract, which is a violation of S22. */
 export class BrokenMachine extends MachineError {
   readonly finding: MachineFinding;
+  /** The command or query that the class was given, if it was given one. */
+  readonly request: unknown;
 
-  constructor(index: number, message: string, finding: MachineFinding) {
+  constructor(index: number, message: string, finding: MachineFinding, request?: unknown) {
     super(index, message);
     this.finding = finding;
+    this.request = request;
   }
 }
 

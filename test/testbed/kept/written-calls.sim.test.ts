@@ -14,7 +14,7 @@ const version = (more = {}, notes = () => new Map()) =>
     queries: { count: ({ notes }) => notes.size },
   });
 const run = (config, calls, faults = []) =>
-  simulate(config, { name: 'written', workload: { for: '2s', clients: 2, calls }, faults }, 1);
+  simulate(config, { name: 'written', workload: { for: '3s', clients: 2, calls }, faults }, 1);
 const callsOf = ({ handlers }) =>
   Object.fromEntries(handlers.map((one) => [one.name, one.accepted]));
 
@@ -40,7 +40,7 @@ test('a call that its schema refuses, or that is due after the end, gets a note'
   const calls = [
     { f: 'note', input: 10 },
     { f: 'note', input: 1 },
-    { at: '3s', f: 'count' },
+    { at: '4s', f: 'count' },
   ];
   const result = run(version(), calls);
   expect([result.verdict, callsOf(result).note]).toEqual(['pass', 1]);
@@ -50,10 +50,10 @@ test('a call that its schema refuses, or that is due after the end, gets a note'
   ]);
 });
 
-test('during an upgrade, a call that the earlier version lacks is not sent', () => {
+test('during an upgrade, a call that the earlier version lacks waits for the current one', () => {
   const config = { machine: version({ clear: ({ notes }) => notes.clear() }), before: version() };
   const result = run(config, [{ f: 'clear' }, { f: 'note', input: 1 }]);
-  expect([result.verdict, callsOf(result).clear]).toEqual(['pass', 0]);
+  expect([result.verdict, callsOf(result).clear]).toEqual(['pass', 1]);
 });
 
 test.each([

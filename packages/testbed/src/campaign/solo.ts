@@ -33,14 +33,18 @@ const LIMITS = { alone: 2_000, cluster: 10_000 };
 /** A failure may depend on what differs in a cluster, such as the ids of sessions. */
 const MAX_FALSE_ALARMS = 3;
 
-type Search = Pick<CampaignOptions, 'scenarios' | 'root' | 'seeds'>;
+type Search = Pick<CampaignOptions, 'scenarios' | 'root' | 'seeds'> &
+  Pick<ParsedWork, 'known'> & {
+    /** Gets each run that has ended at a known finding. */
+    readonly onKnown: (result: UnitResult) => void;
+  };
 
 /**
  * Returns a campaign that ended before its first seed, or null if the search found nothing. `load`
  * is called only if there is a scenario to search.
  */
 export async function searchWithoutCluster(
-  { scenarios, root, seeds: { first } }: Search,
+  { scenarios, root, seeds: { first }, known, onKnown }: Search,
   load: () => Promise<UserSystem>,
 ): Promise<CampaignResult | null> {
   const began = performance.now();
@@ -52,10 +56,11 @@ export async function searchWithoutCluster(
 
   const unit = first * scenarios.length + position;
   const failure = firstFailure(
-    { scenarios, root, parsed: loaded },
+    { scenarios, root, parsed: loaded, known },
     unit,
     loaded[position]!,
     await load(),
+    onKnown,
   );
   if (failure === null) return null;
   return {
@@ -73,6 +78,7 @@ function firstFailure(
   unit: number,
   scenario: Scenario,
   user: UserSystem,
+  onKnown: Search['onKnown'],
 ): UnitResult | null {
   const options = planOptionsOf(user);
   const runner = new UnitRunner(work, (plan) => run(plan, { own: user }), options);
@@ -84,7 +90,8 @@ function firstFailure(
 
     const result = isSuspect && within(LIMITS.cluster, () => runner.run(unit, seed));
     if (result === null || isFailure(result)) return result;
-    falseAlarms += 1;
+    if (result.verdict === 'known') onKnown(result);
+    else falseAlarms += 1;
     if (falseAlarms === MAX_FALSE_ALARMS) break;
   }
   return null;

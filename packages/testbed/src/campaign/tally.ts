@@ -165,6 +165,11 @@ export class CampaignTally {
     this.#hash = BigInt.asUintN(64, this.#hash + BigInt(`0x${other.hash}`));
   }
 
+  /** @internal Adds the known findings of a run before the first seed, which is no unit. */
+  tolerate(result: UnitResult): void {
+    for (const one of toleratedIn(result)) this.#tolerated.add(one);
+  }
+
   /** @internal */
   warn(warnings: readonly string[] = []): void {
     for (const one of warnings) this.#warnings.add(one);

@@ -78,7 +78,7 @@ function passMessage({ known, tolerated }: CampaignResult['tally']): string {
     ...(expected > 0 ? [`expected violations, in ${runsText(expected)}`] : []),
   ];
   if (parts.length > 0) return `only ${parts.join(', and ')}`;
-  // A search may have met a known finding before its cluster was inconclusive.
+  // A search may have met a known finding, although no run has ended at one.
   return tolerated.length > 0 ? 'only known findings' : 'no rule was violated';
 }
 

@@ -25,5 +25,7 @@ function problemOf(entry: unknown): string | null {
   if (notText !== undefined) return `needs a text for ${notText}`;
   if (!keys.includes('reason')) return 'needs a reason';
   if (keys.length === 1) return 'names no finding, so it would set every bug aside';
+  if (entry.rule === 'MACHINE.exception' && !keys.includes('error'))
+    return 'names no error. To cover any exception, remove its rule';
   return entry.rule === 'MACHINE' ? 'names MACHINE, which stands for many rules' : null;
 }

@@ -8,13 +8,13 @@ import { fromJson, mayCall, parseInput, type Spec } from '#machine';
 import { type CheckedRun, type RunSetting, shown, UserMistake, type WrittenCall } from '#simulator';
 import { simulatedCaller } from './callers.ts';
 import type { Sending } from './keyed-calls.ts';
+import { isReshaped, isReshapedCaller, strippedField } from './reshaped.ts';
 import type { CallStep } from './runner/steps.ts';
-import { operationNamed } from './view.ts';
+import { callerFromJson, operationNamed } from './view.ts';
 import { EMPTY_READ, operationNames, operationOf, understands } from './workload.ts';
 
-/** zod and valibot word a value of another type like this. A fix may well exclude null or NaN. */
-const OTHER_TYPE =
-  /expected (?:string|number|boolean|bigint|object|array|date)\b.* received (?!null|NaN|-?Infinity)/i;
+/** The note of a run that has not tested all of its calls ends like this. */
+export const UNSENT = 'of workload.calls were sent';
 
 export const goneText = (spec: Spec, f: string): string =>
   `the operation ${f} is gone; the definition has ${operationNames(spec).join(', ') || 'none'}. Rename the call, or remove it`;
@@ -29,13 +29,27 @@ export function refusalOf(spec: Spec, { f, input }: CallStep, place: string): st
   if (parsed.ok) return null;
 
   const refusal = `the schema of ${f} refuses ${shown(input)} (${parsed.message})`;
-  const isReshaped = parsed.issues.some(
-    ({ path, message }) =>
-      OTHER_TYPE.test(message) ||
-      path.reduce<unknown>((value, key) => Object(value)[key], input) === undefined,
-  );
-  if (!isReshaped && operation.input !== undefined) return refusal;
+  if (operation.input !== undefined && !isReshaped(operation.input, input)) return refusal;
   throw new UserMistake(`${place}: ${refusal}. Give the input the shape that ${f} takes now`);
+}
+
+/**
+ * Like `refusalOf`, for a kept call. It also throws if the handler would not get the whole call.
+ */
+export function refusalOfKept(spec: Spec, call: CallStep, place: string): string | null {
+  const { f, input, caller } = call;
+  const refusal = refusalOf(spec, call, place);
+  if (isReshapedCaller(spec, caller))
+    throw new UserMistake(
+      `${place}: caller.schema refuses ${shown(caller)}. Give the caller the shape that it has now`,
+    );
+  const schema = operationNamed(spec, f)!.input;
+  const parsed = parseInput(schema, input);
+  const field = schema && parsed.ok ? strippedField(schema, input, parsed.value) : null;
+  if (field === null) return refusal;
+  throw new UserMistake(
+    `${place}: the field ${field} of ${f} is gone. Rename it in the input, or remove it`,
+  );
 }
 
 /** Replaces the drawn workload of a run by `workload.calls`, if its plan has them. */
@@ -51,7 +65,8 @@ export function withWrittenCalls(
     const sending = sendingOf(call, place);
     const version =
       earlier && understands(operationNamed(earlier, call.f), sending.input) ? earlier : spec;
-    const refusal = refusalOf(version, sending, place) ?? senderRefusal(version, sending);
+    const step = { ...sending, caller: callerFromJson(call.caller) };
+    const refusal = refusalOfKept(version, step, place) ?? senderRefusal(version, sending);
     if (refusal !== null) notes.push(`${place} was skipped, since ${refusal}`);
     return refusal === null ? { ...call, sending } : [];
   });
@@ -65,18 +80,23 @@ export function withWrittenCalls(
       next() {
         // The clients that the simulator adds after the faults have no calls.
         if (sent === own.length) return EMPTY_READ;
-        const { sending, mode } = own[sent++]!;
-        unsent -= 1;
+        const { sending, mode } = own[sent]!;
         const version = earlier !== undefined && !isUpgraded() ? earlier : spec;
-        const isTaken = understands(operationNamed(version, sending.f), sending.input);
-        return isTaken || earlier === undefined ? operationOf(version, sending, mode) : EMPTY_READ;
+        // A call that the running version lacks waits, for the upgrade or until the run ends.
+        if (
+          earlier !== undefined &&
+          !understands(operationNamed(version, sending.f), sending.input)
+        )
+          return EMPTY_READ;
+        sent += 1;
+        unsent -= 1;
+        return operationOf(version, sending, mode);
       },
     };
   };
   const observed: CheckedRun['observed'] = () => {
     const { warnings = [], ...counts } = run.observed();
-    const late =
-      unsent > 0 ? [`the run has ended before ${unsent} of workload.calls were sent`] : [];
+    const late = unsent > 0 ? [`the run has ended before ${unsent} ${UNSENT}`] : [];
     return { ...counts, warnings: [...notes, ...late, ...warnings] };
   };
   return { ...run, workload, observed };

@@ -95,6 +95,18 @@ export function withOperations(
   return withWritten(plan, calls);
 }
 
+/** Removes the written calls that come after the failure, which a test could not send in time. */
+export function withSentCalls(plan: Plan, own: UserSystem): Plan {
+  const { calls, clients } = plan.workload;
+  if (calls === undefined) return plan;
+  const sent = Array<number>(clients).fill(0);
+  for (const { client } of operationsOf(plan, own)) sent[client]! += 1;
+  return withWritten(
+    plan,
+    calls.filter(({ client = 0 }) => sent[client % clients]!-- > 0),
+  );
+}
+
 /** Other calls may shift an election, so a smaller plan may need this many more events. */
 const SLACK = { factor: 2, events: 500 };
 

@@ -51,7 +51,7 @@ ${importsOf(kept).join('\n')}
 ${runs.map((one) => `const ${one.name}: ScenarioInput = ${literalOf(one.scenario)};\n`).join('\n')}
 test(${JSON.stringify(title)}, { timeout: ${TIMEOUT} }, () => {
   assertFixed({${isOfUser ? '\n    config,' : ''}
-    finding: ${JSON.stringify(result.identity)},
+    finding: ${JSON.stringify(result.identity)},${sample?.others.length ? `\n    others: ${JSON.stringify(sample.others)},` : ''}
     runs: [${runs.map(({ name, seeds }) => `{ scenario${name === 'scenario' ? '' : `: ${name}`}, ${seeds} }`).join(', ')}],
   });
 });
@@ -74,9 +74,9 @@ function methodText({ plan, sample }: Kept): string {
   return [first, second, weaknessOf(plan, sample) ?? []].flat().join(' ');
 }
 
-/** Warns of a test whose seeds alone have to find its bug, and seldom do. */
+/** Warns of a test whose seeds seldom fail. Only calls without a cluster need no seeds. */
 export function weaknessOf(plan: Plan, sample: SeedSample | undefined): string | null {
-  if (isWrittenOut(plan) || (sample?.failed ?? 0) >= WANTED_FAILURES / 2) return null;
+  if (plan.calls !== undefined || (sample?.failed ?? 0) >= WANTED_FAILURES / 2) return null;
   return 'Too few seeds fail, so an unrelated edit may make the test pass. Shrink again with a longer --for, or raise its seeds.';
 }
 

@@ -4,6 +4,7 @@
  */
 import {
   type Failure,
+  type FindingIdentity,
   type Plan,
   type RunOptions,
   readScenario,
@@ -12,7 +13,7 @@ import {
   scenarioToPlan,
   startOf,
 } from 'seedraft/sim';
-import { derived, isFailure } from '#simulator';
+import { derived, identityText, isFailure } from '#simulator';
 import { membersOf, planOptionsFor, scenarioOf } from './scenario.ts';
 
 /** A scenario, and how its seeds 1 to `tried` have ended. */
@@ -20,6 +21,8 @@ export interface SeedSample {
   readonly scenario: ScenarioInput;
   readonly tried: number;
   readonly failed: number;
+  /** The other findings at which seeds have ended. */
+  readonly others: readonly FindingIdentity[];
   /** Whether it fails under the seed of the shrunk run. */
   readonly failsAsShrunk: boolean;
   /** It is the scenario from before shrinking, which fails more often for its cost. */
@@ -30,6 +33,8 @@ export interface SeedSample {
 export const WANTED_FAILURES = 10;
 const MAX_RUNS = 600;
 const MAX_SEEDS = 1_000;
+/** A scenario may last an hour, in µs. */
+const LONGEST_RUN = 3_600_000_000;
 /** Starting a run costs about this many events. */
 const COST_OF_START = 200;
 /**
@@ -43,7 +48,7 @@ export const seedsFor = ({ tried, failed }: SeedSample): number =>
 
 /** A shrunk plan ends at its failure, which under another seed may come later. */
 const longer = (plan: Plan, factor: number): Plan =>
-  derived({ ...plan, duration: factor * (plan.duration + 250_000) });
+  derived({ ...plan, duration: Math.min(LONGEST_RUN, factor * (plan.duration + 250_000)) });
 
 /**
  * Tries the shrunk plan in two lengths, and the original, always the one that has cost least so
@@ -67,6 +72,7 @@ export function* sampleSeeds(
     return { play, sample, cost: 0 };
   });
 
+  const others = new Map<string, FindingIdentity>();
   for (let runs = 0; runs < MAX_RUNS; runs += 1) {
     const next = candidates.reduce((least, one) => (one.cost < least.cost ? one : least));
     const { sample } = next;
@@ -74,12 +80,15 @@ export function* sampleSeeds(
     sample.tried += 1;
     const result = next.play(String(sample.tried));
     if (isFailure(failure, result)) sample.failed += 1;
+    else if (result.identity) others.set(identityText(result.identity), result.identity);
+    // The same finding at another line is no other bug to the test, which knows no lines.
+    others.delete(identityText(failure.identity!));
     next.cost += (COST_OF_START + result.events) * (sample.isOriginal ? COST_OF_ORIGINAL : 1);
 
     const best = candidates.reduce((most, one) =>
       one.sample.failed > most.sample.failed ? one : most,
     );
-    yield { ...best.sample };
+    yield { ...best.sample, others: [...others.values()] };
     if (sample.failed === WANTED_FAILURES) return;
   }
 }

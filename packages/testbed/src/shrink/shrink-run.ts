@@ -24,7 +24,13 @@ import {
 import { shrinkProtocol, withEveryCheck, withoutClusterFor } from '#simulator';
 import { runWithStory } from '../reporters/recent-events.ts';
 import { type Artifacts, artifactsOf, type Origin } from './artifacts.ts';
-import { operationsOf, shrinkCalls, withOperations, withoutCluster } from './calls.ts';
+import {
+  operationsOf,
+  shrinkCalls,
+  withOperations,
+  withoutCluster,
+  withSentCalls,
+} from './calls.ts';
 import { type SeedSample, sampleSeeds } from './seeds.ts';
 
 export interface ShrunkRun {
@@ -81,7 +87,8 @@ export function samplesFor(
   own: RunOptions['own'],
 ): Iterable<SeedSample> {
   const isTimed = (shrunk.calls ?? shrunk.schedule) === undefined;
-  return isTimed ? sampleSeeds({ shrunk, original }, failure, own) : [];
+  if (!isTimed) return [];
+  return sampleSeeds({ shrunk: withSentCalls(shrunk, own as UserSystem), original }, failure, own);
 }
 
 type Options = Omit<ShrinkRunOptions, 'origin'>;

@@ -1,11 +1,11 @@
 /** Runs the failure that a test of `shrink` has kept, and tells whether its bug is gone. */
-import { type FindingIdentity, isProtocol, type RunResult, type ScenarioInput } from 'seedraft/sim';
-import { identityText, parseProtocolStep } from '#simulator';
+import type { FindingIdentity, RunResult, ScenarioInput } from 'seedraft/sim';
+import { identityText, knownEntryOf, parseProtocolStep } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { isFinding } from '../campaign/unit.ts';
-import { type Config, configOf, hasDefinition } from '../config/define.ts';
+import { type Config, configOf } from '../config/define.ts';
 import type { AnyDefinition } from '../machine/config.ts';
-import { ruleDefinition } from '../rules.ts';
+import { UNSENT } from '../machine/written-calls.ts';
 import { assertPass, SimulationFailure } from './failure-message.ts';
 import { scenarioRuns } from './scenario-tests.ts';
 
@@ -19,17 +19,24 @@ interface KeptRuns {
 
 /**
  * Throws SimulationFailure if one of the runs has this finding, if they name something that is
- * gone, or if too few of them pass to tell. A run that ends at another bug only gets a note, as
- * does a call or a step that has become impossible. `shrink` writes the tests that call this.
+ * gone, or if too few of them pass to tell. An edit may give the same bug another identity, so any
+ * new finding fails too. `shrink` writes the tests that call this.
  */
 export function assertFixed(kept: {
   /** A config, or a machine of `defineMachine`. Default: the built-in key-value store. */
   readonly config?: Config | AnyDefinition;
   readonly finding: FindingIdentity;
+  /** Other bugs that these runs had when the test was written. They only get a note. */
+  readonly others?: readonly FindingIdentity[];
   readonly runs: readonly KeptRuns[];
 }): void {
-  const { finding, runs } = kept;
+  const { finding, others = [], runs } = kept;
   const config = configOf(kept.config);
+  // An entry that also covers the kept finding cannot tell another bug from it.
+  const tolerated = [
+    ...others.map((one) => ({ ...one, reason: '' })),
+    ...(config?.known ?? []),
+  ].filter((entry) => knownEntryOf([entry], finding) === undefined);
   const results: RunResult[] = [];
   const drawn = new Set<string>();
   for (const { scenario, seed, seeds = 0 } of runs) {
@@ -37,9 +44,11 @@ export function assertFixed(kept: {
     const [tests] = scenarioRuns({ ...scenario, seeds: all }, { ...(config && { config }) }, true);
     for (const { execute } of tests!.seeds) {
       const { result, details } = execute();
-      const isOther = isFinding(result) && isAnotherBug(result.identity, finding, config);
-      if (result.verdict !== 'pass' && result.verdict !== 'inconclusive' && !isOther)
-        assertPass(result, details());
+      const isOther = isFinding(result) && knownEntryOf(tolerated, result.identity) !== undefined;
+      if (result.verdict !== 'pass' && result.verdict !== 'inconclusive' && !isOther) {
+        const { lines = [], ...rest } = details();
+        assertPass(result, { ...rest, lines: [...otherFindingLines(result, finding), ...lines] });
+      }
       results.push(result);
       if (scenario.schedule === undefined)
         for (const { kind, name } of result.handlers ?? [])
@@ -52,6 +61,12 @@ export function assertFixed(kept: {
   for (const note of new Set(results.flatMap(notesOf))) console.warn(`note: ${sanitizeLine(note)}`);
 }
 
+function otherFindingLines({ identity }: RunResult, kept: FindingIdentity): string[] {
+  if (identity === undefined || identityText(identity) === identityText(kept)) return [];
+  const text = `The test was written for ${identityText(kept)}. If this is another bug, add to its call of assertFixed: others: [${JSON.stringify(identity)}]`;
+  return [sanitizeLine(text), ''];
+}
+
 const notesOf = (result: RunResult): readonly string[] => [
   ...(result.warnings ?? []),
   ...(result.handlers ?? [])
@@ -61,36 +76,6 @@ const notesOf = (result: RunResult): readonly string[] => [
     ? [`a run has ended at another bug: ${identityText(result.identity!)}`]
     : []),
 ];
-
-/**
- * The same bug gets another identity if its rule, invariant, operation or function is renamed. So
- * a difference counts only if the config still has the kept name.
- */
-function isAnotherBug(
-  found: FindingIdentity | undefined,
-  kept: FindingIdentity,
-  config: Config | undefined,
-): boolean {
-  if (found === undefined) return false;
-  const spec = config && hasDefinition(config) ? config.machine.spec : undefined;
-  const { rule, invariant = '', operation = '' } = kept;
-  const handlers = spec ? [spec.commands, spec.queries, spec.timers, spec.effects] : [];
-  return (
-    found.error !== kept.error ||
-    (found.rule !== rule && hasRule(config, rule)) ||
-    (found.invariant !== kept.invariant && spec?.invariants.has(invariant) === true) ||
-    (found.operation !== kept.operation && handlers.some((all) => all.has(operation)))
-  );
-}
-
-/** Rules of services that no config declares, such as ALIVE, are in capitals. */
-function hasRule(config: Config | undefined, rule: string): boolean {
-  if (ruleDefinition(rule.split('.')[0]!) !== undefined || config === undefined) return true;
-  if ('programs' in config) return config.system.rules.includes(rule) || /^[A-Z]+$/.test(rule);
-  if ('protocol' in config && isProtocol(config.protocol))
-    return config.protocol.rules?.some(({ name }) => name === rule) === true;
-  return 'rules' in config && Object.hasOwn(config.rules ?? {}, rule);
-}
 
 /** A protocol does not declare its operations, so those that its workload draws count. */
 function assertStillDrawn(runs: readonly KeptRuns[], drawn: ReadonlySet<string>): void {
@@ -107,11 +92,15 @@ function assertStillDrawn(runs: readonly KeptRuns[], drawn: ReadonlySet<string>)
 }
 
 function assertEnoughPassed(results: readonly RunResult[], finding: FindingIdentity): void {
-  const undecided = results.filter(({ verdict }) => verdict === 'inconclusive');
-  const others = results.filter(({ verdict }) => verdict !== 'pass');
+  const unsentIn = ({ verdict, warnings }: RunResult): string | undefined =>
+    verdict === 'pass' ? warnings?.find((one) => one.endsWith(UNSENT)) : undefined;
+  const undecided = results.filter((one) => one.verdict === 'inconclusive' || unsentIn(one));
+  const others = results.filter((one) => one.verdict !== 'pass' || unsentIn(one));
   if (others.length < results.length && 2 * undecided.length <= results.length) return;
   const example = undecided[0] ?? others[0];
-  const why = example ? `, such as this one: ${example.sentence ?? example.reason}` : '';
+  const why = example
+    ? `, such as this one: ${unsentIn(example) ?? example.sentence ?? example.reason}`
+    : '';
   throw new SimulationFailure(
     sanitizeLine(
       `${identityText(finding)} may still be there: ${others.length} of ${results.length} runs ended before they could tell${why}`,

@@ -1,6 +1,7 @@
 /** Makes the calls of a kept unit test, which were written for code that may have changed since. */
 import { RejectedError, type Spec } from '#machine';
-import { goneText, refusalOf } from '../machine/written-calls.ts';
+import { withTestLimit } from '../endless/in-test.ts';
+import { goneText, refusalOfKept } from '../machine/written-calls.ts';
 import { SimulationFailure } from './failure-message.ts';
 
 type Methods = Readonly<Record<string, ((input: unknown) => unknown) | undefined>>;
@@ -10,23 +11,26 @@ interface Calls {
   readonly queries: Methods;
 }
 
+/** In ms. No test runner can interrupt a handler that never returns. */
+const TIMEOUT = 120_000;
+
 /** `running` returns the version that takes the next call. */
 export function replayCalls<
   App extends Calls & { as(caller: never): Calls; effects(name: string): readonly unknown[] },
 >(app: App, running: () => Spec, calls: (app: App) => unknown): void {
-  const checked = (methods: Methods): Methods =>
+  const checked = (methods: Methods, caller: unknown): Methods =>
     new Proxy(methods, {
       get: (_, f: string) => (input: unknown) => {
         const method = Object.hasOwn(methods, f) ? methods[f] : undefined;
         if (method === undefined) throw new SimulationFailure(goneText(running(), f));
         // The method itself rejects an input that has the right shape.
-        refusalOf(running(), { f, input }, 'the kept call');
+        refusalOfKept(running(), { f, input, caller }, 'the kept call');
         return method(input);
       },
     });
-  const both = ({ commands, queries }: Calls): Calls => ({
-    commands: checked(commands),
-    queries: checked(queries),
+  const both = ({ commands, queries }: Calls, caller?: unknown): Calls => ({
+    commands: checked(commands, caller),
+    queries: checked(queries, caller),
   });
   // A kept test ends an effect with `effects(name)[0]?.resolve()`, which may do nothing.
   const effects = (name: string): readonly unknown[] =>
@@ -38,11 +42,22 @@ export function replayCalls<
       },
     });
 
-  try {
-    const as = (caller: never): Calls => both(app.as(caller));
-    calls(Object.assign(Object.create(app) as App, both(app), { as, effects }));
-  } catch (error) {
-    if (!(error instanceof RejectedError)) throw error;
-    console.warn(`note: the kept calls have ended early: ${error.message}`);
+  const as = (caller: never): Calls => both(app.as(caller), caller);
+  // A kept test has a further `replay` around each call that was rejected in the failed run too.
+  const replay = (some: typeof calls): void => void rejectionOf(some);
+  const kept = Object.assign(Object.create(app) as App, both(app), { as, effects, replay });
+  function rejectionOf(some: typeof calls): RejectedError | null {
+    try {
+      some(kept);
+      return null;
+    } catch (error) {
+      if (error instanceof RejectedError) return error;
+      throw error;
+    }
   }
+
+  const limit = { subject: app, timeout: TIMEOUT, lookAfter: TIMEOUT };
+  const ended = withTestLimit(limit, () => rejectionOf(calls));
+  if ('problem' in ended) throw new SimulationFailure(ended.problem);
+  if (ended.value) console.warn(`note: the kept calls have ended early: ${ended.value.message}`);
 }

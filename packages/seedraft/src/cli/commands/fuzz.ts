@@ -273,37 +273,44 @@ function execute(
     if (!quiet && request.suggestsMachine) remark(machineHint(activeConfig));
     try {
       // A file of results has a line for each seed, and no place for another failure.
-      const early = flags.results === undefined ? await withoutCluster(request) : null;
-      if (early !== null) return early;
-      return await runCampaign({
-        ...options,
-        // The limit is that of the whole command, from its start to its last run folder.
-        forMilliseconds: options.forMilliseconds - performance.now(),
-        savedFailures: DETAILED_FAILURES,
-        endsWithSearch: flags.results === undefined,
-        ...(activeConfig.bundle && { config: activeConfig.bundle }),
-        ...(guide && { guide }),
-        ...(request.isOpenEnded && flags.for === undefined && { maxFailures: MAX_FAILURES }),
-        signal,
-        onProgress: (now) => status.update(() => campaignProgress(now, runs, scenarios.length)),
-        onSeed,
-        onFirstFailure: (result) => {
-          // The job may be killed at any time, so a failure is saved before it is named.
-          const replay = saver.saveNow(result);
-          const isLast = runs === 1 || (isFoundBySearch(result) && flags.results === undefined);
-          if (quiet || isLast) return;
-          status.print(runLine(request, result, `failed (${result.rule ?? result.verdict})`));
-          status.print(causeLine(result));
-          if (replay !== null) status.print(`  Saved: ${replay}`);
-        },
-        onBroken: (result) => {
-          if (!quiet) remark(brokenText(result));
-        },
-        onLong: (unit, seconds) => {
-          const seed = guide?.seedOf(unit) ?? seedOf(request, unit);
-          status.print(runLine(request, { unit, seed }, `has been running for ${seconds} s`));
-        },
-      });
+      const known: UnitResult[] = [];
+      const early =
+        flags.results === undefined
+          ? await withoutCluster(request, (one) => known.push(one))
+          : null;
+      const result =
+        early ??
+        (await runCampaign({
+          ...options,
+          // The limit is that of the whole command, from its start to its last run folder.
+          forMilliseconds: options.forMilliseconds - performance.now(),
+          savedFailures: DETAILED_FAILURES,
+          endsWithSearch: flags.results === undefined,
+          ...(activeConfig.bundle && { config: activeConfig.bundle }),
+          ...(guide && { guide }),
+          ...(request.isOpenEnded && flags.for === undefined && { maxFailures: MAX_FAILURES }),
+          signal,
+          onProgress: (now) => status.update(() => campaignProgress(now, runs, scenarios.length)),
+          onSeed,
+          onFirstFailure: (result) => {
+            // The job may be killed at any time, so a failure is saved before it is named.
+            const replay = saver.saveNow(result);
+            const isLast = runs === 1 || (isFoundBySearch(result) && flags.results === undefined);
+            if (quiet || isLast) return;
+            status.print(runLine(request, result, `failed (${result.rule ?? result.verdict})`));
+            status.print(causeLine(result));
+            if (replay !== null) status.print(`  Saved: ${replay}`);
+          },
+          onBroken: (result) => {
+            if (!quiet) remark(brokenText(result));
+          },
+          onLong: (unit, seconds) => {
+            const seed = guide?.seedOf(unit) ?? seedOf(request, unit);
+            status.print(runLine(request, { unit, seed }, `has been running for ${seconds} s`));
+          },
+        }));
+      for (const one of known) result.tally.tolerate(one);
+      return result;
     } finally {
       status.stop();
       await saver.close();
@@ -323,16 +330,17 @@ function firstLine(request: Request): string {
 }
 
 /** A bug that needs no cluster ends the campaign, since most seeds would only find it again. */
-async function withoutCluster(request: Request): Promise<CampaignResult | null> {
+async function withoutCluster(
+  request: Request,
+  onKnown: (result: UnitResult) => void,
+): Promise<CampaignResult | null> {
   const { config, bundle } = request.activeConfig;
   if (config === null || bundle === null || !('machine' in config)) return null;
   // With tables, each seed has a search of its own.
   if (planOptions(config).hasTables) return null;
-  // This search is no part of the campaign, so it could not count the known findings that it meets.
-  if (config.known?.length) return null;
   // A run folder replays only if no earlier run has changed the variables of the module.
   const load = async () => systemOf(await runBundle(bundle, 'solo')) as UserSystem;
-  return await searchWithoutCluster(request, load);
+  return await searchWithoutCluster({ ...request, known: config.known, onKnown }, load);
 }
 
 const machineHint = ({ words }: ActiveConfig): string =>

@@ -1,0 +1,69 @@
+/**
+ * Tells an input whose schema has another shape now from one whose value is excluded. A fix
+ * excludes values. With another shape, a kept call would pass without testing anything.
+ */
+import { parseInput, type Schema, type Spec } from '#machine';
+import { isRecord } from '#simulator';
+import { candidatesOf } from './callers.ts';
+import { callerFromJson } from './view.ts';
+
+/** zod and valibot word a value of another type like this. A fix may well exclude null or NaN. */
+const OTHER_TYPE =
+  /expected (?:string|number|boolean|bigint|object|array|date)\b.* received (?!null|NaN|-?Infinity)/i;
+const UNKNOWN_KEY = /^Unrecognized key|^Invalid key|must be removed$/;
+
+interface Issue {
+  readonly message: string;
+  readonly path?: readonly unknown[];
+  /** zod lists the issues of each branch of a union here. */
+  readonly errors?: readonly (readonly Issue[])[];
+}
+
+function hasOtherShape(issues: readonly Issue[], input: unknown): boolean {
+  return issues.some(({ message, path = [], errors = [] }) => {
+    const value = path.reduce((outer, step) => Object(outer)[Object(step).key ?? step], input);
+    if (value === undefined || OTHER_TYPE.test(message) || UNKNOWN_KEY.test(message)) return true;
+    return errors.length > 0 && errors.every((branch) => hasOtherShape(branch, value));
+  });
+}
+
+/** Whether a value that its schema refuses lacks a field, or has an unknown one or another type. */
+export function isReshaped(schema: Schema, input: unknown): boolean {
+  try {
+    const { issues = [] } = schema['~standard'].validate(input) as { issues?: readonly Issue[] };
+    return hasOtherShape(issues, input);
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Returns the path of a field that the schema strips, as it does after a rename. A transform may
+ * drop a field too, so this only counts one in which the schema would accept anything.
+ */
+export function strippedField(schema: Schema, input: unknown, parsed: unknown): string | null {
+  function search(given: unknown, kept: unknown, whole: (part: unknown) => unknown): string | null {
+    const isList = Array.isArray(given) && Array.isArray(kept);
+    if (!isList && !(isRecord(given) && isRecord(kept))) return null;
+    for (const [key, value] of Object.entries(given)) {
+      const replaced = (part: unknown): unknown =>
+        whole(isList ? given.with(Number(key), part) : { ...given, [key]: part });
+      const inner = (kept as Record<string, unknown>)[key];
+      const isDropped = !isList && value !== undefined && !(key in kept);
+      if (isDropped && parseInput(schema, replaced(Symbol())).ok) return key;
+      const below = search(value, inner, replaced);
+      if (below !== null) return `${key}.${below}`;
+    }
+    return null;
+  }
+  return search(input, parsed, (part) => part);
+}
+
+/**
+ * A caller is an output of its schema, so this can only tell if the schema takes its own outputs.
+ */
+export function isReshapedCaller(spec: Spec, caller: unknown): boolean {
+  const schema = spec.caller?.schema;
+  if (schema === undefined || caller === undefined || !isReshaped(schema, caller)) return false;
+  return candidatesOf(spec).every(({ json }) => parseInput(schema, callerFromJson(json)).ok);
+}
