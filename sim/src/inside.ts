@@ -130,7 +130,13 @@ export {
 export { encodedOr, frozen, isRecord, sorted } from './values/copy.ts';
 export { hasSameBytes } from './values/equality.ts';
 export { asTable, shown } from './values/show.ts';
-export { exceptionOf, IDENTITY_FIELDS, identityText, knownEntryOf } from './violations/identity.ts';
+export {
+  exceptionOf,
+  IDENTITY_FIELDS,
+  identityText,
+  isSameFinding,
+  knownEntryOf,
+} from './violations/identity.ts';
 export { BrokenRule, MachineFailure, type MachineFinding } from './violations/machine.ts';
 export type { MachineCheckId } from './violations/machine-checks.ts';
 export { join, msg, ref } from './violations/text.ts';

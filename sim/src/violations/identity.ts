@@ -85,6 +85,11 @@ export function knownEntryOf(
   return known?.find((entry) => IDENTITY_FIELDS.every((key) => fits(entry, key)));
 }
 
+/** Compares a finding with one that was written down, perhaps by a run of bundled code. */
+export const isSameFinding = (kept: FindingIdentity, found: FindingIdentity | undefined): boolean =>
+  kept.operation === found?.operation &&
+  knownEntryOf([{ ...kept, reason: '' }], found) !== undefined;
+
 /** The exception may come from another realm, so it is recognised by its stack. */
 export function exceptionOf(thrown: unknown): ExceptionIdentity {
   const { name, code, stack, constructor: type } = Object(thrown) as Record<string, unknown>;

@@ -13,7 +13,7 @@ const project = new Project();
 afterAll(() => project.remove());
 
 describe.each(Object.entries(SUBJECTS))('the kept test of %s', (name, subject) => {
-  const { files, unrelated, fixes, removals } = subject;
+  const { files, unrelated, shifts, fixes, removals } = subject;
   let kept;
   let ran;
 
@@ -27,6 +27,7 @@ describe.each(Object.entries(SUBJECTS))('the kept test of %s', (name, subject) =
 
     const edits = {
       unrelated,
+      shift: shifts,
       fix: fixes.map(([edit]) => edit),
       removal: removals.map(([edit]) => edit),
     };
@@ -37,7 +38,10 @@ describe.each(Object.entries(SUBJECTS))('the kept test of %s', (name, subject) =
       }
     ran = await project.vitest(`${name}/edited`);
   });
-  const resultOf = (kind, at) => ran.files[`${kind}-${at}/kept.test.ts`];
+  function resultOf(kind, at) {
+    const { statuses, message } = ran.files[`${kind}-${at}/kept.test.ts`];
+    return { status: statuses.find((one) => one !== 'passed') ?? statuses[0], message };
+  }
 
   test('holds its calls, steps or faults', () => {
     expect(kept).toMatch(subject.holds);
@@ -45,13 +49,21 @@ describe.each(Object.entries(SUBJECTS))('the kept test of %s', (name, subject) =
 
   test('fails with its bug after each of ten unrelated edits', () => {
     expect(unrelated.map((_, at) => resultOf('unrelated', at))).toEqual(
-      Array(10).fill({ statuses: ['failed'], message: expect.stringMatching(subject.bug) }),
+      Array(10).fill({ status: 'failed', message: expect.stringMatching(subject.bug) }),
     );
+  });
+
+  test('fails with its bug after an edit that makes the shrunk run miss it', () => {
+    for (const at of shifts.keys())
+      expect(resultOf('shift', at)).toEqual({
+        status: 'failed',
+        message: expect.stringMatching(subject.bug),
+      });
   });
 
   test('passes after a fix, with a note about what has become impossible', () => {
     for (const [at, [, note = '']] of fixes.entries()) {
-      expect(resultOf('fix', at)).toEqual({ statuses: ['passed'], message: '' });
+      expect(resultOf('fix', at)).toEqual({ status: 'passed', message: '' });
       expect(ran.output).toMatch(note);
     }
   });
@@ -59,7 +71,7 @@ describe.each(Object.entries(SUBJECTS))('the kept test of %s', (name, subject) =
   test('fails and says so if it names something that is gone', () => {
     for (const [at, [, message]] of removals.entries())
       expect(resultOf('removal', at)).toEqual({
-        statuses: ['failed'],
+        status: 'failed',
         message: expect.stringMatching(message),
       });
   });

@@ -137,7 +137,9 @@ test.each([
     for (let round = 0; round < 3; round += 1) {
       const { code, stdout } = await fuzz();
       expect(code).toBe(10);
-      known.push(...new Function(`return ${/^Set aside: +known: (.*)$/m.exec(stdout)[1]}`)());
+      const [, how, entry] = /^Set aside: +(.*?): (.*)$/m.exec(stdout);
+      expect(how).toBe(round === 0 ? 'known' : 'add to known');
+      known.push(...[new Function(`return ${entry}`)()].flat());
     }
     expect(known.map(({ operation }) => operation).sort()).toEqual(['audit', 'close', 'move']);
     expect(await fuzz()).toMatchObject({

@@ -10,6 +10,8 @@ export interface Subject {
   readonly bug: RegExp;
   readonly holds: RegExp;
   readonly unrelated: readonly Edit[];
+  /** After each of these, the bug needs other calls or times than those of the shrunk run. */
+  readonly shifts: readonly Edit[];
   /**
    * Each of these fixes the bug. Some make a kept call or step impossible, which gets this note.
    */
@@ -92,6 +94,7 @@ const machine = (accounts: string, holds: RegExp): Subject => ({
     ['money is kept', 'nothing is lost'],
     ['  invariants: {', "  invariants: { 'few accounts': ({ accounts }) => accounts.size < 9,"],
   ],
+  shifts: [["'ann', 'bob', 'cy'", "'a', 'b', 'c'"]],
   fixes: [
     [['balance: b + amount', 'balance: accounts.get(to).balance + amount']],
     [['a < amount)', 'a < amount || from === to)'], /note: .*move was rejected: NO/],
@@ -198,6 +201,7 @@ const protocol: Subject = {
       "rules: [{ name: 'other', definition: 'It holds.', watch: () => ({ check: () => true }) }, {",
     ],
   ],
+  shifts: [['send: copies(version), persist', 'send: version > 1 ? copies(version) : [], persist']],
   fixes: [[SEND_LATER, /note: the step "deliver n1->n\d Copy#0" was skipped/]],
   removals: [
     [["'Copy'", "'Replicate'"], /names Copy; use one of Replicate/],
@@ -261,6 +265,9 @@ export default defineConfig({
     ['  response.end(', "  response.setHeader('x-id', crypto.randomUUID());\n  response.end("],
     ['numbers are unique', 'no number twice'],
     ['  always: {', "  always: { 'has operations': ({ operations }) => operations.length >= 0,"],
+  ],
+  shifts: [
+    ['let last = 0;', 'let last = 0;\nawait new Promise((resolve) => setTimeout(resolve, 400));'],
   ],
   fixes: [[['let last = 0;', 'let last = Date.now() * 1000;']]],
   removals: [

@@ -11,6 +11,7 @@ import {
   expected,
   FIRST_DATE,
   identityText,
+  isSameFinding,
   knownEntryOf,
   MachineFailure,
   NO_COUNTS,
@@ -89,7 +90,7 @@ export class RunsWithoutCluster implements WithoutCluster {
   }
 
   searchFor(plan: Plan, wanted: FindingIdentity): readonly PlannedCall[] | undefined {
-    const isOther = (one: FindingIdentity): boolean => identityText(one) !== identityText(wanted);
+    const isOther = (one: FindingIdentity): boolean => !isSameFinding(wanted, one);
     return withoutAmbient(() => this.#search(plan, {}, isOther, BUDGET_FOR_ONE), true).result.calls;
   }
 

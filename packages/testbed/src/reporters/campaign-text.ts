@@ -18,7 +18,7 @@ import {
 import type { Vacuity } from '../campaign/vacuity.ts';
 import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
-import { knownLines } from './known.ts';
+import { knownLines, setAsideLine } from './known.ts';
 import { number, plural, wrap } from './layout.ts';
 import { caveatLines, outcomeLines } from './outcomes.ts';
 import { overviewLines } from './overview.ts';
@@ -118,7 +118,8 @@ function findingBlocks({ failures, known }: CampaignReport): string[] {
   for (const [first, ...others] of byFinding(failures, ({ unit }) => unit)) {
     const { unit, ...detail } = first;
     const cause = detail.diagnosis?.kind ?? kindOf(unit);
-    const setAside = known && unit.identity;
+    const setAside =
+      known && unit.identity && setAsideLine(unit.identity, known.length + byCause.size > 0);
     const lines = byCause.get(cause);
     if (lines === undefined)
       byCause.set(cause, [

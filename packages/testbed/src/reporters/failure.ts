@@ -4,13 +4,12 @@
  */
 
 import pc from 'picocolors';
-import type { Diagnosis, Divergence, FindingIdentity } from 'seedraft/sim';
+import type { Diagnosis, Divergence } from 'seedraft/sim';
 import type { OperationOutcomes } from '#simulator';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { shellWord } from '#support/shell';
 import { isFinding } from '../campaign/unit.ts';
 import { brokenRule } from '../rules.ts';
-import { setAsideLine } from './known.ts';
 import { lastEvent } from './last-event.ts';
 import { plural, unwrapped, withCode } from './layout.ts';
 import { outcomeLines } from './outcomes.ts';
@@ -43,8 +42,8 @@ export interface FailureReport {
   readonly diagnosis?: Cause | undefined;
   /** A test file that fails in the same way. */
   readonly test?: string | null;
-  /** The finding, if the user has a config in which it can be set aside. */
-  readonly setAside?: FindingIdentity | undefined;
+  /** The line that says how to set it aside, if the user has a config. */
+  readonly setAside?: string | undefined;
   /** How many other runs have the same finding. */
   readonly others?: number;
 }
@@ -79,7 +78,7 @@ export function failureText(report: FailureReport, isVerbose: boolean): string {
   if (note) lines.push(`${pc.bold('No run folder:')} ${sanitizeBlock(note)}`);
   lines.push(`${pc.bold('Replay it:')}  ${report.replay}`, ...nextCommands(report));
   if (picture) lines.push(`${pc.bold('See it:')}     ${sanitizeLine(picture)}`);
-  if (hasCause && report.setAside) lines.push(setAsideLine(report.setAside));
+  if (hasCause && report.setAside) lines.push(report.setAside);
   if (report.test)
     lines.push('', pc.bold('Keep it as a test:'), '', unwrapped(report.test.trimEnd()));
   return lines.join('\n');

@@ -44,10 +44,12 @@ export function knownLines(report: Report): string[] {
   ];
 }
 
-/** The line with which a config sets this finding aside. */
-export function setAsideLine(identity: FindingIdentity): string {
-  const entries = sourceOf([{ ...identity, reason: 'not fixed yet' }], () => undefined);
-  return unwrapped(`${pc.bold('Set aside:')}  known: ${entries}`);
+/** The line with which a config sets this finding aside. A second key would replace the first. */
+export function setAsideLine(identity: FindingIdentity, hasList: boolean): string {
+  const entry = sourceOf({ ...identity, reason: 'not fixed yet' }, () => undefined);
+  return unwrapped(
+    `${pc.bold('Set aside:')}  ${hasList ? `add to known: ${entry}` : `known: [${entry}]`}`,
+  );
 }
 
 /** Notes about the known findings of one run: those that its search has met, and its failure. */

@@ -54,10 +54,15 @@ export const testLines = ({ name, body }: Test): string[] => [
 ];
 
 /** A whole test file. `config` is the specifier of the config or the definition. */
-export function testFile(test: Test, config: string, framework = frameworkOfProject()): string {
+export function testFile(
+  test: Test,
+  config: string,
+  framework = frameworkOfProject(),
+  imports: readonly string[] = [],
+): string {
   return [
     `import { test } from '${framework}';`,
-    "import { testMachine } from 'seedraft';",
+    `import { ${[...imports, 'testMachine'].join(', ')} } from 'seedraft';`,
     `import config from ${quoted(config)};`,
     '',
     ...testLines(test),

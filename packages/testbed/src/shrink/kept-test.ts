@@ -16,6 +16,8 @@ export interface Kept {
 /** In ms. The runs are synchronous, so a shorter limit could only fail a test that has passed. */
 const TIMEOUT = '3_600_000';
 const WIDTH = 96;
+/** The original scenario is long, and only backs the kept runs up, so it gets few seeds. */
+const ORIGINAL_SEEDS = 5;
 
 const isWrittenOut = ({ calls, schedule, workload }: Plan): boolean =>
   (calls ?? schedule ?? workload.calls) !== undefined;
@@ -37,6 +39,8 @@ export function keptTest(kept: Kept): string {
         ]),
   ];
   const isOfUser = isUsersSystem(plan.workload.kind);
+  const original = originalOf(kept);
+  const scenarios = [...runs, ...(original ? [{ name: 'original', ...original }] : [])];
   const title = `${plan.scenario}: ${identityText(result.identity!)} is fixed`;
   const header = [
     `${result.sentence?.replace(/\.$/, '')}.`,
@@ -48,17 +52,30 @@ ${header.map(commentLines).join('\n *\n')}
  */
 ${importsOf(kept).join('\n')}
 
-${runs.map((one) => `const ${one.name}: ScenarioInput = ${literalOf(one.scenario)};\n`).join('\n')}
+${scenarios.map((one) => `const ${one.name}: ScenarioInput = ${literalOf(one.scenario)};\n`).join('\n')}
 test(${JSON.stringify(title)}, { timeout: ${TIMEOUT} }, () => {
   assertFixed({${isOfUser ? '\n    config,' : ''}
     finding: ${JSON.stringify(result.identity)},${sample?.others.length ? `\n    others: ${JSON.stringify(sample.others)},` : ''}
-    runs: [${runs.map(({ name, seeds }) => `{ scenario${name === 'scenario' ? '' : `: ${name}`}, ${seeds} }`).join(', ')}],
+    runs: [${runs.map(({ name, seeds }) => `{ scenario${name === 'scenario' ? '' : `: ${name}`}, ${seeds} }`).join(', ')}],${original ? `\n    original: { scenario: original, seed: ${JSON.stringify(original.seed)}, seeds: ${ORIGINAL_SEEDS} },` : ''}
   });
 });
 `;
 }
 
-function methodText({ plan, sample }: Kept): string {
+/** A limit or a timeout may move the bug out of reach of the shrunk run, which has no slack. */
+const originalOf = ({ plan, sample }: Kept): SeedSample['original'] | undefined =>
+  isUsersSystem(plan.workload.kind) && !sample?.isOriginal ? sample?.original : undefined;
+
+/** The test that follows the unit test of a definition with tables. */
+export const searchTest = ({ identity }: RunResult): string => `
+// An edit may move the bug out of reach of those calls, so this searches for the same finding.
+test(${JSON.stringify(`no search finds ${identityText(identity!)}`)}, { timeout: ${TIMEOUT} }, () => {
+  assertFixed({ config, finding: ${JSON.stringify(identity)} });
+});
+`;
+
+function methodText(kept: Kept): string {
+  const { plan, sample } = kept;
   if (plan.calls !== undefined) return 'The test repeats the calls that led to this.';
   const held = plan.schedule ? 'steps' : 'calls and faults';
   const first = isWrittenOut(plan)
@@ -71,7 +88,10 @@ function methodText({ plan, sample }: Kept): string {
   const seeds = seedsFor(sample);
   const among = seeds === tried ? 'them' : `the first ${tried}`;
   const second = `It runs the ${isOriginal ? 'original' : 'shrunk'} scenario on ${seeds} seeds; ${failed} of ${among} failed when it was written.`;
-  return [first, second, weaknessOf(plan, sample) ?? []].flat().join(' ');
+  const third = originalOf(kept)
+    ? 'Then it looks for the same finding in the original scenario.'
+    : [];
+  return [first, second, third, weaknessOf(plan, sample) ?? []].flat().join(' ');
 }
 
 /** Warns of a test whose seeds seldom fail. Only calls without a cluster need no seeds. */

@@ -25,7 +25,10 @@ export interface SeedSample {
   readonly others: readonly FindingIdentity[];
   /** Whether it fails under the seed of the shrunk run. */
   readonly failsAsShrunk: boolean;
-  /** It is the scenario from before shrinking, which fails more often for its cost. */
+  /**
+   * The run before shrinking. Its scenario is the one above if it fails more often for its cost.
+   */
+  readonly original: { readonly scenario: ScenarioInput; readonly seed: string };
   readonly isOriginal: boolean;
 }
 
@@ -60,15 +63,17 @@ export function* sampleSeeds(
   own: RunOptions['own'],
 ): Generator<SeedSample> {
   const isWritten = shrunk.workload.calls !== undefined;
-  const plans = [longer(shrunk, 2), longer(shrunk, 8), ...(isWritten ? [] : [startOf(original)])];
-  const candidates = plans.map((plan, at) => {
-    const scenario = scenarioOf(plan, own);
+  const whole = { scenario: scenarioOf(startOf(original), own), seed: original.seed };
+  const plans = [longer(shrunk, 2), longer(shrunk, 8), ...(isWritten ? [] : [original])];
+  const candidates = plans.map((plan) => {
+    const isOriginal = plan === original;
+    const scenario = isOriginal ? whole.scenario : scenarioOf(plan, own);
     const read = readScenario(scenario, membersOf(own));
     if (!read.ok)
       throw new Error(`the generated scenario is invalid: ${read.problems[0]?.message}`);
     const play = (seed: string): ReturnType<typeof run> =>
       run(scenarioToPlan(read.scenario, seed, planOptionsFor(plan, own)), { own });
-    const sample = { scenario, tried: 0, failed: 0, failsAsShrunk: false, isOriginal: at === 2 };
+    const sample = { scenario, tried: 0, failed: 0, failsAsShrunk: false, isOriginal };
     return { play, sample, cost: 0 };
   });
 
@@ -88,7 +93,7 @@ export function* sampleSeeds(
     const best = candidates.reduce((most, one) =>
       one.sample.failed > most.sample.failed ? one : most,
     );
-    yield { ...best.sample, others: [...others.values()] };
+    yield { ...best.sample, original: whole, others: [...others.values()] };
     if (sample.failed === WANTED_FAILURES) return;
   }
 }

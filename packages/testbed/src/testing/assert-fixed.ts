@@ -1,13 +1,26 @@
 /** Runs the failure that a test of `shrink` has kept, and tells whether its bug is gone. */
-import type { FindingIdentity, RunResult, ScenarioInput } from 'seedraft/sim';
-import { identityText, knownEntryOf, parseProtocolStep } from '#simulator';
+import {
+  defineScenario,
+  type FindingIdentity,
+  type RunResult,
+  type ScenarioInput,
+  scenarioToPlan,
+} from 'seedraft/sim';
+import { identityText, isSameFinding, knownEntryOf, parseProtocolStep } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { isFinding } from '../campaign/unit.ts';
-import { type Config, configOf } from '../config/define.ts';
+import {
+  type Config,
+  configOf,
+  hasDefinition,
+  machineSystemOf,
+  planOptions,
+} from '../config/define.ts';
+import { withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { UNSENT } from '../machine/written-calls.ts';
 import { assertPass, SimulationFailure } from './failure-message.ts';
-import { scenarioRuns } from './scenario-tests.ts';
+import { LOOK_AFTER, type SeedRun, scenarioRuns } from './scenario-tests.ts';
 
 interface KeptRuns {
   readonly scenario: ScenarioInput;
@@ -20,7 +33,8 @@ interface KeptRuns {
 /**
  * Throws SimulationFailure if one of the runs has this finding, if they name something that is
  * gone, or if too few of them pass to tell. An edit may give the same bug another identity, so any
- * new finding fails too. `shrink` writes the tests that call this.
+ * new finding fails too. A definition with tables is also searched for the finding. `shrink` writes
+ * the tests that call this.
  */
 export function assertFixed(kept: {
   /** A config, or a machine of `defineMachine`. Default: the built-in key-value store. */
@@ -28,9 +42,11 @@ export function assertFixed(kept: {
   readonly finding: FindingIdentity;
   /** Other bugs that these runs had when the test was written. They only get a note. */
   readonly others?: readonly FindingIdentity[];
-  readonly runs: readonly KeptRuns[];
+  readonly runs?: readonly KeptRuns[];
+  /** The scenario before shrinking. It may have other bugs, so only this finding fails it. */
+  readonly original?: KeptRuns;
 }): void {
-  const { finding, others = [], runs } = kept;
+  const { finding, others = [], runs = [], original } = kept;
   const config = configOf(kept.config);
   // An entry that also covers the kept finding cannot tell another bug from it.
   const tolerated = [
@@ -39,10 +55,8 @@ export function assertFixed(kept: {
   ].filter((entry) => knownEntryOf([entry], finding) === undefined);
   const results: RunResult[] = [];
   const drawn = new Set<string>();
-  for (const { scenario, seed, seeds = 0 } of runs) {
-    const all = [seed ?? [], Array.from({ length: seeds }, (_, at) => String(at + 1))].flat();
-    const [tests] = scenarioRuns({ ...scenario, seeds: all }, { ...(config && { config }) }, true);
-    for (const { execute } of tests!.seeds) {
+  for (const one of runs) {
+    for (const { execute } of seedRuns(one, config)) {
       const { result, details } = execute();
       const isOther = isFinding(result) && knownEntryOf(tolerated, result.identity) !== undefined;
       if (result.verdict !== 'pass' && result.verdict !== 'inconclusive' && !isOther) {
@@ -50,15 +64,39 @@ export function assertFixed(kept: {
         assertPass(result, { ...rest, lines: [...otherFindingLines(result, finding), ...lines] });
       }
       results.push(result);
-      if (scenario.schedule === undefined)
+      if (one.scenario.schedule === undefined)
         for (const { kind, name } of result.handlers ?? [])
           if (kind === 'operation') drawn.add(name);
     }
   }
 
   assertStillDrawn(runs, drawn);
-  assertEnoughPassed(results, finding);
+  if (runs.length > 0) assertEnoughPassed(results, finding);
+  for (const further of [original, searched(config, finding)])
+    for (const { execute } of further ? seedRuns(further, config) : []) {
+      const { result, details } = execute();
+      const isSame = isFinding(result) && isSameFinding(finding, result.identity);
+      if (isSame || result.verdict === 'mistake' || result.verdict === 'error')
+        assertPass(result, details());
+    }
   for (const note of new Set(results.flatMap(notesOf))) console.warn(`note: ${sanitizeLine(note)}`);
+}
+
+function seedRuns({ scenario, seed, seeds = 0 }: KeptRuns, config?: Config): readonly SeedRun[] {
+  const all = [seed ?? [], Array.from({ length: seeds }, (_, at) => String(at + 1))].flat();
+  return scenarioRuns({ ...scenario, seeds: all }, { ...(config && { config }) }, true)[0]!.seeds;
+}
+
+/** With tables: returns the calls with which a search has met this finding, if it has. */
+function searched(config: Config | undefined, finding: FindingIdentity): KeptRuns | undefined {
+  if (config === undefined || !hasDefinition(config)) return undefined;
+  const { withoutCluster } = machineSystemOf(config);
+  if (withoutCluster === undefined) return undefined;
+  const plan = scenarioToPlan(defineScenario({ name: 'search' }), '1', planOptions(config));
+  const limit = { subject: config, lookAfter: LOOK_AFTER };
+  const ended = withTestLimit(limit, () => withoutCluster.searchFor(plan, finding));
+  if ('problem' in ended) throw new SimulationFailure(ended.problem);
+  return ended.value && { scenario: { name: 'search', calls: [...ended.value] }, seeds: 1 };
 }
 
 function otherFindingLines({ identity }: RunResult, kept: FindingIdentity): string[] {

@@ -126,7 +126,7 @@ export interface SeedRun {
 
 const DEFAULT_SEEDS = 10;
 /** Without a `timeout`, an endless handler is looked for after these ms. */
-const LOOK_AFTER = 30_000;
+export const LOOK_AFTER = 30_000;
 
 export function scenarioRuns(
   scenario: string | ScenarioInput,
