@@ -9,6 +9,8 @@ import { createServer, type Server } from 'node:net';
 const HOST = '127.0.0.1';
 const FIRST = 10_000;
 const COUNT = 1500;
+/** Browsers and `fetch` refuse to connect to this port. */
+const BLOCKED = 10_080;
 /**
  * Above them the product looks for ports of its own
  * (packages/server/src/local-cluster/free-ports.ts).
@@ -32,6 +34,7 @@ export async function freePorts(count: number): Promise<number> {
     if (next + count > COUNT) next = 1;
     const row = Array.from({ length: count }, (_, at) => first + next + at);
     next += count;
+    if (row.includes(BLOCKED)) continue;
     const areFree = await Promise.all(row.map(isFree));
     if (areFree.every((one) => one)) return row[0]!;
   }
