@@ -142,3 +142,12 @@ describe('an endless loop under vitest', () => {
     expect(messages.get('afterwards seed 1')).toBe('');
   });
 });
+
+test('the time limit of a test works if a config has set the traps before it is imported', async () => {
+  const program = `(await import('seedraft/sim')).setTraps();
+const { defineMachine, scenarioTests } = await import('seedraft');
+const config = defineMachine({ state: () => ({ n: 0 }), commands: { add: (state) => ++state.n } });
+scenarioTests('short.yaml', { config, seeds: 1 })[0].run();`;
+  const words = ['--input-type=module', '-e', program];
+  expect(await runProgram(process.execPath, words, { cwd, env })).toMatchObject({ code: 0 });
+});

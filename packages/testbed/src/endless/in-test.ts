@@ -2,6 +2,7 @@
  * Ends a test whose handler never returns. A test runner cannot interrupt synchronous code, and the
  * watchdog of main-thread.ts would end the process with all its other tests.
  */
+import { performance } from 'node:perf_hooks';
 import { current } from '#simulator';
 import { within } from '../testing/within.ts';
 import { describeEndless, ENDLESS_MS } from './endless-call.ts';
@@ -27,8 +28,8 @@ const SUSPECT_MS = 1_000;
 /** Holds the message about the endless handler of a config. */
 const known = new WeakMap<object, { readonly handler: string; readonly problem: string }>();
 
-/** Traps and fake timers replace `performance.now` later. */
-const now = performance.now.bind(performance);
+/** Traps and fake timers replace `performance.now`, perhaps before this module is loaded. */
+const now = (Object.getPrototypeOf(performance) as typeof performance).now.bind(performance);
 
 /**
  * Returns the value of `action`, or says why it did not end. An action that is stopped before
