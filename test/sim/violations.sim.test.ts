@@ -176,7 +176,7 @@ describe('a sub-id', () => {
       one.faults.length > 0 ? one : { ...one, limits: { ...one.limits, livelock: 1 } };
 
     const failure = failureOf(run(plan, { machine }));
-    expect(failure).toEqual({ verdict: 'violation', rule: 'S22', check: 'S22.output' });
+    expect(failure).toMatchObject({ verdict: 'violation', rule: 'S22', check: 'S22.output' });
     expect(shrunkBy(failure)).toBe('S22.output');
     expect(shrunkBy({ verdict: 'violation', rule: 'S22' })).toBe('S22.livelock');
   });

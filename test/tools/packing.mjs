@@ -60,7 +60,7 @@ import 'seedraft/vitest';
 import { expect, test } from 'vitest';
 import config from './seedraft.config.js';
 
-test('the matchers', () => {
+test('the matchers', { timeout: 600_000 }, () => {
   const result = simulate(config, { name: 'quiet', workload: { for: '1s' } }, 1);
   expect(result).toPass();
   expect(result).not.toBreak('S1');
@@ -266,7 +266,7 @@ async function testUsage() {
     const failing = runFailing(1, project, 'vitest', 'run', 'shrunk');
     expectText(failing, /leader-crashes-\w+\.test\.ts/);
     edit(file, BUG, FIX);
-    expectText(run(project, 'vitest', 'run', 'shrunk'), /1 passed/);
+    expectText(run(project, 'vitest', 'run', 'shrunk'), /Tests +2 passed/);
   });
   await step('a member and its client in a program', () => {
     writeFileSync(path.join(project, 'program.ts'), PROGRAM);

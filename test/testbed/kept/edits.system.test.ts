@@ -5,7 +5,8 @@
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { runSeedraft } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
+import { seedsToTry } from '../../tools/seeds.ts';
 import { Project } from './project.ts';
 import { edited, SUBJECTS } from './subjects.ts';
 
@@ -19,9 +20,13 @@ describe.each(Object.entries(SUBJECTS))('the kept test of %s', (name, subject) =
 
   beforeAll(async () => {
     const cwd = project.write(`${name}/original`, files);
-    const found = await runSeedraft({ cwd }, 'fuzz', 'scenario.yaml', '--workers=1', '--json');
-    const { folder } = JSON.parse(found.stdout).failures[0];
-    await runSeedraft({ cwd }, 'shrink', folder, '--runs', '60', '--for', '5m');
+    let folder = null;
+    for (const seed of seedsToTry(1)) {
+      const words = ['run', 'scenario.yaml', '--seed', seed, '--json'];
+      ({ folder } = JSON.parse((await runInProcess({ cwd }, ...words)).stdout));
+      if (folder !== null) break;
+    }
+    await runInProcess({ cwd }, 'shrink', folder, '--runs', '60', '--for', '5m');
     const file = readdirSync(path.join(cwd, folder, 'shrunk')).find((one) => one.endsWith('.ts'));
     kept = project.read(name, 'original', folder, 'shrunk', file);
 

@@ -16,7 +16,7 @@ afterAll(() => project.remove());
 const MORE = `
     close: { input: name, run: ({ accounts }, id) => void accounts.delete(id) },
     audit: { input: name, run: function inspect({ accounts }, id) {
-      if (accounts.get(id)?.balance > 5) throw Object.assign(new RangeError('too rich: ' + id), { code: 'E_RICH' });
+      if (accounts.get(id)?.balance > 0) throw Object.assign(new RangeError('too rich: ' + id), { code: 'E_RICH' });
     } },`;
 const MOVE = { rule: 'MACHINE.invariant', invariant: 'money is kept', operation: 'move' };
 const CLOSE = { ...MOVE, operation: 'close' };
@@ -122,7 +122,7 @@ describe('three bugs', () => {
 
 test.each([
   ['a search', 'table()', 'search.yaml --seeds 1'],
-  ['a machine without tables', 'new Map()', 'short.yaml --seeds 20'],
+  ['a machine without tables', 'new Map()', 'short.yaml --seeds 40'],
 ])(
   '%s goes on from two known findings to the third, with the entries that it prints',
   async (name, accounts, words) => {

@@ -57,7 +57,7 @@ test('a finding ends the campaign, replays, and prints a test that fails until t
     10,
     expect.stringMatching(/2\. redeem\("WINTER-50"\).* in 1 run/s),
   ]);
-  expect(read('out.xml')).toContain('\n  const app = testMachine(config);');
+  expect(read('out.xml')).toContain('\n  testMachine(config).replay((app) =&gt; {');
 
   const folder = 'runs/machine-seed-1-search';
   expect(JSON.parse(read(`${folder}/plan.json`)).calls).toEqual(
