@@ -101,3 +101,14 @@ test.each([
   expect(refusal).toMatch(message);
   expect(validateKnown(new Function(`return ${/known: (\[.*\])$/.exec(refusal)[1]}`)())).toBeNull();
 });
+
+test('each field is part of the name by which runs are counted', () => {
+  const fields = {
+    invariant: 'paid',
+    error: 'Error',
+    code: 'E',
+    function: 'sum',
+    operation: 'pay',
+  };
+  expect(identityText({ rule: 'R', ...fields })).toBe('R "paid" Error E from sum in pay');
+});

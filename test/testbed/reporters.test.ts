@@ -204,3 +204,16 @@ describe('GitHub', () => {
     expect(summary).toContain(mixed.result.tally.hash);
   });
 });
+
+test('GitHub shows the known findings that occurred, and the entries that did not', () => {
+  const known = [
+    { rule: 'LIN', reason: 'next week' },
+    { rule: 'S5', reason: 'fixed' },
+  ];
+  const met = { verdict: 'known', known: [{ rule: 'LIN', operation: 'get' }] } as const;
+  const report = { ...reportOf([unitResult(0, met), unitResult(1, met), unitResult(2)]), known };
+  const texts = ['LIN in get, in 2 runs: next week', 'the known finding S5 did not occur'];
+  expect(annotations(report)).toEqual(texts.map((text) => expect.stringContaining(text)));
+  for (const text of texts) expect(stepSummary(report)).toContain(`\n- ${text}`);
+  expect(stepSummary(mixed)).not.toContain('Known findings');
+});
