@@ -21,6 +21,14 @@ export interface RestorableRange<Backup> {
   readonly endsAt: 'gap' | 'missing' | 'deployment' | null;
 }
 
+/** What a store can restore of one history. */
+export interface Restorable<Backup> {
+  /** In ascending order. Each begins with the first backup that reaches further. */
+  readonly ranges: readonly RestorableRange<Backup>[];
+  /** Why the last archived entry cannot be restored, or null if it can. */
+  readonly obstacle: 'no-backup' | RestorableRange<Backup>['endsAt'];
+}
+
 /** Dates come from the clocks of several hosts. They may contradict each other by this many ms. */
 const CLOCK_TOLERANCE = 5000;
 
@@ -28,6 +36,8 @@ export class ArchiveCatalog<Backup extends BaseBackup> {
   /** Both are sorted by their first index. */
   readonly backups: readonly Backup[];
   readonly segments: readonly SegmentName[];
+  /** Retention has given up the entries up to this one, but may have failed to delete them. */
+  readonly markedIndex: Index;
   /** Retention has deleted the entries up to this one. */
   readonly expiredIndex: Index;
   readonly lastIndex: Index;
@@ -38,8 +48,9 @@ export class ArchiveCatalog<Backup extends BaseBackup> {
     this.segments = names
       .filter(({ kind }) => kind !== 'expired')
       .sort((a, b) => a.first - b.first || b.last - a.last);
-    this.expiredIndex = names.filter(({ kind }) => kind === 'expired').reduce(highest, 0);
-    this.lastIndex = this.segments.reduce(highest, this.backups.at(-1)?.index ?? 0);
+    this.markedIndex = names.filter(({ kind }) => kind === 'expired').reduce(highest, 0);
+    this.expiredIndex = Math.min(this.markedIndex, (this.segments[0]?.first ?? Infinity) - 1);
+    this.lastIndex = names.reduce(highest, this.backups.at(-1)?.index ?? 0);
   }
 
   /** The segments that continue `index` without a gap. They may overlap. */
@@ -72,14 +83,25 @@ export class ArchiveCatalog<Backup extends BaseBackup> {
 
   #gapAfter(index: Index): 'gap' | 'missing' | null {
     const next = this.segments.find(({ last }) => last > index);
+    if (index < this.markedIndex) return 'gap';
     if (next === undefined) return null;
     const isDeclared = this.segments.some(
       ({ first, kind }) => first === next.first && kind === 'after-gap',
     );
-    return isDeclared || index < this.expiredIndex ? 'gap' : 'missing';
+    return isDeclared ? 'gap' : 'missing';
   }
 
-  /** The ranges in ascending order. Each begins with the first backup that reaches further. */
+  /**
+   * Says from when to when the store can restore, if its objects are intact. Names cannot show that
+   * the last segments are lost, so a member gives the last index that it has seen `archived`.
+   */
+  restorable(archived: Index = 0): Restorable<Backup> {
+    const ranges = this.ranges();
+    const end = ranges.at(-1);
+    if (end === undefined) return { ranges, obstacle: 'no-backup' };
+    return { ranges, obstacle: end.endsAt ?? (end.last < archived ? 'missing' : null) };
+  }
+
   ranges(): RestorableRange<Backup>[] {
     const ranges: RestorableRange<Backup>[] = [];
     for (const backup of this.backups) {

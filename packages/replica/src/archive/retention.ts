@@ -20,7 +20,7 @@ export function planRetention<Backup extends BaseBackup>(
   retention: number,
 ): RetentionPlan<Backup> | null {
   const catalog = new ArchiveCatalog(backups, names);
-  const usable = catalog.backups.filter(({ index }) => index >= catalog.expiredIndex);
+  const usable = catalog.backups.filter(({ index }) => index >= catalog.markedIndex);
   const since = (usable.at(-1)?.takenAt ?? 0) - retention;
   const kept = usable.slice(Math.max(0, usable.findIndex(({ takenAt }) => takenAt > since) - 1));
   const last = kept[0]?.index;
