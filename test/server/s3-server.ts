@@ -19,6 +19,9 @@ export interface StoredObject {
   readonly bytes: Buffer;
   readonly metadata: Readonly<Record<string, string>>;
   readonly modified: Date;
+  readonly storageClass?: string;
+  /** Whether a cold object has a copy that can be read. */
+  readonly isRestored?: boolean;
 }
 
 interface Upload {
@@ -94,6 +97,8 @@ export class S3Server {
   listQuirk: ListQuirk = null;
   /** Few, so that clients must paginate. */
   pageKeys = 2;
+  /** The store's own clock, which dates the objects. */
+  now: () => number = () => Date.now();
   /** If false, the metadata of written objects is lost. */
   keepsMetadata = true;
   /** A policy refuses objects without these headers. */
@@ -153,6 +158,11 @@ export class S3Server {
     const closed = new Promise((resolve) => server.close(resolve));
     for (const socket of this.#sockets) socket.destroy();
     await closed;
+  }
+
+  /** Moves the object at `bucket/key` to another storage class, as a lifecycle rule does. */
+  makeCold(path: string, storageClass = 'GLACIER', isRestored = false): void {
+    this.objects.set(path, { ...this.objects.get(path)!, storageClass, isRestored });
   }
 
   keys(bucket: string): string[] {
@@ -220,10 +230,12 @@ export class S3Server {
     }
   }
 
-  #read({ path, headers }: Request): Answer {
+  #read({ method, path, headers }: Request): Answer {
     const object = this.objects.get(path);
     if (object === undefined) throw new Refusal(404, 'NoSuchKey');
-    const { bytes, metadata, modified } = object;
+    const { bytes, metadata, modified, storageClass = '', isRestored } = object;
+    if (method === 'GET' && /^(GLACIER|DEEP_ARCHIVE)$/.test(storageClass) && !isRestored)
+      throw new Refusal(403, 'InvalidObjectState');
     const about = {
       etag: tagOf(bytes),
       'last-modified': modified.toUTCString(),
@@ -239,7 +251,11 @@ export class S3Server {
   }
 
   #put({ path, headers, body }: Request): Answer {
-    this.objects.set(path, { bytes: body, metadata: metadataOf(headers), modified: new Date() });
+    this.objects.set(path, {
+      bytes: body,
+      metadata: metadataOf(headers),
+      modified: new Date(this.now()),
+    });
     return { status: 200, headers: { etag: tagOf(body) } };
   }
 
@@ -275,7 +291,7 @@ export class S3Server {
       throw new Refusal(400, 'EntityTooSmall');
     }
     const bytes = Buffer.concat(chosen);
-    this.objects.set(path, { bytes, metadata, modified: new Date() });
+    this.objects.set(path, { bytes, metadata, modified: new Date(this.now()) });
     this.uploads.delete(id);
     return {
       status: 200,
@@ -310,7 +326,9 @@ export class S3Server {
       const when = element('LastModified', modified.toISOString());
       if (!this.#listedTags.has(object)) this.#listedTags.set(object, tagOf(bytes));
       const tag = element('ETag', this.#listedTags.get(object)!);
-      return `<Contents>${element('Key', key)}${when}${tag}${size}</Contents>`;
+      const kind = element('StorageClass', object.storageClass ?? 'STANDARD');
+      const restored = object.isRestored ? RESTORED : '';
+      return `<Contents>${element('Key', key)}${when}${tag}${size}${kind}${restored}</Contents>`;
     });
     const isLast = page.length === wanted.length;
     const token = isLast ? tokenAtTheEnd(this.listQuirk, after) : page.at(-1)!;
@@ -319,6 +337,9 @@ export class S3Server {
     return { status: 200, body: xml('ListBucketResult', `${rows.join('')}${cut}${next}`) };
   }
 }
+
+const RESTORED =
+  '<RestoreStatus><IsRestoreInProgress>false</IsRestoreInProgress><RestoreExpiryDate>2100-01-01T00:00:00.000Z</RestoreExpiryDate></RestoreStatus>';
 
 /** Null: none, as at AWS. */
 function tokenAtTheEnd(quirk: ListQuirk, after: string): string | null {

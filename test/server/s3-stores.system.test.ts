@@ -131,3 +131,20 @@ test('other kinds of encryption are not valid', () => {
     expect(parseEncryption(text), text).toBeNull();
   }
 });
+
+test('an object in cold storage is listed as such, and reading it does not blame the credentials', async () => {
+  server.makeCold('backups/a', 'DEEP_ARCHIVE');
+  server.makeCold('backups/b', 'GLACIER_IR');
+  server.makeCold('backups/c', 'GLACIER', true);
+  const bucket = await S3Bucket.open('backups', '');
+  const cold: string[] = [];
+  for await (const { key, isCold } of bucket.list('')) if (isCold) cold.push(key);
+  expect(cold).toEqual(['a']);
+  const failure = await bucket
+    .read('a')
+    .next()
+    .catch((error) => error);
+  expect(failure.code).toBe('S3_COLD');
+  expect(failure.message).toMatch(/^s3:\/\/backups\/a is in cold storage.*restore-object/);
+  bucket.close();
+});

@@ -25,7 +25,11 @@ export interface ListedObject {
   readonly modified: number;
   /** Changes when the object is written again; '' if the store provides none. */
   readonly tag: string;
+  /** Whether its storage class forbids reading it, and it is not known to be restored. */
+  readonly isCold: boolean;
 }
+
+const COLD_CLASSES = ['GLACIER', 'DEEP_ARCHIVE'];
 
 /** After this many pages without an entry, a listing is considered endless. */
 const MAX_EMPTY_PAGES = 50;
@@ -94,14 +98,17 @@ export class S3Bucket {
       const command = new this.#sdk.ListObjectsV2Command(page);
       const { Contents, CommonPrefixes, IsTruncated, NextContinuationToken } =
         await this.#explainErrors(prefix, () => this.#client.send(command, abortedBy(signal)));
-      for (const { Key, Size, LastModified, ETag } of Contents ?? []) {
+      for (const { Key, Size, LastModified, ETag, StorageClass, RestoreStatus } of Contents ?? []) {
         // A store that ignores StartAfter is slow, but not wrong.
         if (Key === undefined || Key <= after) continue;
         const modified = LastModified?.getTime() ?? 0;
-        yield { key: Key, bytes: Size ?? 0, modified, tag: ETag ?? '' };
+        const isCold =
+          COLD_CLASSES.includes(StorageClass ?? '') &&
+          RestoreStatus?.RestoreExpiryDate === undefined;
+        yield { key: Key, bytes: Size ?? 0, modified, tag: ETag ?? '', isCold };
       }
       for (const { Prefix: key } of CommonPrefixes ?? [])
-        if (key !== undefined) yield { key, bytes: 0, modified: 0, tag: '' };
+        if (key !== undefined) yield { key, bytes: 0, modified: 0, tag: '', isCold: false };
 
       token = NextContinuationToken ?? '';
       if (IsTruncated === false || token === '') return;
@@ -162,6 +169,7 @@ export class S3Bucket {
     metadata: Readonly<Record<string, string>>,
     bytes: AsyncIterable<Uint8Array>,
     signal?: AbortSignal,
+    _expectedBytes = 0,
   ): Promise<number> {
     const parts = inParts(bytes);
     try {

@@ -6,6 +6,8 @@ export type S3FailureCode =
   | 'S3_DENIED'
   | 'S3_NO_BUCKET'
   | 'S3_NO_OBJECT'
+  /** The object is in a storage class from which it must be restored before it can be read. */
+  | 'S3_COLD'
   | 'S3_MISCONFIGURED'
   | 'S3_FAILED'
   /** The object is not a complete backup. */
@@ -64,6 +66,11 @@ export function s3Failure(thrown: unknown, what: string, where: string): S3Failu
   }
   if (is(/^(NoSuchKey|NotFound|404)$/)) {
     return new S3Failure('S3_NO_OBJECT', `there is no ${what} at ${where}`);
+  }
+  // S3 answers this with 403, which would otherwise blame the credentials.
+  if (is(/^InvalidObjectState$/)) {
+    const message = `${what} is in cold storage at ${where}, and cannot be read: restore it there first, as with aws s3api restore-object, and keep lifecycle rules from moving backups that you still need`;
+    return new S3Failure('S3_COLD', message);
   }
   if (is(DENIED)) {
     const message = `${where} denies these credentials access to ${what} (${detail}): they need to list, get, put and delete there`;
