@@ -6,7 +6,6 @@ export type { LogRecord } from '../local-cluster/log-record.ts';
 export type { Exit, ReadyMessage } from '../local-cluster/process-member.ts';
 export {
   readSavedCluster,
-  type SavedCluster,
   writeSavedCluster,
 } from '../local-cluster/saved-cluster.ts';
 export { probePort } from '../local-cluster/taken-ports.ts';

@@ -8,7 +8,7 @@ import path from 'node:path';
 import { formatAddress } from 'seedraft/node';
 import type { ApiSetting } from '../serve/setting-kinds.ts';
 import type { ClusterMember } from './cluster-file.ts';
-import { freePorts } from './free-ports.ts';
+import { claimPorts, freePorts } from './free-ports.ts';
 import type { LogRecord } from './log-record.ts';
 import { type Exit, ProcessMember } from './process-member.ts';
 
@@ -20,7 +20,7 @@ export interface LocalClusterOptions {
   readonly folder: string;
   readonly size: number;
   /** Three ports per member: peer, client and HTTP. By default, free ones. */
-  readonly ports?: readonly number[];
+  readonly ports?: readonly number[] | undefined;
   /**
    * Other protocols, each with the first member's port. The other members use the following ports.
    * Port 0 chooses free ones.
@@ -71,7 +71,7 @@ export class LocalCluster {
   ): Promise<LocalCluster> {
     const cluster = new LocalCluster(options);
     const positions = Array.from({ length: options.size }, (_, at) => at + 1);
-    const take = await reservePorts(options, options.size);
+    const take = await reservePorts(options, positions);
     const addresses = positions.map((position) => addressesOf(options, position, take));
     const advertised = await Promise.all(
       addresses.map(({ peer }, at) => advertise(positions[at]!, peer)),
@@ -105,7 +105,7 @@ export class LocalCluster {
   ): Promise<LocalMember> {
     const position = this.members.length + 1;
     const options = { ...this.#options, ports: undefined };
-    const addresses = addressesOf(options, position, await reservePorts(options, 1));
+    const addresses = addressesOf(options, position, await reservePorts(options, [position]));
     const member: LocalMember = {
       position,
       name: `n${position}`,
@@ -178,12 +178,19 @@ export class LocalCluster {
   }
 }
 
-type Ports = Pick<LocalClusterOptions, 'apis'> & { readonly ports?: readonly number[] | undefined };
+type Ports = Pick<LocalClusterOptions, 'apis' | 'ports'>;
 
-/** All free ports are found together, since two separate searches could return the same one. */
-async function reservePorts({ ports, apis = [] }: Ports, members: number): Promise<() => number> {
-  const each = (ports === undefined ? 3 : 0) + apis.length;
-  const free = await freePorts(each * members);
+/** Claims the given ports of these members, and then finds the others. */
+async function reservePorts(
+  { ports, apis = [] }: Ports,
+  positions: readonly number[],
+): Promise<() => number> {
+  const firstPorts = apis.map(({ listen }) => listen.port).filter((port) => port !== 0);
+  const apiPorts = firstPorts.flatMap((port) => positions.map((position) => port + position - 1));
+  await claimPorts([...(ports ?? []), ...apiPorts]);
+
+  const each = (ports === undefined ? 3 : 0) + apis.length - firstPorts.length;
+  const free = await freePorts(each * positions.length);
   return () => free.pop()!;
 }
 

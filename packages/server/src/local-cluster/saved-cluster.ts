@@ -7,7 +7,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { replaceFile } from '#support/replace-file';
 
-export interface SavedCluster {
+interface SavedCluster {
   readonly version: 1;
   readonly cluster: string;
   /** Three ports per member: peer, client and HTTP. */

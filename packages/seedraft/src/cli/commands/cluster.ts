@@ -11,12 +11,10 @@ import type { BackupFile } from 'seedraft/store/level';
 import { assertOpens, needsDisk, restoredClusterId, restoreMember } from '#server/exports/backups';
 import {
   type Exit,
-  freePorts,
   LocalCluster,
   type LocalMember,
   probePort,
   readSavedCluster,
-  type SavedCluster,
   writeSavedCluster,
 } from '#server/exports/local-cluster';
 import type { LoadedMachine } from '#server/load-machine';
@@ -152,7 +150,7 @@ async function start(
 ): Promise<number> {
   const backup = held?.backup ?? null;
   const folder = dataFolder(flags.data);
-  const kept = await clusterSettings(flags, folder, backup);
+  const kept = clusterSettings(flags, folder, backup);
   const apis = (flags.api ?? []).map(apiSetting);
   const isLarge = backup !== null && flags.state === undefined && needsDisk(backup, machine);
   if (isLarge)
@@ -161,10 +159,8 @@ async function start(
   let phase: 'starting' | 'up' | 'stopping' = 'starting';
   let firstExit: Exit | null = null;
   const cluster = await LocalCluster.plan({
-    cluster: kept.cluster,
+    ...kept,
     folder,
-    size: kept.ports.length / 3,
-    ports: kept.ports,
     apis,
     flags: serveFlags(isLarge ? { ...flags, state: 'disk' } : flags),
     onLine: (member, line) => note(`${colourOf(member)(member.name.padEnd(3))} ${line}`),
@@ -180,7 +176,10 @@ async function start(
     if (backup !== null) await restoreAll(backup, cluster, kept.cluster);
     // The backup may be large, and its data is now in the members' directories.
     held?.release();
-    writeSavedCluster(folder, kept);
+    const ports = cluster.members
+      .flatMap(({ peer, client, http }) => [peer, client, http])
+      .map((address) => parseAddress(address)!.port);
+    writeSavedCluster(folder, { version: 1, cluster: kept.cluster, ports });
 
     const stopped = untilInterrupted();
     const ready = cluster.members.map((member) => cluster.start(member).ready);
@@ -226,11 +225,11 @@ function serveFlags(flags: UpFlags): string[] {
 }
 
 /** Returns the settings of the cluster stored in `folder`, or new ones from the flags. */
-async function clusterSettings(
+function clusterSettings(
   flags: UpFlags,
   folder: string,
   backup: BackupFile | null,
-): Promise<SavedCluster> {
+): { cluster: string; size: number; ports: readonly number[] | undefined } {
   const size =
     flags.members === undefined ? null : wholeNumber('--members', flags.members, 1, MAX_MEMBERS);
   const port =
@@ -243,11 +242,11 @@ async function clusterSettings(
     if (backup !== null && readdirSync(folder).length > 0) {
       throw new UsageError(`--restore: ${shownPath(folder)} is not empty; name another folder.`);
     }
-    const count = 3 * (size ?? DEFAULT_MEMBERS);
+    const count = size ?? DEFAULT_MEMBERS;
     const ports =
-      port === null ? await freePorts(count) : Array.from({ length: count }, (_, at) => port + at);
+      port === null ? undefined : Array.from({ length: 3 * count }, (_, at) => port + at);
     const cluster = backup === null ? 'local' : restoredClusterId(backup, randomUUID());
-    return { version: 1, cluster, ports };
+    return { cluster, size: count, ports };
   }
 
   const shown = shownPath(folder);
@@ -265,7 +264,7 @@ async function clusterSettings(
       `--port ${port}: the cluster in ${shown} uses ports from ${before.ports[0]} on; leave it out.`,
     );
   }
-  return before;
+  return { cluster: before.cluster, size: count, ports: before.ports };
 }
 
 async function restoreAll(backup: BackupFile, cluster: LocalCluster, name: string): Promise<void> {
