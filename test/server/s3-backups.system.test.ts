@@ -280,7 +280,8 @@ test('a missing bucket, wrong credentials and an unreachable store each have the
   expect(denied).toMatchObject({ code: 'S3_DENIED' });
   expect(String(denied)).not.toMatch(/secret|AKIA/);
   await server.stop();
-  await expect(backups.list()).rejects.toMatchObject({ code: 'S3_UNREACHABLE' });
+  const impatient = new S3Backups(backups.bucket.with({ patience: 0 }), '');
+  await expect(impatient.list()).rejects.toMatchObject({ code: 'S3_UNREACHABLE' });
   for (const endpoint of ['nonsense', 'ftp://x', 'http://user:word@127.0.0.1:9000']) {
     const opening = S3Bucket.open('backups', endpoint);
     await expect(opening).rejects.toThrow(/--s3-endpoint/);

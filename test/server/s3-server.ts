@@ -7,6 +7,7 @@
 import { createHash, createHmac, type Hash, type Hmac, randomBytes } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { crc32 } from 'node:zlib';
 import { SignatureV4 } from '@smithy/signature-v4';
 import { freePort } from '../node/free-ports.ts';
 import { until } from '../tools/until.ts';
@@ -27,7 +28,12 @@ export interface StoredObject {
 interface Upload {
   readonly path: string;
   readonly metadata: Readonly<Record<string, string>>;
-  readonly parts: Map<number, { readonly bytes: Buffer; readonly tag: string }>;
+  /** The algorithm of the parts' checksums, if it was declared. */
+  readonly algorithm: unknown;
+  readonly parts: Map<
+    number,
+    { readonly bytes: Buffer; readonly tag: string; readonly crc: unknown }
+  >;
 }
 
 export interface Asked {
@@ -83,6 +89,18 @@ class Sha256 {
  */
 export type ListQuirk = 'empty token' | 'repeats' | 'endless' | 'by folder' | null;
 
+/** What other stores leave out or get wrong. */
+export const FLAWS = [
+  'no token',
+  'no IsTruncated',
+  'ignores start-after',
+  'compares start-after by bytes',
+  'repeats a key',
+  'ignores Range',
+  'ignores If-Match',
+  'no ETag',
+] as const;
+
 export class S3Server {
   /** By `bucket/key`. */
   readonly objects = new Map<string, StoredObject>();
@@ -95,6 +113,9 @@ export class S3Server {
   #server: Server | null = null;
   #port = 0;
   listQuirk: ListQuirk = null;
+  flaws: ReadonlySet<(typeof FLAWS)[number]> = new Set();
+  /** A listing begins with this many pages that have only a token. */
+  emptyPages = 0;
   /** Few, so that clients must paginate. */
   pageKeys = 2;
   /** The store's own clock, which dates the objects. */
@@ -237,12 +258,16 @@ export class S3Server {
     if (method === 'GET' && /^(GLACIER|DEEP_ARCHIVE)$/.test(storageClass) && !isRestored)
       throw new Refusal(403, 'InvalidObjectState');
     const about = {
-      etag: tagOf(bytes),
+      ...(!this.flaws.has('no ETag') && { etag: tagOf(bytes) }),
       'last-modified': modified.toUTCString(),
       ...(this.keepsMetadata && headersOf(metadata)),
     };
     const range = /^bytes=(\d+)-(\d*)$/.exec(headers.range ?? '');
-    if (range === null) return { status: 200, headers: about, body: bytes };
+    const isChanged = 'if-match' in headers && headers['if-match'] !== tagOf(bytes);
+    if (isChanged && !this.flaws.has('ignores If-Match'))
+      throw new Refusal(412, 'PreconditionFailed');
+    if (range === null || this.flaws.has('ignores Range'))
+      return { status: 200, headers: about, body: bytes };
     const from = Number(range[1]);
     const to = range[2] === '' ? bytes.length - 1 : Math.min(Number(range[2]), bytes.length - 1);
     if (from >= bytes.length) throw new Refusal(416, 'InvalidRange');
@@ -261,15 +286,19 @@ export class S3Server {
 
   #begin({ path, headers }: Request): Answer {
     const id = randomBytes(8).toString('hex');
-    this.uploads.set(id, { path, metadata: metadataOf(headers), parts: new Map() });
+    const algorithm = headers['x-amz-checksum-algorithm'];
+    this.uploads.set(id, { path, metadata: metadataOf(headers), algorithm, parts: new Map() });
     return { status: 200, body: xml('InitiateMultipartUploadResult', element('UploadId', id)) };
   }
 
-  #putPart({ path, query, body }: Request, id: string): Answer {
+  #putPart({ path, query, headers, body }: Request, id: string): Answer {
     const number = Number(query.get('partNumber'));
     if (!(number >= 1 && number <= 10_000)) throw new Refusal(400, 'InvalidArgument');
     const tag = tagOf(body);
-    this.#upload(id, path).parts.set(number, { bytes: body, tag });
+    const { algorithm, parts } = this.#upload(id, path);
+    const crc = headers['x-amz-checksum-crc32'];
+    if ((algorithm === 'CRC32') !== (crc !== undefined)) throw new Refusal(400, 'InvalidRequest');
+    parts.set(number, { bytes: body, tag, crc });
     return { status: 200, headers: { etag: tag } };
   }
 
@@ -278,10 +307,12 @@ export class S3Server {
     const listed = [...body.toString().matchAll(/<Part>(.*?)<\/Part>/gs)].map(([, part]) => ({
       number: Number(/<PartNumber>(\d+)</.exec(part!)![1]),
       tag: /<ETag>(.*?)</.exec(part!)![1]!.replaceAll('&quot;', '"'),
+      crc: /<ChecksumCRC32>(.*?)</.exec(part!)?.[1],
     }));
-    const chosen = listed.map(({ number, tag }) => {
+    const chosen = listed.map(({ number, tag, crc }) => {
       const part = parts.get(number);
-      if (part === undefined || part.tag !== tag) throw new Refusal(400, 'InvalidPart');
+      if (part === undefined || part.tag !== tag || part.crc !== crc)
+        throw new Refusal(400, 'InvalidPart');
       return part.bytes;
     });
     if (listed.some(({ number }, at) => number <= (listed[at - 1]?.number ?? 0))) {
@@ -290,6 +321,9 @@ export class S3Server {
     if (chosen.slice(0, -1).some((bytes) => bytes.length < MIN_PART_BYTES)) {
       throw new Refusal(400, 'EntityTooSmall');
     }
+    // R2 demands this.
+    if (chosen.slice(1, -1).some(({ length }) => length !== chosen[0]!.length))
+      throw new Refusal(400, 'InvalidPart');
     const bytes = Buffer.concat(chosen);
     this.objects.set(path, { bytes, metadata, modified: new Date(this.now()) });
     this.uploads.delete(id);
@@ -306,18 +340,29 @@ export class S3Server {
   }
 
   #list(bucket: string, query: URLSearchParams): Answer {
-    const after = query.get('continuation-token') ?? query.get('start-after') ?? '';
+    const { flaws } = this;
+    const given = query.get('continuation-token');
+    const empty = given === null ? 0 : Number(/^empty (\d+)$/.exec(given)?.[1] ?? Infinity);
+    if (empty < this.emptyPages) {
+      const more =
+        element('IsTruncated', 'true') + element('NextContinuationToken', `empty ${empty + 1}`);
+      return { status: 200, body: xml('ListBucketResult', more) };
+    }
+    const start = flaws.has('ignores start-after') ? null : query.get('start-after');
+    const after = (empty === Infinity ? given : start) ?? '';
     const prefix = query.get('prefix') ?? '';
     const grouped = (key: string) =>
       (query.has('delimiter') && key.slice(0, key.indexOf('/', prefix.length) + 1)) || key;
     const order = (key: string) =>
       this.listQuirk === 'by folder' ? key.replaceAll('/', '\0') : key;
     const below = this.keys(bucket).filter((key) => key.startsWith(prefix));
+    const isByBytes = empty !== Infinity && flaws.has('compares start-after by bytes');
     const wanted = [...new Set(below.map(grouped))]
-      .filter((key) => order(key) > order(after))
+      .filter((key) => (isByBytes ? key > after : order(key) > order(after)))
       .sort((a, b) => (order(a) < order(b) ? -1 : 1));
     const page = wanted.slice(0, this.pageKeys);
-    const rows = page.map((key) => {
+    const repeated = flaws.has('repeats a key') && below.includes(after) ? [grouped(after)] : [];
+    const rows = [...repeated, ...page].map((key) => {
       if (!this.objects.has(`${bucket}/${key}`))
         return `<CommonPrefixes>${element('Prefix', key)}</CommonPrefixes>`;
       const object = this.objects.get(`${bucket}/${key}`)!;
@@ -332,8 +377,11 @@ export class S3Server {
     });
     const isLast = page.length === wanted.length;
     const token = isLast ? tokenAtTheEnd(this.listQuirk, after) : page.at(-1)!;
-    const next = token === null ? '' : element('NextContinuationToken', token);
-    const cut = element('IsTruncated', `${token !== null && token !== ''}`);
+    const next =
+      token === null || flaws.has('no token') ? '' : element('NextContinuationToken', token);
+    const cut = flaws.has('no IsTruncated')
+      ? element('Name', bucket)
+      : element('IsTruncated', `${token !== null && token !== ''}`);
     return { status: 200, body: xml('ListBucketResult', `${rows.join('')}${cut}${next}`) };
   }
 }
@@ -371,9 +419,12 @@ async function received(incoming: IncomingMessage): Promise<Request> {
 
 /** As buckets with Object Lock demand it of every object and part. */
 function verifyChecksum({ headers, body }: Request): void {
-  const sum = headers['content-md5'];
-  if (sum === undefined) throw new Refusal(400, 'InvalidRequest');
-  const isRight = sum === createHash('md5').update(body).digest('base64');
+  const { 'content-md5': md5, 'x-amz-checksum-crc32': crc } = headers;
+  if ((md5 ?? crc) === undefined) throw new Refusal(400, 'InvalidRequest');
+  const isRight =
+    md5 === undefined
+      ? Buffer.from(String(crc), 'base64').readUInt32BE() === crc32(body)
+      : md5 === createHash('md5').update(body).digest('base64');
   if (!isRight) throw new Refusal(400, 'BadDigest');
 }
 

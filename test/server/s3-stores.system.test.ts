@@ -33,7 +33,7 @@ async function listed(endpoint = ''): Promise<readonly string[] | string> {
   const bucket = await S3Bucket.open('backups', endpoint);
   const keys: string[] = [];
   try {
-    for await (const { key } of bucket.list('')) keys.push(key);
+    for await (const { key } of bucket.with({ emptyPages: 20 }).list('')) keys.push(key);
     return keys;
   } catch (error) {
     return (error as Error).message;

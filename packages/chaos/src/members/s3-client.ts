@@ -32,13 +32,15 @@ export const ListBucketsCommand = command(async () => ({}));
 
 export const ListObjectsV2Command = command(async ({ Prefix }) => {
   const all = await call<StoredObject[]>(ENDPOINT, 'list', Prefix);
-  return { Contents: all.map((one) => ({ ...one, LastModified: new Date(one.modified) })) };
+  const Contents = all.map((one) => ({ ...one, LastModified: new Date(one.modified) }));
+  return { Contents, IsTruncated: false };
 });
 
 async function get({ Key }: Input): Promise<unknown> {
   const object = await call<StoredObject | null>(ENDPOINT, 'get', Key);
   if (object === null) throw Object.assign(new Error(Key), { name: 'NoSuchKey' });
-  return { Metadata: object.Metadata, Body: Readable.from([Buffer.from(object.base64, 'base64')]) };
+  const Body = Readable.from([Buffer.from(object.base64, 'base64')]);
+  return { Metadata: object.Metadata, ContentLength: object.Size, Body };
 }
 
 export const GetObjectCommand = command(get);
@@ -63,11 +65,12 @@ export class S3Client {
     this.#settings = settings;
   }
 
-  async send({ run }: Command, options?: { readonly abortSignal?: AbortSignal }): Promise<unknown> {
+  async send(sent: Command, options?: { readonly abortSignal?: AbortSignal }): Promise<unknown> {
     // A member learns the endpoint through a handler of its own.
-    await this.#settings.requestHandler?.handle?.(new URL(`http://${ENDPOINT}`));
+    if (sent instanceof ListBucketsCommand)
+      await this.#settings.requestHandler?.handle?.(new URL(`http://${ENDPOINT}`));
     options?.abortSignal?.throwIfAborted();
-    const output = await run();
+    const output = await sent.run();
     options?.abortSignal?.throwIfAborted();
     return output;
   }

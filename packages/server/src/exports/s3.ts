@@ -13,3 +13,4 @@ export {
   type S3Location,
   urlOf,
 } from '../s3/location.ts';
+export { LONG_PATIENCE } from '../s3/transfer.ts';

@@ -24,7 +24,7 @@ import {
 
 /** This is one page of S3. */
 const MAX_NAMES = 1000;
-/** The SDK times out only when a socket is silent, and not when it trickles. */
+/** A store that is slow, but never silent, must be reported too. */
 const REQUEST_TIMEOUT_MS = 120_000;
 /** A day has up to 21,600 small segments, so the latency of requests decides. */
 const CONCURRENT_REQUESTS = 16;
@@ -36,9 +36,11 @@ export interface ArchiveBackup extends StoredBackup {
 
 /** The store through which a member uploads its log. */
 export function memberArchive(
-  { bucket, prefix }: S3Backups,
+  { bucket: patient, prefix }: S3Backups,
   interval: number,
 ): NodeOptions['archive'] {
+  // The archiver tries again by itself, and reports the failure meanwhile.
+  const bucket = patient.with({ patience: 0 });
   const timeout = (): AbortSignal => AbortSignal.timeout(REQUEST_TIMEOUT_MS);
   return {
     interval,

@@ -181,9 +181,11 @@ export class S3Backups {
       readonly key: string | null;
       readonly lineage: readonly string[];
       readonly signal?: AbortSignal;
+      /** An estimate of the size, such as `stateBytes` of the member's status. */
+      readonly expectedBytes?: number;
     },
   ): Promise<{ readonly key: string; readonly bytes: number }> {
-    const { lineage, signal } = options;
+    const { lineage, signal, expectedBytes } = options;
     const key = options.key ?? folderOf(this.prefix, about.clusterId) + nameOf(about);
     const rest = chunks[Symbol.asyncIterator]();
     const first = await rest.next();
@@ -202,7 +204,8 @@ export class S3Backups {
       'seedraft-members': lineage.join(','),
       ...(history !== '' && { 'seedraft-history': history }),
     };
-    const bytes = await this.bucket.write(key, metadata, encodeBackup(about, all()), signal);
+    const encoded = encodeBackup(about, all());
+    const bytes = await this.bucket.write(key, metadata, encoded, signal, expectedBytes);
 
     try {
       const checked = await this.check(key, signal);

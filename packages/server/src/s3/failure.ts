@@ -27,29 +27,64 @@ export class S3Failure extends Error {
   }
 }
 
-const UNREACHABLE =
-  /^(ECONN|ENOTFOUND|EAI_AGAIN|EHOST|ENET|EPIPE|ETIMEDOUT|TimeoutError|CERT|.*CERT|ERR_TLS|ERR_SSL)/;
+const BROKEN_CONNECTION =
+  /^(ECONN|ENOTFOUND|EAI_AGAIN|EHOST|ENET|EPIPE|ETIMEDOUT|EADDRNOTAVAIL|HPE_|TimeoutError|.*BAD_RECORD_MAC)/;
+const BAD_TLS = /^(.*CERT|UNABLE_TO_VERIFY|ERR_TLS|ERR_SSL|EPROTO$)/;
 const DENIED =
   /^(AccessDenied|InvalidAccessKeyId|SignatureDoesNotMatch|ExpiredToken|InvalidToken|AllAccessDisabled|Forbidden|AccountProblem|RequestTimeTooSkewed|403)/;
+const WRONG_REGION = /^(PermanentRedirect|AuthorizationHeaderMalformed|301)$/;
+/** These are final, even if they come in an answer with the status 200 or 5xx. */
+const REFUSED = /^(NoSuch|InvalidObjectState|InvalidPart|EntityToo|NotImplemented|501$)/;
+/** A wrong digest means that the body was damaged on its way. */
+const PASSING =
+  /^(5\d\d|408|429|SlowDown|Throttl.*|RequestTimeout|OperationAborted|IncompleteBody|BadDigest|XAmzContentSHA256Mismatch|GarbledAnswer)$/;
 
 interface SdkError {
   readonly name?: string;
   readonly code?: unknown;
   readonly Code?: unknown;
   readonly message?: string;
-  readonly $metadata?: { readonly httpStatusCode?: number };
+  readonly $metadata?: { readonly clockSkewCorrected?: boolean };
+}
+
+function matcherOf(thrown: unknown, status?: number): (pattern: RegExp) => boolean {
+  const { name, code, Code } = thrown as SdkError;
+  const names = [name, code, Code, status].map(String);
+  return (pattern) => names.some((one) => pattern.test(one));
+}
+
+/** Whether the same request may succeed later. `status` is that of the answer, if there was one. */
+export function isTransient(thrown: unknown, status: number | undefined): boolean {
+  if (thrown instanceof S3Failure) return false;
+  // The SDK signs the next request with the store's time.
+  if ((thrown as SdkError).$metadata?.clockSkewCorrected) return true;
+  const is = matcherOf(thrown, status);
+  if (is(DENIED) || is(REFUSED)) return false;
+  // After the status 2xx, only a body that cannot be read is an error.
+  return is(BROKEN_CONNECTION) || is(PASSING) || is(/^2\d\d$/);
+}
+
+/** Whether the error says that there is no server at the endpoint. */
+export function isAbsent(thrown: unknown): boolean {
+  return matcherOf(thrown)(/^(ECONNREFUSED|ENOTFOUND)$/);
 }
 
 /** Converts an error of the SDK. `what` is the object or bucket, and `where` the endpoint. */
-export function s3Failure(thrown: unknown, what: string, where: string): S3Failure {
+export function s3Failure(
+  thrown: unknown,
+  what: string,
+  where: string,
+  status: number | undefined,
+): S3Failure {
   if (thrown instanceof S3Failure) return thrown;
   const error = thrown as SdkError;
-  const status = error.$metadata?.httpStatusCode;
-  const names = [error.name, error.code, error.Code, status].map(String);
-  const is = (pattern: RegExp): boolean => names.some((name) => pattern.test(name));
-  const detail = `${error.name ?? 'Error'}: ${error.message ?? String(thrown)}`;
+  const is = matcherOf(thrown, status);
+  // For an error page that is no XML, the SDK has only the error of its parser.
+  const isUnnamed = status !== undefined && status >= 300 && error.Code === undefined;
+  const detail = isUnnamed
+    ? `HTTP status ${status}`
+    : `${error.name ?? 'Error'}: ${error.message || String(error.code ?? thrown)}`;
 
-  if (is(/^AbortError$/)) return new S3Failure('ABORTED', 'it was interrupted');
   if (is(/^ERR_MODULE_NOT_FOUND$/)) return new S3Failure('S3_MISCONFIGURED', missingSdk());
   if (is(/^CredentialsProviderError$/)) {
     const message = `there are no credentials for ${where}: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or a role (${error.message})`;
@@ -64,7 +99,7 @@ export function s3Failure(thrown: unknown, what: string, where: string): S3Failu
       `${where} has no such bucket (${what}): check its name, or create it`,
     );
   }
-  if (is(/^(NoSuchKey|NotFound|404)$/)) {
+  if (is(/^(NoSuchKey|NotFound|404)$/) && !is(/^NoSuchUpload$/)) {
     return new S3Failure('S3_NO_OBJECT', `there is no ${what} at ${where}`);
   }
   // S3 answers this with 403, which would otherwise blame the credentials.
@@ -76,8 +111,16 @@ export function s3Failure(thrown: unknown, what: string, where: string): S3Failu
     const message = `${where} denies these credentials access to ${what} (${detail}): they need to list, get, put and delete there`;
     return new S3Failure('S3_DENIED', message);
   }
-  if (is(UNREACHABLE)) {
-    return new S3Failure('S3_UNREACHABLE', `${where} cannot be reached (${detail}): try again`);
+  if (is(BROKEN_CONNECTION) || is(BAD_TLS)) {
+    const remedy = is(BAD_TLS)
+      ? "check the endpoint, and give the certificate of the store's authority in NODE_EXTRA_CA_CERTS"
+      : 'try again';
+    return new S3Failure('S3_UNREACHABLE', `${where} cannot be reached (${detail}): ${remedy}`);
   }
-  return new S3Failure('S3_FAILED', `${where} refused ${what} (${detail})`);
+  if (is(/^(GarbledAnswer|2\d\d)$/)) {
+    const message = `${where} gives no valid answer for ${what} (${error.message}): check the endpoint and any proxy before it, and try again`;
+    return new S3Failure('S3_FAILED', message);
+  }
+  const remedy = is(WRONG_REGION) ? ": set AWS_REGION to the bucket's region" : '';
+  return new S3Failure('S3_FAILED', `${where} refused ${what} (${detail})${remedy}`);
 }

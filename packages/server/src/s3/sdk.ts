@@ -5,6 +5,7 @@
 import type { S3Client, S3ClientConfig } from '@aws-sdk/client-s3';
 import { UsageError } from '#support/exit-codes';
 import { packageManager } from '#support/package-manager';
+import { HttpHandler, type SdkRequest } from './http.ts';
 
 export type Sdk = typeof import('@aws-sdk/client-s3');
 
@@ -26,7 +27,13 @@ export async function loadSdk(): Promise<Sdk> {
 
 /** A client with its endpoint. */
 export interface S3Connection {
+  readonly sdk: Sdk;
   readonly client: S3Client;
+  readonly handler: HttpHandler;
+  readonly isAws: boolean;
+  /** The operations that are under way. */
+  readonly transfers: Set<{ end(): void }>;
+  hasAnswered: boolean;
   /** The endpoint, as messages name it. */
   readonly where: string;
 }
@@ -42,8 +49,7 @@ export function validateEndpoint(url: string): string | null {
 
 const AWS_HOST = /(^|\.)amazonaws\.com(\.cn)?$/;
 
-/** A request without an answer is given up after this time, and repeated by the SDK. */
-const SOCKET_TIMEOUT_MS = 30_000;
+type RequestHandler = NonNullable<S3ClientConfig['requestHandler']>;
 
 /** Creates a client, or throws UsageError. Unless empty, `given` overrides the SDK's endpoint. */
 export async function openClient(sdk: Sdk, given: string): Promise<S3Connection> {
@@ -56,6 +62,7 @@ export async function openClient(sdk: Sdk, given: string): Promise<S3Connection>
   const isAws = AWS_HOST.test(url.hostname);
   const region = known ?? (isAws ? undefined : ANY_REGION);
 
+  const handler = new HttpHandler();
   const client = new sdk.S3Client({
     ...endpoint,
     ...(region !== undefined && { region }),
@@ -64,9 +71,13 @@ export async function openClient(sdk: Sdk, given: string): Promise<S3Connection>
     // Other stores do not support trailing checksums; S3Bucket sends one as a header.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
-    requestHandler: { connectionTimeout: 5000, socketTimeout: SOCKET_TIMEOUT_MS },
+    // Transfer repeats requests, whatever the AWS settings say.
+    maxAttempts: 1,
+    retryMode: 'standard',
+    requestHandler: handler as unknown as RequestHandler,
   });
-  return { client, where: isAws && url.protocol === 'https:' ? 'AWS S3' : url.origin };
+  const where = isAws && url.protocol === 'https:' ? 'AWS S3' : url.origin;
+  return { sdk, client, handler, isAws, where, transfers: new Set(), hasAnswered: false };
 }
 
 /** Used for signatures if no region is set; most other stores accept it. */
@@ -102,7 +113,7 @@ async function resolvedEndpoint(sdk: Sdk, settings: S3ClientConfig): Promise<URL
     ...settings,
     credentials: { accessKeyId: 'none', secretAccessKey: 'none' },
     maxAttempts: 1,
-    requestHandler: { handle } as unknown as NonNullable<S3ClientConfig['requestHandler']>,
+    requestHandler: { handle } as unknown as RequestHandler,
   });
   try {
     await client.send(new sdk.ListBucketsCommand({}));
@@ -114,10 +125,4 @@ async function resolvedEndpoint(sdk: Sdk, settings: S3ClientConfig): Promise<URL
     client.destroy();
   }
   throw new Error('invariant broken: the SDK made no request');
-}
-
-interface SdkRequest {
-  readonly protocol: string;
-  readonly hostname: string;
-  readonly port?: number;
 }

@@ -263,7 +263,8 @@ export class BackupSchedule {
       if (!this.archive)
         unattended = await unattendedArchive(this.#backups, node, this.#directory, signal);
       const about = { ...backup.about, takenAt: Date.now() };
-      const options = { key: null, lineage, signal };
+      const expectedBytes = node.status({ digest: false }).stateBytes;
+      const options = { key: null, lineage, signal, expectedBytes };
       const { key, bytes } = await this.#backups.write(about, backup.chunks, options);
 
       const duration = performance.now() - began;

@@ -5,7 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Start } from 'seedraft/node';
 import { commandLine } from '#support/shell';
-import type { S3Backups } from '../s3/backups.ts';
+import { S3Backups } from '../s3/backups.ts';
 import type { Logger } from './log.ts';
 
 type Bootstrap = Extract<Start, { how: 'bootstrap' }>;
@@ -23,11 +23,13 @@ const OVERRIDE =
   'start each initial member once with --ignore-backups (SEEDRAFT_IGNORE_BACKUPS=true)';
 
 export function bootstrapGuard(
-  backups: S3Backups,
+  { bucket, prefix }: S3Backups,
   start: Bootstrap,
   logger: Logger,
   signal = new AbortController().signal,
 ): NonNullable<Bootstrap['guard']> {
+  // The guard tries again by itself, and logs the failure meanwhile.
+  const backups = new S3Backups(bucket.with({ patience: 0 }), prefix);
   let attempts = 0;
   let logged = { code: '', at: 0 };
   return async () => {

@@ -23,6 +23,7 @@ export async function writeToS3(
   chunks: AsyncIterable<Uint8Array>,
   flags: S3Flags & { readonly force?: boolean },
   signal: AbortSignal,
+  expectedBytes: number,
 ): Promise<{ readonly name: string; readonly bytes: number }> {
   const { backups, key, isObject } = await openLocation(destination, flags);
   try {
@@ -32,7 +33,7 @@ export async function writeToS3(
       );
     }
     const lineage = lineageOf(about.configuration);
-    const options = { key: isObject ? key : null, lineage, signal };
+    const options = { key: isObject ? key : null, lineage, signal, expectedBytes };
     const written = await backups.write(about, chunks, options);
     return { name: backups.url(written.key), bytes: written.bytes };
   } finally {

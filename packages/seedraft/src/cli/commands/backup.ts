@@ -9,6 +9,7 @@ import { type BackupFile, encodeBackup, readBackup, writeBackup } from 'seedraft
 import { machineOfBackup, whyUnrestorable } from '#server/exports/backups';
 import { isS3 } from '#server/exports/s3';
 import { S3Failure } from '#server/s3/failure';
+import { askStatus } from '#server/serve/ask-leader';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { facts } from '#testbed/exports/terminal';
@@ -132,7 +133,13 @@ async function write(
   signal: AbortSignal,
 ): Promise<Written> {
   const about = { ...opened.about, takenAt: Date.now() };
-  if (isS3(file)) return writeToS3(file, about, opened.chunks, flags, signal);
+  if (isS3(file)) {
+    // Without an estimate, the upload only has a lower limit.
+    const status = await askStatus(opened.address, about.clusterId, credentials(flags), 2000).catch(
+      () => null,
+    );
+    return writeToS3(file, about, opened.chunks, flags, signal, status?.stateBytes ?? 0);
+  }
   const bytes = encodeBackup(about, opened.chunks);
   if (file === STDOUT) return writeToStdout(bytes);
 

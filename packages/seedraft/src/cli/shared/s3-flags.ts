@@ -5,6 +5,7 @@
 
 import {
   ENCRYPTION_FORM,
+  LONG_PATIENCE,
   parseEncryption,
   parseLocation,
   S3Backups,
@@ -55,7 +56,7 @@ export async function openLocation(
   const encryption = parseEncryption(s3Encryption);
   if (encryption === null) throw new UsageError(`--s3-encryption: give ${ENCRYPTION_FORM}.`);
   const opened = await S3Bucket.open(bucket, s3Endpoint, encryption);
-  return { ...location, backups: new S3Backups(opened, prefix) };
+  return { ...location, backups: new S3Backups(opened.with({ patience: LONG_PATIENCE }), prefix) };
 }
 
 /** The key of the selected backup. Throws UsageError if several are possible. */

@@ -1,0 +1,27 @@
+/** Tells an answer of a store from what a proxy or a broken connection has made of it. */
+
+/** The answer is not what a store sends. The same request may get a better one. */
+export class GarbledAnswer extends Error {
+  override readonly name = 'GarbledAnswer';
+}
+
+const NO_ELEMENT = /<\?.*?\?>|<!--.*?-->|<!\[CDATA\[.*?\]\]>/gs;
+const TAG = /<(\/?)([^\s<>/]*)([^<>]*)(>?)/g;
+
+/**
+ * Returns the name of the root element, or throws GarbledAnswer. Some versions of the SDK read a
+ * web page or half a document as a listing without keys.
+ */
+export function rootOf(xml: string): string {
+  const open: string[] = [];
+  const roots: string[] = [];
+  for (const [, slash, name, rest, end] of xml.replace(NO_ELEMENT, '').matchAll(TAG)) {
+    if (/^(html|!doctype)$/i.test(name!)) throw new GarbledAnswer('it is a web page');
+    if (end === '' || (slash && open.pop() !== name)) throw new GarbledAnswer('its XML is broken');
+    if (slash) continue;
+    if (open.length === 0) roots.push(name!);
+    if (!rest!.endsWith('/')) open.push(name!);
+  }
+  if (open.length > 0 || roots.length !== 1) throw new GarbledAnswer('it is no whole XML document');
+  return roots[0]!;
+}

@@ -1,0 +1,258 @@
+/**
+ * Sends the SDK's requests. The SDK's own handlers differ by version in what they time out, and
+ * none of them sees whether an upload moves, or whether an answer in XML is whole.
+ */
+import http, { type ClientRequest, type IncomingMessage } from 'node:http';
+import https from 'node:https';
+import { Readable } from 'node:stream';
+import { GarbledAnswer, rootOf } from './answer.ts';
+
+/** Fewer bytes than these are no sign of life, so that a trickle counts as silence. */
+export const PROGRESS_BYTES = 4096;
+
+const SLICE_BYTES = 64 << 10;
+/** A store may refuse a body from this size on before it is sent (`Expect: 100-continue`). */
+const LARGE_BODY_BYTES = 1 << 20;
+const CONTINUE_MS = 1000;
+/** A page of 1,000 keys of the greatest length has a tenth of this. */
+const MAX_ANSWER_BYTES = 16 << 20;
+/** These are for the requests of the SDK itself, which fetch credentials. */
+const DEFAULT_TIMEOUTS = { connect: 5000, silence: 30_000 };
+
+/** One request to the store. The handler reads its settings, and fills in the rest. */
+export interface Exchange {
+  readonly connect: number;
+  readonly silence: number;
+  /** Whether a successful answer is an object, which is streamed and not collected. */
+  readonly isDownload: boolean;
+  status?: number;
+  /** Why a download ended early. Its stream just ends, so that no received byte is lost. */
+  error?: Error;
+}
+
+export interface SdkRequest {
+  readonly protocol: string;
+  readonly hostname: string;
+  readonly port?: number;
+  readonly method: string;
+  readonly path: string;
+  readonly query?: Readonly<Record<string, string | null>>;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string | Uint8Array;
+}
+
+interface SdkResponse {
+  readonly statusCode: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Readable;
+}
+
+export class HttpHandler {
+  readonly metadata = { handlerProtocol: 'http/1.1' };
+  /** The signal is the key, since it is the only option that every SDK passes on to a handler. */
+  readonly exchanges = new WeakMap<AbortSignal, Exchange>();
+  readonly #agents = new Map<string, http.Agent>();
+
+  async handle(
+    request: SdkRequest,
+    { abortSignal }: { readonly abortSignal?: AbortSignal } = {},
+  ): Promise<{ readonly response: SdkResponse }> {
+    abortSignal?.throwIfAborted();
+    const exchange = abortSignal && this.exchanges.get(abortSignal);
+    const body = typeof request.body === 'string' ? Buffer.from(request.body) : request.body;
+    const outgoing = this.#open(request, body?.length ?? 0);
+    const watchdog = new Watchdog(outgoing, exchange ?? DEFAULT_TIMEOUTS, abortSignal);
+    const incoming = await new Promise<IncomingMessage>((resolve, reject) => {
+      outgoing.on('response', resolve).on('error', reject);
+      sendBody(outgoing, body, watchdog);
+    });
+
+    const statusCode = incoming.statusCode!;
+    const entries = Object.entries(incoming.headers);
+    const headers = Object.fromEntries(entries.map(([name, value]) => [name, String(value)]));
+    const outcome: Pick<Exchange, 'status' | 'error'> = exchange ?? {};
+    outcome.status = statusCode;
+    const response = { statusCode, headers, body: bodyOf(outgoing, incoming, watchdog, outcome) };
+    const isSuccess = exchange !== undefined && statusCode < 300;
+    const isPage = /^text\/html/.test(headers['content-type'] ?? '') && !('etag' in headers);
+    if (isSuccess && (exchange.isDownload || request.method === 'HEAD')) {
+      if (!isPage) return { response };
+      response.body.destroy();
+      throw new GarbledAnswer('it is a web page');
+    }
+
+    const bytes = await collect(response.body);
+    if (outcome.error) throw outcome.error;
+    // S3 may fail after it has sent the status 200.
+    if (isSuccess && bytes.length > 0 && rootOf(bytes.toString()) === 'Error') outcome.status = 500;
+    const collected = Readable.from([bytes], { objectMode: false });
+    return { response: { statusCode: outcome.status, headers, body: collected } };
+  }
+
+  destroy(): void {
+    for (const agent of this.#agents.values()) agent.destroy();
+  }
+
+  #open(request: SdkRequest, bodyBytes: number): ClientRequest {
+    const { protocol, hostname, port, method, path, query = {} } = request;
+    const { Agent, request: open } = protocol === 'https:' ? https : http;
+    if (!this.#agents.has(protocol)) this.#agents.set(protocol, new Agent({ keepAlive: true }));
+    const search = Object.entries(query)
+      .map(([name, value]) => (value === null ? encode(name) : `${encode(name)}=${encode(value)}`))
+      .join('&');
+    // This header is never signed, and the versions of the SDK differ in when they add it.
+    const { Expect: _, ...headers } = request.headers;
+    return open({
+      agent: this.#agents.get(protocol),
+      host: hostname.replace(/^\[(.*)\]$/, '$1'),
+      port,
+      method,
+      path: search === '' ? path : `${path}?${search}`,
+      headers: bodyBytes < LARGE_BODY_BYTES ? headers : { ...headers, expect: '100-continue' },
+    });
+  }
+}
+
+/** Encodes as the signature does. */
+function encode(text: string): string {
+  const hex = (mark: string): string => `%${mark.charCodeAt(0).toString(16).toUpperCase()}`;
+  return encodeURIComponent(text).replace(/[!'()*]/g, hex);
+}
+
+/** Ends a request that does not connect, makes no progress or is aborted. */
+class Watchdog {
+  /** Why this has ended the request. */
+  reason: Error | undefined;
+  readonly #request: ClientRequest;
+  readonly silence: number;
+  #timer: NodeJS.Timeout | undefined;
+  #bytes = 0;
+
+  constructor(
+    request: ClientRequest,
+    { connect, silence }: typeof DEFAULT_TIMEOUTS,
+    signal: AbortSignal | undefined,
+  ) {
+    this.#request = request;
+    this.silence = silence;
+    this.#endAfter(connect, 'no connection');
+    request.once('socket', (socket) => {
+      if (socket.connecting) socket.once('connect', () => this.restart());
+      else this.restart();
+    });
+    const abort = (): void => this.#end(new Error('it was interrupted'));
+    signal?.addEventListener('abort', abort);
+    request.once('close', () => {
+      this.pause();
+      signal?.removeEventListener('abort', abort);
+    });
+  }
+
+  moved(bytes: number): void {
+    this.#bytes += bytes;
+    if (this.#bytes >= PROGRESS_BYTES) this.restart();
+  }
+
+  restart(): void {
+    this.#bytes = 0;
+    this.#endAfter(this.silence, 'no progress');
+  }
+
+  pause(): void {
+    clearTimeout(this.#timer);
+  }
+
+  #endAfter(ms: number, what: string): void {
+    this.pause();
+    if (this.#request.destroyed) return;
+    this.#timer = setTimeout(() => {
+      const error = new Error(`${what} within ${Math.round(ms / 100) / 10} s`);
+      this.#end(Object.assign(error, { name: 'TimeoutError' }));
+    }, ms);
+  }
+
+  #end(reason: Error): void {
+    this.reason ??= reason;
+    this.#request.destroy(reason);
+  }
+}
+
+/** Sends the body in slices, since only a finished write shows that bytes move. */
+function sendBody(request: ClientRequest, body: Uint8Array | undefined, watchdog: Watchdog): void {
+  const sendFrom = (from: number): void => {
+    const to = from + SLICE_BYTES;
+    if (body === undefined || to >= body.length) request.end(body?.subarray(from));
+    else {
+      request.write(body.subarray(from, to), (error) => {
+        if (error || request.destroyed) return;
+        watchdog.moved(SLICE_BYTES);
+        sendFrom(to);
+      });
+    }
+  };
+  if (!request.hasHeader('expect')) {
+    sendFrom(0);
+    return;
+  }
+
+  const stopWaiting = (): void => {
+    clearTimeout(timer);
+    request.off('continue', begin);
+  };
+  const begin = (): void => {
+    stopWaiting();
+    sendFrom(0);
+  };
+  // Not every proxy answers the expectation.
+  const timer = setTimeout(begin, Math.min(CONTINUE_MS, watchdog.silence / 2));
+  request.once('continue', begin).once('response', stopWaiting).once('close', stopWaiting);
+}
+
+/** The time for which the reader does not read is no silence of the store. */
+function bodyOf(
+  request: ClientRequest,
+  response: IncomingMessage,
+  watchdog: Watchdog,
+  outcome: Pick<Exchange, 'error'>,
+): Readable {
+  const body = new Readable({
+    highWaterMark: SLICE_BYTES,
+    read() {
+      if (!response.isPaused()) return;
+      watchdog.restart();
+      response.resume();
+    },
+    destroy(error, done) {
+      // A connection cannot be used again while either body is unfinished.
+      if (!response.readableEnded || !request.writableEnded) request.destroy();
+      done(error);
+    },
+  });
+  watchdog.restart();
+  response.on('data', (piece: Buffer) => {
+    watchdog.moved(piece.length);
+    if (body.push(piece)) return;
+    watchdog.pause();
+    response.pause();
+  });
+  response.on('error', (error) => {
+    outcome.error = error;
+  });
+  response.on('close', () => {
+    if (!response.readableEnded) outcome.error ??= new GarbledAnswer('it is cut short');
+    if (watchdog.reason) outcome.error = watchdog.reason;
+    body.push(null);
+  });
+  return body;
+}
+
+async function collect(body: Readable): Promise<Buffer> {
+  const pieces: Buffer[] = [];
+  let bytes = 0;
+  for await (const piece of body as AsyncIterable<Buffer>) {
+    bytes += piece.length;
+    if (bytes > MAX_ANSWER_BYTES) throw new GarbledAnswer('it does not end');
+    pieces.push(piece);
+  }
+  return Buffer.concat(pieces);
+}

@@ -1,0 +1,393 @@
+/**
+ * Proves for a bucket behind a bad network, at stores with flaws: every operation gives exactly the
+ * right result or an error, and the right result if the faults end.
+ */
+import crypto, { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { syncBuiltinESMExports } from 'node:module';
+import { buffer } from 'node:stream/consumers';
+import fc from 'fast-check';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { S3Bucket } from '../../packages/server/src/s3/bucket.ts';
+import { inParts, partSizes } from '../../packages/server/src/s3/parts.ts';
+import { canStrike, FAULTS, type Fault, FaultyProxy, type Operation } from './faulty-proxy.ts';
+import { FLAWS, S3Server } from './s3-server.ts';
+
+const MIB = 2 ** 20;
+const GIB = 2 ** 30;
+const FOR_EVER = 1e9;
+const LARGE = Buffer.alloc(8 * MIB + 5, randomBytes(1021));
+
+let server: S3Server;
+let proxy: FaultyProxy;
+/** It never gives up, and no request times out because the host is busy. */
+let bucket: S3Bucket;
+
+beforeEach(async () => {
+  server = new S3Server('backups');
+  await server.start();
+  proxy = new FaultyProxy(server.endpoint);
+  await proxy.start();
+  for (const [name, value] of Object.entries(server.environment)) vi.stubEnv(name, value);
+  const opened = await S3Bucket.open('backups', proxy.endpoint);
+  bucket = opened.with({ patience: FOR_EVER, silence: 100_000, connect: 100_000, pause: 1 });
+  await bucket.metadata('the store has answered');
+});
+afterEach(async () => {
+  bucket.close();
+  proxy.stop();
+  await server.stop();
+  vi.unstubAllEnvs();
+});
+
+function store(key: string, bytes = Buffer.from(key)): void {
+  server.objects.set(`backups/${key}`, { bytes, metadata: { of: 'test' }, modified: new Date() });
+}
+
+const stored = (key: string) => server.objects.get(`backups/${key}`)?.bytes;
+
+/** The next requests of each operation, or of one, get those of the faults that fit them. */
+function inject(faults: readonly (Fault | undefined)[], only?: Operation): void {
+  const left = [...faults];
+  proxy.choose = (operation) => {
+    if (only !== undefined && operation !== only) return undefined;
+    const fault = left.shift();
+    return fault && canStrike(fault, operation) ? fault : undefined;
+  };
+}
+
+async function keysOf(listing: AsyncIterable<{ key: string }>): Promise<string[]> {
+  const keys: string[] = [];
+  for await (const { key } of listing) keys.push(key);
+  return keys.sort();
+}
+
+async function* source(...pieces: Uint8Array[]) {
+  yield* pieces;
+}
+
+/** Of an operation that may fail, with one of our own errors. */
+const orFailure = <T>(result: Promise<T>) =>
+  result.catch((error) => {
+    expect(error).toMatchObject({
+      name: 'S3Failure',
+      code: expect.stringMatching(/FAILED|UNREACH/),
+    });
+    return null;
+  });
+
+/** These sort differently by bytes and by folder. */
+const KEYS = ['a-1', 'a-2/x', 'a.3', 'a/1', 'a/2', 'a/b-1', 'a/b/1', 'a/b/2', 'ab', 'c d/é', 'e&f'];
+const network = fc.record({
+  faults: fc.array(fc.option(fc.constantFrom(...FAULTS), { nil: undefined }), { maxLength: 5 }),
+  isPatient: fc.boolean(),
+});
+const flaws = fc.subarray([...FLAWS]).map((some) => new Set(some));
+const hasty = (isPatient: boolean) =>
+  bucket.with({ silence: 30, ...(!isPatient && { patience: 0 }) });
+
+function expectAllStruck(operation: Operation): void {
+  const struck = proxy.struck.filter((one) => one.operation === operation);
+  expect(new Set(struck.map(({ fault }) => fault))).toEqual(
+    new Set(FAULTS.filter((fault) => canStrike(fault, operation))),
+  );
+}
+
+/** With these first, every fault strikes under every seed. */
+const EACH_FAULT = FAULTS.map((fault) => ({ faults: [fault], isPatient: true }));
+
+test('a listing has every key once, or fails; it fails only if the store cannot page', async () => {
+  const listing = fc.record({
+    keys: fc.subarray(KEYS, { minLength: 4 }),
+    pageKeys: fc.integer({ min: 1, max: 5 }),
+    emptyPages: fc.nat(1),
+    isByFolder: fc.boolean(),
+    isFolder: fc.boolean(),
+    prefix: fc.constantFrom('', 'a', 'a/'),
+    flaws,
+  });
+  const outcomes = new Set<string>();
+  const property = fc.asyncProperty(network, listing, async ({ faults, isPatient }, given) => {
+    const { keys, isFolder, isByFolder, prefix, ...settings } = given;
+    // Such a store could hide keys from any client that does not know the size of its pages.
+    const hides =
+      given.flaws.has('no IsTruncated') && given.flaws.has('compares start-after by bytes');
+    fc.pre(!(isByFolder && hides));
+    server.objects.clear();
+    for (const key of keys) store(key);
+    Object.assign(server, settings, { listQuirk: isByFolder ? 'by folder' : null });
+    inject(faults);
+    const listed = await orFailure(
+      keysOf(hasty(isPatient)[isFolder ? 'listFolder' : 'list'](prefix)),
+    );
+
+    const hasToken = !given.flaws.has('no token') && !given.flaws.has('no IsTruncated');
+    outcomes.add(`${hasToken ? 'with' : 'without'} tokens, ${listed ? 'complete' : 'failed'}`);
+    const grouped = (key) => (isFolder && key.slice(0, key.indexOf('/', prefix.length) + 1)) || key;
+    const expected = new Set(keys.filter((key) => key.startsWith(prefix)).map(grouped));
+    // Without tokens, small pages may leave it open how the store sorts.
+    const sortsVisibly =
+      !isByFolder && given.emptyPages === 0 && given.pageKeys > (prefix === 'a/' ? 2 : 4);
+    const showsEnd = !given.flaws.has('no IsTruncated') || !given.flaws.has('repeats a key');
+    const canPage =
+      hasToken || (sortsVisibly && showsEnd && !given.flaws.has('ignores start-after'));
+    if (listed !== null || (isPatient && canPage)) expect(listed).toEqual([...expected].sort());
+  });
+  const [plain] = fc.sample(listing, 1).map((one) => ({ ...one, flaws: new Set<never>() }));
+  const examples = EACH_FAULT.map((one) => [one, plain] as never);
+  await fc.assert(property, { numRuns: 60, examples });
+  expectAllStruck('list');
+  expect([...outcomes]).toEqual(
+    expect.arrayContaining(['without tokens, complete', 'without tokens, failed']),
+  );
+});
+
+test('a download has exactly the bytes of the object, or fails only for lack of patience', async () => {
+  const sizes = fc.constantFrom(0, 1, 300, 200_000);
+  const property = fc.asyncProperty(network, sizes, flaws, async (given, size, some) => {
+    const bytes = LARGE.subarray(0, size);
+    store('object', bytes);
+    server.flaws = some;
+    inject(given.faults);
+    const read = await orFailure(buffer(hasty(given.isPatient).read('object')));
+    if (read !== null || given.isPatient) expect(read?.equals(bytes)).toBe(true);
+  });
+  const examples = EACH_FAULT.map((one) => [one, 200_000, new Set()] as never);
+  await fc.assert(property, { numRuns: 40, examples });
+  expectAllStruck('get');
+});
+
+test('an object is written, inspected and deleted, or that fails only for lack of patience', async () => {
+  let count = 0;
+  const property = fc.asyncProperty(network, async ({ faults, isPatient }) => {
+    const [key, bytes, client] = [`object ${++count}`, randomBytes(100), hasty(isPatient)];
+    inject(faults);
+    const size = await orFailure(client.write(key, { of: 'test' }, source(bytes)));
+    if (size !== null || isPatient || stored(key)) expect(stored(key)).toEqual(bytes);
+
+    // A request that has timed out may still reach the store, so this uses another key.
+    store(`other ${count}`);
+    inject(faults);
+    const metadata = await client.metadata(`other ${count}`).catch(() => 'failed');
+    if (metadata !== 'failed' || isPatient) expect(metadata).toEqual({ of: 'test' });
+    inject(faults);
+    const removed = await orFailure(client.remove(`other ${count}`));
+    if (removed !== null || isPatient) expect(stored(`other ${count}`)).toBeUndefined();
+  });
+  await fc.assert(property, { numRuns: 30, examples: EACH_FAULT.map((one) => [one]) });
+  for (const operation of ['put', 'head', 'delete'] as const) expectAllStruck(operation);
+});
+
+test('an upload in parts outlasts every fault of every request, also a lost answer to its completion', async () => {
+  const operations = ['create', 'part', 'complete'] as const;
+  const left = new Map(
+    operations.map((one) => [one as Operation, FAULTS.filter((fault) => canStrike(fault, one))]),
+  );
+  const begun = new Map();
+  proxy.choose = (operation) => {
+    for (const [id, upload] of server.uploads) begun.set(id, upload);
+    // The faults of parts strike the second one, which is small.
+    if (operation === 'part' && [...begun.values()].every(({ parts }) => parts.size === 0)) return;
+    const fault = left.get(operation)?.shift();
+    // Only the last completion finds that the upload has ended.
+    if (fault) for (const [id, upload] of begun) server.uploads.set(id, upload);
+    return fault;
+  };
+  expect(await bucket.with({ silence: 100 }).write('large', {}, source(LARGE))).toBe(LARGE.length);
+  expect(stored('large')!.equals(LARGE)).toBe(true);
+  for (const operation of operations) expectAllStruck(operation);
+  expect(server.asked.at(-1)!.method).toBe('GET');
+});
+
+test('an upload that the store has dropped is not taken for the older object of the same size', async () => {
+  store('large', Buffer.alloc(LARGE.length));
+  proxy.choose = (operation) => {
+    if (operation !== 'complete' || server.uploads.size === 0) return undefined;
+    server.uploads.clear();
+    return '503';
+  };
+  await expect(bucket.write('large', {}, source(LARGE))).rejects.toThrow(/NoSuchUpload/);
+});
+
+test.each([[[]], [['ignores If-Match']], [['ignores If-Match', 'ignores Range']], [['no ETag']]])(
+  'a download is resumed, but never in an object that was replaced (flaws: %j)',
+  async (some) => {
+    server.flaws = new Set(some as never);
+    store('object', LARGE.subarray(0, 1000));
+    inject(['reset in the answer']);
+    const pieces = bucket.read('object');
+    server.meanwhile = ({ method }) => {
+      if (method === 'GET' && proxy.requests > 2) store('object', LARGE.subarray(1, 1001));
+      return undefined;
+    };
+    await expect(buffer(pieces)).rejects.toThrow(/object was replaced while it was read/);
+  },
+);
+
+test('a download that advances outlasts more failures than one that does not', async () => {
+  store('object', LARGE.subarray(0, MIB));
+  const impatient = bucket.with({ patience: 0 });
+  inject(Array(6).fill('reset in the answer'));
+  expect((await buffer(impatient.read('object'))).equals(stored('object')!)).toBe(true);
+  expect(proxy.struck).toHaveLength(6);
+  for (const fault of ['reset after', 'trickle'] as const) {
+    proxy.choose = () => fault;
+    const reading = buffer(impatient.with({ silence: 50 }).read('object'));
+    await expect(reading).rejects.toMatchObject({ code: 'S3_UNREACHABLE' });
+  }
+});
+
+test('a slow line and a slow reader are no silence', async () => {
+  const silence = 1000;
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  let requests = 0;
+  const slow = createServer(async (request, response) => {
+    requests += 1;
+    if (request.method === 'GET') return response.end(LARGE);
+    // The upload takes five times as long as a silence may.
+    for await (const { length } of request) vi.advanceTimersByTime((silence * length) / (8 * MIB));
+    return response.end();
+  });
+  await once(slow.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void slow.close());
+  const opened = await S3Bucket.open('backups', `http://127.0.0.1:${slow.address().port}`);
+  onTestFinished(() => opened.close());
+  const client = opened.with({ silence });
+  await client.put('large', Buffer.alloc(40 * MIB));
+
+  let size = 0;
+  for await (const { length } of client.read('large')) {
+    // The buffers fill up, and then nothing is read from the socket.
+    for (let turn = 0; size === 0 && turn < 200; turn += 1) await new Promise(setImmediate);
+    if (size === 0) vi.advanceTimersByTime(100 * silence);
+    size += length;
+  }
+  expect([size, requests]).toEqual([LARGE.length, 2]);
+});
+
+test('a refusal is not repeated, and a failure only as long as the patience lasts', async () => {
+  store('cold');
+  server.makeCold('backups/cold');
+  server.meanwhile = ({ path }) => (path.endsWith('denied') ? 'AccessDenied' : undefined);
+  const codes = { cold: 'S3_COLD', denied: 'S3_DENIED', missing: 'S3_NO_OBJECT' };
+  for (const [key, code] of Object.entries(codes)) {
+    proxy.requests = 0;
+    await expect(buffer(bucket.read(key))).rejects.toMatchObject({ code });
+    expect(proxy.requests, key).toBe(1);
+  }
+
+  proxy.choose = () => '503';
+  await expect(bucket.with({ patience: 0 }).remove('cold')).rejects.toThrow(/SlowDown/);
+  expect(proxy.struck).toHaveLength(3);
+  proxy.choose = () => 'web page';
+  await expect(keysOf(bucket.with({ patience: 50 }).list(''))).rejects.toMatchObject({
+    code: 'S3_FAILED',
+    message: expect.stringMatching(/no valid answer .*web page.*proxy/),
+  });
+});
+
+test('an endpoint without a server is waited for only if it has answered before', async () => {
+  const opened = await S3Bucket.open('backups', server.endpoint);
+  onTestFinished(() => opened.close());
+  const patient = opened.with({ patience: FOR_EVER, pause: 1 });
+  await server.stop();
+  await expect(patient.metadata('a')).rejects.toMatchObject({ code: 'S3_UNREACHABLE' });
+  await server.start();
+  await patient.metadata('a');
+  await server.stop();
+  const waiting = patient.metadata('a');
+  // This fails after the same requests that ended the first call.
+  await expect(opened.with({ patience: 0 }).metadata('a')).rejects.toThrow(/cannot be reached/);
+  await server.start();
+  expect(await waiting).toBeNull();
+});
+
+test('a signal and `close` end a pause, a silence and the abort of an upload', async () => {
+  const sleepy = bucket.with({ pause: FOR_EVER, silence: FOR_EVER / 10 });
+  const controller = new AbortController();
+  proxy.choose = (operation) =>
+    ({
+      list: '503',
+      delete: '503',
+      get: 'silence before',
+      part: 'silence before',
+      abort: 'silence before',
+    })[operation];
+  const { signal } = controller;
+  const calls = [
+    keysOf(sleepy.list('', signal)),
+    buffer(sleepy.read('a', signal)),
+    sleepy.write('large', {}, source(LARGE), signal),
+    sleepy.remove('a'),
+  ].map((call) => call.catch(({ code }) => code));
+  await expect.poll(() => proxy.struck).toHaveLength(4);
+  controller.abort();
+  expect(await Promise.all(calls.slice(0, 3))).toEqual(Array(3).fill('ABORTED'));
+  expect(proxy.struck.at(-1)!.operation).toBe('abort');
+  bucket.close();
+  expect(await calls[3]).toBe('ABORTED');
+});
+
+test('a listing outlasts many empty pages', async () => {
+  store('a');
+  server.emptyPages = 60;
+  expect(await keysOf(bucket.list(''))).toEqual(['a']);
+});
+
+test('parts have one size for up to twice the estimate, and grow beyond it within their bound', () => {
+  fc.assert(
+    fc.property(fc.nat(1024), (gibibytes) => {
+      const sizeOf = partSizes(gibibytes * GIB);
+      const sizes = Array.from({ length: 10_000 }, (_, at) => sizeOf(at + 1));
+      const equalBytes = sizes.filter((size) => size === sizes[0]).length * sizes[0];
+      expect(equalBytes).toBeGreaterThanOrEqual(Math.min(2 * gibibytes, 1200) * GIB);
+      expect(sizes.reduce((sum, size) => sum + size)).toBeGreaterThan(195 * GIB);
+      expect([Math.min(...sizes) >= 8 * MIB, Math.max(...sizes)]).toEqual([true, 128 * MIB]);
+      expect(() => sizeOf(10_001)).toThrow(/more than \d+ GiB .* seedraft backup FILE/);
+    }),
+    { numRuns: 20 },
+  );
+});
+
+test('parts of any sizes have all bytes, and each lasts while the next one is collected', async () => {
+  const pieces = fc.array(fc.uint8Array({ maxLength: 9 }));
+  const property = fc.asyncProperty(pieces, async (all) => {
+    const copies: Buffer[] = [];
+    let last: Uint8Array = new Uint8Array(0);
+    for await (const part of inParts(source(...all), (number) => (number < 4 ? 3 : 5))) {
+      copies.push(Buffer.from(last));
+      last = part;
+    }
+    expect(Buffer.concat([...copies, last])).toEqual(Buffer.concat(all));
+  });
+  await fc.assert(property);
+});
+
+test('the estimate decides the size of parts, and one that is too large is refused before any request', async () => {
+  await expect(bucket.write('large', {}, source(LARGE), undefined, 1025 * GIB)).rejects.toThrow(
+    /about 1025 GiB does not fit .* seedraft backup FILE/,
+  );
+  expect(proxy.requests).toBe(1);
+  await bucket.write('large', {}, source(LARGE), undefined, 50 * GIB);
+  expect(proxy.requests).toBe(2);
+});
+
+test('under FIPS, objects and parts have a CRC32, which the upload declares and its completion lists', async () => {
+  const fips = vi.spyOn(crypto, 'getFips').mockReturnValue(1);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    fips.mockRestore();
+    syncBuiltinESMExports();
+  });
+  const algorithms = new Set();
+  server.meanwhile = () => {
+    for (const { algorithm } of server.uploads.values()) algorithms.add(algorithm);
+    return undefined;
+  };
+  const impatient = bucket.with({ patience: 0 });
+  await impatient.put('small', Buffer.from('small'));
+  await impatient.write('large', {}, source(LARGE));
+  expect([...algorithms]).toEqual(['CRC32']);
+});
