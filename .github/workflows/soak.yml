@@ -44,6 +44,10 @@ jobs:
         run: echo "$HOME/.cache/seedraft/node24/bin" >>"$GITHUB_PATH"
       - if: matrix.campaign == 'platforms'
         run: apt-get install -y --no-install-recommends wine wine64 binutils qemu-user mmdebstrap
+      - if: matrix.campaign == 'faulty-store'
+        run: |
+          micromamba create --yes --prefix /opt/seaweedfs --override-channels --channel conda-forge seaweedfs
+          echo /opt/seaweedfs/bin >>"$GITHUB_PATH"
       - run: npm run soak -- ${{ matrix.campaign }}
       - if: failure()
         uses: actions/upload-artifact@v4

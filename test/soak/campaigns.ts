@@ -86,6 +86,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     full: `--seeds 1000 ${FRESH_SEEDS}`,
     smoke: ONE_SEED,
   },
+  'faulty-store': {
+    title: 'restores from SeaweedFS, through a proxy that breaks one request in twenty',
+    command: program('faulty-store'),
+    smoke: '--segments 40 --members 1 --short',
+  },
   members: {
     title: 'three whole members',
     command: `${FUZZ} members`,

@@ -24,6 +24,13 @@ test('hard-stops', async () => {
   expect(Math.min(invoices, liveResults)).toBeGreaterThan(1);
 });
 
+test('faulty-store', async () => {
+  const { segments, restores, faults } = (await smoke('faulty-store', '--json')).json();
+  expect(segments).toBeGreaterThan(40);
+  expect(restores).toHaveLength(1);
+  expect(Math.min(faults.writing, faults.restoring)).toBeGreaterThan(0);
+});
+
 test('platforms', async () => {
   const { passed } = (await smoke('platforms', '--json')).json();
   expect(passed).toEqual(expect.arrayContaining(['replay on host', 'cluster on host']));
