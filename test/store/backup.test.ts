@@ -1,7 +1,8 @@
 /**
  * Proves: any changed, missing or added byte of a backup file is detected; the file is written
  * atomically and never replaces another; a restored directory opens as a member whose snapshot is
- * the backup; and a crash during a restore leaves either nothing or that member.
+ * the backup; and a crash during a restore leaves that member, or remains that are no empty
+ * directory.
  */
 import {
   existsSync,
@@ -17,6 +18,7 @@ import { crc32c } from 'seedraft/codec';
 import { type BackupAbout, encodeRecord, FORMAT_VERSION } from 'seedraft/store';
 import {
   type BackupFile,
+  createDirectory,
   encodeBackup,
   openDirectory,
   readBackup,
@@ -218,7 +220,7 @@ test('existing files in the target directory are never touched', async () => {
   expect(readdirSync(directory)).toEqual(['precious']);
 });
 
-test('a crash at any step leaves either nothing, so that the restore can be repeated, or the member', async () => {
+test('a crash at any step leaves the member, or remains on which only a restore can be repeated', async () => {
   const backup = await whole();
   const directory = scratch.fresh();
   const points: string[] = [];
@@ -227,7 +229,9 @@ test('a crash at any step leaves either nothing, so that the restore can be repe
   points.push(scratch.copyOf(directory));
   const outcomes: string[] = [];
   for (const point of points) {
+    const isUntouched = !existsSync(point) || readdirSync(point).length === 0;
     const opening = await openDirectory(options(point));
+    expect(opening.outcome === 'empty').toBe(isUntouched);
     if (opening.outcome === 'open') await opening.close();
     else {
       expect(await restoreDirectory(point, identity, configuration, backup)).toEqual({
@@ -236,8 +240,8 @@ test('a crash at any step leaves either nothing, so that the restore can be repe
     }
     outcomes.push(opening.outcome);
   }
-  expect(new Set(outcomes)).toEqual(new Set(['empty', 'open']));
-  expect(outcomes.lastIndexOf('empty')).toBeLessThan(outcomes.indexOf('open'));
+  expect(new Set(outcomes)).toEqual(new Set(['empty', 'refused', 'open']));
+  expect(outcomes.lastIndexOf('refused')).toBeLessThan(outcomes.indexOf('open'));
 });
 
 test('a file that changes between being checked and being restored is noticed', async () => {
@@ -246,6 +250,8 @@ test('a file that changes between being checked and being restored is noticed', 
   const directory = scratch.fresh();
   const made = await restoreDirectory(directory, identity, configuration, backup);
   expect(made).toMatchObject({ outcome: 'refused', code: 'DIRECTORY_UNUSABLE' });
-  expect(await openDirectory(options(directory))).toEqual({ outcome: 'empty' });
+  const refusal = { code: 'STORE_MISSING', sentence: expect.stringContaining('has not finished') };
+  expect(await openDirectory(options(directory))).toMatchObject(refusal);
+  expect(await createDirectory(directory, identity, configuration)).toMatchObject(refusal);
   expect(existsSync(path.join(directory, 'store-000001'))).toBe(false);
 });

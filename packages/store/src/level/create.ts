@@ -10,6 +10,7 @@ import {
   generationPath,
   makeGeneration,
   markCreationStarted,
+  refusalOfUnfinishedRestore,
   removeReplaced,
 } from './generation.ts';
 import { type Identity, readIdentity } from './identity.ts';
@@ -49,7 +50,10 @@ export function createDirectory(
 ): Promise<Created> {
   const prepare = (): undefined => void markCreationStarted(files, directory);
   return exclusively(files, directory, prepare, async ({ newest }) => {
-    const refusal = newest === 0 ? null : refusalToReplace(directory, newest, identity);
+    const refusal =
+      newest === 0
+        ? refusalOfUnfinishedRestore(directory)
+        : refusalToReplace(directory, newest, identity);
     if (refusal !== null) return refusal;
 
     const { incarnation } = identity;

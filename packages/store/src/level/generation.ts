@@ -21,6 +21,7 @@ import { openDatabase } from './database.ts';
 import { type DurableFiles, RealDirectory } from './files.ts';
 import { type Identity, writeIdentity } from './identity.ts';
 import { writeJump } from './planned-jump.ts';
+import { type Refused, refused } from './refusal.ts';
 
 const GENERATION = /^store-(\d{6,})$/;
 const UNFINISHED = /^store-\d{6,}\.new$/;
@@ -99,6 +100,21 @@ export function keepReplaced(
  */
 export function markCreationStarted(files: DurableFiles, directory: string): void {
   if (isVacant(directory)) files.makeDirectory(`${generationPath(directory, 1)}.new`);
+}
+
+/**
+ * A restore begins with this unfinished generation, which no other creation has. So nobody takes
+ * its remains for an empty directory.
+ */
+export const restoreMark = (directory: string): string => `${generationPath(directory, 0)}.new`;
+
+/** For a directory without a complete generation, refuses if a restore has begun there. */
+export function refusalOfUnfinishedRestore(directory: string): Refused | null {
+  if (!existsSync(restoreMark(directory))) return null;
+  return refused(
+    'STORE_MISSING',
+    `a restore into ${directory} has not finished: run the same restore again. To begin without its data, remove ${restoreMark(directory)}`,
+  );
 }
 
 /** True if there is no generation, not even an unfinished one. */

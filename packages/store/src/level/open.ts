@@ -21,6 +21,7 @@ import {
   isVacant,
   keepReplaced,
   makeGeneration,
+  refusalOfUnfinishedRestore,
   removeReplaced,
   removeReplacedInBackground,
   removeUnfinished,
@@ -144,7 +145,7 @@ class Start {
     const { directory } = this.#options;
     const found = findGeneration(directory);
     // An interrupted creation leaves an unfinished generation, which stays until the next creation.
-    if (found.newest === 0) return { outcome: 'empty' };
+    if (found.newest === 0) return refusalOfUnfinishedRestore(directory) ?? { outcome: 'empty' };
     removeUnfinished(this.#files, directory, found);
     const folder = generationPath(directory, found.newest);
 

@@ -11,7 +11,7 @@ import type { BackupFile } from './backup-file.ts';
 import type { Created } from './create.ts';
 import { exclusively } from './exclusive.ts';
 import { DurableFiles } from './files.ts';
-import { makeGeneration, markCreationStarted } from './generation.ts';
+import { makeGeneration, restoreMark } from './generation.ts';
 import type { Identity } from './identity.ts';
 import { isFree } from './own-files.ts';
 import { planJump } from './planned-jump.ts';
@@ -38,7 +38,9 @@ export async function restoreDirectory(
   if ('outcome' in planned) return planned;
   const prepare = (): Refused | undefined => {
     files.makeDirectory(directory);
-    return isFree(directory) ? void markCreationStarted(files, directory) : occupied(directory);
+    return isFree(directory)
+      ? void files.makeDirectory(restoreMark(directory))
+      : occupied(directory);
   };
   return exclusively(files, directory, prepare, async ({ newest }) => {
     // Another process may have created it while this one waited for the lock.
@@ -47,6 +49,7 @@ export async function restoreDirectory(
     const records = chunkRecords(backup, snapshot.id);
     const fresh = layOutRestored(identity.incarnation, snapshot, backup.chunks, records);
     await makeGeneration(files, directory, 1, identity, fresh, planned);
+    files.remove(restoreMark(directory));
     return { outcome: 'ok' };
   });
 }
