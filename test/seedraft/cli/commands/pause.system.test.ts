@@ -1,4 +1,5 @@
 /** Proves what operators and callers see of `pause`, `resume` and `restore --pause`. */
+import { Readable } from 'node:stream';
 import { Redis } from 'ioredis';
 import { defineMachine, table } from 'seedraft';
 import { connect } from 'seedraft/browser';
@@ -136,3 +137,23 @@ test.each(['memory', 'disk'])(
     await until('the timer', async () => (await node.queries.count()) === 1);
   },
 );
+
+test('a terminal is asked before the feature level rises, and a script is warned', async () => {
+  const typed = (...lines) => ({ stdin: Object.assign(Readable.from(lines), { isTTY: true }) });
+  const warning = expect.stringMatching(/no member can\s+return to 0.5.0/);
+  const { node, seedraft } = await terminalWithMember();
+  for (const answer of [typed('\n'), typed('no\n'), typed()]) {
+    expect(await seedraft('pause commands', answer)).toMatchObject({ code: 64, stderr: warning });
+    expect(node.status().level ?? 1).toBeLessThan(5);
+  }
+  expect(await seedraft('pause commands', typed('y\n'))).toMatchObject({ code: 0 });
+  expect(await seedraft('pause timers', typed())).toMatchObject({ code: 0, stderr: '' });
+
+  for (const [line, options] of [
+    ['pause commands', {}],
+    ['pause commands --yes', typed()],
+  ]) {
+    const other = await terminalWithMember();
+    expect(await other.seedraft(line, options)).toMatchObject({ code: 0, stderr: warning });
+  }
+});

@@ -1,22 +1,29 @@
 /** `seedraft pause` and `seedraft resume`: the switches for an incident. */
+import { createInterface } from 'node:readline';
 import type { Client } from 'seedraft/client';
 import { HISTORY_LEVEL, type SwitchRequest } from 'seedraft/replica';
 import { resultOf, sendUntilRun } from '#machine';
+import { UsageError } from '#support/exit-codes';
 import type { CliCommand } from '../command.ts';
-import { remark } from '../output.ts';
+import { remark, warn } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
 import { describePaused, describeRaise, parseSwitches } from '../shared/switches.ts';
+
+interface SwitchFlags extends ConnectFlags {
+  readonly yes?: boolean;
+}
 
 export function addPause(program: CliCommand): void {
   program
     .command('pause')
     .description(
       'Pauses commands, timers or effects in the whole cluster until they are resumed. Queries ' +
-        `go on. It raises the feature level to ${HISTORY_LEVEL}. Requires the admin role.`,
+        `go on. It raises the feature level to ${HISTORY_LEVEL}, and on a terminal asks before that. Requires the admin role.`,
     )
     .use(addSwitches)
+    .option('--yes', 'do not ask for confirmation')
     .examples(['pause commands timers effects', 'stop the damage'])
-    .runs((names: string[], flags: ConnectFlags) => setSwitches('Pause', names, flags));
+    .runs((names: string[], flags: SwitchFlags) => setSwitches('Pause', names, flags));
 }
 
 export function addResume(program: CliCommand): void {
@@ -39,11 +46,12 @@ function addSwitches(command: CliCommand): CliCommand {
 function setSwitches(
   type: SwitchRequest['type'],
   names: readonly string[],
-  flags: ConnectFlags,
+  flags: SwitchFlags,
 ): Promise<number> {
   const switches = parseSwitches(names);
   return withClient(flags, async (client, timeout) => {
     const { level: before = 1, rows } = await client.status();
+    if (type === 'Pause' && before < HISTORY_LEVEL) await confirmRaise(before, flags);
     const paused = [...(await client.setSwitches({ type, switches }))];
     const level = type === 'Pause' ? Math.max(before, HISTORY_LEVEL) : before;
     const hasRaisedLevel = level > before;
@@ -61,6 +69,23 @@ function setSwitches(
     const resumed = type === 'Resume' ? `Resumed: ${switches.join(', ')}.\n` : '';
     return { text: resumed + describe(), json: { paused, level, hasRaisedLevel } };
   });
+}
+
+/** Asks on a terminal, and throws UsageError unless the answer is yes. A script is only warned. */
+async function confirmRaise(level: number, { yes }: SwitchFlags): Promise<void> {
+  warn(
+    `a pause raises the feature level from ${level} to ${HISTORY_LEVEL} for good. After that, no member can return to 0.5.0.`,
+  );
+  if (yes || !process.stdin.isTTY) return;
+  const terminal = createInterface({ input: process.stdin, output: process.stderr });
+  const answer = await new Promise<string>((resolve) => {
+    // Ctrl-C and Ctrl-D close the interface without an answer.
+    terminal.once('close', () => resolve(''));
+    terminal.question('Pause, and raise the level? [y/N] ', resolve);
+  });
+  terminal.close();
+  if (!/^y(es)?$/i.test(answer.trim()))
+    throw new UsageError('nothing was paused or raised. To pause, answer y, or give --yes.');
 }
 
 async function switchEffects(
