@@ -14,3 +14,5 @@ export { KvMachine, type KvOptions } from './machine.ts';
 
 /** @internal */
 export { smallWriteBytes } from './commands/small-write.ts';
+/** @internal */
+export { isFirstChunk, keysInChunk } from './storage/snapshot.ts';

@@ -112,6 +112,14 @@ export function heapBytesOfChunk(chunk: unknown): number {
   return sum;
 }
 
+/** The rows of keys in a chunk after the first, without their pages. */
+export function keysInChunk(chunk: unknown): ParsedRow[] {
+  return (chunk as unknown[][]).filter((row) => row.length > 1).map(parseRow);
+}
+
+export const isFirstChunk = (chunk: unknown): boolean =>
+  Array.isArray(chunk) && chunk[0] === FIRST_CHUNK[0];
+
 function assertHeader([name, format]: readonly unknown[]): void {
   if (name !== 'seedraft-kv') throw new Error('this is not a kv snapshot');
   if (format !== 1 && format !== FORMAT) {

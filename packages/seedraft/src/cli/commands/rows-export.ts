@@ -1,6 +1,7 @@
 /** `seedraft rows export`: prints a table from the stream of a backup. */
 import { once } from 'node:events';
 import { openBackup, SeedraftError } from 'seedraft/client';
+import { isFirstChunk } from 'seedraft/kv';
 import { MACHINE, PieceReader } from 'seedraft/replica';
 import { SnapshotError, TableReader, toJson } from '#machine';
 import { partsOf } from '#server/exports/backups';
@@ -21,6 +22,7 @@ import { givenTables, type MachineFlag } from '../shared/machine-flag.ts';
 import { type ArchiveFlags, addMomentOptions } from '../shared/open-archive.ts';
 import { addEndpointOption, addLatestOption } from '../shared/s3-flags.ts';
 import { parseTime } from '../shared/time.ts';
+import { KeyReader } from './rows-keys.ts';
 
 interface ExportFlags extends ConnectFlags, ArchiveFlags, MachineFlag {
   readonly backup?: string;
@@ -33,6 +35,7 @@ export function addRowsExport(rows: CliCommand): void {
     .description(
       'Prints each row of a table as a line {"key":...,"row":...}, in the order of the keys and as ' +
         'of one moment. From a cluster it reads a whole backup, which requires the admin role. ' +
+        'Of the key-value store it prints a namespace, as {"key":...,"value":...} in any order. ' +
         'The output is complete only if the exit code is 0.',
     )
     .argument('<table>')
@@ -60,21 +63,30 @@ export function addRowsExport(rows: CliCommand): void {
           `a preview: the rows have version ${stored}, and are shown as version ${shown} sees them`,
         );
       return flags.backup === undefined
-        ? fromCluster(reader, flags)
-        : fromBackup(reader, flags.backup, flags);
+        ? fromCluster(table, reader, flags)
+        : fromBackup(table, reader, flags.backup, flags);
     });
 }
 
-async function fromBackup(reader: TableReader, file: string, flags: ExportFlags): Promise<number> {
+async function fromBackup(
+  table: string,
+  reader: TableReader,
+  file: string,
+  flags: ExportFlags,
+): Promise<number> {
   const { backup, release } = await holdBackup(file, flags);
   try {
-    return await print(reader, partsOf(backup));
+    return await print(table, reader, partsOf(backup));
   } finally {
     release();
   }
 }
 
-async function fromCluster(reader: TableReader, flags: ExportFlags): Promise<number> {
+async function fromCluster(
+  table: string,
+  reader: TableReader,
+  flags: ExportFlags,
+): Promise<number> {
   refuseS3Flags(flags, '--backup with an s3:// prefix');
   const timeout = parseTime('--timeout', flags.timeout);
   const endpoints = await findEndpoints(flags);
@@ -85,7 +97,7 @@ async function fromCluster(reader: TableReader, flags: ExportFlags): Promise<num
       timeout,
       silence: timeout,
     });
-    return await print(reader, opened.chunks).finally(() => opened.close());
+    return await print(table, reader, opened.chunks).finally(() => opened.close());
   } catch (error) {
     if (!(error instanceof SeedraftError)) throw error;
     // Stdout holds only rows.
@@ -95,22 +107,40 @@ async function fromCluster(reader: TableReader, flags: ExportFlags): Promise<num
 
 /** Reads beyond the table, since only the end of the stream vouches for its rows. */
 async function print(
+  table: string,
   reader: TableReader,
   parts: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
 ): Promise<number> {
   const pieces = new PieceReader();
+  let clusterTime: number | undefined;
+  let keys: KeyReader | null | undefined;
+  const linesOf = (chunk: unknown): object[] => {
+    if (keys) return keys.take(chunk);
+    if (keys === undefined) keys = isFirstChunk(chunk) ? new KeyReader(table, clusterTime!) : null;
+    return keys
+      ? []
+      : reader.take(chunk).map(([key, row]) => ({ key: toJson(key), row: toJson(row) }));
+  };
   try {
     for await (const part of parts) {
-      const lines = [...pieces.take(part)]
-        .flatMap(({ kind, value }) => (kind === MACHINE ? reader.take(value) : []))
-        .map(([key, row]) => sanitizeJson({ key: toJson(key), row: toJson(row) }));
+      const taken = [...pieces.take(part)];
+      // The first piece is the header, with the level and the cluster time.
+      clusterTime ??= (taken[0]?.value as readonly number[] | undefined)?.[1];
+      const lines = taken
+        .flatMap(({ kind, value }) => (kind === MACHINE ? linesOf(value) : []))
+        .map((line) => sanitizeJson(line));
       if (lines.length > 0) out(lines.join('\n'));
       if (process.stdout.writableNeedDrain)
         await once(process.stdout, 'drain', { signal: outputClosed }).catch(() => {});
       if (outputClosed.aborted) return EXIT.pass;
     }
-    reader.end();
-    return EXIT.pass;
+    (keys ?? reader).end();
+    const [first, ...more] = keys?.leftOut ?? [];
+    if (first === undefined) return EXIT.pass;
+    note(
+      `rings, HyperLogLogs and Bloom filters are left out: ${sanitizeLine(first)}${more.length > 0 ? ` and ${more.length} more` : ''}`,
+    );
+    return EXIT.missing;
   } catch (error) {
     throw error instanceof SnapshotError
       ? new UsageError(`${sanitizeLine(error.message)}.`)

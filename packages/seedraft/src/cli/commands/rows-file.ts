@@ -10,6 +10,9 @@ export interface FileRow {
   /** Of its line. */
   readonly length: number;
   readonly entry: readonly [key: Key, row: unknown];
+  /** Whether it sets a key of the key-value store, and the ms after which that expires. */
+  readonly isValue: boolean;
+  readonly ttl: number | undefined;
   /** The first number in it that has lost digits, as it was written. */
   readonly rounded: string | undefined;
   readonly repeatsProperty: boolean;
@@ -17,13 +20,22 @@ export interface FileRow {
 
 const FORM = 'Write each row on one line, as {"key": "ada", "row": {"balance": 5}}';
 
-/** Yields the row on each line of a file. An invalid line throws UsageError with its number. */
-export async function* rowsIn(file: string, name: string): AsyncGenerator<FileRow, undefined> {
+/**
+ * Yields the row on each line of a file. An invalid line throws UsageError with its number. Unless
+ * `hasValues` says whether the lines are for the key-value store, the first one does.
+ */
+export async function* rowsIn(
+  file: string,
+  name: string,
+  hasValues?: boolean,
+): AsyncGenerator<FileRow, undefined> {
+  let isValue = hasValues;
   for await (const { number: line, text } of readLines(file, name)) {
     if (text.trim() === '') continue;
     let row: FileRow;
     try {
-      row = parseLine(text, line);
+      row = parseLine(text, line, isValue);
+      isValue = row.isValue;
     } catch (error) {
       throw new UsageError(
         `${name}:${line}: ${sanitizeLine((error as Error).message).replace(/\.?$/, '.')}`,
@@ -33,20 +45,42 @@ export async function* rowsIn(file: string, name: string): AsyncGenerator<FileRo
   }
 }
 
-function parseLine(text: string, line: number): FileRow {
+function parseLine(text: string, line: number, hasValues: boolean | undefined): FileRow {
   const parsed = parseJson(text);
   if (!parsed.ok)
     throw new Error(parsed.code === 'NOT_JSON' ? `${parsed.message} ${FORM}` : parsed.message);
   const json = Object(parsed.value) as Record<string, unknown>;
-  if (Object.keys(json).sort().join() !== 'key,row') {
+  const names = Object.keys(json).sort().join();
+  const isValue = hasValues ?? /^key,(ttl,)?value$/.test(names);
+  if (isValue) assertValueLine(json, names);
+  else if (names !== 'key,row') {
     throw new Error(`The line must be an object with key and row, and nothing else. ${FORM}`);
   }
 
-  const [key, row] = [fromJson(json.key, 'key'), fromJson(json.row, 'row')];
+  const property = isValue ? 'value' : 'row';
+  const [key, row] = [fromJson(json.key, 'key'), fromJson(json[property], property)];
   if (!isKey(key)) throw new Error('The key must be a string, a number, or a list of those');
-  assertStorable(row, 'state', () => 'row');
+  assertStorable(row, 'state', () => property);
   const repeatsProperty = countProperties(text) > countProperties(JSON.stringify(json));
-  return { line, length: text.length, entry: [key, row], rounded: parsed.rounded, repeatsProperty };
+  return {
+    line,
+    length: text.length,
+    entry: [key, row],
+    isValue,
+    ttl: json.ttl as number | undefined,
+    rounded: parsed.rounded,
+    repeatsProperty,
+  };
+}
+
+function assertValueLine({ key, ttl = 1 }: Record<string, unknown>, names: string): void {
+  if (!/^key,(ttl,)?value$/.test(names))
+    throw new Error(
+      'The key-value store has no tables. Write each key on one line, as {"key": "ada", "value": 5}',
+    );
+  if (typeof key !== 'string') throw new Error('The key must be a string');
+  if (!Number.isSafeInteger(ttl) || (ttl as number) < 1)
+    throw new Error('The ttl must be a positive whole number of ms');
 }
 
 /** In valid JSON, each colon outside a string belongs to one property. */

@@ -1,6 +1,7 @@
 /** `seedraft rows import`: sets the rows of a file in a table, a batch at a time. */
 import { statSync } from 'node:fs';
 import { type Client, SeedraftError } from 'seedraft/client';
+import type { KvResult } from 'seedraft/kv';
 import { encodeImport, encodeKey, RejectedError, resultOf, sendUntilRun } from '#machine';
 import { sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
@@ -35,7 +36,8 @@ export function addRowsImport(rows: CliCommand): void {
       'Sets the rows of a file that has a line {"key":...,"row":...} for each, and replaces rows ' +
         'with the same keys. No handler runs, so nothing checks their shape. Requires the admin ' +
         'role. A file is checked before its first row is set. If the cluster rejects a row, the ' +
-        'earlier ones stay, and the exit code is 1.',
+        'earlier ones stay, and the exit code is 1. For a namespace of the key-value store, each ' +
+        'line is {"key":...,"value":...}, and may have a "ttl" in ms.',
     )
     .argument('<table>')
     .argument('<file>', 'JSON lines, or - for stdin')
@@ -69,6 +71,7 @@ class Import {
   /** For each kind of warning: its first line, and the number of further ones. */
   readonly #warnings = new Map<string, { line: number; message: string; more: number }>();
   #lastLine = 0;
+  #hasKeys = false;
 
   constructor(client: Client, table: string, timeout: number) {
     this.#client = client;
@@ -80,7 +83,11 @@ class Import {
     await this.#assertTable();
     const counts = (): object => ({ table: this.#table, rows: this.#keys.size });
     try {
-      await this.#setAll(rowsIn(file, name)).finally(() => this.#printWarnings(name));
+      await this.#setAll(rowsIn(file, name, this.#hasKeys)).finally(() =>
+        this.#printWarnings(name),
+      );
+      if (this.#hasKeys && this.#keys.size === 0)
+        throw new UsageError(`the key-value store has no tables, and ${name} has no keys.`);
       return { text: this.#areSet(` of ${sanitizeLine(this.#table)}`), json: counts() };
     } catch (error) {
       if (this.#keys.size > 0)
@@ -127,7 +134,9 @@ class Import {
   }
 
   async #assertTable(): Promise<void> {
-    const { rows } = await this.#client.status();
+    const { rows, machine } = await this.#client.status();
+    this.#hasKeys = machine === undefined && (await this.#answersAsKeys());
+    if (this.#hasKeys) return;
     if (rows === undefined) throw new UsageError('the machine of this cluster has no tables.');
     // Only the leader knows the tables for certain. This also tries the role.
     const rejection = await this.#send([]);
@@ -139,6 +148,12 @@ class Import {
     throw new UsageError(
       sanitizeLine(`there is no table ${this.#table}; ${rejection.details}.${near}`),
     );
+  }
+
+  /** The status does not tell the key-value store from a class, and a query changes nothing. */
+  async #answersAsKeys(): Promise<boolean> {
+    const answer = await this.#client.query(['count', this.#table]).catch(() => null);
+    return (answer as KvResult | null)?.status === 'counted';
   }
 
   async #setAll(rows: AsyncIterable<FileRow>): Promise<void> {
@@ -171,9 +186,24 @@ class Import {
     await this.#set(batch.slice(half));
   }
 
+  async #put(batch: readonly FileRow[]): Promise<Pick<RejectedError, 'code' | 'details'> | null> {
+    const puts = batch.map(({ entry: [key, value], ttl }) => [
+      'put',
+      this.#table,
+      key,
+      value,
+      { anyType: true, ...(ttl !== undefined && { ttl }) },
+    ]);
+    const answer = (await this.#client.command(['transact', [], puts])) as KvResult;
+    const results = answer.status === 'done' ? answer.results : [answer];
+    const refusal = results.find((result) => result.status === 'refused');
+    return refusal ? { code: refusal.code, details: refusal.reason } : null;
+  }
+
   async #send(batch: readonly FileRow[]): Promise<Pick<RejectedError, 'code' | 'details'> | null> {
-    const command = encodeImport({ table: this.#table, rows: batch.map(({ entry }) => entry) });
     try {
+      if (this.#hasKeys) return await this.#put(batch);
+      const command = encodeImport({ table: this.#table, rows: batch.map(({ entry }) => entry) });
       const send = (left?: { timeout: number }): Promise<unknown> =>
         this.#client.command(command, left);
       resultOf('the import', await sendUntilRun(send, { timeout: this.#timeout }));

@@ -1,0 +1,42 @@
+/** Reads one namespace of the key-value store from the chunks of a state, for `rows export`. */
+import { decodeOrThrow } from 'seedraft/codec';
+import { keysInChunk } from 'seedraft/kv';
+import { SnapshotError, toJson } from '#machine';
+
+const MAX_NAMED = 20;
+
+export class KeyReader {
+  /** The rings and sketches, which no line can set again. */
+  readonly leftOut: string[] = [];
+  readonly #namespace: string;
+  readonly #clusterTime: number;
+  readonly #namespaces = new Set<string>();
+
+  constructor(namespace: string, clusterTime: number) {
+    this.#namespace = namespace;
+    this.#clusterTime = clusterTime;
+  }
+
+  /** Returns a line for each of its keys in a chunk. `ttl` is the time that a key had left. */
+  take(chunk: unknown): object[] {
+    return keysInChunk(chunk).flatMap(({ namespace, key, bytes, expires, type }) => {
+      this.#namespaces.add(namespace);
+      if (namespace !== this.#namespace) return [];
+      if (type !== 'value') {
+        this.leftOut.push(key);
+        return [];
+      }
+      const ttl = expires > 0 && { ttl: Math.max(1, Math.ceil(expires - this.#clusterTime)) };
+      return { key, value: toJson(decodeOrThrow(bytes)), ...ttl };
+    });
+  }
+
+  end(): void {
+    if (this.#namespaces.has(this.#namespace)) return;
+    const known = [...this.#namespaces].sort();
+    const others = known.length > 0 ? `; it has ${known.slice(0, MAX_NAMED).join(', ')}` : '';
+    throw new SnapshotError(
+      `the state has no tables, and no namespace ${this.#namespace}${others}`,
+    );
+  }
+}
