@@ -7,6 +7,7 @@ import { crc32c, encodeAfter } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
 import { ArchiveCatalog } from '../../packages/replica/src/archive/catalog.ts';
 import { ArchiveError } from '../../packages/replica/src/archive/errors.ts';
+import { MomentSearch } from '../../packages/replica/src/archive/moment.ts';
 import { SegmentChain } from '../../packages/replica/src/archive/replay.ts';
 import { planRetention } from '../../packages/replica/src/archive/retention.ts';
 import {
@@ -101,28 +102,14 @@ test('a time gives its own entry or a refusal, and never an entry beside a gap',
     fc.property(archives, (archive) => {
       const catalog = new ArchiveCatalog(archive.backups, archive.names);
       for (const at of INDEXES) {
-        const name = catalog.segmentAfter(10 * at + 5);
-        const found = orNull(() =>
-          catalog.indexAt(10 * at + 5, name ? segment(name.first, name.last).entries : []),
-        );
+        const search = new MomentSearch(catalog, 10 * at + 5);
+        const entries = search.names.flatMap(({ first, last }) => segment(first, last).entries);
+        const found = orNull(() => search.find(entries).index);
         const mustFind = isRestorable(archive, at) && has(archive.names, at + 1);
         expect(mustFind ? found : (found ?? at)).toBe(at);
       }
     }),
   );
-});
-
-test('a time is refused where a wrong clock has dated segments or backups out of order', () => {
-  const dated = (first, last, date) => ({ ...segment(first, last).name, date });
-  const entries = [{ ...entry(7), date: 90_000 }];
-  const indexAt = (dates, backups = []) =>
-    new ArchiveCatalog(
-      [{ index: 1, takenAt: 1 }, ...backups],
-      [dated(2, 4, dates[0]), dated(5, 6, dates[1]), dated(7, 7, 90_000)],
-    ).indexAt(50_000, entries);
-  expect(indexAt([52_000, 40_000], [{ index: 7, takenAt: 48_000 }])).toBe(6);
-  expect(() => indexAt([60_000, 40_000])).toThrow(/out of order/);
-  expect(() => indexAt([30_000, 40_000], [{ index: 7, takenAt: 41_000 }])).toThrow(/out of order/);
 });
 
 test('retention keeps every state within it, and no segment before its oldest backup', () => {

@@ -37,9 +37,11 @@ export type { BackupHeader, CapturedState } from './state/capture.ts';
 // Other packages of seedraft use the exports below. They are not part of its interface.
 
 /** @internal */
-export { ArchiveCatalog, type RestorableRange } from './archive/catalog.ts';
+export { ArchiveCatalog, type ListedSegment, type RestorableRange } from './archive/catalog.ts';
 /** @internal */
 export { ArchiveError } from './archive/errors.ts';
+/** @internal */
+export { MomentSearch } from './archive/moment.ts';
 /** @internal */
 export { ArchiveReplay, SegmentChain } from './archive/replay.ts';
 /** @internal */

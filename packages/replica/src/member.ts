@@ -80,7 +80,11 @@ export class Member {
   fork(): Fork {
     const parent = this.state.cluster?.history.id ?? '';
     const { hi, lo } = new Hash64().text(`${this.seed} ${parent}`).digest();
-    return [hexOf(hi) + hexOf(lo), parent, this.state.index, this.raft.currentTerm];
+    const { log, currentTerm } = this.raft;
+    let forkIndex = this.state.index;
+    // A copy may have taken commands since its election, and the original has others there.
+    while (parent !== '' && log.entryAt(forkIndex)?.term === currentTerm) forkIndex -= 1;
+    return [hexOf(hi) + hexOf(lo), parent, forkIndex, currentTerm];
   }
 
   /** Adds an input behind those in the inbox. It is handled before the current call returns. */

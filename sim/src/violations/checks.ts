@@ -226,7 +226,7 @@ const DEFINITIONS = {
     'A restore to any archived index gives the state that the members had there.',
   ),
   'S34.time': safety(
-    'While clocks are right, a restore to a time includes no change that was appended after it, and with tables every change before it.',
+    'A restore to a time includes no command that was appended after it, and with tables every change before it. With a wrong clock it may be refused.',
   ),
   'S34.complete': safety(
     'Once cluster and store are healed, the archive reaches the last entry. Each gap is declared, and no member of the core could have filled it.',

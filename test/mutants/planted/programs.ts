@@ -6,6 +6,7 @@ import type { ProgramMutant } from '../mutant.ts';
 import { APPLICATIONS } from './applications.ts';
 import { ARCHIVE } from './archive.ts';
 import { HANDLERS } from './handlers.ts';
+import { MOMENTS } from './moments.ts';
 import { STATUS } from './status.ts';
 import { TABLES } from './tables.ts';
 
@@ -476,5 +477,6 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   ...APPLICATIONS,
   ...ARCHIVE,
   ...HANDLERS,
+  ...MOMENTS,
   ...STATUS,
 ];

@@ -11,6 +11,8 @@ import { MemoryTable } from '../storage/memory-table.ts';
 import type { Content, Entry, Table } from '../storage/table.ts';
 import { Watchers } from './watchers.ts';
 
+const NONE: readonly Entry[] = [];
+
 export class Keyspace {
   readonly watchers = new Watchers();
   #table: Table = new MemoryTable();
@@ -57,9 +59,12 @@ export class Keyspace {
 
   /** Deletes every key of the namespace, in constant time. Returns their number. */
   flush(namespace: string, index: number): number {
+    // The keys of a table on disk are not loaded, and may not fit into memory.
+    const isListed = this.watchers.ofAll !== null && this.#table instanceof MemoryTable;
+    const entries = isListed ? [...this.#table.inOrder(namespace, '', null, Infinity)] : NONE;
     const count = this.#table.drop(namespace);
     if (count === 0) return 0;
-    this.watchers.notifyFlush(index, namespace);
+    this.watchers.notifyFlush(index, namespace, entries);
     return count;
   }
 

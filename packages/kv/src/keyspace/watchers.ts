@@ -90,10 +90,14 @@ export class Watchers {
     }
   }
 
-  /** Notifies all watchers of the namespace, whatever their prefix. */
-  notifyFlush(index: number, namespace: string): void {
+  /**
+   * Notifies all watchers of the namespace, whatever their prefix. Only `ofAll` gets the entries.
+   */
+  notifyFlush(index: number, namespace: string, entries: readonly Entry[]): void {
     const change: KvChange = { kind: 'flush', namespace, key: '', item: null };
     this.ofAll?.(index, change);
+    for (const entry of entries)
+      this.ofAll?.(index, { ...change, key: entry.key, previous: itemOf(entry) });
     const watched = this.#namespaces.get(namespace);
     if (watched === undefined) return;
     for (const group of watched.watchers.values()) {

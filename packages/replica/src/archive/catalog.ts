@@ -1,14 +1,17 @@
 /** Answers from the names alone which states the backups and segments of one history can give. */
 import type { Index } from 'seedraft/core';
 import { ArchiveError } from './errors.ts';
-import type { ArchivedEntry } from './segment.ts';
 import type { SegmentName } from './segment-name.ts';
 
 export interface BaseBackup {
   readonly index: Index;
   /** In ms since 1970. */
   readonly takenAt: number;
+  /** When it was stored, by the store's clock. */
+  readonly modified?: number;
 }
+
+export type ListedSegment = SegmentName & Pick<BaseBackup, 'modified'>;
 
 /** Every state from a backup up to `last` can be restored. */
 export interface RestorableRange<Backup> {
@@ -29,20 +32,17 @@ export interface Restorable<Backup> {
   readonly obstacle: 'no-backup' | RestorableRange<Backup>['endsAt'];
 }
 
-/** Dates come from the clocks of several hosts. They may contradict each other by this many ms. */
-const CLOCK_TOLERANCE = 5000;
-
 export class ArchiveCatalog<Backup extends BaseBackup> {
   /** Both are sorted by their first index. */
   readonly backups: readonly Backup[];
-  readonly segments: readonly SegmentName[];
+  readonly segments: readonly ListedSegment[];
   /** Retention has given up the entries up to this one, but may have failed to delete them. */
   readonly markedIndex: Index;
   /** Retention has deleted the entries up to this one. */
   readonly expiredIndex: Index;
   readonly lastIndex: Index;
 
-  constructor(backups: readonly Backup[], names: readonly SegmentName[]) {
+  constructor(backups: readonly Backup[], names: readonly ListedSegment[]) {
     const highest = (index: Index, { last }: SegmentName): Index => Math.max(index, last);
     this.backups = backups.toSorted((a, b) => a.index - b.index || a.takenAt - b.takenAt);
     this.segments = names
@@ -54,7 +54,7 @@ export class ArchiveCatalog<Backup extends BaseBackup> {
   }
 
   /** The segments that continue `index` without a gap. They may overlap. */
-  #chainFrom(index: Index): SegmentName[] {
+  chainFrom(index: Index): SegmentName[] {
     const chain: SegmentName[] = [];
     let reached = index;
     for (const name of this.segments) {
@@ -67,7 +67,7 @@ export class ArchiveCatalog<Backup extends BaseBackup> {
   }
 
   rangeFrom(backup: Backup): RestorableRange<Backup> {
-    const all = this.#chainFrom(backup.index);
+    const all = this.chainFrom(backup.index);
     const deployment = all.findIndex(({ code }) => code !== all[0]?.code);
     const chain = deployment === -1 ? all : all.slice(0, deployment);
     const last = chain.at(-1)?.last ?? backup.index;
@@ -131,58 +131,6 @@ export class ArchiveCatalog<Backup extends BaseBackup> {
           `other code was deployed after entry ${last}, and one replay runs only one machine`,
         )
       : gapAfter(last);
-  }
-
-  /**
-   * The first segment with an entry after this date, if there is one. `indexAt` needs its entries.
-   */
-  segmentAfter(date: number): SegmentName | undefined {
-    const known = this.#knownBy(date);
-    return this.segments.find((name) => name.last > known && name.date > date);
-  }
-
-  /**
-   * An entry may be dated too late, so the last one with an early date vouches for all before it.
-   */
-  #knownBy(date: number): Index {
-    return this.segments.reduce(
-      (index, name) => (name.date > 0 && name.date <= date ? Math.max(index, name.last) : index),
-      0,
-    );
-  }
-
-  /** The last entry at this date. Throws ArchiveError if the archive cannot tell. */
-  indexAt(date: number, entries: readonly ArchivedEntry[]): Index {
-    const dated = entries.filter((entry) => entry.date > 0);
-    const early = Math.max(
-      this.#knownBy(date),
-      dated.findLast((entry) => entry.date <= date)?.index ?? 0,
-    );
-    const next = dated.find(({ index }) => index > early);
-    if (next === undefined)
-      throw new ArchiveError(
-        'OUT_OF_RANGE',
-        'the archive has no command after that moment, so it may lack some before it',
-      );
-    const isContradicted =
-      this.segments.some((name) => name.last < next.index && name.date > date + CLOCK_TOLERANCE) ||
-      this.backups.some(
-        ({ index, takenAt }) => index >= next.index && takenAt < date - CLOCK_TOLERANCE,
-      );
-    if (isContradicted)
-      throw new ArchiveError(
-        'DATES_DIFFER',
-        "the archive's dates are out of order at that moment, as after a member's clock was wrong",
-      );
-    const backup = this.backups.findLast(
-      ({ index, takenAt }) => takenAt <= date && index < next.index,
-    );
-    const known = Math.max(early, backup?.index ?? 0);
-    if (known === 0 || known < this.expiredIndex)
-      throw new ArchiveError('OUT_OF_RANGE', 'the archive begins after that moment');
-    const reached = this.#chainFrom(known).at(-1)?.last ?? known;
-    if (reached < next.index) throw gapAfter(reached);
-    return next.index - 1;
   }
 }
 

@@ -13,7 +13,10 @@ const CHECKSUM_BYTES = 4;
 const KINDS = ['command', 'noop', 'configuration'] as const;
 
 export interface ArchivedEntry extends Entry {
-  /** In ms since 1970. It is 0 for an entry that cannot change the machine's state. */
+  /**
+   * In ms since 1970. It is 0 for an entry that is no command. With tables, 0.6.0 has also left it
+   * 0 where no handler ran, as for a pause.
+   */
   readonly date: number;
   /** Whether the members passed over its commands, as `skipEntries` told them. */
   readonly isSkipped: boolean;
@@ -30,8 +33,9 @@ export interface Segment {
 }
 
 /**
- * Converts an entry of the log. `estimate` dates a command without tables. With tables a replay
- * needs no inputs, and they may hold passwords, so only the names of the commands remain.
+ * Converts an entry of the log. `estimate` dates a command that no handler of tables has dated.
+ * With tables a replay needs no inputs, and they may hold passwords, so only the names of the
+ * commands remain.
  */
 export function toArchived(
   entry: Entry,
@@ -41,7 +45,7 @@ export function toArchived(
 ): ArchivedEntry {
   const { index, term, kind, configuration } = entry;
   let { data, checksum } = entry;
-  let date = 0;
+  let date = kind === 'command' ? Math.max(1, estimate) : 0;
   if (kind === 'command' && tables) {
     const envelope = decodeEnvelope(entry);
     const { evaluated, body, time } = envelope;
@@ -52,10 +56,7 @@ export function toArchived(
       checksum = crc32c(data);
       date = tables.dateOf(evaluated[2]);
     }
-  } else if (kind === 'command') {
-    assertIntact(entry);
-    date = Math.max(1, estimate);
-  }
+  } else if (kind === 'command') assertIntact(entry);
   return { index, term, kind, data, checksum, configuration, date: Math.ceil(date), isSkipped };
 }
 

@@ -5,7 +5,7 @@
 import type { Entry, Index } from 'seedraft/core';
 import type { ArchiveStatus } from '../contract/archive.ts';
 import type { History } from '../contract/cluster-state.ts';
-import { timestampOf } from '../contract/envelope.ts';
+import { decodeEnvelope, timestampOf } from '../contract/envelope.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import type { Member } from '../member.ts';
 import { PendingEntries } from './pending-entries.ts';
@@ -127,8 +127,10 @@ export class Upload {
 
     if (own?.kind === 'command') {
       const time = this.pending.timeAt(last);
+      // With tables, a segment of 0.6.0 has the date of the last entry in which a handler ran.
+      const isDated = !this.#machine.evaluation || decodeEnvelope(own).evaluated;
       // Cluster time stands still while a leader's timestamps are behind it.
-      if (time === timestampOf(own.data)) this.#dated = { term: own.term, time, date };
+      if (isDated && time === timestampOf(own.data)) this.#dated = { term: own.term, time, date };
       // No copy could have got a command of its current leader into this archive.
       const isCurrent = own.term === raft.currentTerm && raft.leader !== 0;
       if (isCurrent && this.claim === 'foreign') this.claim = 'missing';

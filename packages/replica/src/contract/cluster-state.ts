@@ -14,7 +14,7 @@ export interface History {
   readonly id: string;
   /** The history from which this one was forked, or ''. */
   readonly parent: string;
-  /** The last entry before the fork. */
+  /** The last entry before the fork, and for a copy before the term of the leader that forked. */
   readonly forkIndex: Index;
   /** The first index at which the state has this id. */
   readonly firstIndex: Index;

@@ -30,6 +30,8 @@ export interface ChangeFilter {
   readonly table: string | undefined;
   /** A key as text or as JSON. */
   readonly key: string | undefined;
+  /** This collects all namespaces that change, wanted or not. */
+  readonly namespaces: Set<string>;
 }
 
 interface Described {
@@ -39,7 +41,7 @@ interface Described {
   readonly key?: Key | null;
   readonly before?: unknown;
   readonly after?: unknown;
-  readonly cause?: 'command' | 'timer' | 'migration' | 'import' | 'drop' | 'bookkeeping';
+  readonly cause?: 'command' | 'timer' | 'migration' | 'import' | 'drop' | 'bookkeeping' | 'flush';
   /** With tables, the names of the commands that share the entry. */
   readonly commands?: readonly string[];
   readonly command?: unknown;
@@ -126,14 +128,19 @@ function compactJson(text: string | undefined): string | undefined {
 function ofKeys(machine: KvMachine, filter: ChangeFilter): Collector {
   const changes: Described[] = [];
   machine.watchAll((index, { kind, namespace, key, item, previous }) => {
-    if (index <= filter.after || (filter.table ?? namespace) !== namespace) return;
+    if (index <= filter.after) return;
+    filter.namespaces.add(namespace);
+    if ((filter.table ?? namespace) !== namespace) return;
     // The ports for other protocols keep their own data there.
     if (filter.table === undefined && namespace === '$api') return;
-    if (kind !== 'flush' && (filter.key ?? key) !== key) return;
+    // A flush is followed by the keys that it has deleted.
+    const isOfKey = kind !== 'flush' || previous !== undefined;
+    if (isOfKey && (filter.key ?? key) !== key) return;
     changes.push({
-      change: kind,
+      change: kind === 'flush' && isOfKey ? 'delete' : kind,
       namespace,
-      key: kind === 'flush' ? null : key,
+      key: isOfKey ? key : null,
+      ...(kind === 'flush' && isOfKey && { cause: 'flush' as const }),
       ...(previous && { before: previous.value }),
       ...(item && { after: item.value }),
     });

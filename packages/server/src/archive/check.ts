@@ -1,32 +1,57 @@
 /** Verifies every backup and segment that a restore from an archive could use. */
-import { type ArchiveCatalog, ArchiveError, SegmentChain } from 'seedraft/replica';
-import type { ArchiveBackup, S3Archive } from '../s3/archive.ts';
+import { ArchiveError, SegmentChain } from 'seedraft/replica';
+import type { CheckedBackup } from 'seedraft/store';
+import type { ArchiveBackup } from '../s3/archive.ts';
 import { isInvalidBackup } from '../s3/backups.ts';
-import type { S3Failure } from '../s3/failure.ts';
+import { type Flaw, isFlaw, type StoredHistory } from './stored-history.ts';
 
-/** Returns the first fault after each backup. A gap that a member has declared is none. */
-export async function checkArchive(
-  archive: S3Archive,
-  catalog: ArchiveCatalog<ArchiveBackup>,
-): Promise<(ArchiveError | S3Failure)[]> {
-  const faults: (ArchiveError | S3Failure)[] = [];
-  for (const [at, backup] of catalog.backups.entries()) {
-    const next = catalog.backups[at + 1]?.index ?? Infinity;
-    const isOwn = ({ first, last }: { first: number; last: number }): boolean =>
-      last > backup.index && first <= next;
-    const { chain, last, endsAt } = catalog.rangeFrom(backup);
-    try {
-      const { about } = await archive.backups.check(backup.key);
-      const checked = new SegmentChain(about, catalog.segments.filter(isOwn));
-      for await (const segment of archive.read(chain.filter(isOwn))) checked.take(segment);
-    } catch (error) {
-      if (!(error instanceof ArchiveError) && !isInvalidBackup(error)) throw error;
-      faults.push(error);
-    }
-    if (endsAt === 'missing' && last < next)
-      faults.push(
+export interface CheckedArchive {
+  /** The last backup that is intact. */
+  readonly newest: (CheckedBackup & { readonly key: string }) | undefined;
+  /** What is damaged or missing. A declared gap is not, nor is an object that is cold or gone. */
+  readonly faults: readonly Flaw[];
+}
+
+/** Afterwards, the history's catalog has only the objects that can be read. */
+export async function checkArchive(history: StoredHistory): Promise<CheckedArchive> {
+  const faults = new Set<Flaw>();
+  const noteFault = (error: unknown): undefined => {
+    if (isFlaw(error)) return;
+    if (!(error instanceof ArchiveError) && !isInvalidBackup(error)) throw error;
+    faults.add(error);
+  };
+
+  const listed = history.catalog;
+  const intact: (CheckedBackup & ArchiveBackup)[] = [];
+  // The newest matters most, and retention or a lifecycle rule may take objects meanwhile.
+  for (const [at, backup] of [...listed.backups.entries()].reverse()) {
+    const checked = await history
+      .open(backup, (key) => history.archive.backups.check(key))
+      .catch(noteFault);
+    if (checked) intact.unshift({ ...backup, ...checked });
+    const { last, endsAt } = listed.rangeFrom(backup);
+    if (endsAt === 'missing' && last < (listed.backups[at + 1]?.index ?? Infinity))
+      faults.add(
         new ArchiveError('ARCHIVE_GAP', `the segment after entry ${last} has been deleted`),
       );
   }
-  return faults;
+  for (const [at, backup] of intact.entries())
+    await history
+      .aroundFlaws(() => checkSegments(history, backup, intact[at + 1]?.index ?? Infinity))
+      .catch(noteFault);
+
+  const damaged = [...history.flaws.values()].filter(({ code }) => !code.startsWith('S3_'));
+  return { newest: intact.at(-1), faults: [...damaged, ...faults] };
+}
+
+async function checkSegments(
+  history: StoredHistory,
+  backup: CheckedBackup & ArchiveBackup,
+  end: number,
+): Promise<void> {
+  const chain = history.catalog.rangeFrom(backup).chain.filter(({ first }) => first <= end);
+  const [from, to] = [chain[0]?.first ?? Infinity, chain.at(-1)?.last ?? 0];
+  const others = history.listed.segments.filter(({ last }) => from <= last && last <= to);
+  const checked = new SegmentChain(backup.about, others);
+  for await (const segment of history.read(chain)) checked.take(segment);
 }

@@ -8,6 +8,7 @@ import { ArchiveCatalog, ArchiveError, type Segment } from 'seedraft/replica';
 import type { BackupFile } from 'seedraft/store/level';
 import type { S3Archive } from '../s3/archive.ts';
 import { type ReplayJob, replayBackup } from './replay-backup.ts';
+import { isFlaw } from './stored-history.ts';
 
 const MAX_SEGMENTS = 16;
 
@@ -37,7 +38,7 @@ export async function verifyCode(
       async () => hasDigest,
     );
   } catch (error) {
-    if (!(error instanceof ArchiveError)) throw error;
+    if (!(error instanceof ArchiveError) && !isFlaw(error)) throw error;
     // A flaw in a later segment does not concern the restored entry.
     if (error.code !== 'REPLAY_DIFFERS') return false;
     throw new ArchiveError(

@@ -3,6 +3,14 @@
 export { type Change, observeChanges } from '../archive/changes.ts';
 export { checkArchive } from '../archive/check.ts';
 export { type ReplayJob, replayBackup } from '../archive/replay-backup.ts';
+export {
+  type Flaw,
+  isFlaw,
+  listStore,
+  type StoredHistory,
+  type StoreListing,
+} from '../archive/stored-history.ts';
+export { findSuccessors } from '../archive/successors.ts';
 export { verifyCode } from '../archive/verify-code.ts';
 export { convertBackup } from '../convert-backup.ts';
 export {

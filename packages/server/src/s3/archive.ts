@@ -5,6 +5,7 @@ import {
   ArchiveCatalog,
   decodeSegment,
   formatSegmentName,
+  type ListedSegment,
   logFolder,
   namesFrom,
   parseSegmentName,
@@ -13,14 +14,7 @@ import {
   type SegmentName,
 } from 'seedraft/replica';
 import type { S3Backups, StoredBackup } from './backups.ts';
-import {
-  ARCHIVE,
-  type ArchivePlace,
-  archiveOfKey,
-  folderOf,
-  folderOfKey,
-  readName,
-} from './location.ts';
+import { ARCHIVE, type ArchivePlace, folderOf, folderOfKey, readName } from './location.ts';
 
 /** This is one page of S3. */
 const MAX_NAMES = 1000;
@@ -62,7 +56,7 @@ export function memberArchive(
 }
 
 /** Yields the results in order, while the requests for the next ones run. */
-async function* concurrently<T, R>(
+export async function* concurrently<T, R>(
   items: readonly T[],
   request: (item: T) => Promise<R>,
 ): AsyncGenerator<R, void> {
@@ -74,16 +68,6 @@ async function* concurrently<T, R>(
     if (running.push(result) === CONCURRENT_REQUESTS) yield running.shift()!;
   }
   yield* running;
-}
-
-/** Finds all archives below the prefix. */
-export async function findArchives(backups: S3Backups): Promise<S3Archive[]> {
-  const found = new Map<string, S3Archive>();
-  for await (const { key } of backups.objects(backups.prefix)) {
-    const place = archiveOfKey(key);
-    if (place !== null) found.set(place.folder + place.history, new S3Archive(backups, place));
-  }
-  return [...found.values()];
 }
 
 /** The archive of one history. */
@@ -103,15 +87,15 @@ export class S3Archive implements ArchivePlace {
   }
 
   /** The segments that end at `from` or later. */
-  async names(from = 0): Promise<SegmentName[]> {
-    const names: SegmentName[] = [];
-    for await (const { key } of this.backups.bucket.list(
+  async names(from = 0): Promise<ListedSegment[]> {
+    const names: ListedSegment[] = [];
+    for await (const { key, modified } of this.backups.bucket.list(
       this.#log,
       this.#signal,
       this.#log + namesFrom(from),
     )) {
       const name = parseSegmentName(key.slice(this.#log.length));
-      if (name !== null) names.push(name);
+      if (name !== null) names.push({ ...name, modified });
     }
     return names;
   }

@@ -1,28 +1,24 @@
-/** Restores from the archive with the production code, and checks S34.state, .time and .history. */
+/** Restores from the archive with the production code, and checks S34.state and .history. */
 import type { Index } from 'seedraft/core';
 import {
   type ArchivedEntry,
-  ArchiveError,
   ArchiveReplay,
   codeOf,
-  decodeEnvelope,
   fingerprintOf,
   type Segment,
   type StateMachine,
 } from 'seedraft/replica';
 import type { HostedMachine, MachineHost } from '../../machine/application.ts';
 import type { Digest } from '../../plan/observer.ts';
-import { largestDrift } from '../../plan/settings.ts';
-import { FIRST_DATE } from '../../plan/wall-clocks.ts';
 import type { Ledger } from '../../properties/ledger.ts';
 import type { Draw } from '../../time/random.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
 import { restoreCopy } from '../backup.ts';
 import type { World } from '../world.ts';
+import { Moments, refusalOf } from './moments.ts';
 import type { StoredArchive } from './stored-archive.ts';
 
-const MOMENTS = 100;
 /** The data of every entry of a forged segment. */
 const FORGED = Uint8Array.of(0xff);
 
@@ -66,54 +62,8 @@ export class Restores {
     }
   }
 
-  /** Restores to the moment just before an entry was appended. */
   checkMoments(archive: StoredArchive): void {
-    const { plan, members, now, roster } = this.#world;
-    // A member that is added during the run draws a drift that the plan does not have.
-    const drift = Math.max(
-      largestDrift(plan),
-      ...members.map(({ time }) => Math.abs(time.initialDrift)),
-    );
-    if (!roster.wallClocks.areExact || drift === Infinity) return;
-    // Clocks are read in whole ms, so cluster time can gain one in each term (S29).
-    const error = Math.ceil((drift * now) / 1e9) + this.#ledger.leaders.size + 1;
-    const { catalog } = archive;
-    const hasTables = roster.createMachine().evaluation !== undefined;
-    const changes = this.#ledger.canonical
-      .slice(catalog.expiredIndex + 1)
-      .filter(
-        (one) =>
-          one?.entry.kind === 'command' && (!hasTables || decodeEnvelope(one.entry).evaluated),
-      );
-
-    for (const change of this.#draw.shuffle('moments', changes).slice(0, MOMENTS)) {
-      const date = FIRST_DATE + Math.floor(change!.at / 1000) - error - 1;
-      const next = catalog.segmentAfter(date);
-      refusalOf(() => {
-        const index = catalog.indexAt(date, next ? archive.read(next).entries : []);
-        this.#world.note('archive:restore by time');
-        if (index < change!.entry.index) return;
-        throw violated(
-          'S34.time',
-          msg`a restore to ${error + 1} ms before index ${ref.index(change!.entry.index)} was appended stops only at index ${ref.index(index)}`,
-        );
-      });
-      if (hasTables) this.#checkIncluded(archive, change!.entry.index, date + 2 * (error + 1));
-    }
-  }
-
-  /** An entry of tables has its own date, which is never too late. */
-  #checkIncluded(archive: StoredArchive, index: Index, date: number): void {
-    const next = archive.catalog.segmentAfter(date);
-    let stop = Infinity;
-    const refusal = refusalOf(() => {
-      stop = archive.catalog.indexAt(date, next ? archive.read(next).entries : []);
-    });
-    if (stop >= index && refusal?.code !== 'DATES_DIFFER') return;
-    throw violated(
-      'S34.time',
-      msg`a restore to the moment after index ${ref.index(index)} was appended does not reach it`,
-    );
+    new Moments(this.#world, this.#ledger, this.#draw, archive).check();
   }
 
   /**
@@ -192,15 +142,5 @@ export class Restores {
         'S34.state',
         msg`${subject} stops at index ${ref.index(state.index)} instead of ${ref.index(to)}`,
       );
-  }
-}
-
-function refusalOf(action: () => void): ArchiveError | null {
-  try {
-    action();
-    return null;
-  } catch (thrown) {
-    if (thrown instanceof ArchiveError) return thrown;
-    throw thrown;
   }
 }

@@ -3,16 +3,21 @@
  * reads it back before it reports success.
  */
 
+import { ArchiveError } from 'seedraft/replica';
 import type { BackupAbout, CheckedBackup } from 'seedraft/store';
-import { checkArchive } from '#server/exports/backups';
+import { checkArchive, type Flaw, type StoredHistory } from '#server/exports/backups';
 import { isInvalidBackup, lineageOf } from '#server/exports/s3';
+import { S3Failure } from '#server/s3/failure';
 import { UsageError } from '#support/exit-codes';
+import { commandLine } from '#support/shell';
+import { note } from '../output.ts';
+import { describeFlaws, nearestRestore } from '../shared/archive-messages.ts';
 import {
   type ArchiveFlags,
-  backupWithArchive,
-  type OpenedArchive,
+  backupWithHistory,
+  whileObjectsVanish,
 } from '../shared/open-archive.ts';
-import { openLocation, type S3Flags } from '../shared/s3-flags.ts';
+import { type OpenedLocation, openLocation, type S3Flags } from '../shared/s3-flags.ts';
 
 /**
  * Uploads a backup. If `destination` is a prefix, the key is derived from the time and log index.
@@ -46,27 +51,76 @@ export type S3CheckResult =
       readonly outcome: 'ok';
       readonly file: string;
       readonly fileBytes: number;
-      readonly opened: OpenedArchive | undefined;
+      /** Present if an archive continues the backup. */
+      readonly history?: StoredHistory;
     } & Pick<CheckedBackup, 'about' | 'chunks'>)
   | { readonly outcome: 'refused'; readonly code: string; readonly sentence: string };
 
 /** Verifies every byte of the backup, and of the archive of its history, without storing them. */
 export async function checkInS3(source: string, flags: ArchiveFlags): Promise<S3CheckResult> {
   const location = await openLocation(source, flags);
-  const { backups } = location;
   try {
-    const { key, opened } = await backupWithArchive(location, flags);
-    const { about, chunks, bytes } = await backups.check(key);
-    const file = backups.url(key);
-    const faults = opened ? await checkArchive(opened.archive, opened.catalog) : [];
-    if (faults[0] === undefined)
-      return { outcome: 'ok', file, fileBytes: bytes, about, chunks, opened };
-    const sentence = `${faults.map(({ message }) => message).join('; ')}. No moment from there to the next backup can be restored, so take one if none follows. ${file} is intact; name it to check only what follows it`;
-    return { outcome: 'refused', code: faults[0].code, sentence };
+    return await whileObjectsVanish(() => checkOnce(location, flags));
   } catch (error) {
     if (!isInvalidBackup(error)) throw error;
     return { outcome: 'refused', code: error.code, sentence: error.message };
   } finally {
-    backups.bucket.close();
+    location.backups.bucket.close();
   }
+}
+
+async function checkOnce(location: OpenedLocation, flags: ArchiveFlags): Promise<S3CheckResult> {
+  const { backups, isObject } = location;
+  const { key, history } = await backupWithHistory(location, flags);
+  if (!history?.hasArchive) {
+    const { about, chunks, bytes } = await backups.check(key);
+    return { outcome: 'ok', file: backups.url(key), fileBytes: bytes, about, chunks };
+  }
+
+  const { newest, faults } = await checkArchive(history);
+  const unread = [...history.flaws.values()].filter((flaw) => !faults.includes(flaw));
+  const { lastIndex } = history.listed;
+  const { ranges, obstacle } = history.catalog.restorable(lastIndex);
+  // Without --latest, a named backup need not reach the present.
+  const isShort = obstacle !== null && (flags.latest === true || history.flaws.size > 0);
+  const gone = unread.find(({ code }) => code === 'S3_NO_OBJECT');
+  if (isShort && gone) throw new S3Failure('S3_NO_OBJECT', describeFlaws([gone]));
+
+  const causes: Flaw[] = [...faults, ...(isShort ? unread : [])];
+  if (newest !== undefined && causes.length === 0 && !isShort) {
+    const cold = unread.filter(({ code }) => code === 'S3_COLD');
+    if (cold.length > 0) note(`warning: not checked: S3_COLD: ${describeFlaws(cold)}`);
+    const { about, chunks, bytes } = newest;
+    return {
+      outcome: 'ok',
+      file: backups.url(newest.key),
+      fileBytes: bytes,
+      about,
+      chunks,
+      history,
+    };
+  }
+
+  const end = ranges.at(-1)?.last ?? history.backups.at(-1)!.index;
+  if (causes.length === 0)
+    causes.push(
+      obstacle === 'deployment'
+        ? new ArchiveError('CODE_CHANGED', `other code was deployed after entry ${end}`)
+        : new ArchiveError('ARCHIVE_GAP', `the archive has a gap after entry ${end}`),
+    );
+  const sentences = [describeFlaws(causes)];
+  if (isShort && (newest !== undefined || !isObject))
+    sentences.push(
+      `Entry ${lastIndex}, the last one, cannot be restored. If the cluster runs, take a backup: ${commandLine('backup', history.url.replace(/[^/]+\/$/, ''))}`,
+      nearestRestore(history, lastIndex),
+    );
+  else if (newest !== undefined)
+    sentences.push(
+      `No moment that needs this can be restored. ${backups.url(newest.key)} is intact; name it to check only what follows it`,
+    );
+  return {
+    outcome: 'refused',
+    code: causes[0]!.code,
+    sentence: sentences.filter(Boolean).join('. '),
+  };
 }

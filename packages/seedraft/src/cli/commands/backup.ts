@@ -6,7 +6,7 @@
 import { type Backup, openBackup, SeedraftError } from 'seedraft/client';
 import { describeMachine } from 'seedraft/node';
 import { type BackupFile, encodeBackup, readBackup, writeBackup } from 'seedraft/store/level';
-import { machineOfBackup, whyUnrestorable } from '#server/exports/backups';
+import { machineOfBackup, type StoredHistory, whyUnrestorable } from '#server/exports/backups';
 import { isS3 } from '#server/exports/s3';
 import { S3Failure } from '#server/s3/failure';
 import { askStatus } from '#server/serve/ask-leader';
@@ -16,6 +16,7 @@ import { facts } from '#testbed/exports/terminal';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, out } from '../output.ts';
+import { rangesOf } from '../shared/archive-messages.ts';
 import {
   addConnectOptions,
   type ConnectFlags,
@@ -25,7 +26,7 @@ import {
 } from '../shared/connect.ts';
 import { describeMembers } from '../shared/describe-members.ts';
 import { showDate } from '../shared/moment.ts';
-import { addHistoryOption, type OpenedArchive, showRange } from '../shared/open-archive.ts';
+import { addHistoryOption } from '../shared/open-archive.ts';
 import {
   addEncryptionOption,
   addEndpointOption,
@@ -196,7 +197,7 @@ function printWritten(
 
 /** A backup whose bytes were all verified, in a file or a bucket. */
 type VerifiedBackup = Pick<BackupFile, 'file' | 'fileBytes' | 'about' | 'chunks'> & {
-  readonly opened?: OpenedArchive | undefined;
+  readonly history?: StoredHistory;
 };
 
 async function check(file: string, flags: BackupFlags): Promise<number> {
@@ -226,7 +227,7 @@ async function check(file: string, flags: BackupFlags): Promise<number> {
   return EXIT.missing;
 }
 
-function backupJson({ file, fileBytes, about, chunks, opened }: VerifiedBackup) {
+function backupJson({ file, fileBytes, about, chunks, history }: VerifiedBackup) {
   const taken = new Date(about.takenAt).toISOString();
   return {
     file,
@@ -235,23 +236,23 @@ function backupJson({ file, fileBytes, about, chunks, opened }: VerifiedBackup) 
     stateBytes: chunks.size,
     ...about,
     takenAt: taken,
-    ...(opened && { archive: archiveJson(opened) }),
+    ...(history && { archive: archiveJson(history) }),
   };
 }
 
-function archiveJson({ archive, catalog }: OpenedArchive): object {
-  const ranges = catalog.ranges().map(({ backup, last, date, endsAt }) => ({
+function archiveJson({ id, catalog }: StoredHistory): object {
+  const ranges = catalog.restorable().ranges.map(({ backup, last, date, endsAt }) => ({
     from: { index: backup.index, time: showDate(backup.takenAt) },
     to: { index: last, time: showDate(date) },
     endsAt,
   }));
-  return { history: archive.history, ranges };
+  return { history: id, ranges };
 }
 
-function archiveFacts({ archive, catalog }: OpenedArchive): (readonly [string, string])[] {
+function archiveFacts(history: StoredHistory): (readonly [string, string])[] {
   return [
-    ['history', archive.history],
-    ...catalog.ranges().map((range) => ['archive', showRange(range)] as const),
+    ['history', history.id],
+    ...rangesOf(history).map((range) => ['archive', range] as const),
   ];
 }
 
@@ -272,7 +273,7 @@ function backupText(backup: VerifiedBackup, machine: ReturnType<typeof machineOf
           ] as const,
         ]),
     ['members', describeMembers(about.configuration)],
-    ...(backup.opened ? archiveFacts(backup.opened) : []),
+    ...(backup.history ? archiveFacts(backup.history) : []),
   ]);
   return `${table}\n\nTo restore it: ${commandLine('restore', '--help')}`;
 }

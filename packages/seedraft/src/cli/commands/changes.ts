@@ -1,24 +1,29 @@
 /** `seedraft changes`: lists what has changed between two moments, by a replay of the archive. */
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { ArchiveError, type Segment } from 'seedraft/replica';
+import { ArchiveError, MomentSearch, type Segment } from 'seedraft/replica';
 import { isBuiltInName } from '#machine';
-import { type Change, observeChanges, replayBackup } from '#server/exports/backups';
+import {
+  type Change,
+  observeChanges,
+  replayBackup,
+  type StoredHistory,
+} from '#server/exports/backups';
 import { sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
+import { didYouMean } from '#support/nearest-names';
 import type { CliCommand } from '../command.ts';
 import { note, out, outputClosed } from '../output.ts';
+import { noteFlaws, withRemedy } from '../shared/archive-messages.ts';
 import { prepareReplay, temporaryFolder } from '../shared/local-backup.ts';
 import type { MachineFlag } from '../shared/machine-flag.ts';
-import { givenMoment, type Moment, showDate } from '../shared/moment.ts';
+import { givenMoment, type Moment, numberIsEntry, showDate } from '../shared/moment.ts';
 import {
   type ArchiveFlags,
   addHistoryOption,
-  archiveFor,
+  archivesFor,
   indexOf,
-  type OpenedArchive,
-  withRemedy,
+  whileObjectsVanish,
 } from '../shared/open-archive.ts';
 import { addEndpointOption, openLocation } from '../shared/s3-flags.ts';
 import { asJson, asText } from './changes-format.ts';
@@ -74,51 +79,173 @@ async function changes(source: string, flags: ChangesFlags): Promise<number> {
     );
   const location = await openLocation(source, flags);
   const { folder, release } = temporaryFolder();
+  let listing = new Listing(flags, folder);
   try {
-    const opened = await archiveFor(location, flags, to ?? from, to === undefined);
-    return await list(opened, from, to, flags, folder).catch((error: unknown) => {
-      throw withRemedy(error, opened);
-    });
+    await whileObjectsVanish(
+      async () => {
+        listing = new Listing(flags, folder);
+        await listing.print(await archivesFor(location, flags, from, to), from, to);
+      },
+      () => listing.count === 0,
+    );
+    return listing.isComplete || outputClosed.aborted ? EXIT.pass : EXIT.missing;
   } finally {
     release();
     location.backups.bucket.close();
   }
 }
 
-/** A moment outside the archive stands for its beginning or its end, which the summary names. */
-async function indexWithin(opened: OpenedArchive, moment: Moment): Promise<number> {
-  const { catalog } = opened;
-  const first = catalog.backups[0]!;
+/** A time outside the archive stands for its beginning or its end, which the summary names. */
+async function indexWithin(history: StoredHistory, moment: Moment): Promise<number> {
+  const { listed } = history;
+  const first = listed.backups[0]!;
   if ('date' in moment && moment.date < first.takenAt) return first.index;
-  if ('date' in moment && catalog.segmentAfter(moment.date) === undefined) return catalog.lastIndex;
-  return Math.max(first.index, Math.min(await indexOf(opened, moment), catalog.lastIndex));
+  if ('date' in moment && new MomentSearch(listed, moment.date).isAfterEnd) return listed.lastIndex;
+  return Math.max(first.index, Math.min(await indexOf(history, moment), listed.lastIndex));
 }
 
-async function list(
-  opened: OpenedArchive,
-  from: Moment | undefined,
-  to: Moment | undefined,
-  flags: ChangesFlags,
-  folder: string,
-): Promise<number> {
-  const { backups, segments, lastIndex } = opened.catalog;
-  const last = to ? await indexWithin(opened, to) : lastIndex;
-  const after = from
-    ? await indexWithin(opened, from)
-    : backups.findLast(({ index }) => index <= last)!.index;
-  if (after > last) throw new UsageError('--from is later than --to: swap them.');
-  const { table, key } = flags;
-  const lines: string[] = [];
-  let count = 0;
-  let tables: readonly string[] | undefined;
-  const report = (change: Change): void =>
-    void lines.push(flags.json ? asJson(change) : sanitizeLine(asText(change)));
+/**
+ * An entry outside the archive was probably meant as a time. It is refused if it leaves nothing.
+ */
+function checkEntry(
+  flag: '--from' | '--to',
+  moment: Moment | undefined,
+  first: number,
+  last: number,
+): void {
+  if (moment === undefined || 'date' in moment) return;
+  const { index } = moment;
+  if ((first <= index && index <= last) || (flag === '--from' && index === 0)) return;
+  const problem = `${flag} ${index}: the archive has the entries ${first} to ${last}. ${numberIsEntry(index)}`;
+  if (flag === '--from' ? index > last : index < first)
+    throw new UsageError(`OUT_OF_RANGE: ${problem}.`);
+  note(`warning: ${problem}`);
+}
+
+/** A fork takes the leader's first entry and its own, and no archive has those. */
+const FORK_ENTRIES = 2;
+
+class Listing {
+  count = 0;
+  isComplete = true;
+  readonly #flags: ChangesFlags;
+  readonly #folder: string;
+  /** The changes up to this entry are printed or left out. */
+  #reached = 0;
+  #tables: readonly string[] | undefined;
+  /** The namespaces in which a key has changed. */
+  readonly #namespaces = new Set<string>();
+  #hasKeys = false;
+
+  constructor(flags: ChangesFlags, folder: string) {
+    this.#flags = flags;
+    this.#folder = path.join(folder, 'replay');
+  }
+
+  /** Each history continues the one before it. */
+  async print(histories: readonly StoredHistory[], from?: Moment, to?: Moment): Promise<void> {
+    const [first, last] = [histories[0]!, histories.at(-1)!];
+    const { backups } = first.listed;
+    const { lastIndex } = last.listed;
+    checkEntry('--from', from, backups[0]!.index, lastIndex);
+    checkEntry('--to', to, backups[0]!.index, lastIndex);
+    const within = (history: StoredHistory, moment: Moment): Promise<number> =>
+      indexWithin(history, moment).catch((error: unknown) => {
+        throw withRemedy(error, history);
+      });
+    const end = to ? await within(last, to) : lastIndex;
+    const after = from
+      ? await within(first, from)
+      : backups.findLast(({ index }) => index <= end)!.index;
+    if (after > end) throw new UsageError('--from is later than --to: swap them.');
+
+    this.#reached = after;
+    for (const history of histories) {
+      const begin = history.listed.backups[0]!.index;
+      if (history !== first && begin <= this.#reached + FORK_ENTRIES) this.#reached = begin;
+      if (history !== first) this.#leaveOut(begin, 'they lie between a fork and the next backup');
+      await this.#printHistory(history, Math.min(end, history.listed.lastIndex)).catch(
+        (error: unknown) => {
+          throw withRemedy(error, history);
+        },
+      );
+      if (outputClosed.aborted) return;
+      noteFlaws(history);
+    }
+    if (this.count === 0) this.#checkTable();
+
+    const beginning =
+      after === backups[0]!.index
+        ? ` (the archive begins there, at ${showDate(backups[0]!.takenAt)})`
+        : '';
+    const endDate = Math.max(
+      last.backups.at(-1)!.takenAt,
+      last.listed.segments.findLast(({ date }) => date > 0)?.date ?? 0,
+    );
+    const ending =
+      end === lastIndex
+        ? ` (the end of the archive, at ${showDate(endDate)}; a running cluster may have later changes)`
+        : '';
+    note(
+      `${this.count} ${this.count === 1 ? 'change' : 'changes'} after entry ${after}${beginning}, up to entry ${end}${ending}`,
+    );
+  }
+
+  async #printHistory(history: StoredHistory, last: number): Promise<void> {
+    for (const range of history.listed.restorable().ranges) {
+      const end = Math.min(range.last, last);
+      this.#leaveOut(Math.min(range.backup.index, last), NO_REPLAY);
+      if (end <= this.#reached) continue;
+      await history
+        .aroundFlaws(() => this.#printRange(history, end))
+        .catch((error: unknown) => {
+          if (!(error instanceof ArchiveError) || error.code !== 'MACHINE_DIFFERS') throw error;
+          this.#leaveOut(end, 'give --machine FILE with the code that ran them');
+        });
+      if (outputClosed.aborted) return;
+    }
+    this.#leaveOut(last, NO_REPLAY);
+  }
+
+  async #printRange(history: StoredHistory, end: number): Promise<void> {
+    const { table, key, json } = this.#flags;
+    const filter = { after: this.#reached, table, key, namespaces: this.#namespaces };
+    const lines: string[] = [];
+    let isOnDisk = false;
+    const report = (change: Change): void => {
+      lines.push(json ? asJson(change) : sanitizeLine(asText(change)));
+      if (change.change === 'flush' && isOnDisk)
+        note(
+          `the state is too large to list the keys of the flush in entry ${change.index}: \`rows export\` prints them with --to ${change.index - 1}`,
+        );
+    };
+    const job = await prepareReplay(history, this.#reached, end, this.#flags, this.#folder);
+    await replayBackup(
+      {
+        ...job,
+        segments: this.#printing(job.segments, lines, end),
+        observe: (restored) => {
+          isOnDisk = restored.state.disk !== null;
+          return observeChanges(restored, filter, report);
+        },
+      },
+      async ({ machine }) => {
+        this.#tables = machine.evaluation?.tables().map(({ name }) => name);
+        this.#hasKeys = machine.isKeyValueStore === true;
+      },
+    );
+  }
 
   /** Prints after each segment, so that the lines of only one are in memory. */
-  async function* printing(source: AsyncIterable<Segment>): AsyncGenerator<Segment, void> {
+  async *#printing(
+    source: AsyncIterable<Segment>,
+    lines: string[],
+    end: number,
+  ): AsyncGenerator<Segment, void> {
     for await (const segment of source) {
       yield segment;
-      count += lines.length;
+      this.#reached = Math.max(this.#reached, Math.min(end, segment.name.last));
+      this.count += lines.length;
       if (lines.length > 0) out(lines.splice(0).join('\n'));
       if (process.stdout.writableNeedDrain)
         await once(process.stdout, 'drain', { signal: outputClosed }).catch(() => {});
@@ -126,61 +253,32 @@ async function list(
     }
   }
 
-  async function listRange(first: number, end: number): Promise<void> {
-    const job = await prepareReplay(opened, first, end, flags, mkdtempSync(folder + path.sep));
-    tables = await replayBackup(
-      {
-        ...job,
-        segments: printing(job.segments),
-        observe: (restored) => observeChanges(restored, { after: first, table, key }, report),
-      },
-      async ({ machine }) => machine.evaluation?.tables().map(({ name }) => name),
+  #leaveOut(end: number, reason: string): void {
+    if (end <= this.#reached) return;
+    note(`entries ${this.#reached + 1} to ${end} are left out: ${reason}`);
+    [this.#reached, this.isComplete] = [end, false];
+  }
+
+  /** A namespace exists only while it has keys, so an unknown one is no error. */
+  #checkTable(): void {
+    const { table } = this.#flags;
+    if (table === undefined || isBuiltInName(table) || table === '$fields') return;
+    if (this.#tables?.includes(table) === false)
+      throw new UsageError(`there is no table ${table}; the state has ${this.#tables.join(', ')}.`);
+    if (this.#tables !== undefined || this.#namespaces.has(table)) return;
+    if (!this.#hasKeys) {
+      note(`warning: no entry was replayed, so it is unknown whether ${table} exists`);
+      return;
+    }
+    const changed = [...this.#namespaces].sort();
+    const others =
+      changed.length === 0
+        ? 'no other has either'
+        : `these have: ${changed.slice(0, 20).join(', ')}`;
+    note(
+      sanitizeLine(
+        `warning: no namespace ${table} has changed; ${others}.${didYouMean(table, changed)}`,
+      ),
     );
-    rmSync(job.folder, { recursive: true });
   }
-
-  let reached = after;
-  let isComplete = true;
-  const leaveOut = (end: number, reason: string): void => {
-    if (end <= reached) return;
-    note(`entries ${reached + 1} to ${end} are left out: ${reason}`);
-    [reached, isComplete] = [end, false];
-  };
-  for (const range of opened.catalog.ranges()) {
-    const end = Math.min(range.last, last);
-    leaveOut(Math.min(range.backup.index, last), NO_REPLAY);
-    if (end <= reached || outputClosed.aborted) continue;
-    await listRange(reached, end).catch((error: unknown) => {
-      if (!(error instanceof ArchiveError) || error.code !== 'MACHINE_DIFFERS') throw error;
-      leaveOut(end, 'give --machine FILE with the code that ran them');
-    });
-    reached = end;
-  }
-  if (outputClosed.aborted) return EXIT.pass;
-  leaveOut(last, NO_REPLAY);
-
-  if (
-    count === 0 &&
-    table !== undefined &&
-    !isBuiltInName(table) &&
-    table !== '$fields' &&
-    tables?.includes(table) === false
-  )
-    throw new UsageError(`there is no table ${table}; the state has ${tables.join(', ')}.`);
-  const begin =
-    after === backups[0]?.index
-      ? ` (the archive begins there, at ${showDate(backups[0].takenAt)})`
-      : '';
-  const endDate = Math.max(
-    backups.at(-1)!.takenAt,
-    segments.findLast(({ date }) => date > 0)?.date ?? 0,
-  );
-  const end =
-    last === lastIndex
-      ? ` (the end of the archive, at ${showDate(endDate)}; a running cluster may have later changes)`
-      : '';
-  note(
-    `${count} ${count === 1 ? 'change' : 'changes'} after entry ${after}${begin}, up to entry ${last}${end}`,
-  );
-  return isComplete ? EXIT.pass : EXIT.missing;
 }

@@ -1,22 +1,30 @@
 /** Provides the backup from which a command creates a cluster, as a verified local file. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ArchiveError, codeOf, HIGHEST_LEVEL, levelOfSnapshot } from 'seedraft/replica';
 import { type BackupFile, readBackup } from 'seedraft/store/level';
-import { type ReplayJob, replayBackup, verifyCode } from '#server/exports/backups';
+import {
+  isFlaw,
+  type ReplayJob,
+  replayBackup,
+  type StoredHistory,
+  verifyCode,
+} from '#server/exports/backups';
 import { isInvalidBackup, isS3, type S3Backups } from '#server/exports/s3';
+import { S3Failure } from '#server/s3/failure';
 import { UsageError } from '#support/exit-codes';
+import { STOP_SIGNALS } from '../interrupt.ts';
 import { note } from '../output.ts';
+import { noteFlaws, withRemedy } from './archive-messages.ts';
 import { givenMachine, type MachineFlag } from './machine-flag.ts';
-import { givenMoment, type Moment, showDate } from './moment.ts';
+import { givenMoment, type Moment, numberIsEntry, showDate } from './moment.ts';
 import {
   type ArchiveFlags,
-  archiveFor,
-  backupWithArchive,
+  archivesFor,
+  backupWithHistory,
   indexOf,
-  type OpenedArchive,
-  withRemedy,
+  whileObjectsVanish,
 } from './open-archive.ts';
 import { type OpenedLocation, openLocation, selectBackup } from './s3-flags.ts';
 
@@ -44,9 +52,9 @@ type Flags = ArchiveFlags & MachineFlag;
 /** Makes a private directory. It holds a whole state, so it is also removed at an interruption. */
 export function temporaryFolder(): { readonly folder: string; release(): void } {
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-restore-'));
-  const signals = ['SIGINT', 'SIGTERM'] as const;
   const release = (): void => {
-    for (const signal of signals) process.off(signal, onSignal);
+    for (const signal of STOP_SIGNALS) process.off(signal, onSignal);
+    process.off('exit', release);
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   };
   const onSignal = (signal: NodeJS.Signals): void => {
@@ -55,7 +63,8 @@ export function temporaryFolder(): { readonly folder: string; release(): void } 
     release();
     process.kill(process.pid, signal);
   };
-  for (const signal of signals) process.on(signal, onSignal);
+  for (const signal of STOP_SIGNALS) process.on(signal, onSignal);
+  process.on('exit', release);
   return { folder, release };
 }
 
@@ -77,10 +86,14 @@ export async function holdBackup(
   const location = await openLocation(source, flags);
   const { folder, release } = temporaryFolder();
   try {
-    return { ...(await fromS3(location, flags, folder, usesArchive)), release };
+    const moment = flags.to === undefined ? undefined : givenMoment('--to', flags.to);
+    const held = await whileObjectsVanish(() =>
+      fromS3(location, flags, moment, folder, usesArchive),
+    );
+    return { ...held, release };
   } catch (error) {
     release();
-    throw error;
+    throw isInvalidBackup(error) ? new UsageError(`${error.code}: ${error.message}.`) : error;
   } finally {
     location.backups.bucket.close();
   }
@@ -95,67 +108,86 @@ export function refuseS3Flags(flags: ArchiveFlags, needed: string): void {
 async function fromS3(
   location: OpenedLocation,
   flags: Flags,
+  moment: Moment | undefined,
   folder: string,
   usesArchive: boolean,
 ): Promise<Omit<HeldBackup, 'release'>> {
-  if (flags.to !== undefined) {
-    const moment = givenMoment('--to', flags.to);
-    return replayTo(await archiveFor(location, flags, moment), moment, flags, folder);
+  if (moment !== undefined) {
+    const [history] = await archivesFor(location, flags, undefined, moment);
+    return replayTo(history!, moment, flags, folder);
   }
   if (flags.history !== undefined && !flags.latest)
     throw new UsageError('--history requires --to or --latest.');
-  const { key, opened } = usesArchive
-    ? await backupWithArchive(location, flags)
-    : { key: await selectBackup(location, flags) };
-  if (opened && flags.latest)
-    return replayTo(opened, { index: opened.catalog.lastIndex }, flags, folder);
-  if (opened && opened.catalog.lastIndex > opened.catalog.backups[0]!.index)
-    note(
-      `this backup is used alone, although the archive goes on to entry ${opened.catalog.lastIndex}. To include it, give ${location.backups.url(opened.archive.folder)} with --latest or --to`,
-    );
-  if (!location.isObject) note(`the newest is ${location.backups.url(key)}`);
-  return { backup: await download(location.backups, key, folder) };
-}
+  const { key, history } = usesArchive
+    ? await backupWithHistory(location, flags)
+    : { key: await selectBackup(location, flags), history: undefined };
+  if (history?.hasArchive && flags.latest)
+    return replayTo(history, { index: history.listed.lastIndex }, flags, folder);
 
-async function replayTo(
-  opened: OpenedArchive,
-  moment: Moment,
-  flags: Flags,
-  folder: string,
-): Promise<Omit<HeldBackup, 'release'>> {
-  try {
-    const to = await indexOf(opened, moment);
-    const job = await prepareReplay(opened, to, to, flags, folder);
-    const from = job.backup.about.index;
-    const backup =
-      from === to
-        ? job.backup
-        : await replayBackup(job, (restored, date) =>
-            restored.save(path.join(folder, 'replayed'), date),
-          );
-    if (job.machine !== null && !(await verifyCode(opened.archive, job, backup)))
-      note(
-        `warning: no digest confirms this state, so make sure that ${job.machine.file} has the helpers and packages that ran then`,
-      );
-    const { history, backups, folder: source } = opened.archive;
+  const { backups, isObject } = location;
+  if (!isObject) note(`the newest is ${backups.url(key)}`);
+  else if (history && history.listed.lastIndex > history.backups[0]!.index)
     note(
-      `stopped after entry ${to} of ${showDate(backup.about.takenAt)} in history ${history} of ${backups.url(source)}: the backup of entry ${from}, and ${to - from} more from the archive`,
+      `this backup is used alone, although the archive goes on to entry ${history.listed.lastIndex}. To include it, add --latest or --to`,
     );
-    return { backup, history };
+  try {
+    return { backup: await download(backups, key, folder) };
   } catch (error) {
-    throw withRemedy(error, opened);
+    const earlier = history?.backups.findLast((one) => one.key !== key);
+    if (!earlier || !isFlaw(error) || !(error instanceof S3Failure)) throw error;
+    const remedy = `To do without the entries after ${earlier.index}, name ${backups.url(earlier.key)} without --latest`;
+    throw new S3Failure(error.code, `${error.message}. ${remedy}`);
   }
 }
 
-/** Downloads the last backup up to entry `from`, for a replay up to `to`. Throws ArchiveError. */
+async function replayTo(
+  history: StoredHistory,
+  moment: Moment,
+  flags: Flags,
+  parent: string,
+): Promise<Omit<HeldBackup, 'release'>> {
+  let to = 0;
+  try {
+    to = await indexOf(history, moment);
+    if (to > history.listed.lastIndex)
+      throw new ArchiveError(
+        'OUT_OF_RANGE',
+        `the archive ends before entry ${to}. ${numberIsEntry(to)}`,
+      );
+    const folder = path.join(parent, 'replay');
+    const { job, backup } = await history.aroundFlaws(async () => {
+      const job = await prepareReplay(history, to, to, flags, folder);
+      if (job.backup.about.index === to) return { job, backup: job.backup };
+      const file = path.join(folder, 'replayed');
+      return { job, backup: await replayBackup(job, (state, date) => state.save(file, date)) };
+    });
+    if (job.machine !== null && !(await verifyCode(history.archive, job, backup)))
+      note(
+        `warning: no digest confirms this state, so make sure that ${job.machine.file} has the helpers and packages that ran then`,
+      );
+    const from = job.backup.about.index;
+    noteFlaws(history);
+    note(
+      `stopped after entry ${to} of ${showDate(backup.about.takenAt)} in history ${history.id} of ${history.url}: the backup of entry ${from}, and ${to - from} more from the archive`,
+    );
+    return { backup, history: history.id };
+  } catch (error) {
+    throw withRemedy(error, history, to);
+  }
+}
+
+/**
+ * Downloads the last backup up to entry `from`, for a replay up to `to`. It creates the folder, or
+ * empties it of an earlier replay. Throws ArchiveError.
+ */
 export async function prepareReplay(
-  { archive, catalog }: OpenedArchive,
+  history: StoredHistory,
   from: number,
   to: number,
   flags: MachineFlag,
   folder: string,
 ): Promise<ReplayJob> {
-  const { backup: base, chain } = catalog.plan(to, from);
+  const { backup: base, chain } = history.catalog.plan(to, from);
   const code = chain[0]?.code ?? 0;
   const machine = code === 0 ? null : await givenMachine(flags);
   if (code !== (machine === null ? 0 : codeOf(machine.create()))) {
@@ -165,21 +197,16 @@ export async function prepareReplay(
         : `${machine.file} is not the code that ran entry ${to}`;
     throw new ArchiveError('MACHINE_DIFFERS', reason);
   }
-  const backup = await download(archive.backups, base.key, folder);
-  if (backup.about.index !== base.index)
-    throw new ArchiveError(
-      'ARCHIVE_DAMAGED',
-      `${archive.backups.url(base.key)} holds another entry than its name says`,
-    );
-  return { backup, machine, segments: archive.read(chain), names: catalog.segments, to, folder };
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder);
+  const backup = await history.open(base, (key) => download(history.archive.backups, key, folder));
+  const names = history.listed.segments;
+  return { backup, machine, segments: history.read(chain), names, to, folder };
 }
 
 async function download(backups: S3Backups, key: string, folder: string): Promise<BackupFile> {
   const file = path.join(folder, 'download');
-  try {
-    await backups.download(key, file);
-  } catch (error) {
-    throw isInvalidBackup(error) ? new UsageError(`${error.code}: ${error.message}.`) : error;
-  }
+  rmSync(file, { force: true });
+  await backups.download(key, file);
   return usableBackup(file);
 }

@@ -1,20 +1,18 @@
-/** Selects the archive of the log that a command means, and explains what it cannot give. */
-import { type ArchiveCatalog, ArchiveError, type RestorableRange } from 'seedraft/replica';
+/** Selects the history that a command means, and refuses if that is not certain. */
+import { MomentSearch } from 'seedraft/replica';
 import {
-  type ArchiveBackup,
-  findArchives,
-  folderOfKey,
-  originalFolder,
-  readName,
-  type S3Archive,
-  urlOf,
-} from '#server/exports/s3';
+  findSuccessors,
+  listStore,
+  type StoredHistory,
+  type StoreListing,
+} from '#server/exports/backups';
+import { originalFolder, urlOf } from '#server/exports/s3';
 import { S3Failure } from '#server/s3/failure';
 import { UsageError } from '#support/exit-codes';
-import { commandLine } from '#support/shell';
 import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
-import { type Moment, showDate } from './moment.ts';
+import { chooseHistory } from './archive-messages.ts';
+import type { Moment } from './moment.ts';
 import { type OpenedLocation, type S3Flags, selectBackup } from './s3-flags.ts';
 
 export interface ArchiveFlags extends S3Flags {
@@ -23,7 +21,7 @@ export interface ArchiveFlags extends S3Flags {
 }
 
 export function addHistoryOption(command: CliCommand): CliCommand {
-  return command.option('--history <id>', 'which archive, if the prefix has several');
+  return command.option('--history <id>', 'which history, if the prefix has several');
 }
 
 export function addMomentOptions(command: CliCommand): CliCommand {
@@ -35,99 +33,204 @@ export function addMomentOptions(command: CliCommand): CliCommand {
     .use(addHistoryOption);
 }
 
-export interface OpenedArchive {
-  readonly archive: S3Archive;
-  readonly catalog: ArchiveCatalog<ArchiveBackup>;
+const MAX_LISTINGS = 3;
+
+/** Retention may delete a listed object. The action is then repeated, and must list again. */
+export async function whileObjectsVanish<T>(
+  action: () => Promise<T>,
+  mayRepeat = (): boolean => true,
+): Promise<T> {
+  for (let listings = 1; ; listings += 1) {
+    try {
+      return await action();
+    } catch (error) {
+      const isGone = error instanceof S3Failure && error.code === 'S3_NO_OBJECT';
+      if (!isGone || listings === MAX_LISTINGS || !mayRepeat()) throw error;
+    }
+  }
 }
 
-const hasBackup = ({ catalog }: OpenedArchive): boolean => catalog.backups.length > 0;
+interface Found extends StoreListing {
+  /** The histories that have taken each other's place, in order. One of them is the given one. */
+  lineOf(history: StoredHistory): StoredHistory[];
+}
 
-/** If the location is one backup, the catalogs have only that one. */
-async function archivesAt(
-  location: OpenedLocation,
-  { history }: ArchiveFlags,
-): Promise<OpenedArchive[]> {
-  const all: OpenedArchive[] = [];
-  for (const archive of await findArchives(location.backups)) {
-    const catalog = await archive.catalog(location.isObject ? location.key : undefined);
-    if (catalog.lastIndex > 0) all.push({ archive, catalog });
-  }
-  if (history === undefined) return all;
-  const named = all.filter((one) => hasBackup(one) && one.archive.history === history);
-  if (named.length === 1) return named;
-  throw all.some(hasBackup)
-    ? choose(`--history ${history} does not name one archive there`, all)
+async function find({ backups, isObject, key }: OpenedLocation, flags: S3Flags): Promise<Found> {
+  const listing = await listStore(backups, isObject && !flags.latest ? key : undefined);
+  const successors = await findSuccessors(listing.histories);
+  const lineOf = (history: StoredHistory): StoredHistory[] => {
+    const { parent } = history;
+    if (parent && successors.has(parent)) return lineOf(parent);
+    const line = [history];
+    for (let next = successors.get(history); next; next = successors.get(next)) line.push(next);
+    return line;
+  };
+  return { ...listing, lineOf };
+}
+
+const hasBackup = ({ backups }: StoredHistory): boolean => backups.length > 0;
+
+function namedHistory(id: string, { histories }: Found, location: OpenedLocation): StoredHistory {
+  const named = histories.filter((one) => hasBackup(one) && one.id === id);
+  if (named.length === 1) return named[0]!;
+  throw histories.some(hasBackup)
+    ? chooseHistory(`--history ${id} does not name one history with a backup there`, histories)
     : noArchive(location);
 }
 
 /**
- * Opens the archive that the flags select. Throws UsageError unless exactly one history can be
- * meant. Without a moment, any can. With `isStart`, only what follows the moment is wanted.
+ * The archives that hold the entries between two moments, in order. There are several only if the
+ * cluster has moved in between. Without `to` they go on to the end, and without `from` there is
+ * one. Throws UsageError unless exactly one cluster can be meant.
  */
-export async function archiveFor(
+export async function archivesFor(
   location: OpenedLocation,
   flags: ArchiveFlags,
-  moment?: Moment,
-  isStart = false,
-): Promise<OpenedArchive> {
-  const all = (await archivesAt(location, flags)).filter(hasBackup);
+  from: Moment | undefined,
+  to: Moment | undefined,
+): Promise<StoredHistory[]> {
+  const found = await find(location, flags);
+  const { histories, backups, lineOf } = found;
+  const canReplay = (one: StoredHistory): boolean =>
+    one.hasArchive && one.listed.backups.length > 0;
+  const all = (
+    flags.history === undefined ? histories : [namedHistory(flags.history, found, location)]
+  ).filter(canReplay);
   if (all.length === 0) throw noArchive(location);
+  if (flags.history !== undefined || location.isObject) return all;
   // The cluster that is meant may be one without an archive, or with a shorter one.
-  if (
-    flags.history === undefined &&
-    !location.isObject &&
-    new Set((await location.backups.list()).map(originalFolder)).size > 1
-  )
-    throw choose('several clusters have backups there', all);
-  // A cluster without commands archives nothing, so no history is known to have ended by a date.
-  const mayHold = ({ catalog: { backups, lastIndex } }: OpenedArchive): boolean =>
-    moment === undefined ||
-    ('date' in moment
-      ? backups[0]!.takenAt <= moment.date
-      : backups[0]!.index <= moment.index && moment.index <= lastIndex);
-  const goesOn = (one: OpenedArchive): boolean =>
-    moment && 'date' in moment ? one.catalog.segmentAfter(moment.date) !== undefined : mayHold(one);
-  const found = all.length === 1 ? all : all.filter(isStart ? goesOn : mayHold);
-  if (found.length === 1) return found[0]!;
-  throw choose(
-    `${found.length === 0 ? 'no archive there has' : 'several archives there may have'} that moment`,
-    all,
+  if (new Set(backups.map(originalFolder)).size > 1)
+    throw chooseHistory('several clusters have backups there', histories);
+
+  const rootsOf = (some: StoredHistory[]): StoredHistory[] => [
+    ...new Set(some.map((one) => lineOf(one)[0]!)),
+  ];
+  const isMeant = (one: StoredHistory): boolean =>
+    to === undefined && from && 'date' in from
+      ? !new MomentSearch(one.listed, from.date).isAfterEnd
+      : mayHold(one, to ?? from);
+  const [root, ...others] = rootsOf(rootsOf(all).length === 1 ? all : all.filter(isMeant));
+  if (root === undefined) throw chooseHistory('no archive there has that moment', histories);
+  if (others.length > 0 || root.parent !== undefined)
+    throw chooseHistory('several histories there may have that moment', histories);
+
+  const line = lineOf(root).filter(canReplay);
+  const positionOf = (moment: Moment): number =>
+    Math.max(
+      0,
+      line.findLastIndex((one) => hasBegun(one, moment)),
+    );
+  const last = to ? positionOf(to) : line.length - 1;
+  const meant = line.slice(from ? Math.min(positionOf(from), last) : last, last + 1);
+  noteSuccession(lineOf(root), line[last]!);
+  for (const other of histories)
+    if (to === undefined && other.url === root.url && !canReplay(other))
+      note(`history ${other.id} is left out, since it has no archive with a backup to begin with`);
+  return meant;
+}
+
+function hasBegun({ listed: { backups } }: StoredHistory, moment: Moment): boolean {
+  return 'date' in moment ? backups[0]!.takenAt <= moment.date : backups[0]!.index <= moment.index;
+}
+
+/** A cluster without commands archives nothing, so no history is known to have ended by a date. */
+function mayHold(history: StoredHistory, moment: Moment | undefined): boolean {
+  if (moment === undefined) return true;
+  return (
+    hasBegun(history, moment) && ('date' in moment || moment.index <= history.listed.lastIndex)
   );
 }
 
-/** The backup that the location or `--latest` names, and the archive that continues it, if any. */
-export async function backupWithArchive(
+function noteSuccession(line: readonly StoredHistory[], chosen: StoredHistory): void {
+  const ancestors = line.slice(0, line.indexOf(chosen));
+  if (ancestors.length === 0) return;
+  const flags = ancestors.filter(hasBackup).map(({ id }) => `--history ${id}`);
+  const remedy = flags.length > 0 ? `. If it is a copy for a test, give ${flags.join(' or ')}` : '';
+  note(
+    `following history ${chosen.id}, since its parent ${ancestors.at(-1)!.id} has written nothing after the fork, as when data directories are moved${remedy}`,
+  );
+}
+
+export interface SelectedBackup {
+  readonly key: string;
+  /** The backup's history, if it has one and it was looked for. */
+  readonly history: StoredHistory | undefined;
+}
+
+/** The backup that the location or `--latest` names. */
+export async function backupWithHistory(
   location: OpenedLocation,
   flags: ArchiveFlags,
-): Promise<{ readonly key: string; readonly opened: OpenedArchive | undefined }> {
-  const { backups, isObject } = location;
-  if (isObject && flags.history === undefined && (await backups.historyOf(location.key)) === '')
-    return { key: await selectBackup(location, flags), opened: undefined };
-  const all = await archivesAt(location, flags).catch((error: unknown) => {
-    // Reading one backup must need no permission to list.
-    if (!isObject || flags.latest || !(error instanceof S3Failure) || error.code !== 'S3_DENIED')
-      throw error;
-    note('these credentials may not list the bucket, so an archive of the log is not looked for');
-    return [];
+): Promise<SelectedBackup> {
+  if (location.isObject) return namedBackup(location, flags);
+  if (!flags.latest) return { key: await selectBackup(location, flags), history: undefined };
+  const found = await find(location, flags);
+  const { histories, backups, lineOf } = found;
+  const newestOf = (history: StoredHistory): SelectedBackup => ({
+    key: history.backups.at(-1)!.key,
+    history,
   });
-  if (flags.history !== undefined && flags.latest)
-    return { key: all[0]!.catalog.backups.at(-1)!.key, opened: all[0] };
+  if (flags.history !== undefined) return newestOf(namedHistory(flags.history, found, location));
 
-  const key = await selectBackup(location, flags).catch((error: unknown) => {
-    if (!(error instanceof UsageError) || all.length === 0 || !flags.latest || isObject)
-      throw error;
-    throw choose(`${error.message}\nA backup alone lacks the writes that followed it`, all);
+  const key = await selectBackup(location, flags, backups).catch((error: unknown) => {
+    if (!(error instanceof UsageError) || histories.length === 0) throw error;
+    const hasArchive = histories.some((one) => one.hasArchive);
+    const warning = hasArchive ? '\nA backup alone lacks the writes that followed it' : '';
+    throw chooseHistory(error.message + warning, histories);
   });
-  const opened = all.find(({ catalog }) => catalog.backups.some((backup) => backup.key === key));
-  if (isObject) return { key, opened };
+  const owner = histories.find((one) => one.backups.some((backup) => backup.key === key));
+  const line = owner ? lineOf(owner) : [];
+  const chosen = line.at(-1);
+  const backup = backups.find((one) => one.key === key)!;
+
   // A cluster that went on beside the chosen one, as during a rehearsal, was not replaced by it.
-  const began = opened?.catalog.backups[0]?.takenAt ?? readName(key)!.takenAt;
-  const isRival = (other: OpenedArchive): boolean =>
-    other !== opened &&
-    (other.archive.folder === folderOfKey(key) ||
-      other.catalog.segments.some(({ date }) => date > began));
-  if (all.some(isRival)) throw choose('--latest: several histories have archives there', all);
-  return { key, opened };
+  const began = line.find(hasBackup)?.backups[0]?.takenAt ?? backup.name.takenAt;
+  const firstStored = line[0]?.storedAt[0] ?? backup.modified;
+  const isRival = (other: StoredHistory): boolean =>
+    location.backups.url(key).startsWith(other.url) ||
+    other.listed.segments.some(({ date }) => date > began) ||
+    (!hasBackup(other) && other.claims.some((modified) => modified >= firstStored));
+  const rivals = histories.filter((other) => !line.includes(other) && isRival(other));
+  const lastStored = chosen?.storedAt.at(-1) ?? backup.modified;
+  const isAbandoned = (other: StoredHistory): boolean =>
+    !hasBackup(other) && other.names.length === 0 && other.claims.every((at) => at < lastStored);
+  if (!rivals.every(isAbandoned) || (chosen && !hasBackup(chosen)))
+    throw chooseHistory('--latest: several histories there could be meant', histories);
+
+  for (const { id } of rivals) note(`history ${id} is left out, since it has stored no data`);
+  if (chosen === undefined) return { key, history: undefined };
+  noteSuccession(line, chosen);
+  return chosen === owner && !chosen.hasArchive ? { key, history: chosen } : newestOf(chosen);
+}
+
+/** With `--latest`, a named backup stands for itself and the whole archive after it. */
+async function namedBackup(location: OpenedLocation, flags: ArchiveFlags): Promise<SelectedBackup> {
+  const { backups, key } = location;
+  const mayHaveArchive = flags.history !== undefined || (await backups.historyOf(key)) !== '';
+  const found = mayHaveArchive
+    ? await find(location, flags).catch((error: unknown) => {
+        // Reading one backup must need no permission to list.
+        if (flags.latest || !(error instanceof S3Failure) || error.code !== 'S3_DENIED')
+          throw error;
+        note(
+          'these credentials may not list the bucket, so an archive of the log is not looked for',
+        );
+      })
+    : undefined;
+  const candidates =
+    found && flags.history !== undefined
+      ? [namedHistory(flags.history, found, location)]
+      : found?.histories;
+  const history = candidates?.find(
+    (one) => one.hasArchive && one.listed.backups.some((backup) => backup.key === key),
+  );
+  if (history === undefined) return { key: await selectBackup(location, flags), history };
+
+  history.beginWith(key);
+  for (const child of flags.latest ? found!.histories : [])
+    if (child.parent === history)
+      note(`history ${child.id} has forked from that of this backup, and is left out`);
+  return { key, history };
 }
 
 function noArchive({ bucket, key }: OpenedLocation): UsageError {
@@ -136,59 +239,15 @@ function noArchive({ bucket, key }: OpenedLocation): UsageError {
   );
 }
 
-function choose(problem: string, all: readonly OpenedArchive[]): UsageError {
-  const lines = all.flatMap(({ archive, catalog }) => [
-    catalog.backups.length > 0
-      ? `\n  --history ${archive.history} for ${archive.backups.url(archive.folder)}`
-      : `\n  ${archive.history} of ${archive.backups.url(archive.folder)} has no backup, and cannot be restored`,
-    ...catalog.ranges().map((range) => `\n    ${showRange(range)}`),
-  ]);
-  return new UsageError(
-    `${problem}. Choose a history (\`${commandLine('status')}\` shows that of a running cluster), or name one backup:${lines.join('')}`,
-  );
-}
-
-const ENDS = {
-  gap: ', then a gap',
-  missing: ', then a missing segment',
-  deployment: ', then other code',
-} as const;
-
-export function showRange({ backup, last, date, endsAt }: RestorableRange<ArchiveBackup>): string {
-  return `entries ${backup.index} to ${last}, ${showDate(backup.takenAt)} to ${showDate(date)}${endsAt === null ? '' : ENDS[endsAt]}`;
-}
-
 /** The last entry at this moment. Throws ArchiveError. */
-export async function indexOf(
-  { archive, catalog }: OpenedArchive,
-  moment: Moment,
-): Promise<number> {
+export async function indexOf(history: StoredHistory, moment: Moment): Promise<number> {
   if ('index' in moment) return moment.index;
-  const name = catalog.segmentAfter(moment.date);
-  const segment = name && (await archive.read([name]).next()).value;
-  return catalog.indexAt(moment.date, segment?.entries ?? []);
-}
-
-const BEFORE_IT = 'Give --to with an entry before it, or with one from the next backup on';
-const REMEDIES = {
-  OUT_OF_RANGE: 'Give a time or an entry within it, or --latest for its end',
-  ARCHIVE_GAP: 'Give a time or an entry outside the gap',
-  DATES_DIFFER: 'Give an entry in place of a time; the command `changes` lists them',
-  CODE_CHANGED: BEFORE_IT,
-  ARCHIVE_DAMAGED: BEFORE_IT,
-  ARCHIVE_MIXED: BEFORE_IT,
-  FORMAT_NEWER: 'Use the version of seedraft that the members ran',
-  MACHINE_DIFFERS:
-    'Give --machine FILE with exactly the code that ran at that moment, under the same version of seedraft',
-  REPLAY_DIFFERS:
-    'Replay with the code, the packages and the version of Node that the members ran, or name a backup in place of a moment',
-} as const;
-
-/** Turns an ArchiveError into a UsageError with its remedy, and returns any other unchanged. */
-export function withRemedy(error: unknown, { catalog }: OpenedArchive): unknown {
-  if (!(error instanceof ArchiveError)) return error;
-  const ranges = catalog.ranges().map((range) => `\n  ${showRange(range)}`);
-  return new UsageError(
-    `${error.code}: ${error.message}. ${REMEDIES[error.code]}. The archive has:${ranges.join('')}`,
-  );
+  const { index, warning } = await history.aroundFlaws(async () => {
+    const search = new MomentSearch(history.catalog, moment.date);
+    const segments = [];
+    for await (const { entries } of history.read(search.names)) segments.push(entries);
+    return search.find(segments.flat());
+  });
+  if (warning !== null) note(`warning: ${warning}`);
+  return index;
 }

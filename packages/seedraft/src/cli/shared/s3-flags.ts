@@ -11,6 +11,7 @@ import {
   S3Backups,
   S3Bucket,
   type S3Location,
+  type StoredBackup,
   selectLatest,
   urlOf,
 } from '#server/exports/s3';
@@ -38,7 +39,10 @@ export function addEncryptionOption(command: CliCommand): CliCommand {
 }
 
 export function addLatestOption(command: CliCommand): CliCommand {
-  return command.option('--latest', 'with an s3:// prefix: use the newest backup below it');
+  return command.option(
+    '--latest',
+    'with an s3:// prefix: use the newest backup below it, and its archive',
+  );
 }
 
 export interface OpenedLocation extends S3Location {
@@ -59,20 +63,26 @@ export async function openLocation(
   return { ...location, backups: new S3Backups(opened.with({ patience: LONG_PATIENCE }), prefix) };
 }
 
-/** The key of the selected backup. Throws UsageError if several are possible. */
+/**
+ * The key of the selected backup. Throws UsageError if several are possible. `listed` spares a
+ * second listing, which could differ from the first.
+ */
 export async function selectBackup(
   { backups, bucket, key, isObject }: OpenedLocation,
   { latest }: S3Flags,
+  listed?: readonly StoredBackup[],
 ): Promise<string> {
   if (isObject) {
     if (!latest) return key;
     throw new UsageError(
-      `--latest: ${urlOf(bucket, key)} is one backup; name a prefix, or leave it out.`,
+      `--latest: ${urlOf(bucket, key)} is one backup, and no archive continues it; name a prefix, or leave it out.`,
     );
   }
 
   const prefix = urlOf(bucket, key);
-  const found = (await backups.list()).sort((a, b) => b.name.takenAt - a.name.takenAt);
+  const found = (listed ?? (await backups.list())).toSorted(
+    (a, b) => b.name.takenAt - a.name.takenAt,
+  );
   const [newest] = found;
   if (newest === undefined) throw new UsageError(`there is no backup below ${prefix}.`);
   const example = backups.url(newest.key);

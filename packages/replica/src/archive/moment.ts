@@ -1,0 +1,234 @@
+/**
+ * Finds the entry at which the archive stood at a date. Dates come from the clocks of several
+ * hosts, so they are compared with each other, and with the store's own clock.
+ */
+import type { Index } from 'seedraft/core';
+import { decodeEnvelope, isSwitch, timestampOf } from '../contract/envelope.ts';
+import { EVALUATION_LEVEL } from '../contract/levels.ts';
+import { type ArchiveCatalog, type BaseBackup, gapAfter, type ListedSegment } from './catalog.ts';
+import { ArchiveError } from './errors.ts';
+import type { ArchivedEntry } from './segment.ts';
+
+/** Clocks may contradict each other by this many ms. */
+const CLOCK_TOLERANCE = 5000;
+/** With tables, entries share a date for longer than this only if the clock is behind that date. */
+const MAX_STANDSTILL = 250;
+/** An upload that follows its last entry by more than this is worth a warning. */
+const USUAL_LAG = 60_000;
+
+/** A segment or a backup, which says that the entries up to `index` existed at `date`. */
+interface DatedObject {
+  readonly index: Index;
+  readonly date: number;
+  /** By how much the store's date of the object is later. NaN if that is unknown. */
+  readonly delay: number;
+  readonly isSegment: boolean;
+}
+
+interface DatedCommand {
+  readonly entry: ArchivedEntry;
+  /** The cluster time. */
+  readonly time: number;
+  /** Whether handlers saw this date. Any other is an estimate, which may be too late. */
+  readonly isExact: boolean;
+  date: number;
+}
+
+interface FoundEntry {
+  readonly index: Index;
+  /** Why the entry may be another one than the clocks say, or null. */
+  readonly warning: string | null;
+}
+
+export class MomentSearch {
+  /** The segments whose entries `find` needs. */
+  readonly names: readonly ListedSegment[];
+  /** Whether the archive has no command after the date. */
+  readonly isAfterEnd: boolean;
+  readonly #catalog: ArchiveCatalog<BaseBackup>;
+  readonly #date: number;
+  readonly #isContradicted: boolean;
+  /** The last object up to the date, and the index of the last such backup. */
+  readonly #early: DatedObject | undefined;
+  readonly #base: Index;
+
+  constructor(catalog: ArchiveCatalog<BaseBackup>, date: number) {
+    this.#catalog = catalog;
+    this.#date = date;
+    const segments = withNewEntries(catalog.segments);
+    const all = datedObjects(segments, catalog.backups);
+    const doubted = new Set([...outOfOrder(all, date), ...contradictedByStore(all)]);
+    const trusted = all.filter((one) => !doubted.has(one));
+    const at = trusted.findLastIndex((one) => one.date <= date);
+    const early = trusted[at];
+    const late = trusted.slice(at + 1).find(({ isSegment }) => isSegment);
+    const before = trusted.slice(0, at + 1).filter(({ isSegment }) => isSegment);
+    const [from, to] = [early?.index ?? 0, late?.index ?? Infinity];
+
+    this.#early = early;
+    this.#base = trusted.findLast((one) => !one.isSegment && one.date <= date)?.index ?? 0;
+    this.#isContradicted =
+      [...doubted].some(({ isSegment, index }) => isSegment && from < index && index < to) ||
+      before.some((one) => one.date > Math.max(date, early!.date + CLOCK_TOLERANCE));
+    this.isAfterEnd = late === undefined && !this.#isContradicted;
+    const first = before.find((one) => one.date > date || one.date === early!.date)?.index ?? from;
+    this.names =
+      late === undefined || this.#isContradicted
+        ? []
+        : segments.filter(({ last }) => last > this.#base && first <= last && last <= to);
+  }
+
+  /** Returns the last entry at the date. Throws ArchiveError if the archive cannot tell. */
+  find(entries: readonly ArchivedEntry[]): FoundEntry {
+    const date = this.#date;
+    if (this.#isContradicted) throw datesDiffer();
+    const early = this.#early;
+    if (early?.isSegment === false && early.date === date && this.isAfterEnd)
+      return { index: early.index, warning: null };
+
+    const commands = datedCommands(entries, this.#base);
+    // An estimate may be too late, so an entry with an early date vouches for those before it.
+    const limit = commands.find((one) => one.isExact && one.date > date)?.entry.index ?? Infinity;
+    const count = commands.findLastIndex((one) => one.date <= date && one.entry.index < limit) + 1;
+    const [included, excluded] = [commands.slice(0, count), commands.slice(count)];
+    const [last, next] = [included.at(-1), excluded[0]];
+    if (next === undefined)
+      throw new ArchiveError(
+        'OUT_OF_RANGE',
+        'the archive has no command after that moment, so it may lack some before it',
+      );
+    const isDisordered =
+      [...included, ...(early && last && early.index < last.entry.index ? [early] : [])].some(
+        (one) => one.date > last!.date + CLOCK_TOLERANCE,
+      ) || excluded.some((one) => one.date < next.date - CLOCK_TOLERANCE);
+    if (isDisordered || latestDateOf(included) > date + MAX_STANDSTILL) throw datesDiffer();
+
+    const vouched = Math.min(early?.index ?? 0, next.entry.index - 1);
+    const known = Math.max(vouched, last?.entry.index ?? 0);
+    if (known === 0 || known < this.#catalog.expiredIndex)
+      throw new ArchiveError('OUT_OF_RANGE', 'the archive begins after that moment');
+    const reached = this.#catalog.chainFrom(known).at(-1)?.last ?? known;
+    if (reached < next.entry.index) throw gapAfter(reached);
+    return { index: next.entry.index - 1, warning: this.#warning(last, next) };
+  }
+
+  #warning(last: DatedCommand | undefined, { entry: next }: DatedCommand): string | null {
+    const segmentOf = (index: Index): ListedSegment | undefined =>
+      this.names.find((name) => name.last >= index);
+    const date = this.#date;
+    if ((segmentOf(next.index)!.modified || Infinity) < date - CLOCK_TOLERANCE)
+      return `by the store's clock, entry ${next.index} was archived before that moment, so one of the clocks was wrong`;
+    const name = last && segmentOf(last.entry.index)!;
+    if (name && (name.modified ?? 0) > Math.max(date, name.date) + USUAL_LAG)
+      return `by the store's clock, entry ${last.entry.index} was archived long after that moment. Unless it was uploaded or copied late, one of the clocks was wrong`;
+    return next.date === 0 && isSwitch(next)
+      ? `entry ${next.index} pauses or resumes, and has no date. It is left out, since it may have followed that moment`
+      : null;
+  }
+}
+
+const datesDiffer = (): ArchiveError =>
+  new ArchiveError(
+    'DATES_DIFFER',
+    "the archive's dates are out of order at that moment, as after a member's clock was wrong",
+  );
+
+/** Leaves out the segments that lie within another, so that the rest ascends by its last index. */
+function withNewEntries(sorted: readonly ListedSegment[]): ListedSegment[] {
+  const kept: ListedSegment[] = [];
+  for (const name of sorted) if (name.last > (kept.at(-1)?.last ?? 0)) kept.push(name);
+  return kept;
+}
+
+function datedObjects(
+  segments: readonly ListedSegment[],
+  backups: readonly BaseBackup[],
+): DatedObject[] {
+  const dated = (index: Index, date: number, modified = 0, isSegment = false): DatedObject => ({
+    index,
+    date,
+    delay: modified > 0 ? modified - date : Number.NaN,
+    isSegment,
+  });
+  return [
+    ...segments.map(({ last, date, modified }) => dated(last, date, modified, true)),
+    ...backups.map(({ index, takenAt, modified }) => dated(index, takenAt, modified)),
+  ]
+    .filter(({ date }) => date > 0)
+    .sort((a, b) => a.index - b.index);
+}
+
+/**
+ * Where dates go back, a clock was ahead before or is behind afterwards, for an unknown time. For
+ * a moment from there on, a date counts only if the store's clock confirms it.
+ */
+function outOfOrder(all: readonly DatedObject[], moment: number): DatedObject[] {
+  let [highest, lowest, smallestStep] = [0, Infinity, Infinity];
+  for (const { date, isSegment } of all) {
+    const goesBack = date < highest - CLOCK_TOLERANCE;
+    if (goesBack) {
+      lowest = Math.min(lowest, date);
+      smallestStep = Math.min(smallestStep, highest - date);
+    }
+    // A backup of a member that lags may be younger than the entries that follow it.
+    if (isSegment && (goesBack || date > highest)) highest = date;
+  }
+  if (moment < lowest - CLOCK_TOLERANCE) return [];
+  const tolerance = Math.max(CLOCK_TOLERANCE, smallestStep / 2);
+  return all.filter(({ delay }) => !(Math.abs(delay) <= tolerance));
+}
+
+/**
+ * Finds the objects of a clock that has left the store's, even if no date goes back. The store's
+ * clock may be wrong too, and a copy of the bucket has new dates, so only a change counts.
+ */
+function contradictedByStore(all: readonly DatedObject[]): DatedObject[] {
+  const known = all.filter(({ delay }) => !Number.isNaN(delay));
+  const storedAt = (at: number): number => known[at]!.date + known[at]!.delay;
+  let leastDelay = Math.min(0, known[0]?.delay ?? 0);
+  let hasAgreed = false;
+  let earlier = 0;
+  return known.filter(({ date, delay, isSegment }, at) => {
+    if (delay < leastDelay - CLOCK_TOLERANCE) return true;
+    leastDelay = Math.min(leastDelay, delay);
+    hasAgreed ||= Math.abs(delay) <= CLOCK_TOLERANCE;
+    // An entry that had waited when an earlier segment was stored would have been part of that one.
+    const before = storedAt(at) - CLOCK_TOLERANCE;
+    while (earlier + 1 < at && storedAt(earlier + 1) < before) earlier += 1;
+    const stored = known[earlier]!.isSegment ? storedAt(earlier) : 0;
+    return hasAgreed && isSegment && date + USUAL_LAG < stored && stored < before;
+  });
+}
+
+/** The commands after `base`, each with the latest date that it can have. */
+function datedCommands(entries: readonly ArchivedEntry[], base: Index): DatedCommand[] {
+  const commands: DatedCommand[] = [];
+  for (const entry of entries) {
+    const previous = commands.at(-1);
+    if (entry.kind !== 'command' || entry.index <= (previous?.entry.index ?? base)) continue;
+    commands.push({
+      entry,
+      time: Math.max(previous?.time ?? 0, timestampOf(entry.data)),
+      isExact: entry.data[1] === EVALUATION_LEVEL && Boolean(decodeEnvelope(entry).evaluated),
+      date: entry.date,
+    });
+  }
+
+  let [exactDate, next] = [Infinity, undefined as DatedCommand | undefined];
+  for (const command of commands.toReversed()) {
+    if (command.isExact) exactDate = command.date;
+    // With tables, 0.6.0 has dated no other entry. Cluster time never runs faster than a clock.
+    if (command.date === 0) command.date = next ? next.date - (next.time - command.time) : Infinity;
+    command.date = Math.min(command.date, exactDate);
+    next = command;
+  }
+  return commands.filter(({ date }) => date < Infinity);
+}
+
+/** With tables, dates stand still while the clock is behind. Cluster time tells for how long. */
+function latestDateOf(commands: readonly DatedCommand[]): number {
+  const last = commands.findLast(({ isExact }) => isExact);
+  if (last === undefined) return 0;
+  const first = commands.find(({ isExact, date }) => isExact && date === last.date)!;
+  return last.date + last.time - first.time;
+}

@@ -1,0 +1,229 @@
+/**
+ * The backups and the archive of each history, as one listing of a store has found them. An object
+ * that turns out to be damaged, cold or gone leaves the catalog, so that a reader can go around it.
+ */
+import {
+  ArchiveCatalog,
+  ArchiveError,
+  formatSegmentName,
+  type History,
+  headerOfSnapshot,
+  type ListedSegment,
+  type Segment,
+  type SegmentName,
+} from 'seedraft/replica';
+import { BackupCheck } from 'seedraft/store';
+import { type ArchiveBackup, concurrently, S3Archive } from '../s3/archive.ts';
+import type { S3Backups, StoredBackup } from '../s3/backups.ts';
+import { S3Failure } from '../s3/failure.ts';
+import { ARCHIVE, archiveOfKey, folderOfKey, readName } from '../s3/location.ts';
+
+export type Flaw = ArchiveError | S3Failure;
+
+const FLAWS = ['ARCHIVE_DAMAGED', 'BACKUP_DAMAGED', 'NOT_A_BACKUP', 'S3_COLD', 'S3_NO_OBJECT'];
+
+/** Whether the error concerns only one object, so that another one may serve in its place. */
+export const isFlaw = (error: unknown): error is Flaw =>
+  (error instanceof ArchiveError || error instanceof S3Failure) && FLAWS.includes(error.code);
+
+interface Listing {
+  readonly backups: ArchiveBackup[];
+  names: readonly ListedSegment[];
+  /** When each claim was stored. */
+  readonly claims: number[];
+}
+
+export class StoredHistory {
+  readonly archive: S3Archive;
+  /** These are sorted by their index, and include those that the archive does not continue. */
+  readonly backups: readonly ArchiveBackup[];
+  readonly names: readonly ListedSegment[];
+  readonly claims: readonly number[];
+  /** What the names promise. */
+  readonly listed: ArchiveCatalog<ArchiveBackup>;
+  /** The same without the flawed objects. */
+  catalog: ArchiveCatalog<ArchiveBackup>;
+  /** By the key of a backup, or the name of a segment. */
+  readonly flaws = new Map<string, Flaw>();
+  /** `findSuccessors` sets these where a folder has several histories. */
+  origin: History | undefined;
+  parent: StoredHistory | undefined;
+  #onlyBase: string | undefined;
+
+  constructor(archive: S3Archive, { backups, names, claims }: Listing) {
+    this.archive = archive;
+    this.backups = new ArchiveCatalog(backups, []).backups;
+    this.names = names;
+    this.claims = claims;
+    const { expiredIndex } = new ArchiveCatalog([], names);
+    const bases = backups.filter(({ index }) => index >= expiredIndex);
+    this.listed = new ArchiveCatalog(bases, names);
+    this.catalog = this.listed;
+  }
+
+  get id(): string {
+    return this.archive.history;
+  }
+
+  get url(): string {
+    return this.archive.backups.url(this.archive.folder);
+  }
+
+  get hasArchive(): boolean {
+    return this.names.length > 0 || this.claims.length > 0;
+  }
+
+  /** When its objects were stored, in ascending order. */
+  get storedAt(): number[] {
+    const dates = [...this.backups, ...this.names].map(({ modified }) => modified ?? 0);
+    return [...dates, ...this.claims].sort((a, b) => a - b);
+  }
+
+  /** Leaves all other backups out of the catalog. */
+  beginWith(key: string): void {
+    this.#onlyBase = key;
+    this.#update();
+  }
+
+  #update(): void {
+    this.catalog = new ArchiveCatalog(
+      this.listed.backups.filter(
+        ({ key }) => !this.flaws.has(key) && (this.#onlyBase ?? key) === key,
+      ),
+      this.names.filter((name) => !this.flaws.has(formatSegmentName(name))),
+    );
+  }
+
+  #note(object: string, error: unknown): unknown {
+    if (!isFlaw(error)) return error;
+    this.flaws.set(object, error);
+    this.#update();
+    return error;
+  }
+
+  /** Runs the action again whenever it has failed at an object that was not known to be flawed. */
+  async aroundFlaws<T>(action: () => Promise<T>): Promise<T> {
+    for (;;) {
+      const known = this.flaws.size;
+      try {
+        return await action();
+      } catch (error) {
+        if (this.flaws.size === known) throw error;
+      }
+    }
+  }
+
+  /** Reads a backup with `read`, and notes if it is flawed. */
+  async open<T extends { readonly about: { readonly index: number } }>(
+    { key, index }: ArchiveBackup,
+    read: (key: string) => Promise<T>,
+  ): Promise<T> {
+    try {
+      const backup = await read(key);
+      if (backup.about.index === index) return backup;
+      const url = this.archive.backups.url(key);
+      throw new ArchiveError('ARCHIVE_DAMAGED', `${url} holds another entry than its name says`);
+    } catch (error) {
+      throw this.#note(key, error);
+    }
+  }
+
+  /** Like `S3Archive.read`, but notes a segment that is flawed. */
+  async *read(names: readonly SegmentName[]): AsyncGenerator<Segment, void> {
+    let count = 0;
+    try {
+      for await (const segment of this.archive.read(names)) {
+        count += 1;
+        yield segment;
+      }
+    } catch (error) {
+      throw this.#note(formatSegmentName(names[count]!), error);
+    }
+  }
+}
+
+export interface StoreListing {
+  /** These include the backups from below feature level 5, which have no history. */
+  readonly backups: readonly StoredBackup[];
+  readonly histories: readonly StoredHistory[];
+}
+
+/** Lists what is below the prefix. With `only`, all other backups are left out. */
+export async function listStore(store: S3Backups, only?: string): Promise<StoreListing> {
+  const listing = await listOnce(store, only);
+  // Retention may have run between the listings of the backups and of the segments.
+  const isOutdated = listing.histories.some(
+    ({ backups, listed }) => backups.length > 0 && listed.backups.length === 0,
+  );
+  return isOutdated && only === undefined ? listOnce(store, only) : listing;
+}
+
+async function listOnce(store: S3Backups, only?: string): Promise<StoreListing> {
+  const backups: ArchiveBackup[] = [];
+  const found = new Map<string, Listing & { readonly archive: S3Archive }>();
+  const listingOf = (folder: string, history: string): Listing & { archive: S3Archive } => {
+    const archive = new S3Archive(store, { folder, history });
+    if (!found.has(folder + history))
+      found.set(folder + history, { archive, backups: [], names: [], claims: [] });
+    return found.get(folder + history)!;
+  };
+  for await (const object of store.objects(store.prefix)) {
+    const [place, name] = [archiveOfKey(object.key), readName(object.key)];
+    if (place !== null) listingOf(place.folder, place.history);
+    else if (name !== null && (only ?? object.key) === object.key)
+      backups.push({ ...object, name, index: name.index, takenAt: name.takenAt });
+  }
+  for (const listing of found.values()) {
+    const { folder, history } = listing.archive;
+    listing.names = await listing.archive.names();
+    for await (const { modified } of store.bucket.list(`${folder}${ARCHIVE}${history}/members/`))
+      listing.claims.push(modified);
+  }
+
+  const withoutHistory: ArchiveBackup[] = [];
+  const withHistory = async (backup: ArchiveBackup): Promise<readonly [ArchiveBackup, string]> => [
+    backup,
+    (await store.historyOf(backup.key).catch(ignoreFlaw)) ?? '',
+  ];
+  for await (const [backup, history] of concurrently(backups, withHistory)) {
+    if (history === '') withoutHistory.push(backup);
+    else listingOf(folderOfKey(backup.key), history).backups.push(backup);
+  }
+  // A backup that cannot tell its history still shows how far the one before it has come.
+  for (const backup of withoutHistory) {
+    const earlier = [...found.values()].filter(
+      (one) =>
+        one.archive.folder === folderOfKey(backup.key) &&
+        one.backups.some(({ index }) => index <= backup.index),
+    );
+    if (earlier.length === 1 && (await headerOf(store, backup.key)) === undefined)
+      earlier[0]!.backups.push(backup);
+  }
+  return {
+    backups,
+    histories: [...found.values()].map((one) => new StoredHistory(one.archive, one)),
+  };
+}
+
+export function ignoreFlaw(error: unknown): undefined {
+  if (!isFlaw(error)) throw error;
+}
+
+/** The header of the state in a backup, or undefined if that is flawed. */
+export async function headerOf(
+  store: S3Backups,
+  key: string,
+): Promise<ReturnType<typeof headerOfSnapshot> | undefined> {
+  const check = new BackupCheck(key);
+  try {
+    for await (const piece of store.bucket.read(key))
+      if (check.push(piece) !== null || check.firstChunk !== null) break;
+  } catch (error) {
+    return ignoreFlaw(error);
+  }
+  try {
+    return check.firstChunk === null ? undefined : headerOfSnapshot(check.firstChunk);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * Tells a cluster that has moved from a copy that was made for a test. Both fork the history within
+ * its folder, but only after a copy does the parent go on.
+ */
+import { type ArchivedEntry, type History, MIN_JUMP } from 'seedraft/replica';
+import { headerOf, ignoreFlaw, type StoredHistory } from './stored-history.ts';
+
+/** A member that has not applied the fork may upload the entries before it for this many ms. */
+const LATEST_UPLOAD = 300_000;
+
+/** Maps each history to its only child, if it has written nothing after that child's fork. */
+export async function findSuccessors(
+  all: readonly StoredHistory[],
+): Promise<Map<StoredHistory, StoredHistory>> {
+  const successors = new Map<StoredHistory, StoredHistory>();
+  for (const folder of new Set(all.map(({ url }) => url))) {
+    const histories = all.filter(({ url }) => url === folder);
+    if (histories.length === 1) continue;
+    const forks = await forksOf(histories);
+    for (const [at, { child, parent: id, forkIndex, firstIndex }] of forks.entries()) {
+      // A new cluster has no parent, and a restored one has left the folder of its parent.
+      if (id === '' || firstIndex - forkIndex >= MIN_JUMP) continue;
+      // A history in between may have ended before its first backup, or may have been deleted.
+      const earlier = forks.slice(0, at).map((fork) => fork.child);
+      child.parent = earlier.find((one) => one.id === id) ?? earlier.at(-1);
+    }
+    for (const fork of forks) {
+      const { parent } = fork.child;
+      const isOnly = histories.filter((one) => one.parent === parent).length === 1;
+      if (parent && isOnly && !wroteLater(parent, fork.child) && (await endsAt(parent, fork)))
+        successors.set(parent, fork.child);
+    }
+  }
+  return successors;
+}
+
+interface Fork extends Pick<History, 'forkIndex' | 'firstIndex'> {
+  readonly child: StoredHistory;
+  /** Null if no backup says it. */
+  readonly parent: string | null;
+}
+
+/** Where the histories begin, in ascending order. One that nothing tells of is left out. */
+async function forksOf(histories: readonly StoredHistory[]): Promise<Fork[]> {
+  for (const history of histories)
+    for (const { key } of history.backups)
+      history.origin ??= (await headerOf(history.archive.backups, key))?.[2]?.history;
+
+  const forks = histories.flatMap((child): Fork[] => {
+    if (child.origin) return [{ ...child.origin, child }];
+    const next = histories.find(({ origin }) => origin?.parent === child.id)?.origin;
+    if (next === undefined) return [];
+    const firstIndex = Math.min(
+      next.forkIndex,
+      child.backups[0]?.index ?? Infinity,
+      (child.listed.segments[0]?.first ?? Infinity) - 1,
+    );
+    return [{ child, parent: null, forkIndex: firstIndex - 1, firstIndex }];
+  });
+  return forks.sort((a, b) => a.firstIndex - b.firstIndex);
+}
+
+/** The store's clock decides. It may show whole seconds, and then the dates of backups do. */
+function wroteLater(parent: StoredHistory, child: StoredHistory): boolean {
+  const began = child.storedAt[0]!;
+  const firstTaken = child.backups[0]?.takenAt ?? Infinity;
+  return (
+    parent.claims.some((modified) => modified > began) ||
+    parent.backups.some(
+      ({ modified, takenAt }) => modified > began || (modified === began && takenAt > firstTaken),
+    ) ||
+    parent.names.some(({ modified = 0 }) => modified > began + LATEST_UPLOAD)
+  );
+}
+
+/**
+ * Whether the child has all entries of the parent. A copy is elected before it forks, so the entry
+ * before the fork is its own, and the original may have another one at that index.
+ */
+async function endsAt(
+  parent: StoredHistory,
+  { child, forkIndex, firstIndex }: Fork,
+): Promise<boolean> {
+  const { lastIndex, segments } = parent.listed;
+  const shared = Math.min(forkIndex, firstIndex - 2);
+  if (lastIndex <= shared) return true;
+  const names = segments.filter(({ last }) => last > shared);
+  if (lastIndex >= firstIndex || !names.some(({ last }) => last === lastIndex)) return false;
+
+  try {
+    const { value: next } = await child.archive.read(child.listed.segments.slice(0, 1)).next();
+    let at = 0;
+    for await (const { entries } of parent.archive.read(names)) {
+      // A follower that has not applied the fork may still upload what its leader wrote before it.
+      const isLate = (names[at++]!.modified ?? 0) >= child.storedAt[0]!;
+      const isKnown = ({ index, kind, term }: ArchivedEntry): boolean =>
+        index <= shared || kind === 'noop' || (isLate && term === next?.entries[0]?.term);
+      if (!entries.every(isKnown)) return false;
+    }
+    return true;
+  } catch (error) {
+    return ignoreFlaw(error) ?? false;
+  }
+}

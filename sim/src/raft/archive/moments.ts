@@ -1,0 +1,166 @@
+/** Finds the entries of moments with the production code, and checks S34.time. */
+import type { Index } from 'seedraft/core';
+import {
+  ArchiveCatalog,
+  type ArchivedEntry,
+  ArchiveError,
+  decodeEnvelope,
+  type ListedSegment,
+  MomentSearch,
+  type Segment,
+} from 'seedraft/replica';
+import { largestDrift } from '../../plan/settings.ts';
+import { FIRST_DATE } from '../../plan/wall-clocks.ts';
+import type { Ledger } from '../../properties/ledger.ts';
+import type { Draw } from '../../time/random.ts';
+import { msg, ref } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import type { World } from '../world.ts';
+import type { StoredArchive } from './stored-archive.ts';
+
+const MOMENTS = 100;
+/** The manual promises a refusal where dates are wrong by more than this many ms. */
+const TOLERANCE = 5000;
+/** Clocks that are not exact are behind by at most this many ms. */
+const MAX_CLOCK_ERROR = 400;
+const WRONG_BY = 600_000;
+
+/** Returns the entry at a date, or the refusal. */
+type Search = (date: number) => Index | ArchiveError;
+
+export class Moments {
+  readonly #world: World;
+  readonly #ledger: Ledger;
+  readonly #draw: Draw;
+  readonly #archive: StoredArchive;
+  readonly #segments: readonly Segment[];
+
+  constructor(world: World, ledger: Ledger, draw: Draw, archive: StoredArchive) {
+    this.#world = world;
+    this.#ledger = ledger;
+    this.#draw = draw;
+    this.#archive = archive;
+    this.#segments = archive.catalog.segments.map((name) => archive.read(name));
+  }
+
+  /** Restores to the moments just before and after entries were appended. */
+  check(): void {
+    const { plan, members, now, roster } = this.#world;
+    // A member that is added during the run draws a drift that the plan does not have.
+    const drift = Math.max(
+      largestDrift(plan),
+      ...members.map(({ time }) => Math.abs(time.initialDrift)),
+    );
+    if (drift === Infinity || this.#segments.length === 0) return;
+    const { areExact } = roster.wallClocks;
+    // Clocks are read in whole ms, so cluster time can gain one in each term (S29).
+    const error =
+      Math.ceil((drift * now) / 1e9) +
+      this.#ledger.leaders.size +
+      2 +
+      (areExact ? 0 : MAX_CLOCK_ERROR);
+    const hasTables = roster.createMachine().evaluation !== undefined;
+    const commands = this.#ledger.canonical
+      .slice(this.#archive.catalog.expiredIndex + 1)
+      .filter((one) => one?.entry.kind === 'command');
+
+    const search = this.#searchIn(({ date }) => date);
+    const others = [this.#withWrongClock(), ...(hasTables ? [this.#asOfVersion6()] : [])];
+    const mustFind = areExact && !this.#hasLateDate();
+    for (const command of this.#draw.shuffle('moments', commands).slice(0, MOMENTS)) {
+      const { index } = command!.entry;
+      const appended = this.#appendedAt(index);
+      for (const one of [search, ...others]) {
+        const stop = one(appended - error);
+        if (typeof stop !== 'number') continue;
+        this.#world.note('archive:restore by time');
+        if (stop >= index)
+          throw violated(
+            'S34.time',
+            msg`a restore to ${error} ms before index ${ref.index(index)} was appended stops only at index ${ref.index(stop)}`,
+          );
+      }
+      if (!areExact) continue;
+
+      // An entry of tables has its own date, which is never too late.
+      if (!hasTables || !isEvaluated(command!.entry)) continue;
+      for (const one of [search, ...others]) {
+        const stop = one(appended + error);
+        const isRight =
+          typeof stop === 'number'
+            ? stop >= index
+            : stop.code !== 'DATES_DIFFER' || one !== search || !mustFind;
+        if (!isRight)
+          throw violated(
+            'S34.time',
+            msg`a restore to the moment after index ${ref.index(index)} was appended does not reach it`,
+          );
+      }
+    }
+  }
+
+  #appendedAt(index: Index): number {
+    return FIRST_DATE + Math.floor(this.#ledger.canonical[index]!.at / 1000);
+  }
+
+  /** An estimate is too late if all members have restarted before the upload. */
+  #hasLateDate(): boolean {
+    return this.#segments.some(({ entries }) =>
+      entries.some(({ index, date }) => date > this.#appendedAt(index) + TOLERANCE),
+    );
+  }
+
+  /** A clock is ten minutes behind or ahead for some entries, or from one of them on. */
+  #withWrongClock(): Search {
+    const [first, last] = [this.#segments[0]!.name.first, this.#archive.catalog.lastIndex];
+    const from = this.#draw.between('wrong from', first, last);
+    const to = this.#draw.between('wrong to', from, 2 * last - from);
+    const offset = this.#draw.pick('wrong by', [-WRONG_BY, WRONG_BY]);
+    // Nothing can show that a clock was wrong from the start.
+    const known = this.#segments.find(({ name }) => name.date > 0)?.name.last ?? last;
+    return this.#searchIn(({ index, date }) =>
+      date > 0 && index > known && from <= index && index <= to ? date + offset : date,
+    );
+  }
+
+  /** With tables, 0.6.0 has dated only the entries in which a handler ran. */
+  #asOfVersion6(): Search {
+    return this.#searchIn((entry) => (isEvaluated(entry) ? entry.date : 0));
+  }
+
+  /** Searches a copy of the archive with these dates. Each segment is stored at its true date. */
+  #searchIn(dateOf: (entry: ArchivedEntry) => number): Search {
+    const { catalog, names } = this.#archive;
+    const entriesOf = new Map<ListedSegment, readonly ArchivedEntry[]>();
+    for (const { name, entries } of this.#segments) {
+      const dated = entries.map((entry) => ({ ...entry, date: dateOf(entry) }));
+      const date = dated.findLast((entry) => entry.date > 0)?.date ?? 0;
+      entriesOf.set({ ...name, date, modified: this.#appendedAt(name.last) }, dated);
+    }
+    const copy = new ArchiveCatalog(
+      catalog.backups.map(({ index, takenAt }) => ({ index, takenAt, modified: takenAt })),
+      [...names.filter(({ kind }) => kind === 'expired'), ...entriesOf.keys()],
+    );
+    return (date) => {
+      const search = new MomentSearch(copy, date);
+      let index: Index = 0;
+      const refusal = refusalOf(() => {
+        ({ index } = search.find(search.names.flatMap((name) => entriesOf.get(name)!)));
+      });
+      return refusal ?? index;
+    };
+  }
+}
+
+const isEvaluated = (entry: Parameters<typeof decodeEnvelope>[0]): boolean =>
+  entry.kind === 'command' && Boolean(decodeEnvelope(entry).evaluated);
+
+export function refusalOf(action: () => void): ArchiveError | null {
+  try {
+    action();
+    return null;
+  } catch (thrown) {
+    if (thrown instanceof ArchiveError) return thrown;
+    throw thrown;
+  }
+}

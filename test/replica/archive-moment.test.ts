@@ -1,0 +1,152 @@
+/** Proves that a time gives its own entry or a refusal, whatever a member's clock did. */
+import fc from 'fast-check';
+import { crc32c } from 'seedraft/codec';
+import { describe, expect, test } from 'vitest';
+import { ArchiveCatalog } from '../../packages/replica/src/archive/catalog.ts';
+import { MomentSearch } from '../../packages/replica/src/archive/moment.ts';
+import { toArchived } from '../../packages/replica/src/archive/segment.ts';
+import {
+  COMMAND,
+  encodeEnvelope,
+  encodeEvaluated,
+  encodeSwitch,
+} from '../../packages/replica/src/contract/envelope.ts';
+
+const START = Date.UTC(2030, 0);
+const MINUTE = 60_000;
+const SESSION = { kind: COMMAND, sessionId: 0, sequence: 0, firstIncomplete: 0 };
+
+/** Each is an entry's data, from the cluster time. */
+const put = (time) => encodeEnvelope(COMMAND, time, 0, 0, 0, 'put');
+const call = (time) => encodeEvaluated(SESSION, time, [['call']], [0, 0, [0], null]);
+const pause = (time) => encodeSwitch({ timers: true }, time);
+
+/**
+ * A segment is a list of entries `{ at, wrongBy, data }`, where `at` is the true time. A backup of
+ * entry 1 precedes them. `stored` gives the store's date for a true time.
+ */
+function archiveOf(segments, stored = (at) => START + at) {
+  let index = 1;
+  const entriesOf = new Map();
+  for (const segment of segments) {
+    const entries = segment.map(({ at, wrongBy = 0, data = put, date = START + at + wrongBy }) => {
+      const bytes = data(at);
+      return {
+        index: ++index,
+        term: 1,
+        kind: 'command',
+        data: bytes,
+        checksum: crc32c(bytes),
+        date,
+      };
+    });
+    const date = entries.findLast((entry) => entry.date > 0)?.date ?? 0;
+    const name = { first: entries[0].index, last: index, date, kind: 'segment', code: 0 };
+    entriesOf.set({ ...name, modified: stored(segment.at(-1).at + 500) }, entries);
+  }
+  const backup = { index: 1, takenAt: START, modified: stored(0) };
+  const catalog = new ArchiveCatalog([backup], [...entriesOf.keys()]);
+  return (at) => {
+    const search = new MomentSearch(catalog, START + at);
+    try {
+      const { index, warning } = search.find(search.names.flatMap((name) => entriesOf.get(name)));
+      return warning === null ? index : `${index}: ${warning}`;
+    } catch (error) {
+      return error.code;
+    }
+  };
+}
+
+describe('a clock that is ten minutes wrong from some entry on, for a while or to the end', () => {
+  const runs = fc.record({
+    sizes: fc.array(fc.integer({ min: 1, max: 3 }), { minLength: 4, maxLength: 30, size: 'max' }),
+    step: fc.constantFrom(1000, 40_000),
+    from: fc.integer({ min: 4, max: 20 }),
+    length: fc.integer({ min: 1, max: 40 }),
+    wrongBy: fc.constantFrom(-10 * MINUTE, 10 * MINUTE),
+  });
+
+  test('gives the right entry or a refusal, and spoils no moment that is an hour away', () => {
+    fc.assert(
+      fc.property(runs, ({ sizes, step, from, length, wrongBy }) => {
+        let n = 0;
+        const next = () => ({
+          at: 60 * MINUTE + ++n * step,
+          wrongBy: from <= n && n < from + length ? wrongBy : 0,
+        });
+        const middle = sizes.map((size) => Array.from({ length: size }, next));
+        const indexAt = archiveOf([[{ at: 1000 }], ...middle]);
+        expect(indexAt(2000)).toBe(2);
+        for (let k = 0; k < n; k += 1)
+          expect([k + 2, 'DATES_DIFFER']).toContain(indexAt(60 * MINUTE + (k + 0.5) * step));
+        const later = [[{ at: 180 * MINUTE }], [{ at: 181 * MINUTE }]];
+        expect(archiveOf([[{ at: 1000 }], ...middle, ...later])(180.5 * MINUTE)).toBe(n + 3);
+      }),
+    );
+  });
+});
+
+const singles = (...entries) => entries.map((entry) => [entry]);
+
+test('dates that go back are refused also if the store has no dates of its own', () => {
+  const entries = singles(
+    { at: 20 * MINUTE },
+    { at: 21 * MINUTE, wrongBy: -10 * MINUTE },
+    { at: 22 * MINUTE },
+  );
+  const indexAt = archiveOf(entries, () => 0);
+  expect([indexAt(MINUTE), indexAt(20.5 * MINUTE)]).toEqual([1, 'DATES_DIFFER']);
+});
+
+test('a clock that went back in an idle hour is shown by the store, or at least warned of', () => {
+  const wrong = (minutes) => ({ at: minutes * MINUTE, wrongBy: -10 * MINUTE });
+  const indexAt = archiveOf(singles({ at: 1000 }, wrong(60), wrong(61), { at: 90 * MINUTE }));
+  expect(indexAt(55 * MINUTE)).toBe('DATES_DIFFER');
+  const once = archiveOf(singles({ at: 1000 }, wrong(60), { at: 90 * MINUTE }));
+  expect(once(55 * MINUTE)).toMatch(/^3: .*long after that moment/);
+});
+
+test.each([
+  ['is an hour ahead', (at) => START + at + 60 * MINUTE],
+  ['is an hour behind', (at) => START + at - 60 * MINUTE],
+  ['has dated a copy of the bucket', (at) => START + 600 * MINUTE + at / 10],
+  ['was down', (at) => START + (at > 0 ? 30 * MINUTE + at / 10_000 : 0)],
+])('a store that %s causes no refusal', (_, stored) => {
+  const entries = singles(...[1, 5, 9, 13].map((minutes) => ({ at: minutes * MINUTE })));
+  expect(archiveOf(entries, stored)(10 * MINUTE)).toMatch(/^4: by the store's clock/);
+});
+
+describe('with tables', () => {
+  test('a pause gets a date', () => {
+    const data = pause(5);
+    const entry = { index: 2, term: 1, kind: 'command', data, checksum: crc32c(data) };
+    expect(toArchived(entry, { dateOf: () => 1 }, START, false).date).toBe(START);
+  });
+
+  test('a pause without a date lies where its cluster time says', () => {
+    const undated = (at) => ({ at, data: pause, date: 0 });
+    const indexAt = archiveOf([
+      [{ at: 1000, data: call }, undated(2000)],
+      [undated(6000)],
+      [undated(7000), { at: 8000, data: call }],
+    ]);
+    expect([1500, 4000, 6500, 7500].map((at) => parseInt(indexAt(at), 10))).toEqual([2, 3, 4, 5]);
+    expect(indexAt(4000)).toMatch(/entry 4 pauses or resumes, and has no date/);
+  });
+
+  test('an estimate that is a little early does not take a later command along', () => {
+    const entries = singles(
+      { at: 1000, data: call },
+      { at: 2000, data: call },
+      { at: 2100, data: pause, wrongBy: -900 },
+      { at: 9000, data: call },
+    );
+    expect(archiveOf(entries)(1500)).toBe(2);
+  });
+
+  test('a time is refused while the dates stand still behind a clock that went back', () => {
+    const still = (at) => ({ at, data: call, date: START + 1000 });
+    const indexAt = archiveOf(singles(still(1000), still(3000), { at: 5000, data: call }));
+    expect([indexAt(2000), indexAt(4000)]).toEqual(['DATES_DIFFER', 3]);
+  });
+});

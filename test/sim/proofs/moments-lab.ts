@@ -1,0 +1,20 @@
+/** The entry of the build with the bugs of moments. A system must come from the same build. */
+import { systemOf } from '../../../packages/testbed/src/config/define.ts';
+import boxOffice from '../../machine/box-office.ts';
+import { play } from './kinds.ts';
+
+const SCENARIO = {
+  cluster: { voters: 3 },
+  archive: {
+    interval: '200ms',
+    backupEvery: '10s',
+    retention: '10s',
+    failures: '0%',
+    downtime: '0%',
+  },
+  workload: { clients: 2, rate: 15, for: '2s' },
+  faults: [{ at: '900ms', switches: 'both', for: '500ms' }],
+};
+const tables = systemOf({ machine: boxOffice.machine, model: boxOffice.model });
+
+export const playPauses = (seed) => play(tables, SCENARIO, seed);

@@ -1,0 +1,34 @@
+/** Proves that S34.time judges pauses, entries without a date and wrong clocks. */
+import { symlinkSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import path from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { buildWith } from '../../mutants/build.ts';
+import { MOMENTS } from '../../mutants/planted/moments.ts';
+import { ROOT } from '../../mutants/root.ts';
+import { switchable } from '../../mutants/switchable.ts';
+import { temporaryFolder } from '../../tools/members.ts';
+import { withSomeSeed } from '../../tools/seeds.ts';
+import { playPauses } from './moments-lab.ts';
+
+test('times hold through pauses', () => {
+  for (const seed of [1, 2]) {
+    const result = playPauses(seed);
+    expect(result).toMatchObject({ verdict: 'pass', sentence: null });
+    expect(Object.keys(result.notes)).toContain('archive:restore by time');
+  }
+});
+
+test('a seed catches each planted bug', async () => {
+  const folder = temporaryFolder();
+  // Tables load their parser at run time.
+  symlinkSync(path.join(ROOT, 'node_modules'), path.join(folder, 'node_modules'), 'junction');
+  const file = path.join(folder, 'lab.mjs');
+  await buildWith([switchable(MOMENTS)], 'test/sim/proofs/moments-lab.ts', file);
+  const lab = createRequire(import.meta.url)(file);
+  onTestFinished(() => void vi.unstubAllGlobals());
+  for (const { id } of MOMENTS) {
+    vi.stubGlobal('plantedBug', id);
+    withSomeSeed(id, 1, (seed) => lab.playPauses(seed).check === 'S34.time');
+  }
+});
