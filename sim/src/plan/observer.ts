@@ -138,12 +138,15 @@ export interface Observer {
   onRestore?(member: MemberView, snapshot: SnapshotMetadata, digest: Digest): void;
   /** The member discarded its first snapshot, and its state is empty again. */
   onReset?(member: MemberView): void;
+  /** @internal A query is about to enter the member. `onRead` gets the same id. */
+  onQuery?(member: MemberView, requestId: number): void;
   onRead?(
     member: MemberView,
     operation: ClientOperation | null,
     mode: ReadMode,
     readIndex: number,
     appliedIndex: number,
+    requestId?: number,
   ): void;
   onSession?(
     member: MemberView,

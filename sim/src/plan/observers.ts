@@ -22,6 +22,8 @@ export class Observers {
   readonly apply: readonly Watching<'onApply'>[];
   readonly restore: readonly Watching<'onRestore'>[];
   readonly reset: readonly Watching<'onReset'>[];
+  /** @internal */
+  readonly query: readonly Watching<'onQuery'>[];
   readonly read: readonly Watching<'onRead'>[];
   readonly session: readonly Watching<'onSession'>[];
   /** @internal */
@@ -48,6 +50,7 @@ export class Observers {
     this.apply = watching('onApply');
     this.restore = watching('onRestore');
     this.reset = watching('onReset');
+    this.query = watching('onQuery');
     this.read = watching('onRead');
     this.session = watching('onSession');
     this.effect = watching('onEffect');

@@ -110,12 +110,15 @@ export interface Hooks {
   onApply?(shadow: MemberShadow, entry: Entry, result: unknown, digest: Digest): void;
   onRestore?(shadow: MemberShadow, snapshot: SnapshotMetadata, digest: Digest): void;
   onReset?(shadow: MemberShadow): void;
+  /** A query is about to enter the member. `onRead` gets the same id. */
+  onQuery?(shadow: MemberShadow, requestId: number): void;
   onRead?(
     shadow: MemberShadow,
     operation: ClientOperation | null,
     mode: ReadMode,
     readIndex: Index,
     appliedIndex: Index,
+    requestId?: number,
   ): void;
   onSession?(
     shadow: MemberShadow,

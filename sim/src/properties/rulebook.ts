@@ -207,15 +207,23 @@ export class Rulebook implements Observer {
     for (const onReset of this.#on.onReset) onReset(shadow);
   }
 
+  onQuery(member: MemberView, requestId: number): void {
+    const shadow = this.ledger.shadow(member);
+    if (shadow.hasAmnesia) return;
+    for (const onQuery of this.#on.onQuery) onQuery(shadow, requestId);
+  }
+
   onRead(
     member: MemberView,
     operation: ClientOperation | null,
     mode: ReadMode,
     readIndex: Index,
     appliedIndex: Index,
+    requestId?: number,
   ): void {
     const shadow = this.ledger.shadow(member);
-    for (const onRead of this.#on.onRead) onRead(shadow, operation, mode, readIndex, appliedIndex);
+    for (const onRead of this.#on.onRead)
+      onRead(shadow, operation, mode, readIndex, appliedIndex, requestId);
   }
 
   onSession(
@@ -333,6 +341,7 @@ const HOOKS = [
   'onApply',
   'onRestore',
   'onReset',
+  'onQuery',
   'onRead',
   'onSession',
   'onInvoke',

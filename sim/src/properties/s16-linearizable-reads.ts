@@ -47,7 +47,6 @@ export class LinearizableReads extends Rule implements Hooks {
       'ROUND-GOES-BACK',
       'ROUND-OF-OLD-TERM',
       'SOLE-VOTER-READ',
-      'SHARED-READ-INDEX',
     ],
   };
   readonly steps = ['leader'] as const;
@@ -236,9 +235,8 @@ export class LinearizableReads extends Rule implements Hooks {
     if (floor === undefined) return;
     const { now, leaderChangedAt } = this.ledger;
     if (floor > 0 && now - leaderChangedAt <= this.#recent) this.checks += 1;
-    // S17 checks the index of each request to the core. Several reads may share one request, so
-    // the index that each of them has received is checked here.
-    if (appliedIndex >= floor && readIndex >= floor) return;
+    // S17 checks the read index, except that of a lease read, which depends on clocks.
+    if (appliedIndex >= floor && (mode !== 'lease' || readIndex >= floor)) return;
     const at =
       appliedIndex < floor
         ? msg`index ${ref.index(appliedIndex)}`

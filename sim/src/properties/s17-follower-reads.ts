@@ -22,11 +22,13 @@ export class FollowerReads extends Rule implements Hooks {
     definition:
       'A member serves a read only once it has applied the read index, and a read index is committed and covers all that was committed when the read arrived.',
     antecedent: 'linearizable reads served by followers and learners',
-    catches: ['FOLLOWER-READ', 'READ-RETRIED'],
+    catches: ['FOLLOWER-READ', 'READ-RETRIED', 'SHARED-READ-INDEX'],
   };
   readonly steps = ['Read', 'replies'] as const;
-  /** By boot: what was committed when each open read arrived. */
+  /** By boot: what was committed when each open request to the core arrived. */
   readonly #floors = new WeakMap<Raft, Map<number, Index>>();
+  /** The same for each query, since several queries may share one request to the core. */
+  readonly #queryFloors = new Map<number, Index>();
 
   onStep({ shadow, raft, role, message, effects }: CoreStep): void {
     // Whether a leader may serve a read under its lease depends on clocks (S16).
@@ -40,11 +42,19 @@ export class FollowerReads extends Rule implements Hooks {
       const floors = this.#floors.get(raft);
       const floor = floors?.get(id) ?? 0;
       floors?.delete(id);
-      if (result.outcome !== 'ready' || result.index >= floor) continue;
-      throw this.violation(
-        msg`${shadow} gives a read the index ${ref.index(result.index)}, although ${ref.index(floor)} was committed when it arrived`,
-      );
+      if (result.outcome === 'ready') this.#checkFloor(shadow, result.index, floor);
     }
+  }
+
+  #checkFloor(shadow: MemberShadow, readIndex: Index, floor: Index): void {
+    if (readIndex >= floor) return;
+    throw this.violation(
+      msg`${shadow} gives a read the index ${ref.index(readIndex)}, although ${ref.index(floor)} was committed when it arrived`,
+    );
+  }
+
+  onQuery(_shadow: MemberShadow, requestId: number): void {
+    this.#queryFloors.set(requestId, this.ledger.committed);
   }
 
   onRead(
@@ -53,8 +63,12 @@ export class FollowerReads extends Rule implements Hooks {
     mode: ReadMode,
     readIndex: Index,
     appliedIndex: Index,
+    requestId = -1,
   ): void {
+    const floor = this.#queryFloors.get(requestId) ?? 0;
+    this.#queryFloors.delete(requestId);
     if (mode === 'stale') return;
+    if (mode !== 'lease') this.#checkFloor(shadow, readIndex, floor);
     if (shadow.role !== 'leader') this.checks += 1;
     if (appliedIndex < readIndex) {
       throw this.violation(

@@ -430,6 +430,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#requests.set(requestId, asked);
     this.#wakeUps?.asked(requestId, asked.request as ClientRequest);
     this.#limits!.asked(requestId, asked.request, this.#requests.size);
+    if (asked.request.type === 'Query')
+      for (const observer of this.#world.observers.query) observer.onQuery(this, requestId);
     if (!('client' in asked) && !asked.isOwn) {
       if (asked.request.type === 'Capture') this.rows?.wanted();
       for (const observer of this.#world.observers.order) observer.onOrder(this, asked.request);
@@ -531,7 +533,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     const asked = this.#requests.get(requestId);
     const operation = asked !== undefined && 'client' in asked ? asked.operation : null;
     for (const observer of this.#world.observers.read) {
-      observer.onRead(this, operation, mode, readIndex, appliedIndex);
+      observer.onRead(this, operation, mode, readIndex, appliedIndex, requestId);
     }
     this.#world.hosting -= 1;
   }

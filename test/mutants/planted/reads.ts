@@ -159,7 +159,7 @@ export const reads: readonly Mutant[] = [
     replace:
       '        this.#reads.wait(read);\n        this.serveReads();\n' +
       '        result = { ...result, index: 0 };\n',
-    expectedRule: 'S16',
+    expectedRule: 'S17',
     scenarios: ['reads/shared-index'],
     source: 'dissertation, section 6.4: one round of heartbeats may serve many reads',
   },

@@ -105,7 +105,7 @@ export const BLINDINGS: readonly Blinding[] = [
     id: 'CHECK-S16',
     title: 'a read may miss what was acknowledged before it began',
     file: `${PROPERTIES}/s16-linearizable-reads.ts`,
-    find: '    if (appliedIndex >= floor && readIndex >= floor) return;',
+    find: "    if (appliedIndex >= floor && (mode !== 'lease' || readIndex >= floor)) return;",
     replace: '    if (appliedIndex >= 0) return;',
     golden: {
       mutant: 'M27',
