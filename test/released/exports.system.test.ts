@@ -10,7 +10,7 @@ import { releasedBuild } from './build.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const released = await releasedBuild();
-const later = [await releasedBuild('0.2.0'), await releasedBuild('0.5.0')];
+const later = [await releasedBuild('0.2.0'), await releasedBuild('0.6.0')];
 
 /** The files with the types of each module of a package, by the module's path. */
 function modulesOf(folder: string): [module: string, types: string][] {

@@ -35,8 +35,10 @@ const builds = {
   '0.3.0': await releasedBuild('0.3.0'),
   '0.4.0': await releasedBuild('0.4.0'),
   '0.5.0': await releasedBuild('0.5.0'),
+  '0.6.0': await releasedBuild('0.6.0'),
 };
-const VERSIONS = ['0.1.0', '0.2.0', '0.4.0', '0.5.0'] as const;
+/** The oldest and the newest release. Those between them have shorter tests of a mixed cluster. */
+const VERSIONS = ['0.1.0', '0.6.0'] as const;
 let cluster: LocalCluster | null = null;
 beforeEach((context) => {
   if (Object.values(builds).includes(null)) context.skip('the released version is not here');
@@ -222,6 +224,7 @@ test.each([
       certificate('ca.pem'),
     ],
   ],
+  ['their addresses', '0.4.0', []],
 ])('members of two versions know each other by %s (%s)', async (how, version, flags) => {
   const released = builds[version];
   const pair = await LocalCluster.plan({
@@ -254,6 +257,7 @@ test.each([
   ['0.3.0', 'disk'],
   ['0.4.0', 'disk'],
   ['0.5.0', 'disk'],
+  ['0.6.0', 'disk'],
 ] as const)('directories and backups of %s (%s) open whole', async (version, state) => {
   const released = builds[version];
   const name = `kept-${version}-${state}`;

@@ -25,6 +25,7 @@ const RELEASES = {
   '0.3.0': '7ba6c9c1ee6645e2a3f4c883b8708102b842fa95',
   '0.4.0': '7bd073ae0db2d585b9aa84dbd1cc1caaf1487b4f',
   '0.5.0': '2eafafd43353c099da9acebd824eddf036a1f262',
+  '0.6.0': '7f3fefca0edb5c15a072e3e2f269ba2831a892fb',
 };
 const asked = process.argv[2] ?? '0.1.0';
 const COMMIT = /^[0-9a-f]{7,40}$/.test(asked) ? asked : RELEASES[asked];
