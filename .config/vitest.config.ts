@@ -15,6 +15,8 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { SIMULATOR_FLAGS } from '../packages/support/src/simulator-flags.ts';
+import { flagsFor } from '../packages/support/src/v8-flags.ts';
 import { RECORDED, readCosts } from '../test/tools/costs.mjs';
 import { CostReporter } from './vitest.costs.ts';
 import { replaceableForks } from './vitest.pool.ts';
@@ -27,6 +29,8 @@ const usesBuild = process.env.USE_BUILD !== undefined;
 /** A `runs` folder holds the tests that shrinking wrote for local failures. */
 const EXCLUDED = ['**/node_modules/**', '**/runs/**'];
 
+const SHORT_LIVED = path.join(root, 'test/tools/short-lived.cjs');
+
 /** The options of every tier. With `extends: true`, a tier would also ignore `--maxWorkers`. */
 const SHARED = {
   env: {
@@ -37,6 +41,9 @@ const SHARED = {
     // variable.
     NODE_EXTRA_CA_CERTS: '',
     REGISTRY_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? '',
+    NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --require ${JSON.stringify(SHORT_LIVED)}`,
+    // Compilers, package managers and test runners have as much lukewarm code as the simulator.
+    SHORT_LIVED_FLAGS: flagsFor(SIMULATOR_FLAGS, '20').join(' '),
   },
   setupFiles: path.join(root, '.config/vitest.setup.ts'),
   pool: replaceableForks,
