@@ -149,6 +149,17 @@ groups:
         annotations:
           summary: "{{ $labels.raft_cluster }}: there has been no backup for two intervals"
           description: The leader makes them; its log and `backup` in its /status say why it cannot. A cluster without a leader makes none.
+      - alert: SeedraftNotRestorable
+        expr: |
+          max by (raft_cluster) (
+            seedraft_restorable
+              * on (job, instance) group_left (raft_cluster) seedraft_member_info
+          ) == 0
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.raft_cluster }}: the present state cannot be restored from the object store"
+          description: The store has no usable backup, the archive has a gap after the newest, or the leader cannot check. `seedraft status` says which.
       - alert: SeedraftArchiveLags
         expr: |
           max by (raft_cluster) (

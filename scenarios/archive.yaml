@@ -1,5 +1,5 @@
-# A short `swarm` in which members archive their log. The object store is slow, fails, has outages
-# and loses answers.
+# A short `swarm` in which members archive their log. The object store is slow, fails, refuses
+# some kinds of requests, loses answers and expires objects.
 name: archive
 story: Members archive their log through all faults. A restore to any index must give the state that they had there.
 swarm: all

@@ -9,7 +9,13 @@ cluster:
   snapshot: { everyEntries: 10, keep: 8, storedBytes: 1000000 }
 disk: { read: 500ms }
 archive:
-  { interval: 5s, backupEvery: 60s, retention: 60s, latency: 100ms, failures: 0%, downtime: 0% }
+  interval: 5s
+  backupEvery: 60s
+  retention: 60s
+  latency: 100ms
+  failures: 0%
+  downtime: 0%
+  expireAfter: 0s
 workload: { clients: 4, rate: 80, mix: { put: 1 }, for: 4s }
 drill: false
 faults:

@@ -6,7 +6,13 @@ story: An added member with a drifting clock leads, and dates the entries of the
 seeds: [5]
 cluster: { voters: 1, raft: { electionTimeout: [57, 90], clockDriftBound: 50% } }
 archive:
-  { interval: 10s, backupEvery: 60s, retention: 60s, latency: 1ms, failures: 0%, downtime: 0% }
+  interval: 10s
+  backupEvery: 60s
+  retention: 60s
+  latency: 1ms
+  failures: 0%
+  downtime: 0%
+  expireAfter: 0s
 workload: { clients: 2, rate: 20, mix: { put: 1 }, for: 4s }
 drill: false
 faults:

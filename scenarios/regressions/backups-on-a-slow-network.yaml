@@ -1,5 +1,5 @@
-# The simulator asks for backups so often that on a slow network the requests overlap. After the
-# workload it waits for each answer, since L7 demands a moment at which no request is open.
+# Backups are due so often that on a slow network their requests would overlap. The leader waits
+# for each answer, so there is a moment at which no request is open (L7).
 name: backups on a slow network
 story: Backups take longer than their interval. Once the workload has ended, no request stays open.
 seeds: [1]

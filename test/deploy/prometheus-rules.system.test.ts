@@ -214,6 +214,21 @@ describe.skipIf(!hasProgram('promtool', 'prometheus'))('promtool', () => {
     ).toBe('right');
   });
 
+  test('SeedraftNotRestorable fires if it lasts, and not during a first backup', () => {
+    const reports = [
+      ...member('blue1', ALWAYS, { leads: true }),
+      metric('restorable', 'blue1', '0x40 1x40 0x200'),
+    ];
+    const summary = 'blue: the present state cannot be restored from the object store';
+    expect(
+      runPromtool(reports, [
+        ['SeedraftNotRestorable', '9m'],
+        ['SeedraftNotRestorable', '30m'],
+        ['SeedraftNotRestorable', '40m', summary],
+      ]),
+    ).toBe('right');
+  });
+
   test('SeedraftHandlerFails fires for a failure, and not for rejections', () => {
     const calls = (handler: string, outcome: string, values: string): Series =>
       metric(

@@ -14,7 +14,7 @@ function archiving({
   raft = {},
   everyEntries = 5,
 } = {}) {
-  const store = { objects, downFor: [], writers: [], moved: [] };
+  const store = { objects, downFor: [], writers: [], moved: [], copiedAt: 0 };
   const namesIn = (folder) =>
     [...objects.keys()]
       .filter((key) => key.startsWith(folder))
@@ -42,6 +42,7 @@ function archiving({
       }),
     write: (key, bytes) =>
       answer(id, () => {
+        if (store.refusesWrites) return { type: 'Failed', message: 'denied' };
         objects.set(key, bytes);
         if (bytes.length > 0) store.writers.push(id);
         return { type: 'Written' };
@@ -55,7 +56,11 @@ function archiving({
       archive: {
         store: portOf(id),
         interval: INTERVAL,
-        directoryId: store.moved.includes(id) ? 'moved' : 'first',
+        directory: {
+          id: store.moved.includes(id) ? 'moved' : 'first',
+          copies: 0,
+          copiedAt: store.copiedAt,
+        },
       },
     }),
   });
@@ -159,6 +164,52 @@ test.each([2, 5, 9])('a clone of the disks with %i entries of its own forks', (c
   expect(clone.leader().history.parent).toBe(id);
   expect(clone.missing()).toEqual([]);
   expect(original.names()).toEqual(before);
+});
+
+test.each([
+  ['says that it is the original', 0, false],
+  ['says that it is a copy', 99, true],
+  ['is missing', null, true],
+])(
+  'after all claims have expired, only a known original keeps its history: the record %s',
+  (_, copiedAt, forks) => {
+    const { store, rest, restart, write, leader } = archiving();
+    const { id } = leader().history;
+    write(3);
+    rest();
+    for (const key of store.objects.keys())
+      if (key.includes('/members/')) store.objects.delete(key);
+    store.copiedAt = copiedAt && leader().raft.log.lastIndex;
+    restart(...ALL);
+    rest();
+    expect(leader().history).toMatchObject(forks ? { parent: id } : { id });
+    expect(leader().archiveStatus(0)).toMatchObject({ mayWrite: true, pendingEntries: 0 });
+  },
+);
+
+test('entries stay pending while the store refuses only writes', () => {
+  const { store, rest, write, leader, missing } = archiving();
+  store.refusesWrites = true;
+  write(10);
+  rest();
+  expect(missing().length).toBeGreaterThanOrEqual(10);
+  expect(leader().archiveStatus(0)).toMatchObject({ failure: 'denied' });
+  store.refusesWrites = false;
+  rest();
+  expect(missing()).toEqual([]);
+});
+
+test('a leader forks once on request, and a follower not at all', () => {
+  const { cluster, rest, lead, leader } = archiving();
+  const { id } = leader().history;
+  const follower = cluster.follower();
+  cluster.replica(follower).forkHistory();
+  lead(follower);
+  rest();
+  expect(leader().history.id).toBe(id);
+  leader().forkHistory();
+  rest();
+  expect(leader().history.parent).toBe(id);
 });
 
 test('a moved follower causes no fork, and uploads when it leads', () => {

@@ -8,8 +8,8 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { S3Backups } from '../../packages/server/src/s3/backups.ts';
 import { S3Bucket } from '../../packages/server/src/s3/bucket.ts';
 import {
-  type BackupPlan,
   BackupSchedule,
+  type BackupSettings,
 } from '../../packages/server/src/serve/backup-schedule.ts';
 import type { Logger } from '../../packages/server/src/serve/log.ts';
 import { metricsText } from '../../packages/server/src/serve/metrics.ts';
@@ -39,7 +39,7 @@ afterEach(async () => {
 });
 
 /** On every member alike, as an operator would set it. */
-async function scheduled(size: number, plan: BackupPlan): Promise<void> {
+async function scheduled(size: number, plan: BackupSettings): Promise<void> {
   // An unplanned election would abandon a backup, and tests count them.
   cluster = await NodeCluster.start(size, DEFAULT_TIMES);
   await cluster.put('k', 'v');
@@ -48,17 +48,22 @@ async function scheduled(size: number, plan: BackupPlan): Promise<void> {
   cluster.onEvent = (event, id) => schedules.get(id)?.onEvent(event);
 }
 
-async function schedule(node: RunningNode, plan: BackupPlan): Promise<void> {
+async function schedule(node: RunningNode, plan: BackupSettings): Promise<void> {
   const say = (_: unknown, text: string): unknown => output.push(`n${node.id} ${text}`);
   const logger = { info: say, warn: say, error: say } as unknown as Logger;
   const backups = new S3Backups(await S3Bucket.open('backups', ''), 'team/');
   const made = new BackupSchedule(backups, plan, logger);
   for (const event of cluster.events) if (event.node === node.id) made.onEvent(event);
   schedules.set(node.id, made);
+  const directory = { id: 'here', copies: 0, copiedAt: 0 };
+  made.options.scheduledBackups.attach({ directory, forkHistory() {} });
   made.begin(node);
 }
 
 const metricsOf = (node: RunningNode) => schedules.get(node.id)!.metrics;
+const storeProblems = () => [
+  ...schedules.get(1).options.scheduledBackups.problems('BACKUP_STORE').values(),
+];
 const keys = () => server.keys('backups');
 /** Whole objects; the leader reads its own back, a new one reads what it finds. */
 const reads = () =>
@@ -170,25 +175,23 @@ test('a store outage is logged, counted and retried; after it the backup succeed
   expect(shown('duration_seconds')).toBeGreaterThan(0);
 });
 
-test('a store that loses metadata gets one backup per interval, and one warning that backups cannot be identified', async () => {
+test('a store that loses metadata gets one backup per interval, and is reported as a problem', async () => {
   server.keepsMetadata = false;
   await scheduled(1, { every: HOUR, keep: 1 });
   await firstBackup();
-  // The schedule goes on with a look at the store, which shows it no backup of its own.
-  const lists = () => server.asked.filter(({ query }) => query.has('list-type')).length;
-  await cluster.until('it has looked again', () => lists() >= 2);
+  await cluster.until('the problem', () => storeProblems().length > 0);
   await schedules.get(1)!.stop();
   expect(puts()).toBe(1);
-  expect(output.filter((line) => /does not return the metadata/.test(line))).toHaveLength(1);
+  expect(storeProblems()).toEqual([expect.stringMatching(/does not return the metadata/)]);
   expect(output.join('\n')).not.toMatch(/belongs to another cluster/);
 });
 
-test('without permission to delete, backups still succeed, with one hint on removing older ones', async () => {
+test('without permission to delete, backups still succeed, and a problem says how to remove older ones', async () => {
   server.meanwhile = ({ method }) => (method === 'DELETE' ? 'AccessDenied' : undefined);
   await scheduled(1, { every: 200, keep: 1 });
   await cluster.until('four of them', () => keys().length >= 4);
   expect(metricsOf(cluster.node(1))).toMatchObject({ failure: '', failuresTotal: 0 });
-  expect(output.filter((line) => /may not delete .*--backup-keep 0/.test(line))).toHaveLength(1);
+  expect(storeProblems()).toEqual([expect.stringMatching(/may not delete .*--backup-keep 0/)]);
 });
 
 test('the next leader ignores an incomplete backup, and all ignore one of another cluster with the same name', async () => {
@@ -204,7 +207,7 @@ test('the next leader ignores an incomplete backup, and all ignore one of anothe
   server.objects.set(path!, { ...object, bytes: object.bytes.subarray(0, -3) });
   const next = await handOver();
   await cluster.until('another one', () => metricsOf(next).duration > 0);
-  expect(output.join('\n')).toMatch(/newest backup is damaged.*ends before its last record/);
+  expect(output.join('\n')).toMatch(/is damaged, and is not counted.*ends before its last record/);
   await cluster.until('the bad one is gone', () => keys().length === 2);
   expect(server.objects.has(stranger)).toBe(true);
   expect(server.objects.has(path!)).toBe(false);

@@ -1,7 +1,6 @@
 /**
  * Proves for S3 backups, against a store that checks signatures: a backup is complete or refused
- * with a message; any size needs bounded memory; and only this cluster's own backups are deleted,
- * if older than the kept ones.
+ * with a message, and any size needs bounded memory.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -168,82 +167,6 @@ test('an upload stops at once when it is aborted', async () => {
   const writing = backups.write(about(3), state(17 << 20), options);
   await expect(writing).rejects.toMatchObject({ code: 'ABORTED' });
   expect(server.keys('backups')).toEqual([]);
-});
-
-test('retention keeps the newest backups, and deletes only those of this cluster, across membership changes', async () => {
-  for (const index of [1, 2]) await stored(index, madeBy('aa', 'bb'));
-  await stored(3, madeBy('bb', 'cc'));
-  const kept = [await stored(5, madeBy('cc', 'dd')), await stored(6, madeBy('dd', 'ee'))];
-  // Of the same name, by clocks of another time, and with entries between ours.
-  const stranger = await stored(4, madeBy('xx', 'yy'));
-  const others = ['team/blue/notes.txt', 'team/blue-2/20261121T000000.001Z-entry-1.backup'];
-  for (const key of [...others, 'team/blue/sub/20261121T000000.001Z-entry-1.backup']) {
-    server.objects.set(`backups/${key}`, server.objects.get(`backups/${kept[0]}`)!);
-  }
-  const before = server.keys('backups').length;
-  const retention = { clusterId: 'blue', lineage: lineageOf(madeBy('ee')), keep: 2 };
-  const done = await backups.retain(retention, kept[1]!);
-  expect(done.deleted).toHaveLength(3);
-  expect(done.foreign).toEqual([stranger]);
-  expect(server.keys('backups')).toHaveLength(before - 3);
-  for (const key of [...kept, stranger, ...others]) expect(server.keys('backups')).toContain(key);
-  expect(await backups.retain(retention, kept[1]!)).toMatchObject({ deleted: [] });
-  // The one that was just read back stays, though a clock that is behind calls it the oldest.
-  const again = { ...about(6, madeBy('ee')), takenAt: 1 };
-  const late = await backups.write(again, state(1000), {
-    key: null,
-    lineage: lineageOf(madeBy('ee')),
-  });
-  expect((await backups.retain(retention, late.key)).deleted).toEqual([kept[0]]);
-});
-
-test('a damaged backup is not counted as kept, and no intact one is deleted for it', async () => {
-  const [one, two, three] = [await stored(1), await stored(2), await stored(3)];
-  const flip = (bytes: Buffer): Buffer => {
-    bytes[500]! ^= 4;
-    return bytes;
-  };
-  alter(two, flip);
-  const retention = { clusterId: 'blue', lineage: lineageOf(madeBy('aa')), keep: 2 };
-  const kept = { deleted: [two], damaged: [two], foreign: [] };
-  expect(await backups.retain(retention, three)).toEqual(kept);
-  expect(server.keys('backups')).toEqual([one, three]);
-  // With too few intact backups, nothing is deleted.
-  const four = await stored(4);
-  alter(one, flip);
-  alter(three, flip);
-  const few = { deleted: [], damaged: [three, one], foreign: [] };
-  expect(await backups.retain(retention, four)).toEqual(few);
-});
-
-test('an unreadable backup is not counted either, and nothing is deleted', async () => {
-  const [one, two, three] = [await stored(1), await stored(2), await stored(3)];
-  server.meanwhile = ({ method, path: of }) =>
-    method === 'GET' && of.endsWith(two) ? 'AccessDenied' : undefined;
-  const retention = { clusterId: 'blue', lineage: lineageOf(madeBy('aa')), keep: 2 };
-  await expect(backups.retain(retention, three)).rejects.toMatchObject({ code: 'S3_DENIED' });
-  expect(server.keys('backups')).toEqual([one, two, three]);
-});
-
-test('a backup is verified once, and again only if it is rewritten', async () => {
-  const keys = [await stored(1), await stored(2), await stored(3)];
-  const retention = { clusterId: 'blue', lineage: lineageOf(madeBy('aa')), keep: 2 };
-  const reads = () =>
-    server.asked.filter(({ method, path: of }) => method === 'GET' && of.endsWith('.backup'));
-  const readBy = async (index: number): Promise<number> => {
-    const key = await stored(index);
-    const before = reads().length;
-    const { deleted } = await backups.retain(retention, key);
-    expect(deleted.length).toBeGreaterThan(0);
-    return reads().length - before;
-  };
-  expect([await readBy(4), await readBy(5), await readBy(6)]).toEqual([1, 0, 0]);
-  expect(server.keys('backups')).not.toContain(keys[2]);
-  const six = server.keys('backups').find((key) => key.includes('entry-6'))!;
-  await stored(3);
-  alter(six, (bytes) => bytes.fill(1, 500, 501));
-  expect(await readBy(7)).toBeGreaterThan(0);
-  expect(server.keys('backups')).not.toContain(six);
 });
 
 test('selects the named backup or the newest of one cluster, and otherwise fails with a message', async () => {

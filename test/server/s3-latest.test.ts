@@ -64,5 +64,5 @@ test.each([
   ['a/b', 'a%2Fb 1', true],
   ['shop', 'shop-2 1, blog 1, shop/shop 1, staging/shop 1', false],
 ])('the cluster %s has a backup among "%s": %s', async (name, written, expected) => {
-  expect(await storeOf(written).hasBackupOf(name)).toBe(expected);
+  expect(await storeOf(written).traceOf(name)).toBe(expected ? 'backup' : null);
 });

@@ -50,8 +50,6 @@ export type {
 // Other packages of seedraft use the exports below. They are not part of its interface.
 
 /** @internal */
-export { directoryIdOf } from './driver/archive-driver.ts';
-/** @internal */
 export {
   connectionLimit,
   /** @deprecated Use `connectionLimit`. */

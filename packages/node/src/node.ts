@@ -12,6 +12,7 @@ import {
   type ClientRefusalCode,
   type ClientReply,
   type ClientRequest,
+  type DataDirectory,
   type Replica,
   refusalMessage,
 } from 'seedraft/replica';
@@ -36,6 +37,7 @@ import { type StopReason, stopReasonOf, writeReport } from './runtime/fatal-erro
 import { VERSION } from './runtime/version.ts';
 import { joinRequestOf } from './settings/options.ts';
 import { StateMove } from './state-move.ts';
+import { recordDirectory } from './storage/directory-record.ts';
 import { LeasePromise } from './storage/lease-promise.ts';
 import { type LocalBackup, localBackup } from './storage/local-backup.ts';
 import type { OpenedStorage } from './storage/storage.ts';
@@ -58,6 +60,7 @@ export class Member implements RunningNode {
   readonly #startedAt: number;
   readonly #seed = randomSeed();
   readonly #leasePromise: LeasePromise;
+  readonly #directory: DataDirectory;
   readonly #wiring: Wiring;
   readonly #replica: Replica;
   readonly #requests: LocalRequests;
@@ -88,6 +91,9 @@ export class Member implements RunningNode {
     this.loaded = new Promise((resolve) => {
       this.#resolveLoaded = resolve;
     });
+    this.#directory = options.scheduledBackups
+      ? recordDirectory(options.directory, storage.recovered)
+      : { id: '', copies: 0, copiedAt: 0 };
     this.#leasePromise = new LeasePromise(options.directory, settings.raft, clock);
 
     try {
@@ -96,6 +102,13 @@ export class Member implements RunningNode {
       const { replica } = driver;
       this.#replica = replica;
       this.#requests = new LocalRequests(this.#wiring.requests);
+      options.scheduledBackups?.attach({
+        directory: this.#directory,
+        forkHistory() {
+          replica.forkHistory();
+          environment.turn.request();
+        },
+      });
 
       if (storage.warning !== null) log({ type: 'StorageWarning', sentence: storage.warning });
       problems.watch('DAMAGED', () => this.#describeDamage());
@@ -124,6 +137,7 @@ export class Member implements RunningNode {
       environment: this.#environment,
       storage: this.#storage,
       leasePromise: this.#leasePromise,
+      dataDirectory: this.#directory,
       seed: this.#seed,
       status: () => this.status(),
       whyNoLeader: () => this.#describeBootstrap() ?? this.#resources.whyFull(),
@@ -184,6 +198,10 @@ export class Member implements RunningNode {
     const uptime = clock.now() - this.#startedAt;
     const stateDigest = digest ? this.#statusDigest.of(this.#replica) : '';
     const { history } = this.#replica;
+    const archived = {
+      ...(history && { history }),
+      ...(options.archive && { archive: this.#replica.archiveStatus(clock.now()) }),
+    };
     return {
       ...statusOf(
         this.#storage.identity,
@@ -195,8 +213,8 @@ export class Member implements RunningNode {
       ),
       leaderCommitIndex: this.#wiring.driver.leaderCommitIndex,
       ...rowsStatus(this.#environment, this.#replica),
-      ...(history && { history }),
-      ...(options.archive && { archive: this.#replica.archiveStatus(clock.now()) }),
+      ...archived,
+      backupSchedule: options.scheduledBackups?.status(archived) ?? null,
       httpAddress: options.advertise?.http ?? '',
       // A getter, because polling for problems takes several system calls.
       get problems() {

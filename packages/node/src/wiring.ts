@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { type Event, type MemberId, memberOf } from 'seedraft/core';
-import type { ReplicaOptions } from 'seedraft/replica';
+import type { DataDirectory, ReplicaOptions } from 'seedraft/replica';
 import type { MemberStatus, PeerRefusal } from 'seedraft/wire';
 import { ClientConnections } from './clients/clients.ts';
 import { archiveOptions, watchArchive } from './driver/archive-driver.ts';
@@ -29,6 +29,7 @@ export interface WiringContext {
   readonly environment: NodeEnvironment;
   readonly storage: OpenedStorage;
   readonly leasePromise: LeasePromise;
+  readonly dataDirectory: DataDirectory;
   readonly seed: ReplicaOptions['seed'];
   status(): MemberStatus;
   whyNoLeader(): string | null;
@@ -58,7 +59,13 @@ export class Wiring {
     const { environment } = context;
     this.requests = withCallers(this.driver, environment.machine.evaluation);
     if (environment.supervisor !== null) this.#connect(environment.supervisor, environment);
-    const { codeTracer, archive } = environment.options;
+    const { codeTracer, archive, scheduledBackups: backups } = environment.options;
+    if (backups) {
+      const { problems } = environment;
+      problems.watch('BACKUP_NEEDED', () => backups.problems('BACKUP_NEEDED'));
+      problems.watch('BACKUP_FAILED', () => backups.problems('BACKUP_FAILED'));
+      problems.watch('BACKUP_STORE', () => backups.problems('BACKUP_STORE'));
+    }
     if (archive)
       watchArchive(environment.problems, archive, this.driver.replica, () =>
         environment.clock.now(),
@@ -210,7 +217,7 @@ function replicaOptions(
     skipEntries: options.skipEntries ?? [],
     archive:
       options.archive &&
-      archiveOptions(options.archive, identity.clusterId, options.directory, environment.inbox),
+      archiveOptions(options.archive, identity.clusterId, context.dataDirectory, environment.inbox),
     store,
     ...(rows && { rows: { store: rows, isUsed: isOnDisk, cacheBytes: settings.stateCacheBytes } }),
     snapshot: settings.snapshot,

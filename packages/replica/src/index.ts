@@ -7,6 +7,7 @@
 
 export type { ReplicaOptions } from './components.ts';
 export type { ArchiveStatus } from './contract/archive.ts';
+export type { BackupScheduleStatus } from './contract/backups.ts';
 export type { History } from './contract/cluster-state.ts';
 export type { BuiltInStatus, EffectsStatus, TableStatus } from './contract/evaluation.ts';
 export type { About, Meet, ProcessFacts } from './contract/messages.ts';
@@ -45,8 +46,6 @@ export { MomentSearch } from './archive/moment.ts';
 /** @internal */
 export { ArchiveReplay, SegmentChain } from './archive/replay.ts';
 /** @internal */
-export { planRetention } from './archive/retention.ts';
-/** @internal */
 export {
   type ArchivedEntry,
   codeOf,
@@ -64,9 +63,24 @@ export {
   type SegmentName,
 } from './archive/segment-name.ts';
 /** @internal */
+export { type BackupMetrics, type BackupProblem, isUpToDate } from './backups/report.ts';
+/** @internal */
+export { BackupScheduler } from './backups/scheduler.ts';
+/** @internal */
 export { ClientWatches } from './client-watches.ts';
 /** @internal */
 export type { ArchiveAnswer, ArchiveOptions, ArchiveStore } from './contract/archive.ts';
+/** @internal */
+export type {
+  BackupOrigin,
+  BackupPlan,
+  BackupSource,
+  BackupStore,
+  ListedBackup,
+  Task,
+} from './contract/backups.ts';
+/** @internal */
+export type { DataDirectory } from './contract/directory.ts';
 /** @internal */
 export {
   BATCH,

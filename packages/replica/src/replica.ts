@@ -266,6 +266,11 @@ export class Replica {
     return this.#components.archiver?.status(at) ?? null;
   }
 
+  /** @internal Makes a leader begin a new history. It moves the deadline. */
+  forkHistory(): void {
+    if (this.history !== undefined) this.#components.raiseLevel.requestFork();
+  }
+
   /** @internal Call this before a graceful stop. It moves the deadline. */
   flushArchive(): void {
     this.#components.archiver?.flush();

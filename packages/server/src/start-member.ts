@@ -65,7 +65,7 @@ async function startNodeAndApis(
   const started = await startNode({
     ...options,
     start: backups?.guarded(options.start, options.signal) ?? options.start,
-    archive: backups?.archive,
+    ...backups?.options,
     machine: () => {
       machine = options.machine?.() ?? new KvMachine();
       return machine;
@@ -92,7 +92,7 @@ async function startNodeAndApis(
 
   // The member counts as ready only when all its ports are open.
   probes?.begin(node);
-  backups?.begin(node, options.directory);
+  backups?.begin(node);
   return {
     ok: true,
     node,

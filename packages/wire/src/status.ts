@@ -6,6 +6,7 @@
 import type { Configuration, Index, MemberId, Term } from 'seedraft/core';
 import type {
   ArchiveStatus,
+  BackupScheduleStatus,
   BuiltInStatus,
   EffectsStatus,
   History,
@@ -65,6 +66,8 @@ export interface MemberStatus {
   readonly history?: History;
   /** Present if this member archives the log. It is null below feature level 5. */
   readonly archive?: ArchiveStatus | null;
+  /** Null if this member makes no scheduled backups. Members before 0.7.0 do not report it. */
+  readonly backupSchedule?: BackupScheduleStatus | null;
   readonly role: 'follower' | 'pre-candidate' | 'candidate' | 'leader';
   readonly term: Term;
   /** The leader's id, or 0 if unknown. */

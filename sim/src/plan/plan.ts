@@ -231,6 +231,14 @@ export interface ArchivePlan {
   readonly downtime: number;
   /** The most names in one listing. */
   readonly pageSize: number;
+  /** Each outage refuses one of these kinds of requests. Default: all. */
+  readonly refuses?: readonly ('all' | 'writes' | 'reads' | 'deletions')[];
+  /** A lifecycle rule removes objects of this age, in any order. Default: 0, for no such rule. */
+  readonly expireAfter?: number;
+  /** The store's clock gains this much at a time, in runs whose members have right clocks. */
+  readonly clockJump?: number;
+  /** This is `--backup-keep`. Default: 1. */
+  readonly keep?: number;
 }
 
 export interface Plan {

@@ -28,7 +28,8 @@ export function restoreCopy(
 }
 
 export class Backup {
-  onComplete: ((copy: CopiedState) => void) | undefined;
+  /** This gets null if the backup has failed. */
+  onEnd: ((copy: CopiedState | null) => void) | undefined;
   outcome: 'complete' | 'failed' | 'cut off' | null = null;
   readonly #world: World;
   readonly #member: SimMember;
@@ -81,6 +82,7 @@ export class Backup {
     this.outcome = outcome;
     this.#world.note(`operator:backup ${outcome}`);
     if (outcome !== 'cut off') this.#close();
+    if (outcome !== 'complete') this.onEnd?.(null);
   }
 
   #close(): void {
@@ -113,7 +115,7 @@ export class Backup {
     const { hi, lo } = restoreCopy({ snapshot, bytes }, this.#createMachine()).digest();
     this.#end('complete');
     if (hexOf(hi) + hexOf(lo) === stateDigest) {
-      this.onComplete?.({ snapshot, bytes });
+      this.onEnd?.({ snapshot, bytes });
       return;
     }
 

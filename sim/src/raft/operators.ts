@@ -20,7 +20,7 @@ import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
-import { Backup, type CopiedState } from './backup.ts';
+import { Backup } from './backup.ts';
 import type { Order, SimMember } from './member.ts';
 import type { World } from './world.ts';
 
@@ -78,14 +78,15 @@ export class Operators {
   }
 
   /** Copies the state of this member. */
-  backUp(member: SimMember, pause: Micros, onComplete?: (copy: CopiedState) => void): void {
+  backUp(member: SimMember, pause: Micros, onEnd?: Backup['onEnd']): void {
     const request = { type: 'Capture', mode: 'linearizable' } as const;
     const { createMachine } = this.#world.roster;
     const backup = new Backup(this.#world, member, createMachine, pause);
-    backup.onComplete = onComplete;
+    backup.onEnd = onEnd;
     this.order(member, request, (reply) => {
       this.#count(request, reply);
       if (reply.type === 'Ok') backup.read(reply.value as Capture);
+      else onEnd?.(null);
     });
   }
 

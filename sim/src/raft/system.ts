@@ -109,7 +109,7 @@ export class RaftSystem implements System {
     this.world.start([this.clients, ...trace, ...earlyObservers, ...rules, ...observers]);
     this.#nemesis.schedule();
     this.world.roster.rollout?.schedule(this.#nemesis, this.world.randomness.draw('rollout', 0));
-    this.#archive?.scheduleBackups();
+    this.#archive?.start();
     this.clients.start();
   }
 

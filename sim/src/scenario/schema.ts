@@ -149,6 +149,13 @@ const archiveSchema = z.strictObject({
   failures: ratio().optional(),
   downtime: ratio().optional(),
   pageSize: z.int().min(1).optional(),
+  refuses: z
+    .array(z.enum(['all', 'writes', 'reads', 'deletions']))
+    .min(1)
+    .optional(),
+  expireAfter: duration().optional(),
+  clockJump: duration().optional(),
+  keep: z.int().min(0).optional(),
 });
 
 export const storeMixSchema = z.object({

@@ -231,6 +231,9 @@ const DEFINITIONS = {
   'S34.complete': safety(
     'Once cluster and store are healed, the archive reaches the last entry. Each gap is declared, and no member of the core could have filled it.',
   ),
+  'S34.restorable': safety(
+    'Whenever a leader says that the archive is up to date, and the store has lost nothing since its last check, a restore reaches its state. Once cluster and store are healed, the present can be restored.',
+  ),
   'S34.retention': safety('Retention deletes nothing that a restore within its period needs.'),
   'S34.fork': safety('A cluster that nobody has copied keeps the id of its history.'),
   'S34.history': safety(

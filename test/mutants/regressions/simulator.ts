@@ -13,9 +13,9 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace: 'Math.abs(time.drift)',
   },
   'backups-on-a-slow-network': {
-    file: 'sim/src/raft/archive/archive.ts',
-    find: 'this.#world.member(leader.id).unanswered > 0',
-    replace: 'false',
+    file: 'sim/src/raft/archive/scheduled-backups.ts',
+    find: "role !== 'leader' || this.#leading?.term === term",
+    replace: "role !== 'leader'",
   },
   'clocks-apart-beside-tight-timeouts': {
     file: 'sim/src/raft/timing.ts',

@@ -66,10 +66,13 @@ export async function deployment(size, flags = '') {
       'the archive',
       async () => {
         const { status } = await leader();
-        const { archive, history, appliedIndex, lastIndex } = status;
+        const { archive, history, appliedIndex, lastIndex, backupSchedule } = status;
         const isComplete =
           archive?.mayWrite && archive.pendingEntries === 0 && appliedIndex === lastIndex;
-        return isComplete && history && backupsOf(history.id).length > 0 && status;
+        // A member before 0.7.0 does not check the store.
+        const isRestorable =
+          backupSchedule === undefined || backupSchedule.restorable?.obstacle === null;
+        return isComplete && isRestorable && history && backupsOf(history.id).length > 0 && status;
       },
       logs,
     );

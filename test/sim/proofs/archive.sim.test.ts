@@ -21,9 +21,13 @@ const SCENARIO = {
     backupEvery: '700ms',
     retention: '1500ms',
     latency: '50ms',
-    failures: '30%',
+    failures: '10%',
     downtime: '20%',
     pageSize: 2,
+    refuses: ['all'],
+    expireAfter: '0s',
+    clockJump: '1h',
+    keep: 1,
   },
   disk: { fsync: '15ms' },
   workload: { clients: 4, rate: 40, for: '4s', duplicates: '30%', sessionTimeout: '300ms' },
@@ -31,6 +35,33 @@ const SCENARIO = {
     { at: '1500ms', crash: 'leader', for: '500ms' },
     ...['n1', 'n2', 'n3'].map((crash) => ({ at: '2700ms', crash, for: '200ms' })),
   ],
+};
+const withStore = (archive) => ({ ...SCENARIO, archive: { ...SCENARIO.archive, ...archive } });
+const REFUSING = withStore({
+  failures: '0%',
+  downtime: '50%',
+  refuses: ['writes', 'reads', 'deletions'],
+});
+const EXPIRING = withStore({
+  failures: '0%',
+  downtime: '0%',
+  backupEvery: '60s',
+  expireAfter: '300ms',
+});
+const CALM = withStore({ failures: '0%', downtime: '0%', latency: '5ms', backupEvery: '300ms' });
+/** The other bugs are found with SCENARIO. */
+const SCENARIO_OF = {
+  'FAILED-UPLOAD-COUNTS': withStore({ backupEvery: '60s', downtime: '50%', refuses: ['writes'] }),
+  'UPLOADED-IS-UP-TO-DATE': withStore({
+    failures: '0%',
+    downtime: '0%',
+    backupEvery: '60s',
+    expireAfter: '1ms',
+  }),
+  'LOST-END-UNNOTICED': { ...EXPIRING, faults: [], workload: { clients: 1, rate: 2, for: '4s' } },
+  'RETENTION-SHORT': CALM,
+  'RETENTION-BY-LEADER': CALM,
+  'RETENTION-BY-STORE': CALM,
 };
 const tables = systemOf({ machine: boxOffice.machine, model: boxOffice.model });
 
@@ -61,6 +92,24 @@ test.each([
   for (const note of seeds === SEEDS ? all : ['failure']) expect(seen).toContain(`archive:${note}`);
 });
 
+test.each([
+  [
+    'refuses only writes, reads or deletions',
+    REFUSING,
+    ['writes refused', 'reads refused', 'deletions refused', 'backup failed'],
+  ],
+  ['expires objects', EXPIRING, ['backup lost', 'object lost', 'up to date']],
+  ['has a clock that jumps', CALM, ['clock jump', 'expiry']],
+])('"up to date" means restorable with a store that %s', (what, scenario, wanted) => {
+  const seen = new Set();
+  withSomeSeed(what, 1, (seed) => {
+    const result = play(undefined, scenario, seed);
+    expect(result).toMatchObject({ verdict: 'pass', sentence: null });
+    for (const note of Object.keys(result.notes)) seen.add(note);
+    return wanted.every((note) => seen.has(`archive:${note}`));
+  });
+});
+
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-archive-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -89,7 +138,8 @@ describe('with a planted bug', () => {
 
   test.each(ARCHIVE)('a seed catches $id', (bug) => {
     vi.stubGlobal('plantedBug', bug.id);
-    const catches = (seed) => lab.play(undefined, SCENARIO, seed).check === checkOf(bug);
+    const scenario = SCENARIO_OF[bug.id] ?? SCENARIO;
+    const catches = (seed) => lab.play(undefined, scenario, seed).check === checkOf(bug);
     withSomeSeed(checkOf(bug), 1, catches);
   });
 });

@@ -1,6 +1,11 @@
 /** Connects the replica's archive of the log to an object store, and reports its problems. */
-import { statSync } from 'node:fs';
-import type { ArchiveAnswer, ArchiveOptions, ArchiveStatus, Replica } from 'seedraft/replica';
+import type {
+  ArchiveAnswer,
+  ArchiveOptions,
+  ArchiveStatus,
+  DataDirectory,
+  Replica,
+} from 'seedraft/replica';
 import type { Problems } from '../runtime/problems.ts';
 import type { NodeArchive } from '../settings/options.ts';
 import type { StoreInbox } from './store-inbox.ts';
@@ -11,7 +16,7 @@ const LAGGING_INTERVALS = 6;
 export function archiveOptions(
   { interval, storeOf }: NodeArchive,
   clusterId: string,
-  directory: string,
+  directory: DataDirectory,
   inbox: StoreInbox,
 ): ArchiveOptions {
   const store = storeOf(clusterId);
@@ -21,19 +26,13 @@ export function archiveOptions(
     );
   return {
     interval,
-    directoryId: directoryIdOf(directory),
+    directory,
     store: {
       list: (folder, after) =>
         answer(store.list(folder, after).then((listing) => ({ type: 'Listed', ...listing }))),
       write: (key, bytes) => answer(store.write(key, bytes).then(() => ({ type: 'Written' }))),
     },
   };
-}
-
-export function directoryIdOf(directory: string): string {
-  const { ino, birthtimeNs, ctimeNs } = statSync(directory, { bigint: true });
-  // Where the birth time is unknown, Node reports the time of the last change, which is not stable.
-  return `${ino}-${birthtimeNs === ctimeNs ? 0 : birthtimeNs}`;
 }
 
 export function watchArchive(

@@ -61,9 +61,15 @@ export const PROBLEMS = {
   COMMITS_STALLED: { level: 'error', meaning: "no majority stores the leader's entries" },
   // Each attempt was already logged.
   BACKUP_FAILED: { level: 'debug', meaning: 'the last scheduled backup failed' },
+  // A new cluster has this problem until its first backup is made.
+  BACKUP_NEEDED: {
+    level: 'warn',
+    meaning: 'the present state cannot be restored from the object store',
+    patience: 10_000,
+  },
   BACKUP_STORE: {
     level: 'warn',
-    meaning: 'the object store lacks a feature that scheduled backups need',
+    meaning: 'the object store does not do all that scheduled backups need',
   },
   ARCHIVE_WAITS: {
     level: 'warn',

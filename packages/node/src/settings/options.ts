@@ -1,7 +1,14 @@
 /** A node's options, their defaults and their validation. */
 
 import { defaultConfig, type MemberId, type RaftConfig, validateConfig } from 'seedraft/core';
-import type { ReplicaOptions, StateMachine } from 'seedraft/replica';
+import type {
+  BackupProblem,
+  BackupScheduleStatus,
+  BackupSource,
+  ReplicaOptions,
+  StateMachine,
+} from 'seedraft/replica';
+import type { MemberStatus } from 'seedraft/wire';
 import type { Address } from '../net/address.ts';
 import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
 import type { NodeEvent } from '../runtime/events.ts';
@@ -93,6 +100,17 @@ export interface NodeArchive {
     list(folder: string, after: string): Promise<{ names: readonly string[]; hasMore: boolean }>;
     write(key: string, bytes: Uint8Array): Promise<void>;
   };
+}
+
+/**
+ * @internal The scheduled backups run outside the node, which reports their status and problems.
+ */
+export interface NodeBackups {
+  /** This is called at each start of the node. */
+  attach(node: Pick<BackupSource, 'directory' | 'forkHistory'>): void;
+  status(member: Pick<MemberStatus, 'history' | 'archive'>): BackupScheduleStatus;
+  /** Returns the messages by their subjects. */
+  problems(code: BackupProblem): ReadonlyMap<string, string>;
 }
 
 export interface ClientSecurity {
@@ -200,6 +218,8 @@ export interface NodeOptions {
   readonly skipEntries?: readonly string[];
   /** @internal `serve --archive` sets this. */
   readonly archive?: NodeArchive | undefined;
+  /** @internal `serve --backup` sets this. */
+  readonly scheduledBackups?: NodeBackups | undefined;
   /** @internal `serve` sets this when the machine is a definition. */
   readonly codeTracer?: CodeTracer;
   /** @internal Evaluates the modules of a definition anew, and returns a machine of those. */

@@ -8,6 +8,7 @@ import type { ArchiveAnswer, ArchiveOptions, ArchiveStatus } from '../contract/a
 import type { StateMachine } from '../contract/ports.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
+import { claimsFolder, judgeClaim } from './claims.ts';
 import { encodeSegment } from './segment.ts';
 import { formatSegmentName, logFolder, namesFrom, parseSegmentName } from './segment-name.ts';
 import { type RecoveredLog, Upload } from './upload.ts';
@@ -124,20 +125,38 @@ export class Archiver {
   runDue(at: number): void {
     const upload = this.#upload;
     if (upload === null || this.dueAt > at) return;
-    const { store, incarnation, directoryId } = this.#options;
-    const claims = `${upload.history.id}/members/${incarnation}/`;
+    const { store, incarnation, directory } = this.#options;
+    const claims = `${claimsFolder(upload.history.id)}${incarnation}/`;
     if (upload.claim === 'unknown') {
       this.#continue = ({ names }): void => {
-        if (names.length === 0) upload.claim = 'missing';
-        else upload.claim = names.includes(directoryId) ? 'own' : 'foreign';
+        const claim = judgeClaim(names, directory, upload.history);
+        const isUnrecorded =
+          directory.copiedAt === null && upload.history.firstIndex <= this.#recovered.lastIndex;
+        if (claim === 'missing' && isUnrecorded) this.#checkForLostClaims(upload);
+        else upload.claim = claim;
       };
       store.list(claims, '');
     } else if (upload.claim === 'missing') {
       this.#continue = (): void => {
         upload.claim = 'own';
       };
-      store.write(claims + directoryId, new Uint8Array(0));
+      store.write(claims + directory.id, new Uint8Array(0));
     } else this.#list(upload, namesFrom(upload.pending.firstIndex - 1));
+  }
+
+  /**
+   * An archive with segments and no claim at all has lost its claims, so a directory without a
+   * record may be a copy. Claims are written before segments, and so are listed after them.
+   */
+  #checkForLostClaims(upload: Upload): void {
+    const { store } = this.#options;
+    this.#continue = (segments): void => {
+      this.#continue = ({ names }): void => {
+        upload.claim = segments.names.length > 0 && names.length === 0 ? 'foreign' : 'missing';
+      };
+      store.list(claimsFolder(upload.history.id), '');
+    };
+    store.list(logFolder(upload.history.id), '');
   }
 
   answered(answer: ArchiveAnswer): void {

@@ -13,22 +13,32 @@ export interface RetentionPlan<Backup> {
   readonly expired: readonly SegmentName[];
 }
 
-/** Ages count from the newest backup, so nothing expires while backups fail. Null without one. */
-export function planRetention<Backup extends BaseBackup>(
+interface StoredBackup extends BaseBackup {
+  /** The date by the store's clock. `takenAt` is by the clock of a member. */
+  readonly modified: number;
+}
+
+/**
+ * Ages count from the newest backup, so nothing expires while backups fail. Either clock may be
+ * wrong, so a backup is old only if both say so. Returns null without a backup.
+ */
+export function planRetention<Backup extends StoredBackup>(
   backups: readonly Backup[],
   names: readonly SegmentName[],
   retention: number,
 ): RetentionPlan<Backup> | null {
   const catalog = new ArchiveCatalog(backups, names);
   const usable = catalog.backups.filter(({ index }) => index >= catalog.markedIndex);
-  const since = (usable.at(-1)?.takenAt ?? 0) - retention;
-  const kept = usable.slice(Math.max(0, usable.findIndex(({ takenAt }) => takenAt > since) - 1));
+  const newest = usable.at(-1);
+  const isOld = ({ takenAt, modified }: Backup): boolean =>
+    newest!.takenAt - takenAt >= retention && newest!.modified - modified >= retention;
+  const kept = usable.slice(Math.max(0, usable.findLastIndex(isOld)));
   const last = kept[0]?.index;
   if (last === undefined) return null;
 
   const afterBreaks = new Set(new ArchiveCatalog(kept, names).ranges().map(({ backup }) => backup));
   const periodOf = (backup?: Backup): number | undefined =>
-    backup && Math.floor((backup.takenAt * BACKUPS_PER_RETENTION) / retention);
+    backup && Math.floor((backup.modified * BACKUPS_PER_RETENTION) / retention);
   return {
     needed: kept.filter(
       (backup, at) => afterBreaks.has(backup) || periodOf(backup) !== periodOf(kept[at - 1]),

@@ -1,5 +1,6 @@
 /** The port to the object store that holds the archive of the log (archive/README.md). */
 import type { Index } from 'seedraft/core';
+import type { DataDirectory } from './directory.ts';
 
 /**
  * @internal One call is open at a time, and the driver always ends it with
@@ -24,8 +25,7 @@ export interface ArchiveOptions {
   readonly store: ArchiveStore;
   /** The leader uploads an entry this many ms after applying it, at the latest. */
   readonly interval: number;
-  /** This stays the same across restarts, and differs for a copy of the data directory. */
-  readonly directoryId: string;
+  readonly directory: DataDirectory;
 }
 
 /** What one member knows about the archive of the log. */

@@ -31,6 +31,8 @@ export class RaiseLevel {
   #hasCaughtUp = false;
   /** The archive needs a history, and this entry is the one that begins it. */
   readonly #archiver: { readonly needsFork: boolean } | null;
+  /** A request to fork holds for this history and term, since a later leader may see no reason. */
+  #forkRequest = '';
 
   constructor(
     member: Member,
@@ -103,10 +105,24 @@ export class RaiseLevel {
     this.#since = at;
   }
 
+  requestFork(): void {
+    this.#forkRequest = this.#historyAndTerm;
+  }
+
+  get #historyAndTerm(): string {
+    const { state, raft } = this.#member;
+    return `${state.cluster?.history.id} ${raft.currentTerm}`;
+  }
+
+  get #needsFork(): boolean {
+    if (this.#archiver?.needsFork) return true;
+    return this.#forkRequest !== '' && this.#forkRequest === this.#historyAndTerm;
+  }
+
   /** When to propose the raise, on the local clock; Infinity if there is nothing to raise. */
   get dueAt(): number {
     if (this.#inFlight !== 0) return Infinity;
-    if (this.#archiver?.needsFork) return this.#notBefore;
+    if (this.#needsFork) return this.#notBefore;
     if (!this.isPossible) return Infinity;
     const delay = this.#immediate > this.#member.state.level ? 0 : this.#after;
     return Math.max(this.#since + delay, this.#notBefore);
@@ -125,7 +141,7 @@ export class RaiseLevel {
 
   proposal(at: number, id: number, level = this.#reachable): Proposal {
     const { state } = this.#member;
-    const forks = state.cluster ? this.#archiver?.needsFork : level >= HISTORY_LEVEL;
+    const forks = state.cluster ? this.#needsFork : level >= HISTORY_LEVEL;
     const fork = forks ? this.#member.fork() : undefined;
     const data = encodeRaise(Math.max(level, state.level), state.time.stamp(at), fork);
     return { id, data, checksum: crc32c(data) };

@@ -9,7 +9,6 @@ import {
   logFolder,
   namesFrom,
   parseSegmentName,
-  planRetention,
   type Segment,
   type SegmentName,
 } from 'seedraft/replica';
@@ -143,34 +142,6 @@ export class S3Archive implements ArchivePlace {
       download,
     ))
       yield decodeSegment(this.history, name, new Uint8Array(memory, byteOffset, length));
-  }
-
-  /** Deletes the segments beyond the retention, and returns the keys of the needed backups. */
-  async retain(retention: number): Promise<ReadonlySet<string>> {
-    const { bucket } = this.backups;
-    const names = await this.names();
-    // The store's clock decides, since one leader with a wrong date must not delete the archive.
-    let bases = (await this.#baseBackups(names)).map((one) => ({ ...one, takenAt: one.modified }));
-    for (
-      let plan = planRetention(bases, names, retention);
-      plan !== null;
-      plan = planRetention(bases, names, retention)
-    ) {
-      const { needed, marker, expired } = plan;
-      const oldest = needed[0]!;
-      if (expired.length > 0) {
-        if (!(await this.backups.isComplete(oldest, this.#signal))) {
-          bases = bases.filter((one) => one !== oldest);
-          continue;
-        }
-        await bucket.put(this.#keyOf(marker), new Uint8Array(0), this.#signal);
-        for await (const _ of concurrently(expired, (name) =>
-          bucket.remove(this.#keyOf(name), this.#signal),
-        ));
-      }
-      return new Set(needed.map(({ key }) => key));
-    }
-    return new Set();
   }
 
   #keyOf(name: SegmentName): string {

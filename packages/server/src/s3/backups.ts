@@ -1,18 +1,13 @@
 /**
  * Backups in an object store. Each object is read back and verified completely before it counts,
  * because stores differ in the checksums of multipart uploads.
- *
- * Only backups of this cluster are deleted: they are in the cluster's folder, have a valid name,
- * and belong to its history. One from below feature level 5 must be made by members of this
- * cluster, or by members that share a backup with them. The cluster's name alone proves nothing,
- * since two clusters may have the same one.
  */
 import { createWriteStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Configuration } from 'seedraft/core';
-import { type History, headerOfSnapshot } from 'seedraft/replica';
+import { type BackupOrigin, headerOfSnapshot } from 'seedraft/replica';
 import { type BackupAbout, BackupCheck, type CheckedBackup } from 'seedraft/store';
 import { encodeBackup } from 'seedraft/store/level';
 import { originalName } from '../cluster-name.ts';
@@ -24,40 +19,19 @@ export interface StoredBackup extends ListedObject {
   readonly name: BackupName;
 }
 
-export interface Retention {
-  readonly clusterId: string;
-  readonly lineage: readonly string[];
-  readonly history?: History | undefined;
-  /** The keys of the backups that the archive of the log needs. */
-  readonly spared?: ReadonlySet<string>;
-  /**
-   * How many to keep, at least 1. A limit by age would delete everything once uploads stop working.
-   */
-  readonly keep: number;
-}
-
 /** Only this many digits of each incarnation are stored, since metadata is limited in size. */
 const LINEAGE_DIGITS = 16;
 const LINEAGE_MEMBERS = 40;
 
-/** The members that made a backup, in a form that fits into an object's metadata. */
-export function lineageOf(configuration: Configuration, own = ''): readonly string[] {
+/**
+ * The members that made a backup, in a form that fits into an object's metadata. Members on copied
+ * directories get other names, so that neither side deletes the other's backups.
+ */
+export function lineageOf(configuration: Configuration, own = '', copies = 0): readonly string[] {
   const incarnations = [own, ...configuration.members.map(({ incarnation }) => incarnation)];
   const known = incarnations.filter((one) => one !== '').map((one) => one.slice(0, LINEAGE_DIGITS));
-  return [...new Set(known)].slice(0, LINEAGE_MEMBERS);
-}
-
-/** Who made a backup. Both are empty if the store does not keep metadata. */
-interface Origin {
-  readonly members: readonly string[];
-  readonly history: string;
-}
-
-export function isOwn(origin: Origin, lineage: ReadonlySet<string>, history?: History): boolean {
-  // A copy of a cluster has its members, so after a fork they prove nothing.
-  if (history && (origin.history !== '' || history.parent !== ''))
-    return origin.history === history.id;
-  return origin.members.some((one) => lineage.has(one));
+  const suffix = copies > 0 ? `+${copies}` : '';
+  return [...new Set(known)].slice(0, LINEAGE_MEMBERS).map((one) => one + suffix);
 }
 
 /** The id of the history in the first chunk of a state, or ''. */
@@ -72,8 +46,6 @@ function historyIn(chunk: Uint8Array): string {
 export class S3Backups {
   readonly bucket: S3Bucket;
   readonly prefix: string;
-  /** The ETags of verified objects by key, so that they are not read again after every backup. */
-  readonly #whole = new Map<string, string>();
 
   constructor(bucket: S3Bucket, prefix: string) {
     this.bucket = bucket;
@@ -127,16 +99,22 @@ export class S3Backups {
     }
   }
 
-  /** Whether a cluster of this name has a backup, from before or after a recovery. */
-  async hasBackupOf(clusterId: string, signal?: AbortSignal): Promise<boolean> {
+  /** What the store has of a cluster of this name, from before or after a recovery. */
+  async traceOf(clusterId: string, signal?: AbortSignal): Promise<'backup' | 'archive' | null> {
     const original = originalName(clusterId);
-    const start = this.prefix + encodeURIComponent(original);
-    for await (const { key } of this.objects(start, signal)) {
-      const name = readName(key);
-      if (name === null || originalName(name.clusterId) !== original) continue;
-      if (key === folderOf(this.prefix, name.clusterId) + nameOf(name)) return true;
+    const isOwnFolder = (folder: string): boolean => {
+      const id = readName(folder + nameOf({ takenAt: 0, index: 0 }))?.clusterId;
+      return (
+        id !== undefined && originalName(id) === original && folder === folderOf(this.prefix, id)
+      );
+    };
+    let hasArchive = false;
+    for await (const { key } of this.objects(this.prefix + encodeURIComponent(original), signal)) {
+      const [name, archive] = [readName(key), archiveOfKey(key)];
+      if (name && isOwnFolder(key.slice(0, -nameOf(name).length))) return 'backup';
+      hasArchive ||= archive !== null && isOwnFolder(archive.folder);
     }
-    return false;
+    return hasArchive ? 'archive' : null;
   }
 
   /** The index of the backup's last entry; NaN if the store does not keep metadata. */
@@ -146,27 +124,31 @@ export class S3Backups {
 
   /** The members that made the backup; empty if the store does not keep metadata. */
   async madeBy(key: string, signal?: AbortSignal): Promise<readonly string[]> {
-    return (await this.originOf(key, signal)).members;
+    return (await this.bucket.metadata(key, signal))?.['seedraft-members']?.split(',') ?? [];
   }
 
-  async originOf(key: string, signal?: AbortSignal): Promise<Origin> {
-    const metadata = await this.bucket.metadata(key, signal);
-    return {
-      members: metadata?.['seedraft-members']?.split(',') ?? [],
-      history: metadata?.['seedraft-history'] ?? '',
-    };
-  }
-
-  /** The history of a backup, or ''. An object that was copied without its metadata is read. */
+  /** The history of a backup, or ''. */
   async historyOf(key: string, signal?: AbortSignal): Promise<string> {
+    return (await this.originOf(key, signal)).history;
+  }
+
+  /** An object that was copied without its metadata is read for its history. */
+  async originOf(key: string, signal?: AbortSignal): Promise<BackupOrigin> {
     const metadata = await this.bucket.metadata(key, signal);
-    if (metadata === null || 'seedraft-members' in metadata)
-      return metadata?.['seedraft-history'] ?? '';
+    const members = metadata?.['seedraft-members']?.split(',');
+    const index = Number(metadata?.['seedraft-entry']);
+    if (metadata === null || members !== undefined)
+      return { members: members ?? [], history: metadata?.['seedraft-history'] ?? '', index };
     const check = new BackupCheck(key);
-    for await (const piece of this.bucket.read(key, signal)) {
-      if (check.push(piece) !== null || check.firstChunk !== null) break;
+    try {
+      for await (const piece of this.bucket.read(key, signal)) {
+        if (check.push(piece) !== null || check.firstChunk !== null) break;
+      }
+    } catch (error) {
+      if (!(error instanceof S3Failure) || !['S3_COLD', 'S3_NO_OBJECT'].includes(error.code))
+        throw error;
     }
-    return check.firstChunk === null ? '' : historyIn(check.firstChunk);
+    return { members: [], history: check.firstChunk ? historyIn(check.firstChunk) : '', index };
   }
 
   /**
@@ -245,80 +227,6 @@ export class S3Backups {
       if (error !== null) throw new S3Failure(error.code, error.sentence);
       yield piece;
     }
-  }
-
-  /**
-   * Deletes all backups of this cluster except the `keep` newest complete ones. `latest` has just
-   * been verified, and is kept whatever its time says. The others are verified before anything is
-   * deleted in their favour, and nothing is deleted while fewer than `keep` are complete. Backups
-   * of another cluster with the same name stay, and are returned as `foreign`.
-   */
-  async retain(
-    { clusterId, lineage, history, spared, keep }: Retention,
-    latest: string,
-    signal?: AbortSignal,
-  ): Promise<{
-    readonly deleted: readonly string[];
-    readonly damaged: readonly string[];
-    readonly foreign: readonly string[];
-  }> {
-    const all = await this.list(clusterId, signal);
-    if (all.length <= keep) return { deleted: [], damaged: [], foreign: [] };
-
-    const { own, foreign } = await this.#partition(all, lineage, history, signal);
-    const kept = new Set([latest]);
-    const damaged: string[] = [];
-    for (const backup of own) {
-      if (kept.size === keep || own.length <= keep) break;
-      if (kept.has(backup.key)) this.#whole.set(backup.key, backup.tag);
-      else if (await this.isComplete(backup, signal)) kept.add(backup.key);
-      else damaged.push(backup.key);
-    }
-
-    for (const key of this.#whole.keys())
-      if (!kept.has(key) && !spared?.has(key)) this.#whole.delete(key);
-    if (kept.size < keep) return { deleted: [], damaged, foreign };
-    const deleted = own.map(({ key }) => key).filter((key) => !kept.has(key) && !spared?.has(key));
-    for (const key of deleted) await this.bucket.remove(key, signal);
-    return { deleted, damaged, foreign };
-  }
-
-  /** Separates the backups of this cluster, newest first, from foreign ones. */
-  async #partition(
-    all: readonly StoredBackup[],
-    lineage: readonly string[],
-    history: History | undefined,
-    signal: AbortSignal | undefined,
-  ): Promise<{ readonly own: readonly StoredBackup[]; readonly foreign: readonly string[] }> {
-    // Sorted by log index, since clocks may be wrong.
-    const sorted = all.toSorted(
-      (a, b) => b.name.index - a.name.index || b.name.takenAt - a.name.takenAt,
-    );
-    const known = new Set(lineage);
-    const own: StoredBackup[] = [];
-    const foreign: string[] = [];
-    for (const backup of sorted) {
-      const origin = await this.originOf(backup.key, signal);
-      if (isOwn(origin, known, history)) {
-        own.push(backup);
-        // Members change over time, so the members of each backup identify older ones.
-        for (const one of origin.members) known.add(one);
-      } else foreign.push(backup.key);
-    }
-    return { own, foreign };
-  }
-
-  /** Whether the object is a complete backup. Throws if it cannot be read. */
-  async isComplete({ key, tag }: StoredBackup, signal: AbortSignal | undefined): Promise<boolean> {
-    if (tag !== '' && this.#whole.get(key) === tag) return true;
-    try {
-      await this.check(key, signal);
-    } catch (error) {
-      if (!isInvalidBackup(error)) throw error;
-      return false;
-    }
-    this.#whole.set(key, tag);
-    return true;
   }
 }
 

@@ -60,8 +60,9 @@ async function findObstacle(
 ): Promise<Obstacle | null> {
   const url = backups.url(backups.prefix);
   const timeout = AbortSignal.timeout(LIST_TIMEOUT_MS);
+  let trace: Awaited<ReturnType<S3Backups['traceOf']>>;
   try {
-    if (!(await backups.hasBackupOf(clusterId, AbortSignal.any([signal, timeout])))) return null;
+    trace = await backups.traceOf(clusterId, AbortSignal.any([signal, timeout]));
   } catch (error) {
     const cause = timeout.aborted
       ? `${backups.bucket.where} does not answer`
@@ -71,13 +72,22 @@ async function findObstacle(
       sentence: `the cluster "${clusterId}" is not created until ${url} can be checked for its backups: ${cause}. To create it without that check, ${OVERRIDE}.`,
     };
   }
+  if (trace === null) return null;
   const joining = unlessBegun
     ? 'This member waits, and joins if the others return.'
     : 'If the others still have their data, add --join with their client addresses.';
+  const restoring = `run \`${commandLine('restore', url, '--latest')}\` for each member, with its --data, --id and --members`;
+  const [found, remedy] =
+    trace === 'backup'
+      ? ['backups', restoring]
+      : [
+          'an archive of the log',
+          `put a backup back, since the archive has none, and ${restoring}`,
+        ];
   return {
     code: 'BACKUPS_EXIST',
     sentence:
-      `the data directory is empty, but ${url} has backups of the cluster "${clusterId}", so it is not created again. ${joining} ` +
-      `If all disks are lost, run \`${commandLine('restore', url, '--latest')}\` for each member, with its --data, --id and --members. To begin without that data, ${OVERRIDE}.`,
+      `the data directory is empty, but ${url} has ${found} of the cluster "${clusterId}", so it is not created again. ${joining} ` +
+      `If all disks are lost, ${remedy}. To begin without that data, ${OVERRIDE}.`,
   };
 }

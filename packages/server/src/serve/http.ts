@@ -12,11 +12,11 @@ import {
   type RunningNode,
   retryUnresolved,
 } from 'seedraft/node';
+import type { BackupMetrics } from 'seedraft/replica';
 import { withLocalCommands } from '#support/shell';
 import type { ClusterReport } from '#viewer';
 import { describeLag } from '../lag.ts';
 import { blocksWrites } from '../problems-of.ts';
-import type { BackupMetrics } from './backup-schedule.ts';
 import type { Answer, FromThread, ToThread } from './http-thread.ts';
 import type { MonitoredMember } from './monitored-member.ts';
 

@@ -5,10 +5,15 @@
 
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { HistogramSnapshot, NodeMetrics } from 'seedraft/node';
-import type { BuiltInStatus, MachineInfo, TableStatus } from 'seedraft/replica';
+import type {
+  BackupMetrics,
+  BackupScheduleStatus,
+  BuiltInStatus,
+  MachineInfo,
+  TableStatus,
+} from 'seedraft/replica';
 import { SWITCHES } from 'seedraft/replica';
 import type { HandlerStatus, MemberStatus } from 'seedraft/wire';
-import type { BackupMetrics } from './backup-schedule.ts';
 
 /** `metrics` is null while the member starts, and `backups` is null if none are scheduled. */
 export async function metricsText(
@@ -40,6 +45,8 @@ export async function metricsText(
   processMetrics(page, metrics.process);
   if (backups !== null) backupMetrics(page, backups);
   if (status?.archive) archiveMetrics(page, status.archive);
+  if (status?.backupSchedule && status.role === 'leader')
+    restorableMetrics(page, status.backupSchedule);
   return page.text(metrics);
 }
 
@@ -329,6 +336,28 @@ function archiveMetrics(page: Page, archive: NonNullable<MemberStatus['archive']
     archive_pending_entries: [
       'Entries that this member holds for the archive.',
       archive.pendingEntries,
+    ],
+  });
+}
+
+function restorableMetrics(page: Page, { restorable }: BackupScheduleStatus): void {
+  const { obstacle, ranges = [], checkedAt = 0 } = restorable ?? {};
+  page.add({
+    restorable: [
+      'On the leader: 1 if its last check of the store found the present restorable.',
+      obstacle === null,
+    ],
+    restorable_since_timestamp_seconds: [
+      'On the leader: the beginning of the last range that can be restored. 0: none.',
+      (ranges.at(-1)?.from.time ?? 0) / 1000,
+    ],
+    restorable_gaps: [
+      'On the leader: gaps between the ranges that can be restored.',
+      Math.max(0, ranges.length - 1),
+    ],
+    restorable_check_timestamp_seconds: [
+      'On the leader: time of its last check of the store. 0: it has no result.',
+      checkedAt / 1000,
     ],
   });
 }

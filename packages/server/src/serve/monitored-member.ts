@@ -3,9 +3,9 @@
  * cluster.
  */
 import { Credentials, type NodeEvent, type RunningNode } from 'seedraft/node';
+import type { BackupMetrics } from 'seedraft/replica';
 import { withLocalCommands } from '#support/shell';
 import type { ClusterReport, ReportedEvent } from '#viewer';
-import type { BackupMetrics } from './backup-schedule.ts';
 import type { ClusterReporter } from './cluster-report.ts';
 import { describeEvent, isOwnLeadership, UNAUTHENTICATED_EVENTS } from './event-log.ts';
 import { History } from './history.ts';

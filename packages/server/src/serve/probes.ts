@@ -1,6 +1,6 @@
 /** The HTTP port for monitoring of a member, together with what it shows. */
 import type { Address, Credentials, NameRetry, NodeEvent, RunningNode } from 'seedraft/node';
-import type { BackupMetrics } from './backup-schedule.ts';
+import type { BackupMetrics } from 'seedraft/replica';
 import { openHttpListener } from './http.ts';
 import { MonitoredMember } from './monitored-member.ts';
 

@@ -1,15 +1,12 @@
 /**
- * The archive of the log in a run (S34). Members run the production archiver against a simulated
- * store. This class stands in for the server's schedule of backups, and demands a complete archive
- * in the end.
+ * The archive of the log in a run (S34). Members run the production archiver and schedule of
+ * backups against a simulated store, and in the end the archive must be complete and restorable.
  */
 import type { Effects, Entry, Index, MemberId, Message } from 'seedraft/core';
 import {
   type ArchiveOptions,
-  formatSegmentName,
   type History,
   logFolder,
-  planRetention,
   type RecoveredMember,
 } from 'seedraft/replica';
 import type { Phase } from '../../engine/system.ts';
@@ -21,14 +18,14 @@ import { EventKind } from '../../time/choices.ts';
 import type { Micros } from '../../time/clock.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
-import type { CopiedState } from '../backup.ts';
 import type { SimMember } from '../member.ts';
 import type { Nemesis } from '../nemesis.ts';
 import type { World } from '../world.ts';
 import { HeldEntries } from './held-entries.ts';
-import { ObjectStore } from './object-store.ts';
+import { ObjectStore, type StoredObject } from './object-store.ts';
 import { Restores } from './restores.ts';
-import { StoredArchive, type StoredBackup } from './stored-archive.ts';
+import { CHECK_INTERVAL, directoryOf, inMs, ScheduledBackups } from './scheduled-backups.ts';
+import { StoredArchive } from './stored-archive.ts';
 
 const POLL: Micros = 150_000;
 /** A healed member may take this many intervals and requests to get rid of any pending entry. */
@@ -43,7 +40,8 @@ export class Archive implements Observer {
   readonly #restores: Restores;
   readonly #held: HeldEntries[] = [];
   #history: History | undefined;
-  #backups: readonly StoredBackup[] = [];
+  readonly #schedules = new Map<MemberId, ScheduledBackups>();
+  #isOver = false;
 
   constructor(world: World, plan: ArchivePlan, nemesis: Nemesis, ledger: Ledger) {
     this.#world = world;
@@ -59,8 +57,8 @@ export class Archive implements Observer {
   }
 
   optionsOf(member: SimMember): ArchiveOptions {
-    const interval = Math.max(1, Math.round(this.#plan.interval / 1000));
-    return { store: this.#store.portOf(member), interval, directoryId: member.name };
+    const interval = inMs(this.#plan.interval);
+    return { store: this.#store.portOf(member), interval, directory: directoryOf(member) };
   }
 
   // --- Observer
@@ -89,13 +87,13 @@ export class Archive implements Observer {
   }
 
   onLiveness(): void {
-    // The end of the faults has cancelled the schedule.
-    if (this.#backups.length === 0) this.scheduleBackups();
+    for (const schedule of this.#schedules.values()) schedule.failOpenCopy();
   }
 
   onEnd(): void {
-    if (this.#backups.length === 0) return;
+    if (this.#history === undefined) return;
     const stored = this.#stored();
+    if (stored.catalog.backups.length === 0) return;
     this.#restores.checkStates(stored);
     this.#restores.checkMoments(stored);
     this.#restores.checkForeignSegments(stored);
@@ -106,68 +104,104 @@ export class Archive implements Observer {
     return this.#held[member.id]!;
   }
 
-  #stored(): StoredArchive {
+  /** With `withLost`, this is the archive as it would be without the lifecycle rule. */
+  #stored(withLost = false): StoredArchive {
     const { id } = this.#history!;
     const folder = logFolder(id);
-    const objects = this.#store
-      .namesIn(folder)
-      .map((name) => [name, this.#store.objects.get(folder + name)!] as const);
-    return new StoredArchive(id, this.#backups, new Map(objects));
+    const { objects, lost } = this.#store;
+    const all: [string, StoredObject][] = [
+      ...(withLost ? new Map([...lost, ...objects]) : objects),
+    ];
+    const backups = all.flatMap(([, { backup }]) => (backup?.history === id ? backup : []));
+    const segments = all
+      .filter(([key]) => key.startsWith(folder))
+      .map(([key, { bytes }]) => [key.slice(folder.length), bytes] as const);
+    return new StoredArchive(id, backups, new Map(segments));
   }
 
   // --- backups
 
-  /** The leader makes a backup at first, after a gap, and periodically. */
-  scheduleBackups(): void {
-    if (this.#store.isHealed) return;
-    this.#world.defer(POLL, EventKind.Later, 0, () => this.scheduleBackups());
-    const leader = this.#nemesis.leader();
-    if (leader?.replica?.history === undefined || leader.status !== 'up') return;
-    // On a slow network the requests would overlap for ever, and L7 waits until none is open.
-    if (this.#world.now > this.#world.plan.duration && this.#world.member(leader.id).unanswered > 0)
-      return;
-    const newest = this.#backups.at(-1);
-    // The first backup ignores outages, so that the run has something to restore.
-    if (newest !== undefined) {
-      const age = this.#world.roster.wallClocks.date() - newest.takenAt;
-      const hasGap = leader.replica.archiveStatus(0)!.breakIndex > newest.index;
-      if (this.#store.isDown || (age * 1000 < this.#plan.backupEvery && !hasGap)) return;
-    }
-    this.#nemesis.operators.backUp(this.#world.member(leader.id), 0, (copy) => this.#keep(copy));
+  start(): void {
+    this.#store.sweep();
+    this.#poll();
   }
 
-  #keep(copy: CopiedState): void {
-    const index = copy.snapshot.lastIncludedIndex;
-    if (index < (this.#backups.at(-1)?.index ?? this.#history!.firstIndex)) return;
-    const backup = { ...copy, index, takenAt: this.#world.roster.wallClocks.date() };
-    this.#backups = [...this.#backups, backup];
-    const before = this.#stored();
-    const retention = Math.max(1, this.#plan.retention / 1000);
-    const { needed, marker, expired } = planRetention(this.#backups, before.names, retention)!;
-    this.#restores.checkStates(before, marker.last);
+  #poll(): void {
+    if (this.#isOver) return;
+    const world = this.#world;
+    world.schedule(POLL, EventKind.Later, 0, () => this.#poll());
+    for (const member of world.members) {
+      if (member.replica === null) continue;
+      let schedule = this.#schedules.get(member.id);
+      if (schedule?.replica !== member.replica) {
+        schedule = new ScheduledBackups(member, {
+          world,
+          plan: this.#plan,
+          store: this.#store,
+          operators: this.#nemesis.operators,
+          remove: (keys) => this.#remove(keys),
+        });
+        this.#schedules.set(member.id, schedule);
+      }
+      schedule.poll();
+      if (schedule.isUpToDate && this.#isInformed(schedule)) this.#checkUpToDate(member);
+    }
+  }
 
-    this.#backups = this.#backups.filter((one) => one === backup || needed.includes(one));
-    if (expired.length > 0) {
-      const folder = logFolder(before.history);
-      this.#store.objects.set(folder + formatSegmentName(marker), new Uint8Array(0));
-      for (const name of expired) this.#store.objects.delete(folder + formatSegmentName(name));
+  /** Whether the schedule's last check began after the store had lost its last object. */
+  #isInformed({ checkedSince }: ScheduledBackups): boolean {
+    return checkedSince > this.#store.lostAt;
+  }
+
+  /** This does not ask the catalog, whose answer it checks. */
+  #checkUpToDate(member: SimMember): void {
+    const { backups, segments } = this.#stored().catalog;
+    let reached = backups.at(-1)?.index ?? -1;
+    for (const { first, last } of segments)
+      if (first <= reached + 1) reached = Math.max(reached, last);
+    this.#world.note('archive:up to date');
+    const { appliedIndex } = member.replica!;
+    if (backups.length > 0 && reached >= appliedIndex) return;
+    throw violated(
+      'S34.restorable',
+      msg`${member} says that the archive is up to date, and no restore reaches its index ${ref.index(appliedIndex)}`,
+    );
+  }
+
+  #remove(keys: readonly string[]): void {
+    const before = this.#history ? [this.#stored(), this.#stored(true)] : null;
+    for (const key of keys) this.#store.objects.delete(key);
+    if (before === null) return;
+    const after = [this.#stored(), this.#stored(true)];
+    const { expiredIndex } = after[0]!.catalog;
+    if (expiredIndex > before[0]!.catalog.expiredIndex) {
+      this.#restores.checkStates(before[0]!, expiredIndex);
       this.#world.note('archive:expiry');
     }
-    this.#checkRetention(before, backup.takenAt - retention);
+
+    // The lifecycle rule may have removed a backup on which the leader has just relied.
+    const [actual, undisturbed] = before.map((one, at) => this.#missedBy(after[at]!, one));
+    const index = actual!.find((one) => undisturbed!.includes(one));
+    if (index === undefined) return;
+    throw violated(
+      'S34.retention',
+      msg`index ${ref.index(index)} is within the retention, and can no longer be restored`,
+    );
   }
 
-  #checkRetention({ catalog }: StoredArchive, since: number): void {
-    const first = catalog.backups.findLast(({ takenAt }) => takenAt <= since)?.index ?? 0;
-    const left = this.#stored().catalog.ranges();
+  /** The indexes within the retention that `before` can restore, and `after` cannot. */
+  #missedBy(after: StoredArchive, { catalog }: StoredArchive): Index[] {
+    // Clocks are read in whole ms.
+    const since = this.#world.now - this.#plan.retention + 2000;
+    const first = catalog.backups.findLast(({ copiedAt }) => copiedAt <= since)?.index ?? 0;
+    const left = after.catalog.ranges();
+    const missed: Index[] = [];
     for (const range of catalog.ranges()) {
-      for (let index = Math.max(first, range.backup.index); index <= range.last; index += 1) {
-        if (left.some(({ backup, last }) => backup.index <= index && index <= last)) continue;
-        throw violated(
-          'S34.retention',
-          msg`index ${ref.index(index)} is within the retention, and can no longer be restored`,
-        );
-      }
+      for (let index = Math.max(first, range.backup.index); index <= range.last; index += 1)
+        if (!left.some(({ backup, last }) => backup.index <= index && index <= last))
+          missed.push(index);
     }
+    return missed;
   }
 
   // --- the end of the run
@@ -175,7 +209,20 @@ export class Archive implements Observer {
   /** Heals the store. The liveness phase has ended before, since no command may wait for it. */
   *finish(core: readonly MemberId[]): Phase<void> {
     this.#store.isHealed = true;
-    if (this.#history === undefined) return;
+    if (this.#history !== undefined) {
+      yield* this.#finishUploads(core);
+      yield* this.#finishBackups();
+    }
+    this.#isOver = true;
+    for (const schedule of this.#schedules.values()) schedule.stop();
+  }
+
+  get #patience(): Micros {
+    const { interval, latency } = this.#plan;
+    return PATIENCE * (interval + latency + this.#world.plan.raft.heartbeatInterval * 1000);
+  }
+
+  *#finishUploads(core: readonly MemberId[]): Phase<void> {
     const world = this.#world;
     const last = this.#ledger.committed;
     const members = (): SimMember[] =>
@@ -187,9 +234,7 @@ export class Archive implements Observer {
       Math.max(0, last - replica!.appliedIndex + (replica!.archiveStatus(0)?.pendingEntries ?? 0));
     const pending = (): number => members().reduce((sum, member) => sum + pendingAt(member), 0);
 
-    const bound =
-      PATIENCE *
-      (this.#plan.interval + this.#plan.latency + world.plan.raft.heartbeatInterval * 1000);
+    const bound = this.#patience;
     for (let left = pending(); left > 0; left = pending()) {
       if (yield { until: world.now + bound, isMet: () => pending() < left }) continue;
       const member = members().find((one) => pendingAt(one) > 0)!;
@@ -201,9 +246,33 @@ export class Archive implements Observer {
     this.#checkGaps(members(), last);
   }
 
+  /** Waits until the leader finds the present restorable. `onEnd` then replays it. */
+  *#finishBackups(): Phase<void> {
+    const world = this.#world;
+    // The leader may have to end a back-off, which lasts up to a quarter of the interval.
+    const bound =
+      2 * (this.#patience + CHECK_INTERVAL + Math.max(this.#plan.backupEvery / 4, POLL));
+    const isMet = (): boolean => {
+      const schedule = this.#schedules.get(this.#nemesis.leader()?.id ?? 0);
+      return schedule?.isRestorable === true && this.#isInformed(schedule);
+    };
+    if (!(yield { until: world.now + bound, isMet }))
+      throw violated(
+        'S34.restorable',
+        msg`no leader finds the present restorable within ${seconds(bound)} with a healed store`,
+      );
+    const stored = this.#stored();
+    const { obstacle } = stored.catalog.restorable();
+    if (obstacle !== null)
+      throw violated(
+        'S34.restorable',
+        msg`the leader finds the present restorable, and a restore is refused (${obstacle})`,
+      );
+  }
+
   #checkGaps(members: readonly SimMember[], last: Index): void {
-    const { segments, expiredIndex } = this.#stored().catalog;
-    let reached = Math.max(this.#history!.firstIndex, expiredIndex);
+    const { segments, markedIndex } = this.#stored(true).catalog;
+    let reached = Math.max(this.#history!.firstIndex, markedIndex);
     for (const name of segments) {
       if (reached >= last) return;
       if (name.first > reached + 1) {

@@ -8,11 +8,16 @@ import {
   type Segment,
   type SegmentName,
 } from 'seedraft/replica';
+import type { Micros } from '../../time/clock.ts';
 import type { CopiedState } from '../backup.ts';
 
 export interface StoredBackup extends CopiedState {
   readonly index: number;
+  /** The date by the leader's clock, and the true time. */
   readonly takenAt: number;
+  readonly copiedAt: Micros;
+  /** This is '' below feature level 5. */
+  readonly history: string;
 }
 
 export class StoredArchive {

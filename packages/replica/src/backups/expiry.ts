@@ -1,0 +1,82 @@
+/**
+ * Deletes old segments and backups. The caller has just made a backup, and then found in a whole
+ * listing that the history is its own and that the present can be restored.
+ */
+import { planRetention } from '../archive/retention.ts';
+import { formatSegmentName, logFolder } from '../archive/segment-name.ts';
+import type { BackupPlan, BackupStore, Task } from '../contract/backups.ts';
+import type { Inventory, KnownBackup, Listing } from './inventory.ts';
+
+export class Expiry {
+  readonly #store: BackupStore;
+  readonly #inventory: Inventory;
+  readonly #plan: BackupPlan;
+
+  constructor(store: BackupStore, inventory: Inventory, plan: BackupPlan) {
+    this.#store = store;
+    this.#inventory = inventory;
+    this.#plan = plan;
+  }
+
+  /** Returns the listing without the deleted objects. */
+  *run(listing: Listing): Task<Listing> {
+    const { needed, segments } = yield* this.#deleteSegments(listing);
+    const deleted = yield* this.#deleteBackups(listing, needed);
+    return { ...listing, segments, own: listing.own.filter((one) => !deleted.includes(one)) };
+  }
+
+  /** Also returns the backups that the remaining segments need. */
+  *#deleteSegments(
+    listing: Listing,
+  ): Task<{ needed: readonly KnownBackup[]; segments: Listing['segments'] }> {
+    const { history, own, segments, newest } = listing;
+    const { archive } = this.#plan;
+    if (history === undefined || archive === undefined) return { needed: [], segments };
+    const isBase = (backup: KnownBackup): boolean =>
+      backup.origin.history === history.id && this.#inventory.outcomeOf(backup) !== 'damaged';
+
+    for (;;) {
+      const plan = planRetention(own.filter(isBase), segments, archive.retention);
+      if (plan === null) return { needed: own, segments };
+      const { needed, marker, expired } = plan;
+      for (const backup of needed) {
+        const replacesSegments = backup === needed[0] && expired.length > 0 && backup !== newest;
+        yield* this.#inventory.verify(backup, replacesSegments);
+      }
+      if (!needed.every(isBase)) continue;
+      if (expired.length === 0) return { needed, segments };
+
+      const folder = logFolder(history.id);
+      yield* this.#store.writeEmpty(folder + formatSegmentName(marker));
+      yield* this.#store.removeFromArchive(expired.map((one) => folder + formatSegmentName(one)));
+      const left = segments.filter(({ last }) => last > marker.last);
+      return { needed, segments: [{ ...marker, isCold: false }, ...left] };
+    }
+  }
+
+  /**
+   * Keeps the newest `keep` backups that are not damaged, and deletes nothing while there are
+   * fewer. A limit by age would delete everything once uploads stop working. A backup in cold
+   * storage cannot be read, and counts by its verification at the upload.
+   */
+  *#deleteBackups(listing: Listing, needed: readonly KnownBackup[]): Task<readonly KnownBackup[]> {
+    const { keep } = this.#plan;
+    // Without metadata, an object may have been copied here by hand.
+    const own = listing.own.filter(({ origin }) => origin.members.length > 0);
+    if (keep === 0 || own.slice(keep).every((one) => needed.includes(one))) return [];
+
+    const kept: KnownBackup[] = [];
+    for (const backup of own) {
+      if (kept.length === keep) break;
+      // The oldest one that stays takes the place of those that go, so it is read again.
+      const isFresh = kept.length === keep - 1 && backup !== listing.newest;
+      const { outcome } = yield* this.#inventory.verify(backup, isFresh);
+      if (outcome !== 'damaged') kept.push(backup);
+    }
+    if (kept.length < keep) return [];
+    const spared = new Set([...kept, ...needed, listing.newest]);
+    const deleted = own.filter((one) => !spared.has(one));
+    for (const { key } of deleted) yield* this.#store.removeBackup(key);
+    return deleted;
+  }
+}

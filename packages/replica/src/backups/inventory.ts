@@ -1,0 +1,225 @@
+/** Finds out which objects in the store are this cluster's, and what can be restored from them. */
+import type { Index } from 'seedraft/core';
+import { ArchiveCatalog, type Restorable } from '../archive/catalog.ts';
+import {
+  logFolder,
+  namesFrom,
+  parseSegmentName,
+  type SegmentName,
+} from '../archive/segment-name.ts';
+import type {
+  BackupOrigin,
+  BackupPlan,
+  BackupSource,
+  BackupStore,
+  ListedBackup,
+  Task,
+  Verification,
+} from '../contract/backups.ts';
+import type { History } from '../contract/cluster-state.ts';
+
+export interface KnownBackup extends ListedBackup {
+  readonly origin: BackupOrigin;
+}
+
+export interface StoredSegment extends SegmentName {
+  readonly isCold: boolean;
+}
+
+/** One listing of the store. Backups are sorted with the highest index first. */
+export interface Listing {
+  readonly history: History | undefined;
+  /** Without `keep`, this omits the backups that are too old to matter. */
+  readonly own: readonly KnownBackup[];
+  readonly foreign: readonly KnownBackup[];
+  /** The first of `own` that is whole. */
+  readonly newest: KnownBackup | undefined;
+  readonly segments: readonly StoredSegment[];
+  /** The last index that the member had seen in the archive before this listing. */
+  readonly archivedIndex: Index;
+  /** Whether this history has an entry in the store that the member's log lacks. */
+  readonly isOvertaken: boolean;
+  /** How many objects the store had to list. */
+  readonly size: number;
+}
+
+interface Sorted {
+  readonly history: History | undefined;
+  readonly members: Set<string>;
+  readonly own: KnownBackup[];
+  readonly foreign: KnownBackup[];
+}
+
+interface Examined {
+  /** This is undefined for a backup that was written after the last listing. */
+  version: string | undefined;
+  origin?: BackupOrigin;
+  verification?: Verification;
+}
+
+export class Inventory {
+  readonly #store: BackupStore;
+  readonly #source: BackupSource;
+  readonly #plan: BackupPlan;
+  /** Objects do not change, so each is examined once, and not at every listing. */
+  readonly #examined = new Map<string, Examined>();
+  /** The backup that this member has last written. */
+  #latest = '';
+
+  constructor(store: BackupStore, source: BackupSource, plan: BackupPlan) {
+    this.#store = store;
+    this.#source = source;
+    this.#plan = plan;
+  }
+
+  /** Notes a backup that this member has just written and read back. */
+  noteWritten(key: string): void {
+    this.#latest = key;
+    this.#examined.set(key, { version: undefined, verification: { outcome: 'whole' } });
+  }
+
+  /** Returns this cluster's backup with the highest index, without reading it. */
+  *findNewest(): Task<ListedBackup | undefined> {
+    const { history, lineage } = this.#source.status();
+    for (const backup of this.#track(yield* this.#store.listBackups()))
+      if (isOwn(yield* this.#originOf(backup), new Set(lineage), history)) return backup;
+    return undefined;
+  }
+
+  /** With `before`, only the segments from the newest backup on are listed again. */
+  *list(before?: Listing): Task<Listing> {
+    const { history, lineage, archive } = this.#source.status();
+    const listed = this.#track(yield* this.#store.listBackups());
+    const own: KnownBackup[] = [];
+    const foreign: KnownBackup[] = [];
+    const sorted: Sorted = { history, members: new Set(lineage), own, foreign };
+
+    let newest: KnownBackup | undefined;
+    let position = 0;
+    for (; newest === undefined && position < listed.length; position += 1) {
+      const backup = yield* this.#classify(listed[position]!, sorted);
+      if (backup && (yield* this.verify(backup)).outcome === 'whole') newest = backup;
+    }
+
+    const known = before?.history?.id === history?.id ? (before?.segments ?? []) : [];
+    const from = Math.min(newest?.index ?? 0, known.at(-1)?.last ?? 0);
+    const recent = history && archive ? yield* this.#segments(history, from) : [];
+    const segments = [...known.filter(({ last }) => last < from), ...recent];
+    const { expiredIndex, lastIndex } = new ArchiveCatalog([], segments);
+    const oldest = history && archive ? Math.max(history.firstIndex, expiredIndex) : Infinity;
+    for (const backup of listed.slice(position))
+      if (this.#plan.keep > 0 || backup.index >= oldest) yield* this.#classify(backup, sorted);
+
+    const end = this.#source.status().lastIndex;
+    const isAhead = ({ origin }: KnownBackup): boolean =>
+      origin.history === history?.id && origin.index > end;
+    return {
+      history,
+      own,
+      foreign,
+      newest,
+      segments,
+      archivedIndex: archive?.index ?? 0,
+      isOvertaken: lastIndex > end || foreign.some(isAhead),
+      size: listed.length + recent.length,
+    };
+  }
+
+  /** Forgets the objects that are gone or rewritten, and sorts the others. */
+  #track(listed: readonly ListedBackup[]): ListedBackup[] {
+    const known = new Map(this.#examined);
+    this.#examined.clear();
+    for (const { key, tag, bytes, modified } of listed) {
+      const version = `${tag} ${bytes} ${modified}`;
+      const examined = known.get(key);
+      const isSame = examined !== undefined && (examined.version ?? version) === version;
+      this.#examined.set(key, isSame ? { ...examined, version } : { version });
+    }
+    // Clocks may be wrong, so they only order the backups of one index.
+    const rank = ({ key }: ListedBackup): number => Number(key === this.#latest);
+    return listed.toSorted(
+      (a, b) =>
+        b.index - a.index || rank(b) - rank(a) || b.modified - a.modified || b.takenAt - a.takenAt,
+    );
+  }
+
+  *#originOf({ key }: ListedBackup): Task<BackupOrigin> {
+    const examined = this.#examined.get(key)!;
+    examined.origin ??= yield* this.#store.originOf(key);
+    return examined.origin;
+  }
+
+  /** Adds the backup to `own` and returns it, or adds it to `foreign`. */
+  *#classify(listed: ListedBackup, sorted: Sorted): Task<KnownBackup | undefined> {
+    const { history, members, own, foreign } = sorted;
+    const origin = yield* this.#originOf(listed);
+    const backup = { ...listed, origin };
+    // An object that was copied by hand may have a wrong index in its name.
+    const isPossible =
+      listed.index <= this.#source.status().lastIndex &&
+      (Number.isNaN(origin.index) || origin.index === listed.index);
+    const isWritten = listed.key === this.#latest && origin.history === (history?.id ?? '');
+    if (!isPossible || !(isWritten || isOwn(origin, members, history))) {
+      foreign.push(backup);
+      return undefined;
+    }
+    // Members change over time, so the members of each backup identify older ones.
+    for (const member of origin.members) members.add(member);
+    own.push(backup);
+    return backup;
+  }
+
+  /** Lists the segments that end at `from` or later, in ascending order. */
+  *#segments(history: History, from: Index): Task<StoredSegment[]> {
+    const listed = yield* this.#store.listArchive(logFolder(history.id), namesFrom(from));
+    return listed.flatMap(({ name, isCold }) => {
+      const parsed = parseSegmentName(name);
+      return parsed === null ? [] : [{ ...parsed, isCold }];
+    });
+  }
+
+  /** Reads the backup, unless that was done before and `isFresh` is false. */
+  *verify(backup: ListedBackup, isFresh = false): Task<Verification> {
+    if (backup.isCold) return { outcome: 'cold' };
+    const examined = this.#examined.get(backup.key)!;
+    const known = examined.verification;
+    // An object can come back from cold storage unchanged.
+    if (known !== undefined && known.outcome !== 'cold' && (!isFresh || known.outcome !== 'whole'))
+      return known;
+    examined.verification = yield* this.#store.verify(backup.key);
+    const { verification } = examined;
+    if (verification.outcome === 'damaged')
+      this.#source.log(
+        'warn',
+        { key: backup.key },
+        `${this.#store.url(backup.key)} is damaged, and is not counted as a backup: ${verification.reason}`,
+      );
+    return verification;
+  }
+
+  /** What is known of the backup without another request. One that was never read is trusted. */
+  outcomeOf({ key, isCold }: ListedBackup): Verification['outcome'] {
+    return isCold ? 'cold' : (this.#examined.get(key)?.verification?.outcome ?? 'whole');
+  }
+
+  /** Without an archive, only the newest backup is considered. */
+  restorable(listing: Listing): Restorable<KnownBackup> {
+    const { history, own, newest, segments, archivedIndex } = listing;
+    if (history === undefined || this.#plan.archive === undefined)
+      return new ArchiveCatalog(newest ? [newest] : [], []).restorable();
+    const bases = own.filter(
+      (backup) => backup.origin.history === history.id && this.outcomeOf(backup) === 'whole',
+    );
+    const readable = segments.filter(({ isCold, kind }) => !isCold || kind === 'expired');
+    const end = Math.max(archivedIndex, segments.at(-1)?.last ?? 0);
+    return new ArchiveCatalog(bases, readable).restorable(end);
+  }
+}
+
+/** The cluster's name proves nothing, since two clusters may have the same one. */
+function isOwn(origin: BackupOrigin, lineage: ReadonlySet<string>, history?: History): boolean {
+  // A copy of a cluster has its members, so after a fork they prove nothing.
+  if (history && (origin.history !== '' || history.parent !== ''))
+    return origin.history === history.id;
+  return origin.members.some((one) => lineage.has(one));
+}

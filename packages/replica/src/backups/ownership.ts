@@ -1,0 +1,72 @@
+/** Decides whether a leader may write backups under its history, and renews the members' claims. */
+import { claimsFolder, isInherited, judgeClaim } from '../archive/claims.ts';
+import { logFolder } from '../archive/segment-name.ts';
+import type { BackupSource, BackupStore, Task } from '../contract/backups.ts';
+import type { History } from '../contract/cluster-state.ts';
+import { HISTORY_LEVEL } from '../contract/levels.ts';
+
+/** An error of the schedule itself. Its message has the remedy. */
+export class ScheduleError extends Error {}
+
+/**
+ * Whether a backup at this index would name this cluster's history. A restored or copied cluster
+ * begins with another one's. Throws while the store cannot tell whether it is a copy.
+ */
+export function hasOwnHistory(source: BackupSource, index = Infinity): boolean {
+  const { level, history, archive } = source.status();
+  if (level < HISTORY_LEVEL) return true;
+  if (archive && !archive.mayWrite && archive.failure !== '')
+    throw new ScheduleError(archive.failure);
+  return history !== undefined && index >= history.firstIndex && archive?.mayWrite !== false;
+}
+
+/**
+ * Does for a member without `--archive` what the archiver does for the others. A `copy` must fork
+ * first. With `unattended` the history has an archive all the same, which may need any backup.
+ * Throws if the member may be a copy of the one that has written that archive: if it forked,
+ * `restore --latest` could take it for the moved original.
+ */
+export function* examineHistory(
+  store: BackupStore,
+  source: BackupSource,
+  history: History,
+): Task<'own' | 'copy' | 'unattended'> {
+  const { directory } = source;
+  const claims = yield* store.listArchive(claimsFolder(history.id), '');
+  const hasArchive =
+    claims.length > 0 || (yield* store.listArchive(logFolder(history.id), '')).length > 0;
+  if (!hasArchive) return isInherited(directory, history) ? 'copy' : 'own';
+
+  const own = `${source.status().incarnation}/`;
+  const claimed = claims.flatMap(({ name }) =>
+    name.startsWith(own) ? name.slice(own.length) : [],
+  );
+  const url = store.archiveUrl(`${history.id}/`);
+  const remedy = 'Add --archive, or give --backup another prefix';
+  if (judgeClaim(claimed, directory, history) === 'foreign')
+    throw new ScheduleError(
+      `this data directory is a copy of one that has written ${url}. ${remedy}`,
+    );
+  if (claims.length === 0 && directory.copiedAt === null)
+    throw new ScheduleError(
+      `${url} has lost the claims of its members, so this data directory may be a copy of one that has written it. ${remedy}`,
+    );
+  return 'unattended';
+}
+
+/**
+ * Writes the claims of the current members again. A lifecycle rule would otherwise remove them, and
+ * a restore sees by their dates that this history went on after a fork.
+ */
+export function* renewClaims(
+  store: BackupStore,
+  source: BackupSource,
+  history: History,
+): Task<void> {
+  const { incarnation, members } = source.status();
+  const folder = claimsFolder(history.id);
+  const listed = (yield* store.listArchive(folder, '')).map(({ name }) => name);
+  const current = listed.filter((name) => members.some((one) => name.startsWith(`${one}/`)));
+  for (const name of new Set([`${incarnation}/${source.directory.id}`, ...current]))
+    yield* store.writeEmpty(folder + name);
+}

@@ -1,0 +1,238 @@
+/** What a member tells about its scheduled backups: its problems, its metrics and its log. */
+import type { Index } from 'seedraft/core';
+import type { Restorable } from '../archive/catalog.ts';
+import type { ArchiveStatus } from '../contract/archive.ts';
+import type {
+  BackupPlan,
+  BackupScheduleStatus,
+  BackupSource,
+  BackupStore,
+  ListedBackup,
+} from '../contract/backups.ts';
+import type { KnownBackup, Listing } from './inventory.ts';
+import { ScheduleError } from './ownership.ts';
+
+/** On the leader, `lastSuccess`, `url` and `bytes` also cover the backups that others made. */
+export interface BackupMetrics {
+  /** The time of the newest complete backup in ms since 1970, or 0 if none is known. */
+  readonly lastSuccess: number;
+  readonly url: string;
+  readonly bytes: number;
+  /** The duration of the last backup by this member, in ms. */
+  readonly duration: number;
+  readonly failuresTotal: number;
+  /** The error of the last attempt, or '' if it succeeded. */
+  readonly failure: string;
+  /** The time between two backups, in ms. */
+  readonly interval: number;
+}
+
+type Position = Pick<ReturnType<BackupSource['status']>, 'history' | 'archive'>;
+
+/** This changes with the history, and when the archiver sees a gap, a deployment or a copy. */
+export function positionOf({ history, archive }: Position): string {
+  return `${history?.id} ${archive?.breakIndex} ${archive?.mayWrite}`;
+}
+
+export type BackupProblem = 'BACKUP_FAILED' | 'BACKUP_NEEDED' | 'BACKUP_STORE';
+type StoreDefect = 'metadata' | 'delete' | 'cold';
+
+export class BackupReport {
+  metrics: BackupMetrics;
+  readonly #store: BackupStore;
+  readonly #source: BackupSource;
+  readonly #plan: BackupPlan;
+  #restorable: BackupScheduleStatus['restorable'] = null;
+  /** The member's position when the listing for `#restorable` began. */
+  #position = '';
+  readonly #defects = new Map<StoreDefect, string>();
+  readonly #warnedOf = new Set<string>();
+
+  constructor(store: BackupStore, source: BackupSource, plan: BackupPlan) {
+    this.#store = store;
+    this.#source = source;
+    this.#plan = plan;
+    const none = { lastSuccess: 0, url: '', bytes: 0, duration: 0, failuresTotal: 0, failure: '' };
+    this.metrics = { ...none, interval: plan.every };
+  }
+
+  /** A result is void once the archiver has seen something that the listing may have missed. */
+  restorable(member: Position): BackupScheduleStatus['restorable'] {
+    return positionOf(member) === this.#position ? this.#restorable : null;
+  }
+
+  /** The messages of this problem, by their subjects. */
+  problems(code: BackupProblem): ReadonlyMap<string, string> {
+    if (code === 'BACKUP_STORE') return this.#defects;
+    const message = code === 'BACKUP_FAILED' ? this.#failure() : this.#need();
+    return new Map(message === null ? [] : [['', message]]);
+  }
+
+  #failure(): string | null {
+    const { failure } = this.metrics;
+    return failure === '' ? null : `Scheduled backups fail, and are retried: ${failure}`;
+  }
+
+  #need(): string | null {
+    const { obstacle = null, ranges = [] } = this.#restorable ?? {};
+    if (obstacle === null) return null;
+    const last = ranges.at(-1)?.to.index;
+    const cause = {
+      'no-backup': 'Nothing can be restored, since the store has no usable backup of this cluster',
+      gap: `No entry after ${last} can be restored, since the archive has a gap there`,
+      missing: `No entry after ${last} can be restored, since the next segment was deleted or cannot be read`,
+      deployment: `No entry after ${last} can be restored, since other code was deployed there`,
+    }[obstacle];
+    return `${cause}. The leader makes a new backup. If this lasts, see BACKUP_FAILED, and check that no lifecycle rule removes new objects.`;
+  }
+
+  listed({ ranges, obstacle }: Restorable<KnownBackup>, position: string): void {
+    this.#position = position;
+    this.#restorable = {
+      checkedAt: this.#source.date(),
+      ranges: ranges.map(({ backup, last, date }) => ({
+        from: { index: backup.index, time: backup.takenAt },
+        to: { index: last, time: date },
+      })),
+      obstacle,
+    };
+  }
+
+  /** The store could not be listed, or holds another cluster's entries. */
+  forgetListing(): void {
+    this.#restorable = null;
+  }
+
+  /** Only the leader reports what it has found. */
+  changeRole(): void {
+    this.forgetListing();
+    this.#defects.clear();
+    this.succeeded();
+  }
+
+  found(newest: ListedBackup | undefined): void {
+    const url = newest ? this.#store.url(newest.key) : '';
+    if (url === this.metrics.url) return;
+    const lastSuccess = newest ? dateOf(newest) : 0;
+    this.metrics = { ...this.metrics, lastSuccess, url, bytes: newest?.bytes ?? 0 };
+  }
+
+  made(backup: Pick<ListedBackup, 'key' | 'index' | 'takenAt' | 'bytes'>, duration: number): void {
+    const { key, index, takenAt, bytes } = backup;
+    const url = this.#store.url(key);
+    this.metrics = { ...this.metrics, lastSuccess: takenAt, url, bytes, duration, failure: '' };
+    this.#source.log(
+      'info',
+      { key, bytes, duration },
+      `backup up to entry ${index} made and verified: ${url}, ${bytes} bytes in ${seconds(duration)}`,
+    );
+  }
+
+  succeeded(): void {
+    this.metrics = { ...this.metrics, failure: '' };
+  }
+
+  failed(error: unknown, retryIn: number): void {
+    const { code, message: failure } = this.#explain(error);
+    this.metrics = { ...this.metrics, failuresTotal: this.metrics.failuresTotal + 1, failure };
+    const message = `backup failed: ${failure}; the next try is in ${seconds(retryIn)}`;
+    this.#source.log('error', { code }, message);
+  }
+
+  #explain(error: unknown): { readonly code: string; readonly message: string } {
+    if (error instanceof ScheduleError) return { code: 'FAILED', message: error.message };
+    return this.#source.explain(error);
+  }
+
+  deleted(backups: readonly KnownBackup[]): void {
+    this.#defects.delete('delete');
+    if (backups.length === 0) return;
+    this.#source.log(
+      'info',
+      { deleted: backups.map(({ key }) => key) },
+      `deleted ${backups.length} old ${backups.length === 1 ? 'backup' : 'backups'}: the newest ${this.#plan.keep} complete ones are kept`,
+    );
+  }
+
+  couldNotDelete(error: unknown): void {
+    const { code, message } = this.#explain(error);
+    const what = this.#plan.archive ? 'old segments and backups' : 'old backups';
+    const otherwise = this.#plan.archive
+      ? 'the archive grows without end'
+      : 'set --backup-keep 0 and let a lifecycle rule of the bucket delete them';
+    if (code !== 'S3_DENIED')
+      this.metrics = { ...this.metrics, failuresTotal: this.metrics.failuresTotal + 1 };
+    this.#defects.set(
+      'delete',
+      code === 'S3_DENIED'
+        ? `These credentials may not delete ${what} (${message}). Allow it, or ${otherwise}.`
+        : `The ${what} could not be deleted, which is tried again after the next backup: ${message}`,
+    );
+  }
+
+  noteMetadata(isKept: boolean): void {
+    this.#setDefect(
+      'metadata',
+      !isKept &&
+        'The store does not return the metadata of objects (x-amz-meta-...), so nothing is deleted. Use a store that keeps metadata, or let a lifecycle rule of the bucket delete old backups.',
+    );
+  }
+
+  /** `url` is that of an object that the archive needs, and that is in cold storage. */
+  noteCold(url: string | undefined): void {
+    this.#setDefect(
+      'cold',
+      url !== undefined &&
+        `Objects of the archive are in cold storage, such as ${url}, so some moments within --archive cannot be restored at once. Let the lifecycle rule wait longer than --archive plus --backup-every.`,
+    );
+  }
+
+  #setDefect(subject: StoreDefect, message: string | false): void {
+    if (message === false) this.#defects.delete(subject);
+    // A problem is logged again whenever its message changes.
+    else if (!this.#defects.has(subject)) this.#defects.set(subject, message);
+  }
+
+  /** Warns of the first backup that is neither this history's nor one without metadata. */
+  noteForeign({ foreign, history }: Listing): void {
+    const backup = foreign.find(({ origin }) => origin.members.length > 0);
+    if (backup === undefined) return;
+    const url = this.#store.url(backup.key);
+    const isParents = history ? backup.origin.history === history.parent : false;
+    const isOriginals =
+      (isParents && backup.origin.history !== '') ||
+      (this.#source.directory.copies > 0 && backup.origin.history === '');
+    this.warnOnce(
+      'stranger',
+      isOriginals
+        ? `${url} was made on data directories of which this cluster's are a copy, so it is neither counted nor deleted. After a move, delete such backups yourself when you no longer need them. Give a test copy its own prefix`
+        : `${url} belongs to another cluster of the same name, or to a copy of this one, so it is neither counted nor deleted: give each cluster its own prefix`,
+    );
+  }
+
+  warnOnce(topic: string, message: string): void {
+    if (this.#warnedOf.has(topic)) return;
+    this.#warnedOf.add(topic);
+    this.#source.log('warn', { about: topic }, message);
+  }
+}
+
+/** Either clock may be wrong, and the earlier date only makes the next backup come sooner. */
+export function dateOf({ takenAt, modified }: ListedBackup): number {
+  return modified > 0 ? Math.min(takenAt, modified) : takenAt;
+}
+
+function seconds(ms: number): string {
+  return `${ms < 9950 ? (ms / 1000).toFixed(1) : Math.round(ms / 1000)} s`;
+}
+
+/** Whether a restore would give the state that this member has, by its last check of the store. */
+export function isUpToDate(
+  appliedIndex: Index,
+  archive: ArchiveStatus,
+  restorable: BackupScheduleStatus['restorable'],
+): boolean {
+  if (restorable?.obstacle !== null || archive.pendingEntries > 0) return false;
+  // A member that has caught up by a snapshot has no pending entries for it.
+  return Math.max(archive.index, restorable.ranges.at(-1)!.to.index) >= appliedIndex;
+}

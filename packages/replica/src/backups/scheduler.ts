@@ -1,0 +1,295 @@
+/**
+ * The leader's loop: list the store, make a backup if one is due or needed, and delete what has
+ * expired. README.md gives the reasons.
+ */
+import type { Index } from 'seedraft/core';
+import { logFolder } from '../archive/segment-name.ts';
+import type { BackupPlan, BackupSource, BackupStore, Task } from '../contract/backups.ts';
+import { Expiry } from './expiry.ts';
+import { Inventory, type KnownBackup, type Listing } from './inventory.ts';
+import { examineHistory, hasOwnHistory, renewClaims, ScheduleError } from './ownership.ts';
+import { BackupReport, dateOf, positionOf } from './report.ts';
+
+/** The member's own status is read this often during a wait, in ms. */
+const POLL = 200;
+const MAX_WAIT_FOR_HISTORY = 300_000;
+const MAX_BACKOFF = 900_000;
+/** A store that is too slow leaves gap after gap, and a backup for each would slow it further. */
+const INTERVALS_BETWEEN_BACKUPS = 10;
+/** A check of more objects is repeated proportionally later, but at least once an hour. */
+const OBJECTS_PER_CHECK = 10_000;
+const MAX_CHECK_INTERVAL = 3_600_000;
+
+export class BackupScheduler {
+  readonly report: BackupReport;
+  readonly #store: BackupStore;
+  readonly #source: BackupSource;
+  readonly #plan: BackupPlan;
+  readonly #inventory: Inventory;
+  /** The newest complete backup, and when the next one is due on the monotonic clock. */
+  #newest: { readonly key: string; readonly due: number } | null = null;
+  /** The backups ahead of schedule: how many have followed each other closely, and the last one. */
+  #early = { count: 0, endedAt: -Infinity };
+  /** The other clusters in the folder to which this one has shown that it is alive. */
+  readonly #answered = new Set<string>();
+
+  constructor(store: BackupStore, source: BackupSource, plan: BackupPlan) {
+    this.#store = store;
+    this.#source = source;
+    this.#plan = plan;
+    this.#inventory = new Inventory(store, source, plan);
+    this.report = new BackupReport(store, source, plan);
+  }
+
+  /** A follower lists the store until that works, so that a problem shows before it leads. */
+  *follow(): Task<void> {
+    for (let failures = 0; ; failures += 1) {
+      try {
+        // Without a leader, the alert on old backups relies on what the followers know.
+        this.report.found(yield* this.#inventory.findNewest());
+        return this.report.succeeded();
+      } catch (error) {
+        yield* this.#retryLater(error, failures);
+      }
+    }
+  }
+
+  /** This runs until the driver stops it. The driver calls `report.changeRole` before each task. */
+  *lead(): Task<never> {
+    const { lastIndex } = this.#source.status();
+    let listing: Listing | undefined;
+    for (let failures = 0; ; ) {
+      try {
+        yield* this.#waitForHistory(lastIndex);
+        const position = positionOf(this.#source.status());
+        listing = yield* this.#list(listing);
+        if (listing !== undefined && this.#untilDue(listing) <= 0)
+          listing = yield* this.#backUp(listing);
+        failures = 0;
+        this.report.succeeded();
+        yield* this.#wait(listing, position);
+      } catch (error) {
+        yield* this.#retryLater(error, failures++);
+      }
+    }
+  }
+
+  /** A new leader knows its level and its history only once it has applied its log. */
+  *#waitForHistory(lastIndex: Index): Task<void> {
+    const source = this.#source;
+    const end = source.now() + MAX_WAIT_FOR_HISTORY;
+    while (source.status().appliedIndex < lastIndex || !hasOwnHistory(source)) {
+      if (source.now() > end)
+        throw new ScheduleError(
+          'the leader has not applied its log, or not begun its history. `npx seedraft status` says what holds it up',
+        );
+      yield* source.sleep(POLL);
+    }
+  }
+
+  *#retryLater(error: unknown, failures: number): Task<void> {
+    const pause = this.#backoff(this.#firstRetry, failures);
+    this.report.failed(error, pause);
+    yield* this.#source.sleep(pause);
+  }
+
+  get #firstRetry(): number {
+    return Math.min(Math.max(this.#plan.every / 100, 100), 10_000);
+  }
+
+  /** This doubles up to a quarter of the interval, or to 15 minutes. */
+  #backoff(first: number, repeats: number): number {
+    const max = Math.max(Math.min(this.#plan.every / 4, MAX_BACKOFF), first);
+    return Math.min(first * 2 ** repeats, max);
+  }
+
+  *#wait(listing: Listing | undefined, position: string): Task<void> {
+    const source = this.#source;
+    const pause = listing
+      ? Math.min(this.#untilDue(listing), this.#checkInterval(listing))
+      : this.#firstRetry;
+    const end = source.now() + pause;
+    do yield* source.sleep(Math.max(0, Math.min(POLL, end - source.now())));
+    while (source.now() < end && this.#isCurrent(listing, position));
+  }
+
+  #isCurrent(listing: Listing | undefined, before: string): boolean {
+    const status = this.#source.status();
+    return listing ? this.report.restorable(status) !== null : positionOf(status) === before;
+  }
+
+  #checkInterval({ size }: Listing): number {
+    const { checkEvery } = this.#plan;
+    return Math.min(checkEvery * Math.ceil((size + 1) / OBJECTS_PER_CHECK), MAX_CHECK_INTERVAL);
+  }
+
+  /** Lists the store and reports the result. Returns undefined if the cluster must fork first. */
+  *#list(before?: Listing): Task<Listing | undefined> {
+    const position = positionOf(this.#source.status());
+    let listing: Listing;
+    try {
+      listing = yield* this.#inventory.list(before);
+    } catch (error) {
+      this.report.forgetListing();
+      throw error;
+    }
+    if (listing.isOvertaken)
+      return this.#fork(
+        `the store has entries of history ${listing.history!.id} that this member lacks. Unless another member leads by now, a clone of the disks has written them`,
+      );
+    this.#publish(listing, position);
+    return listing;
+  }
+
+  #fork(reason: string): undefined {
+    const { history } = this.#source.status();
+    this.report.forgetListing();
+    this.report.warnOnce(
+      `fork of ${history?.id}`,
+      `${reason}, so the cluster begins a new history`,
+    );
+    this.#source.forkHistory();
+  }
+
+  #publish(listing: Listing, position: string): void {
+    const { own, newest, segments, history } = listing;
+    this.report.listed(this.#inventory.restorable(listing), position);
+    this.report.found(newest);
+    this.report.noteForeign(listing);
+    if (history === undefined || this.#plan.archive === undefined) return;
+    const marked = segments.findLast(({ kind }) => kind === 'expired')?.last ?? 0;
+    const backup = own.find(
+      (one) =>
+        one.index >= Math.max(marked, history.firstIndex) &&
+        this.#inventory.outcomeOf(one) === 'cold',
+    );
+    const hasColdSegment = segments.some(({ isCold, last }) => isCold && last > marked);
+    const folder = hasColdSegment ? this.#store.archiveUrl(logFolder(history.id)) : undefined;
+    this.report.noteCold(backup ? this.#store.url(backup.key) : folder);
+  }
+
+  /** The ms until the next backup. */
+  #untilDue(listing: Listing): number {
+    const scheduled = this.#untilScheduled(listing.newest);
+    if (!this.#isNeeded(listing)) return scheduled;
+    const { count, endedAt } = this.#early;
+    const pause = count <= 1 ? 0 : this.#backoff(this.#firstEarlyPause, count - 2);
+    return Math.min(scheduled, endedAt + pause - this.#source.now());
+  }
+
+  get #firstEarlyPause(): number {
+    const { archive } = this.#plan;
+    return archive ? INTERVALS_BETWEEN_BACKUPS * archive.interval : this.#firstRetry;
+  }
+
+  /** Without a backup this is Infinity, since one is needed anyway. */
+  #untilScheduled(newest: KnownBackup | undefined): number {
+    const [now, { every }] = [this.#source.now(), this.#plan];
+    if (newest !== undefined && newest.key !== this.#newest?.key) {
+      const left = Math.min(every - (this.#source.date() - dateOf(newest)), every);
+      // The schedule of this member's last backup holds, whatever the dates in the store say.
+      const due = Math.max(now + left, this.#newest?.due ?? -Infinity);
+      this.#newest = { key: newest.key, due };
+    }
+    return (this.#newest?.due ?? Infinity) - now;
+  }
+
+  /** Whether a backup should be made ahead of its time. */
+  #isNeeded(listing: Listing): boolean {
+    return (
+      listing.newest === undefined ||
+      listing.newest !== listing.own[0] ||
+      this.#inventory.restorable(listing).obstacle !== null ||
+      this.#unanswered(listing).length > 0
+    );
+  }
+
+  /**
+   * A restore takes a copy for the moved cluster as long as the original is silent. So the first
+   * newer backup of another cluster calls for one of this cluster.
+   */
+  #unanswered({ foreign, newest }: Listing): string[] {
+    return foreign
+      .filter(({ modified }) => modified > (newest?.modified ?? Infinity))
+      .map(({ origin }) => origin.history || origin.members.toSorted().join())
+      .filter((cluster) => cluster !== '' && !this.#answered.has(cluster));
+  }
+
+  /** Returns the listing after the backup, or undefined if the history has to change first. */
+  *#backUp(before: Listing): Task<Listing | undefined> {
+    const source = this.#source;
+    const { history } = before;
+    const standing =
+      history && !this.#plan.archive ? yield* examineHistory(this.#store, source, history) : 'own';
+    if (standing === 'copy') return this.#fork('this data directory has been copied or moved');
+
+    this.#logReason(before);
+    const began = source.now();
+    // The history may have changed since the listing.
+    const isWanted = (index: number): boolean =>
+      hasOwnHistory(source, index) && source.status().history?.id === history?.id;
+    const made = yield* source.backUp(isWanted);
+    if (made === null) return undefined;
+    this.#inventory.noteWritten(made.key);
+    if (this.#isNeeded(before)) this.#countEarly(began);
+    for (const cluster of this.#unanswered(before)) this.#answered.add(cluster);
+    this.#newest = { key: made.key, due: began + this.#plan.every };
+    this.report.made(made, source.now() - began);
+
+    const position = positionOf(this.#source.status());
+    const listing = yield* this.#list();
+    if (listing === undefined || listing.history?.id !== history?.id) return listing;
+    if (history && this.#plan.archive && hasOwnHistory(source))
+      yield* renewClaims(this.#store, source, history);
+    if (standing === 'own') return yield* this.#expire(listing, made.key, position);
+    this.report.warnOnce(
+      'archive',
+      `this member has no --archive, so it deletes no backup that ${this.#store.archiveUrl(`${history!.id}/`)} may need. Add the setting, or delete that folder if no member has it any more.`,
+    );
+    return listing;
+  }
+
+  #countEarly(began: number): void {
+    const { count, endedAt } = this.#early;
+    const isClose = began - endedAt <= 4 * this.#backoff(this.#firstEarlyPause, count);
+    this.#early = { count: isClose ? count + 1 : 1, endedAt: this.#source.now() };
+  }
+
+  #logReason(listing: Listing): void {
+    const { obstacle, ranges } = this.#inventory.restorable(listing);
+    const last = ranges.at(-1)?.last;
+    if (obstacle === 'deployment')
+      this.#source.log(
+        'info',
+        {},
+        `other code runs after entry ${last}, so the archive needs a new backup`,
+      );
+    else if (obstacle === 'gap' || obstacle === 'missing')
+      this.#source.log(
+        'warn',
+        { code: 'ARCHIVE_GAP' },
+        `the archive has a gap after entry ${last}, so a new backup is made. Unless another member still has those entries, no moment between them and that backup can be restored`,
+      );
+  }
+
+  /** Deletes only if this listing has the new backup, and shows that the present is restorable. */
+  *#expire(listing: Listing, key: string, position: string): Task<Listing> {
+    const made = listing.own.find((one) => one.key === key);
+    if (made === undefined) return listing;
+    const hasMetadata = made.origin.members.length > 0;
+    this.report.noteMetadata(hasMetadata);
+    const isSafe = this.#inventory.restorable(listing).obstacle === null;
+    if (!hasMetadata || !isSafe || !hasOwnHistory(this.#source)) return listing;
+
+    let left = listing;
+    try {
+      left = yield* new Expiry(this.#store, this.#inventory, this.#plan).run(listing);
+      this.report.deleted(listing.own.filter((one) => !left.own.includes(one)));
+    } catch (error) {
+      // The backup itself has succeeded.
+      this.report.couldNotDelete(error);
+    }
+    this.#publish(left, position);
+    return left;
+  }
+}

@@ -1,0 +1,124 @@
+/** The ports and the status of scheduled backups (backups/README.md). */
+import type { Index } from 'seedraft/core';
+import type { ArchiveStatus } from './archive.ts';
+import type { History } from './cluster-state.ts';
+import type { DataDirectory } from './directory.ts';
+
+/** The settings of one member's scheduled backups, and what it has last found in the store. */
+export interface BackupScheduleStatus {
+  /** The value of `--backup`. */
+  readonly location: string;
+  /** The time between two backups, in ms. */
+  readonly every: number;
+  /** How many backups are kept, or 0 for all. */
+  readonly keep: number;
+  /** The value of `--archive` in ms, or 0. */
+  readonly retention: number;
+  /** This is null on a follower, and while the leader does not know what the store holds. */
+  readonly restorable: {
+    /** When the store was last listed. Like the other times, it is in ms since 1970. */
+    readonly checkedAt: number;
+    /** Every state within a range can be restored, and none between two of them. */
+    readonly ranges: readonly {
+      readonly from: { readonly index: Index; readonly time: number };
+      readonly to: { readonly index: Index; readonly time: number };
+    }[];
+    /** Why `restore --latest` would fail, or null. */
+    readonly obstacle: 'no-backup' | 'gap' | 'missing' | 'deployment' | null;
+  } | null;
+}
+
+/**
+ * @internal The simulator cannot run async functions, so the schedule is written with generators,
+ * and `yield*` stands for `await`. Only a port and its driver know what is yielded. A driver throws
+ * a port's error into the generator, and ends a leadership by not resuming it.
+ */
+export type Task<T> = Generator<unknown, T, unknown>;
+
+/** @internal */
+export interface ListedBackup {
+  readonly key: string;
+  /** These two come from its name. The date is by the clock of the member that made it. */
+  readonly index: Index;
+  readonly takenAt: number;
+  /** The date by the store's clock. */
+  readonly modified: number;
+  readonly bytes: number;
+  /** This changes when the object is written again. */
+  readonly tag: string;
+  readonly isCold: boolean;
+}
+
+/** @internal */
+export interface BackupOrigin {
+  /** The lineage of the member that made it. It is empty if the object has no metadata. */
+  readonly members: readonly string[];
+  /** This is '' below feature level 5. */
+  readonly history: string;
+  /** Its last entry, or NaN if the object has no metadata. */
+  readonly index: Index;
+}
+
+/** @internal An object that is gone counts as damaged. */
+export type Verification =
+  | { readonly outcome: 'whole' | 'cold' }
+  | { readonly outcome: 'damaged'; readonly reason: string };
+
+/** @internal One cluster's folder in an object store. Listings are complete. */
+export interface BackupStore {
+  url(key: string): string;
+  /** Folders and keys of the archive are those of archive/README.md. */
+  archiveUrl(folder: string): string;
+  listBackups(): Task<readonly ListedBackup[]>;
+  originOf(key: string): Task<BackupOrigin>;
+  /** Reads every byte. */
+  verify(key: string): Task<Verification>;
+  removeBackup(key: string): Task<void>;
+  listArchive(folder: string, after: string): Task<readonly { name: string; isCold: boolean }[]>;
+  writeEmpty(key: string): Task<void>;
+  removeFromArchive(keys: readonly string[]): Task<void>;
+}
+
+/** @internal The member whose backups are scheduled. */
+export interface BackupSource {
+  status(): {
+    readonly level: number;
+    readonly history?: History | undefined;
+    readonly lastIndex: Index;
+    readonly appliedIndex: Index;
+    readonly incarnation: string;
+    /** These are the incarnations of all members. */
+    readonly members: readonly string[];
+    /** Backups from below feature level 5 are this cluster's if they share one of these. */
+    readonly lineage: readonly string[];
+    readonly archive?: ArchiveStatus | null | undefined;
+  };
+  readonly directory: DataDirectory;
+  /**
+   * Freezes the state. If `isWanted` accepts its index, uploads it and reads it back; otherwise
+   * returns null.
+   */
+  backUp(
+    isWanted: (index: Index) => boolean,
+  ): Task<Pick<ListedBackup, 'key' | 'index' | 'takenAt' | 'bytes'> | null>;
+  /** Begins a new history, unless this member turns out to be deposed. */
+  forkHistory(): void;
+  /** A monotonic clock, and the date. Both are in ms. */
+  now(): number;
+  date(): number;
+  sleep(ms: number): Task<void>;
+  log(level: 'info' | 'warn' | 'error', fields: object, message: string): void;
+  /** Describes an error of a port. */
+  explain(error: unknown): { readonly code: string; readonly message: string };
+}
+
+/** @internal All times are in ms. */
+export interface BackupPlan {
+  /** The time between two backups. */
+  readonly every: number;
+  /** How many backups to keep, or 0 for all. */
+  readonly keep: number;
+  /** The leader lists the store this often between two backups. */
+  readonly checkEvery: number;
+  readonly archive?: { readonly retention: number; readonly interval: number };
+}

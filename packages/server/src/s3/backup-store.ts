@@ -1,0 +1,68 @@
+/** A cluster's folder in a bucket, as the port of the scheduled backups. */
+import type { BackupStore, Task } from 'seedraft/replica';
+import { concurrently } from './archive.ts';
+import { isInvalidBackup, type S3Backups } from './backups.ts';
+import { S3Failure } from './failure.ts';
+import { ARCHIVE, folderOf, nameOf, readName } from './location.ts';
+
+/** Starts the action when the task is run. The action must end soon after `signal` is aborted. */
+export function* awaited<T>(action: (signal: AbortSignal) => Promise<T>): Task<T> {
+  return (yield action) as T;
+}
+
+/** Runs a task that waits with `awaited`, until it ends or is aborted. */
+export async function runTask(task: Task<unknown>, signal: AbortSignal): Promise<void> {
+  for (let step = task.next(); !step.done; ) {
+    const action = step.value as (signal: AbortSignal) => Promise<unknown>;
+    const [result] = await Promise.allSettled([action(signal)]);
+    if (signal.aborted) return;
+    step = result.status === 'fulfilled' ? task.next(result.value) : task.throw(result.reason);
+  }
+}
+
+export function backupStore(backups: S3Backups, clusterId: string): BackupStore {
+  const { bucket } = backups;
+  const folder = folderOf(backups.prefix, clusterId);
+  const root = folder + ARCHIVE;
+  return {
+    url: (key) => backups.url(key),
+    archiveUrl: (within) => backups.url(root + within),
+    listBackups: () =>
+      awaited(async (signal) => {
+        const found = [];
+        for await (const object of bucket.listFolder(folder, signal)) {
+          const name = readName(object.key);
+          if (name === null || object.key !== folder + nameOf(name)) continue;
+          found.push({ ...object, index: name.index, takenAt: name.takenAt });
+        }
+        return found;
+      }),
+    originOf: (key) => awaited((signal) => backups.originOf(key, signal)),
+    verify: (key) =>
+      awaited(async (signal) => {
+        try {
+          await backups.check(key, signal);
+          return { outcome: 'whole' };
+        } catch (error) {
+          if (!(error instanceof S3Failure)) throw error;
+          if (error.code === 'S3_COLD') return { outcome: 'cold' };
+          if (error.code !== 'S3_NO_OBJECT' && !isInvalidBackup(error)) throw error;
+          return { outcome: 'damaged', reason: error.message };
+        }
+      }),
+    removeBackup: (key) => awaited((signal) => bucket.remove(key, signal)),
+    listArchive: (within, after) =>
+      awaited(async (signal) => {
+        const prefix = root + within;
+        const found = [];
+        for await (const { key, isCold } of bucket.list(prefix, signal, after && prefix + after))
+          found.push({ name: key.slice(prefix.length), isCold });
+        return found;
+      }),
+    writeEmpty: (key) => awaited((signal) => bucket.put(root + key, new Uint8Array(0), signal)),
+    removeFromArchive: (keys) =>
+      awaited(async (signal) => {
+        for await (const _ of concurrently(keys, (key) => bucket.remove(root + key, signal)));
+      }),
+  };
+}

@@ -1,0 +1,237 @@
+/** Runs the production schedule of backups on one boot of a member, against the simulated store. */
+import {
+  BackupScheduler,
+  type BackupSource,
+  type BackupStore,
+  type DataDirectory,
+  isUpToDate,
+  type Replica,
+  type Task,
+} from 'seedraft/replica';
+import type { ArchivePlan } from '../../plan/plan.ts';
+import { EventKind } from '../../time/choices.ts';
+import type { Micros } from '../../time/clock.ts';
+import type { CopiedState } from '../backup.ts';
+import type { SimMember } from '../member.ts';
+import type { Operators } from '../operators.ts';
+import type { World } from '../world.ts';
+import { FAILURE, type ObjectStore, type RequestKind } from './object-store.ts';
+
+export const CHECK_INTERVAL: Micros = 1_000_000;
+const EMPTY = new Uint8Array(0);
+/** The schedule of a paused member is resumed this soon after the member. */
+const THAW: Micros = 50_000;
+
+/** A task yields one of these. It calls `done` once, with null if it has failed. */
+type Action = (done: (result: { readonly value: unknown } | null) => void) => void;
+class PortError extends Error {}
+
+function* awaited<T>(action: (done: (result: { value: T } | null) => void) => void): Task<T> {
+  return (yield action) as T;
+}
+
+export const inMs = (time: Micros): number => Math.max(1, Math.round(time / 1000));
+
+/** No simulated directory is ever copied. */
+export const directoryOf = ({ name }: SimMember): DataDirectory => ({
+  id: name,
+  copies: 0,
+  copiedAt: 0,
+});
+
+export interface ScheduleSetting {
+  readonly world: World;
+  readonly plan: ArchivePlan;
+  readonly store: ObjectStore;
+  readonly operators: Operators;
+  /** Deletes these keys, and checks that they were not needed. */
+  remove(keys: readonly string[]): void;
+}
+
+export class ScheduledBackups {
+  readonly replica: Replica;
+  /** When the listing began on which the schedule's present result is based, at the earliest. */
+  checkedSince: Micros = -1;
+  readonly #member: SimMember;
+  readonly #setting: ScheduleSetting;
+  readonly #source: BackupSource;
+  readonly #scheduler: BackupScheduler;
+  /** The task of the leadership in this term. */
+  #leading: { readonly term: number; readonly task: Task<never> } | null = null;
+  #listingSince: Micros = -1;
+  #result: unknown = null;
+  /** Ends the open request for a copy of the state, if there is one. */
+  #onCopy: ((copy: CopiedState | null) => void) | null = null;
+
+  constructor(member: SimMember, setting: ScheduleSetting) {
+    this.replica = member.replica!;
+    this.#member = member;
+    this.#setting = setting;
+    this.#source = this.#createSource();
+    const { backupEvery, keep = 1, retention, interval } = setting.plan;
+    this.#scheduler = new BackupScheduler(this.#createStore(), this.#source, {
+      every: inMs(backupEvery),
+      keep,
+      checkEvery: inMs(CHECK_INTERVAL),
+      archive: { retention: inMs(retention), interval: inMs(interval) },
+    });
+  }
+
+  /** Whether the member's last check found the present restorable. */
+  get isRestorable(): boolean {
+    return this.#restorable()?.obstacle === null;
+  }
+
+  /** Whether `status` would say so. */
+  get isUpToDate(): boolean {
+    const archive = this.replica.archiveStatus(0);
+    return archive !== null && isUpToDate(this.replica.appliedIndex, archive, this.#restorable());
+  }
+
+  #restorable(): ReturnType<BackupScheduler['report']['restorable']> {
+    return this.#isLeading ? this.#scheduler.report.restorable(this.#source.status()) : null;
+  }
+
+  get #isLeading(): boolean {
+    const { role, currentTerm } = this.replica.raft;
+    return (
+      this.#member.replica === this.replica &&
+      role === 'leader' &&
+      this.#leading?.term === currentTerm
+    );
+  }
+
+  /** Begins to lead if the member has become the leader. */
+  poll(): void {
+    const { role, currentTerm: term } = this.replica.raft;
+    if (role !== 'leader' || this.#leading?.term === term || this.#member.status !== 'up') return;
+    this.#scheduler.report.changeRole();
+    this.#leading = { term, task: this.#scheduler.lead() };
+    this.#resume(this.#leading.task, { value: undefined });
+  }
+
+  stop(): void {
+    this.#leading = null;
+  }
+
+  /** The end of the faults cancels an operator's requests without an answer. */
+  failOpenCopy(): void {
+    this.#onCopy?.(null);
+  }
+
+  #resume(task: Task<never>, result: { readonly value: unknown } | null): void {
+    if (!this.#isLeading || this.#leading!.task !== task) return;
+    if (this.#member.status !== 'up') {
+      this.#later(THAW, () => this.#resume(task, result));
+      return;
+    }
+    const since = this.#listingSince;
+    const step = result ? task.next(result.value) : task.throw(new PortError(FAILURE));
+    const restorable = this.#restorable();
+    if (restorable !== null && restorable !== this.#result) this.checkedSince = since;
+    this.#result = restorable ?? this.#result;
+    (step.value as Action)((next) => this.#resume(task, next));
+  }
+
+  #later(delay: Micros, action: () => void): void {
+    this.#setting.world.schedule(delay, EventKind.Later, this.#member.id, action);
+  }
+
+  #request<T>(kind: RequestKind, perform: () => T): Task<T> {
+    return awaited((done) =>
+      this.#setting.store.request(this.#member, kind, () => ({ value: perform() }), done),
+    );
+  }
+
+  #createStore(): BackupStore {
+    const { store, world } = this.#setting;
+    const remove = (keys: readonly string[]): Task<void> =>
+      this.#request('deletion', () => this.#setting.remove(keys));
+    return {
+      url: (key) => key,
+      archiveUrl: (folder) => folder,
+      listBackups: () => {
+        this.#listingSince = world.now;
+        return this.#request('listing', () =>
+          [...store.objects].flatMap(([key, { backup, modified, bytes }]) => {
+            if (backup === undefined) return [];
+            const { index, takenAt } = backup;
+            return { key, index, takenAt, modified, bytes: bytes.length, tag: '', isCold: false };
+          }),
+        );
+      },
+      originOf: (key) =>
+        this.#request('read', () => {
+          const { history = '', index = NaN } = store.objects.get(key)?.backup ?? {};
+          return { members: store.objects.has(key) ? ['all'] : [], history, index };
+        }),
+      verify: (key) =>
+        this.#request('read', () =>
+          store.objects.has(key) ? { outcome: 'whole' } : { outcome: 'damaged', reason: 'gone' },
+        ),
+      removeBackup: (key) => remove([key]),
+      listArchive: (folder, after) =>
+        this.#request('listing', () =>
+          store.namesIn(folder, after).map((name) => ({ name, isCold: false })),
+        ),
+      writeEmpty: (key) => this.#request('write', () => store.put(key, EMPTY)),
+      removeFromArchive: remove,
+    };
+  }
+
+  #createSource(): BackupSource {
+    const { replica } = this;
+    const { world } = this.#setting;
+    const { incarnation } = this.#member;
+    return {
+      status: () => ({
+        level: replica.level,
+        history: replica.history,
+        lastIndex: replica.raft.log.lastIndex,
+        appliedIndex: replica.appliedIndex,
+        incarnation,
+        members: replica.raft.configuration.members.map((member) => member.incarnation),
+        lineage: ['all'],
+        archive: replica.archiveStatus(0),
+      }),
+      directory: directoryOf(this.#member),
+      backUp: (isWanted) => this.#backUp(isWanted),
+      forkHistory: () => replica.forkHistory(),
+      now: () => Math.floor(world.now / 1000),
+      date: world.roster.wallClocks.of(this.#member.id, () => false),
+      sleep: (ms) =>
+        awaited((done) => this.#later(Math.ceil(ms) * 1000, () => done({ value: undefined }))),
+      log() {},
+      explain(error) {
+        if (!(error instanceof PortError)) throw error;
+        world.note('archive:backup failed');
+        return { code: 'FAILED', message: error.message };
+      },
+    };
+  }
+
+  *#backUp(isWanted: (index: number) => boolean): ReturnType<BackupSource['backUp']> {
+    const { world, operators, store } = this.#setting;
+    const copy = yield* awaited<CopiedState>((done) => {
+      const onCopy = (value: CopiedState | null): void => {
+        if (this.#onCopy !== onCopy) return;
+        this.#onCopy = null;
+        this.#later(0, () => done(value && { value }));
+      };
+      this.#onCopy = onCopy;
+      operators.backUp(this.#member, 0, onCopy);
+    });
+    const index = copy.snapshot.lastIncludedIndex;
+    if (!isWanted(index)) return null;
+
+    const { id = '', firstIndex = Infinity } = this.replica.history ?? {};
+    const takenAt = this.#source.date();
+    const history = index >= firstIndex ? id : '';
+    const backup = { ...copy, index, takenAt, history, copiedAt: world.now };
+    const key = `${takenAt}-entry-${index}`;
+    yield* this.#request('write', () => store.put(key, copy.bytes, backup));
+    const isWhole = yield* this.#request('read', () => store.objects.has(key));
+    if (!isWhole) throw new PortError('the backup is gone');
+    return { key, index, takenAt, bytes: copy.bytes.length };
+  }
+}

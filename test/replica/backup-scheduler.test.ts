@@ -1,0 +1,471 @@
+/**
+ * Proves, on a store in memory and a virtual clock, when a leader makes backups, what it reports,
+ * and that it deletes only its own objects, and only in favour of intact ones.
+ */
+import { BackupScheduler, formatSegmentName, isUpToDate } from 'seedraft/replica';
+import { describe, expect, test } from 'vitest';
+
+const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
+const FIRST_DATE = 1000 * DAY;
+const ORIGINAL = { id: 'here', copies: 0, copiedAt: 0 };
+const ARCHIVE = { retention: 3 * HOUR, interval: 4000 };
+
+/** `refuses` gets each request, and may return the code of an error. */
+function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL } = {}) {
+  const history = level < 5 ? undefined : { id: 'h', parent: '', forkIndex: 0, firstIndex: 1 };
+  const it = {
+    now: 0,
+    /** By how much the member's clock and the store's are wrong. */
+    skew: { member: 0, store: 0 },
+    member: { level, history, lastIndex: 1, incarnation: 'a', members: ['a', 'b'], lineage: ['a'] },
+    backups: new Map(),
+    archive: new Map(),
+    requests: [],
+    log: [],
+    refuses: () => undefined,
+    keepsMetadata: true,
+  };
+  if (archive)
+    it.member.archive = { index: 0, pendingEntries: 0, breakIndex: 0, mayWrite: true, failure: '' };
+  const storeDate = () => FIRST_DATE + it.now + it.skew.store;
+  const date = () => FIRST_DATE + it.now + it.skew.member;
+
+  function* request(name, key, perform) {
+    it.requests.push(`${name} ${key}`.trim());
+    const code = it.refuses(name, key);
+    if (code) throw Object.assign(new Error(`${code}: refused`), { code });
+    yield 0;
+    return perform();
+  }
+  it.addBackup = (index, more = {}) => {
+    const key = `${it.member.history?.id ?? ''}@${index}/${it.now}`;
+    const members = it.keepsMetadata ? it.member.lineage : [];
+    const origin = { members, history: it.member.history?.id ?? '', index, ...more };
+    const times = { takenAt: date(), modified: storeDate() };
+    it.backups.set(key, { key, index, ...times, bytes: 1, tag: '', isCold: false, origin });
+    return it.backups.get(key);
+  };
+  it.addSegment = (first, last) => {
+    const name = { first, last, date: date(), fingerprint: 0, code: 0, kind: 'segment' };
+    const key = `${it.member.history.id}/log/${formatSegmentName(name)}`;
+    it.archive.set(key, { modified: storeDate() });
+    return key;
+  };
+  /** Commits one entry, and archives it. */
+  it.write = () => {
+    const index = ++it.member.lastIndex;
+    if (!archive) return undefined;
+    it.member.archive.index = index;
+    return it.addSegment(index, index);
+  };
+
+  const store = {
+    url: (key) => key,
+    archiveUrl: (folder) => folder,
+    listBackups: () =>
+      request('list', '', () => [...it.backups.values()].map((one) => ({ ...one }))),
+    originOf: (key) => request('head', key, () => it.backups.get(key).origin),
+    verify: (key) =>
+      request('read', key, () =>
+        it.backups.get(key).isDamaged
+          ? { outcome: 'damaged', reason: 'a bit' }
+          : { outcome: 'whole' },
+      ),
+    removeBackup: (key) => request('delete', key, () => it.backups.delete(key)),
+    listArchive: (folder, after) =>
+      request('list', folder, () =>
+        [...it.archive.keys()]
+          .filter((key) => key.startsWith(folder) && key > folder + after)
+          .sort()
+          .map((key) => ({ name: key.slice(folder.length), isCold: !!it.archive.get(key).isCold })),
+      ),
+    writeEmpty: (key) => request('put', key, () => it.archive.set(key, { modified: storeDate() })),
+    removeFromArchive: (keys) =>
+      request('delete', '', () => keys.map((one) => it.archive.delete(one))),
+  };
+  const source = {
+    status: () => ({
+      appliedIndex: it.member.lastIndex,
+      ...it.member,
+      archive: archive && { ...it.member.archive },
+    }),
+    directory,
+    backUp: () => request('backup', '', () => it.addBackup(it.member.lastIndex)),
+    forkHistory() {
+      const { history: parent, lastIndex: forkIndex } = it.member;
+      it.member.lastIndex += 1;
+      it.member.history = { id: 'child', parent: parent.id, forkIndex, firstIndex: forkIndex + 1 };
+      if (archive) it.member.archive.index = 0;
+    },
+    now: () => it.now,
+    date,
+    *sleep(ms) {
+      // The schedule polls five times a second, which would make a day take long.
+      yield ms === 200 ? 10_000 : ms;
+    },
+    log: (_level, _fields, message) => it.log.push(message),
+    explain: ({ code, message }) => {
+      if (code === undefined) throw new Error(message);
+      return { code, message };
+    },
+  };
+  const plan = { every: HOUR, keep, checkEvery: 10 * MINUTE, archive };
+  const scheduler = new BackupScheduler(store, source, plan);
+  const task = scheduler.lead();
+  let wakesAt = 0;
+
+  it.run = (ms = 0) => {
+    const end = it.now + ms;
+    while (wakesAt <= end) {
+      it.now = wakesAt;
+      wakesAt += task.next().value;
+    }
+    it.now = end;
+  };
+  /** Each hour has one entry, and ends just after its backup. */
+  it.runHours = (hours) => {
+    for (let n = 0; n < hours; n += 1) {
+      it.write();
+      it.run(HOUR);
+    }
+  };
+  it.indexes = () => [...it.backups.values()].map(({ index }) => index);
+  it.at = (index) => [...it.backups.values()].find((one) => one.index === index);
+  it.segments = () =>
+    [...it.archive.keys()].flatMap((key) => /(\d+)-.*segment$/.exec(key)?.[1] ?? []).map(Number);
+  it.count = (name) => it.requests.filter((one) => one.startsWith(name)).length;
+  it.report = scheduler.report;
+  it.restorable = () => scheduler.report.restorable(it.member);
+  it.isUpToDate = () => isUpToDate(it.member.lastIndex, it.member.archive, it.restorable());
+  it.problems = () =>
+    ['BACKUP_NEEDED', 'BACKUP_FAILED', 'BACKUP_STORE']
+      .flatMap((code) =>
+        [...scheduler.report.problems(code).values()].map((one) => `${code} ${one}`),
+      )
+      .join('\n');
+  return it;
+}
+
+describe('what can be restored', () => {
+  test('an archive whose backups all fail is not up to date, and the retries back off', () => {
+    const it = leader({ archive: ARCHIVE });
+    it.refuses = (name) => name === 'backup' && 'S3_DENIED';
+    it.write();
+    it.run(HOUR);
+    expect(it.isUpToDate()).toBe(false);
+    expect(it.problems()).toMatch(/^BACKUP_NEEDED Nothing can.*\nBACKUP_FAILED .*S3_DENIED/);
+    expect(it.count('backup')).toBe(10);
+    it.refuses = () => undefined;
+    it.run(15 * MINUTE);
+    expect([it.isUpToDate(), it.problems()]).toEqual([true, '']);
+  });
+
+  test.each([
+    ['the only backup is deleted', (it) => it.backups.clear()],
+    ['the only backup moves to cold storage', (it) => Object.assign(it.at(1), { isCold: true })],
+    ['it is overwritten', (it) => Object.assign(it.at(1), { isDamaged: true, tag: 'other' })],
+    ['a segment is deleted', (it, keys) => it.archive.delete(keys[0])],
+    ['the last segment is deleted', (it, keys) => it.archive.delete(keys[1])],
+    [
+      'the last segment moves to cold storage',
+      (it, keys) => (it.archive.get(keys[1]).isCold = true),
+    ],
+  ])('if %s, the next check raises a problem and makes a backup', (_, strike) => {
+    const it = leader({ archive: ARCHIVE });
+    it.run();
+    const keys = [it.write(), it.write()];
+    it.run(11 * MINUTE);
+    expect(it.isUpToDate()).toBe(true);
+    strike(it, keys);
+    let seen;
+    it.refuses = (name) => {
+      if (name === 'backup') seen = [it.isUpToDate(), it.problems()];
+    };
+    it.run(10 * MINUTE);
+    expect(seen).toEqual([false, expect.stringMatching(/^BACKUP_NEEDED/)]);
+    expect([it.indexes().at(-1), it.isUpToDate()]).toEqual([3, true]);
+  });
+
+  test('the last result is void once the archiver declares a gap, or the store cannot be listed', () => {
+    const it = leader({ archive: ARCHIVE });
+    it.run();
+    it.member.archive.breakIndex = 1;
+    expect(it.restorable()).toBeNull();
+    it.run(MINUTE);
+    expect(it.isUpToDate()).toBe(true);
+    it.refuses = () => 'S3_UNREACHABLE';
+    it.run(11 * MINUTE);
+    expect([it.restorable(), it.problems()]).toEqual([null, expect.stringMatching(/UNREACHABLE/)]);
+  });
+
+  test('a leader that has caught up by a snapshot is not up to date before the archive is', () => {
+    const it = leader({ archive: ARCHIVE });
+    it.run();
+    it.member.lastIndex = 50;
+    expect(it.isUpToDate()).toBe(false);
+  });
+
+  test('a new leader looks at the store only after it has applied its log, and reports a long wait', () => {
+    const it = leader();
+    it.member.appliedIndex = 0;
+    it.run(6 * MINUTE);
+    expect([it.requests, it.problems()]).toEqual([
+      [],
+      expect.stringMatching(/not applied its log/),
+    ]);
+    delete it.member.appliedIndex;
+    it.run(MINUTE);
+    expect([it.indexes(), it.problems()]).toEqual([[1], '']);
+  });
+
+  test('the ranges show a gap that a later backup has closed', () => {
+    const it = leader({ archive: ARCHIVE });
+    it.run();
+    it.write();
+    it.archive.delete(it.write());
+    it.runHours(2);
+    const ranges = it.restorable().ranges.map(({ from, to }) => [from.index, to.index]);
+    expect(ranges).toEqual([
+      [1, 2],
+      [4, 5],
+    ]);
+  });
+
+  test('a store that loses every backup at once gets them ever more seldom', () => {
+    const it = leader();
+    it.refuses = (name) => void (name === 'list' && it.backups.clear());
+    it.run(HOUR);
+    expect(it.count('backup')).toBeLessThan(15);
+    const before = it.count('backup');
+    it.run(HOUR);
+    expect(it.count('backup') - before).toBe(4);
+  });
+
+  test('between two backups an idle cluster sends two listings in ten minutes', () => {
+    const it = leader({ archive: ARCHIVE });
+    it.run();
+    it.requests.length = 0;
+    it.run(55 * MINUTE);
+    expect(it.requests).toEqual(Array(5).fill(['list', 'list h/log/']).flat());
+  });
+});
+
+describe('backup-keep', () => {
+  test('below level 5 it follows the members through changes, and spares a stranger', () => {
+    const it = leader({ keep: 2, level: 4 });
+    it.member.lastIndex = 9;
+    for (const [index, ...members] of ['1yz', '2xy', '3uv', '4ax'])
+      it.addBackup(+index, { members });
+    it.run(HOUR);
+    expect(it.indexes()).toEqual([3, 4, 9]);
+    expect(it.log.filter((line) => /@3.* belongs to another cluster/.test(line))).toHaveLength(1);
+  });
+
+  test('a backup beyond the own log is not counted, and is not deleted', () => {
+    const it = leader({ keep: 1, level: 4 });
+    it.addBackup(99);
+    it.runHours(2);
+    expect(it.indexes()).toEqual([99, 3]);
+  });
+
+  test('of two backups of one entry the new one stays, although both clocks went back', () => {
+    const it = leader({ keep: 1 });
+    it.run();
+    it.skew = { member: -DAY, store: -DAY };
+    it.run(HOUR);
+    expect([...it.backups.keys()]).toEqual([`h@1/${HOUR}`]);
+  });
+
+  test('the oldest backup that stays is read again, and a damaged one is not counted', () => {
+    const it = leader({ keep: 2 });
+    it.run();
+    it.runHours(1);
+    it.at(2).isDamaged = true;
+    it.runHours(1);
+    expect(it.indexes()).toEqual([1, 3]);
+    expect(it.log).toContainEqual(expect.stringMatching(/@2.* is damaged/));
+  });
+
+  test('nothing is deleted while fewer than that are intact', () => {
+    const it = leader({ keep: 2 });
+    it.run();
+    it.runHours(1);
+    for (const backup of it.backups.values()) backup.isDamaged = true;
+    it.runHours(1);
+    expect(it.indexes()).toEqual([1, 2, 3]);
+  });
+
+  test('each backup costs one more read, however many are kept', () => {
+    const it = leader({ keep: 5 });
+    it.run();
+    it.runHours(9);
+    expect([it.indexes(), it.count('read')]).toEqual([[6, 7, 8, 9, 10], 5]);
+  });
+
+  test.each([
+    ['read', 'S3_FAILED', /^BACKUP_STORE The old backups could not be deleted/],
+    ['delete', 'S3_DENIED', /^BACKUP_STORE These credentials may not delete .*--backup-keep 0/],
+  ])(
+    'if the store refuses to %s, backups go on and a problem lasts until it works',
+    (refused, code, problem) => {
+      const it = leader({ keep: 2 });
+      it.refuses = (name) => name === refused && code;
+      it.run();
+      it.runHours(2);
+      expect([it.indexes(), it.problems()]).toEqual([[1, 2, 3], expect.stringMatching(problem)]);
+      it.refuses = () => undefined;
+      it.runHours(1);
+      expect([it.indexes(), it.problems()]).toEqual([[3, 4], '']);
+    },
+  );
+
+  test('a store without metadata gets one backup per interval, and loses none', () => {
+    const it = leader({ keep: 1, level: 4 });
+    it.keepsMetadata = false;
+    it.run();
+    it.runHours(2);
+    expect([it.indexes(), it.problems()]).toEqual([[1, 2, 3], expect.stringMatching(/metadata/)]);
+  });
+});
+
+describe('retention of the archive', () => {
+  const afterHours = (hours, prepare = () => {}) => {
+    const it = leader({ keep: 1, archive: ARCHIVE });
+    it.run();
+    it.runHours(hours - 1);
+    prepare(it);
+    it.runHours(1);
+    return it;
+  };
+
+  test('it deletes what precedes the last backup before its period', () => {
+    const it = afterHours(5);
+    expect([it.indexes(), it.segments()]).toEqual([
+      [3, 4, 5, 6],
+      [4, 5, 6],
+    ]);
+    expect(it.restorable().ranges).toMatchObject([{ from: { index: 3 }, to: { index: 6 } }]);
+  });
+
+  test.each(['member', 'store'])(
+    'a day that the clock of the %s gains expires nothing',
+    (clock) => {
+      const it = afterHours(5, ({ skew }) => Object.assign(skew, { [clock]: DAY }));
+      expect(it.segments()).toEqual([4, 5, 6]);
+    },
+  );
+
+  test('no segment is deleted in favour of a backup that has been damaged since it was read', () => {
+    const it = afterHours(5, ({ at }) => Object.assign(at(3), { isDamaged: true }));
+    expect([it.indexes(), it.segments()]).toEqual([
+      [2, 4, 5, 6],
+      [3, 4, 5, 6],
+    ]);
+  });
+
+  test('a backup in cold storage is a problem, and does not stop it', () => {
+    const it = afterHours(5, ({ at }) => Object.assign(at(3), { isCold: true }));
+    expect([it.segments(), it.restorable().ranges[0].from.index]).toEqual([[4, 5, 6], 4]);
+    expect(it.problems()).toMatch(/^BACKUP_STORE .*cold storage, such as h@3/);
+  });
+
+  test('nothing is deleted if a gap follows the new backup', () => {
+    const it = afterHours(5, (one) => {
+      one.refuses = (name) => {
+        if (name === 'list' && one.at(6) && one.member.lastIndex === 6)
+          one.archive.delete([one.write(), one.write()][0]);
+        return name === 'backup' && one.at(6) && 'S3_DENIED';
+      };
+    });
+    expect([it.member.lastIndex, it.indexes()]).toEqual([8, [2, 3, 4, 5, 6]]);
+  });
+
+  test('segments that cannot be deleted stay restorable behind their marker', () => {
+    const it = afterHours(5, (one) => {
+      one.refuses = (name) => name === 'delete' && 'S3_DENIED';
+    });
+    it.runHours(1);
+    expect([...it.archive.keys()].filter((key) => key.endsWith('expired'))).toHaveLength(3);
+    expect(it.restorable().ranges).toMatchObject([{ from: { index: 2 } }]);
+  });
+});
+
+describe('copies', () => {
+  test('each backup renews the claims of the current members', () => {
+    const it = leader({ archive: ARCHIVE });
+    for (const claim of ['b/there', 'gone/there']) it.archive.set(`h/members/${claim}`, {});
+    it.run();
+    expect(it.requests.filter((one) => one.startsWith('put'))).toEqual([
+      'put h/members/a/here',
+      'put h/members/b/there',
+    ]);
+  });
+
+  test.each([
+    ['a segment', ARCHIVE, (it) => it.addSegment(2, 3)],
+    ['a backup', undefined, (it) => it.addBackup(3)],
+  ])(
+    "a quiet cluster forks at its next check after a clone's %s, and deletes nothing",
+    (_, archive, strike) => {
+      const it = leader({ keep: 1, archive });
+      it.run();
+      strike(it);
+      it.run(11 * MINUTE);
+      expect(it.member.history).toMatchObject({ parent: 'h' });
+      expect([[...it.backups.keys()].at(-1), it.count('delete')]).toEqual([
+        expect.stringMatching(/^child@2/),
+        0,
+      ]);
+    },
+  );
+
+  test('a backup whose name has a wrong index causes no fork', () => {
+    const it = leader({ keep: 1 });
+    it.addBackup(99, { index: 1 });
+    it.runHours(1);
+    expect([it.member.history.id, it.indexes()]).toEqual(['h', [99, 2]]);
+  });
+
+  test("the first backup of a copy is answered by one of the original's, and later ones are not", () => {
+    const it = leader({ archive: ARCHIVE });
+    for (let n = 0; n < 3; n += 1) {
+      it.run(MINUTE);
+      it.addBackup(7, { history: 'copy' });
+      it.run(10 * MINUTE);
+    }
+    expect(it.count('backup')).toBe(2);
+  });
+
+  const COPY = { id: 'there', copies: 1, copiedAt: 1 };
+
+  test("a copy without an archive forks, and leaves the original's backups alone", () => {
+    const it = leader({ keep: 1, directory: COPY });
+    const { key } = it.addBackup(1);
+    it.runHours(3);
+    expect([...it.backups.keys()]).toEqual([key, expect.stringMatching(/^child@/)]);
+  });
+
+  test.each([
+    ['the claim of the original', ORIGINAL, 'h/members/a/other', /is a copy/],
+    ['its own record', COPY, 'h/members/b/other', /is a copy/],
+    ['segments without any claim', { ...ORIGINAL, copiedAt: null }, null, /has lost the claims/],
+  ])(
+    'a member without --archive that is told by %s that it may be a copy writes nothing',
+    (_, directory, claim, cause) => {
+      const it = leader({ keep: 1, directory });
+      it.addSegment(1, 1);
+      if (claim) it.archive.set(claim, {});
+      it.run(HOUR);
+      expect([it.indexes(), it.member.history.id]).toEqual([[], 'h']);
+      expect(it.problems()).toMatch(cause);
+    },
+  );
+
+  test('the original without --archive makes backups, and deletes none while segments exist', () => {
+    const it = leader({ keep: 1 });
+    it.addSegment(1, 1);
+    it.run();
+    it.runHours(2);
+    expect(it.indexes()).toEqual([1, 2, 3]);
+  });
+});
