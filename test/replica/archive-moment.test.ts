@@ -144,6 +144,17 @@ describe('with tables', () => {
     expect(archiveOf(entries)(1500)).toBe(2);
   });
 
+  test('an estimate that is too late does not hide the commands in the next segment', () => {
+    const indexAt = archiveOf([
+      [{ at: 1000, data: pause, wrongBy: 900 }],
+      [
+        { at: 1100, data: call },
+        { at: 2000, data: call },
+      ],
+    ]);
+    expect(indexAt(1500)).toBe(3);
+  });
+
   test('a time is refused while the dates stand still behind a clock that went back', () => {
     const still = (at) => ({ at, data: call, date: START + 1000 });
     const indexAt = archiveOf(singles(still(1000), still(3000), { at: 5000, data: call }));

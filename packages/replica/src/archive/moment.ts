@@ -72,10 +72,10 @@ export class MomentSearch {
       before.some((one) => one.date > Math.max(date, early!.date + CLOCK_TOLERANCE));
     this.isAfterEnd = late === undefined && !this.#isContradicted;
     const first = before.find((one) => one.date > date || one.date === early!.date)?.index ?? from;
-    this.names =
-      late === undefined || this.#isContradicted
-        ? []
-        : segments.filter(({ last }) => last > this.#base && first <= last && last <= to);
+    const end = late === undefined ? 0 : endOfSearch(all.slice(all.indexOf(late)), doubted, date);
+    this.names = this.#isContradicted
+      ? []
+      : segments.filter(({ last }) => last > this.#base && first <= last && last <= end);
   }
 
   /** Returns the last entry at the date. Throws ArchiveError if the archive cannot tell. */
@@ -97,10 +97,11 @@ export class MomentSearch {
         'OUT_OF_RANGE',
         'the archive has no command after that moment, so it may lack some before it',
       );
+    const end = this.#segmentOf(next.entry.index).last;
     const isDisordered =
       [...included, ...(early && last && early.index < last.entry.index ? [early] : [])].some(
         (one) => one.date > last!.date + CLOCK_TOLERANCE,
-      ) || excluded.some((one) => one.date < next.date - CLOCK_TOLERANCE);
+      ) || excluded.some((one) => one.entry.index <= end && one.date < next.date - CLOCK_TOLERANCE);
     if (isDisordered || latestDateOf(included) > date + MAX_STANDSTILL) throw datesDiffer();
 
     const vouched = Math.min(early?.index ?? 0, next.entry.index - 1);
@@ -112,13 +113,15 @@ export class MomentSearch {
     return { index: next.entry.index - 1, warning: this.#warning(last, next) };
   }
 
+  #segmentOf(index: Index): ListedSegment {
+    return this.names.find(({ last }) => last >= index)!;
+  }
+
   #warning(last: DatedCommand | undefined, { entry: next }: DatedCommand): string | null {
-    const segmentOf = (index: Index): ListedSegment | undefined =>
-      this.names.find((name) => name.last >= index);
     const date = this.#date;
-    if ((segmentOf(next.index)!.modified || Infinity) < date - CLOCK_TOLERANCE)
+    if ((this.#segmentOf(next.index).modified || Infinity) < date - CLOCK_TOLERANCE)
       return `by the store's clock, entry ${next.index} was archived before that moment, so one of the clocks was wrong`;
-    const name = last && segmentOf(last.entry.index)!;
+    const name = last && this.#segmentOf(last.entry.index);
     if (name && (name.modified ?? 0) > Math.max(date, name.date) + USUAL_LAG)
       return `by the store's clock, entry ${last.entry.index} was archived long after that moment. Unless it was uploaded or copied late, one of the clocks was wrong`;
     return next.date === 0 && isSwitch(next)
@@ -132,6 +135,24 @@ const datesDiffer = (): ArchiveError =>
     'DATES_DIFFER',
     "the archive's dates are out of order at that moment, as after a member's clock was wrong",
   );
+
+/**
+ * The first segment after the date may end with an estimate that is too late, and the next ones may
+ * then begin before the date. So the search goes on until dates are certainly later.
+ */
+function endOfSearch(
+  later: readonly DatedObject[],
+  doubted: ReadonlySet<DatedObject>,
+  date: number,
+): Index {
+  let end = 0;
+  for (const [at, one] of later.filter(({ isSegment }) => isSegment).entries()) {
+    if (doubted.has(one)) break;
+    end = one.index;
+    if (at > 0 && one.date > date + CLOCK_TOLERANCE) break;
+  }
+  return end;
+}
 
 /** Leaves out the segments that lie within another, so that the rest ascends by its last index. */
 function withNewEntries(sorted: readonly ListedSegment[]): ListedSegment[] {
