@@ -40,7 +40,7 @@ function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL
   it.addBackup = (index, more = {}) => {
     const key = `${it.member.history?.id ?? ''}@${index}/${it.now}`;
     const members = it.keepsMetadata ? it.member.lineage : [];
-    const origin = { members, history: it.member.history?.id ?? '', index, ...more };
+    const origin = { members, history: it.member.history?.id ?? '', index, term: 1, ...more };
     const times = { takenAt: date(), modified: storeDate() };
     it.backups.set(key, { key, index, ...times, bytes: 1, tag: '', isCold: false, origin });
     return it.backups.get(key);
@@ -90,7 +90,7 @@ function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL
       archive: archive && { ...it.member.archive },
     }),
     directory,
-    backUp: () => request('backup', '', () => it.addBackup(it.member.lastIndex)),
+    backUp: (_, first) => request('backup', '', () => it.addBackup(it.member.lastIndex, { first })),
     forkHistory() {
       const { history: parent, lastIndex: forkIndex } = it.member;
       it.member.lastIndex += 1;
@@ -434,6 +434,14 @@ describe('copies', () => {
       it.run(10 * MINUTE);
     }
     expect(it.count('backup')).toBe(2);
+  });
+
+  test('each backup names the first one, also after that was deleted', () => {
+    const it = leader({ keep: 1 });
+    it.run();
+    expect(it.at(1).origin.first).toBeNull();
+    it.runHours(3);
+    expect([it.indexes(), it.at(4).origin.first]).toEqual([[4], { modified: FIRST_DATE, term: 1 }]);
   });
 
   const COPY = { id: 'there', copies: 1, copiedAt: 1 };

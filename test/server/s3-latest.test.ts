@@ -10,12 +10,16 @@ const [RESTORED, FORCED] = ['shop-restored-0123abcd', 'shop-forced-4567cdef'];
 const START = Date.UTC(2026, 0);
 const restoredAt = (time) => `${RESTORED} ${1000 * (START + time) + 1e9}`;
 
-/** Each backup is written as `folder index member`. They were taken in the order of the list. */
+/**
+ * Each backup is written as `folder index member term first`. They were taken in the order of the
+ * list.
+ */
 function storeOf(written) {
   const objects = written.split(', ').map((text, takenAt) => {
-    const [folder, index, member = folder] = text.split(' ');
+    const [folder, index, member = folder, term, first] = text.split(' ');
     const key = `team/${folder}/${nameOf({ takenAt: START + takenAt, index: Number(index) })}`;
-    return { key, 'seedraft-entry': index, 'seedraft-members': member };
+    const origin = { 'seedraft-members': member, 'seedraft-term': term, 'seedraft-first': first };
+    return { key, modified: takenAt + 1, 'seedraft-entry': index, ...origin };
   });
   const bucket = {
     list: (prefix) => objects.filter(({ key }) => key.startsWith(prefix)),
@@ -42,6 +46,9 @@ test.each([
   ['an idle cluster', 'shop 9, shop 9', 1],
   ['a wrong clock or a stale backup', 'shop 9, shop 5', 0],
   ['replaced members', 'shop 5 a, shop 9 b', 1],
+  ['moved directories', 'shop 5 a 1 this, shop 6 a+1 2 this, shop 9 a+1 2 2-2', 2],
+  ['a manual backup after a move', 'shop 6 a+1 2 this, shop 7 a 2, shop 9 a+1 2 1-2', 2],
+  ['a leader that has not moved', 'shop 6 a+1 2 this, shop 7 a 3 this, shop 9 a+1 4 1-2', 2],
 ])('--latest finds the newest data despite %s', async (_, written, at) => {
   expect(readName(await latest(written)).takenAt).toBe(START + at);
 });
@@ -52,6 +59,8 @@ test.each([
   ['a cluster that outlived its copy', `${RESTORED} 2e15, shop 9`],
   ['a copy that runs beside its cluster', `${RESTORED} 2e15, shop 9, ${RESTORED} 3e15`],
   ['such a copy with backup-keep 1', `shop 9, ${restoredAt(-1)}`],
+  ['a quiet original beside its copy', 'shop 6 a+1 2 this, shop 5 a 1 this, shop 9 a+1 2 1-2'],
+  ['a busy one, and the copy has deleted its first backup', 'shop 7 a 1 this, shop 9 a+1 2 0-2'],
   ['an empty cluster of the same name', 'shop 50 a, shop 2 b'],
 ])('--latest lists the candidates if there is %s', async (_, written) => {
   await expect(latest(written)).rejects.toThrow(/several clusters.*(\n.*\.backup .*){2}$/);

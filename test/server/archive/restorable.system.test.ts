@@ -64,9 +64,9 @@ test.each([
   ['below feature level 5', ''],
   ['with a history', 'level raise'],
 ])(
-  "without an archive, %s, a copied directory deletes its own backups and none of the original's",
+  "without an archive, %s, a copied directory deletes none of the original's backups, and is followed only while that is silent",
   async (_, raise) => {
-    const { store, members, start, file, text } = await deployment(
+    const { store, members, list, start, file, text, seedraft, refuses } = await deployment(
       1,
       '--backup-every 1s --backup-keep 1',
     );
@@ -82,6 +82,19 @@ test.each([
     await member.process.said(/of which this cluster's are a copy.*deleted 1 old backup/s);
     await member.process.end('SIGTERM');
     expect(backupsIn(store)).toEqual(expect.arrayContaining(before));
+
+    const restore = `restore ${PREFIX} --latest --members ${list} --data`;
+    expect(await seedraft(`${restore} moved`)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/following.*copy for a test/s),
+    });
+    // The original goes on. The copy then deletes its only backup from before that.
+    for (const data of ['original', 'copy']) {
+      await start(member, `--data ${data}`, NO_ARCHIVE);
+      await member.process.said(/deleted \d old backup/);
+      await member.process.end('SIGTERM');
+    }
+    await refuses(`${restore} refused`, /--latest: several/);
   },
 );
 

@@ -12,6 +12,7 @@ import type {
   BackupPlan,
   BackupSource,
   BackupStore,
+  FirstBackup,
   ListedBackup,
   Task,
   Verification,
@@ -214,6 +215,11 @@ export class Inventory {
     const end = Math.max(archivedIndex, segments.at(-1)?.last ?? 0);
     return new ArchiveCatalog(bases, readable).restorable(end);
   }
+}
+
+export function firstBackupOf({ own }: Listing): FirstBackup | null {
+  const known = own.map(({ origin, modified }) => origin.first ?? { modified, term: origin.term });
+  return known.filter(({ term }) => term > 0).sort((a, b) => a.modified - b.modified)[0] ?? null;
 }
 
 /** The cluster's name proves nothing, since two clusters may have the same one. */

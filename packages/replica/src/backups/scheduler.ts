@@ -6,7 +6,7 @@ import type { Index } from 'seedraft/core';
 import { logFolder } from '../archive/segment-name.ts';
 import type { BackupPlan, BackupSource, BackupStore, Task } from '../contract/backups.ts';
 import { Expiry } from './expiry.ts';
-import { Inventory, type KnownBackup, type Listing } from './inventory.ts';
+import { firstBackupOf, Inventory, type KnownBackup, type Listing } from './inventory.ts';
 import { examineHistory, hasOwnHistory, renewClaims, ScheduleError } from './ownership.ts';
 import { BackupReport, dateOf, positionOf } from './report.ts';
 
@@ -228,7 +228,7 @@ export class BackupScheduler {
     // The history may have changed since the listing.
     const isWanted = (index: number): boolean =>
       hasOwnHistory(source, index) && source.status().history?.id === history?.id;
-    const made = yield* source.backUp(isWanted);
+    const made = yield* source.backUp(isWanted, firstBackupOf(before));
     if (made === null) return undefined;
     this.#inventory.noteWritten(made.key);
     if (this.#isNeeded(before)) this.#countEarly(began);

@@ -1,5 +1,5 @@
 /** The ports and the status of scheduled backups (backups/README.md). */
-import type { Index } from 'seedraft/core';
+import type { Index, Term } from 'seedraft/core';
 import type { ArchiveStatus } from './archive.ts';
 import type { History } from './cluster-state.ts';
 import type { DataDirectory } from './directory.ts';
@@ -55,8 +55,20 @@ export interface BackupOrigin {
   readonly members: readonly string[];
   /** This is '' below feature level 5. */
   readonly history: string;
-  /** Its last entry, or NaN if the object has no metadata. */
+  /** Those of its last entry, or NaN if the object has no metadata. */
   readonly index: Index;
+  readonly term: Term;
+  /** This is null for the first scheduled backup, and absent for manual ones and before 0.7.0. */
+  readonly first?: FirstBackup | null;
+}
+
+/**
+ * @internal Each scheduled backup names the first one of its cluster, which retention may have
+ * deleted. A restore needs it to see whether the original has written since a copy began.
+ */
+export interface FirstBackup {
+  readonly modified: number;
+  readonly term: Term;
 }
 
 /** @internal An object that is gone counts as damaged. */
@@ -100,6 +112,7 @@ export interface BackupSource {
    */
   backUp(
     isWanted: (index: Index) => boolean,
+    first: FirstBackup | null,
   ): Task<Pick<ListedBackup, 'key' | 'index' | 'takenAt' | 'bytes'> | null>;
   /** Begins a new history, unless this member turns out to be deposed. */
   forkHistory(): void;

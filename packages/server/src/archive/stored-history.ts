@@ -73,10 +73,13 @@ export class StoredHistory {
     return this.names.length > 0 || this.claims.length > 0;
   }
 
-  /** When its objects were stored, in ascending order. */
+  /**
+   * When its objects were stored, in ascending order. Its first backup counts even if it is gone.
+   */
   get storedAt(): number[] {
     const dates = [...this.backups, ...this.names].map(({ modified }) => modified ?? 0);
-    return [...dates, ...this.claims].sort((a, b) => a - b);
+    const first = this.backups.flatMap(({ firstStored }) => firstStored ?? []);
+    return [...first, ...dates, ...this.claims].sort((a, b) => a - b);
   }
 
   /** Leaves all other backups out of the catalog. */
@@ -181,10 +184,10 @@ async function listOnce(store: S3Backups, only?: string): Promise<StoreListing> 
   }
 
   const withoutHistory: ArchiveBackup[] = [];
-  const withHistory = async (backup: ArchiveBackup): Promise<readonly [ArchiveBackup, string]> => [
-    backup,
-    (await store.historyOf(backup.key).catch(ignoreFlaw)) ?? '',
-  ];
+  const withHistory = async (backup: ArchiveBackup): Promise<readonly [ArchiveBackup, string]> => {
+    const { history = '', first } = (await store.originOf(backup.key).catch(ignoreFlaw)) ?? {};
+    return [first ? { ...backup, firstStored: first.modified } : backup, history];
+  };
   for await (const [backup, history] of concurrently(backups, withHistory)) {
     if (history === '') withoutHistory.push(backup);
     else listingOf(folderOfKey(backup.key), history).backups.push(backup);

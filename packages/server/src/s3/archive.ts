@@ -25,6 +25,8 @@ const CONCURRENT_REQUESTS = 16;
 export interface ArchiveBackup extends StoredBackup {
   readonly index: number;
   readonly takenAt: number;
+  /** When the first backup of its cluster was stored, if it says so. */
+  readonly firstStored?: number;
 }
 
 /** The store through which a member uploads its log. */

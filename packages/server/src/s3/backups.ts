@@ -34,6 +34,16 @@ export function lineageOf(configuration: Configuration, own = '', copies = 0): r
   return [...new Set(known)].slice(0, LINEAGE_MEMBERS).map((one) => one + suffix);
 }
 
+/** How often the data directories of a backup's members were copied or moved. */
+export const copiesOf = ({ members }: BackupOrigin): number =>
+  Number(members[0]?.split('+')[1] ?? 0);
+
+function firstIn(text = ''): Pick<BackupOrigin, 'first'> {
+  if (text === 'this') return { first: null };
+  const [, modified, term] = /^(\d{1,16})-(\d{1,16})$/.exec(text) ?? [];
+  return term === undefined ? {} : { first: { modified: Number(modified), term: Number(term) } };
+}
+
 /** The id of the history in the first chunk of a state, or ''. */
 function historyIn(chunk: Uint8Array): string {
   try {
@@ -137,8 +147,17 @@ export class S3Backups {
     const metadata = await this.bucket.metadata(key, signal);
     const members = metadata?.['seedraft-members']?.split(',');
     const index = Number(metadata?.['seedraft-entry']);
-    if (metadata === null || members !== undefined)
-      return { members: members ?? [], history: metadata?.['seedraft-history'] ?? '', index };
+    const term = Number(metadata?.['seedraft-term']);
+    if (metadata === null || members !== undefined) {
+      const history = metadata?.['seedraft-history'] ?? '';
+      return {
+        members: members ?? [],
+        history,
+        index,
+        term,
+        ...firstIn(metadata?.['seedraft-first']),
+      };
+    }
     const check = new BackupCheck(key);
     try {
       for await (const piece of this.bucket.read(key, signal)) {
@@ -148,7 +167,12 @@ export class S3Backups {
       if (!(error instanceof S3Failure) || !['S3_COLD', 'S3_NO_OBJECT'].includes(error.code))
         throw error;
     }
-    return { members: [], history: check.firstChunk ? historyIn(check.firstChunk) : '', index };
+    return {
+      members: [],
+      history: check.firstChunk ? historyIn(check.firstChunk) : '',
+      index,
+      term,
+    };
   }
 
   /**
@@ -162,6 +186,7 @@ export class S3Backups {
     options: {
       readonly key: string | null;
       readonly lineage: readonly string[];
+      readonly first?: BackupOrigin['first'];
       readonly signal?: AbortSignal;
       /** An estimate of the size, such as `stateBytes` of the member's status. */
       readonly expectedBytes?: number;
@@ -185,6 +210,11 @@ export class S3Backups {
       'seedraft-term': `${about.term}`,
       'seedraft-members': lineage.join(','),
       ...(history !== '' && { 'seedraft-history': history }),
+      ...(options.first !== undefined && {
+        'seedraft-first': options.first
+          ? `${options.first.modified}-${options.first.term}`
+          : 'this',
+      }),
     };
     const encoded = encodeBackup(about, all());
     const bytes = await this.bucket.write(key, metadata, encoded, signal, expectedBytes);

@@ -2,10 +2,11 @@
  * Selects the backup for `--latest`. A wrong choice would lose data unnoticed, so the operator must
  * choose unless the backups are those of one cluster and of the recoveries that followed it.
  */
-import { MIN_JUMP } from 'seedraft/replica';
+import { type BackupOrigin, MIN_JUMP } from 'seedraft/replica';
 import { UsageError } from '#support/exit-codes';
 import { originalName } from '../cluster-name.ts';
-import type { S3Backups, StoredBackup } from './backups.ts';
+import { concurrently } from './archive.ts';
+import { copiesOf, type S3Backups, type StoredBackup } from './backups.ts';
 import { folderOfKey } from './location.ts';
 
 /**
@@ -18,6 +19,7 @@ export const originalFolder = ({ key }: StoredBackup): string =>
 export async function selectLatest(
   backups: S3Backups,
   found: readonly StoredBackup[],
+  note: (message: string) => void,
 ): Promise<StoredBackup> {
   const folders = new Map<string, StoredBackup[]>();
   for (const backup of found) {
@@ -26,7 +28,7 @@ export async function selectLatest(
     folders.get(folder)!.push(backup);
   }
   const [current, ...earlier] = [...folders.values()];
-  const latest = await latestInFolder(backups, current!);
+  const latest = await latestInFolder(backups, current!, note);
 
   // A cluster that went on beside the restored one, as during a rehearsal, was not replaced by it.
   const isReplaced = (backup: StoredBackup): boolean =>
@@ -53,9 +55,20 @@ function existedBy({ name: { index, takenAt } }: StoredBackup): number {
 async function latestInFolder(
   backups: S3Backups,
   all: readonly StoredBackup[],
+  note: (message: string) => void,
 ): Promise<StoredBackup> {
   const newest = all[0]!;
   const highest = all.reduce((best, one) => (one.name.index > best.name.index ? one : best));
+  const origin = await backups.originOf(newest.key);
+  if (origin.history === '' && copiesOf(origin) > 0) {
+    const original = await liveOriginalOf(backups, origin, all);
+    if (original !== undefined) throw ambiguous(backups, [newest, original]);
+    const before = all.find(({ modified }) => modified < (origin.first ?? newest).modified);
+    if (before !== undefined && highest === newest)
+      note(
+        `following the backups of moved data directories, since the original has made none beside them. If they are a copy for a test, name ${backups.url(before.key)}`,
+      );
+  }
   if (highest === newest) return newest;
 
   const members = await backups.madeBy(newest.key);
@@ -63,6 +76,28 @@ async function latestInFolder(
     throw ambiguous(backups, [newest, highest]);
   // The name of an object that was copied by hand may have a wrong index.
   return (await backups.lastIndex(highest.key)) > newest.name.index ? highest : newest;
+}
+
+/**
+ * Below feature level 5 a copy has no history of its own. Given the origin of its last backup,
+ * this finds a scheduled backup that other directories have made since the copy began. It is by the
+ * same cluster only if leadership went there and came back, which the terms show.
+ */
+async function liveOriginalOf(
+  backups: S3Backups,
+  origin: BackupOrigin,
+  all: readonly StoredBackup[],
+): Promise<StoredBackup | undefined> {
+  const { first, term } = origin;
+  if (!first) return undefined;
+  const later = all.filter(({ modified }) => modified > first.modified);
+  const isRival = async (backup: StoredBackup): Promise<StoredBackup | undefined> => {
+    const other = await backups.originOf(backup.key);
+    if (other.first === undefined || copiesOf(other) === copiesOf(origin)) return undefined;
+    return first.term < other.term && other.term < term ? undefined : backup;
+  };
+  for await (const rival of concurrently(later, isRival)) if (rival) return rival;
+  return undefined;
 }
 
 function ambiguous(backups: S3Backups, candidates: readonly StoredBackup[]): UsageError {

@@ -156,7 +156,7 @@ function backupSource(
   return {
     status,
     directory,
-    backUp: (isWanted) =>
+    backUp: (isWanted, first) =>
       awaited(async (signal) => {
         const backup = await node.backup();
         if (!backup.ok) throw new Error(`${backup.code}: ${backup.sentence}`);
@@ -164,7 +164,7 @@ function backupSource(
           if (!isWanted(backup.about.index)) return null;
           const about = { ...backup.about, takenAt: Date.now() };
           const expectedBytes = node.status({ digest: false }).stateBytes;
-          const options = { key: null, lineage: status().lineage, signal, expectedBytes };
+          const options = { key: null, lineage: status().lineage, first, signal, expectedBytes };
           return { ...about, ...(await backups.write(about, backup.chunks, options)) };
         } finally {
           backup.close();

@@ -163,7 +163,7 @@ export class ScheduledBackups {
       originOf: (key) =>
         this.#request('read', () => {
           const { history = '', index = NaN } = store.objects.get(key)?.backup ?? {};
-          return { members: store.objects.has(key) ? ['all'] : [], history, index };
+          return { members: store.objects.has(key) ? ['all'] : [], history, index, term: NaN };
         }),
       verify: (key) =>
         this.#request('read', () =>

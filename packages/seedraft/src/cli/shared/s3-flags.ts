@@ -17,6 +17,7 @@ import {
 } from '#server/exports/s3';
 import { UsageError } from '#support/exit-codes';
 import type { CliCommand } from '../command.ts';
+import { note } from '../output.ts';
 
 export interface S3Flags {
   readonly s3Endpoint?: string;
@@ -90,5 +91,5 @@ export async function selectBackup(
     throw new UsageError(
       `${prefix} is a prefix: name a backup, such as ${example}, or give --latest.`,
     );
-  return (await selectLatest(backups, found)).key;
+  return (await selectLatest(backups, found, note)).key;
 }
