@@ -130,8 +130,9 @@ test('each duty has a mistake', () => {
 test.each(MISTAKES)('DRIVER.%s: %s', async (duty, sentence, first, edit) => {
   const config = await configOf(edit);
   let result;
-  for (let seed = first; seed < first + 200 && !result?.rule; seed += 1)
-    result = simulate(config, 'swarm', seed);
+  let seed = first - 1;
+  while (seed < first + 200 && !result?.rule) result = simulate(config, 'swarm', ++seed);
+  if (seed !== first) console.info(`${sentence} is found sooner from seed ${seed}`);
   expect([result.check, result.sentence]).toEqual([
     `DRIVER.${duty}`,
     expect.stringMatching(sentence),

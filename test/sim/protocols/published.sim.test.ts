@@ -17,7 +17,7 @@ describe.each([
     'chain replication, with roles',
     chain,
     {
-      'the head does not wait for its disk': 5008,
+      'the head does not wait for its disk': 5022,
       'the tail does not wait for its disk': 5004,
       'reads what is not durable': 5041,
       'trusts the order of messages': 5004,
@@ -26,7 +26,7 @@ describe.each([
   [
     'a lease',
     lease,
-    { 'ignores drift': 5274, 'grants right after a restart': 5005, 'counts from the grant': 5012 },
+    { 'ignores drift': 5555, 'grants right after a restart': 5005, 'counts from the grant': 5012 },
   ],
   [
     'Paxos',
@@ -36,7 +36,7 @@ describe.each([
       'counts old promises': 5037,
       'counts a promise twice': 5270,
       'takes any vote': 6445,
-      'forgets its promise': 5220,
+      'forgets its promise': 5547,
       'answers before its write': 5175,
       'accepts without promising': 7579,
     },
@@ -49,12 +49,12 @@ describe.each([
       'keeps its own log': 5002,
       'skips recovery': 5002,
       'ignores the nonce': 5263,
-      'recovers from the primary alone': 5043,
+      'recovers from the primary alone': 5114,
       'prepares during a view change': 5031,
       'keeps its tail in a state transfer': 5005,
       'reads locally': 5005,
       'executes a retry again': 5003,
-      'accepts a repeated StartView': 5289,
+      'accepts a repeated StartView': 5699,
       'votes while recovering': 5004,
       'counts a vote twice': 5396,
     },
@@ -69,6 +69,7 @@ describe.each([
       .map((one) => first + one - 1)
       .find((one) => play(create(mistake), SWARM, one).rule !== null);
     expect(seed).toBeDefined();
+    if (seed !== first) console.info(`"${mistake}" is found sooner from seed ${seed}`);
     expect(play(create(mistake), SWARM, seed).rule).not.toBe('S22');
     expect(play(create(), SWARM, seed).verdict).toBe('pass');
   });
