@@ -10,8 +10,8 @@
  *   first paragraph, `text output tail` its last line. There are no wildcards, so show no wall
  *   times or ports.
  *
- * Ports are replaced by free ones. `-u` rewrites the output blocks, and `-t
- * docs/fuzzing/testing.md` selects one page.
+ * Ports are replaced by free ones, and a passing campaign of `machine` gets a shorter load. `-u`
+ * rewrites the output blocks, and `-t docs/fuzzing/testing.md` selects one page.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';

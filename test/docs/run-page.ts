@@ -43,7 +43,7 @@ export async function runPage(page: string, folder: string): Promise<PageRun> {
   writeFileSync(path.join(folder, 'package.json'), '{ "private": true, "type": "module" }\n');
   writeFileSync(path.join(folder, 'vitest.config.js'), LINKED);
   const script = path.join(temporary, 'page');
-  writeFileSync(script, scriptOf(await onFreePorts(page)));
+  writeFileSync(script, scriptOf(await onFreePorts(withShortCampaigns(page))));
 
   const child = spawn('bash', [script], {
     cwd: folder,
@@ -120,6 +120,17 @@ function scriptOf(page: string): string {
   });
   return lines.join('\n');
 }
+
+const SHORT_MACHINE = path.join(TOP, 'test/docs/short-machine.yaml');
+/** A campaign of the scenario `machine` that passes, and whose output the page does not show. */
+const PASSING_CAMPAIGN =
+  /(?<=^npx seedraft fuzz)( machine)?(?=( --config \S+)? --seeds 1\n```\n(?!\n```text output))/gm;
+
+/** One such seed takes half a minute, so only the soak's run of the tests takes it as written. */
+const withShortCampaigns = (page: string): string =>
+  process.env.SEEDRAFT_PROPERTIES === undefined
+    ? page.replaceAll(PASSING_CAMPAIGN, ` '${SHORT_MACHINE}'`)
+    : page;
 
 const PORT = /(?<=(?:127\.0\.0\.1|localhost):|-p |--port |[a-z]=)\d{4,5}\b/g;
 

@@ -21,6 +21,7 @@ const SEEDRAFT = 'packages/seedraft/bin/seedraft.js';
 const FUZZ = `${SEEDRAFT} fuzz`;
 const ONE_SEED = '--seeds 1 --workers 1';
 const SMOKE_SCENARIO = 'test/soak/smoke-scenario.yaml';
+const SHORT_SWARM = `test/soak/smoke-swarm.yaml ${ONE_SEED}`;
 const FRESH_SEEDS = `--root ${randomInt(2 ** 31)}`;
 const INSTALLS = { none: 'installs from the registry' } as const;
 
@@ -70,15 +71,15 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   },
   tables: {
     title: 'a definition with tables against its model, through a migration',
-    command: `${FUZZ} swarm --config test/machine/shop.ts`,
-    full: `--seeds 2000 ${FRESH_SEEDS}`,
-    smoke: ONE_SEED,
+    command: `${FUZZ} --config test/machine/shop.ts`,
+    full: `swarm --seeds 2000 ${FRESH_SEEDS}`,
+    smoke: SHORT_SWARM,
   },
   applications: {
     title: 'a definition with effects, callers, keys and live queries, through a migration',
-    command: `${FUZZ} swarm --config test/machine/box-office.ts`,
-    full: `--seeds 1000 ${FRESH_SEEDS}`,
-    smoke: ONE_SEED,
+    command: `${FUZZ} --config test/machine/box-office.ts`,
+    full: `swarm --seeds 1000 ${FRESH_SEEDS}`,
+    smoke: SHORT_SWARM,
   },
   archive: {
     title: 'restores from the archive of the log, with a faulty store',

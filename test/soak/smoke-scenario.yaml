@@ -1,5 +1,7 @@
-# The shortest run of whole members in which one restarts.
+# A short run of whole members in which one restarts. It leaves out the guarantees after the faults,
+# which take a simulated minute; test/programs/findings.sim.test.ts checks those by the same command.
 name: smoke
-workload: { clients: 1, rate: 2, for: 1s }
+liveness: false
+workload: { clients: 6, rate: 20, for: 4s }
 faults:
   - { at: 500ms, crash: n1, restart: 100ms }

@@ -23,6 +23,9 @@ export interface FileCoverage {
 const PLACE = new RegExp(`(?:^|/)((?:${PACKAGES.join('|')})/src/.+\\.ts):(\\d+:\\d+)$`);
 const COMPILED = new RegExp(`^file:.*/packages/(${PACKAGES.join('|')})/dist/.+\\.js$`);
 
+/** By URL, since every thread loads the same files. */
+const TOKENS = new Map<string, readonly Token[]>();
+
 const read = (file: string): string => readFileSync(file, 'utf8');
 
 /** Reads the reports in `folder`, the NODE_V8_COVERAGE directory, which has one per thread. */
@@ -44,7 +47,9 @@ function tokensAt(url: string, ofThread: string): readonly Token[] {
   const [, number] = /^program:(\d+)$/.exec(url) ?? [];
   if (number !== undefined) return JSON.parse(read(`${ofThread}-${number}.json`));
 
-  return COMPILED.test(url) ? compiledTokens(fileURLToPath(url)) : [];
+  if (!COMPILED.test(url)) return [];
+  if (!TOKENS.has(url)) TOKENS.set(url, compiledTokens(fileURLToPath(url)));
+  return TOKENS.get(url)!;
 }
 
 /** Ranges are nested, and the innermost one counts. */
