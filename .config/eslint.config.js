@@ -1,5 +1,6 @@
 // The rules that Biome and oxlint lack: the purity of the pure packages, and banned syntax. None
 // needs types. Biome does formatting and ordinary lint, and oxlint the rules that need types.
+import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import tseslint from 'typescript-eslint';
@@ -36,6 +37,16 @@ const STYLE = [
   },
 ];
 
+/** Parsing takes most of the time, and a file without one of these texts cannot break STYLE. */
+const MAY_BREAK_STYLE = /\+\+|--|_INFINITY|\.\.\.[\s(]*[[{]/;
+const sourcesIn = (folder) =>
+  readdirSync(path.join(root, folder), { recursive: true })
+    .map((name) => `${folder}/${name.replaceAll(path.sep, '/')}`)
+    .filter((file) => /\.tsx?$/.test(file) && !/\/(dist|node_modules)\//.test(file));
+const STYLED = ['packages', 'test']
+  .flatMap(sourcesIn)
+  .filter((file) => MAY_BREAK_STYLE.test(readFileSync(path.join(root, file), 'utf8')));
+
 const ambient = (name, instead) => ({
   name,
   message: `A pure package has no ${name}: ${instead}.`,
@@ -50,7 +61,7 @@ export default tseslint.config(
   { ignores: ['**/dist/**', '**/node_modules/**'] },
   {
     basePath: root,
-    files: ['packages/*/src/**/*.{ts,tsx}', 'sim/src/**/*.ts', 'test/**/*.ts'],
+    files: [...PURE, ...STYLED],
     languageOptions: { parser: tseslint.parser },
     rules: { 'no-restricted-syntax': ['error', ...STYLE] },
   },

@@ -27,15 +27,8 @@ test('members recover from half-open connections', async () => {
 });
 
 test('partitioned members reconnect soon after the partition heals', async () => {
-  const run = async () => {
-    const { result, system } = await play(apart, 1, UP_TO_STATUS);
-    return { result, world: new WeakRef(system.world) };
-  };
-  const { result, world } = await run();
+  const { result } = await play(apart, 1, UP_TO_STATUS);
   expect(result).toMatchObject({ verdict: 'pass', reason: null, missedFaults: [] });
-  // Machines share the packages of seedraft, which keep nothing of the run before.
-  expect((await run()).result.hash).toBe(result.hash);
-  expect(await isForgotten(world)).toBe(true);
 });
 
 test('members can be stopped while they start, also if slow DNS delays that', async () => {
@@ -68,15 +61,19 @@ test('a member whose own name does not resolve tries again, and can be stopped m
 test('calls that wait for a leader do not keep the process of a stopped member alive', async () => {
   const faults = [{ at: '500ms', own: 'SIGTERM', target: 'n2', for: '1s' }];
   const workload = { clients: 1, rate: 5, for: '2s' };
-  const { system } = await play(
-    { name: 'early', workload, faults },
-    1,
-    upTo('every member is ready'),
-  );
-  const starts = system.world.printed.filter(
-    ({ host, line }) => host === 'store-2' && line.includes('metrics at'),
-  );
-  expect(starts[1].at).toBeLessThan(2_000_000);
+  const run = async () => {
+    const scenario = { name: 'early', workload, faults };
+    const { result, system } = await play(scenario, 1, upTo('every member is ready'));
+    const starts = system.world.printed.filter(
+      ({ host, line }) => host === 'store-2' && line.includes('metrics at'),
+    );
+    return { hash: result.hash, restartedAt: starts[1].at, world: new WeakRef(system.world) };
+  };
+  const { hash, restartedAt, world } = await run();
+  expect(restartedAt).toBeLessThan(2_000_000);
+  // Machines share the packages of seedraft, which keep nothing of the run before.
+  expect((await run()).hash).toBe(hash);
+  expect(await isForgotten(world)).toBe(true);
 });
 
 const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };

@@ -1,6 +1,6 @@
 /**
- * Proves that each regression scenario fails with its bug switched on, under one of its seeds or
- * of a range. test/sim/scenarios/files.sim.test.ts proves that its own seeds pass without the bug.
+ * Proves that each regression scenario fails with its bug switched on, under one of its seeds or of
+ * a range. test/sim/scenarios/files.sim.test.ts proves that its first seed passes without the bug.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -46,7 +46,7 @@ test.each(REGRESSIONS)('%s fails with its bug', async (name) => {
   // A patch that names what no longer exists would fail every run.
   expect(found.rule, found.sentence).not.toBe('ERROR');
   expect(found.sentence).not.toMatch(/ReferenceError|is not a function/);
-  if (pinned.includes(found.seed)) return;
+  if (found.seed === pinned[0]) return;
 
   console.info(`${name} reaches its case sooner with seeds: [${found.seed}]`);
   const targets = [targetOf(`regressions/${name}`, [found.seed])];

@@ -36,11 +36,14 @@ function load(file: string): Scenario {
 
 describe('regressions', () => {
   const regressions = FILES.filter((file) => file.startsWith('regressions/'));
+  const isSoak = process.env.SEEDRAFT_PROPERTIES !== undefined;
 
-  // test/mutants/regressions proves that each has seeds, and fails without its fix.
+  // test/mutants/regressions proves that each fails without its fix. If that takes another seed
+  // than the first, it also proves that this seed passes with the fix.
   test.each(regressions)('%s stays fixed', (file) => {
-    for (const seed of load(file).seeds) {
-      const { verdict, rule, sentence } = run(scenarioToPlan(load(file), seed));
+    const scenario = load(file);
+    for (const seed of isSoak ? scenario.seeds : [scenario.seeds[0]]) {
+      const { verdict, rule, sentence } = run(scenarioToPlan(scenario, seed));
       expect({ verdict, rule, sentence }).toEqual({ verdict: 'pass', rule: null, sentence: null });
     }
   });

@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BIN, runSeedraft } from '../../tools/command.ts';
+import { BIN } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { Project } from './project.ts';
 import { bank, CRASHES } from './subjects.ts';
@@ -188,7 +188,7 @@ test('a campaign that is killed as soon as it has named two findings has saved b
 
   const seeds = [...text.matchAll(/seed (\d+) failed \(/g)].map(([, seed]) => seed);
   for (const seed of seeds) {
-    const { code, stdout } = await runSeedraft({ cwd }, 'replay', `runs/crashes-seed-${seed}`);
+    const { code, stdout } = await runInProcess({ cwd }, 'replay', `runs/crashes-seed-${seed}`);
     expect([code, stdout]).toEqual([10, expect.stringContaining('replayed: hash')]);
   }
 });
