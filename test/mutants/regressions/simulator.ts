@@ -8,7 +8,7 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace: '(message.success || holds)',
   },
   'archive-dates-of-an-added-member': {
-    file: 'sim/src/raft/archive/restores.ts',
+    file: 'sim/src/raft/archive/moments.ts',
     find: 'Math.abs(time.initialDrift)',
     replace: 'Math.abs(time.drift)',
   },
