@@ -49,16 +49,13 @@ const EXPIRING = withStore({
   expireAfter: '300ms',
 });
 const CALM = withStore({ failures: '0%', downtime: '0%', latency: '5ms', backupEvery: '300ms' });
+const QUIET = { faults: [], workload: { clients: 1, rate: 2, for: '4s' } };
 /** The other bugs are found with SCENARIO. */
 const SCENARIO_OF = {
+  'DATED-BY-TIMESTAMP': withStore({ retention: '60s' }),
   'FAILED-UPLOAD-COUNTS': withStore({ backupEvery: '60s', downtime: '50%', refuses: ['writes'] }),
-  'UPLOADED-IS-UP-TO-DATE': withStore({
-    failures: '0%',
-    downtime: '0%',
-    backupEvery: '60s',
-    expireAfter: '1ms',
-  }),
-  'LOST-END-UNNOTICED': { ...EXPIRING, faults: [], workload: { clients: 1, rate: 2, for: '4s' } },
+  'UPLOADED-IS-UP-TO-DATE': { ...withStore({ latency: '300ms' }), ...QUIET },
+  'LOST-END-UNNOTICED': { ...EXPIRING, ...QUIET },
   'RETENTION-SHORT': CALM,
   'RETENTION-BY-LEADER': CALM,
   'RETENTION-BY-STORE': CALM,

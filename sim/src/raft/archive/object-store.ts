@@ -34,7 +34,7 @@ export class ObjectStore {
   readonly objects = new Map<string, StoredObject>();
   /** What the lifecycle rule has removed, and when it last did. */
   readonly lost = new Map<string, StoredObject>();
-  lostAt: Micros = -1;
+  lostAt: Micros = -Infinity;
   isHealed = false;
   readonly #world: World;
   readonly #plan: ArchivePlan;
