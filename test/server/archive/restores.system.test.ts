@@ -219,8 +219,8 @@ test('a moved cluster is followed only while its parent has written nothing afte
     const time = await moment();
     await text(`kv put end ${n}`);
     const { history, stateDigest } = await archived();
-    lives.push({ ...history, time, stateDigest });
     await members[0].process.end('SIGTERM');
+    lives.push({ ...history, time, stopped: await moment(), stateDigest });
   }
   const [first, middle, last] = lives;
   const reset = save();
@@ -236,6 +236,9 @@ test('a moved cluster is followed only while its parent has written nothing afte
   });
   for (const { time, id } of lives)
     expect(await restore(`${PREFIX} --to ${time}`)).toMatchObject({ code: 0, history: id });
+  expect(await restore(`${PREFIX} --to ${first.stopped}`)).toMatchObject({
+    stateDigest: first.stateDigest,
+  });
   const changes = await seedraft(`changes ${PREFIX} --from 0 --key n --json`);
   expect(changes.stdout.match(/(?<="after":")\d/g)).toEqual(['1', '2', '3']);
   expect(await lines(`changes ${PREFIX} --key n --json`)).toMatchObject([{ after: '3' }]);

@@ -5,7 +5,6 @@
 import {
   ArchiveCatalog,
   ArchiveError,
-  formatSegmentName,
   type History,
   headerOfSnapshot,
   type ListedSegment,
@@ -16,7 +15,7 @@ import { BackupCheck } from 'seedraft/store';
 import { type ArchiveBackup, concurrently, S3Archive } from '../s3/archive.ts';
 import type { S3Backups, StoredBackup } from '../s3/backups.ts';
 import { S3Failure } from '../s3/failure.ts';
-import { ARCHIVE, archiveOfKey, folderOfKey, readName } from '../s3/location.ts';
+import { archiveOfKey, folderOfKey, readName } from '../s3/location.ts';
 
 export type Flaw = ArchiveError | S3Failure;
 
@@ -30,7 +29,7 @@ interface Listing {
   readonly backups: ArchiveBackup[];
   names: readonly ListedSegment[];
   /** When each claim was stored. */
-  readonly claims: number[];
+  claims: readonly number[];
 }
 
 export class StoredHistory {
@@ -44,10 +43,12 @@ export class StoredHistory {
   /** The same without the flawed objects. */
   catalog: ArchiveCatalog<ArchiveBackup>;
   /** By the key of a backup, or the name of a segment. */
-  readonly flaws = new Map<string, Flaw>();
-  /** `findSuccessors` sets these where a folder has several histories. */
+  readonly flaws = new Map<string | SegmentName, Flaw>();
+  /** `linkHistories` sets these where a folder has several histories. */
   origin: History | undefined;
   parent: StoredHistory | undefined;
+  /** Its only child, if this history has written nothing after that child's fork. */
+  successor: StoredHistory | undefined;
   #onlyBase: string | undefined;
 
   constructor(archive: S3Archive, { backups, names, claims }: Listing) {
@@ -82,6 +83,14 @@ export class StoredHistory {
     return [...first, ...dates, ...this.claims].sort((a, b) => a - b);
   }
 
+  /** The histories that have taken each other's place, in order. This is one of them. */
+  get line(): StoredHistory[] {
+    if (this.parent?.successor === this) return this.parent.line;
+    const line: StoredHistory[] = [this];
+    for (let next = this.successor; next; next = next.successor) line.push(next);
+    return line;
+  }
+
   /** Leaves all other backups out of the catalog. */
   beginWith(key: string): void {
     this.#onlyBase = key;
@@ -93,11 +102,11 @@ export class StoredHistory {
       this.listed.backups.filter(
         ({ key }) => !this.flaws.has(key) && (this.#onlyBase ?? key) === key,
       ),
-      this.names.filter((name) => !this.flaws.has(formatSegmentName(name))),
+      this.names.filter((name) => !this.flaws.has(name)),
     );
   }
 
-  #note(object: string, error: unknown): unknown {
+  #note(object: string | SegmentName, error: unknown): unknown {
     if (!isFlaw(error)) return error;
     this.flaws.set(object, error);
     this.#update();
@@ -140,7 +149,7 @@ export class StoredHistory {
         yield segment;
       }
     } catch (error) {
-      throw this.#note(formatSegmentName(names[count]!), error);
+      throw this.#note(names[count]!, error);
     }
   }
 }
@@ -177,10 +186,8 @@ async function listOnce(store: S3Backups, only?: string): Promise<StoreListing> 
       backups.push({ ...object, name, index: name.index, takenAt: name.takenAt });
   }
   for (const listing of found.values()) {
-    const { folder, history } = listing.archive;
     listing.names = await listing.archive.names();
-    for await (const { modified } of store.bucket.list(`${folder}${ARCHIVE}${history}/members/`))
-      listing.claims.push(modified);
+    listing.claims = await listing.archive.claims();
   }
 
   const withoutHistory: ArchiveBackup[] = [];

@@ -8,11 +8,8 @@ import { headerOf, ignoreFlaw, type StoredHistory } from './stored-history.ts';
 /** A member that has not applied the fork may upload the entries before it for this many ms. */
 const LATEST_UPLOAD = 300_000;
 
-/** Maps each history to its only child, if it has written nothing after that child's fork. */
-export async function findSuccessors(
-  all: readonly StoredHistory[],
-): Promise<Map<StoredHistory, StoredHistory>> {
-  const successors = new Map<StoredHistory, StoredHistory>();
+/** Finds the parent and the successor of each history. */
+export async function linkHistories(all: readonly StoredHistory[]): Promise<void> {
   for (const folder of new Set(all.map(({ url }) => url))) {
     const histories = all.filter(({ url }) => url === folder);
     if (histories.length === 1) continue;
@@ -28,10 +25,30 @@ export async function findSuccessors(
       const { parent } = fork.child;
       const isOnly = histories.filter((one) => one.parent === parent).length === 1;
       if (parent && isOnly && !wroteLater(parent, fork.child) && (await endsAt(parent, fork)))
-        successors.set(parent, fork.child);
+        parent.successor = fork.child;
     }
   }
-  return successors;
+}
+
+/** No archive has the fork's entry, nor the no-op and the raise with which its leader may begin. */
+const FORK_ENTRIES = 3;
+
+/** The index up to which the successor has the state with which the history ends, or 0. */
+export function unchangedUntil({ successor, listed }: StoredHistory): number {
+  const firstIndex = successor?.origin?.firstIndex ?? Infinity;
+  return firstIndex <= listed.lastIndex + FORK_ENTRIES ? firstIndex : 0;
+}
+
+/** Whether the successor shows that no command has followed the history's last up to this date. */
+export async function isIdleUntil(history: StoredHistory, date: number): Promise<boolean> {
+  const firstIndex = unchangedUntil(history);
+  if (firstIndex === 0) return false;
+  const { backups, listed, archive } = history.successor!;
+  const [first] = listed.segments;
+  if (backups.some(({ index, takenAt }) => index <= firstIndex && date <= takenAt)) return true;
+  if (first?.first !== firstIndex + 1) return false;
+  const { value } = (await archive.read([first]).next().catch(ignoreFlaw)) ?? {};
+  return (value?.entries.find(({ kind }) => kind === 'command')?.date ?? 0) > date;
 }
 
 interface Fork extends Pick<History, 'forkIndex' | 'firstIndex'> {
@@ -75,7 +92,7 @@ function wroteLater(parent: StoredHistory, child: StoredHistory): boolean {
 
 /**
  * Whether the child has all entries of the parent. A copy is elected before it forks, so the entry
- * before the fork is its own, and the original may have another one at that index.
+ * before the fork is its own, although the `forkIndex` of 0.6.0 includes it.
  */
 async function endsAt(
   parent: StoredHistory,

@@ -10,7 +10,7 @@ export {
   type StoredHistory,
   type StoreListing,
 } from '../archive/stored-history.ts';
-export { findSuccessors } from '../archive/successors.ts';
+export { isIdleUntil, linkHistories, unchangedUntil } from '../archive/successors.ts';
 export { verifyCode } from '../archive/verify-code.ts';
 export { convertBackup } from '../convert-backup.ts';
 export {

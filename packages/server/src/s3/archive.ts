@@ -2,18 +2,16 @@
 import { buffer } from 'node:stream/consumers';
 import type { NodeOptions } from 'seedraft/node';
 import {
-  ArchiveCatalog,
   decodeSegment,
   formatSegmentName,
   type ListedSegment,
   logFolder,
-  namesFrom,
   parseSegmentName,
   type Segment,
   type SegmentName,
 } from 'seedraft/replica';
 import type { S3Backups, StoredBackup } from './backups.ts';
-import { ARCHIVE, type ArchivePlace, folderOf, folderOfKey, readName } from './location.ts';
+import { ARCHIVE, type ArchivePlace, folderOf } from './location.ts';
 
 /** This is one page of S3. */
 const MAX_NAMES = 1000;
@@ -77,67 +75,36 @@ export class S3Archive implements ArchivePlace {
   readonly folder: string;
   readonly history: string;
   readonly #log: string;
-  readonly #signal: AbortSignal | undefined;
 
-  constructor(backups: S3Backups, { folder, history }: ArchivePlace, signal?: AbortSignal) {
+  constructor(backups: S3Backups, { folder, history }: ArchivePlace) {
     this.backups = backups;
     this.folder = folder;
     this.history = history;
     this.#log = folder + ARCHIVE + logFolder(history);
-    this.#signal = signal;
   }
 
-  /** The segments that end at `from` or later. */
-  async names(from = 0): Promise<ListedSegment[]> {
+  async names(): Promise<ListedSegment[]> {
     const names: ListedSegment[] = [];
-    for await (const { key, modified } of this.backups.bucket.list(
-      this.#log,
-      this.#signal,
-      this.#log + namesFrom(from),
-    )) {
+    for await (const { key, modified } of this.backups.bucket.list(this.#log)) {
       const name = parseSegmentName(key.slice(this.#log.length));
       if (name !== null) names.push({ ...name, modified });
     }
     return names;
   }
 
-  /**
-   * The claims of the members, each as `INCARNATION/DIRECTORY`. There is none without an archive.
-   */
-  async claims(): Promise<string[]> {
+  /** When each claim of a member was stored. There is none without an archive. */
+  async claims(): Promise<number[]> {
     const within = `${this.folder}${ARCHIVE}${this.history}/members/`;
-    const claims: string[] = [];
-    for await (const { key } of this.backups.bucket.list(within, this.#signal))
-      claims.push(key.slice(within.length));
-    return claims;
-  }
-
-  /** With `only`, that backup is the one base. */
-  async catalog(only?: string): Promise<ArchiveCatalog<ArchiveBackup>> {
-    const names = await this.names();
-    return new ArchiveCatalog(await this.#baseBackups(names, only), names);
-  }
-
-  async #baseBackups(names: readonly SegmentName[], only?: string): Promise<ArchiveBackup[]> {
-    const { expiredIndex } = new ArchiveCatalog([], names);
-    const candidates: ArchiveBackup[] = [];
-    for await (const object of this.backups.objects(only ?? this.folder, this.#signal)) {
-      const name = folderOfKey(object.key) === this.folder ? readName(object.key) : null;
-      if (name !== null && name.index >= expiredIndex)
-        candidates.push({ ...object, name, index: name.index, takenAt: name.takenAt });
-    }
-    const own: ArchiveBackup[] = [];
-    const ifOwn = async (backup: ArchiveBackup): Promise<ArchiveBackup[]> =>
-      (await this.backups.historyOf(backup.key, this.#signal)) === this.history ? [backup] : [];
-    for await (const found of concurrently(candidates, ifOwn)) own.push(...found);
-    return own;
+    const dates: number[] = [];
+    for await (const { modified } of this.backups.bucket.list(within)) dates.push(modified);
+    return dates;
   }
 
   /** Downloads and verifies segments. Throws ArchiveError or S3Failure. */
   async *read(names: readonly SegmentName[]): AsyncGenerator<Segment, void> {
     const download = async (name: SegmentName): Promise<readonly [SegmentName, Buffer]> => [
       name,
-      await buffer(this.backups.bucket.read(this.#keyOf(name), this.#signal)),
+      await buffer(this.backups.bucket.read(this.#keyOf(name))),
     ];
     for await (const [name, { buffer: memory, byteOffset, length }] of concurrently(
       names,

@@ -8,6 +8,7 @@ import {
   observeChanges,
   replayBackup,
   type StoredHistory,
+  unchangedUntil,
 } from '#server/exports/backups';
 import { sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
@@ -122,9 +123,6 @@ function checkEntry(
   note(`warning: ${problem}`);
 }
 
-/** A fork takes the leader's first entry and its own, and no archive has those. */
-const FORK_ENTRIES = 2;
-
 class Listing {
   count = 0;
   isComplete = true;
@@ -162,7 +160,6 @@ class Listing {
     this.#reached = after;
     for (const history of histories) {
       const begin = history.listed.backups[0]!.index;
-      if (history !== first && begin <= this.#reached + FORK_ENTRIES) this.#reached = begin;
       if (history !== first) this.#leaveOut(begin, 'they lie between a fork and the next backup');
       await this.#printHistory(history, Math.min(end, history.listed.lastIndex)).catch(
         (error: unknown) => {
@@ -171,6 +168,7 @@ class Listing {
       );
       if (outputClosed.aborted) return;
       noteFlaws(history);
+      this.#reached = Math.max(this.#reached, unchangedUntil(history));
     }
     if (this.count === 0) this.#checkTable();
 

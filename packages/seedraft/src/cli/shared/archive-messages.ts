@@ -74,7 +74,7 @@ const BEFORE_IT = 'Give --to with an entry before it, or with one from the next 
 const REMEDIES = {
   OUT_OF_RANGE: 'Give a time or an entry within it',
   ARCHIVE_GAP: 'Give a time or an entry outside the gap',
-  DATES_DIFFER: 'Give an entry in place of a time; the command `changes` lists them',
+  DATES_DIFFER: 'Give an entry in place of a time; `changes` with --from 0 lists them',
   CODE_CHANGED: BEFORE_IT,
   ARCHIVE_DAMAGED: BEFORE_IT,
   ARCHIVE_MIXED: BEFORE_IT,
@@ -113,7 +113,8 @@ export function withRemedy(error: unknown, history: StoredHistory, to = 0): unkn
   let remedy: string = REMEDIES[error.code];
   if (ranges.length === 0)
     remedy = `To do without the later entries, name the backup ${archive.backups.url(backups.at(-1)!.key)} alone`;
-  else if (error.code === 'OUT_OF_RANGE') remedy += `, or --latest --history ${id} for its end`;
+  else if (error.code === 'OUT_OF_RANGE' && to !== history.listed.lastIndex)
+    remedy += `, or --latest --history ${id} for its end`;
   else if (nearest !== '') remedy += `. ${nearest}`;
   return new UsageError(`${error.code}: ${error.message}. ${remedy}. ${contents}`);
 }

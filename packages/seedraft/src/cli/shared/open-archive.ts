@@ -1,7 +1,8 @@
 /** Selects the history that a command means, and refuses if that is not certain. */
 import { MomentSearch } from 'seedraft/replica';
 import {
-  findSuccessors,
+  isIdleUntil,
+  linkHistories,
   listStore,
   type StoredHistory,
   type StoreListing,
@@ -50,27 +51,22 @@ export async function whileObjectsVanish<T>(
   }
 }
 
-interface Found extends StoreListing {
-  /** The histories that have taken each other's place, in order. One of them is the given one. */
-  lineOf(history: StoredHistory): StoredHistory[];
-}
-
-async function find({ backups, isObject, key }: OpenedLocation, flags: S3Flags): Promise<Found> {
+async function find(
+  { backups, isObject, key }: OpenedLocation,
+  flags: S3Flags,
+): Promise<StoreListing> {
   const listing = await listStore(backups, isObject && !flags.latest ? key : undefined);
-  const successors = await findSuccessors(listing.histories);
-  const lineOf = (history: StoredHistory): StoredHistory[] => {
-    const { parent } = history;
-    if (parent && successors.has(parent)) return lineOf(parent);
-    const line = [history];
-    for (let next = successors.get(history); next; next = successors.get(next)) line.push(next);
-    return line;
-  };
-  return { ...listing, lineOf };
+  await linkHistories(listing.histories);
+  return listing;
 }
 
 const hasBackup = ({ backups }: StoredHistory): boolean => backups.length > 0;
 
-function namedHistory(id: string, { histories }: Found, location: OpenedLocation): StoredHistory {
+function namedHistory(
+  id: string,
+  { histories }: StoreListing,
+  location: OpenedLocation,
+): StoredHistory {
   const named = histories.filter((one) => hasBackup(one) && one.id === id);
   if (named.length === 1) return named[0]!;
   throw histories.some(hasBackup)
@@ -90,7 +86,7 @@ export async function archivesFor(
   to: Moment | undefined,
 ): Promise<StoredHistory[]> {
   const found = await find(location, flags);
-  const { histories, backups, lineOf } = found;
+  const { histories, backups } = found;
   const canReplay = (one: StoredHistory): boolean =>
     one.hasArchive && one.listed.backups.length > 0;
   const all = (
@@ -103,7 +99,7 @@ export async function archivesFor(
     throw chooseHistory('several clusters have backups there', histories);
 
   const rootsOf = (some: StoredHistory[]): StoredHistory[] => [
-    ...new Set(some.map((one) => lineOf(one)[0]!)),
+    ...new Set(some.map((one) => one.line[0]!)),
   ];
   const isMeant = (one: StoredHistory): boolean =>
     to === undefined && from && 'date' in from
@@ -114,7 +110,7 @@ export async function archivesFor(
   if (others.length > 0 || root.parent !== undefined)
     throw chooseHistory('several histories there may have that moment', histories);
 
-  const line = lineOf(root).filter(canReplay);
+  const line = root.line.filter(canReplay);
   const positionOf = (moment: Moment): number =>
     Math.max(
       0,
@@ -122,7 +118,7 @@ export async function archivesFor(
     );
   const last = to ? positionOf(to) : line.length - 1;
   const meant = line.slice(from ? Math.min(positionOf(from), last) : last, last + 1);
-  noteSuccession(lineOf(root), line[last]!);
+  noteSuccession(root.line, line[last]!);
   for (const other of histories)
     if (to === undefined && other.url === root.url && !canReplay(other))
       note(`history ${other.id} is left out, since it has no archive with a backup to begin with`);
@@ -165,7 +161,7 @@ export async function backupWithHistory(
   if (location.isObject) return namedBackup(location, flags);
   if (!flags.latest) return { key: await selectBackup(location, flags), history: undefined };
   const found = await find(location, flags);
-  const { histories, backups, lineOf } = found;
+  const { histories, backups } = found;
   const newestOf = (history: StoredHistory): SelectedBackup => ({
     key: history.backups.at(-1)!.key,
     history,
@@ -179,7 +175,7 @@ export async function backupWithHistory(
     throw chooseHistory(error.message + warning, histories);
   });
   const owner = histories.find((one) => one.backups.some((backup) => backup.key === key));
-  const line = owner ? lineOf(owner) : [];
+  const line = owner?.line ?? [];
   const chosen = line.at(-1);
   const backup = backups.find((one) => one.key === key)!;
 
@@ -242,6 +238,10 @@ function noArchive({ bucket, key }: OpenedLocation): UsageError {
 /** The last entry at this moment. Throws ArchiveError. */
 export async function indexOf(history: StoredHistory, moment: Moment): Promise<number> {
   if ('index' in moment) return moment.index;
+  const { listed } = history;
+  const isAfterEnd = history.successor && new MomentSearch(listed, moment.date).isAfterEnd;
+  if (isAfterEnd && hasBegun(history, moment) && (await isIdleUntil(history, moment.date)))
+    return listed.lastIndex;
   const { index, warning } = await history.aroundFlaws(async () => {
     const search = new MomentSearch(history.catalog, moment.date);
     const segments = [];
