@@ -114,7 +114,7 @@ test('a time gives its own entry or a refusal, and never an entry beside a gap',
 
 const stored = (backups) => backups.map((one) => ({ ...one, modified: one.takenAt }));
 
-test('retention keeps every state within it, and no segment before its oldest backup', () => {
+test('retention keeps every state within it, and no segment before the last backup that precedes it', () => {
   fc.assert(
     fc.property(archives, fc.integer({ min: 1, max: 400 }), (archive, retention) => {
       const { needed, marker, expired } = planRetention(
@@ -128,7 +128,8 @@ test('retention keeps every state within it, and no segment before its oldest ba
       for (const at of INDEXES.filter((one) => 10 * one + 9 >= since))
         expect(orNull(() => catalog.plan(at)) !== null).toBe(isRestorable(archive, at));
       expect(needed.filter(({ takenAt }) => takenAt <= since).length).toBeLessThan(2);
-      expect(left.filter(({ last }) => last <= needed[0].index)).toEqual([]);
+      const isExpired = ({ last }) => needed[0].takenAt <= since && last <= needed[0].index;
+      expect(expired).toEqual(archive.names.filter(isExpired));
     }),
   );
 });

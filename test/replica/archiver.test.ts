@@ -14,7 +14,7 @@ function archiving({
   raft = {},
   everyEntries = 5,
 } = {}) {
-  const store = { objects, downFor: [], writers: [], moved: [], copiedAt: 0 };
+  const store = { objects, downFor: [], writers: [], moved: [], copies: 0, recordedAt: 0 };
   const namesIn = (folder) =>
     [...objects.keys()]
       .filter((key) => key.startsWith(folder))
@@ -58,8 +58,8 @@ function archiving({
         interval: INTERVAL,
         directory: {
           id: store.moved.includes(id) ? 'moved' : 'first',
-          copies: 0,
-          copiedAt: store.copiedAt,
+          copies: store.copies,
+          recordedAt: store.recordedAt,
         },
       },
     }),
@@ -168,18 +168,18 @@ test.each([2, 5, 9])('a clone of the disks with %i entries of its own forks', (c
 
 test.each([
   ['says that it is the original', 0, false],
-  ['says that it is a copy', 99, true],
-  ['is missing', null, true],
+  ['says that it is a copy', 1, true],
+  ['is younger than the history', 0, true],
 ])(
   'after all claims have expired, only a known original keeps its history: the record %s',
-  (_, copiedAt, forks) => {
+  (_, copies, forks) => {
     const { store, rest, restart, write, leader } = archiving();
     const { id } = leader().history;
     write(3);
     rest();
     for (const key of store.objects.keys())
       if (key.includes('/members/')) store.objects.delete(key);
-    store.copiedAt = copiedAt && leader().raft.log.lastIndex;
+    Object.assign(store, { copies, recordedAt: forks ? leader().raft.log.lastIndex : 0 });
     restart(...ALL);
     rest();
     expect(leader().history).toMatchObject(forks ? { parent: id } : { id });

@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 const FIRST_DATE = 1000 * DAY;
-const ORIGINAL = { id: 'here', copies: 0, copiedAt: 0 };
+const ORIGINAL = { id: 'here', copies: 0, recordedAt: 0 };
 const ARCHIVE = { retention: 3 * HOUR, interval: 4000 };
 
 /** `refuses` gets each request, and may return the code of an error. */
@@ -15,6 +15,7 @@ function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL
   const history = level < 5 ? undefined : { id: 'h', parent: '', forkIndex: 0, firstIndex: 1 };
   const it = {
     now: 0,
+    turns: 0,
     /** By how much the member's clock and the store's are wrong. */
     skew: { member: 0, store: 0 },
     member: { level, history, lastIndex: 1, incarnation: 'a', members: ['a', 'b'], lineage: ['a'] },
@@ -23,6 +24,8 @@ function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL
     requests: [],
     log: [],
     refuses: () => undefined,
+    /** This may return a wrong result for a read. */
+    misreads: () => undefined,
     keepsMetadata: true,
   };
   if (archive)
@@ -66,10 +69,14 @@ function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL
       request('list', '', () => [...it.backups.values()].map((one) => ({ ...one }))),
     originOf: (key) => request('head', key, () => it.backups.get(key).origin),
     verify: (key) =>
-      request('read', key, () =>
-        it.backups.get(key).isDamaged
-          ? { outcome: 'damaged', reason: 'a bit' }
-          : { outcome: 'whole' },
+      request(
+        'read',
+        key,
+        () =>
+          it.misreads(key) ??
+          (it.backups.get(key).isDamaged
+            ? { outcome: 'damaged', reason: 'a bit' }
+            : { outcome: 'whole' }),
       ),
     removeBackup: (key) => request('delete', key, () => it.backups.delete(key)),
     listArchive: (folder, after) =>
@@ -100,6 +107,7 @@ function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL
     now: () => it.now,
     date,
     *sleep(ms) {
+      if (ms === 0) it.turns += 1;
       // The schedule polls five times a second, which would make a day take long.
       yield ms === 200 ? 10_000 : ms;
     },
@@ -363,6 +371,33 @@ describe('retention of the archive', () => {
     ]);
   });
 
+  test.each([
+    ['is not found once', { outcome: 'missing' }, [2, 3, 4, 5, 6]],
+    ['arrives damaged once', { outcome: 'damaged', reason: 'a proxy' }, [3, 4, 5, 6]],
+  ])('a backup that %s is not given up', (_, result, left) => {
+    const wrong = [result];
+    const it = afterHours(5, (one) => {
+      one.misreads = (key) => (key.startsWith('h@3/') ? wrong.pop() : undefined);
+    });
+    expect([wrong, it.indexes()]).toEqual([[], left]);
+    it.runHours(1);
+    expect([it.indexes(), it.problems()]).toEqual([[4, 5, 6, 7], '']);
+  });
+
+  test('segments within it stay although the backup before them is gone', () => {
+    const it = afterHours(3, ({ backups, at }) => backups.delete(at(1).key));
+    expect(it.segments()).toEqual([2, 3, 4]);
+  });
+
+  test('a long archive is read in turns, between which the member can serve', () => {
+    const it = leader({ archive: ARCHIVE });
+    it.run();
+    for (let n = 0; n < 2500; n += 1) it.write();
+    it.run(11 * MINUTE);
+    expect(it.restorable().ranges).toMatchObject([{ from: { index: 1 }, to: { index: 2501 } }]);
+    expect(it.turns).toBe(2);
+  });
+
   test('a backup in cold storage is a problem, and does not stop it', () => {
     const it = afterHours(5, ({ at }) => Object.assign(at(3), { isCold: true }));
     expect([it.segments(), it.restorable().ranges[0].from.index]).toEqual([[4, 5, 6], 4]);
@@ -434,6 +469,7 @@ describe('copies', () => {
       it.run(10 * MINUTE);
     }
     expect(it.count('backup')).toBe(2);
+    expect(it.problems()).toMatch(/^BACKUP_STORE .*a restore needs --history h\./);
   });
 
   test('each backup names the first one, also after that was deleted', () => {
@@ -444,11 +480,13 @@ describe('copies', () => {
     expect([it.indexes(), it.at(4).origin.first]).toEqual([[4], { modified: FIRST_DATE, term: 1 }]);
   });
 
-  const COPY = { id: 'there', copies: 1, copiedAt: 1 };
+  const COPY = { id: 'there', copies: 1, recordedAt: 1 };
 
-  test("a copy without an archive forks, and leaves the original's backups alone", () => {
+  test("a copy without an archive forks at once, and leaves the original's backups alone", () => {
     const it = leader({ keep: 1, directory: COPY });
     const { key } = it.addBackup(1);
+    it.run();
+    expect(it.member.history.id).toBe('child');
     it.runHours(3);
     expect([...it.backups.keys()]).toEqual([key, expect.stringMatching(/^child@/)]);
   });
@@ -456,7 +494,7 @@ describe('copies', () => {
   test.each([
     ['the claim of the original', ORIGINAL, 'h/members/a/other', /is a copy/],
     ['its own record', COPY, 'h/members/b/other', /is a copy/],
-    ['segments without any claim', { ...ORIGINAL, copiedAt: null }, null, /has lost the claims/],
+    ['segments without any claim', { ...ORIGINAL, recordedAt: 1 }, null, /has lost the claims/],
   ])(
     'a member without --archive that is told by %s that it may be a copy writes nothing',
     (_, directory, claim, cause) => {

@@ -55,7 +55,7 @@ async function schedule(node: RunningNode, plan: BackupSettings): Promise<void> 
   const made = new BackupSchedule(backups, plan, logger);
   for (const event of cluster.events) if (event.node === node.id) made.onEvent(event);
   schedules.set(node.id, made);
-  const directory = { id: 'here', copies: 0, copiedAt: 0 };
+  const directory = { id: 'here', copies: 0, recordedAt: 0 };
   made.options.scheduledBackups.attach({ directory, forkHistory() {} });
   made.begin(node);
 }

@@ -61,6 +61,7 @@ test.each([
   ['such a copy with backup-keep 1', `shop 9, ${restoredAt(-1)}`],
   ['a quiet original beside its copy', 'shop 6 a+1 2 this, shop 5 a 1 this, shop 9 a+1 2 1-2'],
   ['a busy one, and the copy has deleted its first backup', 'shop 7 a 1 this, shop 9 a+1 2 0-2'],
+  ['one that had an election', 'shop 8 a+1 2 this, shop 7 a 3 this, shop 9 a+1 4 1-2'],
   ['an empty cluster of the same name', 'shop 50 a, shop 2 b'],
 ])('--latest lists the candidates if there is %s', async (_, written) => {
   await expect(latest(written)).rejects.toThrow(/several clusters.*(\n.*\.backup .*){2}$/);

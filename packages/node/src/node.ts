@@ -93,7 +93,7 @@ export class Member implements RunningNode {
     });
     this.#directory = options.scheduledBackups
       ? recordDirectory(options.directory, storage.recovered)
-      : { id: '', copies: 0, copiedAt: 0 };
+      : { id: '', copies: 0, recordedAt: 0 };
     this.#leasePromise = new LeasePromise(options.directory, settings.raft, clock);
 
     try {

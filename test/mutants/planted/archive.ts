@@ -61,7 +61,7 @@ export const ARCHIVE: readonly ProgramMutant[] = [
     id: 'RETENTION-SHORT',
     title: 'retention deletes the last backup before its period (S34.retention)',
     file: `${FOLDER}/retention.ts`,
-    find: 'usable.findLastIndex(isOld)',
+    find: 'Math.max(0, usable.findLastIndex(isOld))',
     replace: 'usable.findLastIndex(isOld) + 1',
     test,
   },

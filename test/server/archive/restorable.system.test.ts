@@ -11,7 +11,7 @@ const NO_ARCHIVE = { SEEDRAFT_ARCHIVE: undefined, SEEDRAFT_ARCHIVE_EVERY: undefi
 const backupsIn = (store) => store.keys('bucket').filter((key) => key.endsWith('.backup'));
 
 test('failing and lost backups are problems, and an archive alone keeps a new cluster from being created', async () => {
-  const cluster = await deployment(1, '--backup-every 10s --backup-keep 1 --archive-every 20ms');
+  const cluster = await deployment(1, '--backup-every 1s --backup-keep 1 --archive-every 20ms');
   const { store, members, start, leader, text } = cluster;
   const [member] = members;
   const page = (path) => fetch(`http://${member.http}${path}`);
@@ -31,7 +31,6 @@ test('failing and lost backups are problems, and an archive alone keeps a new cl
   store.meanwhile = refuseBackups;
   await start(member, '--bootstrap --cluster shop --data old');
   await text('kv put orders 1');
-  await until('a segment', () => cluster.segments().length > 0);
   await hasProblems('BACKUP_FAILED', 'BACKUP_NEEDED');
   expect(await text('status')).toMatch(/archive: nothing can be restored.*S3_DENIED/s);
   const ready = await page('/readyz');
@@ -48,7 +47,6 @@ test('failing and lost backups are problems, and an archive alone keeps a new cl
   expect(await text('status')).toMatch(/archive: up to date.*\nrestorable: entr/);
   expect(await (await page('/metrics')).text()).toMatch(/^seedraft_restorable 1$/m);
 
-  // The segments before the first backup cannot be deleted.
   await hasProblems('BACKUP_STORE');
 
   store.meanwhile = refuseBackups;

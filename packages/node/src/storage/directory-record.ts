@@ -19,22 +19,24 @@ function directoryIdOf(directory: string): string {
 export function recordDirectory(directory: string, { core }: RecoveredMember): DataDirectory {
   const id = directoryIdOf(directory);
   const records = readdirSync(directory).flatMap((name) => {
-    const [, owner, copies, copiedAt] = NAME.exec(name) ?? [];
-    return owner ? [{ name, id: owner, copies: Number(copies), copiedAt: Number(copiedAt) }] : [];
+    const [, owner, copies, at] = NAME.exec(name) ?? [];
+    return owner ? [{ name, id: owner, copies: Number(copies), recordedAt: Number(at) }] : [];
   });
   const own = records.find((record) => record.id === id);
-  if (own !== undefined) return { id, copies: own.copies, copiedAt: own.copiedAt };
+  if (own !== undefined) return { id, copies: own.copies, recordedAt: own.recordedAt };
 
   const copies = Math.max(0, ...records.map((record) => record.copies + 1));
-  const last = Math.max(core.entries.at(-1)?.index ?? 1, core.snapshot?.lastIncludedIndex ?? 1);
-  const copiedAt = copies > 0 ? last : 0;
+  const recordedAt = Math.max(
+    core.entries.at(-1)?.index ?? 0,
+    core.snapshot?.lastIncludedIndex ?? 0,
+  );
   try {
     const files = new DurableFiles();
-    files.write(path.join(directory, `directory-${id}-${copies}-${copiedAt}`), new Uint8Array(0));
+    files.write(path.join(directory, `directory-${id}-${copies}-${recordedAt}`), new Uint8Array(0));
     files.syncDirectory(directory);
     for (const { name } of records) files.remove(path.join(directory, name));
   } catch {
     // A member must start on a full disk, and its next start comes to the same result.
   }
-  return { id, copies, copiedAt: copies > 0 ? copiedAt : null };
+  return { id, copies, recordedAt };
 }

@@ -8,7 +8,7 @@ import type { ArchiveAnswer, ArchiveOptions, ArchiveStatus } from '../contract/a
 import type { StateMachine } from '../contract/ports.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
-import { claimsFolder, judgeClaim } from './claims.ts';
+import { claimsFolder, isUnrecorded, judgeClaim } from './claims.ts';
 import { encodeSegment } from './segment.ts';
 import { formatSegmentName, logFolder, namesFrom, parseSegmentName } from './segment-name.ts';
 import { type RecoveredLog, Upload } from './upload.ts';
@@ -110,7 +110,10 @@ export class Archiver {
     if (this.#upload === null || this.#continue !== null || this.#options.jump.isPending)
       return Infinity;
     const { claim, pending } = this.#upload;
-    const { now, config } = this.#member;
+    const { now, config, state, raft } = this.#member;
+    // A member that is catching up may be in a history that has ended, where a claim would look
+    // like a sign of life.
+    if (claim === 'missing' && state.term < raft.currentTerm) return Infinity;
     const hasGrown = pending.bytes - this.#knownBytes > config.maxLogBytes * EARLY_UPLOAD;
     if (hasGrown && this.#failure === '') return now;
     const needsClaim = claim === 'unknown' || claim === 'missing';
@@ -130,9 +133,8 @@ export class Archiver {
     if (upload.claim === 'unknown') {
       this.#continue = ({ names }): void => {
         const claim = judgeClaim(names, directory, upload.history);
-        const isUnrecorded =
-          directory.copiedAt === null && upload.history.firstIndex <= this.#recovered.lastIndex;
-        if (claim === 'missing' && isUnrecorded) this.#checkForLostClaims(upload);
+        if (claim === 'missing' && isUnrecorded(directory, upload.history))
+          this.#checkForLostClaims(upload);
         else upload.claim = claim;
       };
       store.list(claims, '');

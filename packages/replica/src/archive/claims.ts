@@ -6,8 +6,13 @@ import type { DataDirectory } from '../contract/directory.ts';
 export const claimsFolder = (history: string): string => `${history}/members/`;
 
 /** Whether the directory's own record says that it got this history by a copy or a move. */
-export function isInherited({ copiedAt }: DataDirectory, { firstIndex }: History): boolean {
-  return copiedAt !== null && copiedAt > 0 && firstIndex <= copiedAt;
+export function isInherited({ copies, recordedAt }: DataDirectory, history: History): boolean {
+  return copies > 0 && history.firstIndex <= recordedAt;
+}
+
+/** Whether the history is older than the record, which then cannot rule out an earlier copy. */
+export function isUnrecorded({ recordedAt }: DataDirectory, history: History): boolean {
+  return history.firstIndex <= recordedAt;
 }
 
 /**

@@ -39,13 +39,14 @@ export function planRetention<Backup extends StoredBackup>(
   const afterBreaks = new Set(new ArchiveCatalog(kept, names).ranges().map(({ backup }) => backup));
   const periodOf = (backup?: Backup): number | undefined =>
     backup && Math.floor((backup.modified * BACKUPS_PER_RETENTION) / retention);
+  const isExpired = (name: SegmentName): boolean =>
+    name.kind === 'expired' ? name.last < last : name.last <= last;
   return {
     needed: kept.filter(
       (backup, at) => afterBreaks.has(backup) || periodOf(backup) !== periodOf(kept[at - 1]),
     ),
     marker: { first: 0, last, date: 0, fingerprint: 0, code: 0, kind: 'expired' },
-    expired: names.filter((name) =>
-      name.kind === 'expired' ? name.last < last : name.last <= last,
-    ),
+    // The backup before a young one may only be missing for now, and would need these segments.
+    expired: isOld(kept[0]!) ? names.filter(isExpired) : [],
   };
 }

@@ -6,6 +6,8 @@ import { planRetention } from '../archive/retention.ts';
 import { formatSegmentName, logFolder } from '../archive/segment-name.ts';
 import type { BackupPlan, BackupStore, Task } from '../contract/backups.ts';
 import type { Inventory, KnownBackup, Listing } from './inventory.ts';
+import { ScheduleError } from './ownership.ts';
+import { joinSegments } from './segments.ts';
 
 export class Expiry {
   readonly #store: BackupStore;
@@ -22,7 +24,14 @@ export class Expiry {
   *run(listing: Listing): Task<Listing> {
     const { needed, segments } = yield* this.#deleteSegments(listing);
     const deleted = yield* this.#deleteBackups(listing, needed);
-    return { ...listing, segments, own: listing.own.filter((one) => !deleted.includes(one)) };
+    const own = listing.own.filter((one) => !deleted.has(one));
+    return { ...listing, segments, runs: joinSegments(segments), own };
+  }
+
+  /** A missing object proves nothing, since a proxy or the store itself may be wrong about it. */
+  #refuseIfMissing(): void {
+    if (this.#inventory.hasMissingBackup)
+      throw new ScheduleError('the store has listed a backup, and then could not find it');
   }
 
   /** Also returns the backups that the remaining segments need. */
@@ -46,6 +55,7 @@ export class Expiry {
       if (!needed.every(isBase)) continue;
       if (expired.length === 0) return { needed, segments };
 
+      this.#refuseIfMissing();
       const folder = logFolder(history.id);
       yield* this.#store.writeEmpty(folder + formatSegmentName(marker));
       yield* this.#store.removeFromArchive(expired.map((one) => folder + formatSegmentName(one)));
@@ -59,11 +69,14 @@ export class Expiry {
    * fewer. A limit by age would delete everything once uploads stop working. A backup in cold
    * storage cannot be read, and counts by its verification at the upload.
    */
-  *#deleteBackups(listing: Listing, needed: readonly KnownBackup[]): Task<readonly KnownBackup[]> {
+  *#deleteBackups(
+    listing: Listing,
+    needed: readonly KnownBackup[],
+  ): Task<ReadonlySet<KnownBackup>> {
     const { keep } = this.#plan;
     // Without metadata, an object may have been copied here by hand.
     const own = listing.own.filter(({ origin }) => origin.members.length > 0);
-    if (keep === 0 || own.slice(keep).every((one) => needed.includes(one))) return [];
+    if (keep === 0 || own.slice(keep).every((one) => needed.includes(one))) return new Set();
 
     const kept: KnownBackup[] = [];
     for (const backup of own) {
@@ -73,10 +86,11 @@ export class Expiry {
       const { outcome } = yield* this.#inventory.verify(backup, isFresh);
       if (outcome !== 'damaged') kept.push(backup);
     }
-    if (kept.length < keep) return [];
+    if (kept.length < keep) return new Set();
     const spared = new Set([...kept, ...needed, listing.newest]);
     const deleted = own.filter((one) => !spared.has(one));
+    this.#refuseIfMissing();
     for (const { key } of deleted) yield* this.#store.removeBackup(key);
-    return deleted;
+    return new Set(deleted);
   }
 }

@@ -1,12 +1,6 @@
 /** Finds out which objects in the store are this cluster's, and what can be restored from them. */
 import type { Index } from 'seedraft/core';
 import { ArchiveCatalog, type Restorable } from '../archive/catalog.ts';
-import {
-  logFolder,
-  namesFrom,
-  parseSegmentName,
-  type SegmentName,
-} from '../archive/segment-name.ts';
 import type {
   BackupOrigin,
   BackupPlan,
@@ -18,13 +12,10 @@ import type {
   Verification,
 } from '../contract/backups.ts';
 import type { History } from '../contract/cluster-state.ts';
+import { joinSegments, listSegments, type StoredSegment } from './segments.ts';
 
 export interface KnownBackup extends ListedBackup {
   readonly origin: BackupOrigin;
-}
-
-export interface StoredSegment extends SegmentName {
-  readonly isCold: boolean;
 }
 
 /** One listing of the store. Backups are sorted with the highest index first. */
@@ -35,7 +26,9 @@ export interface Listing {
   readonly foreign: readonly KnownBackup[];
   /** The first of `own` that is whole. */
   readonly newest: KnownBackup | undefined;
+  /** The segments that were listed this time, and all that are known, joined into runs. */
   readonly segments: readonly StoredSegment[];
+  readonly runs: readonly StoredSegment[];
   /** The last index that the member had seen in the archive before this listing. */
   readonly archivedIndex: Index;
   /** Whether this history has an entry in the store that the member's log lacks. */
@@ -57,6 +50,9 @@ interface Examined {
   origin?: BackupOrigin;
   verification?: Verification;
 }
+
+const isMissing = ({ origin, verification }: Examined): boolean =>
+  origin?.isMissing === true || verification?.outcome === 'missing';
 
 export class Inventory {
   readonly #store: BackupStore;
@@ -102,11 +98,15 @@ export class Inventory {
       if (backup && (yield* this.verify(backup)).outcome === 'whole') newest = backup;
     }
 
-    const known = before?.history?.id === history?.id ? (before?.segments ?? []) : [];
+    const known = before?.history?.id === history?.id ? (before?.runs ?? []) : [];
     const from = Math.min(newest?.index ?? 0, known.at(-1)?.last ?? 0);
-    const recent = history && archive ? yield* this.#segments(history, from) : [];
-    const segments = [...known.filter(({ last }) => last < from), ...recent];
-    const { expiredIndex, lastIndex } = new ArchiveCatalog([], segments);
+    const segments =
+      history && archive ? yield* listSegments(this.#store, this.#source, history.id, from) : [];
+    const earlier = known
+      .filter(({ first, last, kind }) => (kind === 'expired' ? last : first) < from)
+      .map((run) => ({ ...run, last: Math.min(run.last, from - 1) }));
+    const runs = joinSegments([...earlier, ...segments]);
+    const { expiredIndex, lastIndex } = new ArchiveCatalog([], runs);
     const oldest = history && archive ? Math.max(history.firstIndex, expiredIndex) : Infinity;
     for (const backup of listed.slice(position))
       if (this.#plan.keep > 0 || backup.index >= oldest) yield* this.#classify(backup, sorted);
@@ -120,9 +120,10 @@ export class Inventory {
       foreign,
       newest,
       segments,
+      runs,
       archivedIndex: archive?.index ?? 0,
       isOvertaken: lastIndex > end || foreign.some(isAhead),
-      size: listed.length + recent.length,
+      size: listed.length + segments.length,
     };
   }
 
@@ -133,7 +134,7 @@ export class Inventory {
     for (const { key, tag, bytes, modified } of listed) {
       const version = `${tag} ${bytes} ${modified}`;
       const examined = known.get(key);
-      const isSame = examined !== undefined && (examined.version ?? version) === version;
+      const isSame = examined && !isMissing(examined) && (examined.version ?? version) === version;
       this.#examined.set(key, isSame ? { ...examined, version } : { version });
     }
     // Clocks may be wrong, so they only order the backups of one index.
@@ -170,25 +171,17 @@ export class Inventory {
     return backup;
   }
 
-  /** Lists the segments that end at `from` or later, in ascending order. */
-  *#segments(history: History, from: Index): Task<StoredSegment[]> {
-    const listed = yield* this.#store.listArchive(logFolder(history.id), namesFrom(from));
-    return listed.flatMap(({ name, isCold }) => {
-      const parsed = parseSegmentName(name);
-      return parsed === null ? [] : [{ ...parsed, isCold }];
-    });
-  }
-
   /** Reads the backup, unless that was done before and `isFresh` is false. */
   *verify(backup: ListedBackup, isFresh = false): Task<Verification> {
     if (backup.isCold) return { outcome: 'cold' };
     const examined = this.#examined.get(backup.key)!;
     const known = examined.verification;
     // An object can come back from cold storage unchanged.
-    if (known !== undefined && known.outcome !== 'cold' && (!isFresh || known.outcome !== 'whole'))
-      return known;
-    examined.verification = yield* this.#store.verify(backup.key);
-    const { verification } = examined;
+    if (known?.outcome === 'damaged' || (known?.outcome === 'whole' && !isFresh)) return known;
+    let verification = yield* this.#store.verify(backup.key);
+    // A damaged backup may be deleted, so one bad transfer must not decide that.
+    if (verification.outcome === 'damaged') verification = yield* this.#store.verify(backup.key);
+    examined.verification = verification;
     if (verification.outcome === 'damaged')
       this.#source.log(
         'warn',
@@ -198,6 +191,11 @@ export class Inventory {
     return verification;
   }
 
+  /** Whether the store has denied having a backup that it had just listed. */
+  get hasMissingBackup(): boolean {
+    return [...this.#examined.values()].some(isMissing);
+  }
+
   /** What is known of the backup without another request. One that was never read is trusted. */
   outcomeOf({ key, isCold }: ListedBackup): Verification['outcome'] {
     return isCold ? 'cold' : (this.#examined.get(key)?.verification?.outcome ?? 'whole');
@@ -205,14 +203,14 @@ export class Inventory {
 
   /** Without an archive, only the newest backup is considered. */
   restorable(listing: Listing): Restorable<KnownBackup> {
-    const { history, own, newest, segments, archivedIndex } = listing;
+    const { history, own, newest, runs, archivedIndex } = listing;
     if (history === undefined || this.#plan.archive === undefined)
       return new ArchiveCatalog(newest ? [newest] : [], []).restorable();
     const bases = own.filter(
       (backup) => backup.origin.history === history.id && this.outcomeOf(backup) === 'whole',
     );
-    const readable = segments.filter(({ isCold, kind }) => !isCold || kind === 'expired');
-    const end = Math.max(archivedIndex, segments.at(-1)?.last ?? 0);
+    const readable = runs.filter(({ isCold, kind }) => !isCold || kind === 'expired');
+    const end = Math.max(archivedIndex, runs.at(-1)?.last ?? 0);
     return new ArchiveCatalog(bases, readable).restorable(end);
   }
 }

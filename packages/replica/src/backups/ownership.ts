@@ -1,5 +1,5 @@
 /** Decides whether a leader may write backups under its history, and renews the members' claims. */
-import { claimsFolder, isInherited, judgeClaim } from '../archive/claims.ts';
+import { claimsFolder, isInherited, isUnrecorded, judgeClaim } from '../archive/claims.ts';
 import { logFolder } from '../archive/segment-name.ts';
 import type { BackupSource, BackupStore, Task } from '../contract/backups.ts';
 import type { History } from '../contract/cluster-state.ts';
@@ -42,14 +42,13 @@ export function* examineHistory(
     name.startsWith(own) ? name.slice(own.length) : [],
   );
   const url = store.archiveUrl(`${history.id}/`);
-  const remedy = 'Add --archive, or give --backup another prefix';
   if (judgeClaim(claimed, directory, history) === 'foreign')
     throw new ScheduleError(
-      `this data directory is a copy of one that has written ${url}. ${remedy}`,
+      `this data directory is a copy of one that has written ${url}. Add --archive, or give --backup another prefix`,
     );
-  if (claims.length === 0 && directory.copiedAt === null)
+  if (claims.length === 0 && isUnrecorded(directory, history))
     throw new ScheduleError(
-      `${url} has lost the claims of its members, so this data directory may be a copy of one that has written it. ${remedy}`,
+      `${url} has lost the claims of its members, so this data directory may be a copy of one that has written it. If it is the original, delete that folder. Otherwise give --backup another prefix`,
     );
   return 'unattended';
 }

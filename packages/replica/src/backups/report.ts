@@ -9,7 +9,7 @@ import type {
   BackupStore,
   ListedBackup,
 } from '../contract/backups.ts';
-import type { KnownBackup, Listing } from './inventory.ts';
+import { firstBackupOf, type KnownBackup, type Listing } from './inventory.ts';
 import { ScheduleError } from './ownership.ts';
 
 /** On the leader, `lastSuccess`, `url` and `bytes` also cover the backups that others made. */
@@ -35,7 +35,7 @@ export function positionOf({ history, archive }: Position): string {
 }
 
 export type BackupProblem = 'BACKUP_FAILED' | 'BACKUP_NEEDED' | 'BACKUP_STORE';
-type StoreDefect = 'metadata' | 'delete' | 'cold';
+type StoreDefect = 'metadata' | 'delete' | 'cold' | 'shared';
 
 export class BackupReport {
   metrics: BackupMetrics;
@@ -193,8 +193,20 @@ export class BackupReport {
     else if (!this.#defects.has(subject)) this.#defects.set(subject, message);
   }
 
-  /** Warns of the first backup that is neither this history's nor one without metadata. */
-  noteForeign({ foreign, history }: Listing): void {
+  /** A backup without metadata is not reported, since it may be this cluster's. */
+  noteForeign(listing: Listing): void {
+    const { foreign, history } = listing;
+    const since = firstBackupOf(listing)?.modified ?? Infinity;
+    const rival = foreign.find(
+      ({ origin, modified }) => ![history?.id, ''].includes(origin.history) && modified > since,
+    );
+    this.#setDefect(
+      'shared',
+      history !== undefined &&
+        rival !== undefined &&
+        `Another cluster has made backups beside this one, such as ${this.#store.url(rival.key)}, so a restore needs --history ${history.id}. Give the other cluster its own prefix, and delete its backups and its archive.`,
+    );
+
     const backup = foreign.find(({ origin }) => origin.members.length > 0);
     if (backup === undefined) return;
     const url = this.#store.url(backup.key);

@@ -3,6 +3,7 @@
  * expired. README.md gives the reasons.
  */
 import type { Index } from 'seedraft/core';
+import { isInherited } from '../archive/claims.ts';
 import { logFolder } from '../archive/segment-name.ts';
 import type { BackupPlan, BackupSource, BackupStore, Task } from '../contract/backups.ts';
 import { Expiry } from './expiry.ts';
@@ -62,7 +63,7 @@ export class BackupScheduler {
       try {
         yield* this.#waitForHistory(lastIndex);
         const position = positionOf(this.#source.status());
-        listing = yield* this.#list(listing);
+        listing = (yield* this.#forkIfCopy()) ? undefined : yield* this.#list(listing);
         if (listing !== undefined && this.#untilDue(listing) <= 0)
           listing = yield* this.#backUp(listing);
         failures = 0;
@@ -141,6 +142,16 @@ export class BackupScheduler {
     return listing;
   }
 
+  /** With `--archive`, the archiver does this. */
+  *#forkIfCopy(): Task<boolean> {
+    const { history } = this.#source.status();
+    if (this.#plan.archive || !history || !isInherited(this.#source.directory, history))
+      return false;
+    if ((yield* examineHistory(this.#store, this.#source, history)) !== 'copy') return false;
+    this.#fork('this data directory has been copied or moved');
+    return true;
+  }
+
   #fork(reason: string): undefined {
     const { history } = this.#source.status();
     this.report.forgetListing();
@@ -152,18 +163,18 @@ export class BackupScheduler {
   }
 
   #publish(listing: Listing, position: string): void {
-    const { own, newest, segments, history } = listing;
+    const { own, newest, runs, history } = listing;
     this.report.listed(this.#inventory.restorable(listing), position);
     this.report.found(newest);
     this.report.noteForeign(listing);
     if (history === undefined || this.#plan.archive === undefined) return;
-    const marked = segments.findLast(({ kind }) => kind === 'expired')?.last ?? 0;
+    const marked = runs.findLast(({ kind }) => kind === 'expired')?.last ?? 0;
     const backup = own.find(
       (one) =>
         one.index >= Math.max(marked, history.firstIndex) &&
         this.#inventory.outcomeOf(one) === 'cold',
     );
-    const hasColdSegment = segments.some(({ isCold, last }) => isCold && last > marked);
+    const hasColdSegment = runs.some(({ isCold, last }) => isCold && last > marked);
     const folder = hasColdSegment ? this.#store.archiveUrl(logFolder(history.id)) : undefined;
     this.report.noteCold(backup ? this.#store.url(backup.key) : folder);
   }
@@ -221,7 +232,7 @@ export class BackupScheduler {
     const { history } = before;
     const standing =
       history && !this.#plan.archive ? yield* examineHistory(this.#store, source, history) : 'own';
-    if (standing === 'copy') return this.#fork('this data directory has been copied or moved');
+    if (standing === 'copy') return undefined;
 
     this.#logReason(before);
     const began = source.now();
@@ -284,7 +295,8 @@ export class BackupScheduler {
     let left = listing;
     try {
       left = yield* new Expiry(this.#store, this.#inventory, this.#plan).run(listing);
-      this.report.deleted(listing.own.filter((one) => !left.own.includes(one)));
+      const kept = new Set(left.own);
+      this.report.deleted(listing.own.filter((one) => !kept.has(one)));
     } catch (error) {
       // The backup itself has succeeded.
       this.report.couldNotDelete(error);

@@ -23,7 +23,7 @@ export interface BackupScheduleStatus {
       readonly from: { readonly index: Index; readonly time: number };
       readonly to: { readonly index: Index; readonly time: number };
     }[];
-    /** Why `restore --latest` would fail, or null. */
+    /** Why the last archived entry of this history cannot be restored, or null if it can. */
     readonly obstacle: 'no-backup' | 'gap' | 'missing' | 'deployment' | null;
   } | null;
 }
@@ -60,6 +60,8 @@ export interface BackupOrigin {
   readonly term: Term;
   /** This is null for the first scheduled backup, and absent for manual ones and before 0.7.0. */
   readonly first?: FirstBackup | null;
+  /** Whether the store says that there is no such object. */
+  readonly isMissing?: boolean;
 }
 
 /**
@@ -71,9 +73,9 @@ export interface FirstBackup {
   readonly term: Term;
 }
 
-/** @internal An object that is gone counts as damaged. */
+/** @internal */
 export type Verification =
-  | { readonly outcome: 'whole' | 'cold' }
+  | { readonly outcome: 'whole' | 'cold' | 'missing' }
   | { readonly outcome: 'damaged'; readonly reason: string };
 
 /** @internal One cluster's folder in an object store. Listings are complete. */

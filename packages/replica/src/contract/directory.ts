@@ -7,8 +7,8 @@ export interface DataDirectory {
   /** How often the data has been copied or moved to get here. */
   readonly copies: number;
   /**
-   * The last index of the log at the first start after the last copy, or 0 for an original. It is
-   * null if the directory had no record at this start.
+   * The last index of the log when the record was written. A history that began later has begun in
+   * this directory. An earlier one came with the last copy, or without one is from before 0.7.0.
    */
-  readonly copiedAt: Index | null;
+  readonly recordedAt: Index;
 }

@@ -46,7 +46,8 @@ export function backupStore(backups: S3Backups, clusterId: string): BackupStore 
         } catch (error) {
           if (!(error instanceof S3Failure)) throw error;
           if (error.code === 'S3_COLD') return { outcome: 'cold' };
-          if (error.code !== 'S3_NO_OBJECT' && !isInvalidBackup(error)) throw error;
+          if (error.code === 'S3_NO_OBJECT') return { outcome: 'missing' };
+          if (!isInvalidBackup(error)) throw error;
           return { outcome: 'damaged', reason: error.message };
         }
       }),

@@ -148,14 +148,15 @@ export class S3Backups {
     const members = metadata?.['seedraft-members']?.split(',');
     const index = Number(metadata?.['seedraft-entry']);
     const term = Number(metadata?.['seedraft-term']);
-    if (metadata === null || members !== undefined) {
-      const history = metadata?.['seedraft-history'] ?? '';
+    if (metadata === null) return { members: [], history: '', index, term, isMissing: true };
+    if (members !== undefined) {
+      const history = metadata['seedraft-history'] ?? '';
       return {
-        members: members ?? [],
+        members,
         history,
         index,
         term,
-        ...firstIn(metadata?.['seedraft-first']),
+        ...firstIn(metadata['seedraft-first']),
       };
     }
     const check = new BackupCheck(key);

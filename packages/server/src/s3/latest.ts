@@ -66,7 +66,7 @@ async function latestInFolder(
     const before = all.find(({ modified }) => modified < (origin.first ?? newest).modified);
     if (before !== undefined && highest === newest)
       note(
-        `following the backups of moved data directories, since the original has made none beside them. If they are a copy for a test, name ${backups.url(before.key)}`,
+        `following the backups of moved data directories, since no other cluster is seen to go on beside them. If they are a copy for a test, name ${backups.url(before.key)}`,
       );
   }
   if (highest === newest) return newest;
@@ -81,7 +81,7 @@ async function latestInFolder(
 /**
  * Below feature level 5 a copy has no history of its own. Given the origin of its last backup,
  * this finds a scheduled backup that other directories have made since the copy began. It is by the
- * same cluster only if leadership went there and came back, which the terms show.
+ * same cluster only if leadership went there and came back, which terms and indexes show.
  */
 async function liveOriginalOf(
   backups: S3Backups,
@@ -94,7 +94,10 @@ async function liveOriginalOf(
   const isRival = async (backup: StoredBackup): Promise<StoredBackup | undefined> => {
     const other = await backups.originOf(backup.key);
     if (other.first === undefined || copiesOf(other) === copiesOf(origin)) return undefined;
-    return first.term < other.term && other.term < term ? undefined : backup;
+    const goesBack = all.some(
+      ({ modified, name }) => modified < backup.modified && name.index > backup.name.index,
+    );
+    return !goesBack && first.term < other.term && other.term < term ? undefined : backup;
   };
   for await (const rival of concurrently(later, isRival)) if (rival) return rival;
   return undefined;

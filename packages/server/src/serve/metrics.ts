@@ -5,13 +5,7 @@
 
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { HistogramSnapshot, NodeMetrics } from 'seedraft/node';
-import type {
-  BackupMetrics,
-  BackupScheduleStatus,
-  BuiltInStatus,
-  MachineInfo,
-  TableStatus,
-} from 'seedraft/replica';
+import type { BackupMetrics, BuiltInStatus, MachineInfo, TableStatus } from 'seedraft/replica';
 import { SWITCHES } from 'seedraft/replica';
 import type { HandlerStatus, MemberStatus } from 'seedraft/wire';
 
@@ -45,8 +39,7 @@ export async function metricsText(
   processMetrics(page, metrics.process);
   if (backups !== null) backupMetrics(page, backups);
   if (status?.archive) archiveMetrics(page, status.archive);
-  if (status?.backupSchedule && status.role === 'leader')
-    restorableMetrics(page, status.backupSchedule);
+  if (status?.role === 'leader') restorableMetrics(page, status, backups?.failure ?? '');
   return page.text(metrics);
 }
 
@@ -340,12 +333,15 @@ function archiveMetrics(page: Page, archive: NonNullable<MemberStatus['archive']
   });
 }
 
-function restorableMetrics(page: Page, { restorable }: BackupScheduleStatus): void {
+function restorableMetrics(page: Page, status: MemberStatus, failure: string): void {
+  const { restorable = null } = status.backupSchedule ?? {};
+  // A new leader first reads the newest backup, which may take longer than an alert waits.
+  if (restorable === null && failure === '') return;
   const { obstacle, ranges = [], checkedAt = 0 } = restorable ?? {};
   page.add({
     restorable: [
       'On the leader: 1 if its last check of the store found the present restorable.',
-      obstacle === null,
+      obstacle === null && !status.archive?.gap,
     ],
     restorable_since_timestamp_seconds: [
       'On the leader: the beginning of the last range that can be restored. 0: none.',

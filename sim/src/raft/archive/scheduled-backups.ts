@@ -36,7 +36,7 @@ export const inMs = (time: Micros): number => Math.max(1, Math.round(time / 1000
 export const directoryOf = ({ name }: SimMember): DataDirectory => ({
   id: name,
   copies: 0,
-  copiedAt: 0,
+  recordedAt: 0,
 });
 
 export interface ScheduleSetting {
@@ -163,12 +163,11 @@ export class ScheduledBackups {
       originOf: (key) =>
         this.#request('read', () => {
           const { history = '', index = NaN } = store.objects.get(key)?.backup ?? {};
-          return { members: store.objects.has(key) ? ['all'] : [], history, index, term: NaN };
+          const isMissing = !store.objects.has(key);
+          return { members: isMissing ? [] : ['all'], history, index, term: NaN, isMissing };
         }),
       verify: (key) =>
-        this.#request('read', () =>
-          store.objects.has(key) ? { outcome: 'whole' } : { outcome: 'damaged', reason: 'gone' },
-        ),
+        this.#request('read', () => ({ outcome: store.objects.has(key) ? 'whole' : 'missing' })),
       removeBackup: (key) => remove([key]),
       listArchive: (folder, after) =>
         this.#request('listing', () =>
