@@ -128,6 +128,7 @@ test('a store that stays down stops no command, and ends in a declared gap and a
   await store.stop();
   await client.kv().put('during', 1);
   await members[0].process.said(/The archive of the log lags.*cannot be reached/);
+  expect((await leader()).status.problems.map(({ code }) => code)).toContain('ARCHIVE_LAGS');
   const during = await moment();
   for (let n = 0; n < 70; n += 1) await client.kv().put('large', new Uint8Array(1_000_000).fill(n));
 

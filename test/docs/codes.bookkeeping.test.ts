@@ -1,0 +1,112 @@
+/**
+ * Proves that the manual promises no code or alert that cannot occur, and that a test provokes each
+ * one of backups, restores and the archive.
+ */
+import { readdirSync } from 'node:fs';
+import path from 'node:path';
+import { expect, test } from 'vitest';
+import { asserted, documented, fired, raised } from './codes.ts';
+import { MANUAL, read } from './manual.ts';
+import { TOP } from './run-page.ts';
+
+/** These words of the manual look like codes, but are none of ours. */
+const VARIABLES = /^(SEEDRAFT|AWS|DISTRAFT|VITE)_/;
+const OTHERS = new Set(
+  `JWT_SECRET ENDPOINTS PORT COLUMNS HTTPS_PROXY XDG_CACHE_HOME PATH NODE_OPTIONS LANG ENTRY
+  STREAM_VERSION INTERNAL_SERVER_ERROR SERIALIZABLE UPDATE MERGE WITH TRUNCATE CALL`.split(/\s+/),
+);
+
+const REDIS_COMMANDS = documented(
+  read('docs/key-value/redis.md')
+    .match(/^\| [a-z]+ \| `.*/gm)!
+    .join(),
+).codes;
+
+const OF_BACKUPS = /backup|archive|restor|\bs3/i;
+
+const filesIn = (folder: string): string[] =>
+  readdirSync(path.join(TOP, folder), { recursive: true, encoding: 'utf8' }).map(
+    (name) => `${folder}/${name}`,
+  );
+
+const pages = MANUAL.map((page) => documented(read(page)));
+const words = [...new Set(pages.flatMap(({ codes }) => codes))];
+const codes = words.filter(
+  (word) => !VARIABLES.test(word) && !OTHERS.has(word) && !REDIS_COMMANDS.includes(word),
+);
+const alerts = [...new Set(pages.flatMap((page) => page.alerts))];
+
+/** Parsing is slow, so a file is skipped unless it mentions a code that is still missing. */
+function search(files: string[], wanted: string[], find: (text: string) => string[]): Set<string> {
+  const found = new Set<string>();
+  for (const text of files.map(read)) {
+    const missing = wanted.filter((code) => !found.has(code));
+    if (missing.some((code) => text.includes(code))) for (const code of find(text)) found.add(code);
+  }
+  return found;
+}
+
+const sources = ['sim', ...readdirSync(path.join(TOP, 'packages')).map((one) => `packages/${one}`)]
+  .filter((folder) => !folder.includes('.'))
+  .flatMap((folder) => filesIn(`${folder}/src`))
+  .filter((file) => /\.tsx?$/.test(file));
+
+test('a source raises every code of the manual, and a rule every alert', () => {
+  const found = search(sources, codes, raised);
+  expect(codes).toEqual(expect.arrayContaining(['ARCHIVE_GAP', 'TIMEOUT']));
+  expect(codes.filter((code) => !found.has(code))).toEqual([]);
+  const rules = read('deploy/prometheus-rules.yaml');
+  expect(alerts.filter((alert) => !rules.includes(`- alert: ${alert}\n`))).toEqual([]);
+});
+
+test('the words that are set aside as no codes are in the manual', () => {
+  expect([...OTHERS].filter((word) => !words.includes(word))).toEqual([]);
+});
+
+test('a test provokes every code and alert of backups, restores and the archive', () => {
+  const inTheirSources = search(
+    sources.filter((file) => OF_BACKUPS.test(file)),
+    codes,
+    raised,
+  );
+  const theirs = codes.filter((code) => OF_BACKUPS.test(code) || inTheirSources.has(code));
+  const theirAlerts = alerts.filter((alert) => OF_BACKUPS.test(alert));
+  expect([...theirs, ...theirAlerts]).toEqual(
+    expect.arrayContaining(['BACKUP_FAILED', 'REPLAY_DIFFERS', 'SeedraftNoBackup']),
+  );
+
+  const tests = filesIn('test').filter((file) => /(?<!bookkeeping)\.test\.ts$/.test(file));
+  const seen = search(tests, theirs, asserted);
+  const firing = fired(read('test/deploy/prometheus-rules.system.test.ts'));
+  expect([
+    ...theirs.filter((code) => !seen.has(code)),
+    ...theirAlerts.filter((alert) => !firing.includes(alert)),
+  ]).toEqual([]);
+});
+
+test('a code that is only declared, compared or mentioned counts as neither raised nor provoked', () => {
+  expect(documented('`A_CODE`, `SeedraftDown`, `SeedraftError`, `name` and B_CODE')).toEqual({
+    codes: ['A_CODE'],
+    alerts: ['SeedraftDown'],
+  });
+  const source = `
+    type Code = 'IN_TYPE' | 'RAISED';
+    const PROBLEMS = { IN_TABLE: {}, 'IN_KEY': {} }, LIST = ['IN_LIST', 'RAISED'];
+    // 'IN_COMMENT'
+    if (code === 'IS_COMPARED' || codes.has('IS_SOUGHT')) problems.clear('IS_CLEARED');
+    problems.raise('RAISED', 'See IN_SENTENCE.');
+    const probes = { IS_POLLED: () => null };
+    throw new Error(\`IN_MESSAGE: \${reason}\`);`;
+  expect(raised(source)).toEqual(['RAISED', 'IS_POLLED', 'IN_MESSAGE']);
+  const tests = `
+    expect(code).toBe('OUTSIDE');
+    test.skip('', () => expect(code).toBe('SKIPPED'));
+    test.each(['IN_TABLE'])('IN_TITLE', async () => {
+      // expect(code).toBe('IN_COMMENT');
+      expect(report('AS_INPUT')).not.toContain('DENIED');
+      expect(problems).toMatchObject([{ code: 'SEEN' }]);
+      await refuses('restore', /IS_REFUSED: /);
+      expect(runPromtool(series, [['SeedraftQuiet', '1m'], ['SeedraftFires', '2m', 'down']]));
+    });`;
+  expect([...asserted(tests), ...fired(tests)]).toEqual(['SEEN', 'IS_REFUSED', 'SeedraftFires']);
+});

@@ -1,0 +1,113 @@
+/** Finds the codes that a text documents, that a source raises, and that a test asserts. */
+import ts from 'typescript';
+
+const CODE = /\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b|\b[A-Z]{4,}\b/g;
+const ALERT = /^Seedraft(?!Error$)[A-Z]\w+$/;
+/** These look at a code, or take it back. */
+const READERS = /^(includes|has|get|startsWith|endsWith|indexOf|clear|delete|is[A-Z]\w*)$/;
+/** The helpers that fail unless they see what they are given. */
+const ASSERTIONS = /^(to[A-Z]\w*|refuses|said|until\w*|expect[A-Z]\w*|assert\w*)$/;
+
+export function documented(page: string): { codes: string[]; alerts: string[] } {
+  const words = [...page.matchAll(/`(\w+)`/g)].map(([, word]) => word!);
+  return {
+    codes: words.filter((word) => word.match(CODE)?.[0] === word),
+    alerts: words.filter((word) => ALERT.test(word)),
+  };
+}
+
+const isLiteral = (node: ts.Node): boolean =>
+  ts.isLiteralExpression(node) || ts.isTemplateLiteralToken(node);
+
+/** The key of a function in a table, such as the one that polls for a problem. */
+function isKeyOfFunction(node: ts.Node): boolean {
+  const { parent } = node;
+  if (!ts.isIdentifier(node) || !ts.isPropertyAssignment(parent) || parent.name !== node)
+    return false;
+  return ts.isArrowFunction(parent.initializer) || ts.isCallExpression(parent.initializer);
+}
+
+/** By default, the strings, parts of templates and regular expressions of a file. */
+function literalsOf(source: string, isWanted = isLiteral): ts.LiteralLikeNode[] {
+  const found: ts.LiteralLikeNode[] = [];
+  const visit = (node: ts.Node): void => {
+    if (isWanted(node)) found.push(node as ts.LiteralLikeNode);
+    node.forEachChild(visit);
+  };
+  visit(ts.createSourceFile('source.ts', source, ts.ScriptTarget.Latest, true));
+  return found;
+}
+
+function calleeOf(node: ts.Node): string {
+  if (!ts.isCallExpression(node)) return '';
+  const { expression } = node;
+  return ts.isPropertyAccessExpression(expression) ? expression.name.text : expression.getText();
+}
+
+/**
+ * A code is raised where it is a value, begins a message, or is the key of a function. It is not
+ * raised by a type, another key, a comparison, or a list of codes outside a loop.
+ */
+export function raised(source: string): string[] {
+  return literalsOf(source, (node) => isLiteral(node) || isKeyOfFunction(node)).flatMap(
+    (literal) => {
+      const { parent } = literal;
+      const isInert =
+        ts.isRegularExpressionLiteral(literal) ||
+        ts.isLiteralTypeNode(parent) ||
+        ts.isCaseClause(parent) ||
+        (ts.isPropertyAssignment(parent) && parent.name === literal && isLiteral(literal)) ||
+        (ts.isBinaryExpression(parent) && /^([!=]==?|in)$/.test(parent.operatorToken.getText())) ||
+        (ts.isArrayLiteralExpression(parent) &&
+          parent.elements.every(isCode) &&
+          !isLoopedOver(parent)) ||
+        READERS.test(calleeOf(parent));
+      const code = /^-?([A-Z][A-Z0-9_]+)(?:$|[: ])/.exec(literal.text)?.[1];
+      return isInert || code === undefined ? [] : [code];
+    },
+  );
+}
+
+const isCode = (node: ts.Node): boolean =>
+  ts.isStringLiteral(node) && /^[A-Z0-9_]+$/.test(node.text);
+
+const isLoopedOver = ({ parent }: ts.Node): boolean =>
+  ts.isAsExpression(parent) ? isLoopedOver(parent) : ts.isForOfStatement(parent);
+
+/** The calls that have the node in an argument, from the innermost on. */
+function callsAround(node: ts.Node): ts.CallExpression[] {
+  const { parent } = node;
+  if (parent === undefined) return [];
+  const isArgument = ts.isCallExpression(parent) && parent.expression !== node;
+  return [...(isArgument ? [parent] : []), ...callsAround(parent)];
+}
+
+function isInTest(node: ts.Node): boolean {
+  const callees = callsAround(node).map(({ expression }) => expression.getText());
+  return (
+    callees.some((callee) => /^(test|it)\b/.test(callee)) &&
+    !callees.some((callee) => /^(test|it|describe)\.(skip|todo|fails)\b/.test(callee))
+  );
+}
+
+/** The codes that the body of a test expects to see. A title, a table or `.not` does not count. */
+export function asserted(test: string): string[] {
+  const isAssertion = (call: ts.CallExpression): boolean =>
+    ASSERTIONS.test(calleeOf(call)) && !/\.\s*not\s*\./.test(call.expression.getText());
+  return literalsOf(test).flatMap((literal) => {
+    const codes = literal.text.match(CODE) ?? [];
+    return codes.length > 0 && callsAround(literal).some(isAssertion) && isInTest(literal)
+      ? codes
+      : [];
+  });
+}
+
+/** The alerts for which a test gives promtool a time and a summary, and so expects them to fire. */
+export function fired(test: string): string[] {
+  return literalsOf(test).flatMap((literal) => {
+    const { parent, text } = literal;
+    const hasSummary = ts.isArrayLiteralExpression(parent) && parent.elements.length > 2;
+    const isGiven = callsAround(literal).some((call) => calleeOf(call) === 'runPromtool');
+    return ALERT.test(text) && hasSummary && isGiven && isInTest(literal) ? [text] : [];
+  });
+}
