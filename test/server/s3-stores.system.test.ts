@@ -2,10 +2,12 @@
  * Stores that are not AWS, and settings in an AWS profile: lists end, whatever their last page
  * looks like; region, endpoint and style of names are the profile's.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { S3Bucket } from '../../packages/server/src/s3/bucket.ts';
 import { parseEncryption } from '../../packages/server/src/s3/encryption.ts';
 import { CREDENTIALS, S3Server } from './s3-server.ts';
@@ -147,4 +149,17 @@ test('an object in cold storage is listed as such, and reading it does not blame
   expect(failure.code).toBe('S3_COLD');
   expect(failure.message).toMatch(/^s3:\/\/backups\/a is in cold storage.*restore-object/);
   bucket.close();
+});
+
+test('a store with an unknown certificate is asked once, and the message has the remedy', async () => {
+  const [cert, key] = ['pem', 'key'].map((kind) =>
+    readFileSync(new URL(`../node/certificates/member.${kind}`, import.meta.url)),
+  );
+  let connections = 0;
+  const secure = createServer({ cert, key }).on('connection', () => connections++);
+  await once(secure.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void secure.close());
+  const message = await listed(`https://127.0.0.1:${secure.address().port}`);
+  expect(message).toMatch(/cannot be reached .*certificate.*NODE_EXTRA_CA_CERTS/);
+  expect(connections).toBe(1);
 });
