@@ -101,8 +101,7 @@ test('a bootstrap waits for the store, is refused by backups, and can ignore bot
   const [member] = members;
   await store.stop();
   const first = start(member, 'serve --cluster shop');
-  await first.said(/is not created until .* --ignore-backups/);
-  expect(first.output).toContain('BACKUPS_UNCHECKED');
+  await first.said(/BACKUPS_UNCHECKED: .* is not created until .* --ignore-backups/);
   await store.start();
   await first.said(/made and verified/);
 

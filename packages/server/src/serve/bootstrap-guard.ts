@@ -44,7 +44,7 @@ export function bootstrapGuard(
       return { outcome: 'refused', code, sentence };
     if (code !== logged.code || performance.now() - logged.at >= REMINDER_MS) {
       logged = { code, at: performance.now() };
-      logger.error({ code }, sentence);
+      logger.error({ code }, `${code}: ${sentence}`);
     }
     const delay = Math.min(FIRST_PAUSE_MS * 2 ** attempts++, LAST_PAUSE_MS);
     // The next attempt reports an interruption.
