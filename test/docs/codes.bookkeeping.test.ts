@@ -106,7 +106,13 @@ test('a code that is only declared, compared or mentioned counts as neither rais
       expect(report('AS_INPUT')).not.toContain('DENIED');
       expect(problems).toMatchObject([{ code: 'SEEN' }]);
       await refuses('restore', /IS_REFUSED: /);
+      for (const [given, wanted] of [['IS_GIVEN', /IS_WANTED/]]) expect(run(given)).toMatch(wanted);
       expect(runPromtool(series, [['SeedraftQuiet', '1m'], ['SeedraftFires', '2m', 'down']]));
     });`;
-  expect([...asserted(tests), ...fired(tests)]).toEqual(['SEEN', 'IS_REFUSED', 'SeedraftFires']);
+  expect([...asserted(tests), ...fired(tests)]).toEqual([
+    'SEEN',
+    'IS_REFUSED',
+    'IS_WANTED',
+    'SeedraftFires',
+  ]);
 });

@@ -90,15 +90,33 @@ function isInTest(node: ts.Node): boolean {
   );
 }
 
-/** The codes that the body of a test expects to see. A title, a table or `.not` does not count. */
+const isAssertion = (call: ts.CallExpression): boolean =>
+  ASSERTIONS.test(calleeOf(call)) && !/\.\s*not\s*\./.test(call.expression.getText());
+
+const isAsserted = (node: ts.Node): boolean => callsAround(node).some(isAssertion);
+
+/** Whether the node is a cell of `for (const [a, b] of [[…], …])` whose variable is asserted. */
+function isAssertedCell(cell: ts.Node): boolean {
+  const row = cell.parent;
+  const loop = row.parent?.parent;
+  if (!ts.isArrayLiteralExpression(row) || !loop || !ts.isForOfStatement(loop)) return false;
+  const variables = loop.initializer
+    .getText()
+    .replace(/^const \[|\]$/g, '')
+    .split(/,\s*/);
+  const variable = variables[row.elements.indexOf(cell as ts.Expression)];
+  const uses = (node: ts.Node): boolean =>
+    (ts.isIdentifier(node) && node.text === variable && isAsserted(node)) ||
+    !!node.forEachChild(uses);
+  return uses(loop.statement);
+}
+
+/** The codes that the body of a test expects to see. A title, an input or `.not` does not count. */
 export function asserted(test: string): string[] {
-  const isAssertion = (call: ts.CallExpression): boolean =>
-    ASSERTIONS.test(calleeOf(call)) && !/\.\s*not\s*\./.test(call.expression.getText());
   return literalsOf(test).flatMap((literal) => {
     const codes = literal.text.match(CODE) ?? [];
-    return codes.length > 0 && callsAround(literal).some(isAssertion) && isInTest(literal)
-      ? codes
-      : [];
+    const counts = codes.length > 0 && (isAsserted(literal) || isAssertedCell(literal));
+    return counts && isInTest(literal) ? codes : [];
   });
 }
 
