@@ -243,12 +243,12 @@ test('a slow line and a slow reader are no silence', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
   let requests = 0;
-  const slow = createServer(async (request, response) => {
+  const slow = createServer((request, response) => {
     requests += 1;
-    if (request.method === 'GET') return response.end(LARGE);
+    if (request.method === 'GET') return void response.end(LARGE);
     // The upload takes five times as long as a silence may.
-    for await (const { length } of request) vi.advanceTimersByTime((silence * length) / (8 * MIB));
-    return response.end();
+    request.on('data', ({ length }) => vi.advanceTimersByTime((silence * length) / (8 * MIB)));
+    request.on('end', () => response.end());
   });
   await once(slow.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void slow.close());

@@ -23,3 +23,4 @@ export {
   restoreMember,
   whyUnrestorable,
 } from '../restore.ts';
+export { askStatus } from '../serve/ask-leader.ts';

@@ -6,10 +6,14 @@
 import { type Backup, openBackup, SeedraftError } from 'seedraft/client';
 import { describeMachine } from 'seedraft/node';
 import { type BackupFile, encodeBackup, readBackup, writeBackup } from 'seedraft/store/level';
-import { machineOfBackup, type StoredHistory, whyUnrestorable } from '#server/exports/backups';
+import {
+  askStatus,
+  machineOfBackup,
+  type StoredHistory,
+  whyUnrestorable,
+} from '#server/exports/backups';
 import { isS3 } from '#server/exports/s3';
 import { S3Failure } from '#server/s3/failure';
-import { askStatus } from '#server/serve/ask-leader';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { facts } from '#testbed/exports/terminal';
