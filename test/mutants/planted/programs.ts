@@ -179,10 +179,10 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'ENDLESS-LIST',
-    title: 'a listing whose last page has an empty token repeats forever',
-    file: 'packages/server/src/s3/bucket.ts',
-    find: "if (IsTruncated === false || token === '') return;",
-    replace: 'if (IsTruncated === false && NextContinuationToken === undefined) return;',
+    title: 'a listing that never ends is followed far beyond its bound',
+    file: 'packages/server/src/s3/listing.ts',
+    find: 'emptyPages > transfer.limits.emptyPages',
+    replace: 'emptyPages > 20 * transfer.limits.emptyPages',
     test: {
       file: 'test/server/s3-stores.system.test.ts',
       name: 'a list ends with an empty token; one that repeats itself or never ends is refused',
@@ -283,9 +283,9 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'HALF-AN-UPLOAD',
     title: 'the parts of a backup that failed stay in the store',
-    file: 'packages/server/src/s3/bucket.ts',
-    find: 'await this.#client.send(abort).catch(() => {});',
-    replace: 'void abort;',
+    file: 'packages/server/src/s3/upload.ts',
+    find: 'await this.#abort();',
+    replace: 'void this.#abort;',
     test: {
       file: 'test/server/s3-backups.system.test.ts',
       name: 'a refused part leaves no object and no partial upload, and releases the state',
