@@ -3,7 +3,7 @@
 # only in flight. The healed members must include a quorum of it too (L1).
 name: configuration under way
 story: A leader sends a joint configuration, and crashes before it is on its own disk. The cluster is healed while the messages are in flight, and the change continues.
-seeds: [10, 17, 29, 30]
+seeds: [17, 10, 29, 30]
 cluster:
   {
     voters: 4,

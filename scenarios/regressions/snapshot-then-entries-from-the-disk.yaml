@@ -3,7 +3,7 @@
 # late copy of an answer for the end of the snapshot.
 name: snapshot then entries from the disk
 story: A member whose state is damaged gets a snapshot, then entries from the leader's disk, and its answers arrive twice.
-seeds: [26, 39]
+seeds: [39, 26]
 cluster:
   voters: 3
   state: disk

@@ -13,6 +13,13 @@ import { edited, SUBJECTS } from './subjects.ts';
 const project = new Project();
 afterAll(() => project.remove());
 
+/** For an imported config, each failure starts a process that looks for the config's file. */
+const withLoadedConfig = (text: string): string =>
+  text.replace(
+    /^import config from (.*);$/m,
+    "import { loadConfig } from 'seedraft';\nconst config = await loadConfig(new URL($1, import.meta.url));",
+  );
+
 describe.each(Object.entries(SUBJECTS))('the kept test of %s', (name, subject) => {
   const { files, unrelated, shifts, fixes, removals } = subject;
   let kept;
@@ -38,8 +45,12 @@ describe.each(Object.entries(SUBJECTS))('the kept test of %s', (name, subject) =
     };
     for (const [kind, all] of Object.entries(edits))
       for (const [at, edit] of all.entries()) {
-        const moved = { 'kept.test.ts': kept.replace('../../../', './') };
-        project.write(`${name}/edited/${kind}-${at}`, { ...edited(files, edit), ...moved });
+        const moved = kept.replace('../../../', './');
+        const isLoaded = kind === 'removal' || (kind === 'unrelated' && at > 0);
+        project.write(`${name}/edited/${kind}-${at}`, {
+          ...edited(files, edit),
+          'kept.test.ts': isLoaded ? withLoadedConfig(moved) : moved,
+        });
       }
     ran = await project.vitest(`${name}/edited`);
   });
