@@ -25,7 +25,7 @@ const pause = (time) => encodeSwitch({ timers: true }, time);
  * A segment is a list of entries `{ at, wrongBy, data }`, where `at` is the true time. A backup of
  * entry 1 precedes them. `stored` gives the store's date for a true time.
  */
-function archiveOf(segments, stored = (at) => START + at) {
+function archiveOf(segments, stored = (at) => START + at, backups = []) {
   let index = 1;
   const entriesOf = new Map();
   for (const segment of segments) {
@@ -45,7 +45,7 @@ function archiveOf(segments, stored = (at) => START + at) {
     entriesOf.set({ ...name, modified: stored(segment.at(-1).at + 500) }, entries);
   }
   const backup = { index: 1, takenAt: START, modified: stored(0) };
-  const catalog = new ArchiveCatalog([backup], [...entriesOf.keys()]);
+  const catalog = new ArchiveCatalog([backup, ...backups], [...entriesOf.keys()]);
   return (at) => {
     const search = new MomentSearch(catalog, START + at);
     try {
@@ -114,6 +114,26 @@ test.each([
 ])('a store that %s causes no refusal', (_, stored) => {
   const entries = singles(...[1, 5, 9, 13].map((minutes) => ({ at: minutes * MINUTE })));
   expect(archiveOf(entries, stored)(10 * MINUTE)).toMatch(/^4: by the store's clock/);
+});
+
+describe('while the clocks of the members are right, a time is found despite', () => {
+  const everyMinute = Array.from({ length: 30 }, (_, n) => [{ at: (n + 1) * MINUTE }]);
+
+  test('a slow first backup, in a store whose clock is behind', () => {
+    const stored = (at) => START + at - MINUTE + (at === 0 ? 20_000 : 0);
+    expect(`${archiveOf(everyMinute, stored)(20.5 * MINUTE)}`).toMatch(/^21\b/);
+  });
+
+  test('an outage whose entries were uploaded in several segments', () => {
+    const isInOutage = (at) => at > 10 * MINUTE && at < 20 * MINUTE;
+    const stored = (at) => START + (isInOutage(at) ? 20 * MINUTE - 40_000 + at / 30 : at);
+    expect(`${archiveOf(everyMinute, stored)(17.5 * MINUTE)}`).toMatch(/^18\b/);
+  });
+
+  test('a manual backup from a host whose clock is 10 s behind', () => {
+    const manual = { index: 6, takenAt: START + 5 * MINUTE - 10_000, modified: START + 5 * MINUTE };
+    expect(archiveOf(everyMinute, (at) => START + at + 30_000, [manual])(20.9 * MINUTE)).toBe(21);
+  });
 });
 
 describe('with tables', () => {

@@ -40,6 +40,8 @@ export type { BackupHeader, CapturedState } from './state/capture.ts';
 /** @internal */
 export { ArchiveCatalog, type ListedSegment, type RestorableRange } from './archive/catalog.ts';
 /** @internal */
+export { claimsFolder } from './archive/claims.ts';
+/** @internal */
 export { ArchiveError } from './archive/errors.ts';
 /** @internal */
 export { MomentSearch } from './archive/moment.ts';

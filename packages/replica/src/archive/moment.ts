@@ -185,18 +185,23 @@ function datedObjects(
  */
 function outOfOrder(all: readonly DatedObject[], moment: number): DatedObject[] {
   let [highest, lowest, smallestStep] = [0, Infinity, Infinity];
-  for (const { date, isSegment } of all) {
+  const backups: DatedObject[] = [];
+  for (const one of all) {
+    const { date, isSegment } = one;
     const goesBack = date < highest - CLOCK_TOLERANCE;
-    if (goesBack) {
+    // A manual backup is dated by another host, and a step this small hides in the segments'
+    // delays.
+    if (goesBack && !isSegment && highest - date <= 2 * USUAL_LAG) backups.push(one);
+    else if (goesBack) {
       lowest = Math.min(lowest, date);
       smallestStep = Math.min(smallestStep, highest - date);
     }
     // A backup of a member that lags may be younger than the entries that follow it.
     if (isSegment && (goesBack || date > highest)) highest = date;
   }
-  if (moment < lowest - CLOCK_TOLERANCE) return [];
+  if (moment < lowest - CLOCK_TOLERANCE) return backups;
   const tolerance = Math.max(CLOCK_TOLERANCE, smallestStep / 2);
-  return all.filter(({ delay }) => !(Math.abs(delay) <= tolerance));
+  return [...backups, ...all.filter(({ delay }) => !(Math.abs(delay) <= tolerance))];
 }
 
 /**
@@ -206,17 +211,24 @@ function outOfOrder(all: readonly DatedObject[], moment: number): DatedObject[] 
 function contradictedByStore(all: readonly DatedObject[]): DatedObject[] {
   const known = all.filter(({ delay }) => !Number.isNaN(delay));
   const storedAt = (at: number): number => known[at]!.date + known[at]!.delay;
-  let leastDelay = Math.min(0, known[0]?.delay ?? 0);
+  // The delay of a backup includes its upload.
+  let leastDelay = Math.min(
+    0,
+    known[0]?.delay ?? 0,
+    known.find((one) => one.isSegment)?.delay ?? 0,
+  );
   let hasAgreed = false;
   let earlier = 0;
   return known.filter(({ date, delay, isSegment }, at) => {
     if (delay < leastDelay - CLOCK_TOLERANCE) return true;
     leastDelay = Math.min(leastDelay, delay);
     hasAgreed ||= Math.abs(delay) <= CLOCK_TOLERANCE;
-    // An entry that had waited when an earlier segment was stored would have been part of that one.
+    // An entry that had waited when an earlier segment was stored would have been part of that one,
+    // unless it was full. Delays then shrink as the uploads catch up.
     const before = storedAt(at) - CLOCK_TOLERANCE;
     while (earlier + 1 < at && storedAt(earlier + 1) < before) earlier += 1;
-    const stored = known[earlier]!.isSegment ? storedAt(earlier) : 0;
+    const isCatchingUp = delay < known[earlier]!.delay - CLOCK_TOLERANCE;
+    const stored = known[earlier]!.isSegment && !isCatchingUp ? storedAt(earlier) : 0;
     return hasAgreed && isSegment && date + USUAL_LAG < stored && stored < before;
   });
 }

@@ -101,7 +101,7 @@ export class BackupScheduler {
   /** This doubles up to a quarter of the interval, or to 15 minutes. */
   #backoff(first: number, repeats: number): number {
     const max = Math.max(Math.min(this.#plan.every / 4, MAX_BACKOFF), first);
-    return Math.min(first * 2 ** repeats, max);
+    return Math.min(first * (1 << Math.min(repeats, 30)), max);
   }
 
   *#wait(listing: Listing | undefined, position: string): Task<void> {

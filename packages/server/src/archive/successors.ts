@@ -18,8 +18,10 @@ export async function linkHistories(all: readonly StoredHistory[]): Promise<void
       // A new cluster has no parent, and a restored one has left the folder of its parent.
       if (id === '' || firstIndex - forkIndex >= MIN_JUMP) continue;
       // A history in between may have ended before its first backup, or may have been deleted.
-      const earlier = forks.slice(0, at).map((fork) => fork.child);
-      child.parent = earlier.find((one) => one.id === id) ?? earlier.at(-1);
+      // One with the same parent is not in between.
+      const earlier = forks.slice(0, at);
+      const between = earlier.findLast((fork) => id === null || fork.parent !== id);
+      child.parent = (earlier.find((fork) => fork.child.id === id) ?? between)?.child;
     }
     for (const fork of forks) {
       const { parent } = fork.child;

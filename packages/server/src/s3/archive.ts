@@ -2,6 +2,7 @@
 import { buffer } from 'node:stream/consumers';
 import type { NodeOptions } from 'seedraft/node';
 import {
+  claimsFolder,
   decodeSegment,
   formatSegmentName,
   type ListedSegment,
@@ -87,14 +88,14 @@ export class S3Archive implements ArchivePlace {
     const names: ListedSegment[] = [];
     for await (const { key, modified } of this.backups.bucket.list(this.#log)) {
       const name = parseSegmentName(key.slice(this.#log.length));
-      if (name !== null) names.push({ ...name, modified });
+      if (name !== null) names.push(Object.assign(name, { modified }));
     }
     return names;
   }
 
   /** When each claim of a member was stored. There is none without an archive. */
   async claims(): Promise<number[]> {
-    const within = `${this.folder}${ARCHIVE}${this.history}/members/`;
+    const within = this.folder + ARCHIVE + claimsFolder(this.history);
     const dates: number[] = [];
     for await (const { modified } of this.backups.bucket.list(within)) dates.push(modified);
     return dates;

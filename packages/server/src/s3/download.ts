@@ -70,7 +70,7 @@ export class Download {
 
     // An answer without a length may end with its connection, whether it is whole or not.
     const head = new sdk.HeadObjectCommand(this.#object);
-    this.#size ??= (await transfer.attempt((options) => client.send(head, options))).ContentLength;
+    this.#size ??= (await transfer.request((options) => client.send(head, options))).ContentLength;
     const isWhole = this.#size === undefined ? !bodyError : this.#offset === this.#size;
     if (!isWhole) throw bodyError ?? new GarbledAnswer('it is cut short');
   }

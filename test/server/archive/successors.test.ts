@@ -1,0 +1,23 @@
+/** Proves which history takes the place of another after the operator has deleted one. */
+import { ArchiveCatalog } from 'seedraft/replica';
+import { expect, test } from 'vitest';
+import { linkHistories } from '../../../packages/server/src/archive/successors.ts';
+
+function history(id, parent, forkIndex) {
+  const backups = [{ index: forkIndex + 2, takenAt: forkIndex, modified: forkIndex }];
+  const origin = { id, parent, forkIndex, firstIndex: forkIndex + 2 };
+  const listed = new ArchiveCatalog(backups, []);
+  return { id, url: '', origin, backups, names: [], claims: [], listed, storedAt: [forkIndex] };
+}
+
+test.each([
+  ['a deleted child of that one', 'deleted', true],
+  ['the deleted parent of that one', 'root', false],
+])(
+  'a history replaces an earlier one only if they are not siblings: its parent is %s',
+  async (_, parent, follows) => {
+    const [earlier, later] = [history('earlier', 'root', 100), history('later', parent, 5000)];
+    await linkHistories([earlier, later]);
+    expect(earlier.successor === later).toBe(follows);
+  },
+);
