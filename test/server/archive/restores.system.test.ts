@@ -218,9 +218,11 @@ test('a moved cluster is followed only while its parent has written nothing afte
     await text(`kv put n ${n}`);
     const time = await moment();
     await text(`kv put end ${n}`);
-    const { history, stateDigest } = await archived();
+    const { history, stateDigest, lastIndex } = await archived();
+    // The entries with which the copy's leader has begun are not the parent's.
+    if (n > 1) expect(history.forkIndex).toBe(lives.at(-1).lastIndex);
     await members[0].process.end('SIGTERM');
-    lives.push({ ...history, time, stopped: await moment(), stateDigest });
+    lives.push({ ...history, time, stopped: await moment(), stateDigest, lastIndex });
   }
   const [first, middle, last] = lives;
   const reset = save();
