@@ -1,6 +1,6 @@
 // The rules that Biome and oxlint lack: the purity of the pure packages, and banned syntax. None
 // needs types. Biome does formatting and ordinary lint, and oxlint the rules that need types.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import tseslint from 'typescript-eslint';
@@ -39,13 +39,8 @@ const STYLE = [
 
 /** Parsing takes most of the time, and a file without one of these texts cannot break STYLE. */
 const MAY_BREAK_STYLE = /\+\+|--|_INFINITY|\.\.\.[\s(]*[[{]/;
-const sourcesIn = (folder) =>
-  readdirSync(path.join(root, folder), { recursive: true })
-    .map((name) => `${folder}/${name.replaceAll(path.sep, '/')}`)
-    .filter((file) => /\.tsx?$/.test(file) && !/\/(dist|node_modules)\//.test(file));
-const STYLED = ['packages', 'test']
-  .flatMap(sourcesIn)
-  .filter((file) => MAY_BREAK_STYLE.test(readFileSync(path.join(root, file), 'utf8')));
+const mayBreakStyle = (file) => MAY_BREAK_STYLE.test(readFileSync(file, 'utf8'));
+const STYLED = ['packages/*/src/**/*.{ts,tsx}', 'test/**/*.ts'].map((all) => [all, mayBreakStyle]);
 
 const ambient = (name, instead) => ({
   name,
