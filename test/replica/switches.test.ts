@@ -94,6 +94,20 @@ describe.each([
   });
 });
 
+test('with tables, a pause that the core has refused holds up no command', () => {
+  const cluster = start(withTables);
+  // The core refuses proposals during a transfer, and this one times out.
+  cluster.crash(3);
+  cluster.command('add');
+  cluster.ask(1, { type: 'TransferLeadership', target: 3 });
+  expect(cluster.call(1, pause('commands'))).toMatchObject({ type: 'Refused' });
+  cluster.run(400);
+  const leader = cluster.replica(1);
+  cluster.ask(1, command('add'));
+  cluster.ask(1, command('add'));
+  expect(leader.raft.log.lastIndex - leader.appliedIndex).toBe(2);
+});
+
 test('only with tables do commands run while timers are paused', () => {
   const tables = start(withTables);
   tables.call(1, pause('timers'));

@@ -65,8 +65,8 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     id: 'PAUSE-OVERTAKEN',
     title: 'the leader runs commands while a pause waits for its commit (S30.paused)',
     file: 'packages/replica/src/evaluation/evaluator.ts',
-    find: 'Math.min(this.#switchIndex, raft.log.lastIndex)',
-    replace: 'Math.min(this.#switchIndex, raft.log.lastIndex, 0)',
+    find: 'this.#switchIndexes.size > 0',
+    replace: 'this.#switchIndexes.size < 0',
     test: {
       file: 'test/testbed/machine/switches.sim.test.ts',
       name: 'nothing runs while it is paused',

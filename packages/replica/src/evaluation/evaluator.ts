@@ -69,8 +69,8 @@ export class Evaluator {
   #term = 0;
   /** After much work, proposals wait until this time of the local clock. */
   #notBefore = 0;
-  /** The index of the latest switch that this leader has passed to the core. */
-  #switchIndex = 0;
+  /** Where the switches that this leader has passed to the core are, unless it has refused them. */
+  readonly #switchIndexes = new Set<Index>();
 
   constructor(member: Member, machine: Evaluation, budget: Budget, conditions: Conditions) {
     this.#budget = budget;
@@ -85,7 +85,7 @@ export class Evaluator {
     if (!isProposal || !this.#member.isLeader) return false;
     const first = input.type === 'Propose' ? input.proposals[0]! : (input.rpc as ForwardProposal);
     if (isSwitch(first)) {
-      this.#switchIndex = this.#member.raft.log.lastIndex + 1;
+      this.#switchIndexes.add(this.#member.raft.log.lastIndex + 1);
       return false;
     }
     this.#queue.add(input);
@@ -110,10 +110,18 @@ export class Evaluator {
   }
 
   #date(): number | null {
-    const { state, raft } = this.#member;
-    // The core may have refused the switch, so that the log ends before its index.
-    if (state.index < Math.min(this.#switchIndex, raft.log.lastIndex)) return null;
+    if (this.#switchIndexes.size > 0 && this.#awaitsSwitch()) return null;
     return this.#pendingBytes < this.#machine.maxPendingBytes ? this.#conditions.date() : null;
+  }
+
+  #awaitsSwitch(): boolean {
+    const { state, raft } = this.#member;
+    for (const index of this.#switchIndexes) {
+      const entry = raft.log.entryAt(index);
+      if (index <= state.index) this.#switchIndexes.delete(index);
+      else if (entry !== undefined && isSwitch(entry)) return true;
+    }
+    return false;
   }
 
   /** Forwards or refuses the proposals that this member cannot evaluate. */
