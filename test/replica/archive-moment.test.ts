@@ -40,6 +40,7 @@ function archiveOf(segments, stored = (at) => START + at, backups = []) {
         date,
       };
     });
+    if (segment[0].isLost) continue;
     const date = entries.findLast((entry) => entry.date > 0)?.date ?? 0;
     const name = { first: entries[0].index, last: index, date, kind: 'segment', code: 0 };
     entriesOf.set({ ...name, modified: stored(segment.at(-1).at + 500) }, entries);
@@ -173,6 +174,18 @@ describe('with tables', () => {
       ],
     ]);
     expect(indexAt(1500)).toBe(3);
+  });
+
+  test('an estimate that is too late does not hide a gap', () => {
+    const find = archiveOf([
+      [
+        { at: 1000, data: call },
+        { at: 2000, wrongBy: 2000, data: pause },
+      ],
+      [{ at: 2500, data: call, isLost: true }],
+      [{ at: 5000, data: call }],
+    ]);
+    expect(find(3000)).toBe('ARCHIVE_GAP');
   });
 
   test('a time is refused while the dates stand still behind a clock that went back', () => {

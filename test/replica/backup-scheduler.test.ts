@@ -18,7 +18,15 @@ function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL
     turns: 0,
     /** By how much the member's clock and the store's are wrong. */
     skew: { member: 0, store: 0 },
-    member: { level, history, lastIndex: 1, incarnation: 'a', members: ['a', 'b'], lineage: ['a'] },
+    member: {
+      level,
+      history,
+      term: 3,
+      lastIndex: 1,
+      incarnation: 'a',
+      members: ['a', 'b'],
+      lineage: ['a'],
+    },
     backups: new Map(),
     archive: new Map(),
     requests: [],
@@ -478,6 +486,17 @@ describe('copies', () => {
     expect(it.at(1).origin.first).toBeNull();
     it.runHours(3);
     expect([it.indexes(), it.at(4).origin.first]).toEqual([[4], { modified: FIRST_DATE, term: 1 }]);
+  });
+
+  test.each([
+    ['a copy', 3, true],
+    ['an earlier leader on a moved directory', 2, false],
+  ])('below level 5, the term tells whether a backup of %s is a problem', (_, term, isProblem) => {
+    const it = leader({ level: 4, keep: 2 });
+    it.run(MINUTE);
+    it.addBackup(1, { members: ['a+1'], term, first: null });
+    it.run(10 * MINUTE);
+    expect(/^BACKUP_STORE Another cluster/.test(it.problems())).toBe(isProblem);
   });
 
   const COPY = { id: 'there', copies: 1, recordedAt: 1 };

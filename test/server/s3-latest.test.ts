@@ -47,6 +47,7 @@ test.each([
   ['a wrong clock or a stale backup', 'shop 9, shop 5', 0],
   ['replaced members', 'shop 5 a, shop 9 b', 1],
   ['moved directories', 'shop 5 a 1 this, shop 6 a+1 2 this, shop 9 a+1 2 2-2', 2],
+  ['another leader after a move', 'shop 6 a+1 2 this, shop 7 b+2 3 this', 1],
   ['a manual backup after a move', 'shop 6 a+1 2 this, shop 7 a 2, shop 9 a+1 2 1-2', 2],
   ['a leader that has not moved', 'shop 6 a+1 2 this, shop 7 a 3 this, shop 9 a+1 4 1-2', 2],
 ])('--latest finds the newest data despite %s', async (_, written, at) => {
@@ -62,6 +63,7 @@ test.each([
   ['a quiet original beside its copy', 'shop 6 a+1 2 this, shop 5 a 1 this, shop 9 a+1 2 1-2'],
   ['a busy one, and the copy has deleted its first backup', 'shop 7 a 1 this, shop 9 a+1 2 0-2'],
   ['one that had an election', 'shop 8 a+1 2 this, shop 7 a 3 this, shop 9 a+1 4 1-2'],
+  ['a second copy of the same directory', 'shop 8 a+1 2 this, shop 9 a+2 2 this'],
   ['an empty cluster of the same name', 'shop 50 a, shop 2 b'],
 ])('--latest lists the candidates if there is %s', async (_, written) => {
   await expect(latest(written)).rejects.toThrow(/several clusters.*(\n.*\.backup .*){2}$/);

@@ -35,6 +35,7 @@ const VALUES: Readonly<Fields> = {
   raceStep: 'deposit',
   swarm: ['network', 'process'],
   expect: 'violation S3',
+  'archive.refuses': ['writes'],
   'cluster.raft.electionTimeout': [150, 300],
   'cluster.raft.heartbeatInterval': 50,
   'cluster.mixed': [{ electionTimeout: [150, 300] }],

@@ -44,7 +44,7 @@ test('failing and lost backups are problems, and an archive alone keeps a new cl
 
   store.meanwhile = ({ method }) => (method === 'DELETE' ? 'AccessDenied' : undefined);
   await cluster.archived();
-  expect(await text('status')).toMatch(/archive: up to date.*\nrestorable: entr/);
+  expect(await text('status')).toMatch(/archive: up to date.*\nrestorable: from entry/);
   expect(await (await page('/metrics')).text()).toMatch(/^seedraft_restorable 1$/m);
 
   await hasProblems('BACKUP_STORE');
@@ -77,7 +77,7 @@ test.each([
 
     cpSync(file('original'), file('copy'), { recursive: true });
     await start(member, '--data copy', NO_ARCHIVE);
-    await member.process.said(/of which this cluster's are a copy.*deleted 1 old backup/s);
+    await member.process.said(/this data directory, which is a copy.*deleted 1 old backup/s);
     await member.process.end('SIGTERM');
     expect(backupsIn(store)).toEqual(expect.arrayContaining(before));
 

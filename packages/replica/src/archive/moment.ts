@@ -109,7 +109,8 @@ export class MomentSearch {
     if (known === 0 || known < this.#catalog.expiredIndex)
       throw new ArchiveError('OUT_OF_RANGE', 'the archive begins after that moment');
     const reached = this.#catalog.chainFrom(known).at(-1)?.last ?? known;
-    if (reached < next.entry.index) throw gapAfter(reached);
+    // An estimate may be too late, so the moment may lie anywhere before the next exact date.
+    if (reached < (limit < Infinity ? limit : next.entry.index)) throw gapAfter(reached);
     return { index: next.entry.index - 1, warning: this.#warning(last, next) };
   }
 

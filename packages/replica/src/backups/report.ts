@@ -196,15 +196,14 @@ export class BackupReport {
   /** A backup without metadata is not reported, since it may be this cluster's. */
   noteForeign(listing: Listing): void {
     const { foreign, history } = listing;
-    const since = firstBackupOf(listing)?.modified ?? Infinity;
-    const rival = foreign.find(
-      ({ origin, modified }) => ![history?.id, ''].includes(origin.history) && modified > since,
-    );
+    const rival = this.#rivalIn(listing);
+    const remedy = history
+      ? `a restore needs --history ${history.id}`
+      : 'a restore may need the name of a backup';
     this.#setDefect(
       'shared',
-      history !== undefined &&
-        rival !== undefined &&
-        `Another cluster has made backups beside this one, such as ${this.#store.url(rival.key)}, so a restore needs --history ${history.id}. Give the other cluster its own prefix, and delete its backups and its archive.`,
+      rival !== undefined &&
+        `Another cluster has made backups beside this one, such as ${this.#store.url(rival.key)}, so ${remedy}. Give the other cluster its own prefix, and delete what it has written here.`,
     );
 
     const backup = foreign.find(({ origin }) => origin.members.length > 0);
@@ -217,9 +216,20 @@ export class BackupReport {
     this.warnOnce(
       'stranger',
       isOriginals
-        ? `${url} was made on data directories of which this cluster's are a copy, so it is neither counted nor deleted. After a move, delete such backups yourself when you no longer need them. Give a test copy its own prefix`
+        ? `${url} was not made on this data directory, which is a copy, so it is neither counted nor deleted. After a move, delete such backups yourself when you no longer need them, and run \`npx seedraft level raise\` if you have not. Give a test copy its own prefix`
         : `${url} belongs to another cluster of the same name, or to a copy of this one, so it is neither counted nor deleted: give each cluster its own prefix`,
     );
+  }
+
+  #rivalIn(listing: Listing): KnownBackup | undefined {
+    const first = firstBackupOf(listing);
+    const { term } = this.#source.status();
+    return listing.foreign.find(({ origin, modified }) => {
+      if (first === null || modified <= first.modified) return false;
+      if (origin.history !== '') return origin.history !== listing.history?.id;
+      // Below level 5, an earlier leader of this cluster may have had a moved directory.
+      return origin.first !== undefined && !(first.term < origin.term && origin.term < term);
+    });
   }
 
   warnOnce(topic: string, message: string): void {

@@ -98,6 +98,7 @@ export interface BackupSource {
   status(): {
     readonly level: number;
     readonly history?: History | undefined;
+    readonly term: Term;
     readonly lastIndex: Index;
     readonly appliedIndex: Index;
     readonly incarnation: string;

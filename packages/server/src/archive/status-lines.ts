@@ -15,7 +15,7 @@ export function archiveLines({ leader, rows }: ClusterView): string[] {
   return [
     ...(history ? [`history ${history.id}${fork}`] : []),
     ...(archiving ? [archiveLine(archiving, archiving.archive!, leader)] : []),
-    ...rangeLines(leader?.backupSchedule?.restorable),
+    ...rangeLines(leader),
     ...differingSettings(
       leader ? [leader, ...answered.filter(({ id }) => id !== leader.id)] : answered,
     ),
@@ -45,16 +45,20 @@ function archiveLine(
   return `archive: ${lost} be restored${behind}${at}`;
 }
 
-function rangeLines(restorable: BackupScheduleStatus['restorable'] | undefined): string[] {
+function rangeLines(leader: MemberStatus | null): string[] {
+  const { restorable } = leader?.backupSchedule ?? {};
   if (!restorable) return [];
+  const goesOn = Boolean(leader!.archive) && restorable.obstacle === null;
   const date = (time: number): string => `${new Date(time).toISOString().slice(0, 19)}Z`;
   const lines = restorable.ranges.slice(-SHOWN_RANGES).map(({ from, to }, at, { length }) => {
+    const checked = ` (checked at ${date(restorable.checkedAt)})`;
+    if (goesOn && at === length - 1)
+      return `restorable: from entry ${from.index} of ${date(from.time)} on${checked}`;
     const range =
       from.index === to.index
         ? `entry ${from.index} of ${date(from.time)}`
         : `entries ${from.index} to ${to.index}, ${date(from.time)} to ${date(to.time)}`;
-    const end = at < length - 1 ? ', then a gap' : ` (checked at ${date(restorable.checkedAt)})`;
-    return `restorable: ${range}${end}`;
+    return `restorable: ${range}${at < length - 1 ? ', then a gap' : checked}`;
   });
   const omitted = restorable.ranges.length - lines.length;
   return omitted > 0 ? [`restorable: ${omitted} earlier ranges, with gaps`, ...lines] : lines;

@@ -6,6 +6,7 @@ import { createWriteStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { hash64, hexOf } from 'seedraft/codec';
 import type { Configuration } from 'seedraft/core';
 import { type BackupOrigin, headerOfSnapshot } from 'seedraft/replica';
 import { type BackupAbout, BackupCheck, type CheckedBackup } from 'seedraft/store';
@@ -23,20 +24,22 @@ export interface StoredBackup extends ListedObject {
 const LINEAGE_DIGITS = 16;
 const LINEAGE_MEMBERS = 40;
 
-/**
- * The members that made a backup, in a form that fits into an object's metadata. Members on copied
- * directories get other names, so that neither side deletes the other's backups.
- */
-export function lineageOf(configuration: Configuration, own = '', copies = 0): readonly string[] {
+/** The members that made a backup, in a form that fits into an object's metadata. */
+export function lineageOf(configuration: Configuration, own = ''): readonly string[] {
   const incarnations = [own, ...configuration.members.map(({ incarnation }) => incarnation)];
   const known = incarnations.filter((one) => one !== '').map((one) => one.slice(0, LINEAGE_DIGITS));
-  const suffix = copies > 0 ? `+${copies}` : '';
-  return [...new Set(known)].slice(0, LINEAGE_MEMBERS).map((one) => one + suffix);
+  return [...new Set(known)].slice(0, LINEAGE_MEMBERS);
 }
 
-/** How often the data directories of a backup's members were copied or moved. */
-export const copiesOf = ({ members }: BackupOrigin): number =>
-  Number(members[0]?.split('+')[1] ?? 0);
+/**
+ * A member on a copied directory has the incarnations of the original and of any other copy, so its
+ * backups name only that directory.
+ */
+export function lineageOfCopy(incarnation: string, directoryId: string): readonly string[] {
+  return [`${incarnation.slice(0, LINEAGE_DIGITS)}+${hexOf(hash64(directoryId).lo)}`];
+}
+
+export const isByCopy = ({ members }: BackupOrigin): boolean => members[0]?.includes('+') === true;
 
 function firstIn(text = ''): Pick<BackupOrigin, 'first'> {
   if (text === 'this') return { first: null };

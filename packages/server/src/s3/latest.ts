@@ -6,7 +6,7 @@ import { type BackupOrigin, MIN_JUMP } from 'seedraft/replica';
 import { UsageError } from '#support/exit-codes';
 import { originalName } from '../cluster-name.ts';
 import { concurrently } from './archive.ts';
-import { copiesOf, type S3Backups, type StoredBackup } from './backups.ts';
+import { isByCopy, type S3Backups, type StoredBackup } from './backups.ts';
 import { folderOfKey } from './location.ts';
 
 /**
@@ -36,8 +36,13 @@ export async function selectLatest(
     backup.name.takenAt < existedBy(current!.at(-1)!) &&
     backup.name.index <= latest.name.index;
   const lastOfOthers = earlier.map(([last]) => last!);
-  if (lastOfOthers.every(isReplaced)) return latest;
-  throw ambiguous(backups, [latest, ...lastOfOthers]);
+  if (!lastOfOthers.every(isReplaced)) throw ambiguous(backups, [latest, ...lastOfOthers]);
+  const [replaced] = lastOfOthers;
+  if (replaced !== undefined)
+    note(
+      `following the recovered cluster ${latest.name.clusterId}, since ${replaced.name.clusterId} has made no backup since. If that was a rehearsal, give ${backups.url(folderOfKey(replaced.key))} in place of the prefix`,
+    );
+  return latest;
 }
 
 /** No cluster reaches this index without a jump. */
@@ -60,10 +65,11 @@ async function latestInFolder(
   const newest = all[0]!;
   const highest = all.reduce((best, one) => (one.name.index > best.name.index ? one : best));
   const origin = await backups.originOf(newest.key);
-  if (origin.history === '' && copiesOf(origin) > 0) {
-    const original = await liveOriginalOf(backups, origin, all);
-    if (original !== undefined) throw ambiguous(backups, [newest, original]);
-    const before = all.find(({ modified }) => modified < (origin.first ?? newest).modified);
+  if (origin.history === '' && isByCopy(origin)) {
+    const first = origin.first ?? { modified: newest.modified, term: origin.term };
+    const rival = await rivalOf(backups, { ...origin, first }, all);
+    if (rival !== undefined) throw ambiguous(backups, [newest, rival]);
+    const before = all.find(({ modified }) => modified < first.modified);
     if (before !== undefined && highest === newest)
       note(
         `following the backups of moved data directories, since no other cluster is seen to go on beside them. If they are a copy for a test, name ${backups.url(before.key)}`,
@@ -79,27 +85,25 @@ async function latestInFolder(
 }
 
 /**
- * Below feature level 5 a copy has no history of its own. Given the origin of its last backup,
- * this finds a scheduled backup that other directories have made since the copy began. It is by the
- * same cluster only if leadership went there and came back, which terms and indexes show.
+ * Below feature level 5 a copy has no history of its own. Given the origin of its last backup, this
+ * finds a scheduled backup of another cluster. One by another directory is of the same cluster only
+ * if leadership has moved between the two, which terms and indexes show.
  */
-async function liveOriginalOf(
+async function rivalOf(
   backups: S3Backups,
-  origin: BackupOrigin,
+  { members, first, term }: BackupOrigin & { readonly first: NonNullable<BackupOrigin['first']> },
   all: readonly StoredBackup[],
 ): Promise<StoredBackup | undefined> {
-  const { first, term } = origin;
-  if (!first) return undefined;
-  const later = all.filter(({ modified }) => modified > first.modified);
-  const isRival = async (backup: StoredBackup): Promise<StoredBackup | undefined> => {
+  const ifRival = async (backup: StoredBackup): Promise<StoredBackup | undefined> => {
     const other = await backups.originOf(backup.key);
-    if (other.first === undefined || copiesOf(other) === copiesOf(origin)) return undefined;
+    if (other.first === undefined || other.members[0] === members[0]) return undefined;
+    if (backup.modified <= first.modified) return other.term < first.term ? undefined : backup;
     const goesBack = all.some(
       ({ modified, name }) => modified < backup.modified && name.index > backup.name.index,
     );
     return !goesBack && first.term < other.term && other.term < term ? undefined : backup;
   };
-  for await (const rival of concurrently(later, isRival)) if (rival) return rival;
+  for await (const rival of concurrently(all, ifRival)) if (rival) return rival;
   return undefined;
 }
 

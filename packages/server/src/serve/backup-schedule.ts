@@ -13,7 +13,7 @@ import {
 } from 'seedraft/replica';
 import { memberArchive } from '../s3/archive.ts';
 import { awaited, backupStore, runTask } from '../s3/backup-store.ts';
-import { lineageOf, type S3Backups } from '../s3/backups.ts';
+import { lineageOf, lineageOfCopy, type S3Backups } from '../s3/backups.ts';
 import { S3Failure } from '../s3/failure.ts';
 import { bootstrapGuard } from './bootstrap-guard.ts';
 import type { Logger } from './log.ts';
@@ -144,14 +144,28 @@ function backupSource(
       level = 1,
       history,
       archive,
+      term,
       lastIndex,
       appliedIndex,
       incarnation,
       configuration,
     } = all;
     const members = configuration.members.map((member) => member.incarnation);
-    const lineage = lineageOf(configuration, incarnation, directory.copies);
-    return { level, history, archive, lastIndex, appliedIndex, incarnation, members, lineage };
+    const lineage =
+      directory.copies > 0
+        ? lineageOfCopy(incarnation, directory.id)
+        : lineageOf(configuration, incarnation);
+    return {
+      level,
+      history,
+      archive,
+      term,
+      lastIndex,
+      appliedIndex,
+      incarnation,
+      members,
+      lineage,
+    };
   };
   return {
     status,

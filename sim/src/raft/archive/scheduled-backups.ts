@@ -187,6 +187,7 @@ export class ScheduledBackups {
         level: replica.level,
         history: replica.history,
         lastIndex: replica.raft.log.lastIndex,
+        term: replica.raft.currentTerm,
         appliedIndex: replica.appliedIndex,
         incarnation,
         members: replica.raft.configuration.members.map((member) => member.incarnation),

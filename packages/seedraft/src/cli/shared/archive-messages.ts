@@ -17,11 +17,17 @@ export function chooseHistory(problem: string, all: readonly StoredHistory[]): U
       ? `, forked from ${origin.parent} at entry ${origin.forkIndex}`
       : '';
     return [
-      `\n  --history ${id} for ${url}${fork}`,
+      all.filter((one) => one.id === id).length > 1
+        ? `\n  ${url} in place of the prefix, with --history ${id}${fork}`
+        : `\n  --history ${id} for ${url}${fork}`,
       ...rangesOf(history).map((range) => `\n    ${range}`),
       `\n    its newest backup is ${archive.backups.url(newest.key)}`,
     ];
   });
+  if (all.every(({ backups }) => backups.length === 0))
+    return new UsageError(
+      `${problem.replace(/\.$/, '')}. An archive needs a backup to begin with, so put one back:${lines.join('')}`,
+    );
   return new UsageError(
     `${problem}. Choose a history (\`${commandLine('status')}\` shows that of a running cluster), or name one backup:${lines.join('')}`,
   );

@@ -171,8 +171,12 @@ export async function backupWithHistory(
   const key = await selectBackup(location, flags, backups).catch((error: unknown) => {
     if (!(error instanceof UsageError) || histories.length === 0) throw error;
     const hasArchive = histories.some((one) => one.hasArchive);
-    const warning = hasArchive ? '\nA backup alone lacks the writes that followed it' : '';
-    throw chooseHistory(error.message + warning, histories);
+    // The error advises naming a backup, which would lack the archived writes that followed it.
+    const isAmbiguous = hasArchive && backups.length > 0;
+    throw chooseHistory(
+      isAmbiguous ? '--latest: several clusters have backups there' : error.message,
+      histories,
+    );
   });
   const owner = histories.find((one) => one.backups.some((backup) => backup.key === key));
   const line = owner?.line ?? [];
