@@ -112,16 +112,10 @@ test('a time gives its own entry or a refusal, and never an entry beside a gap',
   );
 });
 
-const stored = (backups) => backups.map((one) => ({ ...one, modified: one.takenAt }));
-
 test('retention keeps every state within it, and no segment before the last backup that precedes it', () => {
   fc.assert(
     fc.property(archives, fc.integer({ min: 1, max: 400 }), (archive, retention) => {
-      const { needed, marker, expired } = planRetention(
-        stored(archive.backups),
-        archive.names,
-        retention,
-      );
+      const { needed, marker, expired } = planRetention(archive.backups, archive.names, retention);
       const left = archive.names.filter((name) => !expired.includes(name));
       const catalog = new ArchiveCatalog(needed, [marker, ...left]);
       const since = Math.max(...archive.backups.map(({ takenAt }) => takenAt)) - retention;
@@ -136,9 +130,9 @@ test('retention keeps every state within it, and no segment before the last back
 
 test('of many backups, retention needs at most ten', () => {
   const backups = INDEXES.map((at) => ({ index: at, takenAt: 10 * at }));
-  expect(
-    planRetention(stored(backups), [segment(1, 50).name], 400).needed.map((one) => one.index),
-  ).toEqual([10, 15, 20, 25, 30, 35, 40, 45, 50]);
+  expect(planRetention(backups, [segment(1, 50).name], 400).needed.map((one) => one.index)).toEqual(
+    [10, 15, 20, 25, 30, 35, 40, 45, 50],
+  );
 });
 
 describe('segments', () => {

@@ -25,7 +25,7 @@ const pause = (time) => encodeSwitch({ timers: true }, time);
  * A segment is a list of entries `{ at, wrongBy, data }`, where `at` is the true time. A backup of
  * entry 1 precedes them. `stored` gives the store's date for a true time.
  */
-function archiveOf(segments, stored = (at) => START + at, backups = []) {
+function catalogOf(segments, stored = (at) => START + at, backups = []) {
   let index = 1;
   const entriesOf = new Map();
   for (const segment of segments) {
@@ -47,6 +47,11 @@ function archiveOf(segments, stored = (at) => START + at, backups = []) {
   }
   const backup = { index: 1, takenAt: START, modified: stored(0) };
   const catalog = new ArchiveCatalog([backup, ...backups], [...entriesOf.keys()]);
+  return { catalog, entriesOf };
+}
+
+function archiveOf(...description) {
+  const { catalog, entriesOf } = catalogOf(...description);
   return (at) => {
     const search = new MomentSearch(catalog, START + at);
     try {
@@ -135,6 +140,12 @@ describe('while the clocks of the members are right, a time is found despite', (
     const manual = { index: 6, takenAt: START + 5 * MINUTE - 10_000, modified: START + 5 * MINUTE };
     expect(archiveOf(everyMinute, (at) => START + at + 30_000, [manual])(20.9 * MINUTE)).toBe(21);
   });
+});
+
+test('the methods of 0.6.0 find a time with one segment', () => {
+  const { catalog, entriesOf } = catalogOf([[{ at: 1000 }], [{ at: 2000 }, { at: 4000 }]]);
+  const date = START + 3000;
+  expect(catalog.indexAt(date, entriesOf.get(catalog.segmentAfter(date)))).toBe(3);
 });
 
 describe('with tables', () => {

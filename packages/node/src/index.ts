@@ -101,4 +101,6 @@ export { stateLimits } from './settings/memory-limits.ts';
 /** @internal */
 export { validateSecret } from './settings/options.ts';
 /** @internal */
+export { directoryIdOf } from './storage/directory-record.ts';
+/** @internal */
 export { describeMachine, mayContinue, tablesMismatch } from './storage/machine-match.ts';

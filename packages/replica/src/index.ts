@@ -48,6 +48,8 @@ export { MomentSearch } from './archive/moment.ts';
 /** @internal */
 export { ArchiveReplay, SegmentChain } from './archive/replay.ts';
 /** @internal */
+export { planRetention } from './archive/retention.ts';
+/** @internal */
 export {
   type ArchivedEntry,
   codeOf,

@@ -9,7 +9,7 @@ import { DurableFiles } from 'seedraft/store/level';
 
 const NAME = /^directory-(\d+-\d+)-(\d+)-(\d+)$/;
 
-function directoryIdOf(directory: string): string {
+export function directoryIdOf(directory: string): string {
   const { ino, birthtimeNs, ctimeNs } = statSync(directory, { bigint: true });
   // Where the birth time is unknown, Node reports the time of the last change, which is not stable.
   return `${ino}-${birthtimeNs === ctimeNs ? 0 : birthtimeNs}`;

@@ -1,6 +1,8 @@
 /** Answers from the names alone which states the backups and segments of one history can give. */
 import type { Index } from 'seedraft/core';
-import { ArchiveError } from './errors.ts';
+import { ArchiveError, gapAfter } from './errors.ts';
+import { MomentSearch } from './moment.ts';
+import type { ArchivedEntry } from './segment.ts';
 import type { SegmentName } from './segment-name.ts';
 
 export interface BaseBackup {
@@ -132,7 +134,14 @@ export class ArchiveCatalog<Backup extends BaseBackup> {
         )
       : gapAfter(last);
   }
-}
 
-export const gapAfter = (index: Index): ArchiveError =>
-  new ArchiveError('ARCHIVE_GAP', `the archive has a gap after entry ${index}`);
+  /** @deprecated Use `MomentSearch`, which reads the neighbouring segments too. */
+  segmentAfter(date: number): SegmentName | undefined {
+    return new MomentSearch(this, date).names.find((name) => name.date > date);
+  }
+
+  /** @deprecated Use `MomentSearch`. */
+  indexAt(date: number, entries: readonly ArchivedEntry[]): Index {
+    return new MomentSearch(this, date).find(entries).index;
+  }
+}

@@ -19,3 +19,6 @@ export class ArchiveError extends Error {
     this.code = code;
   }
 }
+
+export const gapAfter = (index: number): ArchiveError =>
+  new ArchiveError('ARCHIVE_GAP', `the archive has a gap after entry ${index}`);

@@ -5,8 +5,8 @@
 import type { Index } from 'seedraft/core';
 import { decodeEnvelope, isSwitch, timestampOf } from '../contract/envelope.ts';
 import { EVALUATION_LEVEL } from '../contract/levels.ts';
-import { type ArchiveCatalog, type BaseBackup, gapAfter, type ListedSegment } from './catalog.ts';
-import { ArchiveError } from './errors.ts';
+import type { ArchiveCatalog, BaseBackup, ListedSegment } from './catalog.ts';
+import { ArchiveError, gapAfter } from './errors.ts';
 import type { ArchivedEntry } from './segment.ts';
 
 /** Clocks may contradict each other by this many ms. */

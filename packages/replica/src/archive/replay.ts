@@ -7,8 +7,7 @@ import { entryId } from '../contract/envelope.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import type { Outcome } from '../state/execution.ts';
 import type { ReplicatedState } from '../state/state.ts';
-import { gapAfter } from './catalog.ts';
-import { ArchiveError } from './errors.ts';
+import { ArchiveError, gapAfter } from './errors.ts';
 import { type ArchivedEntry, codeOf, digestOf, fingerprintOf, type Segment } from './segment.ts';
 import type { SegmentName } from './segment-name.ts';
 

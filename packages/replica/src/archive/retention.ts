@@ -13,16 +13,13 @@ export interface RetentionPlan<Backup> {
   readonly expired: readonly SegmentName[];
 }
 
-interface StoredBackup extends BaseBackup {
-  /** The date by the store's clock. `takenAt` is by the clock of a member. */
-  readonly modified: number;
-}
+const storedAt = ({ modified, takenAt }: BaseBackup): number => modified ?? takenAt;
 
 /**
  * Ages count from the newest backup, so nothing expires while backups fail. Either clock may be
  * wrong, so a backup is old only if both say so. Returns null without a backup.
  */
-export function planRetention<Backup extends StoredBackup>(
+export function planRetention<Backup extends BaseBackup>(
   backups: readonly Backup[],
   names: readonly SegmentName[],
   retention: number,
@@ -30,15 +27,16 @@ export function planRetention<Backup extends StoredBackup>(
   const catalog = new ArchiveCatalog(backups, names);
   const usable = catalog.backups.filter(({ index }) => index >= catalog.markedIndex);
   const newest = usable.at(-1);
-  const isOld = ({ takenAt, modified }: Backup): boolean =>
-    newest!.takenAt - takenAt >= retention && newest!.modified - modified >= retention;
+  const isOld = (backup: Backup): boolean =>
+    newest!.takenAt - backup.takenAt >= retention &&
+    storedAt(newest!) - storedAt(backup) >= retention;
   const kept = usable.slice(Math.max(0, usable.findLastIndex(isOld)));
   const last = kept[0]?.index;
   if (last === undefined) return null;
 
   const afterBreaks = new Set(new ArchiveCatalog(kept, names).ranges().map(({ backup }) => backup));
   const periodOf = (backup?: Backup): number | undefined =>
-    backup && Math.floor((backup.modified * BACKUPS_PER_RETENTION) / retention);
+    backup && Math.floor((storedAt(backup) * BACKUPS_PER_RETENTION) / retention);
   const isExpired = (name: SegmentName): boolean =>
     name.kind === 'expired' ? name.last < last : name.last <= last;
   return {
