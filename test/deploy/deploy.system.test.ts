@@ -239,6 +239,8 @@ test('a member exports every metric in the alerts, the dashboard and the manual'
   const all = await metricsText(NO_METRICS, NO_BACKUPS, {
     ...NO_STATUS,
     archive: { lag: 0, pendingEntries: 0 },
+    role: 'leader',
+    backupSchedule: { restorable: { obstacle: null, ranges: [], checkedAt: 0 } },
   });
   const printed = new Set(
     all.match(/^# TYPE (\S+)/gm)!.map((line) => line.slice('# TYPE '.length)),

@@ -122,6 +122,16 @@ test.each([
   expect(archiveOf(entries, stored)(10 * MINUTE)).toMatch(/^4: by the store's clock/);
 });
 
+test('a clock that is a year ahead does not hide one that is ten minutes behind', () => {
+  const find = archiveOf([
+    [{ at: 500 }],
+    [{ at: 1000, wrongBy: 365 * 1440 * MINUTE }],
+    [{ at: 3000, wrongBy: -10 * MINUTE }],
+    [{ at: 4000 }],
+  ]);
+  expect(find(2000)).toBe('DATES_DIFFER');
+});
+
 describe('while the clocks of the members are right, a time is found despite', () => {
   const everyMinute = Array.from({ length: 30 }, (_, n) => [{ at: (n + 1) * MINUTE }]);
 

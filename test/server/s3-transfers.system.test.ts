@@ -345,7 +345,7 @@ test('parts have one size for up to twice the estimate, and grow beyond it withi
       expect(equalBytes).toBeGreaterThanOrEqual(Math.min(2 * gibibytes, 1200) * GIB);
       expect(sizes.reduce((sum, size) => sum + size)).toBeGreaterThan(195 * GIB);
       expect([Math.min(...sizes) >= 8 * MIB, Math.max(...sizes)]).toEqual([true, 128 * MIB]);
-      expect(() => sizeOf(10_001)).toThrow(/more than \d+ GiB .* seedraft backup FILE/);
+      expect(() => sizeOf(10_001)).toThrow(/more than \d+ GiB .* backup FILE/);
     }),
     { numRuns: 20 },
   );
@@ -367,7 +367,7 @@ test('parts of any sizes have all bytes, and each lasts while the next one is co
 
 test('the estimate decides the size of parts, and one that is too large is refused before any request', async () => {
   await expect(bucket.write('large', {}, source(LARGE), undefined, 1025 * GIB)).rejects.toThrow(
-    /about 1025 GiB does not fit .* seedraft backup FILE/,
+    /about 1025 GiB does not fit .* backup FILE/,
   );
   expect(proxy.requests).toBe(1);
   await bucket.write('large', {}, source(LARGE), undefined, 50 * GIB);

@@ -17,7 +17,7 @@ export const MOMENTS: readonly ProgramMutant[] = [
     id: 'DATES-NOT-COMPARED',
     title: 'dates are compared with the moment, and not with each other (S34.time)',
     file,
-    find: 'if (moment < lowest - CLOCK_TOLERANCE) return [];',
+    find: 'if (moment < lowest - CLOCK_TOLERANCE) return backups;',
     replace: 'if (moment !== lowest) return [];',
     test,
   },

@@ -201,7 +201,8 @@ function outOfOrder(all: readonly DatedObject[], moment: number): DatedObject[] 
     if (isSegment && (goesBack || date > highest)) highest = date;
   }
   if (moment < lowest - CLOCK_TOLERANCE) return backups;
-  const tolerance = Math.max(CLOCK_TOLERANCE, smallestStep / 2);
+  // A large step may hide the smaller one of a second wrong clock.
+  const tolerance = Math.max(CLOCK_TOLERANCE, Math.min(smallestStep / 2, 2 * USUAL_LAG));
   return [...backups, ...all.filter(({ delay }) => !(Math.abs(delay) <= tolerance))];
 }
 

@@ -1,4 +1,5 @@
 /** Cuts the bytes of an upload into parts, of which two are in memory. */
+import { commandLine } from '#support/shell';
 import { S3Failure } from './failure.ts';
 
 const MIB = 2 ** 20;
@@ -30,7 +31,7 @@ export function partSizes(expectedBytes: number): PartSizes {
 
 function tooLarge(bound: string, bytes: number): S3Failure {
   const size = `${bound} ${Math.floor(bytes / 2 ** 30)} GiB`;
-  const remedy = 'write it to a file with seedraft backup FILE';
+  const remedy = `write it to a file with ${commandLine('backup', 'FILE')}`;
   return new S3Failure('S3_FAILED', `a backup of ${size} does not fit into one object: ${remedy}`);
 }
 
