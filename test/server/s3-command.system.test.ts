@@ -70,6 +70,8 @@ test('a backup to a bucket is verified and restored; an altered one is refused a
   const byItself = ['--backup', 's3://auto/', '--backup-every', '1h', '--backup-keep', '3'];
   const listening = ['--peer-listen', peer!, '--client-listen', client!];
   const member = await serve(...first, ...listening, ...byItself);
+  // A member makes one backup at a time, so the manual one would make the scheduled one fail.
+  await scheduledOne(await member.ready);
   const old = await connect({ endpoints: [client!], timeouts: { connect: 15_000 } });
   await old.kv().put('k', 'v');
   const taken = await command(['backup', 's3://backups/team', '--endpoints', client!, '--json']);
@@ -77,7 +79,6 @@ test('a backup to a bucket is verified and restored; an altered one is refused a
   const { file, index, stateDigest } = JSON.parse(taken.stdout);
   expect(file).toMatch(/^s3:\/\/backups\/team\/old\/2.*-entry-\d+\.backup$/);
   await old.close();
-  await scheduledOne(await member.ready);
   const at = file.slice('s3://'.length);
   const object = server.objects.get(at)!;
   const earlier = 'backups/team/old/20200101T000000.000Z-entry-99999.backup';
