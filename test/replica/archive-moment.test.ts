@@ -209,6 +209,21 @@ describe('with tables', () => {
     expect(find(3000)).toBe('ARCHIVE_GAP');
   });
 
+  test('an estimate that may be too late is refused if a wrong clock has dated the next segment', () => {
+    const find = archiveOf([
+      [
+        { at: 1000, data: call },
+        { at: 2000, wrongBy: 2000, data: pause },
+      ],
+      [
+        { at: 2500, data: call },
+        { at: 5000, wrongBy: -10 * MINUTE, data: call },
+      ],
+      [{ at: 6000, data: call }],
+    ]);
+    expect(find(3000)).toBe('DATES_DIFFER');
+  });
+
   test('a time is refused while the dates stand still behind a clock that went back', () => {
     const still = (at) => ({ at, data: call, date: START + 1000 });
     const indexAt = archiveOf(singles(still(1000), still(3000), { at: 5000, data: call }));

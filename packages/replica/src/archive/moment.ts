@@ -48,6 +48,8 @@ export class MomentSearch {
   readonly #catalog: ArchiveCatalog<BaseBackup>;
   readonly #date: number;
   readonly #isContradicted: boolean;
+  /** Whether the segment after the last of `names` has a doubtful date. */
+  readonly #endsInDoubt: boolean;
   /** The last object up to the date, and the index of the last such backup. */
   readonly #early: DatedObject | undefined;
   readonly #base: Index;
@@ -73,6 +75,8 @@ export class MomentSearch {
     this.isAfterEnd = late === undefined && !this.#isContradicted;
     const first = before.find((one) => one.date > date || one.date === early!.date)?.index ?? from;
     const end = late === undefined ? 0 : endOfSearch(all.slice(all.indexOf(late)), doubted, date);
+    const following = all.find(({ isSegment, index }) => isSegment && index > end);
+    this.#endsInDoubt = following !== undefined && doubted.has(following);
     this.names = this.#isContradicted
       ? []
       : segments.filter(({ last }) => last > this.#base && first <= last && last <= end);
@@ -102,7 +106,11 @@ export class MomentSearch {
       [...included, ...(early && last && early.index < last.entry.index ? [early] : [])].some(
         (one) => one.date > last!.date + CLOCK_TOLERANCE,
       ) || excluded.some((one) => one.entry.index <= end && one.date < next.date - CLOCK_TOLERANCE);
-    if (isDisordered || latestDateOf(included) > date + MAX_STANDSTILL) throw datesDiffer();
+    // With tables, only a later exact date shows that an estimate is not too late.
+    const isUnconfirmed =
+      this.#endsInDoubt && limit === Infinity && commands.some(({ isExact }) => isExact);
+    if (isDisordered || isUnconfirmed || latestDateOf(included) > date + MAX_STANDSTILL)
+      throw datesDiffer();
 
     const vouched = Math.min(early?.index ?? 0, next.entry.index - 1);
     const known = Math.max(vouched, last?.entry.index ?? 0);
