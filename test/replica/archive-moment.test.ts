@@ -224,6 +224,15 @@ describe('with tables', () => {
     expect(find(3000)).toBe('DATES_DIFFER');
   });
 
+  test('such an estimate is also refused if no exact date precedes it', () => {
+    const find = archiveOf([
+      [{ at: 2000, wrongBy: 2000, data: pause }],
+      [{ at: 2500, wrongBy: -10 * MINUTE, data: call }],
+      [{ at: 6000, data: call }],
+    ]);
+    expect(find(3000)).toBe('DATES_DIFFER');
+  });
+
   test('a time is refused while the dates stand still behind a clock that went back', () => {
     const still = (at) => ({ at, data: call, date: START + 1000 });
     const indexAt = archiveOf(singles(still(1000), still(3000), { at: 5000, data: call }));

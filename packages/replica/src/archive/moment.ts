@@ -106,9 +106,9 @@ export class MomentSearch {
       [...included, ...(early && last && early.index < last.entry.index ? [early] : [])].some(
         (one) => one.date > last!.date + CLOCK_TOLERANCE,
       ) || excluded.some((one) => one.entry.index <= end && one.date < next.date - CLOCK_TOLERANCE);
-    // With tables, only a later exact date shows that an estimate is not too late.
-    const isUnconfirmed =
-      this.#endsInDoubt && limit === Infinity && commands.some(({ isExact }) => isExact);
+    // Only a later date shows that an estimate is not too late, and with tables only an exact one.
+    const mayBeLate = next.date <= date + CLOCK_TOLERANCE || commands.some((one) => one.isExact);
+    const isUnconfirmed = this.#endsInDoubt && limit === Infinity && mayBeLate;
     if (isDisordered || isUnconfirmed || latestDateOf(included) > date + MAX_STANDSTILL)
       throw datesDiffer();
 
