@@ -95,7 +95,7 @@ export const ARCHIVE: readonly ProgramMutant[] = [
       'an archive without pending entries is up to date, even without a backup (S34.restorable)',
     file: 'packages/replica/src/backups/report.ts',
     find: 'if (restorable?.obstacle !== null || archive.pendingEntries > 0) return false;',
-    replace: 'if (appliedIndex > 0) return archive.pendingEntries === 0;',
+    replace: 'if (appliedIndex > 0 || !restorable) return archive.pendingEntries === 0;',
     test,
   },
   {
