@@ -56,11 +56,10 @@ function archiving({
       archive: {
         store: portOf(id),
         interval: INTERVAL,
-        directory: {
-          id: store.moved.includes(id) ? 'moved' : 'first',
-          copies: store.copies,
-          recordedAt: store.recordedAt,
-        },
+        // A moved member is described as in 0.6.0.
+        ...(store.moved.includes(id)
+          ? { directoryId: 'moved' }
+          : { directory: { id: 'first', copies: store.copies, recordedAt: store.recordedAt } }),
       },
     }),
   });

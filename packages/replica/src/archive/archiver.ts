@@ -128,7 +128,8 @@ export class Archiver {
   runDue(at: number): void {
     const upload = this.#upload;
     if (upload === null || this.dueAt > at) return;
-    const { store, incarnation, directory } = this.#options;
+    const { store, incarnation, directoryId = '' } = this.#options;
+    const directory = this.#options.directory ?? { id: directoryId, copies: 0, recordedAt: 0 };
     const claims = `${claimsFolder(upload.history.id)}${incarnation}/`;
     if (upload.claim === 'unknown') {
       this.#continue = ({ names }): void => {

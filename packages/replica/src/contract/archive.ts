@@ -25,7 +25,9 @@ export interface ArchiveOptions {
   readonly store: ArchiveStore;
   /** The leader uploads an entry this many ms after applying it, at the latest. */
   readonly interval: number;
-  readonly directory: DataDirectory;
+  readonly directory?: DataDirectory;
+  /** Without `directory`, this is the id of a directory that was never copied. */
+  readonly directoryId?: string;
 }
 
 /** What one member knows about the archive of the log. */
