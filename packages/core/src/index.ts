@@ -40,4 +40,6 @@ export { digestOf } from './digest.ts';
 /** @internal */
 export { entrySize } from './log.ts';
 /** @internal */
+export { MIN_BANDWIDTH } from './options.ts';
+/** @internal */
 export { validateRecovered } from './validate-stored.ts';

@@ -133,6 +133,12 @@ export const defaultConfig: RaftConfig = Object.freeze({
 });
 
 /**
+ * The least bandwidth, in bytes per millisecond (128 kbit/s), at which an unfinished message counts
+ * as a sign of life. It bounds how long a sender that only trickles can keep anybody waiting.
+ */
+export const MIN_BANDWIDTH = 16;
+
+/**
  * The time in milliseconds for which a client's request may wait for another member before it is
  * answered anyway.
  */

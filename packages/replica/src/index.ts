@@ -67,6 +67,8 @@ export {
   type SegmentName,
 } from './archive/segment-name.ts';
 /** @internal */
+export { ArrivalMeter } from './arrival-meter.ts';
+/** @internal */
 export { type BackupMetrics, type BackupProblem, isUpToDate } from './backups/report.ts';
 /** @internal */
 export { BackupScheduler } from './backups/scheduler.ts';

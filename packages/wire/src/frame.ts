@@ -129,6 +129,11 @@ export class FrameDecoder {
     this.#maxPayload = maxPayload;
   }
 
+  /** How many bytes of an unfinished frame have arrived. */
+  get pendingBytes(): number {
+    return this.#length;
+  }
+
   /** Changes the limit for payloads from the next `push` on. */
   limit(maxPayload: number): void {
     this.#maxPayload = maxPayload;

@@ -18,7 +18,7 @@ import { Randomness } from '../time/random.ts';
 import type { Text } from '../violations/text.ts';
 import { join, msg } from '../violations/text.ts';
 import { Violation, violated } from '../violations/violation.ts';
-import { CLIENT_BASE, endpointRef, type Flight } from './link.ts';
+import { CLIENT_BASE, endpointRef, type Flight, type Part } from './link.ts';
 import { Network, type NetworkHost } from './network.ts';
 import type { Process, ProcessWorld } from './process.ts';
 import type { Wait } from './system.ts';
@@ -50,6 +50,8 @@ export interface ClientHandlers {
   wake(client: number, token: number): void;
   /** A reply of a process has arrived. */
   answered(client: number, reply: unknown): void;
+  /** A part of a reply has arrived. */
+  arriving?(client: number, part: Part): void;
 }
 
 export interface EngineOptions {
@@ -276,6 +278,10 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
     if (!this.network.arrive(flight)) return;
     const link = flight.link!;
     const { to } = link;
+    if (flight.part > 0) {
+      this.#arrivePart(flight, link.from, to);
+      return;
+    }
     if (to >= CLIENT_BASE) {
       const reply = flight.message;
       this.executed(EventKind.ClientReply, link.from, to, flight.key);
@@ -291,6 +297,15 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
     }
     const kind = link.isClient ? EventKind.ClientRequest : EventKind.Deliver;
     member.input(kind, link.from, flight.key, flight);
+  }
+
+  #arrivePart(flight: Flight, from: number, to: number): void {
+    const { message, incarnation, part: bytes } = flight;
+    const part: Part = { message, incarnation, bytes };
+    this.network.recycle(flight);
+    if (to >= CLIENT_BASE) this.clients?.arriving?.(to - CLIENT_BASE, part);
+    else if (this.member(to).isRunning)
+      this.member(to).input(EventKind.Arriving, from, bytes, part);
   }
 
   #runDisk(member: P, action: () => void): void {

@@ -9,6 +9,7 @@ import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Randomness, Stream } from '../time/random.ts';
 import { ref, Text } from '../violations/text.ts';
+import type { Transmitter } from './transmitter.ts';
 
 /**
  * Endpoints of clients are numbered from here; those of members are below, and 0 stands for all
@@ -56,6 +57,16 @@ export function typeNumber(type: string): number {
 /** The reason why a message did not arrive. */
 export type Loss = 'blocked' | 'dropped' | 'evicted' | 'refused' | 'damaged' | 'down';
 
+/** See `Flight.part`. */
+export const SLICE_END = -1;
+
+/** The first bytes of a message, whose rest is still on its way. */
+export interface Part {
+  readonly message: unknown;
+  readonly incarnation: string;
+  readonly bytes: number;
+}
+
 /** A message in transit. The objects are reused, so nobody may keep one after its arrival. */
 export class Flight {
   link: Link | null = null;
@@ -74,6 +85,21 @@ export class Flight {
   evicted = false;
   /** Position in its link's list of flights. */
   position = 0;
+  /** Its bytes on a link with limited bandwidth, and 0 on any other. */
+  size = 0;
+  /** On such a link: when it was sent, and how long it then waited behind earlier messages. */
+  queuedAt: Micros = 0;
+  waited: Micros = 0;
+  /**
+   * Its latency, and the further delay that lets others overtake it, or -1 if it keeps its place.
+   */
+  latency: Micros = 0;
+  reorderedBy: Micros = -1;
+  /**
+   * 0 for a message. Above 0, only this many bytes of `message` arrive. `SLICE_END` marks the timer
+   * of the link's transmitter.
+   */
+  part = 0;
 
   /** Identifies the message in the choice log. */
   get key(): number {
@@ -107,6 +133,8 @@ export class Link {
   readonly ordinals: number[];
   /** The latest arrival so far: without reordering, no message overtakes it. */
   lastArrival: Micros = 0;
+  /** Null until the link first has a limited bandwidth. */
+  transmitter: Transmitter | null = null;
   readonly delays: Delays;
   /** A copy has its own delay, and may arrive before or long after the original. */
   readonly copyDelays: Delays;
@@ -151,6 +179,10 @@ export class Link {
     this.damage = stream('network.damage');
     this.evict = stream('network.evict');
     this.factor = asymmetry(knobs.asymmetry, stream('network.asymmetry'));
+  }
+
+  isClogged(type: number): boolean {
+    return this.clogs > 0 || this.cloggedTypes[type]! > 0;
   }
 
   blocked(type: number): boolean {

@@ -7,7 +7,8 @@
  * connection: late or lost, but never duplicated or changed, since only commands in a session may
  * be repeated. Random draws depend on (link, type, ordinal), so the fate of the 7th AppendEntries
  * on 2->3 depends on nothing else. The production decoder must refuse changed frames. In runs
- * without encoded messages, a changed frame counts as lost.
+ * without encoded messages, a changed frame counts as lost. On a link with limited bandwidth, a
+ * message first passes through transmitter.ts.
  */
 
 import type { MemberId } from 'seedraft/core';
@@ -16,12 +17,10 @@ import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import { sampleLatency } from '../time/latency.ts';
 import { type Randomness, type Stream, scale } from '../time/random.ts';
-import type { Text } from '../violations/text.ts';
-import { msg } from '../violations/text.ts';
-import type { Violation } from '../violations/violation.ts';
-import { frameViolation } from './frames.ts';
-import { CLIENT_BASE, type Delays, endpointRef, Flight, Link, type Loss } from './link.ts';
-import { type Decoded, raftWire, type Wire } from './wire.ts';
+import { damagedFrame, decodeFlight } from './damage.ts';
+import { CLIENT_BASE, type Delays, Flight, Link, type Loss, SLICE_END } from './link.ts';
+import { type Medium, Transmitter, transmissionTime } from './transmitter.ts';
+import { raftWire, type Wire } from './wire.ts';
 
 /** The functions of the simulated world that the network needs. */
 export interface NetworkHost {
@@ -49,6 +48,9 @@ interface Override {
   readonly to: number | null;
   readonly knobs: Partial<NetworkKnobs>;
 }
+
+/** The size of a client's message, unless the system knows better. */
+const CLIENT_MESSAGE_BYTES = 100;
 
 /** All links and all messages in transit. */
 export class Network {
@@ -92,6 +94,10 @@ export class Network {
   trace: NetworkTrace | null = null;
   /** Called for each lost message between a client and a member. */
   onClientLoss: (message: unknown, loss: Loss) => void = () => {};
+  /** The bytes of a message between a client and a member. Only limited bandwidth needs them. */
+  sizeOfClientMessage: (message: unknown) => number = () => CLIENT_MESSAGE_BYTES;
+  /** If true, a message that takes long to send also arrives in parts (`Flight.part`). */
+  deliversParts = false;
 
   constructor(
     host: NetworkHost,
@@ -177,16 +183,23 @@ export class Network {
   }
 
   #flight(link: Link, type: number): Flight {
+    const ordinal = link.ordinals[type]!;
+    link.ordinals[type] = ordinal + 1;
+    return this.#blank(link, type, ordinal);
+  }
+
+  #blank(link: Link, type: number, ordinal: number): Flight {
     const flight = this.#pool.pop() ?? new Flight();
     flight.link = link;
     flight.type = type;
+    flight.ordinal = ordinal;
     flight.copy = false;
     flight.evicted = false;
     flight.damaged = false;
     flight.incarnation = '';
-    const ordinal = link.ordinals[type]!;
-    link.ordinals[type] = ordinal + 1;
-    flight.ordinal = ordinal;
+    flight.size = 0;
+    flight.waited = 0;
+    flight.part = 0;
     return flight;
   }
 
@@ -239,13 +252,8 @@ export class Network {
   }
 
   #copyOf(flight: Flight): Flight {
-    const copy = this.#pool.pop() ?? new Flight();
-    copy.link = flight.link;
-    copy.type = flight.type;
-    copy.ordinal = flight.ordinal;
+    const copy = this.#blank(flight.link!, flight.type, flight.ordinal);
     copy.copy = true;
-    copy.evicted = false;
-    copy.damaged = false;
     copy.incarnation = flight.incarnation;
     copy.message = flight.message;
     copy.bytes = flight.bytes;
@@ -267,11 +275,7 @@ export class Network {
     if (truncate) this.counts.truncated += 1;
     if (flight.bytes === null) return true;
     flight.damaged = true;
-
-    const word = link.damage.at(key);
-    if (truncate) flight.bytes = flight.bytes.slice(0, scale(word, flight.bytes.length));
-    else if (word % 4 > 0) flight.bytes = flipped(flight.bytes, word);
-    else flight.bytes = (this.#wire.misspoken ?? flipped)(flight.bytes, word >>> 2);
+    flight.bytes = damagedFrame(this.#wire, flight.bytes, link.damage.at(key), truncate);
     return false;
   }
 
@@ -279,22 +283,85 @@ export class Network {
     const link = flight.link!;
     const sampled = sampleLatency(knobs.latency, delays.latency.at(key));
     const factor = this.ignoresAsymmetry ? 1_000_000 : link.factor;
-    let arrival = this.#host.now + Math.max(1, Math.floor((sampled * factor) / 1_000_000));
+    flight.latency = Math.max(1, Math.floor((sampled * factor) / 1_000_000));
+    flight.reorderedBy = -1;
     if (!link.isClient && chance(delays.reorder, key, knobs.reorder)) {
-      arrival += scale(delays.reorderBy.at(key), knobs.reorderWindow + 1);
+      flight.reorderedBy = scale(delays.reorderBy.at(key), knobs.reorderWindow + 1);
       this.counts.reordered += 1;
-    } else if (!flight.copy) {
-      if (arrival < link.lastArrival) arrival = link.lastArrival;
-      link.lastArrival = arrival;
     }
 
+    const { transmitter } = link;
+    const isQueued = knobs.bandwidth !== undefined || (transmitter?.backlog ?? 0) > 0;
+    if (isQueued && !this.#hasRoom(flight, knobs)) {
+      this.counts.evicted += 1;
+      this.#lose(flight, 'evicted');
+      return;
+    }
     if (!link.isClient && link.flights.length >= knobs.capacity) this.#evictOne(link, key);
     flight.position = link.flights.length;
     link.flights.push(flight);
-    if (arrival > this.lastArrival && !link.healed) this.lastArrival = arrival;
-    this.trace?.onSend(flight, arrival);
-    this.#host.launch(flight, arrival);
+    if (isQueued) this.#enqueue(flight);
+    else {
+      const arrival = this.#arrivalOf(flight);
+      this.trace?.onSend(flight, arrival);
+      this.#host.launch(flight, arrival);
+    }
   }
+
+  /** When a message that leaves its sender now arrives. */
+  #arrivalOf(flight: Flight): Micros {
+    const link = flight.link!;
+    let arrival = this.#host.now + flight.latency;
+    if (flight.reorderedBy >= 0) arrival += flight.reorderedBy;
+    else if (!flight.copy) {
+      if (arrival < link.lastArrival) arrival = link.lastArrival;
+      link.lastArrival = arrival;
+    }
+    if (arrival > this.lastArrival && !link.healed) this.lastArrival = arrival;
+    return arrival;
+  }
+
+  /** Measures the message. A connection loses nothing, and an empty queue takes any message. */
+  #hasRoom(flight: Flight, { queueBytes = Infinity }: NetworkKnobs): boolean {
+    const { isClient, transmitter } = flight.link!;
+    const size = isClient
+      ? this.sizeOfClientMessage(flight.message)
+      : (flight.bytes ?? this.#wire.encode(flight.message)).length;
+    flight.size = Math.max(1, size);
+    const backlog = transmitter?.backlog ?? 0;
+    return isClient || backlog === 0 || backlog + flight.size <= queueBytes;
+  }
+
+  /** The trace gets the times that hold unless the bandwidth changes meanwhile. */
+  #enqueue(flight: Flight): void {
+    const link = flight.link!;
+    const { now } = this.#host;
+    const { bandwidth } = link.knobs;
+    link.transmitter ??= new Transmitter(link, this.#medium);
+    flight.waited = transmissionTime(link.transmitter.backlog, bandwidth);
+    const leaves = now + flight.waited + transmissionTime(flight.size, bandwidth);
+    this.trace?.onSend(flight, leaves + flight.latency + Math.max(0, flight.reorderedBy));
+    link.transmitter.push(flight, now);
+  }
+
+  readonly #medium: Medium = {
+    wakeAt: (link, at) => {
+      const token = this.#blank(link, 0, 0);
+      token.part = SLICE_END;
+      this.#host.launch(token, at);
+      return token;
+    },
+    onPartSent: (flight, bytes) => {
+      if (!this.deliversParts || flight.evicted) return;
+      const part = this.#copyOf(flight);
+      part.copy = false;
+      part.part = bytes;
+      part.latency = flight.latency;
+      part.reorderedBy = -1;
+      this.#host.launch(part, this.#arrivalOf(part));
+    },
+    onSent: (flight) => this.#host.launch(flight, this.#arrivalOf(flight)),
+  };
 
   #evictOne(link: Link, key: number): void {
     const victim = link.flights[scale(link.evict.at(key), link.flights.length)];
@@ -314,11 +381,12 @@ export class Network {
    */
   arrive(flight: Flight): boolean {
     const link = flight.link!;
+    if (flight.part !== 0) return this.#arrivePart(flight, link);
     if (flight.evicted) {
       this.recycle(flight);
       return false;
     }
-    if (link.clogs > 0 || link.cloggedTypes[flight.type]! > 0) {
+    if (link.isClogged(flight.type)) {
       this.counts.held += 1;
       link.held.push(flight);
       return false;
@@ -330,27 +398,20 @@ export class Network {
       return false;
     }
 
-    if (flight.bytes !== null) {
-      if (!this.#decode(flight, flight.bytes)) return false;
+    if (flight.bytes !== null && !decodeFlight(this.#wire, flight, flight.bytes)) {
+      this.counts.refused += 1;
+      this.#lose(flight, 'refused');
+      return false;
     }
     this.delivered[flight.type] = this.delivered[flight.type]! + 1;
     return true;
   }
 
-  /** Decodes a frame. The production decoder must refuse all changed frames, and no others. */
-  #decode(flight: Flight, bytes: Uint8Array): boolean {
-    const decoded = this.#wire.decode(bytes);
-    if (decoded.ok === flight.damaged) throw wronglyDecoded(flight, this.typeOf(flight), decoded);
-    if (decoded.ok) {
-      if (this.#wire.isSame?.(flight.message, decoded.message) === false) {
-        throw frameViolation(msg`${named(flight, this.typeOf(flight))} arrived as another message`);
-      }
-      flight.message = decoded.message;
-      return true;
-    }
-
-    this.counts.refused += 1;
-    this.#lose(flight, 'refused');
+  /** A part that cannot pass is not lost: it arrives with the next one, or with its message. */
+  #arrivePart(flight: Flight, link: Link): boolean {
+    if (flight.part === SLICE_END) link.transmitter!.onSliceEnd(flight, this.#host.now);
+    else if (!link.isClogged(flight.type) && !link.blocked(flight.type)) return true;
+    this.recycle(flight);
     return false;
   }
 
@@ -451,10 +512,11 @@ export class Network {
 
   /**
    * Heals the links between these endpoints for good (0 stands for the clients): no loss, no
-   * reordering, and a uniform latency in [latency / 2, latency].
+   * reordering, no limit of bandwidth, and a uniform latency in [latency / 2, latency].
    */
   heal(endpoints: readonly number[], latency: Micros): void {
-    const calm = overridden(this.#planned, {
+    const unlimited = { ...this.#planned, bandwidth: undefined };
+    const calm = overridden(unlimited, {
       latency: {
         distribution: 'uniform',
         minimum: Math.floor(latency / 2),
@@ -474,6 +536,7 @@ export class Network {
     for (const from of endpoints) {
       for (const to of endpoints) {
         for (const link of this.#between(from, to)) {
+          link.transmitter?.flush(this.#host.now);
           // A link that is healed again keeps the order of its messages.
           if (!link.healed) link.lastArrival = 0;
           this.#refreshed(link);
@@ -547,18 +610,6 @@ export class Network {
   }
 }
 
-const named = ({ link }: Flight, type: string): Text =>
-  msg`${type} on ${endpointRef(link!.from)}->${endpointRef(link!.to)}`;
-
-function wronglyDecoded(flight: Flight, type: string, decoded: Decoded): Violation {
-  const what = named(flight, type);
-  return frameViolation(
-    decoded.ok
-      ? msg`a damaged ${what} was accepted as intact`
-      : msg`an intact ${what} was refused: ${decoded.reason}`,
-  );
-}
-
 /** A small integer, which a Map finds sooner than a large one. */
 function clientKey(from: number, to: number): number {
   const isRequest = from >= CLIENT_BASE;
@@ -582,6 +633,8 @@ function overridden(knobs: NetworkKnobs, by: Partial<NetworkKnobs>): NetworkKnob
     corrupt: by.corrupt ?? knobs.corrupt,
     truncate: by.truncate ?? knobs.truncate,
     capacity: by.capacity ?? knobs.capacity,
+    bandwidth: by.bandwidth ?? knobs.bandwidth,
+    queueBytes: by.queueBytes ?? knobs.queueBytes,
   };
 }
 
@@ -592,16 +645,6 @@ function covers(asked: number, endpoint: number): boolean {
 
 function chance(stream: Stream, key: number, ppm: number): boolean {
   return ppm > 0 && scale(stream.at(key), 1_000_000) < ppm;
-}
-
-/** Changes one byte at a random position; half of the time, also a bit of another byte. */
-function flipped(bytes: Uint8Array, word: number): Uint8Array {
-  const damaged = bytes.slice();
-  const at = scale(word, damaged.length);
-  damaged[at] = damaged[at]! ^ (1 + (word % 255));
-  const other = scale(Math.imul(word, 0x9e3779b1) >>> 0, damaged.length);
-  if (other !== at && (word & 1) === 1) damaged[other] = damaged[other]! ^ 0x10;
-  return damaged;
 }
 
 /** Wraps an undo function so that further calls have no effect. */

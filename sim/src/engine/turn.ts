@@ -24,7 +24,10 @@ function rankOf(kind: number): number {
   if (kind === EventKind.Tick) return 3;
   if (isRequest(kind)) return 2;
   const isMessage =
-    kind === EventKind.Deliver || kind === EventKind.Campaign || kind === EventKind.PeerDown;
+    kind === EventKind.Deliver ||
+    kind === EventKind.Arriving ||
+    kind === EventKind.Campaign ||
+    kind === EventKind.PeerDown;
   return isMessage ? 1 : 0;
 }
 

@@ -9,7 +9,7 @@ import { described } from '../engine/fault.ts';
 import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Draw } from '../time/random.ts';
 import { range } from '../time/range.ts';
-import { duration, ratio } from '../time/units.ts';
+import { bandwidth, duration, formatBandwidth, ratio } from '../time/units.ts';
 import type { Part } from '../violations/text.ts';
 import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
@@ -45,6 +45,8 @@ export const knobFields = {
   corrupt: ratio().optional(),
   truncate: ratio().optional(),
   capacity: z.int().min(1).max(10_000).optional(),
+  bandwidth: bandwidth().optional(),
+  queueBytes: z.int().min(1).optional(),
 } as const;
 
 const VARIANTS = [
@@ -145,5 +147,7 @@ function describeKnob(knob: string, knobs: Partial<NetworkKnobs>): string {
     return `${knob} ${value.distribution} mean ${value.mean / 1000} ms`;
   }
   if (knob === 'reorderWindow') return `by up to ${Number(value) / 1000} ms`;
-  return knob === 'capacity' ? `${knob} ${value}` : `${knob} ${Number(value) / 10_000}%`;
+  if (knob === 'bandwidth') return `${knob} ${formatBandwidth(Number(value))}`;
+  const isCount = knob === 'capacity' || knob === 'queueBytes';
+  return isCount ? `${knob} ${value}` : `${knob} ${Number(value) / 10_000}%`;
 }

@@ -25,6 +25,12 @@ export interface NetworkKnobs {
   readonly truncate: number;
   /** The maximum of messages in transit per link. Beyond it a random one is dropped. */
   readonly capacity: number;
+  /** The bits per second of each link in each direction. Default: no limit. */
+  readonly bandwidth?: number | undefined;
+  /**
+   * The bytes that may wait for a link's bandwidth. Further messages are lost. Default: no limit.
+   */
+  readonly queueBytes?: number | undefined;
 }
 
 export interface DiskKnobs {

@@ -382,6 +382,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       case EventKind.ArchiveAnswered:
         replica.archiveAnswered(at, item as ArchiveAnswer);
         return;
+      case EventKind.Arriving:
+        return;
       case EventKind.Campaign:
         replica.campaign(at);
         return;

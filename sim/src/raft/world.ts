@@ -40,6 +40,7 @@ export class World extends Engine<SimMember> implements WorldView {
 
   constructor({ plan, machine, disk, keepChoices, digests }: WorldOptions) {
     super({ plan, wire: raftWire(), keepChoices, digests });
+    this.network.deliversParts = true;
     this.atlas = new Atlas(this);
     this.roster = new Roster(this, machine, disk);
     this.committedConfiguration = this.roster.bootstrap;

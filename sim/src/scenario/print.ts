@@ -7,7 +7,7 @@
 import type { ZodType } from 'zod';
 import { faultNamed } from '../faults/index.ts';
 import type { FaultPlan, MixedSettings, Plan } from '../plan/plan.ts';
-import { formatDuration, formatRatio } from '../time/units.ts';
+import { formatBandwidth, formatDuration, formatRatio } from '../time/units.ts';
 import { triggerSchema } from './fault-line.ts';
 import { type FaultLineInput, type ScenarioInput, scenarioSchema } from './schema.ts';
 import { fieldOf, metaOf } from './schema-walk.ts';
@@ -119,6 +119,7 @@ function printWith(schema: ZodType, value: unknown): unknown {
   if (typeof value === 'number') {
     const unit = metaOf(schema, 'unit');
     if (unit === 'duration' || unit === 'signed-duration') return formatDuration(value);
+    if (unit === 'bandwidth') return formatBandwidth(value);
     return unit === 'ratio' ? formatRatio(value) : value;
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;

@@ -36,6 +36,8 @@ export const EventKind = {
   RowsWritten: 26,
   RowsFailed: 27,
   ArchiveAnswered: 28,
+  /** A part of a message, on a link with limited bandwidth. */
+  Arriving: 29,
 } as const;
 
 const kindNames: readonly string[] = (() => {

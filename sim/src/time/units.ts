@@ -1,8 +1,9 @@
 /**
- * Durations and ratios as people write them (`900ms`, `2s`, `5%`, `200ppm`), as schemas that yield
- * the plan's integers: microseconds and parts per million. A bare number is refused where its unit
- * could be mistaken: most people read `restart: 500` as milliseconds, but plans count microseconds.
- * `format*` are the exact inverses, used when a plan is printed as a scenario.
+ * Durations, ratios and bandwidths as people write them (`900ms`, `5%`, `8Mbit/s`), as schemas that
+ * yield the plan's integers: microseconds, parts per million and bits per second. A bare number is
+ * refused where its unit could be mistaken: most people read `restart: 500` as milliseconds, but
+ * plans count microseconds. `format*` are the exact inverses, used when a plan is printed as a
+ * scenario.
  */
 import { MICROS, microsOf, TIME_FORM } from 'seedraft/codec';
 import { z } from 'zod';
@@ -44,7 +45,7 @@ export function formatRatio(ppm: number): string {
 }
 
 /** A field's unit, kept in the schema's metadata: the printer of plans finds it there. */
-export type Unit = 'duration' | 'signed-duration' | 'ratio';
+export type Unit = 'duration' | 'signed-duration' | 'ratio' | 'bandwidth';
 
 /** A duration in microseconds, written with its unit. */
 export function duration(maxHours = 1) {
@@ -107,4 +108,29 @@ export function drift() {
     10_000_000,
     'a rate error such as 200ppm or -1% (above -100%, at most 1000%)',
   );
+}
+
+const BANDWIDTH = /^(\d+(?:\.\d+)?) ?([kMG]?)(?:bit\/s|bit|bps)$/;
+const BITS = { G: 1e9, M: 1e6, k: 1e3, '': 1 } as const;
+
+/** A bandwidth in bits per second, written with its unit. */
+export function bandwidth() {
+  const error = 'expected a bandwidth from 1kbit/s to 1000Gbit/s with its unit, such as 8Mbit/s';
+  return z
+    .string({ error })
+    .regex(BANDWIDTH, error)
+    .transform((written, context) => {
+      const [, amount, prefix] = BANDWIDTH.exec(written)!;
+      const bits = Math.round(Number(amount) * BITS[prefix as keyof typeof BITS]);
+      if (bits >= 1e3 && bits <= 1e12) return bits;
+      context.addIssue({ code: 'custom', message: error });
+      return z.NEVER;
+    })
+    .meta({ unit: 'bandwidth' satisfies Unit });
+}
+
+/** The shortest exact way to write it: 8000000 -> 8Mbit/s, 1500000 -> 1500kbit/s. */
+export function formatBandwidth(bits: number): string {
+  const [prefix, size] = Object.entries(BITS).find(([, unit]) => bits % unit === 0) ?? ['', 1];
+  return `${bits / size}${prefix}bit/s`;
 }

@@ -16,6 +16,8 @@ export type { TlsMaterial } from './secure-context.ts';
 
 export interface SocketOwner {
   onFrame(frame: Frame): void;
+  /** More bytes were received, and `bytes` of a frame whose end is still missing are there. */
+  onPartialFrame?(bytes: number): void;
   /** Invalid bytes were received; the connection is closed after this call. */
   onFrameError(error: FrameError): void;
   /** The kernel has accepted everything sent so far. */
@@ -178,7 +180,11 @@ export class FrameSocket implements Flushable {
       if (this.#isClosing) return;
     }
 
-    if (error === null) return;
+    if (error === null) {
+      const { pendingBytes } = this.#decoder;
+      if (pendingBytes > 0) this.#owner.onPartialFrame?.(pendingBytes);
+      return;
+    }
     this.#owner.onFrameError(error);
     if (!this.#isClosing) this.destroy();
   }

@@ -1,0 +1,97 @@
+/**
+ * The sending end of a link with limited bandwidth. Messages wait in one queue, and leave it one
+ * after the other, in slices. Each slice uses the bandwidth that is in force when it begins, so a
+ * fault and its end also affect the messages that already wait.
+ */
+
+import type { Micros } from '../time/clock.ts';
+import type { Flight, Link } from './link.ts';
+
+/** The longest duration of a slice, which is also how often a receiver sees a message grow. */
+const SLICE: Micros = 20_000;
+
+/** How long `bytes` take at `bandwidth` bits per second, rounded up. */
+export function transmissionTime(bytes: number, bandwidth: number | undefined): Micros {
+  return bandwidth === undefined ? 0 : Math.ceil((bytes * 8_000_000) / bandwidth);
+}
+
+/** What a transmitter needs from its network. */
+export interface Medium {
+  /** Calls `Transmitter.onSliceEnd` with the returned token at that time. */
+  wakeAt(link: Link, at: Micros): Flight;
+  /** The first `bytes` of the message have left the sender, and the others have not. */
+  onPartSent(flight: Flight, bytes: number): void;
+  /** The whole message has left the sender. */
+  onSent(flight: Flight): void;
+}
+
+export class Transmitter {
+  /** The bytes that have not left the sender yet. */
+  backlog = 0;
+  readonly #link: Link;
+  readonly #medium: Medium;
+  #queue: Flight[] = [];
+  #head = 0;
+  /** The bytes of the first message that have left, and those that leave in the current slice. */
+  #sent = 0;
+  #slice = 0;
+  #token: Flight | null = null;
+
+  constructor(link: Link, medium: Medium) {
+    this.#link = link;
+    this.#medium = medium;
+  }
+
+  push(flight: Flight, now: Micros): void {
+    flight.queuedAt = now;
+    this.#queue.push(flight);
+    this.backlog += flight.size;
+    if (this.#token === null) this.#beginSlice(now);
+  }
+
+  /** Ignores the token of a slice that `flush` has ended. */
+  onSliceEnd(token: Flight, now: Micros): void {
+    if (token !== this.#token) return;
+    this.#token = null;
+    const flight = this.#queue[this.#head]!;
+    this.#sent += this.#slice;
+    this.backlog -= this.#slice;
+    if (this.#sent < flight.size) this.#medium.onPartSent(flight, this.#sent);
+    else this.#finish(flight);
+    if (this.backlog > 0) this.#beginSlice(now);
+  }
+
+  /** Sends everything that waits at once. */
+  flush(now: Micros): void {
+    this.#token = null;
+    this.backlog = 0;
+    while (this.#head < this.#queue.length) {
+      const flight = this.#queue[this.#head]!;
+      if (this.#sent === 0) flight.waited = now - flight.queuedAt;
+      this.#finish(flight);
+    }
+  }
+
+  #beginSlice(now: Micros): void {
+    const { bandwidth } = this.#link.knobs;
+    if (bandwidth === undefined) {
+      this.flush(now);
+      return;
+    }
+    const flight = this.#queue[this.#head]!;
+    if (this.#sent === 0) flight.waited = now - flight.queuedAt;
+    const most = Math.ceil((bandwidth * SLICE) / 8_000_000);
+    this.#slice = Math.min(most, flight.size - this.#sent);
+    this.#token = this.#medium.wakeAt(this.#link, now + transmissionTime(this.#slice, bandwidth));
+  }
+
+  #finish(flight: Flight): void {
+    this.#sent = 0;
+    this.#head += 1;
+    if (2 * this.#head >= this.#queue.length) {
+      this.#queue = this.#queue.slice(this.#head);
+      this.#head = 0;
+    }
+    this.#medium.onSent(flight);
+  }
+}
