@@ -578,14 +578,19 @@ export class Network {
     return new Link(from, to, this.#planned, this.#randomness, this.#wire.types.length);
   }
 
-  #refreshAll(): void {
+  /** @internal Yields the links between members, and then those of clients. */
+  *links(): Generator<Link> {
     for (const from of this.#members) {
       for (const to of this.#members) {
         const link = this.#links[from]?.[to];
-        if (link !== undefined) this.#refreshed(link);
+        if (link !== undefined) yield link;
       }
     }
-    for (const link of this.#clientLinks.values()) this.#refreshed(link);
+    yield* this.#clientLinks.values();
+  }
+
+  #refreshAll(): void {
+    for (const link of this.links()) this.#refreshed(link);
   }
 
   #refreshed(link: Link): Link {

@@ -28,6 +28,9 @@ export interface Medium {
 export class Transmitter {
   /** The bytes that have not left the sender yet. */
   backlog = 0;
+  /** Totals of all that it was given. */
+  bytes = 0;
+  messages = 0;
   readonly #link: Link;
   readonly #medium: Medium;
   #queue: Flight[] = [];
@@ -46,6 +49,8 @@ export class Transmitter {
     flight.queuedAt = now;
     this.#queue.push(flight);
     this.backlog += flight.size;
+    this.bytes += flight.size;
+    this.messages += 1;
     if (this.#token === null) this.#beginSlice(now);
   }
 

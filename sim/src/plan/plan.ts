@@ -111,6 +111,8 @@ export interface WorkloadPlan {
   readonly operations?: Readonly<Record<string, number>>;
   readonly reads: { readonly linearizable: number; readonly lease: number; readonly stale: number };
   readonly valueBytes: number;
+  /** kv: the sizes of values that are written and read once each, early in the run. */
+  readonly largeValues?: readonly number[] | undefined;
   readonly timeout: number;
   /** A client gives up after one timeout and this many more. */
   readonly retries: number;

@@ -28,6 +28,7 @@ import { livenessPhase } from './liveness.ts';
 import { LivenessImpossible } from './liveness-core.ts';
 import { Nemesis } from './nemesis.ts';
 import { REPLAYED_ROLLOUT, Rollout, TABLES_ROLLOUT } from './rollout.ts';
+import { SlowLinkRules } from './slow-link-rules.ts';
 import { Trace } from './trace.ts';
 import { World } from './world.ts';
 
@@ -103,7 +104,8 @@ export class RaftSystem implements System {
 
   start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
     const trace = this.trace === null ? [] : [this.trace];
-    const rules = [this.#rulebook, this.#states, this.#work, this.#archive].filter(
+    const slowLinks = SlowLinkRules.of(this.world);
+    const rules = [this.#rulebook, this.#states, this.#work, this.#archive, slowLinks].filter(
       (one) => one !== null,
     );
     this.world.start([this.clients, ...trace, ...earlyObservers, ...rules, ...observers]);

@@ -196,6 +196,8 @@ const workloadSchema = z.strictObject({
     })
     .optional(),
   valueBytes: z.int().min(0).max(1_000_000).optional(),
+  /** The sizes of values that are written and read once each, early in the run. */
+  largeValues: z.array(z.int().min(1).max(8_388_608)).max(20).optional(),
   timeout: duration().optional(),
   retries: z.int().min(0).max(1_000).optional(),
   duplicates: ratio().optional(),

@@ -14,6 +14,7 @@ import type { Micros } from '../time/clock.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import type { Draw, Randomness } from '../time/random.ts';
 import { CALM_DISK, CALM_RAFT } from './defaults.ts';
+import { atADistance, withSlowLinks } from './slow-links.ts';
 
 type Fault = Omit<FaultPlan, 'id'>;
 type Situation = (plan: Plan, draw: Draw) => Plan;
@@ -55,7 +56,22 @@ const EXCLUSIVE: readonly Situation[] = [
  */
 const EXCLUSIVE_SHARE = 700_000;
 
+/**
+ * The shares of the seeds without faults, and of those with faults, that have slow links, in ppm.
+ */
+const SLOW_CALM_SHARE = 300_000;
+const SLOW_SHARE = 50_000;
+
 export function withSituations(plan: Plan, randomness: Randomness, isCalm: boolean): Plan {
+  const draw = randomness.draw('plan.slow links', 0);
+  const isSlow =
+    !isUserMachine(plan) && draw.chance('included', isCalm ? SLOW_CALM_SHARE : SLOW_SHARE);
+  if (isSlow && isCalm) return atADistance(plan, draw);
+  const situated = withOtherSituations(plan, randomness, isCalm);
+  return isSlow ? withSlowLinks(situated, draw) : situated;
+}
+
+function withOtherSituations(plan: Plan, randomness: Randomness, isCalm: boolean): Plan {
   const choice = randomness.draw('plan.situation', 0);
   if (isCalm)
     return !isUserMachine(plan) && choice.chance('load', 500_000) ? underLoad(plan, choice) : plan;

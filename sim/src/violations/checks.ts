@@ -51,6 +51,8 @@ export const BOUNDS = {
   idleSessionTimeouts: 7,
   /** Longest election timeouts for which a member may wait if other voters have priority. */
   outrankedTimeouts: 10,
+  /** The bytes per ms from which an unfinished message is a sign of life. */
+  leastBandwidth: 16,
 } as const;
 
 const safety = (definition: string) => ({ kind: 'safety', definition }) as const;
@@ -171,6 +173,12 @@ const DEFINITIONS = {
     'A state on disk moves values only if they take more than the configured spare space.',
   ),
   'S25.scan': efficiency('A member reads its whole state on disk only for a follower or a backup.'),
+  'S25.link-wait': efficiency(
+    'On links that are only slow or long, an operation succeeds if its timeout gives them ample time.',
+  ),
+  'S25.link-bytes': efficiency(
+    `On such links, a client or a member sends at most ${BOUNDS.workFactor} times the bytes of all operations.`,
+  ),
   'S25.client-retry': efficiency(
     `A client retries what is safe to retry. It tries a refused operation at most ${BOUNDS.refusedAttempts} times, and sends a member at most ${BOUNDS.requestsPerSecond} unsuccessful requests a second.`,
   ),
@@ -191,6 +199,7 @@ const DEFINITIONS = {
   'S26.delay': efficiency(
     `Nothing delays an election: a follower waits one election timeout (at most ${BOUNDS.outrankedTimeouts} if others have priority), voters grant what they may, a quorum takes effect at once, and so does a handover. A leadership transfer ends by its timeout.`,
   ),
+  'S26.link': efficiency('On links that are only slow or long, no election begins.'),
 
   'S30.commit': safety(
     'A member runs only effects that wait in the rows that it has applied, each with the key and input of its commit.',

@@ -164,6 +164,9 @@ function write(f: string, input: unknown): Intent {
 
 type OperationName = Exclude<keyof WorkloadPlan['mix'], 'touch' | 'add' | 'remove' | 'merge'>;
 
+/** After these operations a client has a leader and a session. */
+const OPERATIONS_BEFORE_LARGE = 3;
+
 /** Draws the operations of one client of the key-value store. */
 class KvWorkload implements ClientWorkload {
   readonly #plan: WorkloadPlan;
@@ -183,6 +186,10 @@ class KvWorkload implements ClientWorkload {
   /** The last known value of each key, which a cas expects. */
   readonly #known = new Map<string, unknown>();
   #written: Written | undefined;
+  /** The positions in `largeValues` that it has still to write, and the key that it has to read. */
+  readonly #large: number[];
+  #largeKey: string | null = null;
+  #operations = 0;
 
   constructor(
     plan: Plan,
@@ -222,12 +229,17 @@ class KvWorkload implements ClientWorkload {
 
     this.#members = plan.members.length;
     this.#isWatcher = isWatcher;
+    const { largeValues = [], clients } = plan.workload;
+    this.#large = isReader ? [] : [...largeValues.keys()].filter((n) => n % clients === client);
     const { maxEntryBytes } = plan.raft;
     this.#tooLarge = maxEntryBytes <= SMALL_ENTRIES ? maxEntryBytes : 0;
   }
 
   /** The number of the operation makes its values distinct. */
   next(id: number): Intent | null {
+    this.#operations += 1;
+    const large = this.#operations > OPERATIONS_BEFORE_LARGE ? this.#nextLarge(id) : null;
+    if (large !== null) return large;
     const f = pick(this.#mix, this.#kind);
     if (f === null) return null;
     const key = drawKey({ keys: this.#keys, skew: this.#plan.skew }, this.#key);
@@ -261,6 +273,21 @@ class KvWorkload implements ClientWorkload {
       case 'any':
         return this.#any();
     }
+  }
+
+  /** A large value has a key of its own, or every read of the run would carry it. */
+  #nextLarge(id: number): Intent | null {
+    const key = this.#largeKey;
+    this.#largeKey = null;
+    if (key !== null)
+      return { f: 'get', input: { key }, readOnly: true, mode: 'linearizable', isChecked: true };
+    const position = this.#large.shift();
+    if (position === undefined) return null;
+    this.#largeKey = `large ${position}`;
+    return write('put', {
+      key: this.#largeKey,
+      value: distinctValue(id, this.#plan.largeValues![position]!),
+    });
   }
 
   /** Draws an arbitrary command. It is checked by S28, not for linearizability. */

@@ -1,0 +1,193 @@
+/**
+ * What a cluster owes its users when its links are slow or long, and nothing else is wrong: it
+ * keeps its leader (S26.link), completes what the links can carry (S25.link-wait), and sends the
+ * payload only a few times (S25.link-bytes). The checks begin once all members know one leader.
+ */
+
+import { tryEncode } from 'seedraft/codec';
+import type { Effects, Message } from 'seedraft/core';
+import { CLIENT_BASE, endpointRef, type Link } from '../engine/link.ts';
+import { transmissionTime } from '../engine/transmitter.ts';
+import type { ClientOperation, MemberView, Observer } from '../plan/observer.ts';
+import type { Plan } from '../plan/plan.ts';
+import { largestDrift } from '../plan/settings.ts';
+import { seconds } from '../properties/rule.ts';
+import type { Micros } from '../time/clock.ts';
+import type { LatencyKnobs } from '../time/latency.ts';
+import { BOUNDS } from '../violations/checks.ts';
+import { msg, ref } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
+import type { World } from './world.ts';
+
+/** The bytes of a message beside its payload. Heartbeats and answers have no more. */
+const OVERHEAD = 256;
+/**
+ * A write may pass from its client to a follower, from there to the leader, and on to the others.
+ */
+const HOPS = 3;
+/** Round trips in which a client connects, finds the leader, opens a session and is answered. */
+const ROUND_TRIPS = 20;
+
+/** The state of the links' work when an operation began. */
+interface Begun {
+  readonly operation: ClientOperation;
+  readonly backlog: Micros;
+  readonly work: Micros;
+}
+
+export class SlowLinkRules implements Observer {
+  readonly #world: World;
+  readonly #bandwidth: number;
+  readonly #slack: Micros;
+  readonly #open = new Map<number, Begun>();
+  /** The largest value of each key, which a read may return. */
+  readonly #sizes = new Map<unknown, number>();
+  #phase: 'electing' | 'checking' | 'ended' = 'electing';
+  #payload = 0;
+  /** The time that all operations so far may take on the links, and when that time is over. */
+  #work: Micros = 0;
+  #busyUntil: Micros = 0;
+
+  /** Returns null unless the plan limits the bandwidth, and gives no other excuse. */
+  static of(world: World): SlowLinkRules | null {
+    return isOnlySlow(world.plan) ? new SlowLinkRules(world) : null;
+  }
+
+  private constructor(world: World) {
+    const { plan } = world;
+    this.#world = world;
+    this.#bandwidth = plan.network.bandwidth!;
+    this.#slack = ROUND_TRIPS * longestRoundTrip(plan) + plan.raft.electionTimeoutMax * 1000;
+  }
+
+  #isChecked(rule: string): boolean {
+    return this.#phase === 'checking' && (this.#world.rules?.includes(rule) ?? true);
+  }
+
+  onStep(member: MemberView, _message: Message, { events }: Effects): void {
+    const { leader } = member.raft!;
+    if (this.#phase === 'electing' && leader !== 0) {
+      if (this.#world.members.every(({ raft }) => raft?.leader === leader && raft.commitIndex > 0))
+        this.#phase = 'checking';
+      return;
+    }
+    for (const event of events) {
+      if (event.type !== 'BecameRole' || !this.#isChecked('S26')) continue;
+      throw violated(
+        'S26.link',
+        msg`${ref.member(member.id)} becomes a ${event.role} because ${event.reason}, although its links are only slow`,
+      );
+    }
+  }
+
+  onInvoke(operation: ClientOperation): void {
+    const { now } = this.#world;
+    const bytes = this.#bytesOf(operation) + OVERHEAD;
+    const work = BOUNDS.workFactor * HOPS * transmissionTime(bytes, this.#bandwidth);
+    const backlog = Math.max(0, this.#busyUntil - now);
+    if (this.#phase === 'checking')
+      this.#open.set(operation.id, { operation, backlog, work: this.#work });
+    this.#payload += bytes;
+    this.#work += work;
+    this.#busyUntil = now + backlog + work;
+  }
+
+  #bytesOf({ input, readOnly }: ClientOperation): number {
+    const { key } = Object(input) as { key?: unknown };
+    const known = this.#sizes.get(key) ?? 0;
+    if (readOnly) return known;
+    const encoded = tryEncode(input);
+    const bytes = encoded.ok ? encoded.bytes.length : 0;
+    this.#sizes.set(key, Math.max(known, bytes));
+    return bytes;
+  }
+
+  onComplete({ id, outcome }: ClientOperation): void {
+    const begun = this.#open.get(id);
+    this.#open.delete(id);
+    if (begun !== undefined && outcome !== 'ok') this.#checkWait(begun);
+  }
+
+  /** Operations that began later may be served first, so their time counts too. */
+  #checkWait({ operation, backlog, work }: Begun): void {
+    const waited = this.#world.now - operation.invokedAt;
+    const allowed = backlog + (this.#work - work) + this.#slack;
+    if (waited <= allowed || !this.#isChecked('S25')) return;
+    throw violated(
+      'S25.link-wait',
+      msg`${ref.operation(operation.id)} has not succeeded in ${seconds(waited)}, although ${seconds(allowed)} is ample time for the links`,
+    );
+  }
+
+  onLiveness(): void {
+    this.onEnd();
+  }
+
+  onEnd(): void {
+    for (const begun of this.#open.values()) this.#checkWait(begun);
+    if (this.#isChecked('S25')) this.#checkBytes();
+    this.#phase = 'ended';
+  }
+
+  /** A client's links count together, since it may send copies to several members. */
+  #checkBytes(): void {
+    const sent = new Map<number, number>();
+    for (const link of this.#world.network.links()) {
+      if (link.to >= CLIENT_BASE) continue;
+      const bytes = payloadOn(link) + (link.isClient ? (sent.get(link.from) ?? 0) : 0);
+      if (link.isClient) sent.set(link.from, bytes);
+      if (bytes <= BOUNDS.workFactor * this.#payload) continue;
+      const to = link.isClient ? 'the members' : endpointRef(link.to);
+      throw violated(
+        'S25.link-bytes',
+        msg`${endpointRef(link.from)} has sent ${to} ${bytes} bytes, for operations of ${this.#payload} bytes`,
+      );
+    }
+  }
+}
+
+function payloadOn({ transmitter }: Link): number {
+  return transmitter === null
+    ? 0
+    : Math.max(0, transmitter.bytes - OVERHEAD * transmitter.messages);
+}
+
+/** Only a uniform latency has a bound that most runs come near. */
+function longest({ distribution, minimum, mean }: LatencyKnobs): Micros {
+  return distribution === 'uniform' || mean <= minimum ? 2 * mean - minimum : Infinity;
+}
+
+/** Includes a write and the turns on its way. */
+function longestRoundTrip({ network, disk, turn }: Plan): Micros {
+  const latency = Math.ceil((longest(network.latency) * network.asymmetry) / 1_000_000);
+  return 2 * latency + longest(disk.write) + longest(disk.fsync) + 3 * turn;
+}
+
+/**
+ * Whether the plan keeps the limits that the manual states, and its clients ask nothing invalid.
+ */
+function isOnlySlow(plan: Plan): boolean {
+  const { network, raft, workload } = plan;
+  const { bandwidth = 0, drop, duplicate, reorder, corrupt, truncate } = network;
+  const isLossless =
+    drop + duplicate + reorder + corrupt + truncate === 0 &&
+    network.capacity >= 1_000 &&
+    network.queueBytes === undefined;
+  const hasTime =
+    longestRoundTrip(plan) + raft.heartbeatInterval * 1000 < raft.electionTimeoutMin * 1000 &&
+    raft.electionTimeoutMin >= 3 * raft.heartbeatInterval &&
+    raft.heartbeatInterval >= 50 &&
+    largestDrift(plan) <= 10_000;
+  const isPlain =
+    plan.faults.length === 0 &&
+    plan.schedule === undefined &&
+    plan.mixed === undefined &&
+    plan.memberLimits === undefined &&
+    plan.members.every(({ priority }) => !priority);
+  const isServed =
+    (workload.kind === 'kv' || workload.kind === 'register') &&
+    workload.duplicates + (workload.strangers ?? 0) + (workload.mix.any ?? 0) === 0;
+  return (
+    bandwidth >= 2 * 8_000 * BOUNDS.leastBandwidth && isLossless && hasTime && isPlain && isServed
+  );
+}

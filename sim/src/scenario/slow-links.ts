@@ -1,0 +1,89 @@
+/**
+ * Seeds with slow and distant links. Other seeds fit their timeouts to their latency, and send
+ * small values over links of unlimited bandwidth, so none of their messages outlasts a timeout.
+ */
+
+import { defaultConfig } from 'seedraft/core';
+import { transmissionTime } from '../engine/transmitter.ts';
+import type { FaultPlan, Plan } from '../plan/plan.ts';
+import type { Micros } from '../time/clock.ts';
+import type { Draw } from '../time/random.ts';
+import { CALM_DISK, CALM_NETWORK, CALM_SNAPSHOT, CALM_WORKLOAD } from './defaults.ts';
+
+const SECOND: Micros = 1_000_000;
+const MBIT = 1_000_000;
+/** The largest value that fits into an entry of the shipped size. */
+const LARGEST_VALUE = defaultConfig.maxEntryBytes - 1_024;
+
+/** A cluster with the shipped settings and no faults, for which raft/slow-link-rules.ts holds. */
+export function atADistance(plan: Plan, draw: Draw): Plan {
+  const roundTrip = draw.pick('round trip', [2_000, 20_000, 100_000, 280_000, 600_000]);
+  const bandwidth = draw.pick('bandwidth', [0.3, 0.5, 0.5, 1, 2, 2, 8, 20]) * MBIT;
+  const largeValues = drawValues(draw, bandwidth, SECOND, LARGEST_VALUE);
+  const needed = largeValues.reduce((sum, bytes) => sum + transmissionTime(bytes, bandwidth), 0);
+  const { forwardProposals, leaseReads } = plan.raft;
+  const { mixed: _, memberLimits: __, ...unlimited } = plan;
+  const mean = roundTrip / 2;
+  return {
+    ...unlimited,
+    members: plan.members.slice(0, 5).map(({ priority: _, ...member }) => member),
+    raft: { ...defaultConfig, forwardProposals, leaseReads },
+    snapshot: CALM_SNAPSHOT,
+    network: {
+      ...CALM_NETWORK,
+      latency: { distribution: 'uniform', minimum: Math.floor(0.9 * mean), mean },
+      bandwidth,
+    },
+    disk: CALM_DISK,
+    workload: {
+      ...CALM_WORKLOAD,
+      clients: 3,
+      rate: 3,
+      largeValues,
+      sticky: forwardProposals ? 500_000 : 0,
+      // This is the default of `timeouts.silence`.
+      timeout: SECOND,
+      retries: 300,
+    },
+    faults: [],
+    duration: 8 * SECOND + 24 * roundTrip + 4 * needed,
+  };
+}
+
+/** Limits the bandwidth for the whole run or for a while, beside the other faults of the seed. */
+export function withSlowLinks(plan: Plan, draw: Draw): Plan {
+  const bandwidth = draw.pick('bandwidth', [0.1, 0.3, 0.5, 1, 2]) * MBIT;
+  const queue = draw.chance('full queue', 250_000) && {
+    queueBytes: draw.pick('queue bytes', [4_096, 65_536]),
+  };
+  const timeout = plan.raft.electionTimeoutMin * 1_000;
+  const largeValues = drawValues(draw, bandwidth, timeout, plan.raft.maxEntryBytes - 1_024);
+  const workload = { ...plan.workload, ...(largeValues.length > 0 && { largeValues }) };
+  // A link below the least bandwidth carries too little for a whole run.
+  if (bandwidth > 0.1 * MBIT && draw.chance('whole run', 500_000))
+    return { ...plan, workload, network: { ...plan.network, bandwidth, ...queue } };
+
+  const at = draw.between('start', 0, Math.min(SECOND, plan.duration - 1));
+  const link = draw.pick('link', [
+    {},
+    { from: 'leader', to: 'follower' },
+    { from: 'follower', to: 'leader' },
+  ]);
+  const fault: FaultPlan = {
+    id: plan.faults.reduce((next, { id }) => Math.max(next, id + 1), 0),
+    at,
+    duration: Math.min(draw.between('length', SECOND, 5 * SECOND), plan.duration - at),
+    fault: 'network',
+    parameters: { ...link, bandwidth, ...queue },
+  };
+  return { ...plan, workload, faults: [...plan.faults, fault] };
+}
+
+/** Draws up to three sizes, of which each takes a link from half a timeout to several. */
+function drawValues(draw: Draw, bandwidth: number, timeout: Micros, most: number): number[] {
+  if (most <= 0) return [];
+  return Array.from({ length: draw.pick('values', [1, 1, 2, 3]) }, (_, n) => {
+    const halves = draw.pick(`length ${n}`, [1, 3, 5, 8, 12]);
+    return Math.min(most, Math.floor((bandwidth * timeout * halves) / (16 * SECOND)));
+  });
+}
