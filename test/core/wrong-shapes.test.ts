@@ -36,6 +36,7 @@ const RPCS = {
   InstallSnapshot: { ...zeros('offset round repairUntil'), length: 1, snapshot, data },
   InstallSnapshotReply: { ...zeros('offset matchIndex round'), snapshotId: 's', installed: false },
   TimeoutNow: {},
+  Receipt: { rate: 20 },
   TimeoutNowReply: { reason: 'NOT_LEADER' },
   ReadIndex: { id: 1 },
   ReadIndexReply: { id: 1, index: 0, refusal: null },
@@ -52,6 +53,7 @@ const INPUTS = [
     Persisted: { seq: 0 },
     Applied: { index: 0 },
     PeerDown: { id: 2 },
+    Arriving: { from: 2, rate: 20 },
     TransferLeadership: { target: 0 },
     ChangeMembership: {
       changes: [

@@ -14,6 +14,7 @@ import { promises } from './planted/promises.ts';
 import { reads } from './planted/reads.ts';
 import { replication } from './planted/replication.ts';
 import { situations } from './planted/situations.ts';
+import { slowLinks } from './planted/slow-links.ts';
 import { unobserved } from './planted/unobserved.ts';
 
 const number = ({ id }: Mutant): number => Number(/^M(\d+)/.exec(id)?.[1] ?? Infinity);
@@ -31,6 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...progress,
   ...otherSystems,
   ...unobserved,
+  ...slowLinks,
 ].sort((one, other) => {
   const [left, right] = [number(one), number(other)];
   return left === right ? 0 : left - right;

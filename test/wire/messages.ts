@@ -176,6 +176,7 @@ const body = fc.oneof(
     round: natural,
   }),
   fc.record(of('TimeoutNow')),
+  fc.record({ ...of('Receipt'), rate: fc.integer({ min: 1 }) }),
   fc.record({ ...of('TimeoutNowReply'), reason: refusal }),
   fc.record({ ...of('ReadIndex'), id: natural }),
   fc.record({ ...of('ReadIndexReply'), id: natural, index: natural, refusal: fc.option(refusal) }),

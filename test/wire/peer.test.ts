@@ -29,7 +29,7 @@ const framed = (value: unknown) => encodeFrame(FRAME_KIND.peer, encode(value));
 const opened = (bytes: Uint8Array) => decodeFrame(bytes) as Frame;
 
 describe('peer messages', () => {
-  test('all seventeen message types survive a round trip', () => {
+  test('all message types survive a round trip', () => {
     const seen = new Set<string>();
     fc.assert(
       fc.property(peerMessage, (message) => {
@@ -41,10 +41,23 @@ describe('peer messages', () => {
     expect([...seen].sort()).toEqual([...PEER_TYPES].sort());
   });
 
+  test('version 2 is the same, except that it has no Receipt', () => {
+    fc.assert(
+      fc.property(peerMessage, (message) => {
+        const bytes = encodePeer(message);
+        const isKnown = message.type !== 'Receipt';
+        expect(decodePeer(bytes, MAX_PAYLOAD_BYTES, 2).ok).toBe(isKnown);
+        if (isKnown) expect(encodePeer(message, 2)).toEqual(bytes);
+        else expect(() => encodePeer(message, 2)).toThrow(InvariantError);
+      }),
+      { numRuns: 300 },
+    );
+  });
+
   test('version 1 is the same, except that it has no promise, no loss and no About', () => {
     fc.assert(
       fc.property(peerMessage, (message) => {
-        if (message.type === 'About' || message.type === 'StateDigest') {
+        if (['About', 'StateDigest', 'Receipt'].includes(message.type)) {
           expect(() => encodePeer(message, 1)).toThrow(InvariantError);
           expect(decodePeer(encodePeer(message), MAX_PAYLOAD_BYTES, 1)).toMatchObject({
             ok: false,

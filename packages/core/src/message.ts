@@ -214,6 +214,15 @@ export interface ForwardProposalReply extends Rpc {
   readonly outcome: ProposalOutcome;
 }
 
+/**
+ * Tells the sender of a message that takes long that its bytes arrive. It acknowledges nothing.
+ * `rate` is in bytes per millisecond.
+ */
+export interface Receipt extends Rpc {
+  readonly type: 'Receipt';
+  readonly rate: number;
+}
+
 export type PeerMessage =
   | RequestVote
   | RequestVoteReply
@@ -228,7 +237,8 @@ export type PeerMessage =
   | ReadIndex
   | ReadIndexReply
   | ForwardProposal
-  | ForwardProposalReply;
+  | ForwardProposalReply
+  | Receipt;
 
 // --- into the core
 
@@ -240,6 +250,15 @@ interface Local {
 export interface Receive extends Local {
   readonly type: 'Receive';
   readonly rpc: PeerMessage;
+}
+/**
+ * Optional, for slow links: an unfinished message of member `from` has grown by `rate` bytes per
+ * millisecond. Report it about twice per heartbeat interval. A rate below 16 is ignored.
+ */
+export interface Arriving extends Local {
+  readonly type: 'Arriving';
+  readonly from: MemberId;
+  readonly rate: number;
 }
 /** Time passed. Due when `raft.deadline <= at`; harmless earlier. */
 export interface Tick extends Local {
@@ -378,6 +397,7 @@ export interface Resize extends Local {
 /** All inputs of the core. */
 export type Message =
   | Receive
+  | Arriving
   | Tick
   | Propose
   | Read

@@ -15,6 +15,14 @@ export type ProgressState = 'probe' | 'replicate' | 'snapshot';
  */
 export type Beat = 'none' | 'round' | 'heartbeat';
 
+/** What receipts have shown about the link to a follower. */
+export interface MeasuredLink {
+  /** In bytes per millisecond. */
+  readonly rate: number;
+  /** The bytes that the follower has acknowledged since that rate was set. */
+  readonly acknowledged: number;
+}
+
 export class Progress {
   readonly id: MemberId;
   state: ProgressState = 'probe';
@@ -63,8 +71,10 @@ export class Progress {
   /** Bytes of it that the follower has stored, and that were sent. */
   snapshotOffset = 0;
   snapshotSent = 0;
-  /** The time at which a chunk of it, or entries from the disk, were last sent. */
+  /** The time at which a chunk of it, or entries from the disk, were last sent or seen to move. */
   sentAt = 0;
+  /** Absent until the first receipt, since the hashes of stored runs cover all fields. */
+  declare link?: MeasuredLink;
 
   /** Catch-up rounds of a learner (dissertation 4.2.1). */
   catchUpTarget: Index;
@@ -95,6 +105,13 @@ export class Progress {
     this.clearInflight();
   }
 
+  /** Replicates from the end of the probe, whose entries stay in flight. */
+  continueAfterProbe(): void {
+    this.state = 'replicate';
+    this.nextIndex = this.inflightEnds.at(-1)! + 1;
+    this.paused = false;
+  }
+
   becomeSnapshot(snapshot: SnapshotMetadata): void {
     this.state = 'snapshot';
     this.paused = false;
@@ -114,8 +131,9 @@ export class Progress {
     this.inflightBytes += bytes;
   }
 
-  /** Removes messages that `matchIndex` covers from the window. */
-  freeInflight(matchIndex: Index): void {
+  /** Removes messages that `matchIndex` covers from the window, and returns their bytes. */
+  freeInflight(matchIndex: Index): number {
+    const before = this.inflightBytes;
     const ends = this.inflightEnds;
     let head = this.inflightHead;
     while (head < ends.length && ends[head]! <= matchIndex) {
@@ -125,6 +143,7 @@ export class Progress {
     this.inflightHead = head;
     if (head === ends.length) this.clearInflight();
     else if (head >= 64) this.dropFreed();
+    return before - this.inflightBytes;
   }
 
   private dropFreed(): void {

@@ -17,7 +17,7 @@ import type {
   ProposalOutcome,
   RefusalCode,
 } from './message.ts';
-import { requestTimeout } from './options.ts';
+import { MIN_BANDWIDTH, requestTimeout } from './options.ts';
 import { replyToProposal, send } from './outbox.ts';
 import { isLogSmall, requestSnapshot } from './snapshot.ts';
 import { type OpenProposal, type RaftState, REQUESTS_PER_BOOT } from './state.ts';
@@ -31,6 +31,9 @@ const EMPTY_ENTRY_SIZE = entrySize({
   checksum: 0,
   configuration: null,
 } satisfies Entry);
+
+/** A smaller proposal passes the slowest link in a second, and costs little to repeat. */
+const LARGE_PROPOSAL = 1000 * MIN_BANDWIDTH;
 
 /** F2 RS.L.2: a command from a client: append it to the log, respond after it is committed. */
 export function handlePropose(raft: RaftState, proposals: readonly Proposal[]): void {
@@ -98,11 +101,14 @@ function proposeElsewhere(raft: RaftState, id: number, data: Uint8Array, checksu
   raft.nextRequest += 1;
   raft.forwardTerm = raft.currentTerm;
   raft.forwardLeader = raft.leader;
-  raft.forwardedProposals.push({
-    id,
-    request,
-    expiresAt: raft.now + requestTimeout(raft.config),
-  });
+  const expiresAt = raft.now + requestTimeout(raft.config);
+  // The bytes travel to the leader, and from there to the followers.
+  const travel = Math.ceil((2 * data.length) / MIN_BANDWIDTH);
+  raft.forwardedProposals.push(
+    data.length < LARGE_PROPOSAL
+      ? { id, request, expiresAt }
+      : { id, request, expiresAt, limit: expiresAt + travel },
+  );
   send(raft, {
     type: 'ForwardProposal',
     from: raft.id,

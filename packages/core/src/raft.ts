@@ -32,6 +32,7 @@ import { beginStep, reply, takeEffects } from './outbox.ts';
 import { digestState, forkState, plainState, restoreState } from './plain.ts';
 import * as proposal from './proposal.ts';
 import * as read from './read.ts';
+import { handleArriving, handleReceipt } from './receipts.ts';
 import { recover } from './recovery.ts';
 import * as replication from './replication.ts';
 import { becomeFollower } from './role.ts';
@@ -234,6 +235,9 @@ function dispatch(raft: RaftState, message: Message): void {
     case 'PeerDown':
       election.handlePeerDown(raft, message.id);
       break;
+    case 'Arriving':
+      handleArriving(raft, message);
+      break;
     case 'PersistFailed':
       notePersistFailed(raft, message);
       if (raft.stopped) becomeFollower(raft, raft.currentTerm, 0, 'a write failed');
@@ -354,6 +358,9 @@ function receiveCurrent(raft: RaftState, rpc: PeerMessage): void {
       break;
     case 'ForwardProposalReply':
       proposal.handleForwardProposalReply(raft, rpc);
+      break;
+    case 'Receipt':
+      handleReceipt(raft, rpc);
       break;
   }
 }

@@ -10,6 +10,7 @@ import { promisedTime } from './lease.ts';
 import type { AppendEntries, AppendEntriesReply, Entry, Index } from './message.ts';
 import { hold, send } from './outbox.ts';
 import type { Progress } from './progress.ts';
+import { batchBytes, noteAcknowledged, windowBytes } from './receipts.ts';
 import { beginRepair, finishRepair, noteLoss, withLoss } from './repair.ts';
 import { hearLeader } from './role.ts';
 import { resendStaleChunks, sendSnapshotChunks, startSnapshot } from './snapshot.ts';
@@ -102,7 +103,7 @@ function feedSnapshot(raft: RaftState, progress: Progress): void {
 function isWindowFull(raft: RaftState, progress: Progress): boolean {
   return (
     progress.inflightCount >= raft.config.maxInflightMessages ||
-    progress.inflightBytes >= raft.config.maxInflightBytes
+    progress.inflightBytes >= windowBytes(raft, progress)
   );
 }
 
@@ -110,7 +111,7 @@ function isWindowFull(raft: RaftState, progress: Progress): boolean {
 function sendEntries(raft: RaftState, progress: Progress): Index {
   const { config, log } = raft;
   const from = progress.nextIndex;
-  const end = log.batchEnd(from, config.maxAppendEntries, config.maxAppendBytes);
+  const end = log.batchEnd(from, config.maxAppendEntries, batchBytes(raft, progress));
   progress.addInflight(end, log.batchBytes);
   sendAppendEntries(raft, progress, from - 1, log.slice(from, end));
   progress.beat = 'none';
@@ -195,14 +196,16 @@ function acceptAcknowledgement(raft: RaftState, progress: Progress, matchIndex: 
   if (isNews) {
     progress.matchIndex = matchIndex;
     progress.matchRound = raft.round;
-    progress.freeInflight(matchIndex);
+    noteAcknowledged(raft, progress, progress.freeInflight(matchIndex));
     if (progress.nextIndex <= matchIndex) progress.nextIndex = matchIndex + 1;
     raft.commitCheckDue = true;
   }
 
   if (progress.state === 'probe') {
     if (!isNews && progress.paused && raft.log.isStored(progress.nextIndex)) return;
-    progress.becomeReplicate(Math.max(progress.nextIndex, progress.matchIndex + 1));
+    // This may answer only a heartbeat. On a slow link, repeating the probe's entries costs much.
+    if (progress.link !== undefined && progress.inflightCount > 0) progress.continueAfterProbe();
+    else progress.becomeReplicate(Math.max(progress.nextIndex, progress.matchIndex + 1));
   } else if (progress.state === 'snapshot' && progress.matchIndex >= raft.log.baseIndex) {
     progress.becomeProbe(progress.matchIndex + 1);
   }

@@ -76,6 +76,8 @@ export interface ForwardedProposal {
   readonly id: number;
   readonly request: number;
   readonly expiresAt: number;
+  /** For a large one: the time up to which moving bytes can postpone `expiresAt`. */
+  readonly limit?: number;
 }
 
 /**

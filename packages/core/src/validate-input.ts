@@ -51,6 +51,10 @@ export function validateInput(message: Message): void {
     case 'PeerDown':
       expectNumber(message.id, 'The id of PeerDown');
       break;
+    case 'Arriving':
+      expectNumber(message.from, 'The from of Arriving');
+      expectNumber(message.rate, 'The rate of Arriving');
+      break;
     case 'SnapshotStored':
       expectText(message.snapshotId, 'snapshotId');
       expectFlag(message.complete, 'complete');
@@ -164,6 +168,9 @@ function validatePeerMessage(rpc: PeerMessage): void {
       break;
     case 'TimeoutNowReply':
       expectText(rpc.reason, 'rpc.reason');
+      break;
+    case 'Receipt':
+      expectNumber(rpc.rate, 'rpc.rate');
       break;
     case 'TimeoutNow':
       break;

@@ -17,6 +17,7 @@ import { addressesOf, announcedFacts } from './join/advertised-addresses.ts';
 import type { NodeEnvironment } from './node-environment.ts';
 import { Prover } from './peers/peer-handshake.ts';
 import { Peers } from './peers/peers.ts';
+import { SILENCE_MS } from './peers/silence.ts';
 import { VERSION } from './runtime/version.ts';
 import { startWatchdog } from './runtime/watchdog.ts';
 import { stateCapacity } from './settings/memory-limits.ts';
@@ -100,6 +101,7 @@ export class Wiring {
       own: { clusterId, id, incarnation, address: environment.peerAddress },
       prover: new Prover(settings.credentials.peers, clusterId),
       limits: settings.limits,
+      silence: Math.max(SILENCE_MS, settings.raft.electionTimeoutMin),
       clock,
       socketContext: environment.socketContext(peerSockets),
       log,
@@ -116,6 +118,9 @@ export class Wiring {
       },
       receive: (from, message) => {
         if (!this.isIsolated) this.driver.receive(from, message);
+      },
+      arriving: (incarnation, from, bytes) => {
+        if (!this.isIsolated) this.driver.arriving(incarnation, from, bytes);
       },
       about: (to) => this.driver.replica.peers.introduction(to),
       onLeft: (peer) => {

@@ -8,6 +8,7 @@
 
 import { type Entry, type MemberId, memberOf, type Raft } from 'seedraft/core';
 import { Applier } from './applier.ts';
+import { Arrivals } from './arrivals.ts';
 import { type Components, createComponents, type ReplicaOptions } from './components.ts';
 import type { ArchiveAnswer, ArchiveStatus } from './contract/archive.ts';
 import type { History } from './contract/cluster-state.ts';
@@ -33,6 +34,7 @@ export class Replica {
   readonly #state: ReplicatedState;
   readonly #applier: Applier;
   readonly #loop: Loop;
+  readonly #arrivals: Arrivals;
 
   /**
    * Starts at once: if there is a snapshot, its first bytes are requested. No port may call a
@@ -47,6 +49,7 @@ export class Replica {
     this.#state = components.member.state;
     this.#applier = new Applier(components);
     this.#loop = new Loop(components, this.#applier);
+    this.#arrivals = new Arrivals(options.raft.heartbeatInterval);
   }
 
   /** The index of the last entry that the state machine has applied. */
@@ -160,6 +163,7 @@ export class Replica {
    */
   receive(at: number, incarnation: string, message: MemberMessage): void {
     const { bootstrap, limits, raiseLevel, tasks, tables } = this.#components;
+    this.#arrivals.end(message.from);
     if (message.type === 'About') {
       this.peers.note(incarnation, message);
       limits.noteAlive(message.from, at);
@@ -184,6 +188,18 @@ export class Replica {
     if (!tasks.incarnations.admit(message, incarnation, this.raft.configuration)) return;
     limits.noteAlive(message.from, at);
     this.#loop.enter({ type: 'Receive', at, rpc: message });
+  }
+
+  /**
+   * Reports that the first `bytes` of a peer's next message are there, and that the rest is not.
+   * Without these calls, a message that takes longer than an election timeout causes an election.
+   */
+  arriving(at: number, incarnation: string, from: MemberId, bytes: number): void {
+    const { bootstrap, limits } = this.#components;
+    const input = this.#arrivals.note(at, from, bytes);
+    if (input === null || bootstrap.isUnderWay || !this.peers.isBound(from, incarnation)) return;
+    limits.noteAlive(from, at);
+    this.#loop.enter(input);
   }
 
   /** @internal The commands and queries that the messages of `receive` release run together. */
@@ -211,6 +227,7 @@ export class Replica {
    */
   peerLeft(at: number, id: MemberId): void {
     const { limits, raiseLevel, tables } = this.#components;
+    this.#arrivals.end(id);
     this.peers.left(id);
     raiseLevel.reconsider(at);
 

@@ -79,7 +79,15 @@ export {
   readRefusalFrame,
 } from './handshake.ts';
 /** @internal */
-export { decodePeer, encodePeer, PEER_TYPES, type PeerDecoded, readPeerFrame } from './peer.ts';
+/** @internal */
+export {
+  decodePeer,
+  encodePeer,
+  isInPeerVersion,
+  PEER_TYPES,
+  type PeerDecoded,
+  readPeerFrame,
+} from './peer.ts';
 /** @internal */
 export { PeerEncoder } from './peer-encoder.ts';
 /** @internal */

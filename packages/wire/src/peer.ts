@@ -1,5 +1,5 @@
 /**
- * The peer protocol: the fourteen messages of the core, and the replica's Meet, About and
+ * The peer protocol: the fifteen messages of the core, and the replica's Meet, About and
  * StateDigest, as tuples [type, from, to, term, ...fields]. Each is one frame of kind `peer`, after
  * the handshake (handshake.ts). packages/wire/PROTOCOL.md lists all fields. Tuples take half the
  * bytes of maps, and two versions that disagree about one fail loudly.
@@ -50,6 +50,7 @@ export const PEER_TYPES = [
   'Meet',
   'About',
   'StateDigest',
+  'Receipt',
 ] as const satisfies readonly MemberMessage['type'][];
 
 const NUMBER = Object.fromEntries(PEER_TYPES.map((type, i) => [type, i + 1])) as Readonly<
@@ -65,11 +66,19 @@ export const TO_OFFSET = HEADER_BYTES + 3;
 
 export type PeerDecoded = { readonly ok: true; readonly message: MemberMessage } | FrameError;
 
+/** Whether this version of the peer protocol has the type of the message. */
+export function isInPeerVersion({ type }: MemberMessage, version: number): boolean {
+  return version >= NEWEST_PEER_VERSION || NUMBER[type] <= LENGTHS_BY_VERSION[version - 1]!.length;
+}
+
 /**
  * Encodes a message as a whole frame. An InstallSnapshot must already contain its bytes. `version`:
  * that of the connection, from its handshakes.
  */
 export function encodePeer(message: MemberMessage, version = NEWEST_PEER_VERSION): Uint8Array {
+  if (!isInPeerVersion(message, version)) {
+    throw new InvariantError('local', `wire version ${version} has no ${message.type}`);
+  }
   const put = version === 1 ? putPeerV1 : putPeer;
   return sealFrame(FRAME_KIND.peer, encodeBy(HEADER_BYTES, put, message));
 }
@@ -83,7 +92,7 @@ export function decodePeer(
   const bad = validateFrame(bytes, maxPayload);
   if (bad !== null) return bad;
   if (kindOf(bytes) !== FRAME_KIND.peer) return wrongKind(kindOf(bytes));
-  return field.readMessage(bytes, version === 1 ? readPeerV1 : readPeer, HEADER_BYTES);
+  return field.readMessage(bytes, READERS[version - 1] ?? readPeer, HEADER_BYTES);
 }
 
 /**
@@ -95,7 +104,7 @@ export function readPeerFrame(
   version = NEWEST_PEER_VERSION,
 ): PeerDecoded {
   if (kind !== FRAME_KIND.peer) return wrongKind(kind);
-  return field.readShared(payload, version === 1 ? readPeerV1 : readPeer);
+  return field.readShared(payload, READERS[version - 1] ?? readPeer);
 }
 
 function wrongKind(kind: number): FrameError {
@@ -112,9 +121,6 @@ function putPeer(m: MemberMessage): void {
 }
 
 function putPeerV1(m: MemberMessage): void {
-  if (m.type === 'About' || m.type === 'StateDigest') {
-    throw new InvariantError('local', `wire version 1 has no ${m.type}`);
-  }
   if (m.type === 'AppendEntriesReply') putAppendReplyV1(m, 11);
   else if (m.type === 'AppendEntries') putAppendV1(m, 9);
   else if (m.type === 'InstallSnapshot') putValue(installTuple(m).slice(0, 9));
@@ -205,6 +211,8 @@ function peerTuple(m: Exclude<MemberMessage, Frequent>): unknown[] {
       return aboutTuple(m);
     case 'StateDigest':
       return [n, from, to, term, m.index, m.version, m.digest];
+    case 'Receipt':
+      return [n, from, to, term, m.rate];
   }
 }
 
@@ -258,15 +266,20 @@ function installTuple(m: InstallSnapshot): unknown[] {
 // --- reading
 
 /**
- * Length of the tuple for each type, without `repairUntil`, `limit` and `machine`; version 1 has
- * other types and lengths.
+ * Length of the tuple for each type, without `repairUntil`, `limit` and `machine`. Older versions
+ * have fewer types, and version 1 has a shorter AppendEntriesReply.
  */
-const LENGTHS: readonly number[] = [7, 5, 6, 5, 9, 12, 9, 9, 4, 5, 5, 7, 8, 6, 6, 10, 7];
+const LENGTHS: readonly number[] = [7, 5, 6, 5, 9, 12, 9, 9, 4, 5, 5, 7, 8, 6, 6, 10, 7, 5];
 const LENGTHS_V1: readonly number[] = LENGTHS.slice(0, 15).with(5, 11);
+const LENGTHS_BY_VERSION = [LENGTHS_V1, LENGTHS.slice(0, 17), LENGTHS];
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 const readPeer = (value: unknown): MemberMessage => readTuple(value, LENGTHS);
-const readPeerV1 = (value: unknown): MemberMessage => readTuple(value, LENGTHS_V1);
+const READERS = LENGTHS_BY_VERSION.map(
+  (lengths) =>
+    (value: unknown): MemberMessage =>
+      readTuple(value, lengths),
+);
 
 function readTuple(value: unknown, lengths: readonly number[]): MemberMessage {
   const all = field.list(value, 'message');
@@ -278,7 +291,7 @@ function readTuple(value: unknown, lengths: readonly number[]): MemberMessage {
   const extra = all.length - length;
   const optional =
     type === 'About' ? 2 : Number(type === 'AppendEntries' || type === 'InstallSnapshot');
-  const isLonger = extra > 0 && extra <= optional && lengths === LENGTHS;
+  const isLonger = extra > 0 && extra <= optional && lengths !== LENGTHS_V1;
   const t = isLonger ? all : field.tuple(value, length, type);
 
   const from = field.identity(t[1], 'from');
@@ -350,6 +363,8 @@ function readTuple(value: unknown, lengths: readonly number[]): MemberMessage {
       return readAbout(t, from, to, term);
     case 'StateDigest':
       return readDigest(t, from, to, term);
+    case 'Receipt':
+      return { type, from, to, term, rate: field.identity(t[4], 'rate') };
   }
 }
 

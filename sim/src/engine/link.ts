@@ -43,6 +43,7 @@ export const LINK_TYPES = [
   'Meet',
   'About',
   'StateDigest',
+  'Receipt',
 ] as const;
 
 const typeNumbers = new Map<string, number>(LINK_TYPES.map((type, number) => [type, number]));

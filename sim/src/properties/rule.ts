@@ -60,7 +60,7 @@ export interface CoreStep {
 export type StepTrait =
   | Extract<
       Message['type'],
-      'Receive' | 'Tick' | 'Applied' | 'Propose' | 'Read' | 'Compact' | 'PersistFailed'
+      'Receive' | 'Arriving' | 'Tick' | 'Applied' | 'Propose' | 'Read' | 'Compact' | 'PersistFailed'
     >
   | 'persist'
   | 'replies'

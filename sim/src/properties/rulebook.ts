@@ -63,6 +63,7 @@ export const MESSAGE_TYPES: readonly PeerMessage['type'][] = [
   'ForwardProposalReply',
   'TimeoutNow',
   'TimeoutNowReply',
+  'Receipt',
 ];
 
 export class Rulebook implements Observer {

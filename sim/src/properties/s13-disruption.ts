@@ -8,12 +8,14 @@
  * CheckQuorum are checked for the rest only.
  *
  * Also, messages of a former leader must not reset the election timer (Figure 2, Followers: without
- * AppendEntries from the *current* leader). Counted: PreVotes and messages of older leaders
- * received, and quorum checks of leaders that had not heard from everybody.
+ * AppendEntries from the *current* leader). Bytes of an unfinished message and their receipts count
+ * as contact, if they arrive at the least bandwidth. Counted: PreVotes and messages of older
+ * leaders received, and quorum checks of leaders that had not heard from everybody.
  */
 
-import type { MemberId, PeerMessage } from 'seedraft/core';
+import type { Arriving, MemberId, PeerMessage } from 'seedraft/core';
 import { longestTimeout } from '../plan/settings.ts';
+import { BOUNDS } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';
 import type { Ledger } from './ledger.ts';
 import { isQuorum } from './quorum.ts';
@@ -35,12 +37,12 @@ export class NoDisruption extends Rule implements Hooks {
     id: 'S13',
     name: 'PreVote changes nothing; a leader without a majority steps down',
     definition:
-      'PreVote changes no durable state, and a stale leader resets no election timer. With CheckQuorum, a leader steps down after two election timeouts and a heartbeat without a quorum.',
+      'PreVote changes no durable state, and only the current leader resets an election timer, also by bytes that arrive at 128 kbit/s or more. With CheckQuorum, a leader steps down after two election timeouts and a heartbeat without a quorum.',
     antecedent:
       'PreVotes and messages of older leaders received, and quorum checks by leaders that had not heard from everybody',
-    catches: ['M14', 'M28', 'CHECK-QUORUM-OFF', 'STALE-LEADER'],
+    catches: ['M14', 'M28', 'CHECK-QUORUM-OFF', 'STALE-LEADER', 'TRICKLE'],
   };
-  readonly steps = ['Tick'] as const;
+  readonly steps = ['Tick', 'Arriving'] as const;
   readonly receives = [
     'PreVote',
     'AppendEntries',
@@ -50,6 +52,7 @@ export class NoDisruption extends Rule implements Hooks {
     'ReadIndex',
     'ForwardProposal',
     'TimeoutNowReply',
+    'Receipt',
   ] as const;
   readonly #bound: number;
   readonly #pause: number;
@@ -112,7 +115,24 @@ export class NoDisruption extends Rule implements Hooks {
     );
   }
 
+  /** Only bytes of the current leader postpone the timer, and not those of one that trickles. */
+  #onArriving(step: CoreStep, { from, rate, at }: Arriving): void {
+    const isFastEnough = rate >= BOUNDS.leastBandwidth;
+    if (step.role === 'leader') {
+      if (isFastEnough) this.#contactsOf(step).lastContact[from] = at;
+      return;
+    }
+    this.checks += 1;
+    const before = step.shadow.electionDeadline;
+    const deadline = step.raft.electionDeadline;
+    if (deadline <= before || (isFastEnough && from === step.raft.leader)) return;
+    throw this.violation(
+      msg`${step.shadow} postpones its election timer from ${before} to ${deadline} ms of its clock because of ${rate} bytes per ms from ${ref.member(from)}, while its leader is ${ref.member(step.raft.leader)}`,
+    );
+  }
+
   onStep(step: CoreStep): void {
+    if (step.message.type === 'Arriving') this.#onArriving(step, step.message);
     if (step.role !== 'leader' || step.message.type !== 'Tick' || !this.#checkQuorum) return;
     const { at } = step.message;
     const contacts = this.#contactsOf(step);

@@ -31,6 +31,8 @@ export class LinearizableReads extends Rule implements Hooks {
       'A linearizable read sees every commit that was acknowledged before it began. A leader serves it only under a lease or after a quorum has confirmed its leadership, and followers keep the promises on which a lease relies.',
     antecedent: 'reads served within two election timeouts of a leader change',
     catches: [
+      'RECEIPT-CONFIRMS',
+      'RECEIPT-PROMISES',
       'M14',
       'M24',
       'M25',

@@ -8,6 +8,7 @@
  */
 
 import {
+  type Arriving,
   type Configuration,
   type MemberId,
   memberOf,
@@ -55,7 +56,17 @@ export class FairElections extends Rule implements Hooks {
     definition:
       'A follower waits at least an election timeout for its leader. Only a voter with a complete log campaigns, and with PreVote only if a quorum would elect it. No member votes while it is bound to a leader.',
     antecedent: 'requests for a vote or a pre-vote received',
-    catches: ['ONE-PRE-VOTE', 'M34', 'LEASE-ALARM', 'LEARNER-NO-VOTE', 'TRANSFER-STAYS'],
+    catches: [
+      'ONE-PRE-VOTE',
+      'M34',
+      'LEASE-ALARM',
+      'LEARNER-NO-VOTE',
+      'TRANSFER-STAYS',
+      'BYTES-UNHEARD',
+      'RECEIPT-UNHEARD',
+      'FORWARD-UNHEARD',
+      'BYTES-OF-THE-DEAD',
+    ],
   };
   readonly #electors: Elector[] = [];
 
@@ -82,6 +93,7 @@ export class FairElections extends Rule implements Hooks {
     if (message.at > elector.now) elector.now = message.at;
     if (raft.configuration !== elector.ranked) this.#rank(elector, shadow.id, raft.configuration);
     if (message.type === 'Receive') this.#received(step, elector, message.rpc);
+    else if (message.type === 'Arriving') this.#onArriving(step, elector, message);
     else if (message.type === 'PeerDown') this.#noteAlarm(step, elector, message.id);
     // After a refusal an earlier transfer may go on.
     else if (message.type === 'TransferLeadership') elector.isHandingOver ||= !isRefused(step);
@@ -131,6 +143,18 @@ export class FairElections extends Rule implements Hooks {
           ? role === 'pre-candidate' && rpc.term === term + 1
           : role === 'candidate' && rpc.term === term;
       if (rpc.voteGranted && isAwaited) this.#checkGrant(step, elector, rpc.from);
+    }
+  }
+
+  /** Bytes count like a heartbeat, unless their sender is known to be gone. */
+  #onArriving(step: CoreStep, elector: Elector, { from, rate }: Arriving): void {
+    if (from !== step.raft.leader || rate < BOUNDS.leastBandwidth) return;
+    if (!elector.isAlarmed) this.#checkTimer(step, elector);
+    else if (step.raft.electionDeadline > step.shadow.electionDeadline) {
+      throw violated(
+        'S26.delay',
+        msg`${step.shadow} waits longer for ${ref.member(from)}, which is reported down, because its bytes still arrive`,
+      );
     }
   }
 

@@ -14,8 +14,9 @@ const BIT = {
   replies: 1 << 8,
   events: 1 << 9,
   leader: 1 << 10,
+  Arriving: 1 << 11,
 } as const satisfies Record<StepTrait, number>;
-const ANY_STEP = 1 << 11;
+const ANY_STEP = 1 << 12;
 
 export function maskOf(traits: readonly StepTrait[] | undefined): number {
   return traits?.reduce((mask, trait) => mask | BIT[trait], 0) ?? ANY_STEP;

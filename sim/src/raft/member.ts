@@ -34,7 +34,7 @@ import {
 import { MemberConnections, type Submission } from '../clients/connection.ts';
 import type { Disk, DiskHost } from '../disk/disk.ts';
 import type { HandlerFault } from '../engine/fault.ts';
-import type { Flight } from '../engine/link.ts';
+import type { Flight, Part } from '../engine/link.ts';
 import type { Network } from '../engine/network.ts';
 import { Process, type ProcessWorld } from '../engine/process.ts';
 import type { Waiting } from '../engine/turn.ts';
@@ -278,6 +278,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       world.network.recycle(flight);
       // It was sent to an earlier process of this member, and a real one closes the connection.
       if (message.type === 'StateDigest' && this.level < VALIDATION_LEVEL) return;
+      if (message.type === 'Receipt' && this.level === OLDEST_LEVEL) return;
       replica.receive(at, incarnation, this.#inOwnVersion(message));
       if (message.type === 'About') this.#host?.noteAnnouncement(message, at);
     } else if (kind === EventKind.Tick) {
@@ -383,6 +384,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
         replica.archiveAnswered(at, item as ArchiveAnswer);
         return;
       case EventKind.Arriving:
+        this.#onPart(replica, at, item as Part);
         return;
       case EventKind.Campaign:
         replica.campaign(at);
@@ -403,6 +405,12 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       isOwn: true,
     })!;
     this.replica!.request(this.clock(), requestId, request);
+  }
+
+  /** Members of the oldest version neither notice unfinished messages nor get receipts. */
+  #onPart(replica: Replica, at: number, { message, incarnation, bytes }: Part): void {
+    if ('client' in (message as object) || this.level === OLDEST_LEVEL) return;
+    replica.arriving(at, incarnation, (message as MemberMessage).from, bytes);
   }
 
   #onSealed(replica: Replica, at: number, id: string): void {

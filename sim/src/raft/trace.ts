@@ -149,6 +149,8 @@ function formatFields(message: MemberMessage): string {
       return ` level=${message.level} version=${message.version}`;
     case 'StateDigest':
       return ` index=${message.index} ${message.digest || 'asks'}`;
+    case 'Receipt':
+      return ` rate=${message.rate}`;
     case 'TimeoutNow':
       return '';
   }

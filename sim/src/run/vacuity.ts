@@ -42,7 +42,8 @@ export const EVERYTHING: Expected = {
   rules: [...RULES.map(({ definition }) => definition.id), LINEARIZABILITY.id].concat(
     LIVENESS_RULES.map(({ id }) => id),
   ),
-  messages: MESSAGE_TYPES,
+  // Only the few seeds with slow links have receipts.
+  messages: MESSAGE_TYPES.filter((type) => type !== 'Receipt'),
   sometimes: SOMETIMES,
 };
 

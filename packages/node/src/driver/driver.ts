@@ -161,6 +161,12 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#wake();
   }
 
+  /** See `Replica.arriving`. */
+  arriving(incarnation: string, from: MemberId, bytes: number): void {
+    this.#messages.push((replica, at) => replica.arriving(at, incarnation, from, bytes));
+    this.#wake();
+  }
+
   /** Reports that a peer has disconnected. It is queued behind the peer's last messages. */
   peerLeft(id: MemberId): void {
     this.#messages.push((replica, at) => replica.peerLeft(at, id));

@@ -72,6 +72,8 @@ export class FlightRecorder {
       n[at + 1] = rpc.voteGranted ? 1 : 0;
     } else if ('offset' in rpc) {
       n[at] = rpc.offset;
+    } else if (rpc.type === 'Receipt') {
+      n[at] = rpc.rate;
     }
   }
 
@@ -87,6 +89,7 @@ export class FlightRecorder {
     const details: Readonly<Record<string, string>> = {
       AppendEntries: `prev=${x} entries=${y} commit=${z}`,
       AppendEntriesReply: `${y === 1 ? 'match' : 'rejected'}=${x} last=${z}`,
+      Receipt: `rate=${x}`,
       RequestVote: `last=${x}@${y}`,
       PreVote: `last=${x}@${y}`,
       RequestVoteReply: y === 1 ? 'granted' : 'refused',

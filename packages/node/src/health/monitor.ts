@@ -15,6 +15,7 @@ import { expiringCertificate } from './certificate-expiry.ts';
 import { Leaderless } from './leaderless.ts';
 import { describeDifferences, describeLargeState } from './machine-guards.ts';
 import { MigrationLog } from './migration-log.ts';
+import { SlowLinks } from './slow-links.ts';
 import { watchCommits } from './stalled-commits.ts';
 import { watchSwitches } from './switches.ts';
 import {
@@ -62,7 +63,12 @@ export class Monitor {
     const leaderless = new Leaderless(settings.raft.electionTimeoutMax);
     problems.watch('COMMITTED_DROPPED', () => this.#dropped);
     problems.watch('NO_LEADER', () => leaderless.check(this.#clusterView()));
-    problems.watch('COMMITS_STALLED', watchCommits(raft, clock, settings.raft.electionTimeoutMax));
+    const links = new SlowLinks(raft, clock, (id) => context.peers.healthOf(id));
+    problems.watch('LINK_SLOW', () => links.check());
+    problems.watch(
+      'COMMITS_STALLED',
+      watchCommits(raft, clock, settings.raft.electionTimeoutMax, links),
+    );
     problems.watch('ADDRESS_DOUBTFUL', () => doubtfulAddresses(raft.configuration));
     problems.watch('MEMBER_TOO_OLD', () => describeTooOld(replica));
     problems.watch('STATE_DIVERGED', () => describeDifferences(replica));

@@ -1,23 +1,31 @@
 /** A leader keeps its role while its followers answer, even if they store nothing. */
 import type { Raft } from 'seedraft/core';
 import type { HostClock } from '../runtime/clock.ts';
+import type { SlowLinks } from './slow-links.ts';
 
 const MIN_STALL_MS = 5000;
 
-/** Returns a check for `Problems.watch`. The leader's own disk has other problems. */
+/**
+ * Returns a check for `Problems.watch`. The leader's own disk has other problems, and so has a link
+ * on which an entry still moves.
+ */
 export function watchCommits(
   raft: Raft,
   clock: HostClock,
   electionTimeout: number,
+  links: Pick<SlowLinks, 'areBytesMoving' | 'describe'>,
 ): () => string | null {
   let waiting: { readonly commitIndex: number; readonly since: number } | null = null;
   return () => {
     const { role, commitIndex, durableIndex } = raft;
     const now = clock.now();
-    if (role !== 'leader' || commitIndex >= durableIndex) waiting = null;
+    if (role !== 'leader' || commitIndex >= durableIndex || links.areBytesMoving) waiting = null;
     else if (waiting?.commitIndex !== commitIndex) waiting = { commitIndex, since: now };
     if (waiting === null || now - waiting.since < Math.max(MIN_STALL_MS, 2 * electionTimeout))
       return null;
-    return 'No write succeeds, since no majority of the voters stores the entries of this leader. Check their disks and their lag with `npx seedraft status`.';
+    const cause =
+      links.describe() ??
+      'no majority of the voters stores the entries of this leader. Check their disks and their lag with `npx seedraft status`.';
+    return `No write succeeds, since ${cause}`;
   };
 }

@@ -108,6 +108,10 @@ export class IncomingPeer implements SocketOwner {
     }
   }
 
+  onPartialFrame(bytes: number): void {
+    if (this.#isEstablished) this.#peers.arriving(this.peer!, bytes);
+  }
+
   onFrameError(error: FrameError): void {
     if (error.code === 'BAD_VERSION' && this.peer === null) {
       const message = `member ${this.#context.own.id} cannot decode the handshake: ${error.reason}`;

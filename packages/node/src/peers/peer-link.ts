@@ -16,6 +16,7 @@ import {
   type Frame,
   type FrameError,
   type Handshake,
+  isInPeerVersion,
   NEWEST_PEER_VERSION,
   OLDEST_PEER_VERSION,
   type PeerRefusal,
@@ -48,6 +49,15 @@ const MAX_WAITING_MESSAGES = 64;
  * Beyond this socket backlog, messages stay in the queue, where urgent ones can overtake others.
  */
 const SOCKET_BYTES = 1024 * 1024;
+
+/** A receipt describes its link for this long, in ms. */
+const RECEIPT_VALID_MS = 2000;
+
+/**
+ * The bytes per ms of a link on which a slow message is under way, `silent` for one that connects
+ * but keeps timing out, and null for any other.
+ */
+export type LinkHealth = number | 'silent' | null;
 
 /** Why a connection was closed. */
 interface CloseCause {
@@ -87,6 +97,12 @@ export class PeerLink implements SocketOwner, Flushable {
   #isOpen = false;
   readonly #silence: Silence;
   #dialledAt = 0;
+  /** How long the last connection took to open, which is a few round trips, in ms. */
+  handshakeTime = 0;
+  /** When the peer last showed that it reads this connection. */
+  #readAt = 0;
+  #receipt = { at: -Infinity, rate: 0 };
+  #isUnreachable = false;
   /** True once the peer's operating system has accepted the connection. */
   #isReached = false;
   #isFlushing = false;
@@ -108,7 +124,8 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#context = context;
     const { peerQueueBytes, peerQueueMessages } = context.limits;
     this.#queue = new PeerQueue(peerQueueBytes, peerQueueMessages);
-    this.#silence = new Silence(context.clock, () => {
+    const timeout = (): number => context.silence + this.handshakeTime;
+    this.#silence = new Silence(context.clock, timeout, () => {
       this.#fail({ reason: 'it sent nothing for too long' });
     });
   }
@@ -141,8 +158,20 @@ export class PeerLink implements SocketOwner, Flushable {
   }
 
   /** Notes that a message from the peer arrived, on any connection. */
-  onMessage(): void {
+  onMessage(message: MemberMessage): void {
     this.#silence.onMessage();
+    if (message.type === 'Receipt')
+      this.#receipt = { at: this.#context.clock.now(), rate: message.rate };
+    // A write to the socket ends only when the kernel has taken all of its frames.
+    if (isProofOfReading(message) && this.#socket !== null && this.#socket.backlog > 0)
+      this.#readAt = this.#context.clock.now();
+  }
+
+  get health(): LinkHealth {
+    if (this.#isUnreachable) return null;
+    const { at, rate } = this.#receipt;
+    if (this.#context.clock.now() - at < RECEIPT_VALID_MS) return rate;
+    return this.#silence.keepsTimingOut ? 'silent' : null;
   }
 
   /**
@@ -166,7 +195,9 @@ export class PeerLink implements SocketOwner, Flushable {
     }
 
     const isElsewhere = this.#staleAddress === '' && this.#address !== this.#known[0];
-    const isDoubtful = this.#isOpen ? isElsewhere || this.#age >= SILENCE_MS : !this.#isReached;
+    // The peer's connection may be its reaction to ours, and takes as long to open.
+    const isOld = this.#age >= SILENCE_MS + 2 * this.handshakeTime;
+    const isDoubtful = this.#isOpen ? isElsewhere || isOld : !this.#isReached;
     if (this.#socket !== null && isDoubtful && this.#age >= FIRST_PAUSE_MS) {
       this.#pause = IMMEDIATE_MS;
       this.#fail(SUPERSEDED);
@@ -243,7 +274,7 @@ export class PeerLink implements SocketOwner, Flushable {
     if (socket.backlog >= SOCKET_BYTES) return;
 
     for (const message of this.#queue.takeUrgent()) {
-      if (message.type === 'About' && this.#version === 1) continue;
+      if (!isInPeerVersion(message, this.#version)) continue;
       socket.send(this.#context.encoder.encode(message, this.#version));
       this.#silence.sent(message);
       this.#context.metrics.messagesSent += 1;
@@ -372,6 +403,7 @@ export class PeerLink implements SocketOwner, Flushable {
   #setProblem(message: string | null): void {
     const { problems } = this.#context;
     const subject = String(this.id);
+    this.#isUnreachable = message !== null;
     // Refusals were already logged as PeerRefused.
     const isRefused = this.refusal !== null;
     for (const code of ['PEER_UNREACHABLE', 'PEER_REFUSED'] as const) {
@@ -401,6 +433,7 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#cancel = null;
     this.#introduction = null;
     this.#isOpen = true;
+    this.handshakeTime = this.#age;
     this.refusal = null;
     this.#staleAddress = this.#failed.has(logged) ? logged : '';
 
@@ -432,7 +465,10 @@ export class PeerLink implements SocketOwner, Flushable {
   }
 
   #isStalled(): boolean {
-    return (this.#socket?.stalledFor ?? 0) > this.#context.limits.stall;
+    const { clock, limits } = this.#context;
+    return (
+      (this.#socket?.stalledFor ?? 0) > limits.stall && clock.now() - this.#readAt > limits.stall
+    );
   }
 
   #fail(cause: CloseCause): void {
@@ -456,4 +492,8 @@ export class PeerLink implements SocketOwner, Flushable {
       this.connect();
     });
   }
+}
+
+function isProofOfReading({ type }: MemberMessage): boolean {
+  return type === 'AppendEntriesReply' || type === 'InstallSnapshotReply' || type === 'Receipt';
 }

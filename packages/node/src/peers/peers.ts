@@ -18,7 +18,7 @@ import type { Problems } from '../runtime/problems.ts';
 import type { NodeLimits } from '../settings/options.ts';
 import { IncomingPeer } from './incoming-peer.ts';
 import type { OwnIdentity, Prover } from './peer-handshake.ts';
-import { PeerLink } from './peer-link.ts';
+import { type LinkHealth, PeerLink } from './peer-link.ts';
 import { successorsAt } from './succession.ts';
 
 /** Shared by all connections to peers. */
@@ -26,6 +26,8 @@ export interface PeerContext {
   readonly own: OwnIdentity;
   readonly prover: Prover;
   readonly limits: NodeLimits;
+  /** For how many ms a peer may be silent, beside the round trips of its link. */
+  readonly silence: number;
   readonly clock: HostClock;
   readonly socketContext: SocketContext;
   readonly metrics: PeerMetrics;
@@ -67,6 +69,8 @@ export interface PeerHost {
   /** The newest configuration in the log, and the newest committed one. */
   configuration(): { readonly latest: Configuration; readonly committed: Configuration };
   receive(incarnation: string, message: MemberMessage): void;
+  /** The first `bytes` of a peer's next message are there. */
+  arriving(incarnation: string, from: MemberId, bytes: number): void;
   /** What this member announces to another one. */
   about(to: MemberId): About;
   /** A peer's current incoming connection has closed. */
@@ -77,7 +81,7 @@ export interface PeerHost {
   onRefused(by: MemberId, refusal: PeerRefusal): void;
 }
 
-/** How long a process has to answer when another one claims its identity. */
+/** How long a process has to answer when another one claims its identity, beside round trips. */
 const PROBE_TIMEOUT_MS = 1000;
 /** An identical refusal of the same peer is logged again after this time. */
 const RELOG_AFTER_MS = 60_000;
@@ -108,7 +112,15 @@ export class Peers {
   constructor(
     parts: Pick<
       PeerContext,
-      'own' | 'prover' | 'limits' | 'clock' | 'socketContext' | 'log' | 'tls' | 'problems'
+      | 'own'
+      | 'prover'
+      | 'limits'
+      | 'silence'
+      | 'clock'
+      | 'socketContext'
+      | 'log'
+      | 'tls'
+      | 'problems'
     > & {
       /** Current addresses of members, in case the log is outdated. */
       readonly addresses: ReadonlyMap<MemberId, string>;
@@ -164,6 +176,10 @@ export class Peers {
       return;
     }
     this.#linkTo(message.to).send(message);
+  }
+
+  healthOf(id: MemberId): LinkHealth {
+    return this.#links.get(id)?.health ?? null;
   }
 
   /** Accepts an incoming connection. */
@@ -238,10 +254,11 @@ export class Peers {
     before.onProbeAnswered = () => {
       hasAnswered = true;
     };
-    this.#links.get(id)?.sendAddressUpdate({ asks: true, moved: [] });
+    const link = this.#links.get(id);
+    link?.sendAddressUpdate({ asks: true, moved: [] });
 
     // A killed process's host still delivers its buffered data, but then closes the connection.
-    this.#context.clock.after(PROBE_TIMEOUT_MS, () => {
+    this.#context.clock.after(PROBE_TIMEOUT_MS + (link?.handshakeTime ?? 0), () => {
       before.onProbeAnswered = null;
       if (later.isClosed) return;
       if (!hasAnswered || before.isClosed) {
@@ -281,8 +298,12 @@ export class Peers {
       return;
     }
     this.metrics.messagesReceived += 1;
-    this.#links.get(peer.id)?.onMessage();
+    this.#links.get(peer.id)?.onMessage(message);
     this.#host.receive(peer.incarnation, message);
+  }
+
+  arriving({ incarnation, id }: Handshake, bytes: number): void {
+    this.#host.arriving(incarnation, id, bytes);
   }
 
   /**

@@ -6,7 +6,9 @@
 import type { MemberMessage } from 'seedraft/replica';
 import type { Cancel, HostClock } from '../runtime/clock.ts';
 
-/** A connection or a connection attempt is given up after this long without an answer, in ms. */
+/**
+ * An attempt to connect is given up after this long, in ms, and no connection is given up sooner.
+ */
 export const SILENCE_MS = 2000;
 /**
  * If a peer accepts connections but never answers, the timeout grows up to this factor, so that it
@@ -16,26 +18,42 @@ const MAX_TIMEOUT_FACTOR = 8;
 
 export class Silence {
   readonly #clock: HostClock;
+  readonly #timeout: () => number;
   readonly #onSilent: () => void;
   /** When the first unanswered message was sent, or Infinity if there is none. */
   #askedAt = Infinity;
   #timeoutFactor = 1;
+  /** When the peer last failed to answer within the basic timeout. */
+  #lateAt = 0;
   #cancel: Cancel | null = null;
 
-  constructor(clock: HostClock, onSilent: () => void) {
+  /** `timeout` returns the basic timeout in ms. */
+  constructor(clock: HostClock, timeout: () => number, onSilent: () => void) {
     this.#clock = clock;
+    this.#timeout = timeout;
     this.#onSilent = onSilent;
+  }
+
+  /** True from the second connection in a row that timed out, until the back-off ends. */
+  get keepsTimingOut(): boolean {
+    return this.#timeoutFactor > 2;
   }
 
   sent(message: MemberMessage): void {
     if (this.#askedAt !== Infinity || !isAnsweredByAll(message)) return;
     this.#askedAt = this.#clock.now();
-    this.#cancel ??= this.#clock.after(SILENCE_MS * this.#timeoutFactor, this.#check);
+    this.#cancel ??= this.#clock.after(this.#timeout() * this.#timeoutFactor, this.#check);
   }
 
   onMessage(): void {
+    const askedAt = this.#askedAt;
     this.#askedAt = Infinity;
     if (this.#timeoutFactor === 1) return;
+    // A new connection's first heartbeat is answered at once, also if the large message that
+    // follows will time out again.
+    const now = this.#clock.now();
+    if (now - askedAt >= this.#timeout()) this.#lateAt = now;
+    if (now - this.#lateAt < this.#timeout() * this.#timeoutFactor) return;
     this.#timeoutFactor = 1;
     // The timer was set with the longer timeout, and would notice the next silence too late.
     this.#cancel?.();
@@ -52,12 +70,13 @@ export class Silence {
   readonly #check = (): void => {
     this.#cancel = null;
     if (this.#askedAt === Infinity) return;
-    const staleAddress = this.#askedAt + SILENCE_MS * this.#timeoutFactor - this.#clock.now();
-    if (staleAddress > 0) {
-      this.#cancel = this.#clock.after(staleAddress, this.#check);
+    const left = this.#askedAt + this.#timeout() * this.#timeoutFactor - this.#clock.now();
+    if (left > 0) {
+      this.#cancel = this.#clock.after(left, this.#check);
       return;
     }
     this.#timeoutFactor = Math.min(2 * this.#timeoutFactor, MAX_TIMEOUT_FACTOR);
+    this.#lateAt = this.#clock.now();
     this.#onSilent();
   };
 }

@@ -40,6 +40,7 @@ export const PROBLEMS = {
     meaning: 'another member cannot be reached',
     patience: 5000,
   },
+  LINK_SLOW: { level: 'warn', meaning: 'a follower stores nothing, because its link is too slow' },
   ADDRESS_DOUBTFUL: {
     level: 'warn',
     meaning: 'a member has an address at which others cannot reach it',

@@ -1,0 +1,182 @@
+/**
+ * Proves that the bytes of an unfinished message keep a leader and its followers together, that
+ * receipts size batches and windows, and that neither counts as an answer.
+ */
+import { describe, expect, it } from 'vitest';
+import { append, only, Subject, snapshotAt } from './subject.ts';
+
+const RATE = 100;
+const arriving = (subject, from = 2, rate = RATE) => subject.step({ type: 'Arriving', from, rate });
+const receipt = (subject, rest = {}) => subject.hear({ type: 'Receipt', rate: RATE, ...rest });
+
+function follower(config = {}) {
+  const subject = new Subject({
+    term: 3,
+    log: [3],
+    config: { preVote: true, checkQuorum: true, ...config },
+  });
+  subject.ask(append([1, 3], []));
+  return subject;
+}
+
+/** A leader of two voters, whose follower has its first entry. */
+function leader(config = {}, start = {}) {
+  const subject = new Subject({
+    voters: [1, 2],
+    config: { checkQuorum: true, ...config },
+    ...start,
+  });
+  subject.elect(2);
+  subject.acknowledge(2, subject.raft.log.lastIndex);
+  return subject;
+}
+
+/**
+ * Lets `ms` pass in steps of 20, calls `action` after each, and returns all messages and replies.
+ */
+function during(subject, ms, action) {
+  const seen = { messages: [], replies: [] };
+  for (let passed = 0; passed < ms; passed += 20) {
+    for (const { messages, replies } of [subject.wait(20), action()]) {
+      seen.messages.push(...messages);
+      seen.replies.push(...replies);
+    }
+  }
+  return seen;
+}
+
+describe('a follower', () => {
+  it("stays with its leader while the leader's bytes arrive, and sends receipts", () => {
+    const subject = follower();
+    const { messages } = during(subject, 1000, () => arriving(subject));
+    expect(messages).toEqual(
+      Array(50).fill({ type: 'Receipt', from: 1, to: 2, term: 3, rate: RATE }),
+    );
+    const asked = subject.hear({
+      type: 'PreVote',
+      from: 3,
+      term: 4,
+      lastLogIndex: 1,
+      lastLogTerm: 3,
+    });
+    expect(asked.messages).toMatchObject([{ voteGranted: false }]);
+  });
+
+  it.each([
+    ['come from another member', 3, RATE, 5],
+    ['only trickle', 2, 15, 0],
+  ])('campaigns on time if the bytes %s', (_, from, rate, receipts) => {
+    const subject = follower();
+    const seen = during(subject, 100, () => arriving(subject, from, rate));
+    expect(subject.raft.role).toBe('pre-candidate');
+    expect(only(seen, 'Receipt')).toHaveLength(receipts);
+  });
+
+  it('does not wait for the last bytes of a leader that is reported down', () => {
+    const subject = follower();
+    subject.step({ type: 'PeerDown', id: 2 });
+    during(subject, 60, () => arriving(subject));
+    expect(subject.raft.role).toBe('pre-candidate');
+  });
+
+  it.each([
+    ['receipts', receipt],
+    ["the leader's bytes", arriving],
+  ])('waits for a large forwarded command during %s, but not for ever', (_, signOfLife) => {
+    const subject = follower({ forwardProposals: true });
+    const alive = () => {
+      subject.hear(append([1, 3], []));
+      return signOfLife(subject);
+    };
+    subject.propose(1, 'small');
+    subject.propose(2, 'x'.repeat(16_000));
+    const ended = (ms) => during(subject, ms, alive).replies.map(({ id }) => id);
+    expect(ended(200)).toEqual([1]);
+    expect(ended(1980)).toEqual([]);
+    expect(ended(20)).toEqual([2]);
+  });
+
+  it('gives up a large forwarded command on time if no bytes move', () => {
+    const subject = follower({ forwardProposals: true });
+    subject.propose(1, 'x'.repeat(16_000));
+    const { replies } = during(subject, 200, () => {
+      receipt(subject, { from: 3 });
+      return subject.hear(append([1, 3], []));
+    });
+    expect(replies).toMatchObject([{ id: 1, result: { outcome: 'unknown' } }]);
+  });
+});
+
+describe('a leader', () => {
+  it.each([
+    ['receipts', 'leader', receipt],
+    ["a follower's bytes", 'leader', arriving],
+    ['receipts of an older term', 'follower', (subject) => receipt(subject, { term: 0 })],
+    ['receipts of a stranger', 'follower', (subject) => receipt(subject, { from: 9 })],
+  ])('that gets only %s ends as a %s', (_, role, signOfLife) => {
+    const subject = leader();
+    during(subject, 160, () => signOfLife(subject));
+    expect(subject.raft.role).toBe(role);
+  });
+
+  it('commits nothing and serves no read because of receipts', () => {
+    const subject = leader({ leaseReads: true });
+    const { commitIndex } = subject.raft;
+    subject.propose(1);
+    during(subject, 120, () => receipt(subject));
+    const early = [
+      ...subject.step({ type: 'Read', id: 2, mode: 'lease' }).replies,
+      ...subject.step({ type: 'Read', id: 3, mode: 'readIndex' }).replies,
+      ...during(subject, 60, () => receipt(subject)).replies,
+    ];
+    expect(early).toEqual([]);
+    expect(subject.raft.commitIndex).toBe(commitIndex);
+  });
+
+  it('repeats a chunk of a snapshot only once its receipts have ended', () => {
+    const subject = new Subject({ voters: [1, 2, 3], term: 1, snapshot: snapshotAt(5, 1) });
+    subject.elect(3);
+    const refusal = {
+      success: false,
+      matchIndex: 0,
+      rejectedIndex: 5,
+      conflictIndex: 0,
+      conflictTerm: 0,
+    };
+    const sent = subject.hear({ type: 'AppendEntriesReply', ...refusal, round: 0, lastIndex: 0 });
+    expect(only(sent, 'InstallSnapshot')).toHaveLength(1);
+    expect(
+      only(
+        during(subject, 400, () => receipt(subject)),
+        'InstallSnapshot',
+      ),
+    ).toEqual([]);
+    expect(only(subject.wait(100), 'InstallSnapshot')).toHaveLength(1);
+  });
+
+  const proposeMany = (subject, count) => {
+    const data = new Uint8Array(900);
+    const proposals = Array.from({ length: count }, (_, n) => ({ id: n + 1, data }));
+    return subject.step({ type: 'Propose', proposals });
+  };
+  const batchesOf = (seen) => only(seen, 'AppendEntries').map(({ entries }) => entries.length);
+
+  it('fits batches to a heartbeat and the window to an election timeout, and lets both grow again', () => {
+    expect(batchesOf(proposeMany(leader(), 100))).toEqual([100]);
+    const subject = leader();
+    receipt(subject);
+    expect(batchesOf(proposeMany(subject, 100))).toEqual([3, 3, 3, 3]);
+    expect(batchesOf(subject.acknowledge(2, 1 + 6))).toEqual([3, 3]);
+    expect(batchesOf(subject.acknowledge(2, 1 + 18))).toEqual([6, 6, 6, 6]);
+  });
+
+  it('does not repeat the entries of a probe when a heartbeat behind them is answered first', () => {
+    const subject = new Subject({ voters: [1, 2], log: [1] });
+    expect(batchesOf(subject.elect(2))).toEqual([1]);
+    receipt(subject);
+    expect(batchesOf(subject.acknowledge(2, 1))).toEqual([]);
+    expect(subject.raft.status().followers).toMatchObject([
+      { state: 'replicate', nextIndex: 3, inflightMessages: 1 },
+    ]);
+  });
+});
