@@ -307,7 +307,7 @@ test('peers use the newest common protocol version, and a newer one after an upg
   const first = dial(node);
   first.send(encodeHandshake({ ...handshake, address }));
   await cluster.event('PeerConnected', ({ id }) => id === 9);
-  expect(peer.dialled).toEqual([2, 1]);
+  expect(peer.dialled).toEqual([3, 2, 1]);
   expect(cluster.events.filter(({ type }) => type === 'PeerRefused')).toEqual([]);
   expect(peer.heard).not.toContain('About');
 
@@ -315,7 +315,7 @@ test('peers use the newest common protocol version, and a newer one after an upg
   const second = dial(node);
   second.send(encodeHandshake({ ...handshake, address, version: 2 }));
   await cluster.until('it says what it is', async () => peer.heard.includes('About'));
-  expect(peer.dialled).toEqual([2, 1, 2]);
+  expect(peer.dialled).toEqual([3, 2, 1, 2]);
   expect(peer.heard.at(-1)).toBe('About');
   peer.close();
 });
@@ -334,7 +334,7 @@ test('a peer that closes each connection at once is redialled with increasing ba
   cluster = await NodeCluster.start(1);
   const node = await cluster.leader();
   const peer = new ListeningPeer();
-  peer.versions = [2];
+  peer.versions = [NEWEST_PEER_VERSION];
   peer.hangsUp = true;
   const began = performance.now();
   await record(node, await peer.listen());
@@ -348,7 +348,7 @@ test('a member that reconnects while its new address is being dialled still has 
   const node = await cluster.leader();
   await record(node, '127.0.0.1:1');
   const peer = new ListeningPeer();
-  peer.versions = [2];
+  peer.versions = [NEWEST_PEER_VERSION];
   const address = await peer.listen();
   let answer = (): void => {};
   peer.answers = new Promise((resolve) => {

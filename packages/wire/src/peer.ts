@@ -68,7 +68,10 @@ export type PeerDecoded = { readonly ok: true; readonly message: MemberMessage }
 
 /** Whether this version of the peer protocol has the type of the message. */
 export function isInPeerVersion({ type }: MemberMessage, version: number): boolean {
-  return version >= NEWEST_PEER_VERSION || NUMBER[type] <= LENGTHS_BY_VERSION[version - 1]!.length;
+  return (
+    version >= NEWEST_PEER_VERSION ||
+    NUMBER[type] <= (LENGTHS_BY_VERSION[version - 1] ?? LENGTHS).length
+  );
 }
 
 /**

@@ -44,10 +44,11 @@ const UNANSWERED = (length) => ({
   faults: [{ at: '500ms', 'clients-cut': 'all', direction: 'outbound', for: length }],
 });
 
-const SLOW_VALUE = scenario({
-  network: { bandwidth: '1Mbit/s' },
-  workload: { clients: 1, rate: 10, largeValues: [50_000], timeout: '2s', for: '15s' },
-});
+const slowValue = (length) =>
+  scenario({
+    network: { bandwidth: '1Mbit/s' },
+    workload: { clients: 1, rate: 10, largeValues: [50_000], timeout: '2s', for: length },
+  });
 
 const ITS_COMMANDS = 'it knows the commands of the store';
 const ROWS = 'it needs a state on disk';
@@ -514,7 +515,7 @@ export const RULE_PROOFS = {
       'if (link === undefined) return config.maxInflightBytes;',
       'if (link !== undefined) return 0;\n  if (link === undefined) return config.maxInflightBytes;',
     ),
-    in: SLOW_VALUE,
+    in: slowValue('15s'),
     onlyStore: ITS_COMMANDS,
   },
   'S25.link-bytes': {
@@ -523,10 +524,10 @@ export const RULE_PROOFS = {
       '  progress.sentAt = raft.now;\n',
       '  progress.becomeProbe(progress.matchIndex + 1);\n',
     ),
-    in: SLOW_VALUE,
+    in: slowValue('5s'),
     onlyStore: ITS_COMMANDS,
   },
-  'S26.link': { bug: 'RECEIPT-UNHEARD', in: SLOW_VALUE, onlyStore: ITS_COMMANDS },
+  'S26.link': { bug: 'RECEIPT-UNHEARD', in: slowValue('5s'), onlyStore: ITS_COMMANDS },
   'S26.delay': {
     bug: patch(
       'core/src/transfer.ts',
