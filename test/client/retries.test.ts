@@ -267,12 +267,11 @@ describe('connections', () => {
     expect(second).not.toBe(first);
     const again = s.next();
     expect([opening.request.type, again.request.type]).toEqual(['OpenSession', 'OpenSession']);
-    // The abandoned session must not be adopted: the write would use it at a member that may not
-    // lead.
+    // The late answer counts, and the write goes to the member that was asked last.
     s.ok(opening, 5);
     s.ok(again, 7);
     const write = s.next();
-    expect(write).toMatchObject({ connection: second, request: { sessionId: 7, sequence: 1 } });
+    expect(write).toMatchObject({ connection: second, request: { sessionId: 5, sequence: 1 } });
     s.ok(write, 'stored');
     expect(asked.outcome).toMatchObject({ ok: true, value: 'stored' });
     expect(s.hungUp.size).toBe(0);

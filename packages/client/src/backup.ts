@@ -8,9 +8,12 @@ import type { Socket } from 'node:net';
 import { crc32c, timerDelay } from 'seedraft/codec';
 import type { BackupHeader, ReadMode } from 'seedraft/replica';
 import {
+  aliveUntil,
   type ClientFrame,
   type EventFrame,
   encodeClient,
+  FLOW_OFFER,
+  type Flow,
   type Frame,
   FrameDecoder,
   type FrameError,
@@ -21,9 +24,10 @@ import {
   WIRE_VERSION,
 } from 'seedraft/wire';
 import { assertAddress, rejectionOf, verdictOn, wrongPort } from './engine/index.ts';
+import { TRICKLES } from './engine/link-meter.ts';
 import { failure, SeedraftError } from './error.ts';
 import { permanentFailure } from './permanent-failure.ts';
-import { openSocket, type TlsOptions } from './socket.ts';
+import { flowTo, openSocket, type TlsOptions } from './socket.ts';
 
 export interface BackupOptions {
   /** Client addresses, `host:port`, tried in this order until one provides a backup. */
@@ -40,7 +44,7 @@ export interface BackupOptions {
   readonly tls?: TlsOptions;
   /** Time until the first byte, ms. Default 10 000. */
   readonly timeout?: number;
-  /** The backup fails if a member sends nothing for this long, ms. Default 10 000. */
+  /** The backup fails if a member sends nothing for this long, ms, or only trickles. Default 10 000. */
   readonly silence?: number;
   readonly signal?: AbortSignal;
 }
@@ -64,8 +68,9 @@ export interface Backup {
 /** An error that another member, or a later attempt, may not have. */
 class RetryElsewhere extends Error {}
 
+const SILENT = 'the member does not answer';
 const PAUSE_MS = 200;
-/** Time limit for a member's welcome. */
+/** Time limit for a member's welcome. It doubles with each round, for a distant member. */
 const DIAL_MS = 2000;
 
 /**
@@ -75,13 +80,13 @@ const DIAL_MS = 2000;
 export async function openBackup(options: BackupOptions): Promise<Backup> {
   const until = performance.now() + (options.timeout ?? 10_000);
   options.endpoints.forEach(assertAddress);
-  for (let reason = 'no endpoint is known'; ; ) {
+  for (let reason = 'no endpoint is known', dial = DIAL_MS; ; dial *= 2) {
     for (const address of options.endpoints) {
       const left = until - performance.now();
       if (left <= 0)
         throw failure('TIMEOUT', `no member sent a backup in time; last error: ${reason}`);
       try {
-        return await begin(address, options, left);
+        return await begin(address, options, left, dial);
       } catch (error) {
         if (!(error instanceof RetryElsewhere)) throw error;
         reason = `${address}: ${error.message}`;
@@ -92,7 +97,12 @@ export async function openBackup(options: BackupOptions): Promise<Backup> {
 }
 
 /** Requests a backup from one member. Throws RetryElsewhere if another member may succeed. */
-async function begin(address: string, options: BackupOptions, within: number): Promise<Backup> {
+async function begin(
+  address: string,
+  options: BackupOptions,
+  within: number,
+  dial: number,
+): Promise<Backup> {
   const { clusterId = '', token = '', mode = 'linearizable', silence = 10_000, signal } = options;
   const socket = openSocket(address, options.tls ?? null);
   const close = (): void => void socket.destroy();
@@ -101,10 +111,27 @@ async function begin(address: string, options: BackupOptions, within: number): P
   else signal?.addEventListener('abort', abort, { once: true });
   socket.once('close', () => signal?.removeEventListener('abort', abort));
 
-  const frames = framesFrom(socket, address);
-  const next = async (timeout: number): Promise<ClientFrame> => {
-    const giveUp = (): void => void socket.destroy(new Error('the member does not answer'));
-    const timer = setTimeout(giveUp, timerDelay(timeout));
+  const flow = flowTo((bytes) => void (socket.writable && socket.write(bytes)));
+  let waitsSince = 0;
+  let heardAt = -Infinity;
+  const frames = framesFrom(socket, address, flow, (bytes) => {
+    heardAt = performance.now();
+    waitsSince = aliveUntil(waitsSince, bytes, heardAt);
+  });
+  /** Waits for a frame. With `isStream`, bytes that arrive extend the time. */
+  const next = async (limit: number, isStream = false): Promise<ClientFrame> => {
+    waitsSince = performance.now();
+    const giveUp = (): void => {
+      const now = performance.now();
+      const left = isStream ? waitsSince + limit - now : 0;
+      if (left > 0) wait(left);
+      else socket.destroy(new Error(isStream && now - heardAt < limit / 2 ? TRICKLES : SILENT));
+    };
+    let timer: NodeJS.Timeout | undefined;
+    const wait = (timeout: number): void => {
+      timer = setTimeout(giveUp, timerDelay(timeout));
+    };
+    wait(limit);
     try {
       return (await frames.next()).value;
     } finally {
@@ -114,18 +141,22 @@ async function begin(address: string, options: BackupOptions, within: number): P
 
   try {
     const client = 'seedraft backup';
-    socket.write(encodeClient({ type: 'hello', version: WIRE_VERSION, clusterId, client, token }));
-    const welcome = await next(Math.min(within, DIAL_MS));
+    const opening: readonly ClientFrame[] = [
+      { type: 'hello', version: WIRE_VERSION, clusterId, client, token },
+      FLOW_OFFER,
+      { type: 'request', requestId: 1, request: { type: 'Backup', mode } },
+    ];
+    const bytes = Buffer.concat(opening.map(encodeClient));
+    flow.send(bytes, bytes.length, null);
+    const welcome = await next(Math.min(within, dial));
     if (welcome.type !== 'welcome') throw unexpectedFrame(welcome);
 
-    const request = { type: 'Backup', mode } as const;
-    socket.write(encodeClient({ type: 'request', requestId: 1, request }));
     const first = await next(within);
     if (first.type !== 'event') throw unexpectedFrame(first);
 
     const header = readBackupHeader(first.value);
     if (!header.ok) throw failure('BAD_REPLY', header.reason);
-    const chunks = chunksFrom(address, () => next(silence), close);
+    const chunks = chunksFrom(address, () => next(silence, true), close);
     return { about: header.message, address, chunks, close };
   } catch (error) {
     close();
@@ -167,10 +198,15 @@ async function* chunksFrom(
 }
 
 /**
- * Yields the member's frames, except credits and cluster updates. Reads from the socket only while
+ * Yields the member's frames, except credits, receipts and cluster updates. Reads from the socket only while
  * a caller waits for the next frame.
  */
-async function* framesFrom(socket: Socket, address: string): AsyncGenerator<ClientFrame, never> {
+async function* framesFrom(
+  socket: Socket,
+  address: string,
+  flow: Flow<Uint8Array>,
+  onBytes: (count: number) => void,
+): AsyncGenerator<ClientFrame, never> {
   const decoder = new FrameDecoder();
   const frameError = ({ reason }: FrameError, received: Frame | FrameError): SeedraftError => {
     const rejection = wrongPort(address, received);
@@ -178,13 +214,16 @@ async function* framesFrom(socket: Socket, address: string): AsyncGenerator<Clie
   };
 
   for await (const bytes of socket as AsyncIterable<Uint8Array>) {
+    onBytes(bytes.length);
+    flow.onBytes(bytes.length);
     const { frames, error } = decoder.push(bytes);
     for (const frame of frames) {
       const read = readClientFrame(frame);
       if (!read.ok) throw frameError(read, frame);
       const { message } = read;
       if (message.type === 'goodbye') throw goodbyeError(address, message);
-      if (message.type !== 'cluster' && message.type !== 'credit') yield message;
+      if (message.type === 'receipt') flow.onReceipt(message.bytes);
+      else if (message.type !== 'cluster' && message.type !== 'credit') yield message;
     }
     if (error !== null) throw frameError(error, error);
   }

@@ -22,7 +22,7 @@ import { errorOf } from './error.ts';
 export interface PortEvents {
   opened(connection: number): void;
   /** Bytes arrived, perhaps not a complete frame yet. */
-  heard(connection: number): void;
+  heard(connection: number, bytes: number): void;
   received(connection: number, frame: ClientFrame): void;
   /** The connection has ended. With a `rejection`, retrying does not help. */
   closed(
@@ -55,6 +55,8 @@ export class Driver {
   #timer: NodeJS.Timeout | undefined;
   /** The time for which the timer is set. */
   #timerAt = Infinity;
+  /** The date less the monotonic clock. It grows while the machine is suspended. */
+  #dateOffset = Date.now() - now();
   #onEnded: (() => void)[] = [];
   readonly #beforeClose = new Set<() => void>();
 
@@ -65,7 +67,10 @@ export class Driver {
         this.#engine.opened(connection);
         this.#schedule();
       },
-      heard: (connection) => this.#engine.heard(now(), connection),
+      heard: (connection, bytes) => {
+        this.#engine.heard(now(), connection, bytes);
+        this.#schedule();
+      },
       received: (connection, frame) => {
         this.#engine.received(now(), connection, frame);
         this.#schedule();
@@ -176,6 +181,9 @@ export class Driver {
   #onTurn(): void {
     this.#isScheduled = false;
     const at = now();
+    const dateOffset = Date.now() - at;
+    if (dateOffset > this.#dateOffset) this.#engine.suspended(at, dateOffset - this.#dateOffset);
+    this.#dateOffset = dateOffset;
     this.#engine.tick(at);
     this.#engine.flush(at);
     this.#port.drain();

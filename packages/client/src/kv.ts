@@ -364,9 +364,10 @@ export class Kv {
 
   async *#events(prefix: string, changes: Watcher): AsyncGenerator<KvEvent, undefined> {
     const readAll = await this.#readAll(prefix);
-    yield { type: 'reset', items: readAll.items, index: readAll.index };
+    yield { type: 'reset', items: readAll.all(), index: readAll.index };
     for await (const { index, value } of changes) {
       const { kind, key, item } = value as KvChange;
+      if (index > readAll.index) readAll.release();
       if (kind === 'flush') {
         yield { type: 'reset', items: readAll.since(index), index };
         continue;
@@ -378,10 +379,11 @@ export class Kv {
 
   /**
    * Reads all items in pages, each at its own index. `covers` tells whether a change is already
-   * included; `since` returns the items that were read at this index or later.
+   * included; `since` returns the items that were read at this index or later, and `release` frees
+   * them once the changes have passed the last page.
    */
   async #readAll(prefix: string) {
-    const items: KvItem[] = [];
+    let items: KvItem[] = [];
     const pages: { readonly last: string; readonly index: number }[] = [];
     let after: string | null = null;
     for (;;) {
@@ -391,7 +393,10 @@ export class Kv {
         const indexOf = (key: string) => pages.find(({ last }) => key <= last)?.index ?? page.index;
         const covers = (key: string, index: number) => index <= indexOf(key);
         const since = (index: number) => items.filter(({ key }) => index <= indexOf(key));
-        return { items, index: page.index, covers, since };
+        const release = (): void => {
+          if (items.length > 0) items = [];
+        };
+        return { all: () => items, index: page.index, covers, since, release };
       }
       after = page.items.at(-1)!.key;
       pages.push({ last: after, index: page.index });

@@ -34,6 +34,8 @@ export class Lock {
   /** Times on the holder's own clock: the expiry, and the next attempt to renew. */
   #heldUntil = -Infinity;
   #renewAt = -Infinity;
+  /** The expiry as a date. The monotonic clock stands still while the machine is suspended. */
+  #heldUntilDate = -Infinity;
   #timer: NodeJS.Timeout | undefined;
 
   /** Created by `client.lock`. `takenAt` is when the request was sent. */
@@ -44,12 +46,13 @@ export class Lock {
     this.#driver = driver;
     this.#claim = claim;
     this.#ttl = ttl;
-    this.#confirm(takenAt);
+    this.#confirm(takenAt, Date.now() - (performance.now() - takenAt));
   }
 
   /** Whether the lock is held, as far as this process can tell. */
   get isHeld(): boolean {
-    return !this.signal.aborted && performance.now() < this.#heldUntil;
+    const isInTime = performance.now() < this.#heldUntil && Date.now() < this.#heldUntilDate;
+    return isInTime && !this.signal.aborted;
   }
 
   /**
@@ -76,10 +79,11 @@ export class Lock {
   }
 
   /** Extends the lock, after the cluster has confirmed a request that was sent at `askedAt`. */
-  #confirm(askedAt: number): void {
+  #confirm(askedAt: number, date: number): void {
     const heldUntil = askedAt + this.#ttl * (1 - CLOCK_MARGIN);
     if (this.signal.aborted || heldUntil <= this.#heldUntil) return;
     this.#heldUntil = heldUntil;
+    this.#heldUntilDate = date + heldUntil - askedAt;
     this.#renewAt = askedAt + this.#ttl * RENEW_AFTER;
     this.#schedule();
   }
@@ -110,11 +114,16 @@ export class Lock {
    */
   async #renew(askedAt: number): Promise<void> {
     const command = keepLock(this.#claim, this.#ttl);
+    const date = Date.now();
     try {
-      const { status } = await transact(this.#driver, command, {
-        timeout: this.#heldUntil - askedAt,
-      });
-      if (status === 'done') this.#confirm(askedAt);
+      const { status } = await this.#driver.ask(
+        { type: 'command', command, apart: null, isUrgent: true },
+        {
+          timeout: this.#heldUntil - askedAt,
+        },
+        TRANSACTED,
+      );
+      if (status === 'done') this.#confirm(askedAt, date);
       else this.#lose();
     } catch {
       // The previous expiry still applies, and the next attempt is scheduled.

@@ -5,10 +5,14 @@
 import net from 'node:net';
 import tls from 'node:tls';
 import {
+  bytePort,
   type ClientFrame,
+  FLOW_OFFER,
+  Flow,
   type Frame,
   FrameDecoder,
   type FrameError,
+  PartDecoder,
   readClientFrame,
 } from 'seedraft/wire';
 import type { DrivenPort, PortEvents } from './driver.ts';
@@ -35,6 +39,8 @@ interface Link {
   readonly address: string;
   readonly socket: net.Socket;
   readonly decoder: FrameDecoder;
+  readonly parts: PartDecoder;
+  readonly flow: Flow<Uint8Array>;
   /** True once a member has answered, so the port does not serve another protocol. */
   isMember: boolean;
   unsent: Uint8Array[];
@@ -72,7 +78,15 @@ export class Sockets implements DrivenPort {
         return true;
       },
     });
-    const link = { address, socket, decoder: new FrameDecoder(), isMember: false, unsent: [] };
+    const link: Link = {
+      address,
+      socket,
+      decoder: new FrameDecoder(),
+      parts: new PartDecoder(),
+      flow: flowTo((bytes) => link.unsent.push(bytes)),
+      isMember: false,
+      unsent: [],
+    };
     this.#links.set(connection, link);
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
@@ -96,22 +110,31 @@ export class Sockets implements DrivenPort {
     });
   }
 
-  send(connection: number, frame: ClientFrame): number | Unsendable {
+  send(connection: number, frame: ClientFrame, isUrgent = false): number | Unsendable {
     const link = this.#links.get(connection);
     if (link === undefined) return 0;
     const bytes = encodeWithin(frame, this.#maxRequestBytes);
     if (!(bytes instanceof Uint8Array)) return bytes;
-    link.unsent.push(bytes);
+    link.flow.send(bytes, bytes.length, isUrgent ? null : 0);
+    if (frame.type === 'hello') this.send(connection, FLOW_OFFER);
     return bytes.length;
   }
 
-  hangUp(connection: number): void {
+  unconfirmed(connection: number): number {
+    return this.#links.get(connection)?.flow.unconfirmed ?? 0;
+  }
+
+  hangUp(connection: number, discards = false): void {
     const link = this.#links.get(connection);
     if (link === undefined) return;
     this.#links.delete(connection);
-    this.#write(link);
-    if (link.socket.connecting) link.socket.destroy();
-    else link.socket.destroySoon();
+    const { socket } = link;
+    if (!discards) this.#write(link);
+    if (socket.connecting) socket.destroy();
+    else if (!discards) socket.destroySoon();
+    // Only a reset empties the kernel's buffer too, and Node cannot reset a TLS socket.
+    else if (this.#tls === null && socket.writable) socket.resetAndDestroy();
+    else socket.destroy();
   }
 
   /** Writes everything that was sent in this turn. */
@@ -120,18 +143,33 @@ export class Sockets implements DrivenPort {
   }
 
   #received(connection: number, link: Link, bytes: Uint8Array): void {
-    this.#events.heard(connection);
+    this.#events.heard(connection, bytes.length);
+    link.flow.onBytes(bytes.length);
     const { frames, error } = link.decoder.push(bytes);
+    this.#onFrames(connection, link, frames);
+    if (error !== null && this.#links.has(connection)) this.#refuse(connection, link, error, error);
+  }
+
+  #onFrames(connection: number, link: Link, frames: readonly Frame[]): void {
     for (const frame of frames) {
       const read = readClientFrame(frame);
-      if (read.ok) {
-        link.isMember = true;
-        this.#events.received(connection, read.message);
-      } else this.#refuse(connection, link, read, frame);
+      if (read.ok) this.#onMessage(connection, link, read.message);
+      else this.#refuse(connection, link, read, frame);
       // A frame may end the connection; the data after it is ignored.
       if (!this.#links.has(connection)) return;
     }
-    if (error !== null) this.#refuse(connection, link, error, error);
+  }
+
+  #onMessage(connection: number, link: Link, message: ClientFrame): void {
+    link.isMember = true;
+    if (message.type === 'receipt') link.flow.onReceipt(message.bytes);
+    if (message.type !== 'part') {
+      this.#events.received(connection, message);
+      return;
+    }
+    const joined = link.parts.push(message);
+    if (joined.ok) this.#onFrames(connection, link, joined.frames);
+    else this.#refuse(connection, link, joined, joined);
   }
 
   #refuse(
@@ -151,6 +189,11 @@ export class Sockets implements DrivenPort {
     link.unsent = [];
     link.socket.write(unsent.length === 1 ? unsent[0]! : Buffer.concat(unsent));
   }
+}
+
+/** The client's end of the flow control of a connection. */
+export function flowTo(write: (frame: Uint8Array) => void): Flow<Uint8Array> {
+  return new Flow(bytePort(() => performance.now(), write));
 }
 
 /** Connects to an address that `parseAddress` accepts; bytes may be written immediately. */

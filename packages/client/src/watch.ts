@@ -4,6 +4,7 @@
  * memory.
  */
 import type { Driver } from './driver.ts';
+import { Fifo } from './engine/fifo.ts';
 import type { Outcome } from './engine/index.ts';
 import { errorOf, failure, SeedraftError } from './error.ts';
 
@@ -17,15 +18,14 @@ const MAX_KEPT = 16_384;
 
 export class Watcher implements AsyncIterableIterator<WatchEvent> {
   readonly #stop: () => void;
-  #kept: WatchEvent[] = [];
-  #taken = 0;
+  #kept = new Fifo<WatchEvent>();
   #end: SeedraftError | 'done' | null = null;
   #waiting: (() => void) | null = null;
 
   /** Starts the watch, waiting for a member without a time limit. For `needsLeader`, see `Ask`. */
   constructor(driver: Driver, query: unknown, needsLeader = false) {
     const onEvent = (index: number, value: unknown) => {
-      if (this.#kept.length - this.#taken >= MAX_KEPT) this.#overrun();
+      if (this.#kept.length >= MAX_KEPT) this.#overrun();
       else this.#kept.push({ index, value });
       this.#wake();
     };
@@ -43,25 +43,19 @@ export class Watcher implements AsyncIterableIterator<WatchEvent> {
    * with WATCH_LOST if changes were missed.
    */
   async next(): Promise<IteratorResult<WatchEvent, undefined>> {
-    while (this.#taken === this.#kept.length) {
+    while (this.#kept.length === 0) {
       if (this.#end === 'done') return { done: true, value: undefined };
       if (this.#end !== null) throw this.#end;
       await new Promise<void>((resolve) => {
         this.#waiting = resolve;
       });
     }
-    const value = this.#kept[this.#taken++]!;
-    if (this.#taken === this.#kept.length) {
-      this.#kept = [];
-      this.#taken = 0;
-    }
-    return { done: false, value };
+    return { done: false, value: this.#kept.shift()! };
   }
 
   /** Ends the watch. */
   async return(): Promise<IteratorResult<WatchEvent, undefined>> {
-    this.#kept = [];
-    this.#taken = 0;
+    this.#kept = new Fifo();
     this.#finish('done');
     this.#stop();
     return { done: true, value: undefined };

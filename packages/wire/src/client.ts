@@ -140,6 +140,31 @@ export interface ClusterNews {
   readonly addresses: readonly string[];
 }
 
+/**
+ * Client to member, directly after the hello: offers receipts and parts. It is a cancel for an id
+ * that no request has, since members of 0.6.0 and older ignore that, and refuse any new frame.
+ */
+export const FLOW_OFFER: Cancel = { type: 'cancel', requestId: Number.MAX_SAFE_INTEGER };
+
+/**
+ * In both directions: how many bytes have arrived on the connection so far. A member sends the
+ * first one, in answer to FLOW_OFFER.
+ */
+export interface Receipt {
+  readonly type: 'receipt';
+  readonly bytes: number;
+}
+
+/** Frames keep their order within a lane. Lane 1 has the events of watches, and lane 0 the rest. */
+export type Lane = 0 | 1;
+
+/** In both directions, after the first receipt: the next bytes of a frame that is sent in parts. */
+export interface Part {
+  readonly type: 'part';
+  readonly lane: Lane;
+  readonly bytes: Uint8Array;
+}
+
 export type ClientFrame =
   | Hello
   | Welcome
@@ -149,7 +174,9 @@ export type ClientFrame =
   | Goodbye
   | EventFrame
   | Cancel
-  | ClusterNews;
+  | ClusterNews
+  | Receipt
+  | Part;
 
 const REQUESTS = [
   'OpenSession',
@@ -212,7 +239,8 @@ export function readClientFrame(
     return frameError('WRONG_KIND', `kind ${frame.kind} is not a client message`);
   // A member encodes the parts of a request that it keeps again, so views are safe. A client may
   // keep its answer, which must not keep the whole payload alive.
-  if (frame.kind === FRAME_KIND.request) return field.readShared(frame.payload, read);
+  if (frame.kind === FRAME_KIND.request || frame.kind === FRAME_KIND.part)
+    return field.readShared(frame.payload, read);
   return field.readMessage(frame.payload, read);
 }
 
@@ -238,6 +266,10 @@ function clientTuple(m: ClientFrame): unknown[] {
       return [m.requestId];
     case 'cluster':
       return [m.leader, m.leaderAddress, m.addresses];
+    case 'receipt':
+      return [m.bytes];
+    case 'part':
+      return [m.lane, m.bytes];
   }
 }
 
@@ -358,6 +390,15 @@ const READERS: Readonly<Record<number, (value: unknown) => ClientFrame>> = {
       leaderAddress: field.text(t[1], 'leaderAddress'),
       addresses: field.list(t[2], 'addresses').map((one) => field.text(one, 'address')),
     };
+  },
+  [FRAME_KIND.receipt]: (value) => {
+    const [bytes] = field.tuple(value, 1, 'receipt');
+    return { type: 'receipt', bytes: field.natural(bytes, 'bytes') };
+  },
+  [FRAME_KIND.part]: (value) => {
+    const [lane, bytes] = field.tuple(value, 2, 'part');
+    if (lane !== 0 && lane !== 1) field.refuse('lane is not 0 or 1');
+    return { type: 'part', lane, bytes: field.bytes(bytes, 'bytes') };
   },
 };
 

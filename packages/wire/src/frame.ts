@@ -44,6 +44,8 @@ export const FRAME_KIND = {
   event: 22,
   cancel: 23,
   cluster: 24,
+  receipt: 25,
+  part: 26,
   /** Between the members and clients of a user's protocol. */
   packet: 32,
 } as const;

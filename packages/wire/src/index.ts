@@ -37,14 +37,20 @@ export {
   type Credit,
   type EventFrame,
   encodeClient,
+  FLOW_OFFER,
   type Goodbye,
   type Hello,
+  type Lane,
   type NodeRequest,
+  type Part,
+  type Receipt,
   type ReplyFrame,
   type RequestFrame,
   readClientFrame,
   type Welcome,
 } from './client.ts';
+/** @internal */
+export { aliveUntil, bytePort, Flow, LEAST_BANDWIDTH, laneOf, PartDecoder } from './client-flow.ts';
 /** @internal */
 export * as field from './field.ts';
 /** @internal */

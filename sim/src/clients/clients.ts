@@ -10,7 +10,8 @@ import { tryEncode } from 'seedraft/codec';
 import type { MemberId } from 'seedraft/core';
 import { refusalMessage } from 'seedraft/replica';
 import type { ClientHandlers, Engine } from '../engine/engine.ts';
-import { CLIENT_BASE, type Loss } from '../engine/link.ts';
+import { CLIENT_BASE, type Loss, type Part } from '../engine/link.ts';
+import { once } from '../engine/network.ts';
 import type { Process } from '../engine/process.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { type Completion, markOf } from '../engine/tally.ts';
@@ -27,6 +28,7 @@ import type { Intent, Subject } from '../workloads/kv.ts';
 import type { Client, Mutable } from './client.ts';
 import type { Submission, Submitted } from './connection.ts';
 import { ClientDriver, type DriverOptions } from './driver.ts';
+import { sizeOf } from './flows.ts';
 import { Invocations } from './invocations.ts';
 import { LIVE_TIMER, LiveCalls } from './live-calls.ts';
 import { Pace } from './pace.ts';
@@ -72,6 +74,8 @@ export class Clients extends Invocations implements ClientHandlers {
   /** Number of processes that share a client, as callers in one program do. */
   readonly #callers: number;
   readonly #watches: Watches;
+  /** While the clients are frozen: the inputs that wait, and the function that thaws them. */
+  #frozen: { readonly inputs: (() => void)[]; readonly thaw: () => void } | null = null;
   #retired = false;
   #fresh = 0;
   /** The client of the drill. Its operations are random, so they may be refused permanently. */
@@ -84,6 +88,7 @@ export class Clients extends Invocations implements ClientHandlers {
     this.#watches = new Watches();
     world.network.onClientLoss = (message, loss) =>
       this.#lost(message as Submission | Submitted, loss);
+    world.network.sizeOfClientMessage = (message) => sizeOf(message as Submission | Submitted);
     const active = kind !== 'none' && rate > 0;
     this.#pace = new Pace(world, clients, active ? rate : 0);
     this.#callers =
@@ -199,6 +204,10 @@ export class Clients extends Invocations implements ClientHandlers {
 
   wake(index: number, token: number): void {
     const client = this.#clients[index]!;
+    if (this.#frozen !== null && client.core === null) {
+      this.#frozen.inputs.push(() => this.wake(index, token));
+      return;
+    }
     if (token < 0) {
       if (token === LIVE_TIMER) client.live!.wake();
       else if (this.#isActive(client)) client.driver.wake(token);
@@ -264,7 +273,33 @@ export class Clients extends Invocations implements ClientHandlers {
 
   answered(index: number, submitted: Submitted): void {
     const client = this.#clients[index]!;
-    if (this.#isActive(client)) client.driver.answered(submitted);
+    if (this.#frozen !== null && client.core === null)
+      this.#frozen.inputs.push(() => this.answered(index, submitted));
+    else if (this.#isActive(client)) client.driver.answered(submitted);
+  }
+
+  arriving(index: number, { message, bytes }: Part): void {
+    const client = this.#clients[index]!;
+    const isFrozen = this.#frozen !== null && client.core === null;
+    if (!isFrozen && this.#isActive(client)) client.driver.arriving(message as Submitted, bytes);
+  }
+
+  /** Stops the clients of the workload. Returns the function that thaws them, unless they are frozen. */
+  freeze(forgetsConnections: boolean): (() => void) | undefined {
+    if (this.#frozen !== null || this.#retired) return undefined;
+    const frozenAt = this.#world.now;
+    const ordinary = this.#clients.filter(({ core }) => core === null);
+    const drivers = new Set(ordinary.map(({ driver }) => driver));
+    if (forgetsConnections) for (const driver of drivers) driver.forgetConnections();
+    const inputs: (() => void)[] = [];
+    const thaw = once(() => {
+      this.#frozen = null;
+      for (const driver of drivers) driver.thaw(frozenAt);
+      for (const input of inputs) input();
+      for (const driver of drivers) driver.turn();
+    });
+    this.#frozen = { inputs, thaw };
+    return thaw;
   }
 
   /** Whether a client still runs. After the safety phase it only finishes its open operations. */
@@ -292,6 +327,7 @@ export class Clients extends Invocations implements ClientHandlers {
 
   /** Starts no more operations; open ones continue until they end, and live queries go on. */
   retire(): void {
+    this.#frozen?.thaw();
     this.#retired = true;
     for (const { index, driver, live } of this.#clients) {
       if (index % this.#callers === 0 && !live?.isUsed) driver.close();

@@ -19,12 +19,15 @@ import {
   type Goodbye,
   type Hello,
   type NodeRequest,
+  type Receipt,
   type Welcome,
   WIRE_VERSION,
 } from 'seedraft/wire';
+import type { Part } from '../engine/link.ts';
 import { addressOf } from '../plan/addresses.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
+import type { Flows } from './flows.ts';
 import { ServedWatches } from './rules/watches.ts';
 
 export interface Connection {
@@ -39,7 +42,12 @@ export interface Connection {
   open: number;
   /** When the client last probed the member. */
   probedAt: Micros;
+  /** Null in a run whose links have no bandwidth. */
+  flows: Flows | null;
 }
+
+/** The frames of flow control. A part stands for bytes of a later message. */
+export type FlowFrame = Receipt | { readonly type: 'part' };
 
 /** A client's request; the reply refers to it. */
 export interface Submission {
@@ -52,6 +60,7 @@ export interface Submission {
     | ClientRequest
     | Hello
     | Cancel
+    | FlowFrame
     | Extract<NodeRequest, { type: 'Status' | 'Watch' }>;
   /** The connection that waits for the answer, or null if none does. */
   readonly connection: Connection | null;
@@ -60,6 +69,8 @@ export interface Submission {
   readonly isDuplicated: boolean;
   /** True for a request that was made invalid on purpose. */
   readonly isMalformed?: boolean;
+  /** Its bytes on the link, once they are known. */
+  size?: number;
 }
 
 export interface Submitted {
@@ -70,7 +81,9 @@ export interface Submitted {
     | ClusterNews
     | Goodbye
     | EventFrame
+    | FlowFrame
     | { readonly type: 'reset' };
+  size?: number;
 }
 
 /** The part of a member's status that clients read. */
@@ -125,13 +138,21 @@ export class MemberConnections {
   tryHandle(submission: Submission): boolean {
     const { connection, request } = submission;
     if (connection === null) return false;
-    if (request.type === 'hello') this.#reply(submission, this.#welcome(submission, request));
-    else if (connection.epoch !== this.#member.epoch) this.#reply(submission, { type: 'reset' });
-    else if (request.type === 'Status') this.#reply(submission, this.#status());
+    if (request.type === 'hello' || connection.epoch === this.#member.epoch)
+      connection.flows?.member.onMessage(submission);
+    if (request.type === 'hello') this.reply(submission, this.#welcome(submission, request));
+    else if (connection.epoch !== this.#member.epoch) this.reply(submission, { type: 'reset' });
+    else if (request.type === 'Status') this.reply(submission, this.#status());
     else if (request.type === 'Watch') this.#watch(connection, submission, request.query);
-    else if (request.type !== 'cancel') return false;
-    else this.#cancel(connection, request.requestId);
+    else if (request.type === 'cancel') this.#cancel(connection, request.requestId);
+    else return request.type === 'receipt' || request.type === 'part';
     return true;
+  }
+
+  /** Counts the first bytes of a message, if it is a client's. */
+  onPart({ message, bytes }: Part): void {
+    const { connection } = message as Partial<Submission>;
+    if (connection?.epoch === this.#member.epoch) connection.flows?.member.onPart(bytes);
   }
 
   #welcome(hello: Submission, { clusterId }: Hello): Welcome | Goodbye {
@@ -183,7 +204,7 @@ export class MemberConnections {
       if (connection.isBroken) {
         for (const submission of submissions.values()) this.watches.ended(submission);
         watches.close();
-      } else this.#reply(submissions.get(requestId)!, frame);
+      } else this.reply(submissions.get(requestId)!, frame);
       return null;
     };
 
@@ -216,7 +237,7 @@ export class MemberConnections {
     const addresses = configuration.members.map((member) => addressOf(member.id));
     const leaderAddress = addressOf(leader);
     const news = { type: 'cluster', leader, leaderAddress, addresses } as const;
-    for (const hello of this.#hellos) this.#reply(hello, news);
+    for (const hello of this.#hellos) this.reply(hello, news);
   }
 
   /** Drops all connections when the member stops. */
@@ -228,7 +249,9 @@ export class MemberConnections {
     this.#watches.clear();
   }
 
-  #reply(submission: Submission, reply: Submitted['reply']): void {
-    this.#sendReply({ submission, reply });
+  reply(submission: Submission, reply: Submitted['reply']): void {
+    const flows = submission.connection?.flows;
+    if (flows) flows.reply({ submission, reply });
+    else this.#sendReply({ submission, reply });
   }
 }

@@ -19,7 +19,7 @@ import type { ClientReply } from 'seedraft/replica';
 import {
   type ClientFrame,
   MAX_PAYLOAD_BYTES,
-  type ReplyFrame,
+  type Receipt,
   type RequestFrame,
 } from 'seedraft/wire';
 import type { Engine } from '../engine/engine.ts';
@@ -40,7 +40,8 @@ import {
   type Submission,
   type Submitted,
 } from './connection.ts';
-import { throughCodec } from './frame-codec.ts';
+import { Flows, hasBandwidth } from './flows.ts';
+import { replyFrame, throughCodec } from './frame-codec.ts';
 import { checkMalformedReply, malformed } from './malformed.ts';
 import { ClientLimitRules } from './rules/limits.ts';
 import { ClientProgressRules } from './rules/progress.ts';
@@ -97,6 +98,7 @@ export class ClientDriver implements Port {
   readonly #client: number;
   readonly #options: DriverOptions;
   readonly #hasBytes: boolean;
+  readonly #hasBandwidth: boolean;
   readonly #limitRules: ClientLimitRules;
   readonly #progressRules: ClientProgressRules;
   readonly #choice: Stream;
@@ -125,6 +127,7 @@ export class ClientDriver implements Port {
     this.#client = client;
     this.#options = options;
     this.#hasBytes = world.plan.bytes;
+    this.#hasBandwidth = hasBandwidth(world.plan);
     this.#choice = world.randomness.stream('client.choice', client);
 
     const chance = world.randomness.stream('client.engine', client);
@@ -257,7 +260,39 @@ export class ClientDriver implements Port {
     this.turn();
   }
 
-  answered({ submission, reply: sent }: Submitted): void {
+  /** Handles the first bytes of a member's message. */
+  arriving({ submission: { connection } }: Submitted, bytes: number): void {
+    if (!connection?.flows || connection.isBroken) return;
+    if (this.#connections.get(connection.id) !== connection) return;
+    this.#onBytes(connection.id, connection.flows.client.onPart(bytes));
+    this.turn();
+  }
+
+  #onBytes(id: number, count: number): void {
+    this.#progressRules.onBytes(this.#now(), id, count);
+    this.#engine.heard(this.#now(), id, count);
+  }
+
+  #onReceipt(id: number, receipt: Receipt): void {
+    this.#progressRules.onReceipt(this.#now(), id, receipt.bytes);
+    this.#engine.received(this.#now(), id, receipt);
+  }
+
+  /** Continues after the client did not run since `frozenAt`. A turn must follow. */
+  thaw(frozenAt: Micros): void {
+    const { now } = this.#world;
+    this.#timerAt = Infinity;
+    this.#progressRules.onThaw(this.#now());
+    this.#limitRules.onThaw(now, now - frozenAt, now - this.#due);
+  }
+
+  /** Breaks all connections, and tells neither end. */
+  forgetConnections(): void {
+    for (const connection of this.#connections.values()) connection.isBroken = true;
+  }
+
+  answered(submitted: Submitted): void {
+    const { submission, reply: sent } = submitted;
     const reply = this.#options.isSticky ? withoutOthers(sent, submission) : sent;
     const { connection, request, requestId, isDuplicated } = submission;
     if (submission.isMalformed) checkMalformedReply(submission, reply);
@@ -265,10 +300,16 @@ export class ClientDriver implements Port {
 
     const { id } = connection;
     if (this.#connections.get(id) !== connection) return;
+    if (connection.flows !== null) this.#onBytes(id, connection.flows.client.onMessage(submitted));
     if (reply.type === 'reset') this.#onClosed(id, 'the member reset it');
-    else if (reply.type === 'welcome') {
+    else if (reply.type === 'receipt' || reply.type === 'part') {
+      if (reply.type === 'receipt') this.#onReceipt(id, reply);
+    } else if (reply.type === 'welcome') {
       this.#limitRules.onWelcome(this.#world.now);
       this.#receive(id, reply);
+      // Without a bandwidth, the first receipt is the only one that matters.
+      if (connection.flows === null)
+        this.#engine.received(this.#now(), id, { type: 'receipt', bytes: 0 });
     } else if (reply.type === 'cluster' || reply.type === 'goodbye') this.#receive(id, reply);
     else if (reply.type === 'event' || request.type === 'Watch') {
       if (this.#starting.delete(submission)) connection.open -= 1;
@@ -373,7 +414,7 @@ export class ClientDriver implements Port {
 
   dial(id: number, address: string): void {
     const member = memberAt(address);
-    const connection = {
+    const connection: Connection = {
       id,
       member,
       epoch: -1,
@@ -381,24 +422,30 @@ export class ClientDriver implements Port {
       credits: 0,
       open: 0,
       probedAt: -Infinity,
+      flows: null,
     };
+    if (this.#hasBandwidth) connection.flows = new Flows(this.#world, this.#client, connection);
     this.#connections.set(id, connection);
     this.#progressRules.onDial(this.#now(), id, member);
     this.#dialed.push(id);
   }
 
-  send(id: number, frame: ClientFrame): number | Unsendable {
-    if (!this.#hasBytes) {
-      this.#deliver(id, frame);
+  send(id: number, frame: ClientFrame, isUrgent = false): number | Unsendable {
+    if (!this.#hasBytes && !this.#hasBandwidth) {
+      this.#deliver(id, frame, isUrgent);
       return 0;
     }
     const bytes = encodeWithin(frame, MAX_PAYLOAD_BYTES);
     if (!(bytes instanceof Uint8Array)) return bytes;
-    this.#deliver(id, throughCodec(frame, bytes));
+    this.#deliver(id, this.#hasBytes ? throughCodec(frame, bytes) : frame, isUrgent);
     return bytes.length;
   }
 
-  #deliver(id: number, frame: ClientFrame): void {
+  unconfirmed(id: number): number {
+    return this.#connections.get(id)?.flows?.client.flow.unconfirmed ?? 0;
+  }
+
+  #deliver(id: number, frame: ClientFrame, isUrgent: boolean): void {
     const connection = this.#connections.get(id)!;
     this.#progressRules.onSend(this.#now(), id, frame);
     if (frame.type === 'hello' || frame.type === 'cancel') this.#submit(connection, 0, frame, null);
@@ -410,7 +457,7 @@ export class ClientDriver implements Port {
         const open = [...this.#asked].map(({ operation }) => operation);
         this.#limitRules.onCloseSession(request.sessionId, open);
       }
-      this.#submit(connection, requestId, request as Submission['request'], first);
+      this.#submit(connection, requestId, request as Submission['request'], first, isUrgent);
     }
   }
 
@@ -477,6 +524,7 @@ export class ClientDriver implements Port {
     requestId: number,
     request: Submission['request'],
     asked: Asked | null,
+    isUrgent = false,
   ): void {
     const client = this.#client;
     const { network } = this.#world;
@@ -493,8 +541,11 @@ export class ClientDriver implements Port {
       isDuplicated,
       isMalformed: false,
     };
-    if (request.type === 'Watch') this.#starting.add(submission);
-    network.sendRequest(client, connection.member, submission);
+    // The copies must not get the size of a part.
+    const original = connection.flows === null ? submission : { ...submission };
+    if (request.type === 'Watch') this.#starting.add(original);
+    if (connection.flows === null) network.sendRequest(client, connection.member, original);
+    else connection.flows.client.send(original, () => (isUrgent ? null : 0));
     this.#sendMalformed(connection, submission);
     if (!isDuplicated) return;
 
@@ -525,14 +576,4 @@ function withoutOthers(reply: Submitted['reply'], { request }: Submission): Subm
   if (reply.type === 'Refused') return reply.leader === 0 ? reply : { ...reply, leader: 0 };
   if (reply.type !== 'Ok' || request.type !== 'Status') return reply;
   return { ...reply, value: { configuration: { members: [] } } satisfies Status };
-}
-
-/** Wraps a reply in a frame, as a member does. */
-function replyFrame(requestId: number, reply: ClientReply): ReplyFrame {
-  if (reply.type !== 'Refused') {
-    return { type: 'reply', requestId, reply, reason: '', leaderAddress: '' };
-  }
-  const { type, code, leader, reason = '' } = reply;
-  const leaderAddress = addressOf(leader);
-  return { type: 'reply', requestId, reply: { type, code, leader }, reason, leaderAddress };
 }

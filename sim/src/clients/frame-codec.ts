@@ -1,7 +1,8 @@
 /** In runs with bytes, frames between clients and members pass through the production codec. */
-import type { ClientRequest } from 'seedraft/replica';
-import { type ClientFrame, encodeClient, readClientFrame } from 'seedraft/wire';
+import type { ClientReply, ClientRequest } from 'seedraft/replica';
+import { type ClientFrame, encodeClient, type ReplyFrame, readClientFrame } from 'seedraft/wire';
 import { roundTrip } from '../engine/frames.ts';
+import { addressOf } from '../plan/addresses.ts';
 
 /** Returns `sent` as its receiver decodes it. */
 export function throughCodec(sent: ClientFrame, bytes = encodeClient(sent)): ClientFrame {
@@ -29,3 +30,13 @@ const FREE: Readonly<Record<string, number>> = {
   event: 2,
   credit: 0,
 };
+
+/** Wraps a reply in a frame, as a member does. */
+export function replyFrame(requestId: number, reply: ClientReply): ReplyFrame {
+  if (reply.type !== 'Refused') {
+    return { type: 'reply', requestId, reply, reason: '', leaderAddress: '' };
+  }
+  const { type, code, leader, reason = '' } = reply;
+  const leaderAddress = addressOf(leader);
+  return { type: 'reply', requestId, reply: { type, code, leader }, reason, leaderAddress };
+}

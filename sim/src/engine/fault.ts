@@ -160,6 +160,8 @@ export interface RaftFaultWorld extends FaultWorld {
   backUp(id: MemberId, pause: Micros): void;
   /** @internal Returns a function that resumes them. */
   pauseSwitches?(switches: readonly Switch[], onPaused: () => void): () => void;
+  /** @internal Returns a function that thaws them, or undefined if they cannot be frozen now. */
+  freezeClients?(forgetsConnections: boolean): (() => void) | undefined;
   campaign(id: MemberId): void;
   /** Notifies member `id` that `gone` is down, whether that is true or not. */
   hears(id: MemberId, gone: MemberId): void;

@@ -11,6 +11,7 @@ import { bitRot, memoryRot, recordRot, stateRot } from './bit-rot.ts';
 import { campaign } from './campaign.ts';
 import { clientStorm } from './client-storm.ts';
 import { clientsCut } from './clients-cut.ts';
+import { clientsFrozen } from './clients-frozen.ts';
 import { clockDrift } from './clock-drift.ts';
 import { clockFreeze } from './clock-freeze.ts';
 import { clockStep } from './clock-step.ts';
@@ -122,6 +123,7 @@ export const DRAWN_FAULTS: readonly Fault[] = [
   slowHandlers,
   ...PROGRAM_FAULTS,
   oldMessages,
+  clientsFrozen,
 ];
 
 /**

@@ -320,6 +320,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   }
 
   #takeRare(replica: Replica, at: number, kind: number, ordinal: number, item: unknown): void {
+    if (kind === EventKind.Arriving) this.#connections.onPart(item as Part);
     switch (kind) {
       case EventKind.PersistFailed:
         this.diskFaultState.failed(item as string, 'log');
@@ -480,7 +481,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     if (this.rows?.isUsed && reply.type === 'Ok' && asked.request.type === 'Capture')
       this.rows.backupBegan();
     if ('client' in asked) {
-      this.#world.network.sendReply(this.id, asked.client, { submission: asked, reply });
+      this.#connections.reply(asked, reply);
     } else if (asked.isOwn) asked.answer(reply);
     else this.#world.answered(asked, reply);
     this.#world.hosting -= 1;

@@ -186,6 +186,9 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
   pauseSwitches(switches: readonly Switch[], onPaused: () => void): () => void {
     return this.operators.pause(switches, onPaused);
   }
+  freezeClients(forgetsConnections: boolean): (() => void) | undefined {
+    return this.#clients.freeze(forgetsConnections);
+  }
   tuneClients(ratePpm: number): () => void {
     return this.#clients.tune(ratePpm);
   }

@@ -4,6 +4,7 @@ import type { FaultPlan, MemberPlan, Plan, WorkloadPlan } from '../plan/plan.ts'
 import { type Draw, Randomness } from '../time/random.ts';
 import { planArchive } from './archive.ts';
 import { CALM_RAFT, CALM_SNAPSHOT, CALM_WORKLOAD, DEFAULTS } from './defaults.ts';
+import { withFrozenClients } from './frozen-clients.ts';
 import {
   drawClock,
   drawClusterDuration,
@@ -131,8 +132,11 @@ function planSituations(
 ): Plan {
   // Draws have a state, so each repetition needs its own randomness.
   const fromStart = (): Randomness => new Randomness(plan.root);
-  const situate = (given: Plan): Plan =>
-    withSituations(given, fromStart(), base.intensity === 'calm');
+  const situate = (given: Plan): Plan => {
+    const isCalm = base.intensity === 'calm';
+    const situated = withSituations(given, fromStart(), isCalm);
+    return isCalm ? situated : withFrozenClients(situated, fromStart());
+  };
   const situated = situate(plan);
   if (situated === plan || base.variations.length === 0) return situated;
 

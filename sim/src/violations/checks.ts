@@ -186,7 +186,7 @@ const DEFINITIONS = {
     `A client probes a member at most ${BOUNDS.probes} times per \`timeouts.silence\`.`,
   ),
   'S25.client-session': efficiency(
-    `A client keeps its session while operations use it, and drops it when it has expired or was unused for ${BOUNDS.idleSessionTimeouts} session timeouts.`,
+    `A client keeps its session while operations use it, and drops it when it has expired, also during a freeze, or was unused for ${BOUNDS.idleSessionTimeouts} session timeouts.`,
   ),
   'S25.client-wait': efficiency(
     'A client waits no longer than its longest back-off, probes a silent member, and tries every member that it knows.',

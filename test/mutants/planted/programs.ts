@@ -39,8 +39,8 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     id: 'TTL-FROM-ANSWER',
     title: 'a holder counts the ttl of its lock from the answer to a renewal',
     file: 'packages/client/src/lock.ts',
-    find: "      if (status === 'done') this.#confirm(askedAt);",
-    replace: "      if (status === 'done') this.#confirm(performance.now());",
+    find: "      if (status === 'done') this.#confirm(askedAt, date);",
+    replace: "      if (status === 'done') this.#confirm(performance.now(), Date.now());",
     rule: 'a lock has one holder although answers are slow',
     test: {
       file: 'test/programs/members.sim.test.ts',
@@ -410,8 +410,8 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     id: 'SLOW-TO-DOUBT',
     title: 'a client tries another member only when the first has failed permanently',
     file: 'packages/client/src/engine/connection.ts',
-    find: 'this.startedAt + (this.isSilent ? dial : 2 * short);',
-    replace: 'this.startedAt + (this.isSilent ? 2 * dial : dial);',
+    find: 'Math.max(dial, 2 * usual) : Math.max(2 * short, usual)',
+    replace: '2 * dial : Math.max(dial, usual)',
     rule: 'addresses that lead nowhere delay a client only once',
     test: {
       file: 'test/client/retries.test.ts',

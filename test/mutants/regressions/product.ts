@@ -8,6 +8,16 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace:
       'this.#recovered = { kept: kept.filter(({ index }) => index < member.raft.log.firstIndex),',
   },
+  'first-write-after-a-freeze': {
+    file: 'packages/client/src/engine/engine.ts',
+    find: 'if (at > this.#dueAt) this.#sessions',
+    replace: 'if (at < 0 && at > this.#dueAt) this.#sessions',
+  },
+  'large-write-on-a-slow-uplink': {
+    file: 'packages/client/src/engine/engine.ts',
+    find: 'connection.moved(at, connection.meter.onReceipt(at, frame.bytes));',
+    replace: 'connection.meter.onReceipt(at, frame.bytes);',
+  },
   'answers-all-at-once': {
     file: 'packages/core/src/replication.ts',
     find: ' && rpc.round >= progress.refusedRound',

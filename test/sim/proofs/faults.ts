@@ -446,6 +446,10 @@ export const FAULT_PROOFS = {
     effect: ({ operations }) =>
       during(operations, 500, 950).every(({ took }) => took >= 200 && took < 500),
   }),
+  'clients-frozen': raft({
+    fault: { 'clients-frozen': 'kept', ...HALF_A_SECOND },
+    effect: ({ operations }) => during(operations, 520, 980).length === 0,
+  }),
   'client-storm': {
     fault: { 'client-storm': '500%', ...HALF_A_SECOND },
     effect: ({ operations }) => during(operations).length > 50,

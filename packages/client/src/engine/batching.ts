@@ -57,8 +57,9 @@ function apartOf({ ask }: Call): string | null {
  * Estimates a command's size. Returns Infinity if it has a cycle or a getter that throws, so that
  * it is sent alone and the codec reports the error.
  */
-function sizeOf({ ask }: Call): number {
+export function sizeOf({ ask }: Call): number {
   try {
+    if (ask.type === 'batch') return roughBytes(ask.commands, 0);
     return ask.type === 'command' ? roughBytes(ask.command, 0) : 0;
   } catch {
     return Infinity;

@@ -19,6 +19,8 @@ export type Ask =
       readonly apart: string | null;
       /** True for a result that had no effect, and may differ if the command is sent alone. */
       readonly retryAlone?: (result: unknown) => boolean;
+      /** True for a small command that must not wait behind others, such as a lock's renewal. */
+      readonly isUrgent?: boolean;
     }
   /** Several commands in one entry. */
   | { readonly type: 'batch'; readonly commands: readonly unknown[] }

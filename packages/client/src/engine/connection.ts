@@ -6,8 +6,12 @@
  * locally. A member that does not answer it soon is *silent*. It may be slow or gone, so the
  * connection stays open, and late replies count, while other members are asked. If it remains
  * silent, the connection is closed, but not before the timeout of a call that needs this member.
+ *
+ * Bytes that move in either direction are a sign of life too, unless they only trickle.
  */
+import { aliveUntil } from 'seedraft/wire';
 import type { Call } from './call.ts';
+import { type Estimates, LARGE_BYTES, LinkMeter } from './link-meter.ts';
 import type { Unit } from './unit.ts';
 
 export interface ConnectionTimeouts {
@@ -24,16 +28,16 @@ export interface ConnectionTimeouts {
  * If only watches are open, silence is normal: the probe is sent after this many times `silence`.
  */
 const WATCHING_FACTOR = 2;
-/**
- * A large request takes time to arrive. This is the assumed minimum bandwidth, bytes per
- * millisecond.
- */
-const MIN_BANDWIDTH = 4096;
 
 export class Connection {
   readonly id: number;
   readonly address: string;
   readonly startedAt: number;
+  readonly meter: LinkMeter;
+  /** The member's id, and the leader that it named last; 0 if unknown. */
+  member = 0;
+  leader = 0;
+  leaderAddress = '';
   state: 'dialing' | 'greeting' | 'ready' | 'closed' = 'dialing';
   /** Limit of open requests, and their current number. */
   credits = 0;
@@ -59,12 +63,11 @@ export class Connection {
    */
   #awaited: readonly Call[] = [];
   #probedAt = -1;
-  /** Bytes sent since the member last sent something. */
-  #unheardBytes = 0;
   #nextRequestId = 1;
   #watches = 0;
 
-  constructor(id: number, address: string, at: number) {
+  constructor(id: number, address: string, at: number, estimates: Estimates) {
+    this.meter = new LinkMeter(estimates);
     this.id = id;
     this.address = address;
     this.startedAt = at;
@@ -91,11 +94,25 @@ export class Connection {
     this.isSilent = false;
     if (this.#awaited.length > 0) this.#awaited = [];
     this.#probedAt = -1;
-    this.#unheardBytes = 0;
+    this.meter.onHeard();
   }
 
-  sent(bytes: number): void {
-    this.#unheardBytes += bytes;
+  /** Notes that bytes have arrived, here or at the member. */
+  moved(at: number, bytes: number): void {
+    const until = aliveUntil(this.quietSince, bytes, at);
+    if (until === at) {
+      this.heard(at);
+      return;
+    }
+    this.quietSince = until;
+    if (this.#probedAt >= 0) this.#probedAt = aliveUntil(this.#probedAt, bytes, at);
+  }
+
+  /** Whether its open requests are so large that copies of them could fill a slow link. */
+  get isLoaded(): boolean {
+    let bytes = 0;
+    for (const unit of this.open.values()) bytes += unit.bytes;
+    return bytes > LARGE_BYTES;
   }
 
   /** Uses a credit, and returns the request's id. */
@@ -147,14 +164,21 @@ export class Connection {
       return this.#awaited.reduce((last, call) => Math.max(last, call.open ? call.deadline : 0), 0);
     }
     const short = Math.ceil(silence / 4);
-    if (this.state !== 'ready') return this.startedAt + (this.isSilent ? dial : 2 * short);
+    const { meter } = this;
+    if (this.state !== 'ready') {
+      const usual = Math.min(meter.dialTime(), dial);
+      return (
+        this.startedAt + (this.isSilent ? Math.max(dial, 2 * usual) : Math.max(2 * short, usual))
+      );
+    }
     if (this.open.size === 0) return Infinity;
-    const transfer = Math.floor(this.#unheardBytes / MIN_BANDWIDTH);
+    const transfer = meter.transferTime(short, this.isSilent);
     if (this.#probedAt < 0) {
       const isWatching = this.open.size === this.#watches;
       return this.quietSince + transfer + (isWatching ? WATCHING_FACTOR * silence : short);
     }
-    if (!this.isSilent) return this.#probedAt + transfer + short;
+    if (!this.isSilent)
+      return this.#probedAt + transfer + Math.max(short, meter.replyTime(silence));
     return transfer + Math.max(this.quietSince + 3 * silence, this.#probedAt + 2 * silence);
   }
 

@@ -62,6 +62,8 @@ export class Engine {
   readonly #sessions: SessionKeeper;
   readonly #ledger = new Ledger();
   readonly #outbox: Outbox;
+  /** The time that `deadline` returned last. A much later tick shows a gap in time. */
+  #dueAt = Infinity;
   #aborted = 0;
   #isClosing = false;
   #isEnded = false;
@@ -97,7 +99,9 @@ export class Engine {
       this.#links.deadline(),
       this.#outbox.deadline(at),
     );
-    return Math.min(first, this.#sessions.overdueAt);
+    const next = Math.min(first, this.#sessions.overdueAt);
+    this.#dueAt = Math.max(at, next);
+    return next;
   }
 
   // --- inputs
@@ -125,14 +129,29 @@ export class Engine {
   }
 
   /** Reports that bytes arrived, even if not a complete frame. */
-  heard(at: number, id: number): void {
-    this.#links.get(id)?.heard(at);
+  heard(at: number, id: number, bytes?: number): void {
+    const connection = this.#links.get(id);
+    if (bytes === undefined) connection?.heard(at);
+    else {
+      connection?.meter.onBytes(at, bytes);
+      connection?.moved(at, bytes);
+    }
+  }
+
+  /** Reports that the machine was suspended for `length` ms, which the clock has not counted. */
+  suspended(at: number, length: number): void {
+    this.#sessions.onGap(at, length, length);
   }
 
   received(at: number, id: number, frame: ClientFrame): void {
     const connection = this.#links.get(id);
     if (connection === undefined) return;
+    if (frame.type === 'receipt' && connection.state === 'ready') {
+      connection.moved(at, connection.meter.onReceipt(at, frame.bytes));
+      return;
+    }
     connection.heard(at);
+    connection.meter.onFrame();
     this.#onFrame(at, connection, frame);
   }
 
@@ -153,10 +172,12 @@ export class Engine {
   }
 
   tick(at: number): void {
-    if (this.#ledger.expire(at, (call) => this.#giveUp(call, 'TIMEOUT'))) this.#outbox.sweep();
+    if (at > this.#dueAt) this.#sessions.onGap(at, at - this.#dueAt, 0);
+    this.#dueAt = Infinity;
+    if (this.#ledger.expire(at, (call) => this.#onTimeout(at, call))) this.#outbox.sweep();
     for (const connection of this.#links.all) {
       const state = connection.check(at, this.#options.timeouts);
-      if (state === 'dead') this.#hangUp(at, connection, 'the member does not answer');
+      if (state === 'dead') this.#onDead(at, connection);
       else if (state === 'overdue') this.#onOverdue(connection);
       else if (state === 'silent') this.#onSilent(at, connection);
       else if (state === 'probe') this.#probe(at, connection);
@@ -198,8 +219,9 @@ export class Engine {
     } else if (frame.type === 'reply' && isGreeted) this.#onReply(at, connection, frame);
     else if (frame.type === 'event' && isGreeted) this.#onEvent(connection, frame);
     else if (frame.type === 'credit' && isGreeted) connection.credits += frame.change;
-    else if (frame.type === 'cluster' && isGreeted) this.#onClusterUpdate(at, frame);
+    else if (frame.type === 'cluster' && isGreeted) this.#onClusterUpdate(at, connection, frame);
     else this.#hangUp(at, connection, `received an unexpected ${frame.type} frame`);
+    if (frame.type === 'welcome' || frame.type === 'cluster') this.#onLeaderNamed(at);
   }
 
   #onGoodbye(at: number, connection: Connection, goodbye: Goodbye): void {
@@ -209,7 +231,7 @@ export class Engine {
   }
 
   #hangUp(at: number, lost: Connection, reason: string, rejection: Rejection | null = null): void {
-    this.#port.hangUp(lost.id);
+    this.#port.hangUp(lost.id, lost.isLoaded);
     this.#onGone(at, lost, reason, rejection);
   }
 
@@ -243,10 +265,30 @@ export class Engine {
     if (connection.hasCredit) this.#outbox.submit(at, connection, new Unit('probe', []));
   }
 
-  /** Sends requests that can be repeated to another member as well; the first answer counts. */
+  #onDead(at: number, connection: Connection): void {
+    this.#hangUp(at, connection, connection.meter.onDead(at, this.#options.timeouts.silence));
+  }
+
+  /**
+   * Large requests may still be on their way, and copies would compete with them. So they stay
+   * until the connection ends, or until another member names a new leader.
+   */
   #onSilent(at: number, connection: Connection): void {
     this.#ledger.noteSilence(connection.address);
     this.#links.silent(at, connection);
+    if (!connection.isLoaded || this.#links.hasNewLeader(connection)) this.#bypass(at, connection);
+    else this.#links.steer(at);
+  }
+
+  #onLeaderNamed(at: number): void {
+    for (const connection of this.#links.all) {
+      const isHeld = connection.isSilent && connection.isLoaded;
+      if (isHeld && this.#links.hasNewLeader(connection)) this.#bypass(at, connection);
+    }
+  }
+
+  /** Sends requests that can be repeated to another member as well; the first answer counts. */
+  #bypass(at: number, connection: Connection): void {
     for (const unit of connection.open.values()) {
       const isHere = unit.connection === connection && unit.address === null;
       if (!isHere || unit.isWatching || !unit.isRepeatable) continue;
@@ -278,7 +320,7 @@ export class Engine {
 
   /**
    * Moves on from a member that responds but opens no session, which every write needs. A late
-   * reply is ignored.
+   * reply still counts.
    */
   #onNoSession(at: number, opening: Unit): void {
     const { connection } = opening;
@@ -294,10 +336,14 @@ export class Engine {
     const isLatest = connection.open.get(frame.requestId)?.connection === connection;
     const unit = connection.end(frame.requestId);
     const { reply } = frame;
+    if (isLatest && !unit!.isWatching) connection.meter.onReply(at, unit!);
     if (unit === undefined) this.#hangUp(at, connection, 'received a reply to an unknown request');
     else if (reply.type === 'Ok') {
       const isFromLeader = !unit.isLocal && unit.kind !== 'probe' && unit.address === null;
-      if (isLatest && isFromLeader) this.#links.progress();
+      if (isLatest && isFromLeader) {
+        this.#links.progress();
+        this.#links.served(at, connection);
+      }
       // A member that was left for having no leader has one again.
       if (isFromLeader && unit.kind === 'query') connection.unfitUntil = -Infinity;
       this.#onOk(at, unit, reply.index, reply.value);
@@ -335,7 +381,7 @@ export class Engine {
   }
 
   #onWritten(at: number, unit: Unit, index: number, value: unknown): void {
-    if (unit.session !== null) unit.session.touchedAt = at;
+    unit.session?.touch(at, unit.firstSentAt);
     this.#outbox.retire(unit);
     const { calls } = unit;
     if (calls.length === 1) {
@@ -430,7 +476,10 @@ export class Engine {
    * Takes a member's update about leader and addresses. An unreachable leader's address is soon
    * ignored, so a stale update from an isolated member does little harm.
    */
-  #onClusterUpdate(at: number, { leaderAddress, addresses }: ClusterNews): void {
+  #onClusterUpdate(at: number, connection: Connection, news: ClusterNews): void {
+    const { leader, leaderAddress, addresses } = news;
+    connection.leader = leader;
+    connection.leaderAddress = leaderAddress;
     if (addresses.length > 0) this.#book.learn(addresses);
     if (leaderAddress !== '') this.#links.onLeaderHint(at, leaderAddress);
   }
@@ -444,10 +493,22 @@ export class Engine {
 
   // --- ending calls
 
+  /** Names the link if the call has waited for it. */
+  #onTimeout(at: number, call: Call): void {
+    const connection = call.unit?.connection ?? this.#links.current;
+    const unconfirmed = connection === null ? 0 : (this.#port.unconfirmed?.(connection.id) ?? 0);
+    const slowness = connection?.meter.slowness(at, unconfirmed) ?? null;
+    const reason =
+      slowness === null
+        ? ''
+        : `No answer came in time, and the link to ${connection!.address} ${slowness}. Allow more time with the option \`timeout\`, or use smaller values.`;
+    this.#giveUp(call, 'TIMEOUT', reason);
+  }
+
   /** Fails a call now. Its requests in flight are left to end by themselves. */
-  #giveUp(call: Call, code: LocalCode | 'WATCH_LOST'): void {
+  #giveUp(call: Call, code: LocalCode | 'WATCH_LOST', reason = ''): void {
     if (!call.open) return;
-    this.#ledger.fail(call, code);
+    this.#ledger.fail(call, code, reason);
     const { unit } = call;
     const connection = unit?.connection ?? null;
     if (call.ask.type !== 'watch' || connection === null) return;

@@ -18,6 +18,8 @@ export class Fifo<T> {
   shift(): T | undefined {
     const item = this.#items[this.#head];
     if (item === undefined) return undefined;
+    // The slot must not keep its item alive.
+    this.#items[this.#head] = undefined as T;
     this.#head += 1;
     if (this.#head === this.#items.length) {
       // Setting the length calls into V8's runtime, and most queues hold one item.

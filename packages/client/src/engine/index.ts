@@ -5,7 +5,7 @@
  *    it names connections 1, 2, 3 and so on.
  * 2. For each request create a `Call` with its deadline and the function that takes its outcome,
  *    and give it to `ask`.
- * 3. Report what happens on connections: `opened`, `received`, `closed`; `heard` if part of a frame
+ * 3. Report what happens on connections: `opened`, `received`, `closed`; `heard` for the bytes that
  *    came. Never while the port is called.
  * 4. After one or more of these, and when the time of `deadline` has come, call `tick` and `flush`.
  *

@@ -9,8 +9,10 @@
  * once (`epoch`).
  */
 import { type Welcome, WIRE_VERSION } from 'seedraft/wire';
+import { parseAddress } from './address.ts';
 import type { AddressBook } from './address-book.ts';
 import { Connection, type ConnectionTimeouts } from './connection.ts';
+import { Estimates } from './link-meter.ts';
 import type { Port } from './port.ts';
 import type { Unit } from './unit.ts';
 
@@ -39,6 +41,9 @@ export interface LinkOptions {
 /** The number of switches without a delay. */
 const IMMEDIATE_SWITCHES = 3;
 const IDLE_MS = 30_000;
+/** A client that a follower serves tries the leader after this time, which doubles up to the most. */
+const RETURN_MS = 10_000;
+const MAX_RETURN_MS = 40_000;
 
 export class Links {
   readonly #port: Port;
@@ -46,6 +51,12 @@ export class Links {
   readonly #options: LinkOptions;
   readonly #connections = new Map<number, Connection>();
   readonly #byAddress = new Map<string, Connection>();
+  readonly #estimates = new Estimates();
+  /** Since when a follower serves the client, and how long after that the leader is tried. */
+  #atFollowerSince = Infinity;
+  #returnAfter = RETURN_MS;
+  /** The connection that was dialed for that. */
+  #wayBack: Connection | null = null;
   #clusterId: string;
   #nextId = 1;
   #failures = 0;
@@ -132,7 +143,7 @@ export class Links {
   to(at: number, address: string): Connection {
     const existing = this.#byAddress.get(address);
     if (existing !== undefined) return existing;
-    const connection = new Connection(this.#nextId++, address, at);
+    const connection = new Connection(this.#nextId++, address, at, this.#estimates);
     this.#connections.set(connection.id, connection);
     this.#byAddress.set(address, connection);
     this.#port.dial(connection.id, address);
@@ -156,7 +167,12 @@ export class Links {
     this.#clusterId = welcome.clusterId;
     connection.state = 'ready';
     connection.credits = welcome.credits;
+    connection.member = welcome.id;
+    connection.leader = welcome.leader;
+    connection.leaderAddress = welcome.leaderAddress;
+    connection.meter.onWelcome(at - connection.startedAt);
     this.#book.welcomed(connection.address);
+    if (connection === this.#wayBack) this.#returnTo(at, connection);
     // The current member was slow, and others were dialed meanwhile: the first one to answer is
     // used.
     if (this.current !== null && this.current.state !== 'ready') this.current = connection;
@@ -182,6 +198,43 @@ export class Links {
   /** Ends the search, because the leader has answered. */
   progress(): void {
     this.#failures = 0;
+  }
+
+  /**
+   * Notes an answer of the current member. A follower forwards the requests of a client that could
+   * not reach the leader, which is slower. So the leader is dialed now and then, and no request
+   * waits for that.
+   */
+  served(at: number, connection: Connection): void {
+    if (connection !== this.current) return;
+    const { member, leader, leaderAddress } = connection;
+    if (leader === member) {
+      this.#atFollowerSince = Infinity;
+      this.#returnAfter = RETURN_MS;
+    } else if (at < this.#atFollowerSince) this.#atFollowerSince = at;
+    else if (at - this.#atFollowerSince >= this.#returnAfter) {
+      this.#atFollowerSince = at;
+      this.#returnAfter = Math.min(2 * this.#returnAfter, MAX_RETURN_MS);
+      if (parseAddress(leaderAddress) === null) return;
+      this.#wayBack = this.to(at, leaderAddress);
+      if (this.#wayBack.fitness === 2) this.#returnTo(at, this.#wayBack);
+    }
+  }
+
+  #returnTo(at: number, connection: Connection): void {
+    this.#wayBack = null;
+    if (connection.leader !== connection.member || connection === this.current) return;
+    this.#book.suggest(at, connection.address);
+    this.current = connection;
+    this.epoch += 1;
+  }
+
+  /** Whether a member that answers names another leader than this one did. */
+  hasNewLeader({ leader }: Connection): boolean {
+    for (const other of this.#connections.values()) {
+      if (other.fitness === 2 && other.leader !== 0 && other.leader !== leader) return true;
+    }
+    return false;
   }
 
   /**
@@ -259,6 +312,7 @@ export class Links {
   }
 
   #switchMember(at: number): void {
+    this.#atFollowerSince = Infinity;
     this.current = null;
     this.epoch += 1;
     this.#failures += 1;
@@ -277,7 +331,7 @@ export class Links {
     if (connection.state === 'ready') {
       this.#port.send(connection.id, { type: 'goodbye', code: 'CLOSING', reason: '' });
     }
-    this.#port.hangUp(connection.id);
+    this.#port.hangUp(connection.id, connection.isLoaded);
     this.#remove(connection);
     connection.drop();
   }

@@ -3,11 +3,12 @@
  * answer, repetitions first. A write gets its session and sequence number here, and keeps them as
  * long as its outcome is in doubt.
  */
-import { type Batching, nextGroup } from './batching.ts';
+import { type Batching, nextGroup, sizeOf } from './batching.ts';
 import type { Call, FailureCode } from './call.ts';
 import type { Connection } from './connection.ts';
 import { Fifo } from './fifo.ts';
 import type { Ledger } from './ledger.ts';
+import { LARGE_BYTES } from './link-meter.ts';
 import type { Links } from './links.ts';
 import type { Port } from './port.ts';
 import type { Session } from './session.ts';
@@ -80,7 +81,9 @@ export class Outbox {
 
   put(at: number, call: Call): void {
     const { type } = call.ask;
-    if (type === 'command' || type === 'batch') this.#writes.push(call);
+    if (type === 'command' && call.ask.isUrgent === true)
+      this.enqueue(at, new Unit('write', [call]));
+    else if (type === 'command' || type === 'batch') this.#writes.push(call);
     else if (type === 'greeting') this.#greetings.push(call);
     else this.enqueue(at, new Unit(type, [call]));
   }
@@ -165,9 +168,10 @@ export class Outbox {
 
     const requestId = connection.begin(at, unit);
     const request = unit.request();
-    const sent = this.#port.send(connection.id, { type: 'request', requestId, request });
+    const frame = { type: 'request', requestId, request } as const;
+    const sent = this.#port.send(connection.id, frame, unit.isUrgent);
     if (typeof sent === 'number') {
-      connection.sent(sent);
+      connection.meter.onSent(at, unit, sent);
       return;
     }
     connection.end(requestId);
@@ -203,6 +207,7 @@ export class Outbox {
     for (const call of greetings) this.#ledger.answer(call, 0, null);
     if (this.#links.isBlocked(at)) return;
 
+    if (this.#links.isSearching) this.#searchCheaply(at, connection);
     this.#resumeAll(at, connection);
     while (this.#writes.length > 0 && this.#mayAsk(connection)) {
       if (!this.#begin(at, connection)) break;
@@ -210,6 +215,15 @@ export class Outbox {
     // Commands that have to be sent alone may have been queued meanwhile.
     this.#resumeAll(at, connection);
     const keepAlive = this.#mayAsk(connection) ? this.#sessions.due(at) : null;
+    if (keepAlive !== null) this.#askLeader(at, connection, keepAlive);
+  }
+
+  /** Searches the leader with a keep-alive, if the next write is too large to be sent in vain. */
+  #searchCheaply(at: number, connection: Connection): void {
+    if (!this.#mayAsk(connection)) return;
+    const write = this.#writes.first();
+    const bytes = this.#units.first()?.bytes ?? (write?.open === true ? sizeOf(write) : 0);
+    const keepAlive = bytes > LARGE_BYTES && bytes < Infinity ? this.#sessions.keepAlive() : null;
     if (keepAlive !== null) this.#askLeader(at, connection, keepAlive);
   }
 
@@ -251,7 +265,9 @@ export class Outbox {
       return;
     }
 
-    const isUnbound = unit.kind === 'write' && (unit.session === null || unit.session.isExpired);
+    const { session: old } = unit;
+    const isUnbound =
+      unit.kind === 'write' && (old === null || old.isExpired || (old.isRetired && !unit.doubt));
     if (isUnbound && unit.doubt) {
       this.fail(unit, 'SESSION_EXPIRED', '');
       return;

@@ -16,9 +16,14 @@ export interface Port {
   dial(connection: number, address: string): void;
   /**
    * Delivers frames in order, or not at all. Returns the encoded size in bytes, or 0 if frames are
-   * not encoded.
+   * not encoded. An urgent frame may overtake earlier ones.
    */
-  send(connection: number, frame: ClientFrame): number | Unsendable;
-  /** Closes the connection after everything sent so far; later events of it are ignored. */
-  hangUp(connection: number): void;
+  send(connection: number, frame: ClientFrame, isUrgent?: boolean): number | Unsendable;
+  /** The bytes for which a member that sends receipts has sent none yet. */
+  unconfirmed?(connection: number): number;
+  /**
+   * Closes the connection; later events of it are ignored. With `discards`, bytes that have not
+   * left yet are dropped, so that they do not compete with those of the next connection.
+   */
+  hangUp(connection: number, discards?: boolean): void;
 }

@@ -27,6 +27,8 @@ export class SessionKeeper {
   #keepingAlive: Unit | null = null;
   /** After a failed keep-alive, the next one is not sent before this time. */
   #notBefore = 0;
+  /** A session that was last known to be alive before this time may have expired in a gap. */
+  #trustedFrom = -Infinity;
 
   constructor(timeout: number | null, openTimeout: number, window?: number) {
     this.timeout = timeout;
@@ -43,13 +45,31 @@ export class SessionKeeper {
     return this.#opening;
   }
 
+  /** Takes the first session that is opened, even by a request that was given up meanwhile. */
   opened(at: number, unit: Unit, id: number): void {
-    if (unit !== this.#opening) return;
+    const session = unit.session!;
+    const isRecent = unit === this.#opening || at - unit.firstSentAt < session.timeout / 2;
     this.notOpened(unit);
-    this.session = unit.session;
-    this.session!.id = id;
-    this.session!.touchedAt = at;
-    this.session!.usedAt = at;
+    if (this.session !== null || !isRecent || unit.firstSentAt < this.#trustedFrom) return;
+    this.session = session;
+    session.id = id;
+    session.touch(at, unit.firstSentAt);
+    session.usedAt = at;
+  }
+
+  /**
+   * Handles a gap of `length` ms in which the client did not run, and of which its clock has missed
+   * `missed`. The connections may be broken too, so the next write could be in doubt before it
+   * learns that its session has expired. So a session that has used half its time is replaced.
+   */
+  onGap(at: number, length: number, missed: number): void {
+    const { timeout, session } = this;
+    if (timeout === null || length <= timeout / 10) return;
+    this.#trustedFrom = Math.max(this.#trustedFrom, at + Math.min(0, missed - timeout / 2));
+    if (session === null || session.aliveAt >= this.#trustedFrom) return;
+    session.isRetired = true;
+    this.session = null;
+    this.#keepingAlive = null;
   }
 
   /** Ends the attempt to open a session. If one was opened anyway, it expires by itself. */
@@ -97,6 +117,13 @@ export class SessionKeeper {
     if (!session.hasIncomplete && at - session.usedAt >= IDLE_TIMEOUTS * session.timeout) {
       return this.end();
     }
+    return this.keepAlive();
+  }
+
+  /** Creates a keep-alive. Returns null without a session, or if one is in progress. */
+  keepAlive(): Unit | null {
+    const session = this.session;
+    if (session === null || this.#keepingAlive !== null) return null;
     const unit = new Unit('keep alive', []);
     unit.session = session;
     unit.sequence = session.take();
@@ -112,7 +139,7 @@ export class SessionKeeper {
     const session = unit.session!;
     session.complete(unit.sequence);
     if (unit === this.#keepingAlive) this.#keepingAlive = null;
-    if (isTouched) session.touchedAt = at;
+    if (isTouched) session.touch(at, unit.firstSentAt);
     else this.#notBefore = at + Math.ceil(session.timeout / 30);
   }
 

@@ -17,6 +17,10 @@ export class Session {
   id = 0;
   /** Whether it has ended, so that no command can be executed in it any more. */
   isExpired = false;
+  /** Whether it may have expired during a gap in time, so that only writes in doubt still use it. */
+  isRetired = false;
+  /** When the latest request that it has answered was first sent. Its timeout runs from later. */
+  aliveAt = 0;
   /** The time when an answer last confirmed it, and when a user last wrote, ms. */
   touchedAt = 0;
   usedAt = 0;
@@ -40,6 +44,12 @@ export class Session {
 
   get hasIncomplete(): boolean {
     return this.#next > this.#first;
+  }
+
+  /** Notes the answer to a request that was first sent at `sentAt`. */
+  touch(at: number, sentAt: number): void {
+    this.touchedAt = at;
+    if (sentAt > this.aliveAt) this.aliveAt = sentAt;
   }
 
   take(): number {

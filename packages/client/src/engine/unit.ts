@@ -46,6 +46,12 @@ export class Unit {
    * attempt count once.
    */
   epoch = 0;
+  /** When it was first submitted, or -1. No member has seen it before that time. */
+  firstSentAt = -1;
+  /** The time and size of the latest submission, and the bytes of its connection up to its end. */
+  sentAt = 0;
+  bytes = 0;
+  endOffset = 0;
   /** True once a watch has started: its first event has arrived and returned the credit. */
   isWatching = false;
   /** True if a lease read was refused for lack of a lease, and uses a read index from now on. */
@@ -63,6 +69,13 @@ export class Unit {
   get isWanted(): boolean {
     for (const call of this.calls) if (call.open) return true;
     return false;
+  }
+
+  /** Whether it may overtake earlier requests that wait for a slow link. */
+  get isUrgent(): boolean {
+    const ask = this.calls[0]?.ask;
+    if (ask === undefined) return this.kind !== 'close session';
+    return ask.type === 'command' && ask.isUrgent === true;
   }
 
   /** Whether any member can answer it, not only the leader. */

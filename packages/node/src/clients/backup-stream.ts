@@ -16,6 +16,8 @@ export interface BackupTarget {
   readonly clock: HostClock;
   /** How long a chunk may wait for the client to read it, in ms. */
   readonly stall: number;
+  /** The ms for which the client's receipts are overdue; Infinity if it sends none. */
+  stalledFor(): number;
   send(frame: ClientFrame): void;
   reply(reply: ClientReply): void;
   disconnect(): void;
@@ -76,11 +78,21 @@ export class BackupStream implements Asker {
   }
 
   #send(value: unknown): void {
-    const { requestId, clock, stall } = this.#target;
+    const { requestId, stall } = this.#target;
     const index = this.#capture!.about.index;
     this.#cancelStall();
-    this.#cancelStall = clock.after(stall, () => this.#target.disconnect());
+    this.#awaitReader(stall);
     this.#target.send({ type: 'event', requestId, index, value });
+  }
+
+  /** On a slow link, the kernel may accept nothing for long while the client reads steadily. */
+  #awaitReader(delay: number): void {
+    const target = this.#target;
+    this.#cancelStall = target.clock.after(delay, () => {
+      const left = target.stall - target.stalledFor();
+      if (left > 0) this.#awaitReader(Math.ceil(left));
+      else target.disconnect();
+    });
   }
 
   #finish(reply: ClientReply): void {

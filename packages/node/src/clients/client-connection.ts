@@ -14,14 +14,21 @@ import {
   refusalMessage,
 } from 'seedraft/replica';
 import {
+  bytePort,
   type ClientFrame,
   encodeClient,
+  FLOW_OFFER,
+  Flow,
   FRAME_KIND,
   type Frame,
   type FrameError,
   HEADER_BYTES,
   type Hello,
+  type Lane,
+  laneOf,
   MAX_PAYLOAD_BYTES,
+  type Part,
+  PartDecoder,
   type RequestFrame,
   readClientFrame,
   WIRE_VERSION,
@@ -54,9 +61,13 @@ const WRITES: readonly RequestFrame['request']['type'][] = [
 export class ClientConnection implements SocketOwner, Asker {
   readonly #context: ClientContext;
   readonly #socket: FrameSocket;
+  readonly #flow: Flow<Uint8Array>;
+  #parts: PartDecoder | null = null;
   readonly #cancelHello: Cancel;
   readonly #open = new Map<number, RequestFrame['request']['type']>();
   readonly #watches: ClientWatches;
+  /** The watch that is being begun. Its first event returns a credit, and so must not wait. */
+  #beginning = 0;
   #backup: BackupStream | null = null;
   #role: ClientRole | 'none' = 'none';
   #token = '';
@@ -70,6 +81,12 @@ export class ClientConnection implements SocketOwner, Asker {
     const { limits, socketContext, clock } = context;
     this.#context = context;
     this.#socket = new FrameSocket(socket, this, socketContext);
+    this.#flow = new Flow(
+      bytePort(
+        () => clock.now(),
+        (frame) => this.#socket.send(frame),
+      ),
+    );
     this.#watches = new ClientWatches(
       context.replica(),
       {
@@ -98,12 +115,13 @@ export class ClientConnection implements SocketOwner, Asker {
   /** Sends the last frame. The outcome of open requests is then unknown. */
   goodbye(code: string, reason: string): void {
     this.#reason = reason;
+    this.#flow.flush();
     this.#socket.close(encodeClient({ type: 'goodbye', code, reason }));
   }
 
   /** Sends an encoded frame that goes to all clients. */
   sendEncoded(frame: Uint8Array): void {
-    if (!this.#socket.isClosing) this.#deliver(frame);
+    if (!this.#socket.isClosing) this.#deliver(frame, null);
   }
 
   answered(requestId: number, reply: ClientReply): void {
@@ -115,6 +133,10 @@ export class ClientConnection implements SocketOwner, Asker {
   }
 
   // --- socket events
+
+  onBytes(count: number): void {
+    this.#flow.onBytes(count);
+  }
 
   onFrame(frame: Frame): void {
     if (
@@ -159,7 +181,19 @@ export class ClientConnection implements SocketOwner, Asker {
         this.#onRequest(message);
         break;
       case 'cancel':
-        this.#watches.cancel(message.requestId);
+        if (message.requestId === FLOW_OFFER.requestId && !this.#watches.has(message.requestId))
+          this.#flow.agree();
+        else this.#watches.cancel(message.requestId);
+        break;
+      case 'receipt':
+      case 'part':
+        if (!this.#flow.isAgreed)
+          this.#refuse('BAD_FRAME', `a ${message.type} came before the offer`);
+        else if (message.type === 'part') this.#onPart(message);
+        else {
+          this.#flow.onReceipt(message.bytes);
+          this.#checkReader();
+        }
         break;
       case 'hello':
         if (this.#isEstablished) this.#refuse('BAD_FRAME', 'the client sent a second hello');
@@ -172,6 +206,13 @@ export class ClientConnection implements SocketOwner, Asker {
       default:
         this.#refuse('BAD_FRAME', `a client may not send ${message.type}`);
     }
+  }
+
+  #onPart(part: Part): void {
+    this.#parts ??= new PartDecoder(this.#context.limits.maxClientFrame);
+    const joined = this.#parts.push(part);
+    if (!joined.ok) this.onFrameError(joined);
+    else for (const frame of joined.frames) if (!this.#socket.isClosing) this.onFrame(frame);
   }
 
   #onHello(hello: Hello): void {
@@ -222,7 +263,7 @@ export class ClientConnection implements SocketOwner, Asker {
     if (request.type === 'Status') this.#replyLocally(requestId, this.#context.status());
     else if (request.type === 'Entries')
       this.#replyLocally(requestId, this.#context.entries(request));
-    else if (request.type === 'Watch') this.#watches.begin(requestId, request.query);
+    else if (request.type === 'Watch') this.#beginWatch(requestId, request.query);
     else if (request.type === 'Backup') this.#beginBackup(requestId, request.mode);
     else if (this.#mustRedirect(request.type)) {
       this.#reply(requestId, this.#refused('NOT_LEADER'));
@@ -262,6 +303,12 @@ export class ClientConnection implements SocketOwner, Asker {
     this.#reply(requestId, { type: 'Ok', index: this.#context.replica().appliedIndex, value });
   }
 
+  #beginWatch(requestId: number, query: unknown): void {
+    this.#beginning = requestId;
+    this.#watches.begin(requestId, query);
+    this.#beginning = 0;
+  }
+
   #beginBackup(requestId: number, mode: ReadMode): void {
     const { clusterId, id, limits, clock } = this.#context;
     if (!this.#context.beginBackup()) {
@@ -275,6 +322,7 @@ export class ClientConnection implements SocketOwner, Asker {
       requestId,
       clock,
       stall: limits.stall,
+      stalledFor: () => (this.#flow.isAgreed ? this.#flow.stalledFor : Infinity),
       send: (frame) => this.#send(frame),
       reply: (reply) => this.answered(requestId, reply),
       disconnect: () => this.#disconnectSlow(),
@@ -292,15 +340,16 @@ export class ClientConnection implements SocketOwner, Asker {
    */
   #sendEvent(requestId: number, index: number, value: unknown): ClientRefusalCode | null {
     if (this.#socket.isClosing) return null;
-    if (this.#socket.backlog > this.#context.limits.clientQueueBytes / 2) return 'WATCH_LOST';
+    if (this.#backlog() > this.#context.limits.clientQueueBytes / 2) return 'WATCH_LOST';
     const frame = encodeOrNull({ type: 'event', requestId, index, value });
     if (frame === null) return 'MACHINE_ERROR';
-    this.#deliver(frame);
+    this.#deliver(frame, laneOf(frame.length, requestId !== this.#beginning || value !== null));
     return null;
   }
 
   #endWatch(requestId: number, reply: ClientReply): void {
-    this.#reply(requestId, reply);
+    const frame = encodeClient(this.#frameOf(requestId, reply));
+    this.#deliver(frame, laneOf(frame.length, true));
     if (this.#isDraining) this.#endIfDrained();
   }
 
@@ -311,8 +360,10 @@ export class ClientConnection implements SocketOwner, Asker {
   // --- replies
 
   #reply(requestId: number, reply: ClientReply, type?: RequestFrame['request']['type']): void {
-    const frame = encodeOrNull(this.#frameOf(requestId, reply));
-    this.#deliver(frame ?? encodeClient(this.#frameOf(requestId, this.#unsendable(reply, type))));
+    const frame =
+      encodeOrNull(this.#frameOf(requestId, reply)) ??
+      encodeClient(this.#frameOf(requestId, this.#unsendable(reply, type)));
+    this.#deliver(frame, type === 'Backup' ? null : laneOf(frame.length, false));
   }
 
   /** Replaces a reply whose result cannot be encoded, or is too large for a frame. */
@@ -352,19 +403,33 @@ export class ClientConnection implements SocketOwner, Asker {
   }
 
   #send(frame: ClientFrame): void {
-    this.#deliver(encodeClient(frame));
+    this.#deliver(encodeClient(frame), null);
   }
 
-  #deliver(frame: Uint8Array): void {
-    this.#socket.send(frame);
+  #deliver(frame: Uint8Array, lane: Lane | null): void {
+    this.#flow.send(frame, frame.length, lane);
+    this.#checkReader();
+  }
+
+  /** The bytes that this member holds for the client. */
+  #backlog(): number {
+    return this.#flow.backlog + this.#socket.backlog;
+  }
+
+  /** The kernel accepts bytes in bursts, so receipts are the better sign that a client reads. */
+  #checkReader(): void {
+    const backlog = this.#backlog();
+    if (backlog === 0) return;
     const { clientQueueBytes, stall } = this.#context.limits;
-    if (this.#socket.backlog > clientQueueBytes || this.#socket.stalledFor > stall)
-      this.#disconnectSlow();
+    const isHeldUp = this.#flow.backlog > 0 || this.#socket.stalledFor > stall;
+    const isStalled = isHeldUp && (!this.#flow.isAgreed || this.#flow.stalledFor > stall);
+    if (backlog > clientQueueBytes || isStalled) this.#disconnectSlow();
   }
 
   #disconnectSlow(): void {
+    if (this.#socket.isClosing) return;
     this.#context.metrics.slowClients += 1;
-    this.#reason = 'the client does not read its replies';
+    this.#reason = 'the client does not read its replies, or its link is too slow for them';
     this.#socket.destroy();
   }
 

@@ -16,6 +16,8 @@ export type { TlsMaterial } from './secure-context.ts';
 
 export interface SocketOwner {
   onFrame(frame: Frame): void;
+  /** This many bytes were received. Called before the frames that they complete. */
+  onBytes?(count: number): void;
   /** More bytes were received, and `bytes` of a frame whose end is still missing are there. */
   onPartialFrame?(bytes: number): void;
   /** Invalid bytes were received; the connection is closed after this call. */
@@ -172,6 +174,7 @@ export class FrameSocket implements Flushable {
   #read(chunk: Uint8Array): void {
     if (this.#isClosing) return;
     this.#metrics.bytesReceived += chunk.length;
+    this.#owner.onBytes?.(chunk.length);
     const { frames, error } = this.#decoder.push(chunk);
     this.#metrics.framesReceived += frames.length;
 

@@ -52,6 +52,9 @@ export class ClientLimitRules {
    */
   readonly #sessions = new Set<number>();
   #session = 0;
+  #mayReplace = false;
+  /** The sessions that have expired while the client was frozen, with the time of its thaw. */
+  readonly #outlived = new Map<number, Micros>();
   readonly #refused = new Map<ClientOperation, number>();
 
   constructor(client: number, limits: Limits) {
@@ -123,13 +126,32 @@ export class ClientLimitRules {
    * Checks a failed call. Reads and writes in a session must be retried, except for reads at a
    * named member.
    */
-  onSettled({ id, readOnly, sessionId }: ClientOperation, ask: Ask, outcome: Outcome): void {
+  onSettled(operation: ClientOperation, ask: Ask, outcome: Outcome): void {
+    const { id, readOnly, sessionId, invokedAt } = operation;
+    const isExpired = !outcome.ok && outcome.code === 'SESSION_EXPIRED';
+    if (isExpired && invokedAt >= (this.#outlived.get(sessionId) ?? Infinity)) {
+      throw this.#violation(
+        'S25.client-session',
+        msg`loses ${ref.operation(id)} with session ${sessionId}, which had expired while the client was frozen`,
+      );
+    }
     if (outcome.ok || !['CONNECTION_LOST', 'UNKNOWN_OUTCOME'].includes(outcome.code)) return;
     if (readOnly ? 'address' in ask && ask.address !== null : sessionId === 0) return;
     throw this.#violation(
       'S25.client-retry',
       msg`gives up ${ref.operation(id)} with ${outcome.code}, although it could retry it`,
     );
+  }
+
+  /**
+   * Records the end of a freeze, after which the client may replace its session. It can notice the
+   * freeze only by how `late` its timer is.
+   */
+  onThaw(now: Micros, length: Micros, late: Micros): void {
+    this.#mayReplace = true;
+    const timeout = 1000 * (this.#limits.sessionTimeout ?? Infinity);
+    if (length < timeout || late < timeout / 2) return;
+    for (const id of this.#sessions) if (!this.#outlived.has(id)) this.#outlived.set(id, now);
   }
 
   /** Records that a member has reported this session as expired. */
@@ -206,11 +228,12 @@ export class ClientLimitRules {
   /** A request for a session that was repeated has two answers, and only one may count. */
   #checkSession(sessionId: number): void {
     if (sessionId === 0 || this.#sessions.has(sessionId)) return;
-    if (this.#session !== 0) {
+    if (this.#session !== 0 && !this.#mayReplace) {
       const what = msg`changes to session ${sessionId}, although session ${this.#session} is open`;
       throw this.#violation('S25.client-session', what);
     }
     this.#sessions.add(sessionId);
+    this.#mayReplace = false;
     this.#session = sessionId;
   }
 

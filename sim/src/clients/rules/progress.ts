@@ -5,7 +5,7 @@
  */
 
 import type { Backoff, Call, Outcome } from 'seedraft/client/engine';
-import type { MemberId } from 'seedraft/core';
+import { type MemberId, MIN_BANDWIDTH } from 'seedraft/core';
 import type { ClientFrame } from 'seedraft/wire';
 import { memberAt } from '../../plan/addresses.ts';
 import type { ClientOperation } from '../../plan/observer.ts';
@@ -35,6 +35,12 @@ interface KnownConnection {
   readonly open: Set<number>;
   readonly watches: Set<number>;
   quietSince: number;
+  /** When bytes or a receipt last arrived, or the client was thawed. */
+  movedAt: number;
+  /** The time up to which bytes have moved at well above the least bandwidth. */
+  flowedUntil: number;
+  /** The bytes in the member's latest receipt, or -1 before the first. */
+  confirmed: number;
   isProbed: boolean;
   refusedAt: number;
   /** When its status last showed that it knows no leader. */
@@ -51,6 +57,7 @@ export class ClientProgressRules {
   #tried: MemberId[] = [];
   /** The time since which the client has had calls but no open request. */
   #waitsSince = Infinity;
+  #thawedAt = 0;
 
   constructor(client: number, options: ProgressOptions) {
     this.#name = `client ${client}`;
@@ -64,6 +71,9 @@ export class ClientProgressRules {
       open: new Set(),
       watches: new Set(),
       quietSince: at,
+      movedAt: at,
+      flowedUntil: at,
+      confirmed: -1,
       isProbed: false,
       refusedAt: -1,
       leaderlessAt: -Infinity,
@@ -104,6 +114,28 @@ export class ClientProgressRules {
     } else if (frame.type === 'cluster') this.onMembers(frame.addresses);
   }
 
+  /** Records bytes that have arrived, at either end. */
+  onBytes(at: number, id: number, count: number): void {
+    const connection = this.#connections.get(id)!;
+    const from = Math.max(connection.flowedUntil, connection.quietSince);
+    connection.flowedUntil = Math.min(at, from + Math.floor(count / (2 * MIN_BANDWIDTH)));
+    connection.movedAt = at;
+  }
+
+  onReceipt(at: number, id: number, bytes: number): void {
+    const connection = this.#connections.get(id)!;
+    const { confirmed } = connection;
+    if (confirmed >= 0 && bytes > confirmed) this.onBytes(at, id, bytes - confirmed);
+    connection.confirmed = Math.max(confirmed, bytes);
+  }
+
+  /** A client cannot act while it is frozen. */
+  onThaw(at: number): void {
+    this.#thawedAt = at;
+    this.#waitsSince = Infinity;
+    for (const connection of this.#connections.values()) connection.movedAt = at;
+  }
+
   /** Records a list of members that the client received. */
   onMembers(addresses: readonly string[]): void {
     if (addresses.length === 0) return;
@@ -122,7 +154,7 @@ export class ClientProgressRules {
   onHangUp(at: number, id: number): void {
     const connection = this.#connections.get(id);
     if (connection === undefined || connection.open.size === 0) return;
-    const silence = at - connection.quietSince;
+    const silence = at - Math.max(connection.quietSince, connection.flowedUntil);
     if (silence >= 3 * this.#options.silence) return;
     throw this.#mistimed(
       msg`stops waiting for ${ref.member(connection.member)} after ${silence} ms`,
@@ -131,7 +163,7 @@ export class ClientProgressRules {
 
   onSettled(at: number, { id }: ClientOperation, deadline: number, outcome: Outcome): void {
     // A timer is set for the next millisecond at the earliest.
-    const isLate = at > deadline + 1;
+    const isLate = at > Math.max(deadline, this.#thawedAt) + 1;
     if (!isLate && (outcome.ok || outcome.code !== 'TIMEOUT' || at >= deadline)) return;
     const when = `${Math.abs(at - deadline)} ms ${isLate ? 'after' : 'before'}`;
     throw this.#mistimed(msg`ends ${ref.operation(id)} ${when} its timeout`);
@@ -160,12 +192,13 @@ export class ClientProgressRules {
       open,
       credits,
       quietSince,
+      movedAt,
       isProbed,
       watches,
     } of this.#connections.values()) {
       // It cannot probe without a credit, and a watch alone may be quiet for long.
       if (isProbed || open.size === 0 || open.size >= credits || watches.size > 0) continue;
-      if (at - quietSince <= silence) continue;
+      if (at - Math.max(quietSince, movedAt) <= silence) continue;
       throw this.#violation(
         msg`waits ${at - quietSince} ms for ${ref.member(member)}, and does not probe it`,
       );
@@ -179,8 +212,8 @@ export class ClientProgressRules {
     for (const connection of this.#connections.values()) {
       if (connection.credits === 0 || connection.open.size > 0) isAsking = true;
       else {
-        if (connection.watches.size === 0 && at - connection.quietSince > this.#options.idle)
-          spare += 1;
+        const unused = at - Math.max(connection.quietSince, connection.movedAt);
+        if (connection.watches.size === 0 && unused > this.#options.idle) spare += 1;
         // A member without a leader is as good as silent: it cannot keep a live query current.
         const isCutOff = at - connection.leaderlessAt <= this.#options.silence;
         if (!isCutOff && at - connection.refusedAt > this.#options.backoff.initial)

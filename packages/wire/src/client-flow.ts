@@ -1,0 +1,249 @@
+/**
+ * Flow control for one end of a client's connection (docs/reference/wire-protocol.md). A sender
+ * cannot see through the buffers of the network, so each end sends receipts for the bytes that have
+ * arrived. The other end keeps only as much in transit as the link needs to stay busy. The rest
+ * waits here, in lanes, where an urgent frame can overtake it.
+ *
+ * Until both ends have agreed on receipts, every frame is written at once.
+ */
+import type { MIN_BANDWIDTH } from 'seedraft/core';
+import { encodeClient, type Lane, type Part } from './client.ts';
+import { FRAME_KIND, type Frame, FrameDecoder } from './frame.ts';
+import { type FrameError, frameError } from './validation.ts';
+
+/** A client does not load the core, so the type keeps this value equal to the core's. */
+export const LEAST_BANDWIDTH: typeof MIN_BANDWIDTH = 16;
+
+/** A receipt is due after this many bytes, or after a few bytes and this many ms. */
+const RECEIPT_BYTES = 32 * 1024;
+const FEW_BYTES = 512;
+const RECEIPT_INTERVAL = 50;
+
+/** The least window leaves room for a part beside the bytes that are too few for a receipt. */
+const MIN_WINDOW = 2 * RECEIPT_BYTES;
+const FIRST_WINDOW = 256 * 1024;
+const MIN_PART = 8 * 1024;
+const MAX_PART = 256 * 1024;
+/** The window holds what the link carries in a round trip and this many ms. */
+const QUEUE_TIME = 300;
+
+/**
+ * Returns the time up to which the other end counts as alive after `bytes` more have moved. Bytes
+ * below the least bandwidth fall behind the clock, so a trickle still meets every time limit.
+ */
+export function aliveUntil(before: number, bytes: number, now: number): number {
+  return Math.min(now, before + Math.floor(bytes / LEAST_BANDWIDTH));
+}
+
+/** A connection that carries frames of type `T`. */
+export interface FlowPort<T> {
+  /** A monotonic clock in ms. */
+  now(): number;
+  write(frame: T): void;
+  /** Writes the bytes [from, to) of a frame. Returns the size of the frame that holds them. */
+  writePart(frame: T, lane: Lane, from: number, to: number): number;
+  /** Returns the size of the receipt. */
+  writeReceipt(bytes: number): number;
+}
+
+/** The port of a connection that carries encoded frames. */
+export function bytePort(
+  now: () => number,
+  write: (frame: Uint8Array) => void,
+): FlowPort<Uint8Array> {
+  const written = (frame: Uint8Array): number => {
+    write(frame);
+    return frame.length;
+  };
+  return {
+    now,
+    write,
+    writePart: (frame, lane, from, to) =>
+      written(encodeClient({ type: 'part', lane, bytes: frame.subarray(from, to) })),
+    writeReceipt: (bytes) => written(encodeClient({ type: 'receipt', bytes })),
+  };
+}
+
+interface Waiting<T> {
+  readonly frame: T;
+  readonly size: number;
+  written: number;
+  next: Waiting<T> | null;
+}
+
+export class Flow<T> {
+  /** Whether both ends send receipts. */
+  isAgreed = false;
+  /** The bytes that wait in the lanes. */
+  backlog = 0;
+  readonly #port: FlowPort<T>;
+  readonly #first: (Waiting<T> | null)[] = [null, null];
+  readonly #last: (Waiting<T> | null)[] = [null, null];
+  #turn: Lane = 0;
+  #sent = 0;
+  #confirmed = 0;
+  #window = FIRST_WINDOW;
+  #startedAt = 0;
+  /** The time from the first frame to the first receipt, or -1 until then. */
+  #roundTrip = -1;
+  #sampledAt = 0;
+  #sampledBytes = 0;
+  #aliveAt = 0;
+  #received = 0;
+  #reported = 0;
+  #reportedAt = 0;
+
+  constructor(port: FlowPort<T>) {
+    this.#port = port;
+  }
+
+  /** The bytes that wait here, or for which no receipt has come. */
+  get unconfirmed(): number {
+    return this.backlog + this.#sent - this.#confirmed;
+  }
+
+  /** The ms for which the other end has owed a receipt, less the time that its receipts earned. */
+  get stalledFor(): number {
+    return this.#sent - this.#confirmed < RECEIPT_BYTES ? 0 : this.#port.now() - this.#aliveAt;
+  }
+
+  /** Begins to send receipts. The first one tells the other end so. */
+  agree(): void {
+    if (this.isAgreed) return;
+    this.isAgreed = true;
+    this.#report(this.#port.now());
+  }
+
+  /** Sends a frame after the others of its lane, or at once if it has none. */
+  send(frame: T, size: number, lane: Lane | null): void {
+    if (this.#sent === 0) this.#startedAt = this.#port.now();
+    const hasRoom = this.unconfirmed + size <= MIN_WINDOW && this.backlog === 0;
+    if (hasRoom || lane === null || !this.isAgreed) {
+      this.#count(size);
+      this.#port.write(frame);
+      return;
+    }
+
+    // The link may have become slower since it was last measured.
+    const isStale = this.#port.now() - this.#sampledAt > 2 * this.#horizon();
+    if (isStale) this.#window = Math.min(this.#window, FIRST_WINDOW);
+    const waiting = { frame, size, written: 0, next: null };
+    const last = this.#last[lane];
+    if (last) last.next = waiting;
+    else this.#first[lane] = waiting;
+    this.#last[lane] = waiting;
+    this.backlog += size;
+    this.#pump(this.#window);
+  }
+
+  /** Writes everything that waits, before the connection is closed. */
+  flush(): void {
+    this.#pump(Infinity);
+  }
+
+  /** Counts bytes that have arrived, and sends a receipt if one is due. */
+  onBytes(count: number): void {
+    this.#received += count;
+    const unreported = this.#received - this.#reported;
+    if (unreported < FEW_BYTES || !this.isAgreed) return;
+    const now = this.#port.now();
+    if (unreported >= RECEIPT_BYTES || now - this.#reportedAt >= RECEIPT_INTERVAL)
+      this.#report(now);
+  }
+
+  onReceipt(bytes: number): void {
+    const now = this.#port.now();
+    if (this.#roundTrip < 0) {
+      this.#roundTrip = now - this.#startedAt;
+      this.#sampledAt = now;
+      this.agree();
+    }
+
+    const confirmed = Math.min(bytes, this.#sent);
+    if (confirmed <= this.#confirmed) return;
+    this.#aliveAt = aliveUntil(this.#aliveAt, confirmed - this.#confirmed, now);
+    this.#confirmed = confirmed;
+    if (now - this.#sampledAt >= RECEIPT_INTERVAL) this.#resize(now);
+    this.#pump(this.#window);
+  }
+
+  #horizon(): number {
+    return QUEUE_TIME + 1.25 * Math.max(0, this.#roundTrip);
+  }
+
+  /** A low rate says little about the link unless frames wait, and so only counts gradually. */
+  #resize(now: number): void {
+    const rate = (this.#confirmed - this.#sampledBytes) / (now - this.#sampledAt);
+    this.#sampledAt = now;
+    this.#sampledBytes = this.#confirmed;
+    const least = this.backlog > 0 ? MIN_WINDOW : Math.min(this.#window, FIRST_WINDOW);
+    this.#window = Math.floor(Math.max(least, rate * this.#horizon(), (this.#window * 7) / 8));
+  }
+
+  /** The lanes take turns. A frame that does not fit into the window goes in parts. */
+  #pump(window: number): void {
+    while (this.backlog > 0) {
+      if (this.#first[this.#turn] === null) this.#turn = this.#turn === 0 ? 1 : 0;
+      const lane = this.#turn;
+      const waiting = this.#first[lane]!;
+      const { frame, size, written } = waiting;
+      const room = window - (this.#sent - this.#confirmed);
+      if (room < Math.min(size - written, MIN_PART)) return;
+
+      const isWhole = written === 0 && size <= room;
+      waiting.written = isWhole ? size : Math.min(size, written + Math.min(room, MAX_PART));
+      this.backlog -= waiting.written - written;
+      this.#turn = lane === 0 ? 1 : 0;
+      if (waiting.written === size) {
+        this.#first[lane] = waiting.next;
+        if (waiting.next === null) this.#last[lane] = null;
+      }
+      if (isWhole) this.#port.write(frame);
+      this.#count(isWhole ? size : this.#port.writePart(frame, lane, written, waiting.written));
+    }
+  }
+
+  #report(now: number): void {
+    this.#reported = this.#received;
+    this.#reportedAt = now;
+    this.#count(this.#port.writeReceipt(this.#received));
+  }
+
+  #count(size: number): void {
+    const before = this.#sent - this.#confirmed;
+    this.#sent += size;
+    if (before < RECEIPT_BYTES && before + size >= RECEIPT_BYTES) this.#aliveAt = this.#port.now();
+  }
+}
+
+/** Joins the parts of each lane to frames. */
+export class PartDecoder {
+  readonly #lanes: readonly FrameDecoder[];
+
+  constructor(maxPayload?: number) {
+    this.#lanes = [new FrameDecoder(maxPayload), new FrameDecoder(maxPayload)];
+  }
+
+  /** Returns the frames that the part completed. */
+  push({
+    lane,
+    bytes,
+  }: Part): { readonly ok: true; readonly frames: readonly Frame[] } | FrameError {
+    const { frames, error } = this.#lanes[lane]!.push(bytes);
+    if (error !== null) return error;
+    const isNested = frames.some(({ kind }) => kind === FRAME_KIND.part);
+    return isNested ? frameError('WRONG_KIND', 'a part holds another part') : { ok: true, frames };
+  }
+}
+
+/** Replies up to this size are not held back, since a client's credits limit their number. */
+const SMALL_REPLY = 1024;
+
+/**
+ * The lane of a member's frame, given whether it belongs to a watch that has begun. The reply that
+ * ends a watch must follow its events.
+ */
+export function laneOf(size: number, isOfWatch: boolean): Lane | null {
+  if (isOfWatch) return 1;
+  return size > SMALL_REPLY ? 0 : null;
+}

@@ -1,0 +1,145 @@
+/**
+ * Runs the production flow control at both ends of a simulated connection, in runs whose links have
+ * a bandwidth. Messages are objects with the size of their frame. One that is sent in parts travels
+ * with its last part, and the earlier parts are empty messages of their size.
+ */
+
+import { CodecError } from 'seedraft/codec';
+import { type ClientFrame, encodeClient, Flow, type Lane, laneOf } from 'seedraft/wire';
+import type { Network } from '../engine/network.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Micros } from '../time/clock.ts';
+import type { Connection, FlowFrame, Submission, Submitted } from './connection.ts';
+import { replyFrame } from './frame-codec.ts';
+
+type Message = Submission | Submitted;
+
+/** What a part adds to its bytes. */
+const PART_HEADER =
+  encodeClient({ type: 'part', lane: 0, bytes: new Uint8Array(256) }).length - 256;
+/** The size of a message that has no frame: a reset, or a malformed request. */
+const UNFRAMED = 40;
+
+export function hasBandwidth({ network, faults }: Plan): boolean {
+  const limits = ({ parameters }: Plan['faults'][number]) => parameters.bandwidth !== undefined;
+  return network.bandwidth !== undefined || faults.some(limits);
+}
+
+/** The bytes of a message on its link. */
+export function sizeOf(message: Message): number {
+  if (message.size !== undefined) return message.size;
+  try {
+    const frame = frameOf(message);
+    return frame === null ? UNFRAMED : encodeClient(frame).length;
+  } catch (thrown) {
+    if (thrown instanceof CodecError) return UNFRAMED;
+    throw thrown;
+  }
+}
+
+function frameOf(message: Message): ClientFrame | null {
+  if ('submission' in message) {
+    const { submission, reply } = message;
+    if (reply.type === 'reset' || reply.type === 'part') return null;
+    const isReply = reply.type === 'Ok' || reply.type === 'Refused' || reply.type === 'Unknown';
+    return isReply ? replyFrame(submission.requestId, reply) : reply;
+  }
+  const { requestId, request, isMalformed } = message;
+  if (isMalformed === true || request.type === 'part') return null;
+  const isFrame =
+    request.type === 'hello' || request.type === 'cancel' || request.type === 'receipt';
+  return isFrame ? request : { type: 'request', requestId, request };
+}
+
+/** One end of a connection. */
+class End<M extends Message> {
+  readonly flow: Flow<M>;
+  /** The bytes that were counted of the message that is arriving. */
+  #counted = 0;
+
+  constructor(now: () => number, send: (message: M) => void, wrap: (frame: FlowFrame) => M) {
+    const write = (message: M, size = sizeOf(message)): number => {
+      message.size = size;
+      send(message);
+      return size;
+    };
+    this.flow = new Flow<M>({
+      now,
+      write: (message) => void write(message),
+      writePart: (message, _lane, from, to) =>
+        write(to === message.size ? message : wrap({ type: 'part' }), PART_HEADER + to - from),
+      writeReceipt: (bytes) => write(wrap({ type: 'receipt', bytes })),
+    });
+  }
+
+  /** Returns the size of the message. */
+  send(message: M, lane: (size: number) => Lane | null): number {
+    const size = sizeOf(message);
+    message.size = size;
+    this.flow.send(message, size, lane(size));
+    return size;
+  }
+
+  /** Notes that the first `bytes` of a message have arrived, and returns how many are new. */
+  onPart(bytes: number): number {
+    const count = Math.max(0, bytes - this.#counted);
+    this.#counted += count;
+    this.flow.onBytes(count);
+    return count;
+  }
+
+  /** Like `onPart`, for a whole message. */
+  onMessage(message: Message): number {
+    const count = this.onPart(sizeOf(message));
+    this.#counted = 0;
+    const frame = 'submission' in message ? message.reply : message.request;
+    if (frame.type === 'receipt') this.flow.onReceipt(frame.bytes);
+    return count;
+  }
+}
+
+export class Flows {
+  readonly client: End<Submission>;
+  readonly member: End<Submitted>;
+
+  constructor(
+    world: { readonly now: Micros; readonly network: Network },
+    client: number,
+    connection: Connection,
+  ) {
+    const { network } = world;
+    const now = (): number => Math.floor(world.now / 1000);
+    const submitting = (request: FlowFrame): Submission => {
+      return {
+        client,
+        operation: null,
+        attempt: 0,
+        request,
+        connection,
+        requestId: 0,
+        isDuplicated: false,
+      };
+    };
+    this.client = new End(
+      now,
+      (submission) => network.sendRequest(client, connection.member, submission),
+      submitting,
+    );
+    this.member = new End<Submitted>(
+      now,
+      (submitted) => network.sendReply(connection.member, client, submitted),
+      (reply) => ({ submission: submitting(reply), reply }),
+    );
+  }
+
+  /** Sends a member's frame in its lane. */
+  reply(submitted: Submitted): void {
+    const { submission, reply } = submitted;
+    const isFirstEvent = reply.type === 'event' && reply.value === null;
+    const isOfWatch = submission.request.type === 'Watch' && !isFirstEvent;
+    this.member.send(submitted, (size) =>
+      reply.type === 'reset' ? null : laneOf(size, isOfWatch),
+    );
+    if (reply.type === 'welcome') this.member.flow.agree();
+  }
+}

@@ -1,0 +1,29 @@
+/** Seeds whose clients are frozen for longer than their sessions last. */
+
+import { clientsFrozen } from '../faults/clients-frozen.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Micros } from '../time/clock.ts';
+import type { Randomness } from '../time/random.ts';
+
+/** The share of the seeds with faults, in ppm. */
+const SHARE = 30_000;
+const SESSION_TIMEOUT: Micros = 2_000_000;
+/** Clients need this long to open their sessions before the fault, and to write after it. */
+const MARGIN: Micros = 1_000_000;
+
+export function withFrozenClients(plan: Plan, randomness: Randomness): Plan {
+  const draw = randomness.draw('plan.frozen clients', 0);
+  if (!draw.chance('included', SHARE) || plan.workload.kind === 'own') return plan;
+  const duration = draw.between('length', ...clientsFrozen.window!);
+  const latest = plan.duration - duration - MARGIN;
+  if (latest < MARGIN) return plan;
+  const fault = {
+    id: plan.faults.reduce((next, { id }) => Math.max(next, id + 1), 0),
+    at: draw.between('start', MARGIN, latest),
+    duration,
+    fault: clientsFrozen.name,
+    parameters: clientsFrozen.draw(draw),
+  };
+  const workload = { ...plan.workload, sessionTimeout: SESSION_TIMEOUT };
+  return { ...plan, workload, faults: [...plan.faults, fault] };
+}
