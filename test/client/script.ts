@@ -30,6 +30,7 @@ export class Script {
   readonly silent = new Set<number>();
   /** What members answer to a probe. */
   status: unknown = null;
+  onProbe: (probe: Sent) => void = () => {};
   readonly #probes: Sent[] = [];
   readonly #welcomed = new Set<number>();
   #seen = 0;
@@ -84,7 +85,9 @@ export class Script {
   turn(): void {
     this.engine.tick(this.now);
     this.engine.flush(this.now);
-    for (const { connection, requestId } of this.#probes.splice(0)) {
+    for (const probe of this.#probes.splice(0)) {
+      const { connection, requestId } = probe;
+      this.onProbe(probe);
       if (!this.silent.has(connection))
         this.reply(connection, requestId, { type: 'Ok', index: 1, value: this.status });
     }

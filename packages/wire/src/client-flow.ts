@@ -163,7 +163,7 @@ export class Flow<T> {
     if (confirmed <= this.#confirmed) return;
     this.#aliveAt = aliveUntil(this.#aliveAt, confirmed - this.#confirmed, now);
     this.#confirmed = confirmed;
-    if (now - this.#sampledAt >= RECEIPT_INTERVAL) this.#resize(now);
+    this.#resize(now);
     this.#pump(this.#window);
   }
 
@@ -171,13 +171,20 @@ export class Flow<T> {
     return QUEUE_TIME + 1.25 * Math.max(0, this.#roundTrip);
   }
 
-  /** A low rate says little about the link unless frames wait, and so only counts gradually. */
+  /**
+   * Receipts may arrive in bursts, so a rate counts over a whole interval. A low one says little
+   * about the link unless frames wait, and so only counts gradually.
+   */
   #resize(now: number): void {
-    const rate = (this.#confirmed - this.#sampledBytes) / (now - this.#sampledAt);
+    const elapsed = now - this.#sampledAt;
+    const rate = (this.#confirmed - this.#sampledBytes) / Math.max(elapsed, RECEIPT_INTERVAL);
+    const needed = Math.floor(rate * this.#horizon());
+    if (needed > this.#window) this.#window = needed;
+    if (elapsed < RECEIPT_INTERVAL) return;
     this.#sampledAt = now;
     this.#sampledBytes = this.#confirmed;
     const least = this.backlog > 0 ? MIN_WINDOW : Math.min(this.#window, FIRST_WINDOW);
-    this.#window = Math.floor(Math.max(least, rate * this.#horizon(), (this.#window * 7) / 8));
+    this.#window = Math.max(least, needed, Math.floor((this.#window * 7) / 8));
   }
 
   /** The lanes take turns. A frame that does not fit into the window goes in parts. */

@@ -1,0 +1,167 @@
+/**
+ * Proves, with scripted members, how the client treats slow and distant links, gaps in time, and a
+ * follower that forwards its writes.
+ */
+import { describe, expect, test } from 'vitest';
+import { Script } from './script.ts';
+
+const timeouts = { dial: 2000, silence: 1000 };
+const LARGE = 'x'.repeat(900_000);
+
+/** A client whose member answers no probes, as if they waited behind an upload. */
+function uploading({ hasReceipts }) {
+  const s = new Script({ timeouts });
+  const connection = s.withSession();
+  if (hasReceipts) s.tell(connection, { type: 'receipt', bytes: 0 });
+  s.silent.add(connection);
+  const asked = s.command(LARGE, null, 60_000);
+  return { s, connection, asked, request: s.next() };
+}
+
+/** Lets bytes arrive at the member or at the client, at `rate` bytes per ms. */
+const MOVES = {
+  upload: (s, connection, rate) => s.tell(connection, { type: 'receipt', bytes: rate * s.now }),
+  download: (s, connection, rate) => s.engine.heard(s.now, connection, rate * 100),
+};
+
+describe.each(Object.entries(MOVES))('a slow %s', (_, move) => {
+  function runFor(ms, rate) {
+    const begun = uploading({ hasReceipts: true });
+    while (begun.s.now < ms) {
+      begun.s.wait(100);
+      move(begun.s, begun.connection, rate);
+    }
+    return begun;
+  }
+
+  test('is awaited without a copy, until the deadline of its call', () => {
+    const { s, asked } = runFor(59_900, 17);
+    expect([s.dialed.size, s.hungUp.size, s.news(), asked.outcome]).toEqual([1, 0, [], null]);
+    s.wait(100);
+    expect(asked.outcome).toMatchObject({ code: 'TIMEOUT', outcome: 'unknown' });
+  });
+
+  test('is given up if it only trickles', () => {
+    const { s, connection } = runFor(8000, 8);
+    expect(s.hungUp).toContain(connection);
+  });
+});
+
+test('a timeout names the link while an answer is still arriving', () => {
+  const s = new Script({ timeouts });
+  const connection = s.withSession();
+  const asked = s.ask({ type: 'query', mode: 'linearizable', query: 'q' }, 3000);
+  while (asked.outcome === null) {
+    s.engine.heard(s.now, connection, 25_000);
+    s.wait(100);
+  }
+  expect(asked.outcome.reason).toMatch(/link to a:1 is slow: .* about 20\d\d kbit.*`timeout`/);
+});
+
+describe('a large write at a silent member', () => {
+  test('goes elsewhere only when another leader is named, after a keep-alive has found it', () => {
+    const { s } = uploading({ hasReceipts: true });
+    s.wait(1500);
+    const other = s.welcome();
+    expect(s.news()).toEqual([]);
+    s.tell(other, { type: 'cluster', leader: 2, leaderAddress: 'b:1', addresses: [] });
+    const search = s.next();
+    expect(search.request).toMatchObject({ type: 'Batch', commands: [] });
+    s.ok(search, []);
+    expect(s.next().request.type).toBe('Command');
+  });
+
+  test('gets more time on the next connection, if the member sends no receipts', () => {
+    const { s, connection, asked } = uploading({ hasReceipts: false });
+    s.wait(1500);
+    const other = s.welcome();
+    s.wait(2000);
+    expect(s.hungUp).toContain(connection);
+    s.ok(s.next(), []);
+    s.silent.add(other);
+    const again = s.next();
+    s.wait(6000);
+    s.ok(again, 'stored');
+    expect(asked.outcome).toMatchObject({ ok: true });
+  });
+});
+
+test('a distant member is not taken for silent, and a near one soon is again', () => {
+  const s = new Script({ timeouts });
+  const connection = s.withSession();
+  const probes = [];
+  s.silent.add(connection);
+  s.onProbe = (probe) => probes.push(probe);
+  const read = () => s.ask({ type: 'query', mode: 'stale', query: 'q' });
+  const isBypassedIn = (roundTrip) => {
+    const asked = read();
+    const request = s.next();
+    s.wait(roundTrip);
+    const isBypassed = asked.call.unit.doubt;
+    s.ok(request, null);
+    s.wait(250);
+    for (const probe of probes.splice(0)) s.ok(probe, null);
+    return isBypassed;
+  };
+  expect([600, 600, 600, 600, 1, 600].map(isBypassedIn)).toEqual([
+    true,
+    true,
+    false,
+    false,
+    false,
+    true,
+  ]);
+});
+
+describe('after a gap in time', () => {
+  const GAPS = {
+    freeze: (s) => {
+      s.engine.deadline(s.now);
+      s.now += 64_000;
+    },
+    suspension: (s) => s.engine.suspended(s.now, 64_000),
+  };
+
+  test.each(Object.entries(GAPS))('by a %s, only a write in doubt keeps the session', (_, gap) => {
+    const s = new Script({ timeouts });
+    const connection = s.withSession();
+    s.command('before', null, Infinity);
+    s.next();
+    s.cut(connection);
+    s.now += 1;
+    gap(s);
+    s.command('after');
+    s.wait(100);
+    while (s.isDialing) s.welcome();
+    const repeated = s.next();
+    expect(repeated.request).toMatchObject({ command: 'before', sessionId: 7 });
+    s.ok(repeated, null);
+    s.ok(s.next(), 8);
+    expect(s.next().request).toMatchObject({ command: 'after', sessionId: 8 });
+  });
+
+  test('that is short, the session stays', () => {
+    const s = new Script({ timeouts });
+    s.withSession();
+    s.engine.suspended(s.now, 10_000);
+    s.command('after');
+    expect(s.next().request).toMatchObject({ sessionId: 7 });
+  });
+});
+
+test('a client at a follower dials the leader, and moves only once it is welcomed', () => {
+  const s = new Script({ timeouts });
+  const follower = s.withSession();
+  s.tell(follower, { type: 'cluster', leader: 2, leaderAddress: 'b:1', addresses: [] });
+  const write = () => {
+    s.command('x');
+    const sent = s.next();
+    s.ok(sent, null);
+    return sent.connection;
+  };
+  write();
+  s.wait(10_000);
+  expect([write(), write(), s.dialed.size]).toEqual([follower, follower, 2]);
+  const leader = s.welcome();
+  expect(write()).toBe(leader);
+});

@@ -1,0 +1,131 @@
+/**
+ * Proves, over a modelled link with unlimited buffers: frames arrive whole and in the order of their
+ * lane, the link stays busy, an urgent frame overtakes bulk, and a trickle counts as a stall.
+ */
+import fc from 'fast-check';
+import {
+  bytePort,
+  encodeClient,
+  Flow,
+  FrameDecoder,
+  PartDecoder,
+  readClientFrame,
+} from 'seedraft/wire';
+import { expect, test } from 'vitest';
+
+const STEP = 5;
+
+/** Two ends. `rate` is in bytes per ms, and `delay` in ms for each direction. */
+function linked(rate, delay) {
+  const link = { now: 0, rate };
+  const ends = [0, 1].map(() => {
+    const end = {
+      buffered: [],
+      flying: [],
+      decoder: new FrameDecoder(),
+      parts: new PartDecoder(),
+      events: [],
+      flow: new Flow(
+        bytePort(
+          () => link.now,
+          (frame) => end.buffered.push(frame),
+        ),
+      ),
+    };
+    return end;
+  });
+  const take = (end, { frames }) => {
+    for (const frame of frames) {
+      const { message } = readClientFrame(frame);
+      if (message.type === 'receipt') end.flow.onReceipt(message.bytes);
+      else if (message.type === 'part') take(end, end.parts.push(message));
+      else end.events.push({ id: message.requestId, size: message.value.length, at: link.now });
+    }
+  };
+  const carry = (from, to) => {
+    for (let left = link.rate * STEP; left > 0 && from.buffered.length > 0; ) {
+      const bytes = from.buffered[0].subarray(0, left);
+      from.buffered[0] = from.buffered[0].subarray(left);
+      if (from.buffered[0].length === 0) from.buffered.shift();
+      from.flying.push({ bytes, at: link.now + delay });
+      left -= bytes.length;
+    }
+    while (from.flying[0]?.at <= link.now) {
+      const { bytes } = from.flying.shift();
+      to.flow.onBytes(bytes.length);
+      take(to, to.decoder.push(bytes));
+    }
+  };
+  const [sender, receiver] = ends;
+  const runUntil = (isDone) => {
+    for (; !isDone(); link.now += STEP) {
+      expect(link.now).toBeLessThan(200_000);
+      carry(sender, receiver);
+      carry(receiver, sender);
+    }
+  };
+  const send = (requestId, size, lane) => {
+    const frame = encodeClient({ type: 'event', requestId, index: 1, value: new Uint8Array(size) });
+    sender.flow.send(frame, frame.length, lane);
+  };
+  sender.flow.agree();
+  runUntil(() => link.now > 2 * delay + 2 * STEP);
+  return { link, send, runUntil, flow: sender.flow, events: receiver.events };
+}
+
+test('frames of any size arrive whole, and in the order of their lane', () => {
+  const frame = fc.tuple(fc.constantFrom(0, 900, 30_000, 300_000), fc.constantFrom(0, 1, null));
+  fc.assert(
+    fc.property(fc.array(frame, { maxLength: 12 }), (frames) => {
+      const { send, runUntil, events } = linked(2500, 20);
+      for (const [n, [size, lane]] of frames.entries()) send(n + 1, size, lane);
+      runUntil(() => events.length === frames.length);
+      for (const lane of [0, 1, null]) {
+        const arrived = events.filter(({ id }) => frames[id - 1][1] === lane);
+        expect(arrived.map(({ id, size }) => [id, size])).toEqual(
+          frames.flatMap(([size, own], n) => (own === lane ? [[n + 1, size]] : [])),
+        );
+      }
+    }),
+    { numRuns: 25, seed: 1 },
+  );
+});
+
+test.each([
+  [62, 10],
+  [250, 300],
+  [1000, 100],
+  [2500, 300],
+])(
+  'at %d bytes per ms and a delay of %d ms, bulk fills the link, and is overtaken',
+  (rate, delay) => {
+    const { link, send, runUntil, events } = linked(rate, delay);
+    const size = Math.min(3_900_000, 16_000 * rate);
+    const began = link.now;
+    send(1, size, 1);
+    runUntil(() => link.now - began > size / rate / 2);
+    const askedAt = link.now;
+    send(2, 10, null);
+    runUntil(() => events.length === 2);
+    expect(events.map(({ id }) => id)).toEqual([2, 1]);
+    expect(events[0].at - askedAt).toBeLessThan(1500 + delay);
+    expect(events[1].at - began).toBeLessThan(1.3 * (size / rate + 2 * delay));
+  },
+);
+
+test('a steady reader never seems stalled, and one that trickles does', () => {
+  const { link, send, runUntil, flow } = linked(20, 10);
+  send(1, 2_000_000, 1);
+  runUntil(() => link.now > 20_000);
+  expect(flow.stalledFor).toBeLessThan(500);
+  link.rate = 8;
+  runUntil(() => link.now > 45_000);
+  expect(flow.stalledFor).toBeGreaterThan(10_000);
+});
+
+test('a part that holds a part, or a frame above the limit, is refused', () => {
+  const part = (bytes) => ({ type: 'part', lane: 0, bytes });
+  const nested = encodeClient(part(new Uint8Array(100)));
+  expect(new PartDecoder().push(part(nested))).toMatchObject({ code: 'WRONG_KIND' });
+  expect(new PartDecoder(50).push(part(nested))).toMatchObject({ code: 'TOO_LARGE' });
+});
