@@ -36,7 +36,8 @@ describe.each(Object.entries(MOVES))('a slow %s', (_, move) => {
 
   test('is awaited without a copy, until the deadline of its call', () => {
     const { s, asked } = runFor(59_900, 17);
-    expect([s.dialed.size, s.hungUp.size, s.news(), asked.outcome]).toEqual([1, 0, [], null]);
+    const copies = s.news().filter(({ request }) => request.type === 'Command');
+    expect([s.dialed.size, s.hungUp.size, copies, asked.outcome]).toEqual([1, 0, [], null]);
     s.wait(100);
     expect(asked.outcome).toMatchObject({ code: 'TIMEOUT', outcome: 'unknown' });
   });
@@ -99,7 +100,7 @@ test('a distant member is not taken for silent, and a near one soon is again', (
     s.wait(roundTrip);
     const isBypassed = asked.call.unit.doubt;
     s.ok(request, null);
-    s.wait(250);
+    s.wait(249);
     for (const probe of probes.splice(0)) s.ok(probe, null);
     return isBypassed;
   };

@@ -173,12 +173,14 @@ export class Connection {
     }
     if (this.open.size === 0) return Infinity;
     const transfer = meter.transferTime(short, this.isSilent);
+    const reply = Math.max(short, meter.replyTime(silence));
     if (this.#probedAt < 0) {
       const isWatching = this.open.size === this.#watches;
-      return this.quietSince + transfer + (isWatching ? WATCHING_FACTOR * silence : short);
+      // On a distant link, an early probe would be the reason for the next one, and so on.
+      const quiet = reply > 3 * short ? Math.max(short, silence - short) : short;
+      return this.quietSince + transfer + (isWatching ? WATCHING_FACTOR * silence : quiet);
     }
-    if (!this.isSilent)
-      return this.#probedAt + transfer + Math.max(short, meter.replyTime(silence));
+    if (!this.isSilent) return this.#probedAt + transfer + reply;
     return transfer + Math.max(this.quietSince + 3 * silence, this.#probedAt + 2 * silence);
   }
 
