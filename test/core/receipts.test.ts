@@ -154,6 +154,40 @@ describe('a leader', () => {
     expect(only(subject.wait(100), 'InstallSnapshot')).toHaveLength(1);
   });
 
+  it('sends a follower that does not keep up with the rounds of reads only its heartbeats', () => {
+    const subject = new Subject();
+    subject.elect(2);
+    const answer = (from, round) =>
+      subject.hear({
+        type: 'AppendEntriesReply',
+        from,
+        success: true,
+        matchIndex: 1,
+        rejectedIndex: 0,
+        conflictIndex: 0,
+        conflictTerm: 0,
+        round,
+        lastIndex: 1,
+      });
+    const receiversOf = (seen) => only(seen, 'AppendEntries').map(({ to }) => to);
+    const read = (id) => {
+      const seen = subject.step({ type: 'Read', id, mode: 'readIndex' });
+      expect(answer(2, seen.messages[0].round).replies).toMatchObject([{ id }]);
+      return receiversOf(seen);
+    };
+    subject.wait(30);
+    for (const from of [2, 3]) answer(from, 1);
+    const toSlow = Array.from({ length: 1500 }, (_, n) => read(n + 1)).filter((to) =>
+      to.includes(3),
+    );
+    expect(toSlow).toHaveLength(1024);
+
+    const heartbeat = subject.wait(30);
+    expect(receiversOf(heartbeat)).toEqual([2, 3]);
+    answer(3, heartbeat.messages[0].round);
+    expect(read(2000)).toEqual([2, 3]);
+  });
+
   const proposeMany = (subject, count) => {
     const data = new Uint8Array(900);
     const proposals = Array.from({ length: count }, (_, n) => ({ id: n + 1, data }));

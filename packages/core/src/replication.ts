@@ -19,6 +19,12 @@ import { isVoterInForce } from './tracker.ts';
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
+/**
+ * A follower that is further behind gets only heartbeats. A quorum nearby can confirm thousands of
+ * rounds a second, which would fill the link to a slow follower.
+ */
+const MAX_ROUNDS_BEHIND = 1024;
+
 // --- leader
 
 /**
@@ -171,7 +177,13 @@ function sendAppendEntries(
  * sent anyway, they take its place.
  */
 export function broadcastBeat(raft: RaftState, beat: 'round' | 'heartbeat'): void {
-  for (const progress of raft.peers) if (progress.beat !== 'heartbeat') progress.beat = beat;
+  for (const progress of raft.peers) {
+    const isBehind =
+      beat === 'round' &&
+      progress.ackedRound > 0 &&
+      raft.round - progress.ackedRound > MAX_ROUNDS_BEHIND;
+    if (progress.beat !== 'heartbeat' && !isBehind) progress.beat = beat;
+  }
 }
 
 /**
