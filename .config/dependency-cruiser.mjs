@@ -10,7 +10,7 @@ const ALLOWED = {
   store: ['core', 'replica', 'wire', 'codec'],
   node: ['core', 'replica', 'store', 'wire', 'codec'],
   client: ['core', 'codec', 'replica', 'kv', 'wire'],
-  api: ['replica', 'kv', 'wire', 'client', 'machine'],
+  api: ['core', 'replica', 'kv', 'wire', 'client', 'machine'],
   sim: ['core', 'codec', 'replica', 'kv', 'check', 'wire', 'store', 'client'],
   viewer: ['core', 'replica', 'kv', 'check', 'sim'],
   machine: ['codec', 'replica'],
@@ -30,7 +30,7 @@ const ALLOWED = {
     'machine',
     'support',
   ],
-  protocol: ['codec', 'wire', 'store', 'node', 'client', 'sim', 'support', 'server'],
+  protocol: ['codec', 'replica', 'wire', 'store', 'node', 'client', 'sim', 'support', 'server'],
   testbed: [
     'codec',
     'replica',

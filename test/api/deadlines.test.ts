@@ -1,6 +1,7 @@
 /**
  * Proves the gateway's time limits, in virtual time. All protocols use these limits and no others.
  */
+import { setImmediate } from 'node:timers/promises';
 import { MemberGateway } from 'seedraft/api';
 import { get, put } from 'seedraft/kv';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -53,3 +54,38 @@ test.each([WRITE, READ])('a $type with a timeout waits that long for a leader', 
   const reply = await timed(asked, 0, noLeader, {}, 45_000);
   expect(reply).toMatchObject({ code: 'NO_LEADER', after: 45_000 });
 });
+
+/** A member on whose links a slow message moves for the first 20 s. */
+async function behindTransfer(reply, { leader = 1, limits = {}, timeout = undefined } = {}) {
+  const began = performance.now();
+  const elapsed = () => performance.now() - began;
+  const sent = [];
+  const host = {
+    status: () => ({ id: 1, leader }),
+    sinceSlowTransfer: () => Math.max(0, elapsed() - 20_000),
+    request: async ({ type }) =>
+      type === 'OpenSession' ? { type: 'Ok', index: 1 } : reply(sent.push(elapsed())),
+  };
+  const answer = new MemberGateway(host, limits).ask(WRITE, timeout);
+  const timedAnswer = answer.then(({ type }) => ({ type, after: elapsed(), sent }));
+  await setImmediate();
+  await vi.advanceTimersByTimeAsync(60_000);
+  return timedAnswer;
+}
+
+const after = (ms, type) => new Promise((resolve) => setTimeout(resolve, ms, { type }));
+
+test('a write waits while a slow transfer goes on, and is not repeated during it', async () => {
+  expect(await behindTransfer(() => after(22_000, 'Ok'))).toMatchObject({ type: 'Ok', sent: [0] });
+  expect(await behindTransfer(() => after(50_000, 'Ok'))).toMatchObject({ after: 25_000 });
+  const repeated = await behindTransfer((n) => (n === 1 ? after(8000, 'Unknown') : { type: 'Ok' }));
+  expect(repeated.sent[1]).toBeGreaterThan(20_000);
+});
+
+test.each([{ leader: 0 }, { limits: { within: 5000 } }, { timeout: 5000 }])(
+  'with %j, a slow transfer gives a write no more time',
+  async (options) => {
+    const outcome = await behindTransfer(() => after(22_000, 'Ok'), options);
+    expect(outcome).toMatchObject({ type: 'Unknown', after: 5000 });
+  },
+);

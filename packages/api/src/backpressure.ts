@@ -4,7 +4,31 @@
  * is not. The socket's own timeout would not do, since every byte that arrives resets it.
  */
 import type { Socket } from 'node:net';
+import { MIN_BANDWIDTH } from 'seedraft/core';
 import type { ApiLimits } from './limits.ts';
+
+type StallLimits = Pick<ApiLimits, 'stall' | 'kernelBytes'>;
+
+/** How many bytes the kernel had taken of each socket, and until when it may take no more. */
+const progress = new WeakMap<Socket, { readonly sent: number; readonly until: number }>();
+
+/**
+ * Whether replies wait for a client that still counts as reading. The kernel takes bytes in large
+ * steps, so the client gets `stall` ms and the time that the last step needs at MIN_BANDWIDTH.
+ */
+export function isStillReading(socket: Socket, { stall, kernelBytes = 0 }: StallLimits): boolean {
+  if (socket.writableLength === 0) return false;
+  const now = performance.now();
+  const sent = sentBytes(socket);
+  let last = progress.get(socket);
+  if (last?.sent !== sent) {
+    const step = Math.min(sent - (last?.sent ?? 0), kernelBytes);
+    // A caller that the socket's timeout has woken has waited for that long already.
+    last = { sent, until: now - (socket.timeout ?? 0) + stall + step / MIN_BANDWIDTH };
+    progress.set(socket, last);
+  }
+  return now < last.until;
+}
 
 /**
  * Resolves when everything was read or the connection is closed; reading is paused meanwhile.
@@ -12,21 +36,18 @@ import type { ApiLimits } from './limits.ts';
  */
 export async function waitForDrain(
   socket: Socket,
-  { stall, maxBacklogBytes }: Pick<ApiLimits, 'stall' | 'maxBacklogBytes'>,
+  limits: StallLimits & Pick<ApiLimits, 'maxBacklogBytes'>,
 ): Promise<void> {
-  if (socket.writableLength <= maxBacklogBytes || !socket.writableNeedDrain) return;
+  if (socket.writableLength <= limits.maxBacklogBytes || !socket.writableNeedDrain) return;
   if (socket.destroyed) return;
 
   socket.pause();
   socket.setTimeout(0);
-  let left = unsentBytes(socket);
-  let progressAt = performance.now();
-  const timer = setInterval(() => {
-    const now = unsentBytes(socket);
-    if (now !== left) progressAt = performance.now();
-    else if (performance.now() - progressAt >= stall) socket.destroy();
-    left = now;
-  }, stall / 4);
+  const check = (): void => {
+    if (!isStillReading(socket, limits)) socket.destroy();
+  };
+  check();
+  const timer = setInterval(check, limits.stall / 4);
 
   await new Promise<void>((resolve) => {
     const done = (): void => {
@@ -38,11 +59,19 @@ export async function waitForDrain(
   });
 }
 
+interface Handle {
+  readonly bytesWritten?: number;
+  readonly writeQueueSize?: number;
+  /** The TCP handle under that of TLS. */
+  readonly _parent?: Handle;
+}
+
 /**
- * The number of bytes not yet sent. `writableLength` counts a write in full until it completes;
- * only the underlying handle shows progress within it.
+ * The number of bytes that the kernel has taken. `writableLength` counts a write in full until it
+ * completes; only the TCP handle shows progress within it.
  */
-function unsentBytes(socket: Socket): number {
-  const { _handle: handle } = socket as { _handle?: { readonly writeQueueSize?: number } | null };
-  return handle?.writeQueueSize ?? socket.writableLength;
+function sentBytes(socket: Socket): number {
+  const { _handle: own } = socket as { _handle?: Handle | null };
+  const { bytesWritten, writeQueueSize } = own?._parent ?? own ?? {};
+  return (bytesWritten ?? socket.bytesWritten ?? 0) - (writeQueueSize ?? socket.writableLength);
 }

@@ -48,6 +48,8 @@ export interface GatewayHost extends Pick<Gateway, 'watch' | 'status' | 'onChang
   /** Resolves when the member has stopped. No request is retried after that. */
   readonly stopped?: Promise<unknown>;
   request(request: ClientRequest): Promise<ClientReply>;
+  /** The ms since a message between members was last seen moving on a slow link, or Infinity. */
+  sinceSlowTransfer?(): number;
 }
 
 export interface GatewayOptions extends Partial<GatewayLimits> {
@@ -59,7 +61,10 @@ export interface GatewayOptions extends Partial<GatewayLimits> {
 }
 
 export interface GatewayLimits {
-  /** Timeout of a request, in ms. */
+  /**
+   * Timeout of a request, in ms. Unless it is given, it begins again while a message moves on a slow
+   * link between members, for up to five minutes.
+   */
   readonly within: number;
   /** How long a request waits while no leader is known, in ms. */
   readonly leaderless: number;

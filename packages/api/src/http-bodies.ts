@@ -4,12 +4,15 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { ByteQueue } from './byte-queue.ts';
+import { UnfinishedRequest } from './unfinished-request.ts';
 
+/** A request gets these ms, and more for each byte of its body. */
+export const REQUEST_TIMEOUT_MS = 30_000;
 const MAX_ALL_BYTES = 64 << 20;
 /** Bodies up to this size are never refused. The connection limit bounds their total size. */
 const SMALL_BYTES = 16 << 10;
 
-export type Body = Buffer | 'too large' | 'aborted' | 'no room';
+export type Body = Buffer | 'too large' | 'too slow' | 'aborted' | 'no room';
 
 export class HttpBodies {
   readonly #maxBytes: number;
@@ -29,7 +32,15 @@ export class HttpBodies {
     if (request.destroyed) return Promise.resolve('aborted');
     return new Promise((resolve) => {
       const received = new ByteQueue();
+      const pace = new UnfinishedRequest(REQUEST_TIMEOUT_MS);
+      let timer: NodeJS.Timeout | undefined;
+      const checkPace = (): void => {
+        const left = pace.received(0);
+        if (left > 0) timer = setTimeout(checkPace, Math.ceil(left));
+        else end('too slow');
+      };
       const end = (body: Body): void => {
+        clearTimeout(timer);
         request.off('data', onData).off('end', onEnd).off('close', onClose);
         this.#unfinished.delete(end);
         if (typeof body === 'string') this.release(request);
@@ -37,6 +48,7 @@ export class HttpBodies {
       };
       const onData = (part: Buffer): void => {
         received.append(part);
+        pace.received(part.length);
         if (received.length > this.#maxBytes) end('too large');
         else if (received.length > SMALL_BYTES) {
           this.#unfinished.add(end);
@@ -45,6 +57,7 @@ export class HttpBodies {
       };
       const onEnd = (): void => end(received.view);
       const onClose = (): void => end('aborted');
+      if (!request.complete) checkPace();
       request.on('data', onData).on('end', onEnd).on('close', onClose);
     });
   }

@@ -13,7 +13,9 @@ import {
 } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { type Body, HttpBodies } from './http-bodies.ts';
+import { MIN_BANDWIDTH } from 'seedraft/core';
+import { isStillReading } from './backpressure.ts';
+import { type Body, HttpBodies, REQUEST_TIMEOUT_MS } from './http-bodies.ts';
 import { HttpRequestQueue } from './http-request-queue.ts';
 import type { Dialect } from './listener.ts';
 import { corsHeaders, isPreflight, validateHost, validateOrigin } from './origin.ts';
@@ -51,6 +53,8 @@ export interface HttpAnswer {
    * In place of the body: takes over the response after its headers, also if it is closed by then.
    */
   readonly stream?: (response: ServerResponse) => void;
+  /** The rest of the body. Until it is there, `body` is repeated every `heartbeat` ms. */
+  readonly delayed?: { readonly body: Promise<string>; readonly heartbeat: number };
 }
 
 /** The role that a service gives to a token, and the function that answers its request. */
@@ -89,7 +93,6 @@ export function json(status: number, value: unknown, headers?: HttpAnswer['heade
 
 const NO_BODY = Buffer.alloc(0);
 const HEADERS_TIMEOUT_MS = 10_000;
-const REQUEST_TIMEOUT_MS = 30_000;
 const CHECK_EVERY_MS = 1000;
 /**
  * After an early response such as 413, the rest of the request is read and dropped for this long,
@@ -132,12 +135,14 @@ export class HttpDialect implements Dialect {
     this.#context = context;
     this.#service = service;
     this.#bodies = new HttpBodies(context.limits.maxRequestBytes);
-    const { idle, stall } = context.limits;
+    const { idle, stall, maxRequestBytes } = context.limits;
+    const longestBody = Math.min(Math.ceil(maxRequestBytes / MIN_BANDWIDTH), 2 ** 30);
     this.#server = createServer(
       {
         IncomingMessage: Request,
         headersTimeout: HEADERS_TIMEOUT_MS,
-        requestTimeout: REQUEST_TIMEOUT_MS,
+        // HttpBodies ends a request sooner if its body only trickles.
+        requestTimeout: HEADERS_TIMEOUT_MS + REQUEST_TIMEOUT_MS + longestBody,
         connectionsCheckingInterval: CHECK_EVERY_MS,
         keepAliveTimeout: idle,
       },
@@ -146,7 +151,9 @@ export class HttpDialect implements Dialect {
     this.#server.timeout = stall;
     this.#server.on('timeout', (socket: Socket) => {
       // A client that waits for a slow request, such as a change of membership, has not stalled.
-      if (this.#busy.has(socket) && socket.writableLength === 0) socket.setTimeout(stall);
+      const isWaiting = this.#busy.has(socket) && socket.writableLength === 0;
+      if (isWaiting || isStillReading(socket, context.limits))
+        socket.setTimeout(socket.timeout ?? stall);
       else socket.destroy();
     });
 
@@ -190,8 +197,9 @@ export class HttpDialect implements Dialect {
       } catch (thrown) {
         result = this.#service.error(500, 'INTERNAL', String(thrown));
       }
-      this.#bodies.release(request);
       this.#send(request, response, result);
+      if (result.delayed !== undefined) await endWhenReady(response, result.body, result.delayed);
+      this.#bodies.release(request);
     });
     this.#open -= 1;
     if (this.#open === 0) this.#onEmpty();
@@ -261,6 +269,8 @@ export class HttpDialect implements Dialect {
   #refuseBody(reason: Exclude<Body, Buffer>): HttpAnswer {
     const service = this.#service;
     if (reason === 'aborted') return service.error(400, 'ABORTED', 'The request ended early.');
+    if (reason === 'too slow')
+      return service.error(408, 'TIMEOUT', 'The body arrives at less than 128 kbit/s: send less.');
     if (reason === 'no room')
       return service.error(503, 'OVERLOADED', 'Too many large requests are under way: try again.');
     const message = `A request has at most ${this.#context.limits.maxRequestBytes} bytes.`;
@@ -268,7 +278,7 @@ export class HttpDialect implements Dialect {
   }
 
   #send(request: IncomingMessage, response: ServerResponse, result: HttpAnswer): void {
-    const { status, type = 'text/plain; charset=utf-8', headers, body, stream } = result;
+    const { status, type = 'text/plain; charset=utf-8', headers, body, stream, delayed } = result;
     if (response.destroyed) {
       stream?.(response);
       return;
@@ -280,12 +290,13 @@ export class HttpDialect implements Dialect {
       ...(status === 401 && { 'www-authenticate': 'Bearer' }),
       ...corsHeaders(request.headers, this.#context.origins),
       'content-type': type,
-      ...(stream === undefined && { 'content-length': Buffer.byteLength(body) }),
+      ...((stream ?? delayed) === undefined && { 'content-length': Buffer.byteLength(body) }),
       ...(isLast && { connection: 'close' }),
     });
 
     const sent = request.method === 'HEAD' ? '' : body;
     if (stream !== undefined) stream(response);
+    else if (delayed !== undefined) response.write(sent);
     else if (request.complete) response.end(sent);
     else {
       response.write(sent);
@@ -337,6 +348,20 @@ function credentialsOf({ headers }: IncomingMessage): { token: string; isMalform
   const { authorization = '' } = headers;
   const token = NO_TOKEN.test(authorization) ? '' : /^Bearer +(\S+)$/i.exec(authorization)?.[1];
   return { token: token ?? '\n', isMalformed: token === undefined };
+}
+
+/** Repeats `filler` until the rest of the body is there. If that fails, the client sees a break. */
+async function endWhenReady(
+  response: ServerResponse,
+  filler: string,
+  { body, heartbeat }: NonNullable<HttpAnswer['delayed']>,
+): Promise<void> {
+  const timer = setInterval(() => response.write(filler), heartbeat);
+  await body.then(
+    (rest) => response.end(rest),
+    () => response.destroy(),
+  );
+  clearInterval(timer);
 }
 
 /** Ends a response that was sent early, once the request has ended or after LINGER_MS. */

@@ -13,6 +13,11 @@ export interface ApiLimits {
   readonly idle: number;
   /** A client that reads none of its replies for this long, in ms, is disconnected. */
   readonly stall: number;
+  /**
+   * The kernel may send this many bytes before it takes more, so a client also gets their time at
+   * 128 kbit/s. It is 0 by default if `stall` is given.
+   */
+  readonly kernelBytes?: number;
   /** While a client has more unread bytes than this, its next request waits. */
   readonly maxBacklogBytes: number;
   /**
@@ -34,6 +39,7 @@ export const defaultApiLimits: ApiLimits = Object.freeze({
   firstRequest: 10_000,
   idle: 60_000,
   stall: 10_000,
+  kernelBytes: 1536 * 1024,
   maxBacklogBytes: 1024 * 1024,
   maxPushedBytes: 4 * 1024 * 1024,
   maxAllBacklogBytes: 128 * 1024 * 1024,

@@ -43,17 +43,41 @@ const BRIEF = { digest: false } as const;
 
 const MIN_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 100;
+/** The largest entry needs less than this at MIN_BANDWIDTH. */
+const LONGEST_WAIT_MS = 300_000;
+/** A transfer is over when nothing was heard of it for this long. */
+const TRANSFER_GAP_MS = 1500;
 
 /** The deadline of one request, with the back-off between its attempts. */
 class Deadline {
-  readonly until: number;
-  readonly #leaderless: number;
+  readonly #began = performance.now();
+  readonly #limits: GatewayLimits;
+  readonly #sinceTransfer: () => number;
+  #until: number;
   #leaderlessSince = Infinity;
   #pause = MIN_BACKOFF_MS;
 
-  constructor({ within, leaderless }: GatewayLimits) {
-    this.until = performance.now() + within;
-    this.#leaderless = leaderless;
+  /** The timeout counts from the last slow transfer, since the request may wait behind it. */
+  constructor(limits: GatewayLimits, sinceTransfer = (): number => Infinity) {
+    this.#limits = limits;
+    this.#sinceTransfer = sinceTransfer;
+    this.#until = this.#began + limits.within;
+  }
+
+  /** The ms until the deadline, which may have moved by then. */
+  left(): number {
+    const now = performance.now();
+    if (now >= this.#until) {
+      const moved = now - this.#sinceTransfer() + this.#limits.within;
+      this.#until = Math.max(this.#until, Math.min(moved, this.#began + LONGEST_WAIT_MS));
+    }
+    return this.#until - now;
+  }
+
+  /** Waits while a transfer goes on. It may be an earlier attempt, which a repeat would slow. */
+  async waitForTransfer(): Promise<void> {
+    while (this.#sinceTransfer() < TRANSFER_GAP_MS && this.left() > 0)
+      await new Promise((resolve) => setTimeout(resolve, MAX_BACKOFF_MS));
   }
 
   /** Waits before the next attempt. Returns false if the deadline has passed. */
@@ -61,7 +85,7 @@ class Deadline {
     const now = performance.now();
     if (isLeaderKnown) this.#leaderlessSince = Infinity;
     else this.#leaderlessSince = Math.min(this.#leaderlessSince, now);
-    const end = Math.min(this.until, this.#leaderlessSince + this.#leaderless);
+    const end = Math.min(now + this.left(), this.#leaderlessSince + this.#limits.leaderless);
     if (now >= end) return false;
 
     const pause = Math.min(this.#pause, end - now);
@@ -75,7 +99,8 @@ export class MemberGateway implements Gateway {
   readonly #host: GatewayHost;
   readonly #limits: GatewayLimits;
   readonly #sendToLeader: GatewayOptions['askLeader'];
-  readonly #batcher = new WriteBatcher((write) => this.#write(write, new Deadline(this.#limits)));
+  readonly #batcher = new WriteBatcher((write) => this.#write(write, this.#deadline()));
+  readonly #hasFixedTimeout: boolean;
   #session: Session | null = null;
   #opening: Promise<Session | ClientReply> | null = null;
   #open = 0;
@@ -85,6 +110,7 @@ export class MemberGateway implements Gateway {
     this.#host = host;
     this.#sendToLeader = askLeader;
     this.#limits = { ...defaultGatewayLimits, ...limits };
+    this.#hasFixedTimeout = limits.within !== undefined;
     void host.stopped?.then(() => {
       this.#isStopped = true;
     });
@@ -112,9 +138,7 @@ export class MemberGateway implements Gateway {
 
     this.#open += 1;
     try {
-      const deadline = new Deadline(
-        within === undefined ? this.#limits : { ...this.#limits, within, leaderless: within },
-      );
+      const deadline = this.#deadline(within);
       switch (request.type) {
         case 'Command':
         case 'Batch':
@@ -133,6 +157,17 @@ export class MemberGateway implements Gateway {
       this.#open -= 1;
     }
   }
+
+  /** A timeout that the caller has chosen is never extended. */
+  #deadline(within?: number): Deadline {
+    if (within !== undefined) return new Deadline({ ...this.#limits, within, leaderless: within });
+    return new Deadline(this.#limits, this.#hasFixedTimeout ? undefined : this.#sinceTransfer);
+  }
+
+  readonly #sinceTransfer = (): number => {
+    const since = this.#host.sinceSlowTransfer?.() ?? Infinity;
+    return since < Infinity && !this.#isStopped && this.#knowsLeader() ? since : Infinity;
+  };
 
   /** Repeats a request after refusals, but never after an Unknown. */
   async #retry(
@@ -168,8 +203,10 @@ export class MemberGateway implements Gateway {
 
         const reply = await this.#submit(request, session!, sequence, deadline);
         if (reply.type === 'Ok') return reply;
-        if (reply.type === 'Unknown') unknownReply = reply;
-        else if (reply.code === 'SESSION_EXPIRED') {
+        if (reply.type === 'Unknown') {
+          unknownReply = reply;
+          await deadline.waitForTransfer();
+        } else if (reply.code === 'SESSION_EXPIRED') {
           if (this.#session === session) this.#session = null;
           if (unknownReply !== null) return unknownReply;
           // This sequence number had no effect and never will, so the write starts over with a new
@@ -230,7 +267,7 @@ export class MemberGateway implements Gateway {
     if (leader === id || leader === 0 || this.#sendToLeader === undefined) {
       return this.#host.request(request);
     }
-    return this.#sendToLeader(request, Math.max(1, deadline.until - performance.now()));
+    return this.#sendToLeader(request, Math.max(1, deadline.left()));
   }
 
   /**
@@ -244,11 +281,13 @@ export class MemberGateway implements Gateway {
   ): Promise<T | ClientReply> {
     let timer: NodeJS.Timeout | undefined;
     const timedOut = new Promise<ClientReply>((resolve) => {
-      const left = Math.max(0, deadline.until - performance.now());
-      timer = setTimeout(() => {
-        const code = this.#knowsLeader() ? 'NOT_READY' : 'NO_LEADER';
-        resolve(isHarmless ? this.#refused(code) : { type: 'Unknown', index: 0, term: 0 });
-      }, left);
+      const check = (): void => {
+        const left = deadline.left();
+        if (left > 0) timer = setTimeout(check, Math.ceil(left));
+        else if (!isHarmless) resolve({ type: 'Unknown', index: 0, term: 0 });
+        else resolve(this.#refused(this.#knowsLeader() ? 'NOT_READY' : 'NO_LEADER'));
+      };
+      timer = setTimeout(check, Math.max(0, deadline.left()));
     });
     try {
       return await Promise.race([work, timedOut]);

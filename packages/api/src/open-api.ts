@@ -62,7 +62,8 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
   const { protocol, gateway = options.door } = options;
   if (gateway === undefined) throw new TypeError('openApi: give the option gateway.');
 
-  const limits = { ...defaultApiLimits, ...options.limits };
+  const exactStall = options.limits?.stall === undefined ? {} : { kernelBytes: 0 };
+  const limits = { ...defaultApiLimits, ...exactStall, ...options.limits };
   const directory = new Directory(gateway, protocol);
   let ownAddress = '';
   const context: ProtocolContext = {

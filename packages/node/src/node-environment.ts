@@ -222,7 +222,7 @@ export function joiningOf(environment: NodeEnvironment): Joining {
     log,
     within: requested.within ?? Infinity,
     signal: options.signal,
-    ask: (address, clusterId, request) =>
+    ask: (address, clusterId, request, connectWithin) =>
       askMember(
         {
           address,
@@ -231,6 +231,7 @@ export function joiningOf(environment: NodeEnvironment): Joining {
           tls: credentials.clientTls,
           socketContext,
           within: REQUEST_TIMEOUT_MS,
+          connectWithin,
         },
         request,
       ),

@@ -1,5 +1,4 @@
 /** A client's connection to one member. It is opened on demand, and matches answers to packets. */
-import { timerDelay } from 'seedraft/codec';
 import { type Closing, Connection, type Endpoint, type Target } from './connection.ts';
 import { type Answer, encodePacket, type Packet } from './packets.ts';
 
@@ -11,13 +10,16 @@ export interface Unanswered extends Closing {
 
 export type Question = Omit<Packet<'request'>, 'tag'> | Omit<Packet<'reserve'>, 'tag'>;
 
+export interface Asker {
+  onSent(): void;
+  onResult(result: Answer | Unanswered): void;
+}
+
 interface Pending {
   send(): void;
   answer(answer: Answer): void;
   giveUp(closing: Closing): void;
 }
-
-const NO_ANSWER: Closing = { reason: 'no answer', isRefusal: false };
 
 export class Channel {
   readonly #endpoint: Endpoint;
@@ -31,36 +33,36 @@ export class Channel {
     this.#target = target;
   }
 
-  /** Both deadlines are times of `performance.now()`. */
-  ask(question: Question, sendBy: number, answerBy: number): Promise<Answer | Unanswered> {
+  /** In ms, or 0 if it is not measured yet. */
+  get roundTrip(): number {
+    return this.#connection?.roundTrip ?? 0;
+  }
+
+  /** When a slow frame last moved on this connection or at its member, by `performance.now()`. */
+  get busyAt(): number {
+    return this.#connection?.busyAt ?? -Infinity;
+  }
+
+  /** Sends the question once the connection is open. Returns a function that withdraws it. */
+  ask(question: Question, asker: Asker): () => void {
     this.#lastTag += 1;
     const tag = this.#lastTag;
-    const frame = encodePacket({ ...question, tag });
     this.#connection ??= this.#dial();
     const connection = this.#connection;
-    return new Promise((resolve) => {
-      let wasSent = false;
-      let timer: NodeJS.Timeout | undefined;
-      const answer = (result: Answer | Unanswered): void => {
-        clearTimeout(timer);
-        this.#pending.delete(tag);
-        resolve(result);
-      };
-      const giveUp = (closing: Closing): void =>
-        answer({ ...closing, type: 'unanswered', wasSent });
-      const waitUntil = (deadline: number): void => {
-        clearTimeout(timer);
-        timer = setTimeout(giveUp, timerDelay(Math.ceil(deadline - performance.now())), NO_ANSWER);
-      };
-      const send = (): void => {
-        wasSent = true;
-        connection.send(frame);
-        waitUntil(answerBy);
-      };
-      this.#pending.set(tag, { send, answer, giveUp });
-      if (connection.isOpen) send();
-      else waitUntil(sendBy);
-    });
+    let wasSent = false;
+    const answer = (result: Answer | Unanswered): void => {
+      this.#pending.delete(tag);
+      asker.onResult(result);
+    };
+    const giveUp = (closing: Closing): void => answer({ ...closing, type: 'unanswered', wasSent });
+    const send = (): void => {
+      wasSent = true;
+      connection.send(encodePacket({ ...question, tag }));
+      asker.onSent();
+    };
+    this.#pending.set(tag, { send, answer, giveUp });
+    if (connection.isOpen) send();
+    return () => void this.#pending.delete(tag);
   }
 
   close(): void {

@@ -13,11 +13,12 @@ import { Channel, type Question } from './channel.ts';
 import { endpointOf } from './connection.ts';
 import { CLIENT_IDS, ID_STEP } from './ids.ts';
 import type { ProtocolConnection } from './index.ts';
+import { OpenAttempts, type Outcome } from './open-attempts.ts';
 import { type ConnectProtocolOptions, checkTypes, clientSettings } from './options.ts';
 import { MAX_VALUE_BYTES, type Packet, tooLarge } from './packets.ts';
 
 /**
- * The timeout of the first attempt. It doubles after each timeout, for operations that are slow.
+ * The timeout of the first attempt, beyond its round trips. It doubles after each timeout, for operations that are slow.
  */
 const ATTEMPT_MS = 500;
 const OPERATION_TYPES = {
@@ -114,38 +115,42 @@ export class Client implements ProtocolConnection {
   ): Promise<Packet<Type>> {
     const mayRepeat = readOnly === true || retry === true;
     const attempts = new Attempts(readOnly === true);
+    const open = new OpenAttempts(question, mayRepeat);
     let target = to ?? this.#target;
-    for (let timeout = ATTEMPT_MS; ; await sleep(randomInt(5, 50))) {
-      if (this.#isClosed) throw attempts.error('CLOSED', 'the client was closed');
-      if (performance.now() >= deadline)
-        throw attempts.error('TIMEOUT', `no output within ${this.#timeout} ms`);
+    try {
+      for (let timeout = ATTEMPT_MS; ; await sleep(randomInt(5, 50))) {
+        if (this.#isClosed && !open.hasNews)
+          throw attempts.error('CLOSED', 'the client was closed');
+        if (!open.hasNews && performance.now() >= deadline)
+          throw attempts.error('TIMEOUT', `no output within ${this.#timeout} ms`);
 
-      const until = Math.min(deadline, performance.now() + timeout);
-      const answer = await this.#channels
-        .get(target)!
-        .ask(question, until, mayRepeat ? until : deadline);
-      this.#target = target;
-      if (answer.type === wanted) return answer as Packet<Type>;
+        if (!open.hasNews) open.begin(target, this.#channels.get(target)!);
+        const { member, result: answer, isOverdue } = await open.next(timeout, deadline);
+        this.#target = member;
+        if (answer.type === wanted) return answer as Packet<Type>;
 
-      attempts.add(target, answer);
-      target = attempts.nextAmong(this.#names, answer.type === 'refused' ? answer.ask : '');
-      this.#target = target;
-      if (answer.type === 'refused') continue;
-      if (answer.type !== 'unanswered') throw attempts.error('MACHINE_ERROR', 'the request failed');
-      if (answer.wasSent && !mayRepeat)
-        throw attempts.error(
-          'UNKNOWN_OUTCOME',
-          'the operation has neither retry nor readOnly, so it is not repeated',
-        );
-      if (attempts.isShutOut(this.#names.length))
-        throw attempts.error('UNAUTHORIZED', 'no member accepts this client');
-      // Timers may fire a little early.
-      if (performance.now() + 2 >= until) timeout *= 2;
+        attempts.add(member, answer);
+        target = attempts.nextAmong(this.#names, answer.type === 'refused' ? answer.ask : '');
+        this.#target = target;
+        if (answer.type === 'refused') continue;
+        if (answer.type !== 'unanswered')
+          throw attempts.error('MACHINE_ERROR', 'the request failed');
+        if (answer.wasSent && !mayRepeat)
+          throw attempts.error(
+            'UNKNOWN_OUTCOME',
+            'the operation has neither retry nor readOnly, so it is not repeated',
+          );
+        if (attempts.isShutOut(this.#names.length))
+          throw attempts.error('UNAUTHORIZED', 'no member accepts this client');
+        if (isOverdue) timeout *= 2;
+      }
+    } finally {
+      open.close();
     }
   }
 }
 
-type Result = Awaited<ReturnType<Channel['ask']>>;
+type Result = Outcome['result'];
 
 /** The attempts of one call that brought no output. */
 class Attempts {

@@ -16,6 +16,7 @@ import {
   type TlsMaterial,
   Turn,
 } from 'seedraft/node';
+import { ArrivalMeter } from 'seedraft/replica';
 import {
   encodeProof,
   encodeRefusal,
@@ -30,13 +31,18 @@ import {
 } from 'seedraft/wire';
 import { sanitizeLine } from '#support/escape';
 import { encodePacket, type Packet, readPacket, VERSION } from './packets.ts';
+import { type Transferring, Transfers } from './transfers.ts';
 
 const PING_MS = 1000;
 /** Silence is counted in pings and not in time, so that a pause of this process closes nothing. */
 const SILENT_PINGS = 5;
 /** Packets beyond this backlog are dropped, as a network would drop them. */
 export const MAX_BACKLOG = 2 * MAX_PAYLOAD_BYTES;
+/** A frame is slow if it is still unfinished after these ms. */
+const SLOW_FRAME_MS = 100;
+const LARGE_FRAME_BYTES = 64 * 1024;
 const PING = encodePacket({ type: 'ping' });
+const BUSY_PING = encodePacket({ type: 'ping', isBusy: true });
 const WRONG_SECRET = 'the secrets differ: give all members and clients the same';
 
 export type Hello = Packet<'hello'>;
@@ -46,6 +52,7 @@ export interface Endpoint extends SocketContext {
   readonly identity: Pick<Hello, 'from' | 'cluster' | 'incarnation'>;
   readonly prover: Prover;
   readonly tls: TlsMaterial | null;
+  readonly transfers: Transfers;
   /** Decides on the other end, once that is authenticated. */
   admit(hello: Hello): PeerRefusal | null;
 }
@@ -61,6 +68,7 @@ export function endpointOf(
     admit,
     prover: new Prover(security, 'seedraft-protocol'),
     tls: security.kind === 'tls' ? security : null,
+    transfers: new Transfers(),
     turn: new Turn(nothing, nothing),
     clock: new HostClock(nothing),
     metrics: { bytesReceived: 0, bytesSent: 0, framesReceived: 0, framesSent: 0, writes: 0 },
@@ -87,7 +95,10 @@ export interface Target {
   readonly address: Address;
 }
 
-export class Connection {
+export class Connection implements Transferring {
+  /** The ms from this end's hello to that of the other end, if this end has dialled. */
+  roundTrip = 0;
+  isReceiving = false;
   readonly #endpoint: Endpoint;
   readonly #owner: ConnectionOwner;
   readonly #socket: FrameSocket;
@@ -97,17 +108,31 @@ export class Connection {
   readonly #pings: NodeJS.Timeout;
   #other: { readonly hello: Hello; readonly payload: Uint8Array } | null = null;
   #state: 'handshake' | 'open' | 'closed' = 'handshake';
+  readonly #arrival = new ArrivalMeter();
+  #silentPings = 0;
+  #greetedAt = 0;
+  /** This timer exists while a frame is unfinished. */
+  #slowFrame: NodeJS.Timeout | undefined;
+  #isOtherBusy = false;
+  /** The other end's pings until then may have left before a large frame reached it. */
+  #presumedBusyUntil = 0;
+  #busyAt = -Infinity;
+  #hasReportedBusy = false;
 
   constructor(endpoint: Endpoint, to: Target | Socket, owner: ConnectionOwner) {
     this.#endpoint = endpoint;
     this.#owner = owner;
     this.#target = 'name' in to ? to : null;
-    const greet = (): void => this.#socket.send(this.#hello);
+    const greet = (): void => {
+      this.#greetedAt = performance.now();
+      this.#socket.send(this.#hello);
+    };
     const socket = 'name' in to ? dial(to.address, endpoint.tls, greet) : to;
     this.#socket = new FrameSocket(
       socket,
       {
         onFrame: (frame) => this.#read(frame),
+        onPartialFrame: (bytes) => this.#onPartialFrame(bytes),
         onFrameError: ({ reason }) => this.refuseFrame(reason),
         onDrained: () => {},
         onClosed: (code) => this.#onLost(code),
@@ -122,15 +147,27 @@ export class Connection {
       nonce: randomBytes(NONCE_BYTES),
     });
 
-    let silent = 0;
-    socket.on('data', () => {
-      if (this.isOpen) silent = 0;
-    });
     this.#pings = setInterval(() => {
-      silent += 1;
-      if (silent > SILENT_PINGS) this.#onLost('ETIMEDOUT');
-      else this.send(PING);
+      // A member's pings may be queued behind its slow frame on another connection.
+      const other = this.other;
+      if (!this.isReceiving && endpoint.transfers.isReceivingFrom(other)) this.#silentPings = 0;
+      this.#silentPings += 1;
+      if (this.#silentPings > SILENT_PINGS) this.#onLost('ETIMEDOUT');
+      else this.#ping();
     }, PING_MS);
+  }
+
+  get other(): string {
+    return this.#target?.name ?? this.#other?.hello.from ?? '';
+  }
+
+  get isBusy(): boolean {
+    return this.isReceiving || this.#isOtherBusy;
+  }
+
+  /** When this connection was last busy, by `performance.now()`. */
+  get busyAt(): number {
+    return this.isBusy ? performance.now() : this.#busyAt;
   }
 
   get isOpen(): boolean {
@@ -138,7 +175,48 @@ export class Connection {
   }
 
   send(frame: Uint8Array): void {
-    if (this.isOpen && this.#socket.backlog < MAX_BACKLOG) this.#socket.send(frame);
+    if (!this.isOpen || this.#socket.backlog >= MAX_BACKLOG) return;
+    this.#socket.send(frame);
+    // The report of a distant member would come too late for a client that is near.
+    if (frame.length < LARGE_FRAME_BYTES || this.roundTrip < SLOW_FRAME_MS) return;
+    this.#presumedBusyUntil = performance.now() + this.roundTrip + 2 * SLOW_FRAME_MS;
+    this.#setBusy(this.isReceiving, true);
+  }
+
+  report(): void {
+    if (this.#mustReportBusy() !== this.#hasReportedBusy) this.#ping();
+  }
+
+  #mustReportBusy(): boolean {
+    return this.isReceiving || (this.other === '' && this.#endpoint.transfers.isBusy);
+  }
+
+  #ping(): void {
+    this.#hasReportedBusy = this.#mustReportBusy();
+    this.send(this.#hasReportedBusy ? BUSY_PING : PING);
+  }
+
+  #setBusy(isReceiving: boolean, isOtherBusy: boolean): void {
+    if (isReceiving === this.isReceiving && isOtherBusy === this.#isOtherBusy) return;
+    this.#busyAt = performance.now();
+    this.isReceiving = isReceiving;
+    this.#isOtherBusy = isOtherBusy;
+    if (this.isOpen) this.#endpoint.transfers.update(this);
+  }
+
+  #onPartialFrame(bytes: number): void {
+    if (!this.isOpen) return;
+    if (this.#arrival.measure(performance.now(), bytes, 0) > 0) this.#silentPings = 0;
+    this.#slowFrame ??= setTimeout(() => this.#setBusy(true, this.#isOtherBusy), SLOW_FRAME_MS);
+  }
+
+  #onWholeFrame(): void {
+    this.#silentPings = 0;
+    if (this.#slowFrame === undefined) return;
+    clearTimeout(this.#slowFrame);
+    this.#slowFrame = undefined;
+    this.#arrival.reset();
+    this.#setBusy(false, this.#isOtherBusy);
   }
 
   /** Sends what is waiting, and closes. */
@@ -167,10 +245,13 @@ export class Connection {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     clearInterval(this.#pings);
+    clearTimeout(this.#slowFrame);
+    this.#endpoint.transfers.forget(this);
     this.#owner.onClosed({ reason: sanitizeLine(reason.slice(0, 500)), isRefusal, isWiped });
   }
 
   #read(frame: Frame): void {
+    if (this.isOpen) this.#onWholeFrame();
     if (frame.kind === FRAME_KIND.refusal) {
       const read = readRefusalFrame(frame);
       this.#socket.destroy();
@@ -186,6 +267,8 @@ export class Connection {
       else if (this.#other === null) this.#readHello(read.message, frame.payload);
       else if (read.message.type !== 'ping')
         this.#owner.onPacket(read.message, this.#other.hello.from);
+      else if (read.message.isBusy === true || performance.now() >= this.#presumedBusyUntil)
+        this.#setBusy(this.isReceiving, read.message.isBusy === true);
     }
   }
 
@@ -200,6 +283,7 @@ export class Connection {
       this.#refuse({ code: 'UNAUTHENTICATED', sentence });
     } else {
       this.#other = { hello, payload };
+      if (this.#target) this.roundTrip = performance.now() - this.#greetedAt;
       if (!isSecret) this.#open(this.#hello);
       else this.#socket.send(this.#target ? encodeProof(this.#proofOf('dialler')) : this.#hello);
     }
@@ -231,8 +315,10 @@ export class Connection {
       return;
     }
     this.#state = 'open';
+    this.#silentPings = 0;
     this.#socket.trust(MAX_PAYLOAD_BYTES);
     if (this.#target === null) this.#socket.send(acceptance);
+    this.#endpoint.transfers.update(this);
     this.#owner.onOpen?.();
   }
 }

@@ -40,8 +40,13 @@ const FIELDS = {
 type Fields = typeof FIELDS;
 type Read<Reader> = Reader extends (value: unknown) => infer Value ? Value : never;
 
+/** A ping says if a slow frame is moving (transfers.ts). Versions before 0.7.0 ignore that. */
+type Report = { readonly isBusy?: unknown };
+
 export type Packet<Type extends keyof Fields = keyof Fields> = Type extends unknown
-  ? { readonly type: Type } & { readonly [Key in keyof Fields[Type]]: Read<Fields[Type][Key]> }
+  ? { readonly type: Type } & {
+      readonly [Key in keyof Fields[Type]]: Read<Fields[Type][Key]>;
+    } & (Type extends 'ping' ? Report : unknown)
   : never;
 
 export type Answer = Packet<'reserved' | 'output' | 'refused' | 'failed'>;

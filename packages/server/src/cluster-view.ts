@@ -22,6 +22,9 @@ export type Answer =
       readonly why: string;
     };
 
+/** A status over a new TLS connection takes up to five round trips, each of up to 600 ms. */
+export const STATUS_TIMEOUT_MS = 4000;
+
 /** Asks one address for its status. A member that takes over `within` ms counts as silent. */
 export async function ask(
   client: Client | Promise<Client>,

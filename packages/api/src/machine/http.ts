@@ -27,9 +27,11 @@ import type { Dialect } from '../listener.ts';
 import { mayDo, roleNeeded } from '../protocol.ts';
 import { type Handler, type Routes, router } from '../routes.ts';
 import { ask, describeError, error, refused, resultBody } from './answers.ts';
+import { withHeartbeats } from './heartbeats.ts';
 import { type Context, type HttpKind, replayedKind, tablesKind } from './kinds.ts';
 import { errorStream, isFromEventSource } from './live-streams.ts';
 import { assertOperation, identifyRequester, specForCallers } from './permissions.ts';
+import { RepeatedCommands } from './repeated-commands.ts';
 import { inputOf, modeOf } from './requests.ts';
 
 const ROUTE_ERRORS = { 401: 'UNAUTHORIZED', 404: 'NOT_FOUND', 405: 'METHOD_NOT_ALLOWED' } as const;
@@ -93,6 +95,7 @@ function definitionRoutes(
   { gateway, access }: Context,
   kind: HttpKind,
 ): MachineRoutes {
+  const repeats = new RepeatedCommands();
   const call =
     (group: 'commands' | 'queries'): Handler<Caller | null> =>
     async ([name], caller, request) => {
@@ -120,25 +123,28 @@ function definitionRoutes(
       };
 
       const operation = { name, schema: kind.schemaToCheck(spec[group].get(name)!) };
-      const { status, body } = await callOperation(operation, input, send, {
-        timeout: defaultGatewayLimits.within,
-      }).then(
-        (result) => ({ status: 200, body: resultBody(result) }),
-        (thrown: unknown) => describeError(thrown, kind.statuses),
-      );
-      const getsMark = index !== undefined && kind.streams.markAfter(index, request);
-      const headers = {
-        [INDEX_HEADER]: String(index),
-        ...(getsMark && { [MARK_HEADER]: 'follows' }),
-        'access-control-expose-headers': getsMark
-          ? `${INDEX_HEADER}, ${MARK_HEADER}`
-          : INDEX_HEADER,
+      const run = async (): Promise<HttpAnswer> => {
+        const { status, body } = await callOperation(operation, input, send, {
+          timeout: defaultGatewayLimits.within,
+        }).then(
+          (result) => ({ status: 200, body: resultBody(result) }),
+          (thrown: unknown) => describeError(thrown, kind.statuses),
+        );
+        const getsMark = index !== undefined && kind.streams.markAfter(index, request);
+        const headers = {
+          [INDEX_HEADER]: String(index),
+          ...(getsMark && { [MARK_HEADER]: 'follows' }),
+          'access-control-expose-headers': getsMark
+            ? `${INDEX_HEADER}, ${MARK_HEADER}`
+            : INDEX_HEADER,
+        };
+        // A shared cache must not give one caller's result to another.
+        return json(status, body, {
+          ...(index !== undefined && headers),
+          'cache-control': 'no-store',
+        });
       };
-      // A shared cache must not give one caller's result to another.
-      return json(status, body, {
-        ...(index !== undefined && headers),
-        'cache-control': 'no-store',
-      });
+      return withHeartbeats(request, repeats.answer(request, key, run));
     };
 
   const live =

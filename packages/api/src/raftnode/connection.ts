@@ -7,10 +7,11 @@
  */
 import type { Socket } from 'node:net';
 import type { KvValue } from 'seedraft/kv';
-import { waitForDrain } from '../backpressure.ts';
+import { isStillReading, waitForDrain } from '../backpressure.ts';
 import { ByteQueue } from '../byte-queue.ts';
 import { type ParsedJson, parseJsonBytes } from '../json-value.ts';
 import type { ProtocolContext } from '../protocol.ts';
+import { UnfinishedRequest } from '../unfinished-request.ts';
 import { JsonScanner } from './json-scanner.ts';
 import { type Answer, answer, errorAnswer, unreadable } from './requests.ts';
 
@@ -20,12 +21,14 @@ import { type Answer, answer, errorAnswer, unreadable } from './requests.ts';
  */
 const LINGER_MS = 1000;
 const NEWLINE = 0x0a;
+const TOO_SLOW = 'The rest of the request did not arrive in time.';
 
 export class RaftnodeConnection {
   readonly #socket: Socket;
   readonly #context: ProtocolContext;
   readonly #scanner = new JsonScanner();
   readonly #unread = new ByteQueue();
+  readonly #unfinished: UnfinishedRequest;
   /** Number of bytes of #unread that were scanned. */
   #scanned = 0;
   #isBusy = false;
@@ -37,8 +40,9 @@ export class RaftnodeConnection {
   constructor(socket: Socket, context: ProtocolContext, onClosed: () => void) {
     this.#socket = socket;
     this.#context = context;
-    const { firstRequest } = context.limits;
-    socket.setTimeout(firstRequest, () => this.#onTimeout());
+    const { firstRequest, idle } = context.limits;
+    this.#unfinished = new UnfinishedRequest(idle);
+    socket.setTimeout(firstRequest).on('timeout', () => this.#onTimeout());
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('end', () => this.#onEnd());
     socket.on('close', onClosed);
@@ -58,6 +62,7 @@ export class RaftnodeConnection {
     if (this.#isClosing) return;
     this.#unread.append(chunk);
     if (this.#isBusy) this.#pauseIfFull();
+    else if (this.#unfinished.received(chunk.length) < 0) this.#refuse('TIMEOUT', TOO_SLOW);
     else this.#next();
   }
 
@@ -101,6 +106,7 @@ export class RaftnodeConnection {
   #consume(length: number): void {
     this.#unread.drop(length);
     this.#scanned = 0;
+    this.#unfinished.reset();
   }
 
   async #answer(parsed: ParsedJson): Promise<Answer> {
@@ -165,9 +171,11 @@ export class RaftnodeConnection {
   #onTimeout(): void {
     // A request in progress has its own timeout. A client that does not read gets no more time.
     if (this.#isBusy && this.#socket.writableLength === 0) return;
-    if (this.#isClosing || this.#socket.writableLength > 0) this.#socket.destroy();
+    if (isStillReading(this.#socket, this.#context.limits))
+      this.#socket.setTimeout(this.#socket.timeout ?? 0);
+    else if (this.#isClosing || this.#socket.writableLength > 0) this.#socket.destroy();
     else if (this.#unread.length > 0) {
-      this.#refuse('TIMEOUT', 'The rest of the request did not arrive in time.');
+      this.#refuse('TIMEOUT', TOO_SLOW);
     } else this.#end();
   }
 
@@ -194,6 +202,6 @@ export class RaftnodeConnection {
     this.#unread.drop(this.#unread.length);
     this.#socket.end();
     this.#socket.resume();
-    this.#socket.setTimeout(LINGER_MS, () => this.#socket.destroy());
+    this.#socket.setTimeout(LINGER_MS);
   }
 }

@@ -5,7 +5,8 @@
  * before AUTH or within a command, since Redis clients keep idle connections for hours.
  */
 import type { Socket } from 'node:net';
-import { waitForDrain } from '../backpressure.ts';
+import { isStillReading, waitForDrain } from '../backpressure.ts';
+import { UnfinishedRequest } from '../unfinished-request.ts';
 import { Failure, type Reply, ReplyWriter, type RespVersion } from './codec/reply.ts';
 import { type Arguments, type Parsed, RequestParser } from './codec/request-parser.ts';
 import { Pipeline, type ReplySink } from './pipeline.ts';
@@ -30,6 +31,7 @@ export class RedisConnection implements ReplySink {
   readonly #parser: RequestParser;
   readonly #pipeline: Pipeline;
   readonly #replies = new ReplyWriter();
+  readonly #unfinished: UnfinishedRequest;
   #isBusy = false;
   /** Bytes have arrived since the parser last ran. */
   #hasUnparsed = false;
@@ -37,7 +39,8 @@ export class RedisConnection implements ReplySink {
   #isClosing = false;
 
   constructor(socket: Socket, id: number, server: RedisServer, onClosed: () => void) {
-    const { maxRequestBytes } = server.context.limits;
+    const { maxRequestBytes, idle } = server.context.limits;
+    this.#unfinished = new UnfinishedRequest(idle);
     this.#socket = socket;
     this.#session = new RedisSession(id, `${socket.remoteAddress}:${socket.remotePort}`, server);
     this.#parser = new RequestParser({ maxRequestBytes, maxArguments: MAX_ARGUMENTS });
@@ -83,7 +86,8 @@ export class RedisConnection implements ReplySink {
     if (this.#isClosing) return;
     this.#parser.append(chunk);
     this.#hasUnparsed = true;
-    if (!this.#isBusy) this.#work();
+    if (!this.#isBusy && this.#unfinished.received(chunk.length) < 0) this.#end();
+    else if (!this.#isBusy) this.#work();
     else if (this.#parser.length > this.#session.server.context.limits.maxRequestBytes) {
       this.#socket.pause();
     }
@@ -103,6 +107,8 @@ export class RedisConnection implements ReplySink {
   async #execute(): Promise<void> {
     while (!this.#isClosing && !this.#socket.destroyed) {
       const { commands, last } = this.#parse();
+      const hasEnded = commands.length > 0 || last.at !== 'more';
+      if (hasEnded || this.#parser.length === 0) this.#unfinished.reset();
       if (commands.length > 0) {
         await this.#throttle(commands.length);
         await this.#pipeline.run(commands);
@@ -182,7 +188,10 @@ export class RedisConnection implements ReplySink {
   }
 
   #onTimeout(): void {
-    if (this.#isBusy || this.#isClosing || this.#socket.writableLength > 0) this.#socket.destroy();
+    if (isStillReading(this.#socket, this.#session.server.context.limits))
+      this.#socket.setTimeout(this.#socket.timeout ?? 0);
+    else if (this.#isBusy || this.#isClosing || this.#socket.writableLength > 0)
+      this.#socket.destroy();
     else this.#end();
   }
 

@@ -6,6 +6,7 @@
  * commands with the same one are both executed.
  */
 import type { Socket } from 'node:net';
+import { MIN_BANDWIDTH } from 'seedraft/core';
 import type { KvValue } from 'seedraft/kv';
 import type { RawData, WebSocket } from 'ws';
 import { waitForDrain } from '../backpressure.ts';
@@ -44,7 +45,9 @@ export class UringSocket {
   #waiting: string[] = [];
   #isBusy = false;
   #isDraining = false;
-  #isAlive = true;
+  /** The unanswered ping: its time, the bytes that may be ahead of it, and those read by then. */
+  #ping: { readonly at: number; readonly ahead: number; readonly read: number } | null = null;
+  #writtenAtPing = 0;
 
   constructor(socket: WebSocket, tcp: Socket, { context, commands, access }: UringSocketOptions) {
     this.#socket = socket;
@@ -56,21 +59,33 @@ export class UringSocket {
 
     socket.on('message', (data: RawData, isBinary: boolean) => this.#onMessage(data, isBinary));
     socket.on('pong', () => {
-      this.#isAlive = true;
+      this.#ping = null;
     });
     // A message was too large or invalid; `ws` has already sent a close code.
     socket.on('error', () => {});
     socket.on('close', () => this.#onClosed());
   }
 
-  /** Called at intervals: disconnects a client that has not answered the last ping. */
+  /**
+   * Called at intervals: disconnects a client that has not answered the last ping, unless the bytes
+   * ahead of the ping or of its answer explain the delay.
+   */
   probe(): void {
-    if (!this.#isAlive) {
-      this.#socket.terminate();
+    const { bytesRead, bytesWritten } = this.#tcp;
+    const now = performance.now();
+    const ping = this.#ping;
+    if (ping === null) {
+      const { maxPushedBytes } = this.#context.limits;
+      const ahead = Math.min(bytesWritten - this.#writtenAtPing, 2 * maxPushedBytes);
+      this.#ping = { at: now, ahead, read: bytesRead };
+      this.#writtenAtPing = bytesWritten;
+      this.#socket.ping();
       return;
     }
-    this.#isAlive = false;
-    this.#socket.ping();
+    // While too many commands wait, the answer is not read.
+    if (this.#socket.isPaused) return;
+    const explained = (ping.ahead + bytesRead - ping.read) / MIN_BANDWIDTH;
+    if (now - ping.at > 2 * explained) this.#socket.terminate();
   }
 
   drain(): void {

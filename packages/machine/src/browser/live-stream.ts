@@ -10,13 +10,11 @@
  */
 import { DONE, PendingReads } from '../pending-reads.ts';
 import { fromJson, toJson } from '../values/json.ts';
+import { type Body, bodyOf, hasType } from './attempts.ts';
 import { onPageChange, reserveConnection } from './connection-budget.ts';
 import {
-  type Body,
   badReply,
-  bodyOf,
   errorOf,
-  hasType,
   isTransient,
   type Members,
   RequestError,
@@ -30,7 +28,7 @@ import { type Query, type StreamEvent, Subscription } from './subscription.ts';
  * If a command has reached another member than the stream's, its mark is asked for after these ms.
  */
 const ASK_DELAY = 10;
-/** A stream that has not begun after this many ms is not waited for. */
+/** A stream that has not begun after this many ms is not waited for. The time then doubles. */
 const SLOW_START = 2000;
 /** After this many ms, a heartbeat ends the wait for the first results. */
 const STALLED_START = 4000;
@@ -63,6 +61,7 @@ export class LiveStream {
   #controller: AbortController | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #mustReopen = false;
+  #slowStart = SLOW_START;
   /** The token of the latest stream, or null if its results were discarded. */
   #token: string | null = null;
   /** The number of consecutive checks at which the token had changed. */
@@ -78,7 +77,12 @@ export class LiveStream {
       const isShown = this.#followed.size === 0 || index <= (this.#stream?.mark ?? 0);
       if (!isShown) this.#syncAfter(ASK_DELAY);
       const getsMarks = this.#hasMarks && this.#stream?.mark !== null;
-      return this.#commands.add(index, signal, mayWait && getsMarks && !isShown);
+      return this.#commands.add(
+        index,
+        signal,
+        mayWait && getsMarks && !isShown,
+        this.#stream?.roundTrip,
+      );
     };
   }
 
@@ -238,7 +242,9 @@ export class LiveStream {
     if (stream.id === null) return !stream.hasExactly(this.#followed);
     // Calls move on from a member only after it has failed.
     if (stream.url !== this.#members.choose().url) return true;
-    return stream.id === undefined && performance.now() - stream.began > SLOW_START;
+    const isSlow = stream.id === undefined && performance.now() - stream.began > this.#slowStart;
+    if (isSlow) this.#slowStart *= 2;
+    return isSlow;
   }
 
   async #change(stream: Stream): Promise<void> {
@@ -305,7 +311,7 @@ export class LiveStream {
     try {
       const response = await stream.open(await this.#authorize(firstQueries, signal));
       if (!hasType(response, 'text/event-stream')) {
-        const refusal = await bodyOf(response);
+        const refusal = await bodyOf(response, stream.silence);
         const isFinal = !isTransient(response.status, refusal) && response.status !== 429;
         const isFull = refusal.error?.code === 'TOO_MANY_LIVE_QUERIES';
         if (isFull) this.#commands.release();
@@ -370,6 +376,7 @@ export class LiveStream {
   #onEvents(stream: Stream, events: readonly StreamEvent[]): boolean {
     const commands = this.#commands;
     this.#hasMarks = stream.id !== null;
+    this.#slowStart = SLOW_START + stream.roundTrip;
     let hasFailed = false;
     for (const event of events) {
       // Only a cluster that was created anew, as in development, reads at a lower index.

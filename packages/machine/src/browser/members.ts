@@ -1,7 +1,8 @@
 /** Sends requests to one member after another, until one answers. */
-import { type Culprit, culpritIn, RejectedError, Rejection } from '../rejection.ts';
+import { culpritIn, RejectedError, Rejection } from '../rejection.ts';
 import type { CallOptions, QueryOptions } from '../types.ts';
 import { fromJson, toJson } from '../values/json.ts';
+import { Attempts, type Body, type Outcome } from './attempts.ts';
 import { CommandQueue, type Place } from './command-queue.ts';
 import { Connection } from './connection.ts';
 import { isPage, mayBeRenewal } from './users.ts';
@@ -23,8 +24,6 @@ export interface ConnectOptions {
   readonly ordered?: boolean;
 }
 
-type Outcome = 'not applied' | 'unknown';
-
 /** A request has failed, and not because the machine has rejected it. */
 export class RequestError extends Error {
   override readonly name = 'RequestError';
@@ -42,21 +41,11 @@ export class RequestError extends Error {
   }
 }
 
-export interface Body {
-  readonly result?: unknown;
-  readonly error?: Culprit & {
-    readonly code: string;
-    readonly message: string;
-    readonly outcome: Outcome;
-    readonly details?: unknown;
-  };
-}
-
 /** A command or query, with what all its attempts share. */
 interface Call {
   readonly name: string;
   readonly path: string;
-  readonly body: string;
+  readonly attempts: Attempts;
   /** Only a command has an idempotency key. */
   readonly key: string | undefined;
   readonly place: Place | null;
@@ -71,8 +60,6 @@ interface Call {
 
 const TIMED_OUT = 'timed out';
 
-/** A member gives up after 5 s, so one that takes longer is gone. In ms. */
-const ATTEMPT = 7000;
 const DEFAULT_TIMEOUT = 30_000;
 const FIRST_BACKOFF = 50;
 const LAST_BACKOFF = 2000;
@@ -253,6 +240,8 @@ export class Members {
     const body = input === undefined ? '' : JSON.stringify(toJson(input));
     const controller = new AbortController();
     const { signal } = controller;
+    const attempts = new Attempts(body, this.#options.urls.length);
+    signal.addEventListener('abort', () => attempts.abort());
     const abort = (): void => controller.abort();
     if (this.isClosed || options.signal?.aborted) abort();
     options.signal?.addEventListener('abort', abort);
@@ -284,7 +273,7 @@ export class Members {
       return await this.#retry({
         name,
         path,
-        body,
+        attempts,
         key,
         place,
         signal,
@@ -296,6 +285,7 @@ export class Members {
         },
       });
     } finally {
+      attempts.abort();
       place?.leave();
       if (key !== undefined) {
         if (index >= 0) {
@@ -354,7 +344,7 @@ export class Members {
   }
 
   async #retry(call: Call): Promise<unknown> {
-    const { name, path, body, key, place, signal } = call;
+    const { name, path, attempts, key, place, signal } = call;
     const memberAtCall = this.#current;
     let firstToken = '';
     try {
@@ -385,8 +375,7 @@ export class Members {
       if (signal.aborted) break;
       const { url, leave } = this.choose();
       const expectMark = key === undefined ? undefined : this.requestMark?.(headers);
-      const answer = await attempt(url + path, { method: 'POST', headers, body }, signal);
-      if (answer?.getsMark) expectMark?.(answer.index);
+      const answer = await attempts.next(url, path, headers, expectMark);
       // The token may have expired in the queue, and the next attempt asks for a new one.
       if (answer?.status === 401 && failures === 1 && mayRenew) {
         wasRenewed = true;
@@ -422,39 +411,4 @@ export class Members {
       throw new RequestError('ABORTED', 'the call was aborted by its signal', outcome, key);
     throw errorOf(name, last, outcome, key);
   }
-}
-
-/** Null if no whole answer has come. The index is -1 unless the machine has answered. */
-async function attempt(
-  url: string,
-  init: RequestInit,
-  signal: AbortSignal,
-): Promise<{ status: number; index: number; body: Body; getsMark: boolean } | null> {
-  const controller = new AbortController();
-  const abort = (): void => controller.abort();
-  const timer = setTimeout(abort, ATTEMPT);
-  signal.addEventListener('abort', abort);
-  try {
-    const response = await fetch(url, { ...init, signal: controller.signal });
-    const index = Number(response.headers.get('seedraft-index') ?? -1);
-    const getsMark = response.headers.has('seedraft-mark');
-    const body = await bodyOf(response);
-    // A server that answers every path with its page is no member.
-    return { status: response.ok && index === -1 ? 404 : response.status, index, body, getsMark };
-  } catch {
-    return null;
-  } finally {
-    clearTimeout(timer);
-    signal.removeEventListener('abort', abort);
-  }
-}
-
-/** A proxy may add a charset. */
-export const hasType = ({ headers }: Response, type: string): boolean =>
-  headers.get('content-type')?.split(';')[0] === type;
-
-/** Empty if it is not that of a member, as the error of a proxy. */
-export async function bodyOf(response: Response): Promise<Body> {
-  const body = (hasType(response, 'application/json') ? await response.json() : {}) as Body | null;
-  return typeof body?.error?.message === 'string' ? body : { result: body?.result };
 }

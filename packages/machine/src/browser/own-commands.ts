@@ -1,6 +1,6 @@
 /** Keeps a client's answered commands from resolving until its live queries include them. */
 
-/** A command waits at most this many ms, since a mark may never come. */
+/** A command waits at most this many ms and a round trip, since a mark may never come. */
 const MAX_WAIT = 1000;
 
 interface Waiting {
@@ -16,7 +16,7 @@ export class OwnCommands {
   readonly #waiting = new Set<Waiting>();
 
   /** Resolves once the command is released, its time is over, or the signal is aborted. */
-  add(index: number, signal: AbortSignal, mustWait: boolean): Promise<void> {
+  add(index: number, signal: AbortSignal, mustWait: boolean, roundTrip = 0): Promise<void> {
     this.answered = Math.max(this.answered, index);
     return new Promise((done) => {
       const resolve = (): void => {
@@ -27,7 +27,7 @@ export class OwnCommands {
         done();
       };
       const waiting = { index, resolve };
-      const timer = setTimeout(resolve, MAX_WAIT);
+      const timer = setTimeout(resolve, MAX_WAIT + roundTrip);
       signal.addEventListener('abort', resolve);
       this.#waiting.add(waiting);
       if (!mustWait || signal.aborted) resolve();

@@ -2,7 +2,8 @@
  * One `POST /live` with its events, and the requests that change its queries. A member of 0.5.0
  * gives the stream no id. It then sends no marks, and its queries cannot be changed.
  */
-import type { Body } from './members.ts';
+import type { Body } from './attempts.ts';
+import { partsOf, Silence, timeToSend } from './silence.ts';
 
 /** A stream that is silent for this many ms is dead, since a member sends a heartbeat every 5 s. */
 const SILENCE = 12_000;
@@ -10,6 +11,8 @@ const SILENCE = 12_000;
 const CHANGE_TIMEOUT = 3000;
 /** A member writes to the stream before it promises a mark. That may lag by this many ms. */
 const ECHO_TIMEOUT = 400;
+/** A stream that takes longer to open, in ms, has waited for something other than the network. */
+const MAX_ROUND_TRIP = 2500;
 
 export interface Query {
   readonly name: string;
@@ -61,6 +64,8 @@ export class Subscription<One extends Query> {
   after: number;
   /** How many ms the first mark has taken, which is what another stream would cost. */
   startTime: number | undefined;
+  /** How many ms the member's headers have taken. The shorter timeouts grow by it. */
+  roundTrip = 0;
   isChanging = false;
   hasFallenSilent = false;
   readonly #controller = new AbortController();
@@ -69,7 +74,12 @@ export class Subscription<One extends Query> {
   #nextAt: number;
   #parts = 0;
   #awaitsEcho = false;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  readonly silence = new Silence(() => {
+    this.hasFallenSilent = !this.#awaitsEcho;
+    this.close();
+  });
+  /** The answer to a change may be queued behind the stream's bytes, so those count for it too. */
+  readonly #changeSilence = new Silence(() => this.close());
 
   constructor(url: string, queries: Iterable<One>, after: number) {
     this.url = url;
@@ -78,35 +88,36 @@ export class Subscription<One extends Query> {
     this.queries = new Map(this.firstQueries.entries());
     this.#nextAt = this.queries.size;
     this.after = after;
-    this.#expectData(SILENCE);
+    this.#expectData();
   }
 
   readonly close = (): void => {
-    clearTimeout(this.#timer);
+    this.silence.stop();
     this.#controller.abort();
   };
 
-  open(headers: Headers): Promise<Response> {
+  async open(headers: Headers): Promise<Response> {
     this.#headers = headers;
     // Unlike a header of our own, this one needs no change to a proxy's rules for CORS.
     headers.set('accept', 'text/event-stream; version=2');
-    return this.#post(this.firstQueries.map(requestOf));
+    const response = await this.#post(this.firstQueries.map(requestOf), this.silence, SILENCE);
+    this.roundTrip = Math.min(performance.now() - this.began, MAX_ROUND_TRIP);
+    return response;
   }
 
   /** Yields the events that arrive together. */
-  async *read({
-    body,
-  }: Response): AsyncGenerator<{ events: StreamEvent[]; hasHeartbeat: boolean }> {
-    const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
+  async *read(
+    response: Response,
+  ): AsyncGenerator<{ events: StreamEvent[]; hasHeartbeat: boolean }> {
     let rest = '';
-    for (;;) {
-      const { done, value } = await reader.read();
-      if (done || this.signal.aborted) return;
+    for await (const part of partsOf(response, this.silence, this.#changeSilence)) {
+      if (this.signal.aborted) return;
+      const hasLineEnd = part.includes('\n');
       this.#parts += 1;
-      this.#expectData(SILENCE);
-      rest += value;
+      if (hasLineEnd || this.#awaitsEcho) this.#expectData();
+      rest += part;
       // A large result arrives in many parts, and is searched only once.
-      if (!value.includes('\n')) continue;
+      if (!hasLineEnd) continue;
       const texts = rest.split('\n\n');
       rest = texts.pop()!;
       if (texts.length === 0) continue;
@@ -148,14 +159,13 @@ export class Subscription<One extends Query> {
     for (const one of added) this.queries.set(this.#nextAt++, one);
 
     const parts = this.#parts;
-    const timer = setTimeout(this.close, CHANGE_TIMEOUT);
     try {
-      const response = await this.#post(body);
+      const response = await this.#post(body, this.#changeSilence, CHANGE_TIMEOUT + this.roundTrip);
       if (((await response.json()) as Body).result !== true) return false;
     } catch {
       return false;
     } finally {
-      clearTimeout(timer);
+      this.#changeSilence.stop();
     }
     this.#expectMark(after, parts);
     return true;
@@ -165,14 +175,14 @@ export class Subscription<One extends Query> {
   requestMark(headers: Headers): (index: number) => void {
     const parts = this.#parts;
     if (this.id && !this.signal.aborted)
-      headers.set('accept', `application/json; stream=${this.id}, */*`);
+      headers.set('accept', `application/json; stream=${this.id}`);
     return (index) => this.#expectMark(index, parts);
   }
 
   #expectMark(after: number, partsAtRequest: number): void {
     if (this.signal.aborted) return;
     this.after = Math.max(this.after, after);
-    if (partsAtRequest === this.#parts && !this.#awaitsEcho) this.#expectData(ECHO_TIMEOUT);
+    if (partsAtRequest === this.#parts && !this.#awaitsEcho) this.#expectData(true);
   }
 
   /**
@@ -185,18 +195,16 @@ export class Subscription<One extends Query> {
     );
   }
 
-  #post(body: object): Promise<Response> {
-    const init = { method: 'POST', headers: this.#headers, signal: this.signal };
-    return fetch(`${this.url}/live`, { ...init, body: JSON.stringify(body) });
+  #post(request: object, silence: Silence, limit: number): Promise<Response> {
+    const { signal } = this;
+    const body = JSON.stringify(request);
+    if (!signal.aborted) silence.start(limit, timeToSend(body));
+    return fetch(`${this.url}/live`, { method: 'POST', headers: this.#headers, signal, body });
   }
 
-  #expectData(within: number): void {
-    clearTimeout(this.#timer);
+  #expectData(isEcho = false): void {
     if (this.signal.aborted) return;
-    this.#awaitsEcho = within === ECHO_TIMEOUT;
-    this.#timer = setTimeout(() => {
-      this.hasFallenSilent = !this.#awaitsEcho;
-      this.close();
-    }, within);
+    this.#awaitsEcho = isEcho;
+    this.silence.start(isEcho ? ECHO_TIMEOUT + this.roundTrip : SILENCE);
   }
 }

@@ -6,7 +6,7 @@
  * and does not repeat a membership change, which must be computed again from a fresh status.
  */
 
-import type { ClientReply } from 'seedraft/replica';
+import { ArrivalMeter, type ClientReply } from 'seedraft/replica';
 import {
   type ClientFrame,
   encodeClient,
@@ -36,13 +36,17 @@ export interface AskOptions {
   readonly clusterId: string;
   readonly tls: TlsMaterial | null;
   readonly socketContext: SocketContext;
+  /** How long the member may be silent at each step, in ms. A reply also gets its round trips. */
   readonly within: number;
+  /** The same for looking up its name and for connecting to its host. Default: `within`. */
+  readonly connectWithin?: number | undefined;
 }
 
 const MAX_FRAME = 8 * 1024 * 1024;
 
 export function askMember(options: AskOptions, request: RequestFrame['request']): Promise<Answer> {
-  const { clusterId, token, tls, socketContext, within } = options;
+  const { clusterId, token, tls, socketContext, within, connectWithin = within } = options;
+  const { clock } = socketContext;
   const address = parseAddress(options.address);
   if (address === null) {
     const reason = `${options.address} is not an address (host:port)`;
@@ -50,6 +54,13 @@ export function askMember(options: AskOptions, request: RequestFrame['request'])
   }
 
   return new Promise((resolve) => {
+    const began = clock.now();
+    const arrival = new ArrivalMeter();
+    let cancelTimeout = (): void => {};
+    const waitFor = (milliseconds: number): void => {
+      cancelTimeout();
+      cancelTimeout = clock.after(milliseconds, () => fail('TIMEOUT', 'no answer in time'));
+    };
     // Only the first call counts, since a promise settles once.
     const finish = (answer: Answer): void => {
       cancelTimeout();
@@ -65,6 +76,7 @@ export function askMember(options: AskOptions, request: RequestFrame['request'])
     const onMessage = (message: ClientFrame): void => {
       if (message.type === 'welcome') {
         socket.trust(MAX_FRAME);
+        waitFor(within + clock.now() - began);
         socket.send(encodeClient({ type: 'request', requestId: 1, request }));
       } else if (message.type === 'reply') finish({ ok: true, reply: message.reply });
       else if (message.type === 'goodbye') fail(message.code, `${message.code}: ${message.reason}`);
@@ -85,11 +97,14 @@ export function askMember(options: AskOptions, request: RequestFrame['request'])
       const version = WIRE_VERSION;
       socket.send(encodeClient({ type: 'hello', version, clusterId, client: 'joiner', token }));
     });
-    const owner = { onFrame, onFrameError, onClosed, onDrained: () => {} };
+    const onPartialFrame = (bytes: number): void => {
+      if (arrival.measure(clock.now(), bytes, within / 4) > 0) waitFor(within);
+    };
+    const owner = { onFrame, onPartialFrame, onFrameError, onClosed, onDrained: () => {} };
     const socket = new FrameSocket(stream, owner, socketContext);
-    const cancelTimeout = socketContext.clock.after(within, () =>
-      fail('TIMEOUT', 'no answer in time'),
-    );
+    stream.once('lookup', () => stream.destroyed || waitFor(connectWithin));
+    stream.once('connect', () => waitFor(within));
+    waitFor(connectWithin);
   });
 }
 

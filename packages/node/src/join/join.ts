@@ -41,7 +41,12 @@ export interface Joining {
   readonly within: number;
   /** Aborts the join. */
   readonly signal: AbortSignal | undefined;
-  ask(address: string, clusterId: string, request: RequestFrame['request']): Promise<Answer>;
+  ask(
+    address: string,
+    clusterId: string,
+    request: RequestFrame['request'],
+    connectWithin?: number,
+  ): Promise<Answer>;
 }
 
 /** The identity of a member that has no id yet. */
@@ -55,8 +60,8 @@ interface Leader {
 const FIRST_DELAY_MS = 200;
 const MAX_DELAY_MS = 1000;
 /**
- * How long to look for a cluster that may not exist yet. Hosts that are down delay a start this
- * much.
+ * How long a host may take to accept a connection, in the search for a cluster that may not exist
+ * yet. Hosts that are down delay a start this much. One that accepts gets the time of any request.
  */
 const DISCOVERY_TIMEOUT_MS = 1000;
 /** How many members are asked on the way from one endpoint to the leader. */
@@ -125,14 +130,10 @@ export interface FoundCluster {
  * Asks all endpoints at once, and prefers a cluster that has bootstrapped. Resolves to null if none
  * answers in time.
  */
-export async function findCluster({
-  endpoints,
-  clock,
-  ask,
-}: Joining): Promise<FoundCluster | null> {
+export async function findCluster({ endpoints, ask }: Joining): Promise<FoundCluster | null> {
   let bootstrapping: FoundCluster | null = null;
   const attempts = endpoints.map(async (address) => {
-    const answer = await ask(address, '', { type: 'Status' });
+    const answer = await ask(address, '', { type: 'Status' }, DISCOVERY_TIMEOUT_MS);
     if (!answer.ok || answer.reply.type !== 'Ok') throw new Error(address);
 
     const { clusterId, founding, commitIndex, configuration } = answer.reply.value as MemberStatus;
@@ -143,10 +144,7 @@ export async function findCluster({
     throw new Error(address);
   });
 
-  const timeout = new Promise<null>((resolve) =>
-    clock.after(DISCOVERY_TIMEOUT_MS, () => resolve(null)),
-  );
-  return (await Promise.race([Promise.any(attempts).catch(() => null), timeout])) ?? bootstrapping;
+  return await Promise.any(attempts).catch(() => bootstrapping);
 }
 
 function joinFailed(cause: JoinFailure): StorageRefusal {

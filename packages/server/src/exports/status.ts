@@ -13,6 +13,7 @@ export {
   machineLabel,
   machineLine,
   nameOf,
+  STATUS_TIMEOUT_MS,
   title,
 } from '../cluster-view.ts';
 export { reportRows } from '../tables-view.ts';

@@ -1,5 +1,6 @@
 /** The archives of the log in a bucket. `replica/src/archive/README.md` describes their objects. */
 import { buffer } from 'node:stream/consumers';
+import { MIN_BANDWIDTH } from 'seedraft/core';
 import type { NodeOptions } from 'seedraft/node';
 import {
   claimsFolder,
@@ -16,7 +17,7 @@ import { ARCHIVE, type ArchivePlace, folderOf } from './location.ts';
 
 /** This is one page of S3. */
 const MAX_NAMES = 1000;
-/** A store that is slow, but never silent, must be reported too. */
+/** A store that is slow, but never silent, must be reported too. An upload also gets time by its size. */
 const REQUEST_TIMEOUT_MS = 120_000;
 /** A day has up to 21,600 small segments, so the latency of requests decides. */
 const CONCURRENT_REQUESTS = 16;
@@ -35,13 +36,14 @@ export function memberArchive(
 ): NodeOptions['archive'] {
   // The archiver tries again by itself, and reports the failure meanwhile.
   const bucket = patient.with({ patience: 0 });
-  const timeout = (): AbortSignal => AbortSignal.timeout(REQUEST_TIMEOUT_MS);
+  const timeout = (bytes = 0): AbortSignal =>
+    AbortSignal.timeout(REQUEST_TIMEOUT_MS + Math.ceil(bytes / MIN_BANDWIDTH));
   return {
     interval,
     storeOf(clusterId) {
       const root = folderOf(prefix, clusterId) + ARCHIVE;
       return {
-        write: (key, bytes) => bucket.put(root + key, bytes, timeout()),
+        write: (key, bytes) => bucket.put(root + key, bytes, timeout(bytes.length)),
         async list(folder, after) {
           const within = root + folder;
           const names: string[] = [];

@@ -15,10 +15,13 @@ type NewObject = ObjectName & Encryption & Pick<CreateMultipartUploadCommandInpu
 /** A member does nothing else while it hashes, so it hashes this much at a time. */
 const HASHED_BYTES = 1 << 20;
 /** If an upload cannot be aborted in this time, its parts stay until a lifecycle rule ends it. */
-const ABORT_MS = 1500;
+const ABORT_MS = 3000;
 
-/** A request seems silent while the buffers of the sockets drain, which hold up to some MiB. */
-const slownessOfBody = ({ length }: Uint8Array): number => 1 + Math.min(length / 2 ** 21, 2);
+/**
+ * A request seems silent while the network's buffers drain, which hold up to some MiB. The first
+ * attempt allows for 1 Mbit/s, and repetitions for less.
+ */
+const slownessOfBody = ({ length }: Uint8Array): number => 1 + Math.min(length / 2 ** 20, 5);
 /** Some stores copy all parts before they answer. */
 const slownessOfCompletion = (bytes: number): number => 1 + Math.min(bytes / 2 ** 28, 100);
 

@@ -29,7 +29,7 @@ type Attached = Pick<BackupSource, 'directory' | 'forkHistory'>;
 const CHECK_MS = 600_000;
 const INTERVALS_PER_CHECK = 150;
 /** How long an aborted upload may delay a stop. */
-const STOP_MS = 2000;
+const STOP_MS = 3500;
 const NO_PROBLEMS: ReadonlyMap<string, string> = new Map();
 
 export class BackupSchedule {

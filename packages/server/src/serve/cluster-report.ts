@@ -15,13 +15,12 @@ import {
   type MemberRow,
   machineLabel,
   nameOf,
+  STATUS_TIMEOUT_MS,
   title,
 } from '../cluster-view.ts';
 import { reportRows } from '../tables-view.ts';
 import { asClient } from './ask-leader.ts';
 
-/** A member that takes longer than this is shown as silent. */
-const TIMEOUT_MS = 1500;
 /** Answers are reused for this long, however many people open the page. */
 const CACHE_MS = 1000;
 /** The client is closed after this long without a request. */
@@ -76,7 +75,7 @@ export class ClusterReporter {
       .map(({ clientAddress }) => clientAddress);
     const endpoints = [this.#node.clientAddress, ...others].filter((one) => one !== '');
     const answers = await Promise.all(
-      others.map((address) => ask(this.#connected(endpoints), address, TIMEOUT_MS)),
+      others.map((address) => ask(this.#connected(endpoints), address, STATUS_TIMEOUT_MS)),
     );
     // Requests can arrive after the member has stopped. An open client would keep the process up.
     if (this.#isStopped) this.#disconnect();
@@ -91,7 +90,7 @@ export class ClusterReporter {
       endpoints,
       clusterId: this.#node.clusterId,
       name: 'page of a member',
-      timeouts: { connect: TIMEOUT_MS, call: TIMEOUT_MS },
+      timeouts: { connect: STATUS_TIMEOUT_MS, call: STATUS_TIMEOUT_MS },
       exactlyOnce: false,
       ...asClient(this.#credentials),
     });

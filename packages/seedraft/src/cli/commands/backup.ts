@@ -13,6 +13,7 @@ import {
   whyUnrestorable,
 } from '#server/exports/backups';
 import { isS3 } from '#server/exports/s3';
+import { STATUS_TIMEOUT_MS } from '#server/exports/status';
 import { S3Failure } from '#server/s3/failure';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
@@ -140,9 +141,12 @@ async function write(
   const about = { ...opened.about, takenAt: Date.now() };
   if (isS3(file)) {
     // Without an estimate, the upload only has a lower limit.
-    const status = await askStatus(opened.address, about.clusterId, credentials(flags), 2000).catch(
-      () => null,
-    );
+    const status = await askStatus(
+      opened.address,
+      about.clusterId,
+      credentials(flags),
+      STATUS_TIMEOUT_MS,
+    ).catch(() => null);
     return writeToS3(file, about, opened.chunks, flags, signal, status?.stateBytes ?? 0);
   }
   const bytes = encodeBackup(about, opened.chunks);

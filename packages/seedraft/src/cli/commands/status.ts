@@ -19,6 +19,7 @@ import {
   machineLine,
   nameOf,
   reportRows,
+  STATUS_TIMEOUT_MS,
   title,
 } from '#server/exports/status';
 import { readClusterFile } from '#server/local-cluster/cluster-file';
@@ -35,9 +36,6 @@ import {
   withClient,
 } from '../shared/connect.ts';
 
-/** Timeout for each member without `--timeout`, ms. A slower member is shown as "no answer". */
-const MEMBER_TIMEOUT = 2000;
-
 export function addStatus(program: CliCommand): void {
   program
     .command('status')
@@ -45,11 +43,11 @@ export function addStatus(program: CliCommand): void {
       'Queries every member and shows why any is unreachable. Unknown values are shown as ?. ' +
         'Exits with 1 if there is no leader, no majority of the voters answers, not even a deletion can be written, the build of an index is stuck, or states differ.',
     )
-    .use((command) => addConnectOptions(command, `${DEFAULT_TIMEOUT}, and 2s for each member`))
+    .use((command) => addConnectOptions(command, `${DEFAULT_TIMEOUT}, and 4s for each member`))
     .runs((given: Partial<ConnectFlags>) => {
       const flags = { timeout: DEFAULT_TIMEOUT, ...given };
       return withClient(flags, (client, timeout) =>
-        status(client, flags, given.timeout === undefined ? MEMBER_TIMEOUT : timeout),
+        status(client, flags, given.timeout === undefined ? STATUS_TIMEOUT_MS : timeout),
       );
     });
 }

@@ -1,0 +1,145 @@
+/**
+ * The requests of one call. A small request that is overdue stays open beside the next one, and the
+ * first answer that begins ends the others. So only one large body moves at a time.
+ */
+import type { Culprit } from '../rejection.ts';
+import { partsOf, Silence, timeToSend } from './silence.ts';
+
+export type Outcome = 'not applied' | 'unknown';
+
+export interface Body {
+  readonly result?: unknown;
+  readonly error?: Culprit & {
+    readonly code: string;
+    readonly message: string;
+    readonly outcome: Outcome;
+    readonly details?: unknown;
+  };
+}
+
+interface Answer {
+  readonly status: number;
+  /** This is -1 unless the machine has answered. */
+  readonly index: number;
+  readonly body: Body;
+}
+
+type OnMark = ((index: number) => void) | undefined;
+
+/** A member answers or sends a heartbeat within 5 s, so one that is silent for longer is gone. */
+const SILENCE = 7000;
+/** A body is large if it may take more than these ms to send. */
+const LARGE = 1000;
+const INDEX = 'seedraft-index';
+/** A browser has six connections to a host, so at most two overdue requests stay open. */
+const overdue: AbortController[] = [];
+
+/** A proxy may add a charset. */
+export const hasType = ({ headers }: Response, type: string): boolean =>
+  headers.get('content-type')?.split(';')[0] === type;
+
+/** Empty if it is not that of a member, as the error of a proxy. */
+export async function bodyOf(response: Response, silence: Silence): Promise<Body> {
+  if (!hasType(response, 'application/json')) return {};
+  let text = '';
+  let isHeartbeat = response.status === 202;
+  for await (const part of partsOf(response, silence)) {
+    text += part;
+    isHeartbeat &&= !part.trim();
+    if (isHeartbeat) silence.start(SILENCE);
+  }
+  const body = JSON.parse(text) as Body | null;
+  const { error, ...rest } = body ?? {};
+  return typeof error?.message === 'string' ? body! : rest;
+}
+
+export class Attempts {
+  readonly #body: string;
+  readonly #members: number;
+  readonly #open: AbortController[] = [];
+  #timeouts = 0;
+  /** The answer that has begun to arrive. */
+  #answer: Promise<Answer | null> | null = null;
+  #wake: (() => void) | undefined;
+
+  constructor(body: string, members: number) {
+    this.#body = body;
+    this.#members = members;
+  }
+
+  /** Aborts the requests, except for `kept`. */
+  abort(kept?: AbortController): void {
+    for (const one of this.#open) if (one !== kept) one.abort();
+  }
+
+  /** Sends a request, unless an earlier one is being answered. Null means no whole answer. */
+  async next(url: string, path: string, headers: Headers, onMark: OnMark): Promise<Answer | null> {
+    if (!this.#answer)
+      await new Promise<void>((wake) => {
+        this.#wake = wake;
+        void this.#send(url, path, headers, onMark, wake);
+      });
+    const answer = await this.#answer;
+    this.#answer = null;
+    return answer;
+  }
+
+  async #send(
+    url: string,
+    path: string,
+    headers: Headers,
+    onMark: OnMark,
+    wake: () => void,
+  ): Promise<void> {
+    const controller = new AbortController();
+    const { signal } = controller;
+    const body = this.#body;
+    const upload = timeToSend(body);
+    // The time doubles once every member has been silent, so that failover does not wait for it.
+    const limit = SILENCE * Math.min(2 ** Math.floor(this.#timeouts / this.#members), 4);
+    let response: Response | undefined;
+    const silence = new Silence(() => {
+      this.#timeouts += 1;
+      if (response || upload > LARGE) controller.abort();
+      else if (overdue.push(controller) > 2) overdue.shift()!.abort();
+      wake();
+    });
+    this.#open.push(controller);
+    // Before a member gets the time for a large upload, it must answer a request without a body.
+    const mustProbe = upload > LARGE && this.#members > 1 && this.#timeouts === 0;
+    silence.start(limit, mustProbe ? 0 : upload);
+    if (mustProbe)
+      fetch(`${url}/`, { method: 'HEAD', mode: 'no-cors', cache: 'no-store', signal } as object)
+        .finally(() => response || signal.aborted || silence.start(limit, upload))
+        .catch(() => {});
+
+    try {
+      headers.append('accept', '*/*; heartbeat=1');
+      response = await fetch(url + path, { method: 'POST', headers, body, signal });
+      const isOfMachine = response.ok || response.headers.has(INDEX);
+      if (this.#answer || !(isOfMachine || wake === this.#wake)) return;
+      if (isOfMachine) this.abort(controller);
+      if (overdue.includes(controller)) overdue.splice(overdue.indexOf(controller), 1);
+      silence.start(limit);
+      this.#answer = answerOf(response, silence, onMark).catch(() => null);
+      this.#wake!();
+      await this.#answer;
+    } catch {
+      wake();
+    } finally {
+      silence.stop();
+      controller.abort();
+    }
+  }
+}
+
+async function answerOf(response: Response, silence: Silence, onMark: OnMark): Promise<Answer> {
+  const body = await bodyOf(response, silence);
+  // An answer that began with heartbeats has its status and headers in its body.
+  const { status, headers, ok } =
+    response.status === 202 ? new Response(null, body as ResponseInit) : response;
+  const index = Number(headers.get(INDEX) ?? -1);
+  if (headers.has('seedraft-mark')) onMark?.(index);
+  // A server that answers every path with its page is no member.
+  return { status: ok && index === -1 ? 404 : status, index, body };
+}

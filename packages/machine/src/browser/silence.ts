@@ -1,0 +1,51 @@
+/** Times the silence of a member. Bytes that move fast enough are a sign of life. */
+
+/** This is `MIN_BANDWIDTH` of the core, which a page does not load. It is in bytes per ms. */
+const MIN_BANDWIDTH = 16;
+
+/** A page cannot see how far its upload is, so it allows these ms for it. */
+export const timeToSend = (body: string): number => new Blob([body]).size / MIN_BANDWIDTH;
+
+export class Silence {
+  readonly #onEnd: () => void;
+  #limit = 0;
+  #end = 0;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(onEnd: () => void) {
+    this.#onEnd = onEnd;
+  }
+
+  /** Allows `limit` ms of silence, and `extra` ms more before the first sign of life. */
+  start(limit: number, extra = 0): void {
+    this.stop();
+    this.#limit = limit;
+    this.#end = performance.now() + limit + extra;
+    this.#timer = setTimeout(this.#onEnd, limit + extra);
+  }
+
+  /** Each byte gives the time that it takes at the least bandwidth, so a trickle runs out of it. */
+  received(bytes: number): void {
+    const limit = this.#limit;
+    const left = this.#end - performance.now();
+    if (limit > 0 && left < limit)
+      this.start(limit, Math.min(0, left + bytes / MIN_BANDWIDTH - limit));
+  }
+
+  stop(): void {
+    clearTimeout(this.#timer);
+    this.#limit = 0;
+  }
+}
+
+/** Yields the text of a response as it arrives. */
+export async function* partsOf({ body }: Response, ...timers: Silence[]): AsyncGenerator<string> {
+  const reader = body!.getReader();
+  const decoder = new TextDecoder();
+  for (;;) {
+    const { done, value } = await reader.read();
+    if (done) return;
+    for (const silence of timers) silence.received(value.length);
+    yield decoder.decode(value, { stream: true });
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * The attempts of one question that may still be answered. An overdue attempt stays open, so that
+ * its late answer counts. Of those that wait for a connection, only the first to get one is sent.
+ */
+import { timerDelay } from 'seedraft/codec';
+import type { Channel, Question, Unanswered } from './channel.ts';
+import type { Answer } from './packets.ts';
+
+/** An operation may need a round trip to its member, and several between members. */
+const ROUND_TRIPS = 4;
+
+export interface Outcome {
+  readonly member: string;
+  readonly result: Answer | Unanswered;
+  readonly isOverdue: boolean;
+}
+
+interface Attempt {
+  readonly member: string;
+  readonly channel: Channel;
+  /** When it was sent, or else when it began. */
+  since: number;
+  wasSent: boolean;
+  withdraw(): void;
+}
+
+export class OpenAttempts {
+  readonly #question: Question;
+  readonly #mayRepeat: boolean;
+  readonly #open = new Set<Attempt>();
+  /** The attempt whose outcome the caller has not had yet. */
+  #current: Attempt | null = null;
+  #outcome: Outcome | null = null;
+  #wake = (): void => {};
+
+  constructor(question: Question, mayRepeat: boolean) {
+    this.#question = question;
+    this.#mayRepeat = mayRepeat;
+  }
+
+  /** Whether an attempt was sent or answered since the last outcome. */
+  get hasNews(): boolean {
+    return this.#current !== null || this.#outcome !== null;
+  }
+
+  begin(member: string, channel: Channel): void {
+    const attempt = { member, channel, since: performance.now(), wasSent: false, withdraw() {} };
+    this.#open.add(attempt);
+    this.#current = attempt;
+    attempt.withdraw = channel.ask(this.#question, {
+      onSent: () => this.#onSent(attempt),
+      onResult: (result) => this.#onResult(attempt, result),
+    });
+  }
+
+  /** Waits for the next outcome. `deadline` is a time of `performance.now()`. */
+  async next(timeout: number, deadline: number): Promise<Outcome> {
+    while (this.#outcome === null) {
+      const { member, wasSent } = this.#current!;
+      const left = Math.min(this.#dueAt(timeout), deadline) - performance.now();
+      if (left <= 0) {
+        const result = {
+          type: 'unanswered',
+          reason: 'no answer',
+          isRefusal: false,
+          wasSent,
+        } as const;
+        this.#outcome = { member, result, isOverdue: true };
+      } else await this.#sleep(left);
+    }
+    const outcome = this.#outcome;
+    this.#outcome = null;
+    this.#current = null;
+    return outcome;
+  }
+
+  close(): void {
+    for (const attempt of this.#open) attempt.withdraw();
+  }
+
+  /**
+   * A repeat would compete with a slow frame that may belong to this question. After that frame, the
+   * wait is as long again, since the members may have to pass it on.
+   */
+  #dueAt(timeout: number): number {
+    const { since, wasSent, channel } = this.#current!;
+    if (wasSent && !this.#mayRepeat) return Infinity;
+    let busyAt = since;
+    for (const one of this.#open) if (one.wasSent) busyAt = Math.max(busyAt, one.channel.busyAt);
+    return 2 * busyAt - since + timeout + ROUND_TRIPS * channel.roundTrip;
+  }
+
+  #sleep(milliseconds: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, timerDelay(Math.ceil(milliseconds)));
+      this.#wake = (): void => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+  }
+
+  #onSent(attempt: Attempt): void {
+    attempt.wasSent = true;
+    attempt.since = performance.now();
+    this.#current = attempt;
+    // The failure of an attempt that never left is outdated now.
+    if (this.#outcome?.result.type === 'unanswered') this.#outcome = null;
+    for (const other of this.#open) {
+      if (other.wasSent) continue;
+      other.withdraw();
+      this.#open.delete(other);
+    }
+    this.#wake();
+  }
+
+  #onResult(attempt: Attempt, result: Answer | Unanswered): void {
+    this.#open.delete(attempt);
+    const isFinal = result.type !== 'refused' && result.type !== 'unanswered';
+    if (!isFinal && (attempt !== this.#current || this.#outcome !== null)) return;
+    this.#outcome = { member: attempt.member, result, isOverdue: false };
+    this.#wake();
+  }
+}

@@ -1,0 +1,72 @@
+/** Members of etcd. The numbers of the fields are those of its rpc.proto. */
+import type { ClientHttp2Session } from 'node:http2';
+import { connect } from 'node:net';
+import path from 'node:path';
+import { MemberProcess } from '../../tools/members/process.ts';
+import { call, decode, type Message, openSession } from './grpc.ts';
+import { FOUNDERS, HOST, JOINER, observe, type Site, type System } from './system.ts';
+
+export function etcd({ folder, portsOf }: Site): System {
+  const url = (port: number): string => `http://${HOST}:${port}`;
+  const peerOf = (id: number): string => url(portsOf(id).dialledPeer);
+  let client: ClientHttp2Session | undefined;
+  let joiner = 0n;
+  const ask = (method: string, request: Message): Promise<Message> =>
+    call(client!, method, request);
+
+  return {
+    process(id) {
+      const { peer, client, dialledClient } = portsOf(id);
+      const all = id === JOINER ? [...FOUNDERS, JOINER] : FOUNDERS;
+      const flags = {
+        name: `n${id}`,
+        'data-dir': path.join(folder, `n${id}`),
+        'listen-peer-urls': url(peer),
+        'listen-client-urls': url(client),
+        'initial-advertise-peer-urls': peerOf(id),
+        'advertise-client-urls': url(dialledClient),
+        'initial-cluster': all.map((one) => `n${one}=${peerOf(one)}`).join(','),
+        'initial-cluster-state': id === JOINER ? 'existing' : 'new',
+        // Its default is 1.5 MiB.
+        'max-request-bytes': `${8 << 20}`,
+        // Otherwise it refuses a new member for five seconds after any member has connected.
+        'strict-reconfig-check': 'false',
+      };
+      const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+      return new MemberProcess({ file: 'etcd', args });
+    },
+    async progress(id) {
+      const session = openSession(observe(portsOf(id).client));
+      const timer = setTimeout(() => session.destroy(), 2000);
+      const status = await call(session, 'Maintenance/Status', {}).catch(() => null);
+      clearTimeout(timer);
+      session.destroy();
+      if (status === null) return null;
+      const { 1: header, 4: leader, 6: term, 7: applied, 10: isLearner } = status;
+      const isLeader = decode(header as Uint8Array)[2] === leader;
+      return { isLeader, isVoter: !isLearner, term: Number(term), appliedIndex: Number(applied) };
+    },
+    async connect(id) {
+      client?.destroy();
+      client = openSession(connect({ host: HOST, port: portsOf(id).dialledClient }));
+      await ask('Maintenance/Status', {});
+    },
+    async put(key, value) {
+      await ask('KV/Put', { 1: Buffer.from(key), 2: value });
+    },
+    async backup() {
+      await ask('Maintenance/Snapshot', {});
+    },
+    async announceJoiner() {
+      const added = await ask('Cluster/MemberAdd', { 1: Buffer.from(peerOf(JOINER)), 2: 1n });
+      joiner = decode(added[2] as Uint8Array)[1] as bigint;
+    },
+    async promoteJoiner() {
+      // It is refused until the learner has caught up.
+      await ask('Cluster/MemberPromote', { 1: joiner }).catch(() => {});
+    },
+    async removeJoiner() {
+      await ask('Cluster/MemberRemove', { 1: joiner });
+    },
+  };
+}

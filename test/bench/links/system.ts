@@ -1,0 +1,50 @@
+/** What the benchmark of slow links needs from a system, and the ports of its members. */
+import { connect, type Socket } from 'node:net';
+import type { MemberProcess } from '../../tools/members/process.ts';
+
+export const HOST = '127.0.0.1';
+/** The benchmark watches the members from this address, whose packets no link limits. */
+export const OBSERVER = '127.0.0.2';
+export const FOUNDERS = [1, 2, 3];
+export const JOINER = 4;
+export const PORTS_PER_MEMBER = 5;
+
+export interface Ports {
+  readonly peer: number;
+  readonly client: number;
+  readonly http: number;
+  /** The ports that others dial, which are those of proxies unless the kernel limits the links. */
+  readonly dialledPeer: number;
+  readonly dialledClient: number;
+}
+
+export interface Progress {
+  readonly isLeader: boolean;
+  readonly isVoter: boolean;
+  readonly term: number;
+  readonly appliedIndex: number;
+}
+
+export interface Site {
+  readonly folder: string;
+  portsOf(id: number): Ports;
+}
+
+/** All members have default settings. Requests cross the links, except for `progress`. */
+export interface System {
+  /** The process of a founder, or of the joiner once it is announced. */
+  process(id: number): MemberProcess;
+  /** Null if the member does not answer. */
+  progress(id: number): Promise<Progress | null>;
+  /** Makes the client talk to this member. */
+  connect(leader: number): Promise<void>;
+  put(key: string, value: Uint8Array): Promise<void>;
+  backup(): Promise<void>;
+  /** What an operator must do before the joiner starts, and while it is not a voter. */
+  announceJoiner(): Promise<void>;
+  promoteJoiner(): Promise<void>;
+  removeJoiner(): Promise<void>;
+}
+
+export const observe = (port: number): Socket =>
+  connect({ host: HOST, port, localAddress: OBSERVER });
