@@ -1,12 +1,18 @@
 /** Proves, in virtual time, that the ports serve a slow link and cut off a trickle. */
 import { Duplex } from 'node:stream';
+import { defineMachine, table } from 'seedraft';
 import { defaultApiLimits } from 'seedraft/api';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { z } from 'zod';
 import { waitForDrain } from '../../packages/api/src/backpressure.ts';
 import { RedisConnection } from '../../packages/api/src/resp/connection.ts';
 import { UringSocket } from '../../packages/api/src/uring/socket.ts';
-import definition from '../machine/browser/project/machine.ts';
-import { bearer, MachineServer } from './machine-server.ts';
+import { MachineServer } from './machine-server.ts';
+
+const definition = defineMachine({
+  state: () => ({ rows: table() }),
+  commands: { add: { input: z.unknown(), run: ({ rows }) => rows.size } },
+});
 
 function useVirtualTime() {
   vi.useFakeTimers({
@@ -25,7 +31,6 @@ test.each([
 ])('a body at %i bytes a second gets the status %i', async (rate, status) => {
   const server = new MachineServer(definition, 1 << 20);
   const connection = server.connect('POST /commands/add', '', {
-    ...bearer('ada'),
     'content-length': 40 * 16_000 + 1,
   });
   for (let second = 0; second < 40; second += 1) {
@@ -42,7 +47,6 @@ test('a late answer sends heartbeats if asked, and a large repeat waits for its 
   server.replies.push(new Promise((resolve) => setTimeout(resolve, 20_000, { type: 'Unknown' })));
   const send = (accept) =>
     server.send('POST /commands/add', `"${'x'.repeat(20_000)}"`, {
-      ...bearer('ada'),
       accept,
       'idempotency-key': 'k',
     });

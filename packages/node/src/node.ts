@@ -280,6 +280,10 @@ export class Member implements RunningNode {
 
   // --- connections
 
+  sinceSlowTransfer(): number {
+    return this.#environment.clock.now() - this.#replica.slowTransferAt;
+  }
+
   setIsolated(isolated: boolean): void {
     this.#wiring.isIsolated = isolated;
   }

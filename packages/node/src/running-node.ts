@@ -42,6 +42,8 @@ export interface RunningNode {
    * work, and must not throw.
    */
   onChange(notify: (role: MemberStatus['role']) => void): () => void;
+  /** The ms since a message to or from this member was last seen on a slow link, or Infinity. */
+  sinceSlowTransfer?(): number;
   metrics(): Promise<NodeMetrics>;
   /**
    * Cuts this member off from the others, or reconnects it. Clients are still answered. For tests

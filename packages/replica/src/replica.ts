@@ -35,6 +35,7 @@ export class Replica {
   readonly #applier: Applier;
   readonly #loop: Loop;
   readonly #arrivals: Arrivals;
+  #slowTransferAt = -Infinity;
 
   /**
    * Starts at once: if there is a snapshot, its first bytes are requested. No port may call a
@@ -164,6 +165,7 @@ export class Replica {
   receive(at: number, incarnation: string, message: MemberMessage): void {
     const { bootstrap, limits, raiseLevel, tasks, tables } = this.#components;
     this.#arrivals.end(message.from);
+    if (message.type === 'Receipt') this.#slowTransferAt = at;
     if (message.type === 'About') {
       this.peers.note(incarnation, message);
       limits.noteAlive(message.from, at);
@@ -199,7 +201,13 @@ export class Replica {
     const input = this.#arrivals.note(at, from, bytes);
     if (input === null || bootstrap.isUnderWay || !this.peers.isBound(from, incarnation)) return;
     limits.noteAlive(from, at);
+    this.#slowTransferAt = at;
     this.#loop.enter(input);
+  }
+
+  /** When a slow message to or from a peer was last seen moving, or -Infinity. */
+  get slowTransferAt(): number {
+    return this.#slowTransferAt;
   }
 
   /** @internal The commands and queries that the messages of `receive` release run together. */

@@ -44,6 +44,10 @@ export class LateMember implements GatewayHost {
     return this.#node?.status() ?? this.#unjoined;
   }
 
+  sinceSlowTransfer(): number {
+    return this.#node?.sinceSlowTransfer?.() ?? Infinity;
+  }
+
   onChange(notify: (role: MemberStatus['role']) => void): () => void {
     this.#changeListeners.add(notify);
     return () => void this.#changeListeners.delete(notify);
