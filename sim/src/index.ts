@@ -181,6 +181,8 @@ export type {
 /** @internal */
 export { type Flight, LINK_TYPES } from './engine/link.ts';
 /** @internal */
+/** @internal */
+export { linkWaitText } from './engine/link-wait.ts';
 export { Network } from './engine/network.ts';
 /** @internal */
 export { isPrograms } from './engine/programs.ts';

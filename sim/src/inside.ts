@@ -10,6 +10,8 @@ export { type LevelFiles, SimulatedLevel } from './disk/leveldb.ts';
 export { Engine, LimitReached } from './engine/engine.ts';
 export type { HandlerFault } from './engine/fault.ts';
 export { Injector } from './engine/injector.ts';
+export type { Link } from './engine/link.ts';
+export { linkWaitText } from './engine/link-wait.ts';
 export { NO_SUCCESS, type OperationOutcomes, OutcomeSums } from './engine/outcomes.ts';
 export { Process } from './engine/process.ts';
 export { type HandlerCount, type MissedFault, rangeOf } from './engine/result.ts';
@@ -23,6 +25,7 @@ export {
   UserMistake,
 } from './engine/stop-reason.ts';
 export type { Phase, System, Wait } from './engine/system.ts';
+export { SLICE, sliceBytes, transmissionTime } from './engine/transmitter.ts';
 export { askRule } from './engine/user-rule.ts';
 export type { Wire } from './engine/wire.ts';
 export { DRAWN_FAULTS, faultsFor } from './faults/index.ts';

@@ -33,6 +33,8 @@ export interface NetworkHost {
 export interface NetworkTrace {
   onSend(flight: Flight, arrival: Micros): void;
   onLost(flight: Flight, loss: Loss): void;
+  /** A message has left a limited link's queue, so its times are no longer estimates. */
+  onTransmitted?(flight: Flight, arrival: Micros): void;
 }
 
 /** A copy of a message between members, which arrives only if it is delivered. */
@@ -121,6 +123,11 @@ export class Network {
   /** The name of a flight's type. */
   typeOf({ type }: Flight): string {
     return this.#wire.types[type]!;
+  }
+
+  /** The link between two members, if both exist. */
+  link(from: MemberId, to: MemberId): Link | undefined {
+    return this.#links[from]?.[to];
   }
 
   /** Creates links between a member and all existing endpoints. */
@@ -326,10 +333,12 @@ export class Network {
     const { isClient, transmitter } = flight.link!;
     const size = isClient
       ? this.sizeOfClientMessage(flight.message)
-      : (flight.bytes ?? this.#wire.encode(flight.message)).length;
+      : (this.#wire.sizeOf?.(flight.message) ??
+        (flight.bytes ?? this.#wire.encode(flight.message)).length);
     flight.size = Math.max(1, size);
+    if (isClient || this.#wire.hasFlowControl) return true;
     const backlog = transmitter?.backlog ?? 0;
-    return isClient || backlog === 0 || backlog + flight.size <= queueBytes;
+    return backlog === 0 || backlog + flight.size <= queueBytes;
   }
 
   /** The trace gets the times that hold unless the bandwidth changes meanwhile. */
@@ -358,9 +367,16 @@ export class Network {
       part.part = bytes;
       part.latency = flight.latency;
       part.reorderedBy = -1;
-      this.#host.launch(part, this.#arrivalOf(part));
+      const arrival = this.#arrivalOf(part);
+      // A message that may overtake others must still not overtake its own parts.
+      if (flight.copy || flight.reorderedBy >= 0) flight.latency = arrival - this.#host.now;
+      this.#host.launch(part, arrival);
     },
-    onSent: (flight) => this.#host.launch(flight, this.#arrivalOf(flight)),
+    onSent: (flight) => {
+      const arrival = this.#arrivalOf(flight);
+      this.trace?.onTransmitted?.(flight, arrival);
+      this.#host.launch(flight, arrival);
+    },
   };
 
   #evictOne(link: Link, key: number): void {

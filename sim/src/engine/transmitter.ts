@@ -8,7 +8,12 @@ import type { Micros } from '../time/clock.ts';
 import type { Flight, Link } from './link.ts';
 
 /** The longest duration of a slice, which is also how often a receiver sees a message grow. */
-const SLICE: Micros = 20_000;
+export const SLICE: Micros = 20_000;
+
+/** The most bytes that leave in one slice at `bandwidth` bits per second. */
+export function sliceBytes(bandwidth: number): number {
+  return Math.ceil((bandwidth * SLICE) / 8_000_000);
+}
 
 /** How long `bytes` take at `bandwidth` bits per second, rounded up. */
 export function transmissionTime(bytes: number, bandwidth: number | undefined): Micros {
@@ -85,8 +90,7 @@ export class Transmitter {
     }
     const flight = this.#queue[this.#head]!;
     if (this.#sent === 0) flight.waited = now - flight.queuedAt;
-    const most = Math.ceil((bandwidth * SLICE) / 8_000_000);
-    this.#slice = Math.min(most, flight.size - this.#sent);
+    this.#slice = Math.min(sliceBytes(bandwidth), flight.size - this.#sent);
     this.#token = this.#medium.wakeAt(this.#link, now + transmissionTime(this.#slice, bandwidth));
   }
 

@@ -22,6 +22,10 @@ export interface Wire {
   /** Position of a type in `types`; throws for an unknown one. */
   numberOf(type: string): number;
   encode(message: unknown): Uint8Array;
+  /** The bytes of a message on a link with limited bandwidth. Default: those of its frame. */
+  sizeOf?(message: unknown): number;
+  /** If true, senders wait for a full queue, which therefore loses nothing. */
+  readonly hasFlowControl?: boolean;
   /** Must refuse every frame that was changed. */
   decode(bytes: Uint8Array): Decoded;
   /**

@@ -8,6 +8,7 @@ import { describeThrown, UserMistake } from '../engine/stop-reason.ts';
 import type { Wire } from '../engine/wire.ts';
 import { runUserCode } from '../machine/system.ts';
 import { frozen, isFrozenWrite } from '../values/copy.ts';
+import { shown } from '../values/show.ts';
 import type {
   Protocol,
   ProtocolEffects,
@@ -200,6 +201,7 @@ export function wireOf({ messages }: Pick<Protocol, 'messages'>): Wire {
       for (let n = 0; n < CHECKSUM_BYTES; n += 1) bytes[n] = (sum >>> (8 * n)) & 0xff;
       return bytes;
     },
+    sizeOf,
     decode: (bytes) => {
       if (bytes.length < CHECKSUM_BYTES) return { ok: false, reason: 'shorter than its checksum' };
       const sum = crc32c(bytes, 0, CHECKSUM_BYTES);
@@ -211,4 +213,10 @@ export function wireOf({ messages }: Pick<Protocol, 'messages'>): Wire {
       return decoded.ok ? { ok: true, message: frozen(decoded.value) } : decoded;
     },
   };
+}
+
+/** The bytes of a message. The values of clients are never encoded, and so may have no encoding. */
+export function sizeOf(message: unknown): number {
+  const encoded = tryEncode(message);
+  return CHECKSUM_BYTES + (encoded.ok ? encoded.bytes : shown(message, Infinity)).length;
 }

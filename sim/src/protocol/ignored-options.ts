@@ -53,6 +53,7 @@ export function ignoredOptions(protocol: Protocol): Ignored {
   const excludable = [
     ...NAMED_FAULTS.flatMap((fault) => [fault.name, fault.group, ...classesOf(fault)]),
     ...KNOB_CLASSES,
+    'bandwidth',
     ...faults.map((name) => `own:${name}`),
   ];
   const listed: readonly number[] = typeof members === 'object' ? members : [];

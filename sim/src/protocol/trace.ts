@@ -4,6 +4,7 @@
  */
 
 import type { Flight, Loss } from '../engine/link.ts';
+import { linkWaitText } from '../engine/link-wait.ts';
 import { logLine } from '../engine/log-lines.ts';
 import type { NetworkTrace } from '../engine/network.ts';
 import type { TraceRange } from '../engine/result.ts';
@@ -87,7 +88,7 @@ export class ProtocolTrace implements NetworkTrace, ProtocolObserver {
   onSend(flight: Flight, arrival: number): void {
     if (!this.#isInRange) return;
     this.#log(
-      `  ${this.#formatFlight(flight)} ${arrival === Infinity ? 'is sent' : `arrives t=${seconds(arrival)}`}`,
+      `  ${this.#formatFlight(flight)} ${arrival === Infinity ? 'is sent' : `arrives t=${seconds(arrival)}`}${linkWaitText(flight)}`,
     );
   }
 

@@ -18,9 +18,15 @@ import { EventKind } from '../time/choices.ts';
 import { Clock, seconds } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
 import { mayGoDown } from './assumptions.ts';
-import { BrokenContract, digestOf, wireOf } from './contract.ts';
+import { BrokenContract, digestOf, sizeOf, wireOf } from './contract.ts';
 import type { ProtocolObserver } from './early-observer.ts';
-import { DiskFailed, RESTART_DELAY, SimProtocolMember } from './member.ts';
+import {
+  type Answered,
+  DiskFailed,
+  RESTART_DELAY,
+  SimProtocolMember,
+  type Submission,
+} from './member.ts';
 import type { Protocol, ProtocolEffects, ProtocolEvent, ProtocolInput } from './protocol.ts';
 import { type Roster, rosterOf } from './roster.ts';
 import { ProtocolRules } from './rules.ts';
@@ -64,6 +70,8 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   constructor({ plan, protocol, keepChoices, digests, only }: ProtocolWorldOptions) {
     super({ plan, wire: wireOf(protocol), keepChoices, digests });
     this.protocol = protocol;
+    this.network.sizeOfClientMessage = (message) =>
+      sizeOfClientMessage(message as Submission | Answered);
     this.roster = rosterOf(protocol, plan.members.length);
     this.names = this.roster.members;
     // Clocks never show a negative time, however far apart their offsets are.
@@ -206,4 +214,11 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     const { hi, lo } = digestOf(instance);
     return `${hi},${lo}`;
   }
+}
+
+/** A reply is carried together with its request, which a real member would not send back. */
+function sizeOfClientMessage(message: Submission | Answered): number {
+  return sizeOf(
+    'reply' in message ? message.reply : [message.operation, message.f, message.input ?? null],
+  );
 }

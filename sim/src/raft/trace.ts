@@ -16,6 +16,7 @@ import type {
 } from 'seedraft/core';
 import type { ClientRequest, MemberMessage, RecoveredMember } from 'seedraft/replica';
 import { endpointName, type Flight, LINK_TYPES, type Loss } from '../engine/link.ts';
+import { linkWaitText } from '../engine/link-wait.ts';
 import type { NetworkTrace } from '../engine/network.ts';
 import type { TraceRange } from '../engine/result.ts';
 import type { ClientOperation, MemberView, Observer } from '../plan/observer.ts';
@@ -91,7 +92,8 @@ export class Trace implements Observer, NetworkTrace {
   }
 
   onSend(flight: Flight, arrival: Micros): void {
-    if (this.#on) this.#log(`  ${formatFlight(flight)} arrives t=${seconds(arrival)}`);
+    if (this.#on)
+      this.#log(`  ${formatFlight(flight)} arrives t=${seconds(arrival)}${linkWaitText(flight)}`);
   }
   onLost(flight: Flight, loss: Loss): void {
     if (this.#on) this.#log(`  ${formatFlight(flight)} is lost: ${loss}`);

@@ -15,7 +15,7 @@ const EVERY = { at: '1s', every: '1s', times: 3 };
 /** Formats a value as YAML on one line. */
 export function flow(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(flow).join(', ')}]`;
-  if (typeof value === 'string' && !/^[\w$][\w$ .%-]*$/.test(value)) return JSON.stringify(value);
+  if (typeof value === 'string' && !/^[\w$][\w$ .%/-]*$/.test(value)) return JSON.stringify(value);
   if (typeof value !== 'object' || value === null) return String(value);
   const fields = Object.entries(value).map(([key, one]) => `${flow(key)}: ${flow(one)}`);
   return `{ ${fields.join(', ')} }`;
@@ -57,6 +57,7 @@ const SAMPLES: readonly unknown[] = [
   '500ms',
   3,
   100,
+  '8Mbit/s',
   'leader',
   'n1',
   'new',
@@ -102,11 +103,15 @@ export function exampleFor(
   return `${top}: ${flow(valueAt(fieldOf(scenarioSchema, top)!, top, keys.slice(1)))}`;
 }
 
+/** A queue is valid only together with a bandwidth. */
+const QUEUE = { bandwidth: '8Mbit/s', queueBytes: 65_536 };
+
 /** Returns a value for the field at `path`, with the keys `below` if it has them. */
 function valueAt(field: ZodType, path: string, [next = '', ...below]: readonly string[]): unknown {
   if (Object.hasOwn(VALUES, path)) return VALUES[path];
   const { shape } = unwrap(field).def as { readonly shape?: Record<string, ZodType> };
   if (shape === undefined) return sampleOf(field);
+  if (next === 'queueBytes') return QUEUE;
   if (next === 'operations') return { mix: VALUES['workload.mix'] };
   const key = Object.hasOwn(shape, next) ? next : path === 'workload' ? 'for' : keysOf(field)[0]!;
   return { [key]: valueAt(shape[key]!, `${path}.${key}`, below) };
@@ -148,6 +153,7 @@ function faultExample(line: Fields, path: readonly string[], suggestion: string 
   const key = written === undefined || known.includes(written) ? written : (suggestion ?? written);
   if (name === 'partition' && (key === 'groups' || Array.isArray(line.partition)))
     example.partition = [['n1'], ['n2', 'n3']];
+  else if (key === 'queueBytes' && known.includes(key)) Object.assign(example, QUEUE);
   else if (key !== undefined && key !== subject && known.includes(key))
     example[key] ??= sample(key);
   else if (Array.isArray(line[name]) && subject === 'target') example[name] = ['n1', 'n2'];

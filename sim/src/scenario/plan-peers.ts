@@ -7,6 +7,7 @@ import { sizesOf } from '../protocol/roster.ts';
 import type { Draw, Randomness } from '../time/random.ts';
 import { CALM_RAFT, CALM_SNAPSHOT, CALM_WORKLOAD, DEFAULTS } from './defaults.ts';
 import { drawClock, drawDuration, drawWorkload, type Switches } from './knobs.ts';
+import { type Bandwidths, withSlowLinks } from './peer-bandwidth.ts';
 import {
   beginPlan,
   isBeyondDriftBound,
@@ -22,6 +23,8 @@ interface PeerOptions {
   /** Scales down the drawn client load and duration. */
   readonly divisor?: number;
   readonly drawer?: typeof drawFaults;
+  /** Without them, no slow links are drawn. */
+  readonly bandwidths?: Bandwidths | undefined;
 }
 
 /**
@@ -32,7 +35,7 @@ export function planPeers(
   scenario: Scenario,
   seed: string,
   protocol: Peers,
-  { classes, divisor = 1, drawer }: PeerOptions,
+  { classes, divisor = 1, drawer, bandwidths }: PeerOptions,
 ): Plan {
   const base = beginPlan(scenario, seed, classes);
   const { head, randomness, draw, intensity, switches, isDrawn, network, disk } = base;
@@ -69,7 +72,7 @@ export function planPeers(
     faults.push(...drawElectionCuts(randomness, switches, duration, firstFree()));
   }
 
-  return {
+  const plan: Plan = {
     ...head,
     members,
     raft: CALM_RAFT,
@@ -87,6 +90,9 @@ export function planPeers(
     limits: limitsOf(duration),
     expect: scenario.expect,
   };
+  if (bandwidths === undefined || intensity === 'calm') return plan;
+  const slow = { draw: randomness.draw('plan.rates', 0), bandwidths, classes };
+  return withSlowLinks(plan, scenario, slow);
 }
 
 /** The part of a drawn workload that clients of a protocol use: number, rate, keys and timeouts. */

@@ -16,6 +16,12 @@ const MAX_DROPPED = 30_000;
  * take many more events than those of a state machine.
  */
 const PROGRAM_LOAD_DIVISOR = 4;
+/** Programs may rely on a kernel that accepts some kB at once, so no queue is smaller. */
+const BANDWIDTHS = {
+  ofRun: [8e6, 20e6, 100e6],
+  ofFault: [128e3, 512e3, 2e6],
+  queueBytes: [65_536, 4_194_304],
+};
 /**
  * Every other crash of a driver comes at once, since a driver may never be in a given situation.
  */
@@ -43,7 +49,11 @@ export function planPrograms(named: Scenario, seed: string, programs: SimulatedP
     ...classesFor(peers),
     ...possible.flatMap(classesOf).filter((name) => !without.includes(name)),
   ]);
-  const plan = planPeers(scenario, seed, peers, { classes, divisor: PROGRAM_LOAD_DIVISOR });
+  const plan = planPeers(scenario, seed, peers, {
+    classes,
+    divisor: PROGRAM_LOAD_DIVISOR,
+    bandwidths: BANDWIDTHS,
+  });
   const { network, workload } = plan;
 
   // A single client would race with nobody.

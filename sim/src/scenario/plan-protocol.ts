@@ -26,6 +26,12 @@ const SCALES = [200_000, 400_000, 400_000, 400_000, 800_000, 800_000, 2_000_000]
 const SHORT_SCALES = [20_000, 50_000, 100_000];
 /** The seconds of a run without aimed faults. */
 const DURATIONS = { calm: [3, 3, 3, 3, 3, 20], swarm: [10, 12, 14, 26], everything: [16] };
+/** The messages of a protocol seldom have more than some hundred bytes. */
+const BANDWIDTHS = {
+  ofRun: [512e3, 2e6, 8e6],
+  ofFault: [16e3, 64e3, 256e3],
+  queueBytes: [256, 4096, 65_536],
+};
 
 export function planProtocol(named: Scenario, seed: string, protocol: Protocol): Plan {
   // The run reports what is wrong with the protocol.
@@ -69,7 +75,9 @@ export function planProtocol(named: Scenario, seed: string, protocol: Protocol):
       .map((planned, position) => ({ ...planned, id: firstId + position }));
   };
   const conditions = isAimed ? forAimedFaults(scenario, draw, aim) : scenario;
-  const plan = planPeers(withLoad(conditions, draw, length), seed, protocol, { classes, drawer });
+  const bandwidths = protocol.without?.includes('bandwidth') ? undefined : BANDWIDTHS;
+  const options = { classes, drawer, bandwidths };
+  const plan = planPeers(withLoad(conditions, draw, length), seed, protocol, options);
   return scenario.disk.crash === undefined ? withAllowedFates(plan, protocol) : plan;
 }
 

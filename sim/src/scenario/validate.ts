@@ -29,6 +29,7 @@ export function validate(scenario: Scenario, own?: readonly string[]): Problem[]
     ...checkClocks(scenario, members),
     ...checkWorkload(scenario),
     ...checkFaults(scenario, members),
+    ...checkQueues(scenario),
     ...checkSchedule(scenario),
     ...checkCalls(scenario),
     ...checkDrill(scenario),
@@ -210,6 +211,19 @@ function checkFaults(scenario: Scenario, members: Members): Problem[] {
       problems.push(...checkMemberExists([...path, 'trigger', 'by'], by, members.all, members));
   });
   return problems;
+}
+
+/** Only a link with limited bandwidth has a queue. */
+function checkQueues({ network, faults }: Scenario): Problem[] {
+  const settings = [
+    { path: ['network'], knobs: network },
+    ...faults.map(({ parameters }, index) => ({ path: ['faults', index], knobs: parameters })),
+  ];
+  if (settings.some(({ knobs }) => knobs.bandwidth !== undefined)) return [];
+  const message = 'queueBytes has no effect without a bandwidth; add bandwidth: 8Mbit/s beside it';
+  return settings
+    .filter(({ knobs }) => knobs.queueBytes !== undefined)
+    .map(({ path }) => problem([...path, 'queueBytes'], message));
 }
 
 function checkDrill({ drill, liveness }: Scenario): Problem[] {

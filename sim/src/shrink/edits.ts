@@ -174,6 +174,7 @@ export function knobEdits(plan: Plan): Edit[] {
     edit("Raft's knobs", (now) => ({ ...now, raft: CALM_RAFT })),
     edit("Raft's knobs but timeouts", (now) => ({ ...now, raft: withTimeouts(now) })),
     ...fieldsOf('network', CALM_NETWORK),
+    ...bandwidthEdits(plan),
     ...fieldsOf('disk', CALM_DISK),
     ...fieldsOf('snapshot', CALM_SNAPSHOT),
     ...fieldsOf('raft', CALM_RAFT),
@@ -188,6 +189,41 @@ export function knobEdits(plan: Plan): Edit[] {
           at === position ? { ...member, clock: { offset: 0, drift: 0 } } : member,
         ),
       })),
+    ),
+  ];
+}
+
+/** Edits that remove or raise the limits of links, for the whole run and in each fault. */
+function bandwidthEdits({ network, faults }: Plan): Edit[] {
+  type Limits = Pick<Plan['network'], 'bandwidth' | 'queueBytes'>;
+  const changes = [
+    ({ bandwidth: _, queueBytes: __, ...rest }: Limits): Limits => rest,
+    ({ queueBytes: _, ...rest }: Limits): Limits => rest,
+    ...[10, 2].map(
+      (by) =>
+        (limits: Limits): Limits => ({ ...limits, bandwidth: by * limits.bandwidth! }),
+    ),
+  ];
+  const ofRun = changes.map((change) =>
+    edit('the bandwidth', (now) =>
+      now.network.bandwidth === undefined
+        ? null
+        : { ...now, network: change(now.network) as Plan['network'] },
+    ),
+  );
+  const ofFault = (position: number): Edit[] =>
+    changes.map((change) =>
+      edit('the bandwidth of a fault', (now) => {
+        const parameters = now.faults[position]?.parameters;
+        return parameters?.bandwidth === undefined
+          ? null
+          : replaced(now, position, { parameters: change(parameters) });
+      }),
+    );
+  return [
+    ...(network.bandwidth === undefined ? [] : ofRun),
+    ...faults.flatMap(({ parameters }, at) =>
+      parameters.bandwidth === undefined ? [] : ofFault(at),
     ),
   ];
 }

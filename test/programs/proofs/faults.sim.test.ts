@@ -132,6 +132,12 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
     expect(calm).not.toSatisfy(isSeen);
   });
 
+  test('a low bandwidth is seen', () => {
+    const network = NAMED_FAULTS.find(({ name }) => name === 'network');
+    const { ping } = watch(faultsOf(network, { bandwidth: '1kbit/s' }));
+    expect(slowest(ping)).toBeGreaterThan(Math.max(80, slowest(calm.ping)));
+  });
+
   test('every other fault is refused', () => {
     const planOf = (faults) =>
       scenarioToPlan(defineScenario({ name: 'refused', faults }), '1', { programs: config.system });

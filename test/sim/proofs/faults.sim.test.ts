@@ -15,7 +15,10 @@ import { watch } from './seen.ts';
 
 /** Their proofs need programs (programs/proofs) or tables (testbed/machine). */
 const OTHERS = [...PROGRAM_FAULTS, slowHandlers, switches];
-const CLASSES = NAMED_FAULTS.filter((one) => !OTHERS.includes(one)).flatMap(classesOf);
+/** Seeds draw slow links apart from the variants of `network`. */
+const CLASSES = NAMED_FAULTS.filter((one) => !OTHERS.includes(one))
+  .flatMap(classesOf)
+  .concat('network:bandwidth', 'network:queueBytes');
 
 function scenarioOf({ with: given = {}, before = [] }, ...faults) {
   return {

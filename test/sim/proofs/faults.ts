@@ -162,6 +162,16 @@ export const FAULT_PROOFS = {
     protocol: { with: { network: { latency: '60ms' } } },
     with: { network: { latency: '20ms' } },
   },
+  'network:bandwidth': network(
+    { bandwidth: '1kbit/s' },
+    ({ sent, received }) =>
+      during(received).length < 0.7 * during(sent).length &&
+      received.length >= during(sent, -1, 1450).length,
+  ),
+  'network:queueBytes': network(
+    { bandwidth: '1kbit/s', queueBytes: 1 },
+    (seen) => arrived(seen) < 0.8,
+  ),
   clog: {
     fault: { clog: { from: 'leader', to: 'random' }, for: '250ms' },
     effect: (seen) =>

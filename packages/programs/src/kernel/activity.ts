@@ -5,6 +5,13 @@ export type TcpActivity =
   /** `closed` and `reset` are done by this end; with `ended` it learns of the other's close. */
   | { readonly type: 'dialed' | 'accepted' | 'closed' | 'reset' | 'ended' | 'cut' }
   | { readonly type: 'wrote' | 'read'; readonly bytes: Uint8Array }
+  /** `length` bytes enter the queue of a limited link, for `queueTime` µs. `unsent` ones follow. */
+  | {
+      readonly type: 'paced';
+      readonly length: number;
+      readonly unsent: number;
+      readonly queueTime: number;
+    }
   /** A real server's session was woken by that of the connection `by`, as when it frees a lock. */
   | { readonly type: 'woken'; readonly by: number }
   | { readonly type: 'failed'; readonly code: string };

@@ -2,6 +2,7 @@
 import type { Stream } from 'seedraft/sim';
 import type { TcpActivity } from './activity.ts';
 import type { Backlog } from './backlog.ts';
+import { Pacer, type PacerHost } from './pacer.ts';
 import { addressOf, type Binding, type Endpoint, HTTP_PORT, HTTPS_PORT, Ports } from './ports.ts';
 import { Connection, type Cut, otherEnd, type Route, resetOf, type Segment } from './tcp.ts';
 import type { Timers } from './timers.ts';
@@ -14,8 +15,7 @@ const TIME_WAIT_MS = 60_000;
 const SPLIT_PPM = 50_000;
 
 /** The host's interface for its TCP stack. */
-export interface TcpHost {
-  readonly id: number;
+export interface TcpHost extends PacerHost {
   /** If true, its server on port 80 also serves port 443, unless that has one of its own. */
   readonly hasDomainName?: boolean;
   /** The host's timers, which continue when the program has died. */
@@ -45,6 +45,7 @@ export class TcpStack {
   readonly #ended = new Map<number, number>();
   readonly #forgotten = new Map<number, Cut>();
   readonly #interceptors = new Map<number, Interceptor[]>();
+  readonly #pacers = new Map<number, Pacer>();
   #dialed: number;
 
   constructor(host: TcpHost, boots: number, cuts: Stream) {
@@ -64,6 +65,11 @@ export class TcpStack {
 
   send(to: number, segment: Segment): void {
     this.#host.send(to, segment);
+  }
+
+  pacerTo(peer: number): Pacer {
+    if (!this.#pacers.has(peer)) this.#pacers.set(peer, new Pacer(this.#host, peer));
+    return this.#pacers.get(peer)!;
   }
 
   get backlog(): Backlog {

@@ -1,3 +1,4 @@
+import { BUFFER_BYTES, type Pacer } from './pacer.ts';
 import type { Endpoint } from './ports.ts';
 import type { TcpStack } from './tcp-stack.ts';
 import type { Timer } from './timers.ts';
@@ -23,6 +24,8 @@ export interface Segment {
   readonly window: number;
   /** Only in `open`. */
   readonly route?: Route | undefined;
+  /** The sequence numbers that have arrived beyond `expected` (SACK). Only on a limited link. */
+  readonly early?: readonly number[] | undefined;
 }
 
 /** Where a connection comes from, and the address that it was dialed to. */
@@ -61,7 +64,6 @@ const DELAYED_ACK_MS = 100;
 const MAX_UNACKNOWLEDGED_BYTES = 1460;
 /** Number of duplicate acknowledgements that cause an immediate retransmission. */
 const DUPLICATE_ACKS = 3;
-const BUFFER_BYTES = 256 * 1024;
 const SEGMENT_BYTES = 64 * 1024;
 /**
  * Interval of the probes on a silent connection once keepalive has begun, and the number of
@@ -108,6 +110,7 @@ export class Connection {
   readonly #route: Route;
   #owner: ConnectionOwner | null = null;
   readonly #stack: TcpStack;
+  readonly #pacer: Pacer;
   isOpen = false;
 
   // Sending.
@@ -115,6 +118,8 @@ export class Connection {
   #sent: Unacknowledged[] = [];
   readonly #unsent: Uint8Array[] = [];
   #unsentBytes = 0;
+  /** At most this many of them are not accepted yet, even if the buffer shrinks. */
+  #unacceptedBytes = 0;
   /** Writers that wait for space in the host's buffer. */
   readonly #writers: ((failure: CloseReason) => void)[] = [];
   #window = BUFFER_BYTES;
@@ -125,8 +130,8 @@ export class Connection {
   #retransmissions = 0;
   /** Probes since the window closed. They become rarer even if they are answered. */
   #windowProbes = 0;
-  /** The oldest segment was retransmitted. */
-  #isRecovering = false;
+  /** The next sequence number when the oldest segment was retransmitted, or 0 if it was not. */
+  #recoveryPoint = 0;
   #duplicateAcks = 0;
   #timer: Timer | null = null;
 
@@ -152,6 +157,7 @@ export class Connection {
 
   constructor(stack: TcpStack, id: number, peer: number, port: number, route: Route) {
     this.#stack = stack;
+    this.#pacer = stack.pacerTo(peer);
     this.#route = route;
     this.id = id;
     this.peer = peer;
@@ -190,7 +196,8 @@ export class Connection {
 
   /** The written bytes for which the host's buffer has no room yet. */
   get waitingBytes(): number {
-    return Math.max(0, this.#unsentBytes - BUFFER_BYTES);
+    const excess = this.#unsentBytes - this.#pacer.sendBufferBytes;
+    return Math.max(0, Math.min(excess, this.#unacceptedBytes));
   }
 
   open(): void {
@@ -208,6 +215,7 @@ export class Connection {
     this.#stack.report(this, { type: 'wrote', bytes });
     this.#unsent.push(bytes);
     this.#unsentBytes += bytes.length;
+    this.#unacceptedBytes += bytes.length;
     this.#fill();
     if (this.isOpen && this.#writers.length === 0 && this.waitingBytes === 0) onTaken(null);
     else this.#writers.push(onTaken);
@@ -220,6 +228,7 @@ export class Connection {
       const last = this.#unsent.pop()!;
       const kept = Math.max(0, last.length - this.waitingBytes);
       if (kept > 0) this.#unsent.push(last.subarray(0, kept));
+      this.#unacceptedBytes = this.waitingBytes - (last.length - kept);
       this.#unsentBytes -= last.length - kept;
     }
   }
@@ -298,39 +307,52 @@ export class Connection {
     this.#fill();
   }
 
+  takeTurn(): void {
+    this.#fill();
+  }
+
   get #receiveWindow(): number {
-    return Math.max(0, BUFFER_BYTES - this.#unreadBytes);
+    return Math.max(0, this.#pacer.receiveBufferBytes - this.#unreadBytes);
   }
 
   #fill(): void {
     if (!this.isOpen || this.#isClosed) return;
     // After a timeout nothing new is sent until an acknowledgement arrives.
-    if (this.#retransmissions === 0) this.#sendUnsent();
+    const isPaced = this.#retransmissions === 0 && this.#sendUnsent();
+    this.#unacceptedBytes = this.waitingBytes;
     while (this.#writers.length > 0 && this.waitingBytes === 0) {
       const onTaken = this.#writers.shift()!;
       this.#stack.backlog.call(() => onTaken(null));
     }
     // With a closed window no acknowledgement will arrive, so a timer probes the window.
-    const isHeld = this.#sequence >= this.#heldFrom;
+    const isHeld = isPaced || this.#sequence >= this.#heldFrom;
     if (this.#unsent.length > 0 && this.#sent.length === 0 && !isHeld) this.#arm();
   }
 
-  #sendUnsent(): void {
+  /** Returns true if the rest waits for its turn on the link. */
+  #sendUnsent(): boolean {
     while (this.#unsent.length > 0) {
       const inFlight = this.#sequence - (this.#sent[0]?.sequence ?? this.#sequence);
       const room = Math.min(this.#window - inFlight, this.#heldFrom - this.#sequence);
-      if (room <= 0) return;
+      if (room <= 0) return false;
       const bytes = this.#unsent[0]!;
-      const length = this.#stack.cut(this.peer, Math.min(bytes.length, room, SEGMENT_BYTES));
+      const admitted = this.#pacer.admit(this, Math.min(bytes.length, room, SEGMENT_BYTES));
+      if (admitted === 0) return true;
+      const length = this.#stack.cut(this.peer, admitted);
       if (length < bytes.length) this.#unsent[0] = bytes.subarray(length);
       else this.#unsent.shift();
       this.#unsentBytes -= length;
+      if (this.#pacer.bandwidth !== undefined) {
+        const { queueTime } = this.#pacer;
+        this.#stack.report(this, { type: 'paced', length, unsent: this.#unsentBytes, queueTime });
+      }
       this.#send('data', bytes.subarray(0, length), length);
     }
 
-    if (!this.#hasEnded || this.#isEndSent) return;
+    if (!this.#hasEnded || this.#isEndSent) return false;
     this.#isEndSent = true;
     this.#send('end', null, 1);
+    return false;
   }
 
   #send(kind: Unacknowledged['kind'], bytes: Uint8Array | null, length: number): void {
@@ -355,6 +377,7 @@ export class Connection {
       expected: this.#expected,
       window: this.#receiveWindow,
       route: kind === 'open' ? this.#route : undefined,
+      early: this.#pacer.isLimited ? [...this.#outOfOrder.keys()] : undefined,
     });
   }
 
@@ -362,7 +385,7 @@ export class Connection {
     this.#timer?.close();
     const first = this.isOpen ? INITIAL_RTO_MS : INITIAL_OPEN_RTO_MS;
     const doublings = Math.max(this.#retransmissions, this.#windowProbes);
-    const wait = Math.min(MAX_RTO_MS, first * 2 ** doublings);
+    const wait = Math.min(MAX_RTO_MS, first * 2 ** doublings) + this.#pacer.roundTripMs;
     this.#timer = this.#stack.timers.set(() => this.#retransmit(), wait);
   }
 
@@ -377,7 +400,7 @@ export class Connection {
       return;
     }
 
-    this.#isRecovering = oldest !== undefined;
+    this.#recoveryPoint = oldest === undefined ? 0 : this.#sequence;
     if (oldest !== undefined) this.#transmit(oldest.kind, oldest);
     else {
       this.#windowProbes += 1;
@@ -420,15 +443,16 @@ export class Connection {
     this.#deliverLater();
   }
 
-  #onAcknowledgement({ kind, expected, window }: Segment): void {
+  #onAcknowledgement({ kind, expected, window, early }: Segment): void {
     const isUpdate = window > this.#window;
     // The window of an overtaken segment counts from an earlier byte.
     if (expected >= (this.#sent[0]?.sequence ?? this.#sequence)) this.#window = window;
     const { length } = this.#sent;
     if (length === 0 && this.#timer !== null) this.#onProbeAnswered();
     while (this.#sent.length > 0 && this.#sent[0]!.next <= expected) this.#sent.shift();
-    if (this.#sent.length < length) this.#onProgress();
-    else if (kind === 'ack' && length > 0 && !isUpdate) this.#onDuplicateAck();
+    if (this.#sent.length < length) this.#onProgress(early);
+    else if (kind === 'ack' && length > 0 && !isUpdate && early?.length !== 0)
+      this.#onDuplicateAck();
   }
 
   #onProbeAnswered(): void {
@@ -438,7 +462,7 @@ export class Connection {
     this.#onProgress();
   }
 
-  #onProgress(): void {
+  #onProgress(early?: Segment['early']): void {
     this.#retransmissions = 0;
     this.#duplicateAcks = 0;
     this.#timer?.close();
@@ -446,8 +470,12 @@ export class Connection {
     if (this.#sent.length === 0) return;
     this.#arm();
     // Segments that were in flight with it are usually lost too.
-    if (this.#isRecovering) for (const segment of this.#sent) this.#transmit(segment.kind, segment);
-    this.#isRecovering = false;
+    for (const segment of this.#recoveryPoint === 0 ? [] : this.#sent) {
+      const { kind, sequence } = segment;
+      const isSpared = early && (sequence >= this.#recoveryPoint || early.includes(sequence));
+      if (!isSpared) this.#transmit(kind, segment);
+    }
+    this.#recoveryPoint = 0;
   }
 
   /**
@@ -458,7 +486,7 @@ export class Connection {
     this.#duplicateAcks += 1;
     if (this.#duplicateAcks !== DUPLICATE_ACKS) return;
     const oldest = this.#sent[0]!;
-    this.#isRecovering = true;
+    this.#recoveryPoint = this.#sequence;
     this.#transmit(oldest.kind, oldest);
   }
 

@@ -368,8 +368,9 @@ export class Host extends Process implements MemberView {
     const { id, backlog, hasDomainName, systemTimers: timers } = this;
     const send = (to: number, segment: Segment): void => this.send(to, segment);
     const report: TcpHost['report'] = (connection, did) => this.#world.onTcp(this, connection, did);
+    const link: TcpHost['link'] = (from, to) => this.#world.network.link(from, to);
     return new TcpStack(
-      { id, hasDomainName, timers, send, backlog, report },
+      { id, hasDomainName, timers, link, send, backlog, report },
       this.boots + 1,
       this.#cuts,
     );

@@ -96,10 +96,14 @@ export function layoutOf(model: RunModel, filter: Filter): Layout {
   return { filter, rows, lanes, rowOf, arrowsIn };
 }
 
-function rowsOf({ events, past, steps }: RunModel, filter: Filter): readonly Position[] {
-  const all = events.keys();
-  if (filter === 'all') return [...all];
-  return [...all].filter((position) => (filter === 'past' ? past : steps).has(position));
+function rowsOf({ events, past, sent, steps }: RunModel, filter: Filter): readonly Position[] {
+  // A slow message arrives in hundreds of parts, most of which have no effect.
+  const all = [...events.keys()].filter((position) => {
+    const { kind, did, number } = events[position]!;
+    return kind !== 'Arriving' || did.length > 0 || sent.has(number) || steps.has(position);
+  });
+  if (filter === 'all') return all;
+  return all.filter((position) => (filter === 'past' ? past : steps).has(position));
 }
 
 /** Places a message between two rows. Among the relevant steps, one end that is shown suffices. */

@@ -2,6 +2,7 @@
  * A message as an arrow between lanes. A lost one stops halfway and is crossed out; a reply is
  * dashed.
  */
+import { linkWaitText } from 'seedraft/sim';
 import { endsOf } from '../model/connections.ts';
 import type { PlacedArrow } from '../model/layout.ts';
 import { fateText, isReply, messageTitle } from './format.ts';
@@ -50,7 +51,9 @@ export function Arrow({ arrow, geometry, hue, isNow, setTooltip, onSelect }: Pro
     isNow && 'now',
     message.isCopy && 'copy',
   ];
-  const lines = [message.detail, fateText(message)].filter((text) => text !== '');
+  const lines = [message.detail, linkWaitText(message.facts).trim(), fateText(message)].filter(
+    (text) => text !== '',
+  );
   return (
     <g
       class={classes.filter(Boolean).join(' ')}

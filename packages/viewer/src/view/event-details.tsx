@@ -1,7 +1,7 @@
 /** The selected event: its input, actions, sent messages and causes. */
 
 import type { JSX } from 'preact';
-import type { EventNumber, RecordedMessage } from 'seedraft/sim';
+import { type EventNumber, linkWaitText, type RecordedMessage } from 'seedraft/sim';
 import { fateText, messageTitle, timeText } from './format.ts';
 import type { PanelProps } from './panel.tsx';
 import { Prose } from './prose.tsx';
@@ -73,7 +73,8 @@ function Sent({ sent, link }: SentProps) {
     <ul class="sent">
       {sent.map((message) => (
         <li key={message.id} class={message.lost === null ? '' : 'lost'}>
-          sends {messageTitle(message)} {message.detail}{' '}
+          sends {messageTitle(message)} {message.detail}
+          {linkWaitText(message.facts)}{' '}
           {message.deliveredAt === null ? (
             <b>{fateText(message)}</b>
           ) : (

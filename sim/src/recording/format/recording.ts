@@ -303,6 +303,9 @@ export interface MessageFacts {
   readonly attempt?: number;
   /** Why a member refused a client's request. */
   readonly refused?: string;
+  /** On a link with limited bandwidth: its bytes, and how long it waited behind earlier ones. */
+  readonly size?: number;
+  readonly waited?: Micros;
 }
 
 /** The visible state of a member. */

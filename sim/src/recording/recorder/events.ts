@@ -4,6 +4,7 @@
  */
 
 import { endpointName } from '../../engine/link.ts';
+import { linkWaitText } from '../../engine/link-wait.ts';
 import { type Choice, EventKind, eventKindName } from '../../time/choices.ts';
 import type { Endpoint, EventNumber, RecordedEvent, RecordedMessage } from '../format/recording.ts';
 import type { EventNotes } from './event-notes.ts';
@@ -60,7 +61,10 @@ export function recordEvents(
       time,
       where,
       kind: eventKindName(kind) as RecordedEvent['kind'],
-      what: input ?? `${where} ${eventKindName(kind)}`,
+      what:
+        kind === EventKind.Arriving
+          ? `${where} has ${ordinal} bytes of a message from ${endpointLabel(a)}`
+          : (input ?? `${where} ${eventKindName(kind)}`),
       causes: [...causes].sort((one, other) => one - other),
       did: actions.actions.get(number) ?? [],
     };
@@ -75,8 +79,8 @@ function whereOf({ kind, a, b }: Choice, endpointLabel = endpointName): Endpoint
 
 /** The line of an event that receives a message. */
 export function messageLine(message: RecordedMessage): string {
-  const { from, to, type, ordinal, detail, isCopy } = message;
-  return `${from}->${to} ${type}#${ordinal}${isCopy ? ' (copy)' : ''} ${detail}`;
+  const { from, to, type, ordinal, detail, isCopy, facts } = message;
+  return `${from}->${to} ${type}#${ordinal}${isCopy ? ' (copy)' : ''} ${detail}${linkWaitText(facts)}`;
 }
 
 /**

@@ -51,7 +51,12 @@ export class MessageLog implements NetworkTrace, Mail {
   }
 
   onSend(flight: Flight, arrival: Micros): void {
-    this.#add(flight).arrivesAt = arrival === Infinity ? null : arrival;
+    noteTimes(this.#add(flight), flight, arrival);
+  }
+
+  onTransmitted(flight: Flight, arrival: Micros): void {
+    const { from, to } = flight.link!;
+    noteTimes(this.#byKey.get(keyOf(from, to, flight.key))!, flight, arrival);
   }
 
   onLost(flight: Flight, reason: Loss): void {
@@ -176,6 +181,11 @@ export class MessageLog implements NetworkTrace, Mail {
     this.#byKey.set(key, row);
     return row;
   }
+}
+
+function noteTimes(row: Row, { size, waited }: Flight, arrival: Micros): void {
+  row.arrivesAt = arrival === Infinity ? null : arrival;
+  if (size > 0) row.facts = { ...row.facts, size, waited };
 }
 
 function keyOf(from: number, to: number, key: number): string {

@@ -43,6 +43,9 @@ export interface Message {
   readonly sent: Instant;
   /** When the program at the other end got it. */
   read: Instant | null;
+  /** On a link with limited bandwidth: its bytes, and the µs until the first of them left. */
+  size?: number;
+  waited?: number;
 
   /** Set for a request to a database, with its answer once there is one. */
   statement?: Statement;
@@ -58,8 +61,8 @@ export interface Message {
 interface Direction {
   written: number;
   read: number;
-  /** With the offset of their last byte. */
-  readonly unread: { readonly message: Message; end: number }[];
+  /** With the offsets at which they begin and end. */
+  readonly unread: { readonly message: Message; readonly start: number; end: number }[];
   /** The close or reset that was sent this way. */
   closing: Message | null;
 }
@@ -146,6 +149,9 @@ export class Journal {
       case 'wrote':
         this.#wrote(connection, side, Buffer.from(activity.bytes));
         return;
+      case 'paced':
+        this.#paced(outgoing, activity);
+        return;
       case 'read':
         incoming.read += activity.bytes.length;
         while ((incoming.unread[0]?.end ?? Infinity) <= incoming.read) {
@@ -203,6 +209,7 @@ export class Journal {
 
   #wrote(connection: TrackedConnection, side: number, bytes: Buffer): void {
     const direction = connection.directions[side]!;
+    const start = direction.written;
     direction.written += bytes.length;
     if (bytes.length === 0) return;
     if (side === 0 && direction.written === bytes.length) connection.session = sessionFor(bytes);
@@ -210,7 +217,8 @@ export class Journal {
       const messages =
         side === 0 ? this.#statements(connection, bytes) : this.#answers(connection, bytes);
       connection.messages.push(...messages);
-      for (const message of messages) direction.unread.push({ message, end: direction.written });
+      for (const message of messages)
+        direction.unread.push({ message, start, end: direction.written });
       return;
     }
 
@@ -223,11 +231,26 @@ export class Journal {
     if (payload.type === 'data' && last?.message.sent.time === this.#moment.now) {
       last.message.detail = `${last.message.detail} ${payload.detail}`.slice(0, MAX_DETAIL);
       last.end = direction.written;
+      if (last.message.size !== undefined) last.message.size = last.end - last.start;
       return;
     }
     const message = this.#send(connection, side, payload.type, payload.detail);
     connection.messages.push(message);
-    direction.unread.push({ message, end: direction.written });
+    direction.unread.push({ message, start, end: direction.written });
+  }
+
+  /** Notes the wait of the messages whose first byte is in the segment. */
+  #paced(
+    { written, unread }: Direction,
+    { length, unsent, queueTime }: Extract<TcpActivity, { type: 'paced' }>,
+  ): void {
+    const to = written - unsent;
+    for (const { message, start, end } of unread) {
+      if (start >= to) return;
+      if (start < to - length) continue;
+      message.size = end - start;
+      message.waited = this.#moment.now + queueTime - message.sent.time;
+    }
   }
 
   #statements(connection: TrackedConnection, bytes: Buffer): Message[] {

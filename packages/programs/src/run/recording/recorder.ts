@@ -238,7 +238,7 @@ export class ProgramRecorder {
   #messages(transactions: Transactions): RecordedMessage[] {
     const counts = new Map<string, number>();
     return this.#journal.messages.map((message, id) => {
-      const { connection, from, to, type, detail, sent, read, statement } = message;
+      const { connection, from, to, type, detail, sent, read, statement, size, waited } = message;
       const text = statement
         ? shortSql(statement.text).replace(/^\w*/, '').trimStart()
         : preview(detail);
@@ -252,7 +252,10 @@ export class ProgramRecorder {
         ordinal,
         isCopy: false,
         detail: `${text} (connection ${connection.number})`.trimStart(),
-        facts: factsOf(message, transactions),
+        facts: {
+          ...factsOf(message, transactions),
+          ...(size !== undefined && { size, waited: waited! }),
+        },
         sentBy: sent.event,
         sentAt: sent.time,
         arrivesAt: read?.time ?? null,

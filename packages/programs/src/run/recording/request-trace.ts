@@ -4,7 +4,7 @@
  * Programs do not say which request they work on, so it is inferred from values and times.
  */
 import type { Diagnosis, FaultBar } from 'seedraft/sim';
-import { mentions, seconds } from '#simulator';
+import { linkWaitText, mentions, seconds } from '#simulator';
 import { shortened } from '../../servers/sessions/session.ts';
 import type { Entry, Instant, Journal, LoggedConnection, Message } from './journal.ts';
 import { shortSql } from './sql-text.ts';
@@ -255,7 +255,8 @@ function stepOf(message: Message): TimelineEntry {
   if (read === null) {
     return { ...sent, line: `${from} sends ${content} ${on}, which ${to} never reads` };
   }
-  const late = read.time - sent.time > LATE ? `, sent at ${seconds(sent.time)}` : '';
+  const late =
+    read.time - sent.time > LATE ? `, sent at ${seconds(sent.time)}${linkWaitText(message)}` : '';
   return { ...read, line: `${to} receives ${content} from ${from} ${on}${late}` };
 }
 

@@ -1,0 +1,64 @@
+/**
+ * Gives a few seeds of protocols and programs slow links: for the whole run, or as a fault. These
+ * draws have their own purpose, so the other parts of a plan do not depend on them.
+ */
+import type { FaultPlan, NetworkKnobs, Plan } from '../plan/plan.ts';
+import type { Draw } from '../time/random.ts';
+import type { Scenario } from './schema.ts';
+
+export interface Bandwidths {
+  /** In bits per second. Those of a whole run leave room for a usual load. */
+  readonly ofRun: readonly number[];
+  readonly ofFault: readonly number[];
+  readonly queueBytes: readonly number[];
+}
+
+/** The share of the seeds, in ppm, for each of the two. */
+const SHARE = 30_000;
+/** The largest `capacity`, which keeps a long queue from losing messages. */
+const MAX_CAPACITY = 10_000;
+
+interface SlowLinkOptions {
+  readonly draw: Draw;
+  readonly bandwidths: Bandwidths;
+  /** The classes of faults that the system allows. */
+  readonly classes: ReadonlySet<string>;
+}
+
+/** A slow link is a delay, and a full queue is a loss, so each needs that class to be allowed. */
+export function withSlowLinks(
+  plan: Plan,
+  { swarm, network: written }: Scenario,
+  { draw, bandwidths, classes }: SlowLinkOptions,
+): Plan {
+  if (!swarm.includes('network') || written.bandwidth !== undefined) return plan;
+  const isOfRun = classes.has('latency') && draw.chance('run', SHARE);
+  const isFault = classes.has('network:latency') && draw.chance('fault', SHARE);
+  if (!isOfRun && !isFault) return plan;
+
+  const mayLose = classes.has('capacity');
+  const limitOf = (rates: readonly number[]): Partial<NetworkKnobs> => ({
+    bandwidth: draw.pick('bandwidth', rates),
+    ...(mayLose &&
+      written.queueBytes === undefined &&
+      draw.chance('has queue', 500_000) && {
+        queueBytes: draw.pick('queue', bandwidths.queueBytes),
+      }),
+  });
+  const network = {
+    ...plan.network,
+    ...(!mayLose && { capacity: written.capacity ?? MAX_CAPACITY }),
+    ...(isOfRun && limitOf(bandwidths.ofRun)),
+  };
+  if (!isFault) return { ...plan, network };
+
+  const at = draw.between('start', 0, Math.floor(plan.duration / 2));
+  const fault: FaultPlan = {
+    id: Math.max(-1, ...plan.faults.map(({ id }) => id)) + 1,
+    at,
+    duration: Math.min(draw.between('window', 300_000, 4_000_000), plan.duration - at),
+    fault: 'network',
+    parameters: limitOf(bandwidths.ofFault),
+  };
+  return { ...plan, network, faults: [...plan.faults, fault] };
+}
