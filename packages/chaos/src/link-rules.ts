@@ -4,6 +4,7 @@
  * to the one that is dialed, since a member only sends on connections that it dialed.
  */
 import type { MemberId } from 'seedraft/core';
+import type { NetworkKnobs } from 'seedraft/sim';
 
 /** The effect on every link of the rule. */
 export interface LinkRule {
@@ -23,6 +24,25 @@ export interface LinkRule {
    * flight on it.
    */
   readonly loss?: number;
+  /** The bits per second that all connections of a link share. */
+  readonly bandwidth?: number;
+  /** The bytes that may wait in a proxy before it stops reading. */
+  readonly queueBytes?: number;
+}
+
+/** The rule for the settings of a scenario's `network`, or of that fault. */
+export function ruleOf({
+  latency,
+  drop,
+  bandwidth,
+  queueBytes,
+}: { readonly [K in keyof NetworkKnobs]?: NetworkKnobs[K] | undefined }): LinkRule {
+  return {
+    ...(latency !== undefined && { delay: latency.mean / 1000 }),
+    ...(drop !== undefined && { loss: drop }),
+    ...(bandwidth !== undefined && { bandwidth }),
+    ...(queueBytes !== undefined && { queueBytes }),
+  };
 }
 
 /** The combined rules of a link. */
@@ -31,6 +51,8 @@ export interface LinkState {
   readonly held: boolean;
   readonly delay: number;
   readonly loss: number;
+  readonly bandwidth?: number | undefined;
+  readonly queueBytes?: number | undefined;
 }
 
 interface ActiveRule {
@@ -59,18 +81,25 @@ export class LinkRules {
     this.#log();
   }
 
-  /** Combines the rules of a link. Losses are independent, and the longest delay applies. */
+  /**
+   * Combines the rules of a link. Losses are independent, the longest delay applies, and so do the
+   * latest bandwidth and queue.
+   */
   stateOf(source: MemberId, target: MemberId): LinkState {
     let [lost, held, delay, arrives] = [false, false, 0, 1];
+    let bandwidth: number | undefined;
+    let queueBytes: number | undefined;
     for (const { from, to, rule } of this.#active) {
       if (from !== null && from !== source) continue;
       if (to !== null && to !== target) continue;
       lost ||= rule.lost === true;
       held ||= rule.held === true;
       delay = Math.max(delay, rule.delay ?? 0);
+      bandwidth = rule.bandwidth ?? bandwidth;
+      queueBytes = rule.queueBytes ?? queueBytes;
       arrives *= 1 - (rule.loss ?? 0) / 1_000_000;
     }
-    return { lost, held, delay, loss: 1 - arrives };
+    return { lost, held, delay, loss: 1 - arrives, bandwidth, queueBytes };
   }
 
   /** Calls the listener after every change, until the returned function is called. */

@@ -12,7 +12,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import type { MemberId } from 'seedraft/core';
 import { FrameDecoder, readHandshakeFrame } from 'seedraft/wire';
 import type { LinkRules } from './link-rules.ts';
-import { ProxyConnection } from './proxy-connection.ts';
+import { ProxyConnection, type ProxyConnectionOptions } from './proxy-connection.ts';
 
 const HOST = '127.0.0.1';
 
@@ -23,6 +23,8 @@ export class MemberProxy {
   readonly #random: () => number;
   readonly #target: number;
   readonly #server: Server;
+  /** By the member that dials. */
+  readonly #links = new Map<MemberId, ProxyConnectionOptions['link']>();
   readonly #sockets = new Set<Socket>();
 
   /**
@@ -69,7 +71,10 @@ export class MemberProxy {
       }
 
       const source = handshake.message.id;
+      const link = this.#links.get(source) ?? { freeAt: 0 };
+      this.#links.set(source, link);
       new ProxyConnection({
+        link,
         incoming: socket,
         received: Buffer.concat(received),
         port: this.#target,

@@ -11,6 +11,7 @@
  */
 import { connect, type Socket } from 'node:net';
 import { timerDelay } from 'seedraft/codec';
+import { sliceBytes, transmissionTime } from '#simulator';
 import type { LinkState } from './link-rules.ts';
 
 export interface ProxyConnectionOptions {
@@ -22,19 +23,25 @@ export interface ProxyConnectionOptions {
   readonly random: () => number;
   readonly state: () => LinkState;
   readonly watch: (listener: () => void) => () => void;
+  /**
+   * When a limited link has sent its last slice, on `performance.now`. Its connections share it.
+   */
+  readonly link: { freeAt: number };
 }
 
 interface Chunk {
-  readonly bytes: Buffer;
+  bytes: Buffer;
   /** The earliest time to forward it, on `performance.now`. */
   readonly at: number;
 }
 
 /**
- * Limit of waiting bytes above which the proxy stops reading, so that the sender experiences
- * back-pressure as on a real link.
+ * The default limit of waiting bytes above which the proxy stops reading, so that the sender
+ * experiences back-pressure as on a real link.
  */
 const MAX_WAITING = 1 << 20;
+/** A link makes up for a timer that fires this many ms late. */
+const TIMER_SLACK = 5;
 
 export class ProxyConnection {
   readonly #options: ProxyConnectionOptions;
@@ -90,12 +97,14 @@ export class ProxyConnection {
 
   #flush(): void {
     clearTimeout(this.#timer);
-    if (this.#options.state().held) {
+    const { held, bandwidth, queueBytes = MAX_WAITING } = this.#options.state();
+    const { link } = this.#options;
+    if (held) {
       this.#incoming.pause();
       return;
     }
     if (this.#isSilent()) {
-      if (this.#waiting >= MAX_WAITING) this.#incoming.pause();
+      if (this.#waiting >= queueBytes) this.#incoming.pause();
       else this.#incoming.resume();
       return;
     }
@@ -107,17 +116,22 @@ export class ProxyConnection {
     while (!this.#outgoing.writableNeedDrain) {
       const [first] = this.#queue;
       if (first === undefined) break;
-      const left = first.at - performance.now();
+      const now = performance.now();
+      const left = Math.max(first.at, bandwidth === undefined ? 0 : link.freeAt) - now;
       if (left > 0) {
         this.#timer = setTimeout(() => this.#flush(), timerDelay(Math.ceil(left)));
         break;
       }
-      this.#queue.shift();
-      this.#waiting -= first.bytes.length;
-      this.#outgoing.write(first.bytes);
+      const bytes = first.bytes.subarray(0, bandwidth && sliceBytes(bandwidth));
+      first.bytes = first.bytes.subarray(bytes.length);
+      if (first.bytes.length === 0) this.#queue.shift();
+      this.#waiting -= bytes.length;
+      link.freeAt =
+        Math.max(link.freeAt, now - TIMER_SLACK) + transmissionTime(bytes.length, bandwidth) / 1000;
+      this.#outgoing.write(bytes);
     }
 
-    if (this.#waiting >= MAX_WAITING || this.#outgoing.writableNeedDrain) this.#incoming.pause();
+    if (this.#waiting >= queueBytes || this.#outgoing.writableNeedDrain) this.#incoming.pause();
     else this.#incoming.resume();
     if (this.#isEnded && this.#queue.length === 0) this.#outgoing.end();
   }

@@ -10,6 +10,7 @@ import { ChaosCluster } from './cluster.ts';
 import { CommittedLog } from './committed-log.ts';
 import { type Convergence, converge, NOT_CONVERGED, readBack } from './converge.ts';
 import type { ChaosFolder } from './folder.ts';
+import { ruleOf } from './link-rules.ts';
 import { type LockCounts, Lockers } from './lockers.ts';
 import { type ChaosMachine, fileForMembers, MachineClients, NO_OUTSIDE } from './machine.ts';
 import { Nemesis } from './nemesis.ts';
@@ -105,10 +106,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     await Promise.race([cluster.start(), aborted(signal)]);
     log(`${plan.members.length} members run`);
     await firstElection(cluster, signal);
-    cluster.rules.add(null, null, {
-      ...(network.latency !== undefined && { delay: network.latency.mean / 1000 }),
-      ...(network.drop !== undefined && { loss: network.drop }),
-    });
+    cluster.rules.add(null, null, ruleOf(network));
 
     const recorder = new HistoryRecorder();
     const clients = machine && new MachineClients(machine, plan, recorder);

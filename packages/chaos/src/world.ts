@@ -17,6 +17,7 @@ import {
 } from 'seedraft/sim';
 import { tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
+import { ruleOf } from './link-rules.ts';
 import type { Operator } from './operator.ts';
 import type { Workload } from './workload.ts';
 
@@ -86,15 +87,8 @@ export class ChaosWorld implements RaftFaultWorld {
     return this.cluster.rules.add(from, to, { held: true });
   }
 
-  tune(
-    from: MemberId | null,
-    to: MemberId | null,
-    { latency, drop }: Partial<NetworkKnobs>,
-  ): () => void {
-    return this.cluster.rules.add(from, to, {
-      ...(latency !== undefined && { delay: latency.mean / 1000 }),
-      ...(drop !== undefined && { loss: drop }),
-    });
+  tune(from: MemberId | null, to: MemberId | null, knobs: Partial<NetworkKnobs>): () => void {
+    return this.cluster.rules.add(from, to, ruleOf(knobs));
   }
 
   // --- process
