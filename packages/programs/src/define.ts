@@ -74,6 +74,8 @@ export interface MemberStart {
   readonly start: number;
   /** Whether it runs the earlier version, which may not know every setting. */
   readonly isBefore: boolean;
+  /** @internal The name of the scenario, for `fuzz members`. */
+  readonly scenario?: string;
   /** Returns an element chosen by the seed. */
   pick<T>(list: readonly T[]): T;
 }

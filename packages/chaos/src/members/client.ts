@@ -13,7 +13,8 @@ import { CHECKS } from './checks.ts';
 import { coordinate, exposeWatched } from './coordination.ts';
 import { askRedis, PAGES } from './guarantees.ts';
 import { control } from './inspect.ts';
-import { BUCKET, HTTP_PORT, MEMBERS, PORTS } from './ports.ts';
+import { BUCKET, HTTP_PORT, MEMBERS, PORTS, SLOW_LINKS } from './ports.ts';
+import { storeLargeValue } from './slow-links.ts';
 
 const KEYS = ['a', 'b', 'c', 'd'];
 /** Redis writes bytes, which are not equal to text. */
@@ -66,6 +67,7 @@ export default async function iterate({
   client,
   visit: iteration,
 }: ClientIteration): Promise<void> {
+  if (process.env.SCENARIO === SLOW_LINKS) return iteration === 1 ? storeLargeValue() : undefined;
   coordinate(client, iteration);
   if (performance.now() >= nextJobAt) {
     nextJobAt = performance.now() + JOB_INTERVAL * (1 + Math.random());

@@ -14,7 +14,7 @@ import { BACKUPS } from './background-checks.ts';
 import { CHECKS } from './checks.ts';
 import * as coordination from './coordination-rules.ts';
 import { STATE_LIMIT } from './guarantees.ts';
-import { BUCKET, JOBS_PORT, MEMBERS, PEER_PORTS, PORTS } from './ports.ts';
+import { BUCKET, JOBS_PORT, MEMBERS, PEER_PORTS, PORTS, SLOW_LINKS } from './ports.ts';
 
 const isAnswered = (operation: SeenOperation): boolean =>
   operation.outcome === 'ok' && !coordination.isCoordination(operation);
@@ -38,6 +38,12 @@ const holds =
       return `the client has not finished checking it (last error: ${exposed['client-1']?.lastError ?? 'none'})`;
     return typeof violation === 'string' ? violation : violation === null;
   };
+
+/** A rule of slow-links.ts, whose client exposes what is wrong under this name. */
+const lacks =
+  (finding: string) =>
+  ({ exposed }: Seen): boolean | string =>
+    (exposed['client-1']?.[finding] as string | undefined) ?? true;
 
 /** `settles` is long for the sake of the checks. These rules get only the client's shorter time. */
 const inTime = (rules: ServiceRules): ServiceRules =>
@@ -78,26 +84,30 @@ export default defineConfig({
       ...cluster({
         members: MEMBERS.length,
         api,
-        settings: ({ machine, start, pick }) => ({
-          'election-timeout': pick(['300ms', '500ms', '1s']),
-          'heartbeat-interval': '50ms',
-          'lease-reads': pick(['true', 'false']),
-          durability: pick(['default', 'paranoid']),
-          'snapshot-entries': pick(['30', '300', '200000']),
-          'max-state': `${STATE_LIMIT}B`,
-          'log-format': pick(['text', 'json']),
-          // No client can resolve the second name, as behind a forwarded port.
-          'client-advertise': pick([`${machine}:${PORTS.native}`, `inside-${machine}:7001`]),
-          // The others find a member that returns at a new address, as long as they keep theirs.
-          'peer-listen': `${machine}:${machine === MOVING && start > 1 ? pick(PEER_PORTS) : 7000}`,
-          // A member may switch between the two at any start.
-          state: pick(['memory', 'disk']),
-          backup: 's3://backups/',
-          'backup-every': `${BACKUPS.every}ms`,
-          'backup-keep': `${BACKUPS.keep}`,
-          's3-endpoint': `http://${BUCKET.host}:${BUCKET.port}`,
-          'ignore-backups': 'true',
-        }),
+        settings: ({ machine, start, pick, scenario }) =>
+          scenario === SLOW_LINKS
+            ? {}
+            : {
+                'election-timeout': pick(['300ms', '500ms', '1s']),
+                'heartbeat-interval': '50ms',
+                'lease-reads': pick(['true', 'false']),
+                durability: pick(['default', 'paranoid']),
+                'snapshot-entries': pick(['30', '300', '200000']),
+                'max-state': `${STATE_LIMIT}B`,
+                'log-format': pick(['text', 'json']),
+                // No client can resolve the second name, as behind a forwarded port.
+                'client-advertise': pick([`${machine}:${PORTS.native}`, `inside-${machine}:7001`]),
+                // The others find a member that returns at a new address, as long as they keep
+                // theirs.
+                'peer-listen': `${machine}:${machine === MOVING && start > 1 ? pick(PEER_PORTS) : 7000}`,
+                // A member may switch between the two at any start.
+                state: pick(['memory', 'disk']),
+                backup: 's3://backups/',
+                'backup-every': `${BACKUPS.every}ms`,
+                'backup-keep': `${BACKUPS.keep}`,
+                's3-endpoint': `http://${BUCKET.host}:${BUCKET.port}`,
+                'ignore-backups': 'true',
+              },
       }),
     },
   },
@@ -105,6 +115,9 @@ export default defineConfig({
   model: coordination.withoutCoordination(kv()),
   always: {
     ...coordination.always,
+    'a slow link causes no election': lacks('election'),
+    'a value crosses each link about once': lacks('flood'),
+    'a write succeeds if its links can carry it in time': lacks('failedWrite'),
     'every answer is one of its protocol': ({ exposed }) =>
       Object.values(exposed).every(({ badAnswer }) => badAnswer === undefined) ||
       Object.values(exposed)
@@ -130,6 +143,8 @@ export default defineConfig({
   },
   sometimes: {
     ...coordination.sometimes,
+    'a large value crosses slow links': ({ exposed }) =>
+      exposed['client-1']?.isLargeValueStored === true,
     'an answer is lost': ({ operations }) => operations.some(({ outcome }) => outcome === 'failed'),
   },
   scenarios: [
@@ -152,6 +167,8 @@ export default defineConfig({
       workload: { clients: 3, rate: 10, for: '10500ms' },
       faults: [{ at: '500ms', crash: 'n2', disk: 'kept', restart: '500ms' }, ...HALF_OPEN],
     },
+    // The client sets the links. The run outlasts the sum of its timeouts.
+    { name: SLOW_LINKS, workload: { clients: 1, rate: 1, for: '100s' }, liveness: false },
     { name: 'members', swarm: 'all', workload: { clients: 6, rate: 60, for: '20s' } },
   ],
 });

@@ -5,14 +5,20 @@
  */
 import type { EventEmitter } from 'node:events';
 import { hostname } from 'node:os';
+import type { NetworkKnobs } from 'seedraft/sim';
 import type { HeldSocket } from '#programs';
 import { createNode, type NodeHandle } from '#server/exports/node';
 import { NODE_STARTED } from '#server/serve/announce';
 import { jobs } from './jobs.ts';
 import { serveCalls } from './json-calls.ts';
-import { CONTROL_PORT, JOBS_PORT, MEMBERS } from './ports.ts';
+import { CONTROL_PORT, JOBS_PORT, MEMBERS, SLOW_LINKS } from './ports.ts';
 
-declare const MACHINE: { sockets(): HeldSocket[]; stepDate(ms: number): void };
+declare const MACHINE: {
+  sockets(): HeldSocket[];
+  stepDate(ms: number): void;
+  writtenBytes(): number;
+  tuneLinks(hosts: readonly string[], knobs: Partial<NetworkKnobs>): void;
+};
 
 type Node = Pick<NodeHandle, 'status' | 'metrics' | 'stopped' | 'request'>;
 export type ClusterName = 'store' | 'jobs';
@@ -23,6 +29,20 @@ export interface Inspection {
   readonly sockets: readonly HeldSocket[];
   /** The setting for the entries between two snapshots. */
   readonly snapshotEntries: number;
+}
+
+export interface LinkLimit {
+  readonly hosts: readonly string[];
+  readonly bandwidth: number;
+  readonly queueBytes: number;
+  /** In ms. */
+  readonly roundTrip: number;
+}
+
+export interface Observation {
+  readonly term: number;
+  /** By all machines. */
+  readonly writtenBytes: number;
 }
 
 const snapshotEntries = Number(process.env.SEEDRAFT_SNAPSHOT_ENTRIES);
@@ -77,10 +97,30 @@ async function accompany(store: Node): Promise<void> {
     Object.assign(live, { results: live.results + 1, open });
 }
 
+/** Takes the place of `accompany`, so that only the store uses the links. */
+function serveSlowLinks(store: Node): void {
+  serveCalls(CONTROL_PORT, {
+    limitLinks: ({ hosts, roundTrip, ...limits }: LinkLimit) => {
+      const mean = roundTrip * 500;
+      MACHINE.tuneLinks(hosts, {
+        ...limits,
+        latency: { distribution: 'uniform', minimum: mean, mean },
+      });
+    },
+    observe: (): Observation => ({
+      term: store.status({ digest: false }).term,
+      writtenBytes: MACHINE.writtenBytes(),
+    }),
+  });
+}
+
 /** The simulator accepts this end only after a fault of the disk. */
 function exit(reason: unknown): never {
   console.error(`the member with tables has stopped: ${reason}`);
   process.exit(1);
 }
 
-(process as EventEmitter).once(NODE_STARTED, (store: Node) => void accompany(store).catch(exit));
+(process as EventEmitter).once(NODE_STARTED, (store: Node) => {
+  if (process.env.SCENARIO === SLOW_LINKS) serveSlowLinks(store);
+  else accompany(store).catch(exit);
+});

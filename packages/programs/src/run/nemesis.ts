@@ -10,6 +10,7 @@ import {
   type FaultPlan,
   faultNamed,
   type MemberView,
+  type NetworkKnobs,
 } from 'seedraft/sim';
 import {
   type Database,
@@ -275,6 +276,12 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
   }
   #machines(id: MemberId): readonly MemberId[] {
     return id === CLIENTS ? this.#options.clients.map((host) => host.id) : [id];
+  }
+
+  /** Changes the links between these machines until all faults are healed. */
+  tuneBetween(names: readonly string[], knobs: Partial<NetworkKnobs>): void {
+    const ids = names.map((name) => this.#world.hostNamed(name)!.id);
+    for (const from of ids) for (const to of ids) this.#world.network.tune(from, to, knobs);
   }
 
   tuneClients(ratePpm: number): () => void {

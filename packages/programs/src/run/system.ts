@@ -3,7 +3,13 @@
  * no new iterations and must finish their current ones. Then the `eventually` rules must hold.
  */
 import type { RunningNode } from 'seedraft/node';
-import { type Observer, type Plan, type PlayOptions, Violation } from 'seedraft/sim';
+import {
+  type NetworkKnobs,
+  type Observer,
+  type Plan,
+  type PlayOptions,
+  Violation,
+} from 'seedraft/sim';
 import {
   checkAgainstModel,
   inconclusive,
@@ -140,6 +146,7 @@ export class ProgramsSystem implements System {
     this.#hidesMembers = loaded.hidesMembers === true;
     const machines = machinesOf(config);
     const all = [...machines, ...clientMachines(config, plan.workload.clients)];
+    const isOwnCampaign = machines.some(({ member }) => member?.definition.additions !== undefined);
     this.world = new ProgramWorld({
       // TCP's checksum would drop damaged segments, so real bytes add nothing.
       plan: { ...plan, bytes: false },
@@ -148,7 +155,7 @@ export class ProgramsSystem implements System {
         program: readyProgramOf(loaded, machine) ?? programOf(loaded, machine, machine.file),
         ...(machine.before !== undefined && { before: programOf(loaded, machine, machine.before) }),
         ...(machine.files && { files: new InstalledFiles(machine.files, copies) }),
-        env: machine.env,
+        env: isOwnCampaign ? { ...machine.env, SCENARIO: plan.scenario } : machine.env,
         ends: machine.file !== config.client,
         ...(machine.member && {
           ended: (code) => this.#memberEnded(machine.name, code),
@@ -170,6 +177,9 @@ export class ProgramsSystem implements System {
             balance: (load: (name: string) => unknown) => balance(load, machine.balancing!),
             sockets: () => heldSockets(this.world, host),
             stepDate: (ms: number) => this.#nemesis.wallClockStep(host.id, ms * 1000),
+            writtenBytes: () => this.world.writtenBytes,
+            tuneLinks: (names: readonly string[], knobs: Partial<NetworkKnobs>) =>
+              this.#nemesis.tuneBetween(names, knobs),
             runs: (node: RunningNode) => {
               const hostIds = machine.member!.names.map((name) => this.world.hostNamed(name)!.id);
               host.readRaft = () => raftOf(node, hostIds);
@@ -237,7 +247,7 @@ export class ProgramsSystem implements System {
   #started({ id, name, boots, isBefore }: Host): MemberStart {
     const draws = this.world.randomness.stream('settings', id);
     const pick: MemberStart['pick'] = (list) => list[draws.below(list.length)]!;
-    return { machine: name, start: boots, isBefore, pick };
+    return { machine: name, start: boots, isBefore, pick, scenario: this.world.plan.scenario };
   }
 
   /** Fails the run unless the member was stopped on purpose or had a disk fault. */

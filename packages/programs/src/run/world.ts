@@ -73,6 +73,8 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   readonly limits = new Map<string, boolean>();
   /** What programs changed in built-in objects. Known once the run has ended. */
   sharedChanges: SharedChanges = { names: [], isUndone: true };
+  /** The bytes that all programs have written to connections. */
+  writtenBytes = 0;
   /** Returns true for an error that does not end the run. */
   tolerates: ((error: Error) => boolean) | null = null;
   /** The machine whose program is running, including its promises. */
@@ -238,7 +240,10 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   }
 
   onTcp(host: Host, connection: Connection, activity: TcpActivity): void {
-    if (activity.type === 'wrote') this.choices.mix(crc32c(activity.bytes));
+    if (activity.type === 'wrote') {
+      this.choices.mix(crc32c(activity.bytes));
+      this.writtenBytes += activity.bytes.length;
+    }
     for (const observer of this.tcpObservers) observer(host, connection, activity);
   }
 
