@@ -183,6 +183,7 @@ export { type Flight, LINK_TYPES } from './engine/link.ts';
 /** @internal */
 /** @internal */
 export { linkWaitText } from './engine/link-wait.ts';
+/** @internal */
 export { Network } from './engine/network.ts';
 /** @internal */
 export { isPrograms } from './engine/programs.ts';
