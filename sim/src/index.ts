@@ -181,7 +181,6 @@ export type {
 /** @internal */
 export { type Flight, LINK_TYPES } from './engine/link.ts';
 /** @internal */
-/** @internal */
 export { linkWaitText } from './engine/link-wait.ts';
 /** @internal */
 export { Network } from './engine/network.ts';

@@ -278,6 +278,12 @@ export function workloadEdits(plan: Plan): Edit[] {
       mixes.length > 1 ? [change(`operations but ${f}`, { mix: { ...none, [f]: 1 } })] : [],
     ),
     change('reads but linearizable ones', { reads: one }),
+    ...(workload.largeValues ?? []).map((_, position) =>
+      edit('a large value', ({ workload: { largeValues = [], ...others }, ...rest }) => {
+        const kept = largeValues.filter((_, at) => at !== position);
+        return { ...rest, workload: { ...others, ...(kept.length > 0 && { largeValues: kept }) } };
+      }),
+    ),
     change('keys but one', { keys: 1 }),
     change('keys but two', { keys: 2 }),
     ...(workload.kind === 'own' ? OF_USER_CLIENTS : OF_CLIENTS).map((key) =>
