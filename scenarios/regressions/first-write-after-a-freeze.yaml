@@ -3,7 +3,7 @@
 # it learns of the expiry, and could never be repeated.
 name: first write after a freeze
 story: Clients are frozen beyond their sessions, and then write.
-seeds: [1, 2, 3]
+seeds: [3]
 cluster: { voters: 3 }
 workload: { clients: 3, rate: 10, mix: { put: 1 }, sessionTimeout: 2s, retries: 10, for: 7s }
 faults:

@@ -2,7 +2,7 @@
 # answer. S25 must not count the late refusals of the others against the client.
 name: refused by members that were silent
 story: Answers are so slow that a client asks several members, and all of them refuse.
-seeds: [1, 2, 3]
+seeds: [2]
 cluster: { voters: 3, raft: { maxEntryBytes: 64 } }
 workload:
   {

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { connect } from 'seedraft/client';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { NodeCluster } from '../tools/members.ts';
 
 /** A holder loses its lock if the host stalls for about half of this time. */
@@ -26,6 +26,15 @@ beforeAll(async () => {
 afterAll(async () => {
   await Promise.all(clients.map((one) => one.close({ within: 0 })));
   await cluster.stop();
+});
+
+test('a lock does not count as held after a suspension, which only the date shows', async () => {
+  const lock = await (await client()).lock('suspended');
+  const date = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 15_000);
+  const { isHeld } = lock;
+  date.mockRestore();
+  expect([isHeld, lock.isHeld]).toEqual([false, true]);
+  await lock.release();
 });
 
 test('a lock goes from one holder to the next, with a greater token', async () => {

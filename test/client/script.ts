@@ -30,6 +30,8 @@ export class Script {
   readonly silent = new Set<number>();
   /** What members answer to a probe. */
   status: unknown = null;
+  /** The bytes that each connection has on their way. */
+  unconfirmed = 0;
   onProbe: (probe: Sent) => void = () => {};
   readonly #probes: Sent[] = [];
   readonly #welcomed = new Set<number>();
@@ -48,6 +50,7 @@ export class Script {
           this.#onSend(connection, frame);
           return bytes.length;
         },
+        unconfirmed: () => this.unconfirmed,
         hangUp: (connection) => this.hungUp.add(connection),
       },
       {

@@ -59,6 +59,17 @@ test('a timeout names the link while an answer is still arriving', () => {
   expect(asked.outcome.reason).toMatch(/link to a:1 is slow: .* about 20\d\d kbit.*`timeout`/);
 });
 
+test('an upload that nobody waits for any more is stopped', () => {
+  const { s, connection, asked } = uploading({ hasReceipts: true });
+  s.unconfirmed = 800_000;
+  s.command('small', null, 100);
+  s.wait(100);
+  expect(s.hungUp.size).toBe(0);
+  s.engine.abort(asked.call);
+  s.turn();
+  expect(s.hungUp).toContain(connection);
+});
+
 describe('a large write at a silent member', () => {
   test('goes elsewhere only when another leader is named, after a keep-alive has found it', () => {
     const { s } = uploading({ hasReceipts: true });

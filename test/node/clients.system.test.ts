@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { get, KvMachine, put, watch } from 'seedraft/kv';
 import type { RunningNode } from 'seedraft/node';
-import { encodeClient, encodeFrame, FRAME_KIND } from 'seedraft/wire';
+import { encodeClient, encodeFrame, FLOW_OFFER, FRAME_KIND } from 'seedraft/wire';
 import { afterEach, expect, test } from 'vitest';
 import { command, DEFAULT_TIMES, NodeCluster, type Overrides } from '../tools/members.ts';
 import { RawClient } from './raw.ts';
@@ -54,6 +54,22 @@ test('a client that was idle is answered, and one that stops reading is disconne
     return (await node.metrics()).transport.clients.slowClients;
   };
   await expect.poll(slowClients, { timeout: 30_000 }).toBeGreaterThan(0);
+});
+
+test('a reply overtakes the events that wait for receipts, and a client that sends none is disconnected', async () => {
+  const node = await alone({ limits: { stall: 1500 } });
+  const client = await welcomed(node);
+  client.socket.write(encodeClient(FLOW_OFFER));
+  expect(await client.message()).toMatchObject({ type: 'receipt' });
+  client.ask(1, { type: 'Watch', query: watch('', '') });
+  expect(await client.message()).toMatchObject({ type: 'event', value: null });
+  await node.request(command(put('', 'large', 'x'.repeat(1_000_000))));
+  client.ask(2, read('absent'));
+  expect(await client.message()).toMatchObject({ type: 'part', lane: 1 });
+  expect(await client.message()).toMatchObject({ type: 'reply', requestId: 2 });
+  expect(await cluster.event('ClientDisconnected')).toMatchObject({
+    reason: expect.stringContaining('does not read'),
+  });
 });
 
 test('an applied command whose response exceeds the frame limit is never reported as refused', async () => {

@@ -1,6 +1,6 @@
 /**
- * Proves, over a modelled link with unlimited buffers: frames arrive whole and in the order of their
- * lane, the link stays busy, an urgent frame overtakes bulk, and a trickle counts as a stall.
+ * Proves, over a modelled link with unlimited buffers: frames arrive whole and in the order of
+ * their lane, the link stays busy, an urgent frame overtakes bulk, and a trickle counts as a stall.
  */
 import fc from 'fast-check';
 import {

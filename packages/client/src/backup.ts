@@ -44,7 +44,9 @@ export interface BackupOptions {
   readonly tls?: TlsOptions;
   /** Time until the first byte, ms. Default 10 000. */
   readonly timeout?: number;
-  /** The backup fails if a member sends nothing for this long, ms, or only trickles. Default 10 000. */
+  /**
+   * The backup fails if a member sends nothing for this long, ms, or only trickles. Default 10 000.
+   */
   readonly silence?: number;
   readonly signal?: AbortSignal;
 }
@@ -198,8 +200,8 @@ async function* chunksFrom(
 }
 
 /**
- * Yields the member's frames, except credits, receipts and cluster updates. Reads from the socket only while
- * a caller waits for the next frame.
+ * Yields the member's frames, except credits, receipts and cluster updates. Reads from the socket
+ * only while a caller waits for the next frame.
  */
 async function* framesFrom(
   socket: Socket,

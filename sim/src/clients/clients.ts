@@ -284,7 +284,10 @@ export class Clients extends Invocations implements ClientHandlers {
     if (!isFrozen && this.#isActive(client)) client.driver.arriving(message as Submitted, bytes);
   }
 
-  /** Stops the clients of the workload. Returns the function that thaws them, unless they are frozen. */
+  /**
+   * Stops the clients of the workload. Returns the function that thaws them, unless they are
+   * frozen.
+   */
   freeze(forgetsConnections: boolean): (() => void) | undefined {
     if (this.#frozen !== null || this.#retired) return undefined;
     const frozenAt = this.#world.now;

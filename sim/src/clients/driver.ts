@@ -58,6 +58,9 @@ const IN_DOUBT: ClientReply = { type: 'Unknown', index: 0, term: 0 };
 /** The back-off that the engine is configured with, in ms. */
 const BACKOFF = { initial: 10, max: 100 };
 
+/** The bytes of unwanted requests for which a client may close its connection. */
+const LARGE_UPLOAD = 64 * 1024;
+
 /** Share (ppm) of requests that are followed by a malformed one, in clients that send those. */
 const MALFORMED_SHARE = 50_000;
 /** Share (ppm) of turns in which a call is aborted, in clients that do that. */
@@ -464,9 +467,17 @@ export class ClientDriver implements Port {
   hangUp(id: number): void {
     const connection = this.#connections.get(id);
     if (connection !== undefined) connection.isBroken = true;
-    if (!this.#isClosing) this.#progressRules.onHangUp(this.#now(), id);
+    if (!this.#isClosing && !this.#isUploadUnwanted(id))
+      this.#progressRules.onHangUp(this.#now(), id);
     this.#connections.delete(id);
     this.#progressRules.onLost(id);
+  }
+
+  /** Whether a connection has a large request on its way, and no call that waits for it. */
+  #isUploadUnwanted(id: number): boolean {
+    if (this.unconfirmed(id) < LARGE_UPLOAD) return false;
+    const calls = [...this.#watches, ...[...this.#asked].map(({ call }) => call)];
+    return calls.every(({ unit }) => unit?.connection?.id !== id);
   }
 
   /**

@@ -22,6 +22,7 @@ import type { Batching } from './batching.ts';
 import type { Call, LocalCode } from './call.ts';
 import type { Connection, ConnectionTimeouts } from './connection.ts';
 import { Ledger } from './ledger.ts';
+import { LARGE_BYTES } from './link-meter.ts';
 import { type LinkOptions, Links } from './links.ts';
 import { Outbox } from './outbox.ts';
 import type { Port } from './port.ts';
@@ -65,6 +66,8 @@ export class Engine {
   /** The time that `deadline` returned last. A much later tick shows a gap in time. */
   #dueAt = Infinity;
   #aborted = 0;
+  /** Whether a call was given up since the last tick. */
+  #hasGivenUp = false;
   #isClosing = false;
   #isEnded = false;
 
@@ -182,6 +185,7 @@ export class Engine {
       else if (state === 'silent') this.#onSilent(at, connection);
       else if (state === 'probe') this.#probe(at, connection);
     }
+    if (this.#hasGivenUp) this.#stopUploads(at);
     this.#links.retireIdle(at);
     const opening = this.#sessions.overdue(at);
     if (opening !== null) this.#onNoSession(at, opening);
@@ -493,6 +497,16 @@ export class Engine {
 
   // --- ending calls
 
+  /** Closes a connection on which later calls would wait behind an upload that nobody wants. */
+  #stopUploads(at: number): void {
+    this.#hasGivenUp = false;
+    for (const connection of this.#links.all) {
+      const isUploading = (this.#port.unconfirmed?.(connection.id) ?? 0) > LARGE_BYTES;
+      if (isUploading && ![...connection.open.values()].some((unit) => unit.isWanted))
+        this.#hangUp(at, connection, 'a large request was given up before it had arrived');
+    }
+  }
+
   /** Names the link if the call has waited for it. */
   #onTimeout(at: number, call: Call): void {
     const connection = call.unit?.connection ?? this.#links.current;
@@ -508,6 +522,7 @@ export class Engine {
   /** Fails a call now. Its requests in flight are left to end by themselves. */
   #giveUp(call: Call, code: LocalCode | 'WATCH_LOST', reason = ''): void {
     if (!call.open) return;
+    this.#hasGivenUp = true;
     this.#ledger.fail(call, code, reason);
     const { unit } = call;
     const connection = unit?.connection ?? null;

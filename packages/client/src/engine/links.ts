@@ -41,7 +41,9 @@ export interface LinkOptions {
 /** The number of switches without a delay. */
 const IMMEDIATE_SWITCHES = 3;
 const IDLE_MS = 30_000;
-/** A client that a follower serves tries the leader after this time, which doubles up to the most. */
+/**
+ * A client that a follower serves tries the leader after this time, which doubles up to the most.
+ */
 const RETURN_MS = 10_000;
 const MAX_RETURN_MS = 40_000;
 

@@ -17,7 +17,9 @@ export class Session {
   id = 0;
   /** Whether it has ended, so that no command can be executed in it any more. */
   isExpired = false;
-  /** Whether it may have expired during a gap in time, so that only writes in doubt still use it. */
+  /**
+   * Whether it may have expired during a gap in time, so that only writes in doubt still use it.
+   */
   isRetired = false;
   /** When the latest request that it has answered was first sent. Its timeout runs from later. */
   aliveAt = 0;

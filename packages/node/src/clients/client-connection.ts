@@ -63,6 +63,8 @@ export class ClientConnection implements SocketOwner, Asker {
   readonly #socket: FrameSocket;
   readonly #flow: Flow<Uint8Array>;
   #parts: PartDecoder | null = null;
+  /** Set while frames are held back, since a client that stops reading causes no further event. */
+  #cancelCheck: Cancel | null = null;
   readonly #cancelHello: Cancel;
   readonly #open = new Map<number, RequestFrame['request']['type']>();
   readonly #watches: ClientWatches;
@@ -165,6 +167,7 @@ export class ClientConnection implements SocketOwner, Asker {
 
   onClosed(error: string): void {
     this.#cancelHello();
+    this.#cancelCheck?.();
     this.#watches.close();
     this.#open.clear();
     this.#backup?.end();
@@ -424,6 +427,12 @@ export class ClientConnection implements SocketOwner, Asker {
     const isHeldUp = this.#flow.backlog > 0 || this.#socket.stalledFor > stall;
     const isStalled = isHeldUp && (!this.#flow.isAgreed || this.#flow.stalledFor > stall);
     if (backlog > clientQueueBytes || isStalled) this.#disconnectSlow();
+    else if (this.#flow.backlog > 0 && !this.#socket.isClosing) {
+      this.#cancelCheck ??= this.#context.clock.after(Math.ceil(stall / 4), () => {
+        this.#cancelCheck = null;
+        this.#checkReader();
+      });
+    }
   }
 
   #disconnectSlow(): void {
