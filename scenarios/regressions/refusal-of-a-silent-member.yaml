@@ -2,7 +2,7 @@
 # client ignores that refusal, so S25 must not count it.
 name: refusal of a silent member
 story: Only a refusal that the client still waits for counts.
-seeds: [1, 2, 3]
+seeds: [30, 57, 107]
 cluster: { voters: 3, raft: { maxEntryBytes: 64 } }
 workload:
   {
@@ -11,8 +11,8 @@ workload:
     rate: 20,
     valueBytes: 100,
     mix: { put: 1 },
-    timeout: 100ms,
-    retries: 40,
+    timeout: 50ms,
+    retries: 80,
     for: 5s,
   }
 liveness: false
