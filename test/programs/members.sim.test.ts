@@ -76,6 +76,16 @@ test('calls that wait for a leader do not keep the process of a stopped member a
   expect(await isForgotten(world)).toBe(true);
 });
 
+test('a large value crosses slow links, unless members ignore its parts', async () => {
+  const slow = members.scenarios.find(({ name }) => name === 'slow-links');
+  const { result } = await play(slow, 1);
+  expect(result).toMatchObject({ verdict: 'pass', sentence: null });
+  expect(result.sometimes['a large value crosses slow links']).toBeGreaterThan(0);
+
+  const bug = PROGRAMS.find(({ id }) => id === 'WHOLE-FRAMES');
+  expect((await (await membersWith(bug))(slow, 1)).result.rule).toBe(bug.rule);
+});
+
 const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };
 
 test.each([

@@ -24,6 +24,18 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     },
   },
   {
+    id: 'WHOLE-FRAMES',
+    title: 'a member notices a message only when all of it has arrived',
+    file: 'packages/node/src/peers/incoming-peer.ts',
+    find: 'if (this.#isEstablished) this.#peers.arriving(',
+    replace: 'if (this.#isEstablished && bytes < 0) this.#peers.arriving(',
+    rule: 'a slow link causes no election',
+    test: {
+      file: 'test/programs/members.sim.test.ts',
+      name: 'a large value crosses slow links, unless members ignore its parts',
+    },
+  },
+  {
     id: 'LOCK-RETURNED-LOST',
     title: 'a lock is returned although the answer came after its ttl',
     file: 'packages/client/src/acquire.ts',

@@ -168,7 +168,7 @@ export default defineConfig({
       faults: [{ at: '500ms', crash: 'n2', disk: 'kept', restart: '500ms' }, ...HALF_OPEN],
     },
     // The client sets the links. The run outlasts the sum of its timeouts.
-    { name: SLOW_LINKS, workload: { clients: 1, rate: 1, for: '100s' }, liveness: false },
+    { name: SLOW_LINKS, workload: { clients: 1, rate: 5, for: '100s' }, liveness: false },
     { name: 'members', swarm: 'all', workload: { clients: 6, rate: 60, for: '20s' } },
   ],
 });

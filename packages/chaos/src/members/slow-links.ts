@@ -52,7 +52,14 @@ export async function storeLargeValue(): Promise<void> {
 
   let before: Observation[] = [];
   try {
-    await (await open()).close();
+    const first = await open();
+    // The short run without faults, with which a campaign begins, needs an early success.
+    await operation(
+      'delete',
+      { key: 'large' },
+      async () => (await first.kv('default').delete('large')) !== null,
+    );
+    await first.close();
     before = await observe();
     await limit([...MEMBERS, 'client-1'], ofClient);
     await limit(MEMBERS, ofMembers);
