@@ -47,6 +47,7 @@ const VALUES: Readonly<Fields> = {
   'workload.mix': { get: 5, put: 4 },
   'workload.reads': { linearizable: 4, stale: 1 },
   'workload.for': '5s',
+  'workload.largeValues': [1_000_000],
   'workload.calls': [{ at: '1s', f: 'deposit', input: 5 }],
 };
 
