@@ -12,5 +12,6 @@ interface Transmission {
 export function linkWaitText({ size = 0, waited = 0 }: Transmission): string {
   if (size === 0) return '';
   const wait = waited < 1_000_000 ? `${waited / 1000} ms` : `${(waited / 1e6).toFixed(3)} s`;
-  return ` [${size} ${size === 1 ? 'byte' : 'bytes'}, waited ${wait} for its link]`;
+  const bytes = `${size} ${size === 1 ? 'byte' : 'bytes'}`;
+  return waited === 0 ? ` [${bytes}]` : ` [${bytes}, waited ${wait} for its link]`;
 }

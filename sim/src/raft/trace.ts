@@ -21,7 +21,11 @@ import type { NetworkTrace } from '../engine/network.ts';
 import type { TraceRange } from '../engine/result.ts';
 import type { ClientOperation, MemberView, Observer } from '../plan/observer.ts';
 import { type Micros, seconds } from '../time/clock.ts';
+import { clipped } from '../values/show.ts';
 import type { World } from './world.ts';
+
+/** A large value would fill pages. */
+const MAX_LINE = 10_000;
 
 export class Trace implements Observer, NetworkTrace {
   readonly lines: string[] = [];
@@ -40,7 +44,9 @@ export class Trace implements Observer, NetworkTrace {
   }
 
   #log(text: string): void {
-    this.lines.push(`#${this.#world.choices.events - 1} t=${seconds(this.#world.now)} ${text}`);
+    this.lines.push(
+      `#${this.#world.choices.events - 1} t=${seconds(this.#world.now)} ${clipped(text, MAX_LINE)}`,
+    );
   }
 
   onBoot(member: MemberView, { core, incarnation }: RecoveredMember): void {
@@ -213,6 +219,8 @@ export function formatInput(name: string, message: Message): string {
       return `${name} ChangeMembership ${message.mode} ${JSON.stringify(message.changes)}`;
     case 'TransferLeadership':
       return `${name} TransferLeadership to=${vote(message.target)}`;
+    case 'Arriving':
+      return `${name} Arriving from=n${message.from} rate=${message.rate}`;
     case 'Applied':
       return `${name} Applied ${message.index}`;
     default:

@@ -91,7 +91,7 @@ export function planPeers(
     expect: scenario.expect,
   };
   if (bandwidths === undefined || intensity === 'calm') return plan;
-  const slow = { draw: randomness.draw('plan.rates', 0), bandwidths, classes };
+  const slow = { draw: randomness.draw('plan.links', 0), bandwidths, classes };
   return withSlowLinks(plan, scenario, slow);
 }
 
