@@ -27,7 +27,8 @@ export interface Result {
 /** An entry has at most 4 MiB, with its key and session. */
 const LARGEST_BYTES = (4 << 20) - 1024;
 const SMALL_BYTES = 2000;
-const POLL_MS = 100;
+/** A status costs CPU time, so a long wait is measured only to this share of it. */
+const POLL = { milliseconds: 50, share: 0.02 };
 const PREPARE_MS = 60_000;
 /** A job fails after this many times what it needs, and these ms more. */
 const BOUND = { factor: 2.5, extra: 20_000 };
@@ -193,5 +194,7 @@ async function within<T>(bound: number, work: (signal: AbortSignal) => Promise<T
 }
 
 async function until(signal: AbortSignal, isDone: () => Promise<boolean>): Promise<void> {
-  while (!signal.aborted && !(await isDone())) await sleep(POLL_MS);
+  const began = performance.now();
+  while (!signal.aborted && !(await isDone()))
+    await sleep(Math.max(POLL.milliseconds, POLL.share * (performance.now() - began)));
 }

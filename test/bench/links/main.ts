@@ -18,7 +18,7 @@ const { values } = parseArgs({
     only: { type: 'string', default: JOBS.join(',') },
     megabytes: { type: 'string', default: '3' },
     buffer: { type: 'string', default: '64' },
-    jobs: { type: 'string', default: '4' },
+    jobs: { type: 'string', default: '6' },
     kernel: { type: 'boolean', default: false },
     alone: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
