@@ -57,23 +57,31 @@ export interface SlowProxy {
 /** The links to the server and back. */
 type Route = readonly [there: SlowLink, back: SlowLink];
 
-/** Listens on `port`, or on any free one. A new connection costs a round trip, as in TCP. */
+/**
+ * Listens on `port`, or on any free one. A new connection costs a round trip, as in TCP. The client
+ * must speak first, and its first bytes may choose the route.
+ */
 export async function slowProxy(
   target: number,
-  route: Route | ((client: Socket) => Route),
+  route: Route | ((first: Buffer) => Route),
   port = 0,
 ): Promise<SlowProxy> {
   const sockets = new Set<Socket>();
   const options = { noDelay: true, allowHalfOpen: true };
+  const track = (socket: Socket): Socket => {
+    sockets.add(socket);
+    return socket.on('error', () => {}).on('close', () => sockets.delete(socket));
+  };
   const server = createServer(options, (near) => {
-    const [there, back] = typeof route === 'function' ? route(near) : route;
-    const far = connect({ host: HOST, port: target, ...options });
-    for (const socket of [near, far]) {
-      sockets.add(socket);
-      socket.on('error', () => {}).on('close', () => sockets.delete(socket));
-    }
-    void sleep(there.delay + back.delay).then(() => forward(near, far, there));
-    void forward(far, near, back);
+    track(near).once('readable', () => {
+      const first = near.read() as Buffer | null;
+      if (first === null) return void near.destroy();
+      near.unshift(first);
+      const [there, back] = typeof route === 'function' ? route(first) : route;
+      const far = track(connect({ host: HOST, port: target, ...options }));
+      void sleep(there.delay + back.delay).then(() => forward(near, far, there));
+      void forward(far, near, back);
+    });
   }).listen(port, HOST);
   await once(server, 'listening');
 

@@ -18,7 +18,8 @@ import { type ConnectProtocolOptions, checkTypes, clientSettings } from './optio
 import { MAX_VALUE_BYTES, type Packet, tooLarge } from './packets.ts';
 
 /**
- * The timeout of the first attempt, beyond its round trips. It doubles after each timeout, for operations that are slow.
+ * The timeout of the first attempt, beyond its round trips. It doubles after each timeout, for
+ * operations that are slow.
  */
 const ATTEMPT_MS = 500;
 const OPERATION_TYPES = {

@@ -79,8 +79,8 @@ export class OpenAttempts {
   }
 
   /**
-   * A repeat would compete with a slow frame that may belong to this question. After that frame, the
-   * wait is as long again, since the members may have to pass it on.
+   * A repeat would compete with a slow frame that may belong to this question. After that frame,
+   * the wait is as long again, since the members may have to pass it on.
    */
   #dueAt(timeout: number): number {
     const { since, wasSent, channel } = this.#current!;

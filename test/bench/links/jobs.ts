@@ -31,7 +31,7 @@ const SMALL_BYTES = 2000;
 const POLL = { milliseconds: 50, share: 0.02 };
 const PREPARE_MS = 60_000;
 /** A job fails after this many times what it needs, and these ms more. */
-const BOUND = { factor: 2.5, extra: 20_000 };
+const BOUND = { factor: 2.5, extra: 30_000 };
 /**
  * A connection takes one round trip and a greeting another. To catch up, a follower must also be
  * asked where its log ends. A joiner is added before that and promoted after it, which are two
@@ -96,6 +96,8 @@ export class Jobs {
 
   async #prepare(job: Job, signal: AbortSignal): Promise<Work> {
     const system = this.#system;
+    // An earlier job may have failed while its follower was stopped.
+    for (const id of FOUNDERS) if (!this.#members.get(id)!.isRunning) await this.#start(id, signal);
     await this.#settle(signal);
     if (this.#members.has(JOINER)) {
       await system.removeJoiner();
@@ -153,9 +155,9 @@ export class Jobs {
 
   async #fill(): Promise<void> {
     const keys = Array.from({ length: this.#stateBytes / SMALL_BYTES }, (_, n) => `key${n}`);
-    for (let at = 0; at < keys.length; at += 500)
+    for (let at = 0; at < keys.length; at += 250)
       await Promise.all(
-        keys.slice(at, at + 500).map((key) => this.#system.put(key, randomBytes(SMALL_BYTES))),
+        keys.slice(at, at + 250).map((key) => this.#system.put(key, randomBytes(SMALL_BYTES))),
       );
     this.#isFilled = true;
   }

@@ -1,9 +1,7 @@
 /** The two ways to slow the links between the members and their client. */
-import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import type { Socket } from 'node:net';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { SlowLink, slowProxy } from '../../node/slow-proxy.ts';
-import { FOUNDERS, JOINER, OBSERVER, type Site } from './system.ts';
+import { FOUNDERS, HOST, JOINER, OBSERVER, type Site } from './system.ts';
 
 export interface Setting {
   readonly megabits: number;
@@ -27,17 +25,16 @@ const CLIENT = 0;
 export async function proxies(
   { megabits, roundTrip, bufferBytes }: Setting,
   { portsOf }: Site,
-  pidOf: (id: number) => number | undefined,
 ): Promise<Network> {
   const ids = [...FOUNDERS, JOINER];
   const uplinks = [CLIENT, ...ids].map(() => new SlowLink(Infinity, roundTrip / 2, bufferBytes));
-  const diallerOf = (socket: Socket): number => {
-    const link = `socket:[${inodeOfDialler(socket)}]`;
-    return ids.find((id) => hasOpen(pidOf(id), link)) ?? CLIENT;
-  };
   for (const id of ids) {
     const { peer, client, dialledPeer, dialledClient } = portsOf(id);
-    const route = (socket: Socket) => [uplinks[diallerOf(socket)]!, uplinks[id]!] as const;
+    // In both systems, a member's first message to another one has its own address.
+    const diallerOf = (first: Buffer): number =>
+      ids.find((one) => one !== id && first.includes(`${HOST}:${portsOf(one).dialledPeer}`)) ??
+      CLIENT;
+    const route = (first: Buffer) => [uplinks[diallerOf(first)]!, uplinks[id]!] as const;
     await slowProxy(peer, route, dialledPeer);
     await slowProxy(client, route, dialledClient);
   }
@@ -50,31 +47,9 @@ export async function proxies(
   };
 }
 
-/** All connections come from 127.0.0.1, so only the kernel knows whose they are. */
-function inodeOfDialler({ remotePort = 0, localPort = 0 }: Socket): string | undefined {
-  const hex = (port: number): string => port.toString(16).toUpperCase().padStart(4, '0');
-  const line = new RegExp(`:${hex(remotePort)} \\w+:${hex(localPort)}(?: +\\S+){6} +(\\d+)`);
-  return line.exec(readFileSync('/proc/net/tcp', 'latin1'))?.[1];
-}
-
-function hasOpen(pid: number | undefined, link: string): boolean {
-  const folder = `/proc/${pid}/fd`;
-  const has = (name: string): boolean => orNull(() => readlinkSync(`${folder}/${name}`)) === link;
-  return orNull(() => readdirSync(folder))?.some(has) ?? false;
-}
-
-/** A process may close a file, or end, at any time. */
-function orNull<T>(read: () => T): T | null {
-  try {
-    return read();
-  } catch {
-    return null;
-  }
-}
-
 /**
- * All hosts share one `tbf` on the loopback device, behind `netem` if the kernel has it. This process
- * must have a network namespace of its own, which ends with it.
+ * All hosts share one `tbf` on the loopback device, behind `netem` if the kernel has it. This
+ * process must have a network namespace of its own, which ends with it.
  */
 export function kernel({ megabits, roundTrip, bufferBytes }: Setting): Network {
   const run = (line: string): string => {
@@ -89,8 +64,8 @@ export function kernel({ megabits, roundTrip, bufferBytes }: Setting): Network {
   for (const end of ['src', 'dst'])
     run(`tc filter add dev lo parent 1: protocol ip u32 match ip ${end} ${OBSERVER} flowid 1:2`);
 
-  const netem = `tc qdisc add dev lo parent 1:1 handle 2: netem delay ${roundTrip / 2}ms limit 100000`;
-  const hasDelay = orNull(() => run(netem)) !== null;
+  const netem = `qdisc add dev lo parent 1:1 handle 2: netem delay ${roundTrip / 2}ms limit 100000`;
+  const hasDelay = spawnSync('tc', netem.split(' ')).status === 0;
   const tbf = `tc qdisc replace dev lo parent ${hasDelay ? '2:1' : '1:1'} handle 3: tbf`;
   const limit = (isLimited: boolean): void => {
     const rate = isLimited ? `${megabits}mbit burst 16k` : '1gbit burst 1m';

@@ -30,9 +30,7 @@ function portsOf(id: number): Ports {
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 const site = { folder, portsOf };
 const members = new Map<number, MemberProcess>();
-const network = usesKernel
-  ? kernel(order)
-  : await proxies(order, site, (id) => members.get(id)?.child?.pid);
+const network = usesKernel ? kernel(order) : await proxies(order, site);
 const system = { ours, etcd }[order.system](site);
 for (const id of FOUNDERS) members.set(id, system.process(id).start());
 

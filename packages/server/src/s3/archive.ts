@@ -17,7 +17,7 @@ import { ARCHIVE, type ArchivePlace, folderOf } from './location.ts';
 
 /** This is one page of S3. */
 const MAX_NAMES = 1000;
-/** A store that is slow, but never silent, must be reported too. An upload also gets time by its size. */
+/** A store that is slow, but never silent, must be reported too. Uploads get more time by size. */
 const REQUEST_TIMEOUT_MS = 120_000;
 /** A day has up to 21,600 small segments, so the latency of requests decides. */
 const CONCURRENT_REQUESTS = 16;
