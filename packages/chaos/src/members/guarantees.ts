@@ -16,6 +16,7 @@ import { dial, withTimeout } from '../clients/dial.ts';
 import { exchange } from '../clients/http.ts';
 import { RedisConnection, RedisError } from '../clients/redis.ts';
 import { UnexpectedAnswer } from '../store.ts';
+import { timeoutOfPage } from './inspect.ts';
 import { HTTP_PORT, MEMBERS, PORTS } from './ports.ts';
 import { checkSlowHolders } from './slow-answers.ts';
 
@@ -192,7 +193,7 @@ function atEachMember(ask: (member: string) => Promise<void>): () => Promise<voi
 
 async function page(member: string, path: string): Promise<void> {
   const endpoint = `${member}:${HTTP_PORT}`;
-  const { status, text } = await exchange({ endpoint, method: 'GET', path }, TIMEOUT);
+  const { status, text } = await exchange({ endpoint, method: 'GET', path }, timeoutOfPage(path));
   if (![200, 404, 503].includes(status)) throw new Error(`GET ${path}: ${status} ${text}`);
 }
 

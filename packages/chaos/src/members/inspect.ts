@@ -27,8 +27,13 @@ export function leaderAmong(all: readonly Inspection[]): Inspection['status'] {
   return leaders[0]!.status;
 }
 
+/** In ms. The pages of the whole cluster wait 4 s for a member that they cannot reach. */
+export const timeoutOfPage = (path: string): number =>
+  ['/', '/cluster'].includes(path) ? 5500 : 3000;
+
 export async function readPage(member: string, path: string): Promise<string> {
-  return (await exchange({ endpoint: `${member}:${HTTP_PORT}`, method: 'GET', path }, 3000)).text;
+  const endpoint = `${member}:${HTTP_PORT}`;
+  return (await exchange({ endpoint, method: 'GET', path }, timeoutOfPage(path))).text;
 }
 
 export function assertFields(what: string, actual: object, expected: object): void {
