@@ -52,7 +52,8 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     title: 'a holder counts the ttl of its lock from the answer to a renewal',
     file: 'packages/client/src/lock.ts',
     find: "      if (status === 'done') this.#confirm(askedAt, date);",
-    replace: "      if (status === 'done') this.#confirm(performance.now(), Date.now());",
+    replace:
+      "      if (status === 'done') this.#confirm(performance.now(), Math.max(date, Date.now()));",
     rule: 'a lock has one holder although answers are slow',
     test: {
       file: 'test/programs/members.sim.test.ts',
