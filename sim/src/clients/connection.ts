@@ -107,6 +107,9 @@ interface ConnectedMember {
  */
 const CREDITS = [1, 2, 64, 64, 64, 64, 64, 64];
 
+/** On slow links, answers take so long that a client needs room for its probes. */
+const SLOW_LINK_CREDITS = 16;
+
 /** The watches that one connection may have, chosen likewise. Some clients are refused more. */
 const MAX_WATCHES = [1, 3, 8];
 
@@ -160,8 +163,8 @@ export class MemberConnections {
       return { type: 'goodbye', code: 'WRONG_CLUSTER', reason: '' };
     }
     const { id, epoch, raft } = this.#member;
-    const credits = CREDITS[(id + epoch) % CREDITS.length]!;
     const connection = hello.connection!;
+    const credits = connection.flows ? SLOW_LINK_CREDITS : CREDITS[(id + epoch) % CREDITS.length]!;
     connection.epoch = epoch;
     connection.credits = credits;
     this.#hellos.push(hello);

@@ -48,6 +48,7 @@ export class NoIdleWork extends Rule implements Hooks {
       'UNACKNOWLEDGED-AGAIN',
       'RESTART-IN-SNAPSHOT',
       'SESSION-GAP',
+      'NO-CREDIT-TO-PROBE',
     ],
   };
   readonly sends = ['AppendEntries', 'InstallSnapshot'] as const;

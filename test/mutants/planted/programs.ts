@@ -242,7 +242,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'this.#timeoutFactor = MAX_TIMEOUT_FACTOR;',
     test: {
       file: 'test/node/silence.test.ts',
-      name: 'a response resets the timeout that earlier timeouts had increased',
+      name: 'quick answers end the back-off',
     },
   },
   {

@@ -83,4 +83,14 @@ export const slowLinks: readonly Mutant[] = [
     scenarios: ['links/reads-behind-values'],
     source: 'dissertation, section 6.4.1: a lease counts from the time of sending',
   },
+  {
+    id: 'NO-CREDIT-TO-PROBE',
+    title: 'a client whose requests all wait behind a large entry cannot probe its leader',
+    file: 'packages/client/src/engine/connection.ts',
+    find: 'MANY_CREDITS ? 1 : 0',
+    replace: 'MANY_CREDITS ? 0 : 0',
+    expectedRule: 'S25',
+    scenarios: ['links/busy-client'],
+    source: 'seedraft 0.6.0: control traffic shared the credits of the requests',
+  },
 ];

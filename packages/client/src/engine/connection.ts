@@ -28,6 +28,11 @@ export interface ConnectionTimeouts {
  * If only watches are open, silence is normal: the probe is sent after this many times `silence`.
  */
 const WATCHING_FACTOR = 2;
+/**
+ * With this many credits, the last one is kept for probes. Otherwise a member at which all requests
+ * wait behind a large entry could not show that it is alive.
+ */
+const MANY_CREDITS = 16;
 
 export class Connection {
   readonly id: number;
@@ -75,6 +80,10 @@ export class Connection {
   }
 
   get hasCredit(): boolean {
+    return this.used < this.credits - (this.credits >= MANY_CREDITS ? 1 : 0);
+  }
+
+  get mayProbe(): boolean {
     return this.used < this.credits;
   }
 

@@ -266,7 +266,7 @@ export class Engine {
    * Without a credit nothing can be sent, and only the silence counts.
    */
   #probe(at: number, connection: Connection): void {
-    if (connection.hasCredit) this.#outbox.submit(at, connection, new Unit('probe', []));
+    if (connection.mayProbe) this.#outbox.submit(at, connection, new Unit('probe', []));
   }
 
   #onDead(at: number, connection: Connection): void {
