@@ -8,10 +8,11 @@ function leaderWith(health) {
   const raft = {
     id: 1,
     role: 'leader',
+    health,
     configuration: { members: [{ id: 2, peerAddress: 'b:1' }] },
     status: () => ({ lastIndex: 9, followers: [follower] }),
   };
-  const links = new SlowLinks(raft, clock, () => health);
+  const links = new SlowLinks(raft, clock, () => raft.health);
   const checkAfter = (ms, change = {}) => {
     clock.time += ms;
     Object.assign(follower, change);
@@ -52,4 +53,12 @@ test.each([
   raft.role = role;
   expect([checkAfter(0, change), checkAfter(60_000), links.describe()]).toEqual([null, null, null]);
   expect(links.areBytesMoving).toBe(false);
+});
+
+test('the time for which the follower was down does not count', () => {
+  const { raft, checkAfter } = leaderWith(null);
+  checkAfter(0);
+  raft.health = 250;
+  expect([checkAfter(60_000), checkAfter(4999)]).toEqual([null, null]);
+  expect(checkAfter(1)).toContain('for 5 s');
 });

@@ -31,12 +31,14 @@ export class SlowLinks {
     const stalled: string[] = [];
     for (const follower of this.#lagging()) {
       const { id, matchIndex, snapshotOffset } = follower;
+      // The time for which a member was down is not the fault of its link.
+      const link = this.#describe(id);
+      if (link === null) continue;
       const known = before.get(id);
       const stored = matchIndex + snapshotOffset;
       const since = known?.stored === stored ? known.since : now;
       this.#positions.set(id, { stored, since });
-      const link = now - since >= MIN_STALL_MS ? this.#describe(id) : null;
-      if (link === null) continue;
+      if (now - since < MIN_STALL_MS) continue;
       stalled.push(
         `Member ${id} has stored nothing for ${Math.floor((now - since) / 1000)} s: ${link}.`,
       );

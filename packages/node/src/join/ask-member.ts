@@ -77,7 +77,6 @@ export function askMember(options: AskOptions, request: RequestFrame['request'])
       if (message.type === 'welcome') {
         socket.trust(MAX_FRAME);
         waitFor(within + clock.now() - began);
-        socket.send(encodeClient({ type: 'request', requestId: 1, request }));
       } else if (message.type === 'reply') finish({ ok: true, reply: message.reply });
       else if (message.type === 'goodbye') fail(message.code, `${message.code}: ${message.reason}`);
     };
@@ -96,6 +95,8 @@ export function askMember(options: AskOptions, request: RequestFrame['request'])
     const stream = dial(address, tls, () => {
       const version = WIRE_VERSION;
       socket.send(encodeClient({ type: 'hello', version, clusterId, client: 'joiner', token }));
+      // This saves a round trip. A member that refuses the hello reads no further.
+      socket.send(encodeClient({ type: 'request', requestId: 1, request }));
     });
     const onPartialFrame = (bytes: number): void => {
       if (arrival.measure(clock.now(), bytes, within / 4) > 0) waitFor(within);

@@ -167,6 +167,12 @@ export class PeerLink implements SocketOwner, Flushable {
       this.#readAt = this.#context.clock.now();
   }
 
+  /** The peer's answers wait behind a message of its own, which arrives fast enough. */
+  #onBytes(): void {
+    this.#silence.onMessage();
+    this.#readAt = this.#context.clock.now();
+  }
+
   get health(): LinkHealth {
     if (this.#isUnreachable) return null;
     const { at, rate } = this.#receipt;
@@ -246,6 +252,7 @@ export class PeerLink implements SocketOwner, Flushable {
   }
 
   send(message: MemberMessage): void {
+    if (message.type === 'Receipt') this.#onBytes();
     if (this.#socket === null) {
       this.connect();
       if (this.#socket === null) {
