@@ -9,11 +9,17 @@ const timeouts = { dial: 2000, silence: 1000 };
 const LARGE = 'x'.repeat(900_000);
 
 /** A client whose member answers no probes, as if they waited behind an upload. */
-function uploading({ hasReceipts }) {
+function uploading({ hasReceipts, roundTrip = 0 }) {
   const s = new Script({ timeouts });
-  const connection = s.withSession();
+  s.command('first');
+  s.silent.add([...s.dialed.keys()][0]);
+  s.wait(roundTrip);
+  const connection = s.welcome();
+  for (const value of [7, null]) {
+    s.wait(roundTrip);
+    s.ok(s.next(), value);
+  }
   if (hasReceipts) s.tell(connection, { type: 'receipt', bytes: 0 });
-  s.silent.add(connection);
   const asked = s.command(LARGE, null, 60_000);
   return { s, connection, asked, request: s.next() };
 }
@@ -71,8 +77,16 @@ test('an upload that nobody waits for any more is stopped', () => {
 });
 
 describe('a large write at a silent member', () => {
-  test('goes elsewhere only when another leader is named, after a keep-alive has found it', () => {
-    const { s } = uploading({ hasReceipts: true });
+  test('goes elsewhere at once if that member is near', () => {
+    const { s } = uploading({ hasReceipts: true, roundTrip: 9 });
+    s.wait(1500);
+    s.welcome();
+    s.ok(s.next(), []);
+    expect(s.next().request.type).toBe('Command');
+  });
+
+  test('otherwise goes elsewhere only when another leader is named, after a keep-alive has found it', () => {
+    const { s } = uploading({ hasReceipts: true, roundTrip: 10 });
     s.wait(1500);
     const other = s.welcome();
     expect(s.news()).toEqual([]);
@@ -84,7 +98,7 @@ describe('a large write at a silent member', () => {
   });
 
   test('gets more time on the next connection, if the member sends no receipts', () => {
-    const { s, connection, asked } = uploading({ hasReceipts: false });
+    const { s, connection, asked } = uploading({ hasReceipts: false, roundTrip: 10 });
     s.wait(1500);
     const other = s.welcome();
     s.wait(2000);

@@ -2,47 +2,59 @@
 import { expect, test } from 'vitest';
 import { SlowLinks } from '../../packages/node/src/health/slow-links.ts';
 
-function leaderWith(health) {
+const SILENT = 'loses large messages, or is too slow for them (the least is 128 kbit/s)';
+const linkThat = (does) => `the link from member 1 to member 2 at b:1 ${does}. Check the network`;
+
+function leaderWith(health, role = 'voter') {
   const clock = { time: 0, now: () => clock.time };
-  const follower = { id: 2, matchIndex: 4, snapshotOffset: 0 };
+  const follower = { id: 2, matchIndex: 4, snapshotOffset: 0, health };
   const raft = {
     id: 1,
     role: 'leader',
-    health,
-    configuration: { members: [{ id: 2, peerAddress: 'b:1' }] },
+    configuration: { members: [{ id: 2, role, peerAddress: 'b:1' }], outgoing: null },
     status: () => ({ lastIndex: 9, followers: [follower] }),
   };
-  const links = new SlowLinks(raft, clock, () => raft.health);
+  const links = new SlowLinks(raft, clock, () => follower.health);
   const checkAfter = (ms, change = {}) => {
     clock.time += ms;
     Object.assign(follower, change);
-    return links.check();
+    return links.check().get('2') ?? null;
   };
   return { links, raft, checkAfter };
 }
 
 test.each([
-  [250, 'carries only 2.0 Mbit/s', true],
-  [40, 'carries only 320 kbit/s', true],
-  ['silent', 'loses large messages, or is too slow for them (the least is 128 kbit/s)', false],
-])('a link whose health is %s is named after 5 s', (health, description, isMoving) => {
-  const { links, checkAfter } = leaderWith(health);
-  const link = `the link from member 1 to member 2 at b:1 ${description}. Check the network`;
+  [250, 'carries only 2.0 Mbit/s'],
+  [40, 'carries only 320 kbit/s'],
+  ['silent', SILENT],
+])('a link whose health is %s is named after 5 s', (health, does) => {
+  const { checkAfter } = leaderWith(health);
   expect([checkAfter(0), checkAfter(4999)]).toEqual([null, null]);
-  expect(checkAfter(1)).toContain(`Member 2 has stored nothing for 5 s: ${link}`);
-  expect(links.describe()).toContain(link);
-  expect(links.areBytesMoving).toBe(isMoving);
+  expect(checkAfter(1)).toContain(`Member 2 has stored nothing for over 5 s: ${linkThat(does)}`);
 });
 
-test.each([{ matchIndex: 5 }, { snapshotOffset: 100 }])(
-  'progress such as %o ends it',
-  (progress) => {
-    const { checkAfter } = leaderWith(250);
-    checkAfter(0);
-    expect(checkAfter(5000)).not.toBeNull();
-    expect([checkAfter(1, progress), checkAfter(4999)]).toEqual([null, null]);
-  },
-);
+test('the message stays the same while the rate varies, and changes when the link falls silent', () => {
+  const { checkAfter } = leaderWith(250);
+  checkAfter(0);
+  const first = checkAfter(5000);
+  expect(checkAfter(1000, { health: 240 })).toBe(first);
+  checkAfter(1000, { health: 'silent' });
+  expect(checkAfter(5000)).toContain(SILENT);
+});
+
+test.each([{ matchIndex: 5 }, { snapshotOffset: 100 }])('progress such as %o ends it', (change) => {
+  const { checkAfter } = leaderWith(250);
+  checkAfter(0);
+  expect(checkAfter(5000)).not.toBeNull();
+  expect([checkAfter(1, change), checkAfter(4999)]).toEqual([null, null]);
+});
+
+test('the time for which the follower was down does not count', () => {
+  const { checkAfter } = leaderWith(null);
+  checkAfter(0);
+  expect([checkAfter(60_000, { health: 250 }), checkAfter(4999)]).toEqual([null, null]);
+  expect(checkAfter(1)).not.toBeNull();
+});
 
 test.each([
   ['a healthy link', null, {}, 'leader'],
@@ -55,10 +67,10 @@ test.each([
   expect(links.areBytesMoving).toBe(false);
 });
 
-test('the time for which the follower was down does not count', () => {
-  const { raft, checkAfter } = leaderWith(null);
-  checkAfter(0);
-  raft.health = 250;
-  expect([checkAfter(60_000), checkAfter(4999)]).toEqual([null, null]);
-  expect(checkAfter(1)).toContain('for 5 s');
+test('only the links to voters explain why commits wait', () => {
+  const moving = (role) => leaderWith(250, role).links.areBytesMoving;
+  expect([moving('voter'), moving('learner')]).toEqual([true, false]);
+  expect(leaderWith('silent').links.describe()).toContain(linkThat(SILENT));
+  expect(leaderWith('silent').links.areBytesMoving).toBe(false);
+  expect(leaderWith('silent', 'learner').links.describe()).toBeNull();
 });

@@ -26,7 +26,7 @@ import { type Write, WriteBatcher } from './write-batcher.ts';
 
 type Refused = Extract<ClientReply, { type: 'Refused' }>;
 
-/** The session timeout in ms of cluster time; far longer than any request is repeated. */
+/** The session timeout in ms of cluster time. A write that outlasts it may end as unknown. */
 const SESSION_TIMEOUT = 60_000;
 
 /**

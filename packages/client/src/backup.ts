@@ -72,7 +72,7 @@ class RetryElsewhere extends Error {}
 
 const SILENT = 'the member does not answer';
 const PAUSE_MS = 200;
-/** Time limit for a member's welcome. It doubles with each round, for a distant member. */
+/** Time limit for a member's welcome. It doubles when all are silent, since they may be distant. */
 const DIAL_MS = 2000;
 
 /**
@@ -82,7 +82,8 @@ const DIAL_MS = 2000;
 export async function openBackup(options: BackupOptions): Promise<Backup> {
   const until = performance.now() + (options.timeout ?? 10_000);
   options.endpoints.forEach(assertAddress);
-  for (let reason = 'no endpoint is known', dial = DIAL_MS; ; dial *= 2) {
+  for (let reason = 'no endpoint is known', dial = DIAL_MS; ; ) {
+    let areAllSilent = true;
     for (const address of options.endpoints) {
       const left = until - performance.now();
       if (left <= 0)
@@ -92,8 +93,10 @@ export async function openBackup(options: BackupOptions): Promise<Backup> {
       } catch (error) {
         if (!(error instanceof RetryElsewhere)) throw error;
         reason = `${address}: ${error.message}`;
+        areAllSilent &&= error.message === SILENT;
       }
     }
+    if (areAllSilent) dial *= 2;
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
   }
 }

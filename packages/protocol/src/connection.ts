@@ -150,7 +150,8 @@ export class Connection implements Transferring {
     this.#pings = setInterval(() => {
       // A member's pings may be queued behind its slow frame on another connection.
       const other = this.other;
-      if (!this.isReceiving && endpoint.transfers.isReceivingFrom(other)) this.#silentPings = 0;
+      if (this.isOpen && !this.isReceiving && endpoint.transfers.isReceivingFrom(other))
+        this.#silentPings = 0;
       this.#silentPings += 1;
       if (this.#silentPings > SILENT_PINGS) this.#onLost('ETIMEDOUT');
       else this.#ping();

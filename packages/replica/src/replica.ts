@@ -6,7 +6,7 @@
  * method has thrown, the replica must not be used any more.
  */
 
-import { type Entry, type MemberId, memberOf, type Raft } from 'seedraft/core';
+import { type Entry, isVoterIn, type MemberId, memberOf, type Raft } from 'seedraft/core';
 import { Applier } from './applier.ts';
 import { Arrivals } from './arrivals.ts';
 import { type Components, createComponents, type ReplicaOptions } from './components.ts';
@@ -165,7 +165,7 @@ export class Replica {
   receive(at: number, incarnation: string, message: MemberMessage): void {
     const { bootstrap, limits, raiseLevel, tasks, tables } = this.#components;
     this.#arrivals.end(message.from);
-    if (message.type === 'Receipt') this.#slowTransferAt = at;
+    if (message.type === 'Receipt') this.#noteSlowTransfer(at, message.from);
     if (message.type === 'About') {
       this.peers.note(incarnation, message);
       limits.noteAlive(message.from, at);
@@ -201,11 +201,16 @@ export class Replica {
     const input = this.#arrivals.note(at, from, bytes);
     if (input === null || bootstrap.isUnderWay || !this.peers.isBound(from, incarnation)) return;
     limits.noteAlive(from, at);
-    this.#slowTransferAt = at;
+    this.#noteSlowTransfer(at, from);
     this.#loop.enter(input);
   }
 
-  /** When a slow message to or from a peer was last seen moving, or -Infinity. */
+  /** No commit waits for a learner. */
+  #noteSlowTransfer(at: number, peer: MemberId): void {
+    if (isVoterIn(this.raft.configuration, peer)) this.#slowTransferAt = at;
+  }
+
+  /** @internal When a slow message to or from a voter was last seen moving, or -Infinity. */
   get slowTransferAt(): number {
     return this.#slowTransferAt;
   }

@@ -102,9 +102,13 @@ export class Flow<T> {
     return this.backlog + this.#sent - this.#confirmed;
   }
 
+  get isOwedReceipt(): boolean {
+    return this.#sent - this.#confirmed >= RECEIPT_BYTES;
+  }
+
   /** The ms for which the other end has owed a receipt, less the time that its receipts earned. */
   get stalledFor(): number {
-    return this.#sent - this.#confirmed < RECEIPT_BYTES ? 0 : this.#port.now() - this.#aliveAt;
+    return this.isOwedReceipt ? this.#port.now() - this.#aliveAt : 0;
   }
 
   /** Begins to send receipts. The first one tells the other end so. */

@@ -85,7 +85,6 @@ export {
   readRefusalFrame,
 } from './handshake.ts';
 /** @internal */
-/** @internal */
 export {
   decodePeer,
   encodePeer,

@@ -125,6 +125,8 @@ export class NoDisruption extends Rule implements Hooks {
     this.checks += 1;
     const before = step.shadow.electionDeadline;
     const deadline = step.raft.electionDeadline;
+    // The timer before a member's first step is unknown.
+    if (before === -Infinity) return;
     if (deadline <= before || (isFastEnough && from === step.raft.leader)) return;
     throw this.violation(
       msg`${step.shadow} postpones its election timer from ${before} to ${deadline} ms of its clock because of ${rate} bytes per ms from ${ref.member(from)}, while its leader is ${ref.member(step.raft.leader)}`,

@@ -274,13 +274,14 @@ export class Engine {
   }
 
   /**
-   * Large requests may still be on their way, and copies would compete with them. So they stay
-   * until the connection ends, or until another member names a new leader.
+   * Large requests to a distant member may still be on their way, and copies would compete with
+   * them. So they stay until the connection ends, or until another member names a new leader.
    */
   #onSilent(at: number, connection: Connection): void {
     this.#ledger.noteSilence(connection.address);
     this.#links.silent(at, connection);
-    if (!connection.isLoaded || this.#links.hasNewLeader(connection)) this.#bypass(at, connection);
+    const mayCopy = !connection.isLoaded || connection.meter.isLocal;
+    if (mayCopy || this.#links.hasNewLeader(connection)) this.#bypass(at, connection);
     else this.#links.steer(at);
   }
 

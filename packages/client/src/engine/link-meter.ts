@@ -17,6 +17,9 @@ const BACKOFF_FACTOR = 16;
 /** A transfer has ended if nothing moves for this many ms. */
 const PAUSE_MS = 1500;
 
+/** A link with a shorter round trip, in ms, is local. */
+const LOCAL_ROUND_TRIP = 10;
+
 /** What a client has learned from all its connections. */
 export class Estimates {
   /** The shortest time from a dial to its welcome, in ms. */
@@ -130,6 +133,11 @@ export class LinkMeter {
     }
     const movedAt = Math.max(this.#up.lastAt, this.#down.bytes > 0 ? this.#down.lastAt : -Infinity);
     return at - movedAt < silence ? TRICKLES : 'the member does not answer';
+  }
+
+  /** On a local link, silence means a failure, and not a slow transfer or a lost packet. */
+  get isLocal(): boolean {
+    return this.#roundTrip < LOCAL_ROUND_TRIP;
   }
 
   /** The ms after which a welcome is late, or 0 before the first one. */

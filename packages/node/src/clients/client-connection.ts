@@ -325,7 +325,7 @@ export class ClientConnection implements SocketOwner, Asker {
       requestId,
       clock,
       stall: limits.stall,
-      stalledFor: () => (this.#flow.isAgreed ? this.#flow.stalledFor : Infinity),
+      stalledFor: () => this.#stalledFor(),
       send: (frame) => this.#send(frame),
       reply: (reply) => this.answered(requestId, reply),
       disconnect: () => this.#disconnectSlow(),
@@ -419,13 +419,22 @@ export class ClientConnection implements SocketOwner, Asker {
     return this.#flow.backlog + this.#socket.backlog;
   }
 
+  /**
+   * Infinity without receipts. A client that confirms what the kernel has not taken is not
+   * believed.
+   */
+  #stalledFor(): number {
+    if (!this.#flow.isAgreed) return Infinity;
+    return this.#flow.isOwedReceipt ? this.#flow.stalledFor : this.#socket.stalledFor;
+  }
+
   /** The kernel accepts bytes in bursts, so receipts are the better sign that a client reads. */
   #checkReader(): void {
     const backlog = this.#backlog();
     if (backlog === 0) return;
     const { clientQueueBytes, stall } = this.#context.limits;
     const isHeldUp = this.#flow.backlog > 0 || this.#socket.stalledFor > stall;
-    const isStalled = isHeldUp && (!this.#flow.isAgreed || this.#flow.stalledFor > stall);
+    const isStalled = isHeldUp && this.#stalledFor() > stall;
     if (backlog > clientQueueBytes || isStalled) this.#disconnectSlow();
     else if (this.#flow.backlog > 0 && !this.#socket.isClosing) {
       this.#cancelCheck ??= this.#context.clock.after(Math.ceil(stall / 4), () => {

@@ -1,21 +1,26 @@
 /** Tells a leader's operator which links hold up its followers. */
-import { type FollowerStatus, MIN_BANDWIDTH, memberOf, type Raft } from 'seedraft/core';
+import { type FollowerStatus, isVoterIn, MIN_BANDWIDTH, memberOf, type Raft } from 'seedraft/core';
 import type { LinkHealth } from '../peers/peer-link.ts';
 import type { HostClock } from '../runtime/clock.ts';
 
 /** A follower that lacks entries must store something within this time, in ms. */
 const MIN_STALL_MS = 5000;
+const REMEDY = 'Check the network between these members, or store smaller values.';
 
-interface Position {
+/** A follower that has stored nothing since its link became slow or silent. */
+interface Stall {
   readonly stored: number;
+  readonly isSilent: boolean;
   readonly since: number;
+  /** It keeps its first rate, since a problem is logged again whenever its message changes. */
+  message: string | null;
 }
 
 export class SlowLinks {
   readonly #raft: Raft;
   readonly #clock: HostClock;
   readonly #healthOf: (id: number) => LinkHealth;
-  #positions = new Map<number, Position>();
+  #stalls = new Map<number, Stall>();
 
   constructor(raft: Raft, clock: HostClock, healthOf: (id: number) => LinkHealth) {
     this.#raft = raft;
@@ -24,36 +29,36 @@ export class SlowLinks {
   }
 
   /** A check for `Problems.watch`. Other problems name a member that is down, or its disk. */
-  check(): string | null {
+  check(): Map<string, string> {
     const now = this.#clock.now();
-    const before = this.#positions;
-    this.#positions = new Map();
-    const stalled: string[] = [];
-    for (const follower of this.#lagging()) {
-      const { id, matchIndex, snapshotOffset } = follower;
-      // The time for which a member was down is not the fault of its link.
-      const link = this.#describe(id);
-      if (link === null) continue;
-      const known = before.get(id);
+    const before = this.#stalls;
+    this.#stalls = new Map();
+    const messages = new Map<string, string>();
+    for (const { id, matchIndex, snapshotOffset } of this.#lagging()) {
+      const health = this.#healthOf(id);
+      if (health === null) continue;
       const stored = matchIndex + snapshotOffset;
-      const since = known?.stored === stored ? known.since : now;
-      this.#positions.set(id, { stored, since });
-      if (now - since < MIN_STALL_MS) continue;
-      stalled.push(
-        `Member ${id} has stored nothing for ${Math.floor((now - since) / 1000)} s: ${link}.`,
-      );
+      const isSilent = health === 'silent';
+      const known = before.get(id);
+      const isSame = known?.stored === stored && known.isSilent === isSilent;
+      const stall = isSame ? known : { stored, isSilent, since: now, message: null };
+      this.#stalls.set(id, stall);
+      if (now - stall.since < MIN_STALL_MS) continue;
+      stall.message ??= `Member ${id} has stored nothing for over ${MIN_STALL_MS / 1000} s: ${this.#describe(id, health)}. ${REMEDY}`;
+      messages.set(String(id), stall.message);
     }
-    return stalled.length === 0 ? null : `${stalled.join(' ')} ${REMEDY}`;
+    return messages;
   }
 
-  /** Whether the bytes of entries are on their way to a follower. */
+  /** Whether the bytes of entries are on their way to a voter. */
   get areBytesMoving(): boolean {
-    return this.#lagging().some(({ id }) => typeof this.#healthOf(id) === 'number');
+    return this.#laggingVoters().some((id) => typeof this.#healthOf(id) === 'number');
   }
 
-  /** Names the links that keep entries from followers, or returns null if there are none. */
+  /** Names the links on which no entry reaches a voter, or returns null if there are none. */
   describe(): string | null {
-    const links = this.#lagging().flatMap(({ id }) => this.#describe(id) ?? []);
+    const silent = this.#laggingVoters().filter((id) => this.#healthOf(id) === 'silent');
+    const links = silent.map((id) => this.#describe(id, 'silent'));
     return links.length === 0 ? null : `${links.join(', and ')}. ${REMEDY}`;
   }
 
@@ -63,9 +68,12 @@ export class SlowLinks {
     return followers.filter(({ matchIndex }) => matchIndex < lastIndex);
   }
 
-  #describe(id: number): string | null {
-    const health = this.#healthOf(id);
-    if (health === null) return null;
+  #laggingVoters(): number[] {
+    const ids = this.#lagging().map(({ id }) => id);
+    return ids.filter((id) => isVoterIn(this.#raft.configuration, id));
+  }
+
+  #describe(id: number, health: NonNullable<LinkHealth>): string {
     const address = memberOf(this.#raft.configuration, id)?.peerAddress;
     const link = `the link from member ${this.#raft.id} to member ${id} at ${address}`;
     return health === 'silent'
@@ -73,8 +81,6 @@ export class SlowLinks {
       : `${link} carries only ${bitsOf(health)}`;
   }
 }
-
-const REMEDY = 'Check the network between these members, or store smaller values.';
 
 /** Formats bytes per ms. */
 function bitsOf(rate: number): string {
