@@ -5,4 +5,11 @@ story: A client's requests pile up behind a large entry. It stays with its leade
 cluster: { voters: 3, raft: { electionTimeout: [1000, 2000], heartbeatInterval: 200 } }
 network: { latency: 10ms, bandwidth: 500kbit/s }
 workload:
-  { clients: 24, callers: 24, rate: 12, mix: { get: 1 }, largeValues: [400000], timeout: 1s, retries: 100, for: 45s }
+  clients: 24
+  callers: 24
+  rate: 12
+  mix: { get: 1 }
+  largeValues: [400000]
+  timeout: 1s
+  retries: 100
+  for: 45s

@@ -44,7 +44,7 @@ function page(members, options = {}) {
     if (method === 'POST') posts.push({ name, at: performance.now(), signal, url });
     return new Promise((resolve, reject) => {
       signal.addEventListener('abort', () => reject(signal.reason));
-      Promise.resolve(members[name]({ ...init, url })).then(resolve);
+      Promise.resolve(members[name]({ ...init, url })).then(resolve, reject);
     });
   });
   const urls = Object.keys(members).map((name) => `/${name}`);

@@ -1,9 +1,7 @@
 /** Times the silence of a member. Bytes that move fast enough are a sign of life. */
 
-import type * as core from 'seedraft/core';
-
-/** A page does not load the core, so the type keeps this value equal to the core's. */
-const MIN_BANDWIDTH: typeof core.MIN_BANDWIDTH = 16;
+/** This is `MIN_BANDWIDTH` of the core, which a page does not load. It is in bytes per ms. */
+const MIN_BANDWIDTH = 16;
 
 /** A page cannot see how far its upload is, so it allows these ms for it. */
 export const timeToSend = (body: string): number => new Blob([body]).size / MIN_BANDWIDTH;
