@@ -51,13 +51,19 @@ export function atADistance(plan: Plan, draw: Draw): Plan {
 }
 
 /** Limits the bandwidth for the whole run or for a while, beside the other faults of the seed. */
-export function withSlowLinks(plan: Plan, draw: Draw): Plan {
+export function withSlowLinks(given: Plan, draw: Draw): Plan {
   const bandwidth = draw.pick('bandwidth', [0.1, 0.3, 0.5, 1, 2]) * MBIT;
   const queue = draw.chance('full queue', 250_000) && {
     queueBytes: draw.pick('queue bytes', [4_096, 65_536]),
   };
-  const timeout = plan.raft.electionTimeoutMin * 1_000;
-  const largeValues = drawValues(draw, bandwidth, timeout, plan.raft.maxEntryBytes - 1_024);
+  const timeout = given.raft.electionTimeoutMin * 1_000;
+  const largeValues = drawValues(draw, bandwidth, timeout, given.raft.maxEntryBytes - 1_024);
+  // In chunks of a few bytes, the snapshots of these values would take most of a campaign's time.
+  const snapshotChunkBytes = Math.max(
+    given.raft.snapshotChunkBytes,
+    ...largeValues.map((bytes) => bytes >> 4),
+  );
+  const plan = { ...given, raft: { ...given.raft, snapshotChunkBytes } };
   const workload = { ...plan.workload, ...(largeValues.length > 0 && { largeValues }) };
   // A link below the least bandwidth carries too little for a whole run.
   if (bandwidth > 0.1 * MBIT && draw.chance('whole run', 500_000))
