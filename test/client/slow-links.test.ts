@@ -191,3 +191,29 @@ test('a client at a follower dials the leader, and moves only once it is welcome
   const leader = s.welcome();
   expect(write()).toBe(leader);
 });
+
+test('renewals and a probe pass when ordinary requests have used their credits', () => {
+  const s = new Script({ timeouts });
+  const connection = s.withSession(48);
+  for (let n = 0; n < 60; n += 1) s.ask({ type: 'query', mode: 'linearizable', query: n }, 60_000);
+  expect(s.news()).toHaveLength(45);
+  for (const command of 'abc')
+    s.ask({ type: 'command', command, apart: null, isUrgent: true }, 60_000);
+  const renewals = s.news();
+  expect(renewals.map(({ request }) => request.command)).toEqual(['a', 'b']);
+  s.wait(10_000);
+  expect(s.hungUp).not.toContain(connection);
+  s.ok(renewals[0], null);
+  expect(s.next().request.command).toBe('c');
+});
+
+test("a distant follower's welcome connects the client, also after a long handshake of TLS", () => {
+  const s = new Script({ timeouts, endpoints: ['a:1'] });
+  const greeted = s.ask({ type: 'greeting' }, 5000);
+  const [connection] = s.dialed.keys();
+  s.wait(1500);
+  s.engine.opened(connection, s.now);
+  s.wait(750);
+  s.welcome({ id: 2, address: 'b:1' });
+  expect([s.hungUp.size, greeted.outcome?.ok]).toEqual([0, true]);
+});

@@ -2,12 +2,15 @@
  * Proves that the bytes of an unfinished message keep a leader and its followers together, that
  * receipts size batches and windows, and that neither counts as an answer.
  */
+import { forPeerVersion } from 'seedraft/wire';
 import { describe, expect, it } from 'vitest';
 import { append, only, Subject, snapshotAt } from './subject.ts';
 
 const RATE = 100;
 const arriving = (subject, from = 2, rate = RATE) => subject.step({ type: 'Arriving', from, rate });
 const receipt = (subject, rest = {}) => subject.hear({ type: 'Receipt', rate: RATE, ...rest });
+const oldReceipt = (subject) =>
+  subject.hear(forPeerVersion({ type: 'Receipt', from: 2, term: subject.raft.currentTerm }, 2));
 
 function follower(config = {}) {
   const subject = new Subject({
@@ -72,6 +75,19 @@ describe('a follower', () => {
     expect(only(seen, 'Receipt')).toHaveLength(receipts);
   });
 
+  it.each([
+    [3, 'follower', 2],
+    [2, 'pre-candidate', 0],
+  ])(
+    'after a pause in a message that a leader of term %i began is a %s',
+    (ledTerm, role, leader) => {
+      const subject = follower();
+      subject.wait(100);
+      subject.step({ type: 'Arriving', from: 2, rate: RATE, ledTerm });
+      expect([subject.raft.role, subject.raft.leader]).toEqual([role, leader]);
+    },
+  );
+
   it('does not wait for the last bytes of a leader that is reported down', () => {
     const subject = follower();
     subject.step({ type: 'PeerDown', id: 2 });
@@ -111,6 +127,7 @@ describe('a leader', () => {
   it.each([
     ['receipts', 'leader', receipt],
     ["a follower's bytes", 'leader', arriving],
+    ['the receipts of version 2', 'leader', oldReceipt],
     ['receipts of an older term', 'follower', (subject) => receipt(subject, { term: 0 })],
     ['receipts of a stranger', 'follower', (subject) => receipt(subject, { from: 9 })],
   ])('that gets only %s ends as a %s', (_, role, signOfLife) => {
@@ -119,7 +136,10 @@ describe('a leader', () => {
     expect(subject.raft.role).toBe(role);
   });
 
-  it('commits nothing and serves no read because of receipts', () => {
+  it.each([
+    ['receipts', receipt],
+    ['the receipts of version 2', oldReceipt],
+  ])('commits nothing and serves no read because of %s', (_, receipt) => {
     const subject = leader({ leaseReads: true });
     const { commitIndex } = subject.raft;
     subject.propose(1);

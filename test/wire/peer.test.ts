@@ -16,6 +16,7 @@ import {
   encodePeer,
   FRAME_KIND,
   type Frame,
+  forPeerVersion,
   MAX_PAYLOAD_BYTES,
   PEER_TYPES,
   PeerEncoder,
@@ -47,6 +48,9 @@ describe('peer messages', () => {
         const bytes = encodePeer(message);
         const isKnown = message.type !== 'Receipt';
         expect(decodePeer(bytes, MAX_PAYLOAD_BYTES, 2).ok).toBe(isKnown);
+        expect(decodePeer(encodePeer(forPeerVersion(message, 2), 2), MAX_PAYLOAD_BYTES, 2).ok).toBe(
+          true,
+        );
         if (isKnown) expect(encodePeer(message, 2)).toEqual(bytes);
         else expect(() => encodePeer(message, 2)).toThrow(InvariantError);
       }),

@@ -64,7 +64,7 @@ export class Driver {
     this.timeout = timeout;
     this.#port = open({
       opened: (connection) => {
-        this.#engine.opened(connection);
+        this.#engine.opened(connection, now());
         this.#schedule();
       },
       heard: (connection, bytes) => {

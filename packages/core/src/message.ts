@@ -259,6 +259,11 @@ export interface Arriving extends Local {
   readonly type: 'Arriving';
   readonly from: MemberId;
   readonly rate: number;
+  /**
+   * The current term when the message began, if `from` was the leader then. With it, a follower
+   * returns to that leader after a pause of the bytes.
+   */
+  readonly ledTerm?: Term;
 }
 /** Time passed. Due when `raft.deadline <= at`; harmless earlier. */
 export interface Tick extends Local {

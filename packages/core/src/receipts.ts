@@ -12,13 +12,14 @@ import { hearLeader } from './role.ts';
 import type { RaftState } from './state.ts';
 import { findProgress } from './tracker.ts';
 
-export function handleArriving(raft: RaftState, { from, rate }: Arriving): void {
+export function handleArriving(raft: RaftState, { from, rate, ledTerm }: Arriving): void {
   if (from === raft.id || rate < MIN_BANDWIDTH) return;
+  const isFromLeader = from === raft.leader || ledTerm === raft.currentTerm;
   if (raft.role === 'leader') {
     // The answers of this follower wait behind a command that it forwards.
     const progress = findProgress(raft, from);
     if (progress !== null) progress.lastContact = raft.now;
-  } else if (from === raft.leader && !isLeaderReportedDown(raft)) {
+  } else if (isFromLeader && !isLeaderReportedDown(raft)) {
     hearLeader(raft, from);
     postponeForwarded(raft);
   }

@@ -54,6 +54,7 @@ export function validateInput(message: Message): void {
     case 'Arriving':
       expectNumber(message.from, 'The from of Arriving');
       expectNumber(message.rate, 'The rate of Arriving');
+      if (message.ledTerm !== undefined) expectNumber(message.ledTerm, 'ledTerm');
       break;
     case 'SnapshotStored':
       expectText(message.snapshotId, 'snapshotId');

@@ -1,4 +1,4 @@
-import type { Arriving, MemberId } from 'seedraft/core';
+import type { Arriving, MemberId, Raft, Term } from 'seedraft/core';
 import { ArrivalMeter } from './arrival-meter.ts';
 
 /**
@@ -6,28 +6,40 @@ import { ArrivalMeter } from './arrival-meter.ts';
  */
 const MAX_INTERVAL = 250;
 
+interface Unfinished {
+  readonly meter: ArrivalMeter;
+  /** See `Arriving.ledTerm`. */
+  readonly led: { readonly ledTerm: Term } | null;
+}
+
 /** Measures the unfinished message of each peer, and decides when the core hears of it. */
 export class Arrivals {
-  readonly #meters = new Map<MemberId, ArrivalMeter>();
+  readonly #messages = new Map<MemberId, Unfinished>();
+  readonly #raft: Pick<Raft, 'leader' | 'currentTerm'>;
   readonly #interval: number;
 
-  constructor(heartbeatInterval: number) {
+  constructor(raft: Pick<Raft, 'leader' | 'currentTerm'>, heartbeatInterval: number) {
+    this.#raft = raft;
     this.#interval = Math.min(MAX_INTERVAL, Math.ceil(heartbeatInterval / 2));
   }
 
   /** Returns the input for the core, or null if none is due. */
   note(at: number, from: MemberId, bytes: number): Arriving | null {
-    let meter = this.#meters.get(from);
-    if (meter === undefined) {
-      meter = new ArrivalMeter();
-      this.#meters.set(from, meter);
+    let message = this.#messages.get(from);
+    if (message === undefined) {
+      const { leader, currentTerm } = this.#raft;
+      message = {
+        meter: new ArrivalMeter(),
+        led: leader === from ? { ledTerm: currentTerm } : null,
+      };
+      this.#messages.set(from, message);
     }
-    const rate = meter.measure(at, bytes, this.#interval);
-    return rate === 0 ? null : { type: 'Arriving', at, from, rate };
+    const rate = message.meter.measure(at, bytes, this.#interval);
+    return rate === 0 ? null : { type: 'Arriving', at, from, rate, ...message.led };
   }
 
   /** Notes that the peer's message is complete, or that its connection has closed. */
   end(from: MemberId): void {
-    if (this.#meters.size > 0) this.#meters.delete(from);
+    if (this.#messages.size > 0) this.#messages.delete(from);
   }
 }

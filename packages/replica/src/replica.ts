@@ -50,7 +50,7 @@ export class Replica {
     this.#state = components.member.state;
     this.#applier = new Applier(components);
     this.#loop = new Loop(components, this.#applier);
-    this.#arrivals = new Arrivals(options.raft.heartbeatInterval);
+    this.#arrivals = new Arrivals(this.raft, options.raft.heartbeatInterval);
   }
 
   /** The index of the last entry that the state machine has applied. */

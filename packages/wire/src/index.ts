@@ -88,7 +88,7 @@ export {
 export {
   decodePeer,
   encodePeer,
-  isInPeerVersion,
+  forPeerVersion,
   PEER_TYPES,
   type PeerDecoded,
   readPeerFrame,

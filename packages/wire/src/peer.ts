@@ -67,11 +67,23 @@ export const TO_OFFSET = HEADER_BYTES + 3;
 export type PeerDecoded = { readonly ok: true; readonly message: MemberMessage } | FrameError;
 
 /** Whether this version of the peer protocol has the type of the message. */
-export function isInPeerVersion({ type }: MemberMessage, version: number): boolean {
+function isInPeerVersion({ type }: MemberMessage, version: number): boolean {
   return (
     version >= NEWEST_PEER_VERSION ||
     NUMBER[type] <= (LENGTHS_BY_VERSION[version - 1] ?? LENGTHS).length
   );
+}
+
+/**
+ * Returns what a peer with this version is sent for the message, or null. An older leader takes an
+ * answer about no snapshot and no round as a sign of life and nothing else, as it would a Receipt.
+ */
+export function forPeerVersion(message: MemberMessage, version: number): MemberMessage | null {
+  if (isInPeerVersion(message, version)) return message;
+  if (message.type !== 'Receipt') return null;
+  const { from, to, term } = message;
+  const nothing = { snapshotId: '', offset: 0, installed: false, matchIndex: 0, round: 0 };
+  return { type: 'InstallSnapshotReply', from, to, term, ...nothing };
 }
 
 /**

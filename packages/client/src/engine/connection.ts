@@ -29,15 +29,17 @@ export interface ConnectionTimeouts {
  */
 const WATCHING_FACTOR = 2;
 /**
- * With this many credits, the last one is kept for probes. Otherwise a member at which all requests
- * wait behind a large entry could not show that it is alive.
+ * One in this many credits is kept for renewals, and the last of those for probes. Otherwise
+ * requests that wait behind a large one would cost locks, and make their member seem silent.
  */
-const MANY_CREDITS = 16;
+const RESERVE = 16;
 
 export class Connection {
   readonly id: number;
   readonly address: string;
   readonly startedAt: number;
+  /** The ms that TCP and TLS took to connect. The welcome may take as long again. */
+  openTime = 0;
   readonly meter: LinkMeter;
   /** The member's id, and the leader that it named last; 0 if unknown. */
   member = 0;
@@ -80,7 +82,11 @@ export class Connection {
   }
 
   get hasCredit(): boolean {
-    return this.used < this.credits - (this.credits >= MANY_CREDITS ? 1 : 0);
+    return this.used < this.credits - Math.floor(this.credits / RESERVE);
+  }
+
+  get hasUrgentCredit(): boolean {
+    return this.used < this.credits - (this.credits >= RESERVE ? 1 : 0);
   }
 
   get mayProbe(): boolean {
@@ -177,7 +183,8 @@ export class Connection {
     if (this.state !== 'ready') {
       const usual = Math.min(meter.dialTime(), dial);
       return (
-        this.startedAt + (this.isSilent ? Math.max(dial, 2 * usual) : Math.max(2 * short, usual))
+        this.startedAt +
+        (this.isSilent ? Math.max(dial, 2 * usual, 2 * this.openTime) : Math.max(2 * short, usual))
       );
     }
     if (this.open.size === 0) return Infinity;

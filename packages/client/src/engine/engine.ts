@@ -126,9 +126,11 @@ export class Engine {
   }
 
   /** Reports that a connection can send frames. */
-  opened(id: number): void {
+  opened(id: number, at?: number): void {
     const connection = this.#links.get(id);
-    if (connection?.state === 'dialing') this.#links.opened(connection);
+    if (connection?.state !== 'dialing') return;
+    if (at !== undefined) connection.openTime = at - connection.startedAt;
+    this.#links.opened(connection);
   }
 
   /** Reports that bytes arrived, even if not a complete frame. */

@@ -40,6 +40,8 @@ export class Outbox {
    * with it.
    */
   #searchRequest: Unit | null = null;
+  /** Whether an urgent unit may be among `#units`. */
+  #hasUrgent = false;
 
   constructor(
     port: Port,
@@ -93,7 +95,10 @@ export class Outbox {
     if (!unit.isWanted) this.retire(unit);
     else if (unit.address !== null) this.#links.to(at, unit.address).pinned.push(unit);
     else if (unit.isLocal) this.#locals.push(unit);
-    else this.#units.push(unit);
+    else {
+      this.#units.push(unit);
+      this.#hasUrgent ||= unit.isUrgent;
+    }
   }
 
   /** Releases the sequence number of a unit that will not be sent again. */
@@ -200,12 +205,11 @@ export class Outbox {
 
   #pumpLeader(at: number): void {
     const connection = this.#links.steer(at);
-    if (connection === null || connection.state !== 'ready') return;
-
-    const greetings = this.#greetings;
-    this.#greetings = [];
-    for (const call of greetings) this.#ledger.answer(call, 0, null);
-    if (this.#links.isBlocked(at)) return;
+    const isReady = connection?.state === 'ready';
+    if (this.#greetings.length > 0 && (isReady || this.#isWelcomedFromAfar())) {
+      for (const call of this.#greetings.splice(0)) this.#ledger.answer(call, 0, null);
+    }
+    if (!isReady || this.#links.isBlocked(at)) return;
 
     if (this.#links.isSearching) this.#searchCheaply(at, connection);
     this.#resumeAll(at, connection);
@@ -214,8 +218,29 @@ export class Outbox {
     }
     // Commands that have to be sent alone may have been queued meanwhile.
     this.#resumeAll(at, connection);
-    const keepAlive = this.#mayAsk(connection) ? this.#sessions.due(at) : null;
+    if (this.#hasUrgent && !connection.hasCredit) this.#resumeUrgent(at, connection);
+    const keepAlive = this.#mayAsk(connection, true) ? this.#sessions.due(at) : null;
     if (keepAlive !== null) this.#askLeader(at, connection, keepAlive);
+  }
+
+  /** A second handshake, with a distant leader, may not fit into the timeout of `connect`. */
+  #isWelcomedFromAfar(): boolean {
+    return [...this.#links.all].some(({ state, meter }) => state === 'ready' && !meter.isLocal);
+  }
+
+  /** Submits urgent units ahead of the others, with the credits that are kept for them. */
+  #resumeUrgent(at: number, connection: Connection): void {
+    if (!this.#mayAsk(connection, true)) return;
+    const urgent: Unit[] = [];
+    this.#units.sweep((unit) => {
+      if (unit.isUrgent) urgent.push(unit);
+      return !unit.isUrgent;
+    });
+    this.#hasUrgent = false;
+    for (const unit of urgent) {
+      if (this.#mayAsk(connection, true)) this.#resume(at, connection, unit);
+      else this.enqueue(at, unit);
+    }
   }
 
   /** Searches the leader with a keep-alive, if the next write is too large to be sent in vain. */
@@ -227,9 +252,9 @@ export class Outbox {
     if (keepAlive !== null) this.#askLeader(at, connection, keepAlive);
   }
 
-  #mayAsk(connection: Connection): boolean {
+  #mayAsk(connection: Connection, isUrgent = false): boolean {
     if (this.#links.isSearching && this.#searchRequest?.connection === connection) return false;
-    return connection.hasCredit;
+    return isUrgent ? connection.hasUrgentCredit : connection.hasCredit;
   }
 
   #askLeader(at: number, connection: Connection, unit: Unit): void {

@@ -15,8 +15,8 @@ import {
   encodeRefusal,
   type Frame,
   type FrameError,
+  forPeerVersion,
   type Handshake,
-  isInPeerVersion,
   NEWEST_PEER_VERSION,
   OLDEST_PEER_VERSION,
   type PeerRefusal,
@@ -52,10 +52,15 @@ const SOCKET_BYTES = 1024 * 1024;
 
 /** A receipt describes its link for this long, in ms. */
 const RECEIPT_VALID_MS = 2000;
+/**
+ * After a receipt, a peer may be silent for this many times as long. TCP pauses for seconds when a
+ * full link loses packets, and a new connection would have to begin the message again.
+ */
+const TRANSFER_PATIENCE = 4;
 
 /**
  * The bytes per ms of a link on which a slow message is under way, `silent` for one that connects
- * but keeps timing out, and null for any other.
+ * but brings no answers, and null for any other.
  */
 export type LinkHealth = number | 'silent' | null;
 
@@ -124,10 +129,13 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#context = context;
     const { peerQueueBytes, peerQueueMessages } = context.limits;
     this.#queue = new PeerQueue(peerQueueBytes, peerQueueMessages);
-    const timeout = (): number => context.silence + this.handshakeTime;
-    this.#silence = new Silence(context.clock, timeout, () => {
-      this.#fail({ reason: 'it sent nothing for too long' });
-    });
+    this.#silence = new Silence(
+      context.clock,
+      () => this.#timeout(),
+      () => {
+        this.#fail({ reason: 'it sent nothing for too long' });
+      },
+    );
   }
 
   get isOpen(): boolean {
@@ -162,9 +170,7 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#silence.onMessage();
     if (message.type === 'Receipt')
       this.#receipt = { at: this.#context.clock.now(), rate: message.rate };
-    // A write to the socket ends only when the kernel has taken all of its frames.
-    if (isProofOfReading(message) && this.#socket !== null && this.#socket.backlog > 0)
-      this.#readAt = this.#context.clock.now();
+    if (isProofOfReading(message)) this.#readAt = this.#context.clock.now();
   }
 
   /** The peer's answers wait behind a message of its own, which arrives fast enough. */
@@ -173,11 +179,23 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#readAt = this.#context.clock.now();
   }
 
+  /** For how many ms the peer may be silent. */
+  #timeout(): number {
+    const { silence, clock } = this.#context;
+    const patient = TRANSFER_PATIENCE * silence;
+    const isInTransfer = clock.now() - this.#receipt.at < 2 * patient;
+    return (isInTransfer ? patient : silence) + this.handshakeTime;
+  }
+
+  /** Valid while this member leads, since only then does the peer owe it answers all the time. */
   get health(): LinkHealth {
     if (this.#isUnreachable) return null;
-    const { at, rate } = this.#receipt;
-    if (this.#context.clock.now() - at < RECEIPT_VALID_MS) return rate;
-    return this.#silence.keepsTimingOut ? 'silent' : null;
+    const now = this.#context.clock.now();
+    if (now - this.#receipt.at < RECEIPT_VALID_MS) return this.#receipt.rate;
+    // A follower that gets nothing campaigns, and its requests keep the connection open.
+    const unanswered = Math.min(this.#age, now - this.#readAt);
+    const isUnanswered = this.#isOpen && unanswered > this.#timeout();
+    return isUnanswered || this.#silence.keepsTimingOut ? 'silent' : null;
   }
 
   /**
@@ -280,8 +298,9 @@ export class PeerLink implements SocketOwner, Flushable {
     if (!this.#isOpen || socket === null) return;
     if (socket.backlog >= SOCKET_BYTES) return;
 
-    for (const message of this.#queue.takeUrgent()) {
-      if (!isInPeerVersion(message, this.#version)) continue;
+    for (const queued of this.#queue.takeUrgent()) {
+      const message = forPeerVersion(queued, this.#version);
+      if (message === null) continue;
       socket.send(this.#context.encoder.encode(message, this.#version));
       this.#silence.sent(message);
       this.#context.metrics.messagesSent += 1;
@@ -471,6 +490,7 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#context.refused(this.id, this.#address, 'them', refusal, proven);
   }
 
+  /** A write to the socket ends only when the kernel has taken all of its frames. */
   #isStalled(): boolean {
     const { clock, limits } = this.#context;
     return (
