@@ -74,3 +74,12 @@ test('only the links to voters explain why commits wait', () => {
   expect(leaderWith('silent').links.areBytesMoving).toBe(false);
   expect(leaderWith('silent', 'learner').links.describe()).toBeNull();
 });
+
+test('a silent link stays a problem across a new connection, but not for long without one', () => {
+  const { checkAfter } = leaderWith('silent');
+  checkAfter(0);
+  expect(checkAfter(3000, { health: null })).toBeNull();
+  expect(checkAfter(2000, { health: 'silent' })).toContain(SILENT);
+  expect(checkAfter(4999, { health: null })).toContain(SILENT);
+  expect(checkAfter(1)).toBeNull();
+});

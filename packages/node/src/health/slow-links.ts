@@ -12,6 +12,8 @@ interface Stall {
   readonly stored: number;
   readonly isSilent: boolean;
   readonly since: number;
+  /** When its link was last found slow or silent. */
+  seenAt: number;
   /** It keeps its first rate, since a problem is logged again whenever its message changes. */
   message: string | null;
 }
@@ -35,19 +37,29 @@ export class SlowLinks {
     this.#stalls = new Map();
     const messages = new Map<string, string>();
     for (const { id, matchIndex, snapshotOffset } of this.#lagging()) {
-      const health = this.#healthOf(id);
-      if (health === null) continue;
-      const stored = matchIndex + snapshotOffset;
-      const isSilent = health === 'silent';
-      const known = before.get(id);
-      const isSame = known?.stored === stored && known.isSilent === isSilent;
-      const stall = isSame ? known : { stored, isSilent, since: now, message: null };
+      const stall = this.#follow(id, matchIndex + snapshotOffset, before.get(id), now);
+      if (stall === null) continue;
       this.#stalls.set(id, stall);
-      if (now - stall.since < MIN_STALL_MS) continue;
-      stall.message ??= `Member ${id} has stored nothing for over ${MIN_STALL_MS / 1000} s: ${this.#describe(id, health)}. ${REMEDY}`;
-      messages.set(String(id), stall.message);
+      if (stall.message !== null) messages.set(String(id), stall.message);
     }
     return messages;
+  }
+
+  #follow(id: number, stored: number, known: Stall | undefined, now: number): Stall | null {
+    const health = this.#healthOf(id);
+    const last = known?.stored === stored ? known : null;
+    // A silent link looks healthy for a moment after each new connection.
+    if (health === null) return last?.isSilent && now - last.seenAt < MIN_STALL_MS ? last : null;
+
+    const isSilent = health === 'silent';
+    const stall =
+      last?.isSilent === isSilent
+        ? last
+        : { stored, isSilent, since: now, seenAt: now, message: null };
+    stall.seenAt = now;
+    if (now - stall.since >= MIN_STALL_MS)
+      stall.message ??= `Member ${id} has stored nothing for over ${MIN_STALL_MS / 1000} s: ${this.#describe(id, health)}. ${REMEDY}`;
+    return stall;
   }
 
   /** Whether the bytes of entries are on their way to a voter. */

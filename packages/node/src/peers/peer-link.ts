@@ -53,8 +53,9 @@ const SOCKET_BYTES = 1024 * 1024;
 /** A receipt describes its link for this long, in ms. */
 const RECEIPT_VALID_MS = 2000;
 /**
- * After a receipt, a peer may be silent for this many times as long. TCP pauses for seconds when a
- * full link loses packets, and a new connection would have to begin the message again.
+ * After a receipt in either direction, a peer may be silent for this many times as long. TCP pauses
+ * for seconds when a full link loses packets, and a new connection would have to begin the message
+ * again.
  */
 const TRANSFER_PATIENCE = 4;
 
@@ -107,6 +108,8 @@ export class PeerLink implements SocketOwner, Flushable {
   /** When the peer last showed that it reads this connection. */
   #readAt = 0;
   #receipt = { at: -Infinity, rate: 0 };
+  /** When a slow message of the peer last moved. */
+  #bytesAt = -Infinity;
   #isUnreachable = false;
   /** True once the peer's operating system has accepted the connection. */
   #isReached = false;
@@ -176,14 +179,15 @@ export class PeerLink implements SocketOwner, Flushable {
   /** The peer's answers wait behind a message of its own, which arrives fast enough. */
   #onBytes(): void {
     this.#silence.onMessage();
-    this.#readAt = this.#context.clock.now();
+    this.#bytesAt = this.#context.clock.now();
+    this.#readAt = this.#bytesAt;
   }
 
   /** For how many ms the peer may be silent. */
   #timeout(): number {
     const { silence, clock } = this.#context;
     const patient = TRANSFER_PATIENCE * silence;
-    const isInTransfer = clock.now() - this.#receipt.at < 2 * patient;
+    const isInTransfer = clock.now() - Math.max(this.#receipt.at, this.#bytesAt) < 2 * patient;
     return (isInTransfer ? patient : silence) + this.handshakeTime;
   }
 
