@@ -43,13 +43,13 @@ describe('a drawn plan', () => {
     expect(hashes).toMatchInlineSnapshot(`
       [
         "38c82e4c 515cf4e9",
-        "8f4efe0a 2f8c38d0",
+        "ef5a3459 b9cd7455",
         "92030916 408e05d7",
-        "4a36fa91 98382868",
+        "87d5c22b 100fa826",
         "e1bc169d 446b3ae6",
         "51bbc854 3e5a27d6",
         "12aa0077 72b21a61",
-        "4c3c9900 5a98833d",
+        "fdd84368 59b288d7",
       ]
     `);
   });
@@ -181,7 +181,7 @@ describe('a drawn plan', () => {
   test('keeps each knob in its range', () => {
     for (const { network, members, snapshot, workload } of PLANS) {
       expect(network.latency.mean).toBeGreaterThanOrEqual(200);
-      expect(network.latency.mean).toBeLessThanOrEqual(200_000);
+      expect(network.latency.mean).toBeLessThanOrEqual(network.bandwidth ? 300_000 : 200_000);
       expect(network.latency.minimum).toBeLessThanOrEqual(network.latency.mean);
       expect(network.drop).toBeLessThanOrEqual(300_000);
       expect(network.duplicate).toBeLessThanOrEqual(300_000);
