@@ -479,6 +479,12 @@ export class Ledger {
       return;
     }
 
+    if (isDamageUndone(shadow, recovered)) {
+      loadLog(shadow.durable, recovered);
+      shadow.former = null;
+      return;
+    }
+
     const isWritten =
       (hardState.term === durableTerm && hardState.votedFor === durableVote) ||
       shadow.pending.some((persist) => isSameHardState(persist.hardState, hardState));
@@ -578,6 +584,18 @@ function isFound(shadow: MemberShadow, recovered: RecoveredMember): boolean {
   if (repairUntil < shadow.repairUntil) return false;
   if (repairUntil > 0 && repairUntil >= shadow.durable.lastIndex) return true;
   return isRecovered(shadow, recovered);
+}
+
+/**
+ * Whether a log under repair was replaced by a whole copy from before its damage. The member has
+ * acknowledged nothing since, so that copy holds all that it has to keep.
+ */
+function isDamageUndone(shadow: MemberShadow, recovered: RecoveredMember): boolean {
+  const { former, repairUntil, durableTerm: term, durableVote: votedFor } = shadow;
+  if (former === null || repairUntil === 0 || !shadow.view.metDamage) return false;
+  const last = lastOf(recovered);
+  const isWhole = last.index === former.lastIndex && last.term === former.lastTerm;
+  return isWhole && isSameHardState(recovered.core.hardState, { term, votedFor });
 }
 
 function isRecovered(shadow: MemberShadow, recovered: RecoveredMember): boolean {

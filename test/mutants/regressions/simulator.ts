@@ -152,6 +152,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'shadow.durable.lastIndex >= shadow.forgotten',
     replace: 'false',
   },
+  'repair-undone-by-an-old-store': {
+    file: 'sim/src/properties/ledger.ts',
+    find: 'return isWhole && isSameHardState',
+    replace: 'return false && isSameHardState',
+  },
   'sessions-shorter-than-a-round-trip': {
     file: 'sim/src/clients/clients.ts',
     find: 'Math.max(longest, ofSession)',

@@ -407,6 +407,22 @@ describe('S11 acknowledged appends are durable', () => {
     });
   });
 
+  it('accepts an old copy in place of a log under repair only if it is whole', () => {
+    const restoreWith = (count) => {
+      const cluster = follower();
+      const member = cluster.member(2);
+      const { entries } = cluster.member(1).raft.log;
+      cluster.replicate(entries, [2]);
+      member.crash();
+      member.metDamage = true;
+      member.boot({ entries: entries.slice(0, 1), repairUntil: 3 });
+      member.crash();
+      member.boot({ entries: entries.slice(0, count) });
+    };
+    restoreWith(3);
+    expectViolation('S11', 'under repair up to 3', () => restoreWith(2));
+  });
+
   it('lets a member under repair drop what had been overwritten before, and nothing else', () => {
     // Its disk held 1@1 2@1 3@1. Damage takes the last two and brings back 2@0, which 2@1 had
     // replaced, or takes 3@1 only (swarm seed 55432).
