@@ -44,8 +44,10 @@ export function watchRealWork(
   void [process.stdout, process.stderr];
   // Work of the code around the run, which may continue in Node's code alone.
   const foreign = new Set<number>();
+  // A real server that is older than the run may accept a connection, with no caller on the stack.
+  const firstId = new AsyncResource('WATCH').asyncId();
   const watch = {
-    init: (id: number, type: string, _trigger: number, resource: object): void => {
+    init: (id: number, type: string, trigger: number, resource: object): void => {
       // Simulated timers and sockets have the types of the real ones.
       if (type === 'PROMISE' || resource instanceof AsyncResource) return;
       if (type === 'Immediate') onImmediate();
@@ -53,6 +55,9 @@ export function watchRealWork(
       const location = running.scope === null ? '' : callerLocation();
       const isForeign =
         running.scope === null ||
+        (type === 'TCPWRAP' &&
+          location === '' &&
+          (foreign.has(trigger) || (trigger > 0 && trigger < firstId))) ||
         (location === '' && (foreign.has(executionAsyncId()) || isCalledByForeignCode()));
       if (isForeign) foreign.add(id);
       else onFound(`starts real work that no seed can repeat: ${type}${location}`);

@@ -1,0 +1,29 @@
+/** Proves that a real server which was there before a run is not taken for a program's work. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
+import { running } from '../../packages/programs/src/kernel/context.ts';
+import { watchRealWork } from '../../packages/programs/src/loader/real-work.ts';
+
+test('a connection that it accepts between two steps of a program fails no run', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const dial = `net.connect(${server.address().port}, '127.0.0.1').on('error', () => {})`;
+  const other = spawn(process.execPath, ['-e', dial]);
+  onTestFinished(() => void other.kill());
+
+  const found = [];
+  const unwatch = watchRealWork(
+    (message) => found.push(message),
+    () => {},
+  );
+  // A program stays the running one until the next step begins.
+  running.scope = { suspend() {}, resume() {} };
+  const [socket] = await once(server, 'connection');
+  running.scope = null;
+  unwatch();
+  socket.destroy();
+  expect(found).toEqual([]);
+});
