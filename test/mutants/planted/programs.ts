@@ -423,8 +423,8 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     id: 'SLOW-TO-DOUBT',
     title: 'a client tries another member only when the first has failed permanently',
     file: 'packages/client/src/engine/connection.ts',
-    find: 'Math.max(dial, 2 * usual) : Math.max(2 * short, usual)',
-    replace: '2 * dial : Math.max(dial, usual)',
+    find: 'Math.max(2 * short, usual)',
+    replace: 'Math.max(2 * dial, short, usual)',
     rule: 'addresses that lead nowhere delay a client only once',
     test: {
       file: 'test/client/retries.test.ts',

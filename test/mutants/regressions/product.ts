@@ -25,8 +25,13 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
   },
   'bootstrap-again-after-a-snapshot': {
     file: 'packages/replica/src/membership/bootstrap.ts',
-    find: 'snapshot && memberOf(snapshot.configuration, id)?.incarnation === incarnation',
-    replace: 'false',
+    find: '?.incarnation === incarnation) return false;',
+    replace: `?.incarnation === incarnation) {
+      const isUnrecorded = memberOf(configuration, id)?.incarnation === '';
+      const isBare = hardState.votedFor === 0 && hardState.term === snapshot.lastIncludedTerm;
+      if (isUnrecorded && isBare && entries.length === 0) throw new Error('reached');
+      return false;
+    }`,
   },
   'borrowed-configuration-in-a-snapshot': {
     file: 'packages/replica/src/state/state.ts',

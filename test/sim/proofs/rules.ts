@@ -226,7 +226,11 @@ export const RULE_PROOFS = {
     onlyStore: ITS_COMMANDS,
   },
   'S22.client-limit': {
-    bug: patch('client/src/engine/connection.ts', 'this.used < this.credits', 'this.credits > 0'),
+    bug: patch(
+      'client/src/engine/connection.ts',
+      'this.used < this.credits - Math.floor(this.credits / RESERVE)',
+      'this.credits > 0',
+    ),
     in: scenario({ workload: { ...BUSY, clients: 100, callers: 100 }, ...UNANSWERED('900ms') }),
   },
   'S22.client-close': {

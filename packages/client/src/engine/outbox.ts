@@ -22,6 +22,9 @@ const OF_ONE_COMMAND: ReadonlySet<FailureCode> = new Set([
   'STATE_LIMIT',
 ]);
 
+/** With a shorter handshake, `connect` waits for the leader, so that the first call need not. */
+const LONG_DIAL_MS = 1000;
+
 export class Outbox {
   readonly #port: Port;
   readonly #links: Links;
@@ -225,7 +228,9 @@ export class Outbox {
 
   /** A second handshake, with a distant leader, may not fit into the timeout of `connect`. */
   #isWelcomedFromAfar(): boolean {
-    return [...this.#links.all].some(({ state, meter }) => state === 'ready' && !meter.isLocal);
+    return [...this.#links.all].some(
+      ({ state, meter }) => state === 'ready' && meter.dialTime() > LONG_DIAL_MS,
+    );
   }
 
   /** Submits urgent units ahead of the others, with the credits that are kept for them. */

@@ -20,7 +20,7 @@ function editAnswers(edit = () => ({})) {
   });
 }
 
-test('a healthy member is shown with its state, and has 2 s or --timeout to answer', async () => {
+test('a healthy member is shown with its state, and has 4 s or --timeout to answer', async () => {
   const { node, text, json } = await terminalWithMember();
   const asked = editAnswers();
   const shown = await text('status');
@@ -33,7 +33,7 @@ test('a healthy member is shown with its state, and has 2 s or --timeout to answ
     diverged: [],
     members: [{ id: 1, vote: 'voter', address: node.clientAddress }],
   });
-  expect(asked.mock.calls.flatMap(([options]) => options?.timeout ?? [])).toEqual([2000, 60_000]);
+  expect(asked.mock.calls.flatMap(([options]) => options?.timeout ?? [])).toEqual([4000, 60_000]);
 });
 
 test('tables are shown, and handlers once one has run', async () => {
