@@ -130,20 +130,3 @@ test('a write to a removed directory is never reported as durable', async () => 
   expect((await node.stopped).message).toContain('has been removed');
   expect(seen('Persisted')).toHaveLength(1);
 });
-
-test('values beyond the limit get an error, and the member goes on', async () => {
-  const large = new Uint8Array(15 << 20);
-  const { serve, connect, log } = await clusterOf(1, ({ id, f }) =>
-    f === 'send'
-      ? { ...output(id), send: [{ to: 'n1', message: { type: 'Note', large } }] }
-      : output(id, large),
-  );
-  await serve('n1');
-  const client = await connect();
-  await expect(client.call({ f: 'put', input: large })).rejects.toThrow(
-    /input of put has \d+ bytes/,
-  );
-  await expect(client.call({ f: 'get' })).rejects.toThrow(/output has \d+ bytes/);
-  await client.call({ f: 'send' });
-  expect(log()).toMatch(/dropped a message to n1: Note has \d+ bytes/);
-});

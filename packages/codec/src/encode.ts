@@ -60,6 +60,15 @@ export function encodeBy<T>(
   return bytes;
 }
 
+/** The length of what `encode` returns, without the cost of a copy. It throws in the same cases. */
+export function encodedLength(value: unknown): number {
+  position = 0;
+  depth = 0;
+  putValue(value);
+  if (target.length > SLAB_BYTES) target = new Uint8Array(SLAB_BYTES);
+  return position;
+}
+
 /** Medium sizes are cut from shared blocks; larger ones are allocated without zeroing. */
 function copyOut(slab: Uint8Array<ArrayBuffer>, length: number): Uint8Array {
   if (length > MAX_POOLED) return new Uint8Array(slab.buffer.slice(0, length));
@@ -304,7 +313,8 @@ const MAX_KEYS = 16;
 const MAX_KEY_LENGTH = 32;
 const orders: (Order | null)[] = Array.from({ length: SLOTS }, () => null);
 
-function sortKeys(keys: string[]): readonly string[] {
+/** Returns the keys in the order of their encoding. */
+export function sortKeys(keys: string[]): readonly string[] {
   const count = keys.length;
   if (count < 2) return keys;
 

@@ -25,6 +25,7 @@ export {
   compareKeys,
   encodeAfter,
   encodeBy,
+  encodedLength,
   putBytes,
   putFlag,
   putList,
@@ -32,6 +33,7 @@ export {
   putNumber,
   putText,
   putValue,
+  sortKeys,
 } from './encode.ts';
 /** @internal */
 export { hexOf } from './hash64.ts';

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SeedraftError, type SeedraftErrorCode } from 'seedraft/client';
 import { decodeOrThrow, tryEncode } from 'seedraft/codec';
 import type { ProtocolOperation } from 'seedraft/sim';
+import { MAX_VALUE_BYTES, tooLarge } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { Channel, type Question } from './channel.ts';
 import { endpointOf } from './connection.ts';
@@ -15,7 +16,7 @@ import { CLIENT_IDS, ID_STEP } from './ids.ts';
 import type { ProtocolConnection } from './index.ts';
 import { OpenAttempts, type Outcome } from './open-attempts.ts';
 import { type ConnectProtocolOptions, checkTypes, clientSettings } from './options.ts';
-import { MAX_VALUE_BYTES, type Packet, tooLarge } from './packets.ts';
+import type { Packet } from './packets.ts';
 
 /**
  * The timeout of the first attempt, beyond its round trips. It doubles after each timeout, for
@@ -104,7 +105,7 @@ export class Client implements ProtocolConnection {
     const encoded = tryEncode(input ?? null);
     if (!encoded.ok) throw new TypeError(`The input of ${f} cannot be encoded: ${encoded.reason}.`);
     if (encoded.bytes.length <= MAX_VALUE_BYTES) return encoded.bytes;
-    throw new TypeError(`${tooLarge(`The input of ${f}`, encoded.bytes)}.`);
+    throw new TypeError(`${tooLarge(`The input of ${f}`, encoded.bytes.length)}.`);
   }
 
   /** Asks one member after another until the answer of the `wanted` type arrives. */

@@ -5,23 +5,14 @@
 import { randomUUID } from 'node:crypto';
 import { format } from 'node:util';
 import { HostClock } from 'seedraft/node';
-import {
-  expandSeed,
-  type ProtocolInput,
-  type ProtocolMember,
-  type ProtocolMessage,
-  type ProtocolReply,
-  Randomness,
-} from 'seedraft/sim';
-import { checkedEffects, memberFailure, roleOf, StreamDraw } from '#simulator';
+import { expandSeed, type ProtocolInput, type ProtocolMember, Randomness } from 'seedraft/sim';
+import { memberFailure, Outbox, type OutboxHost, roleOf, StreamDraw } from '#simulator';
 import type { Settings } from './options.ts';
 
 type Untimed<Input> = Input extends unknown ? Omit<Input, 'at'> : never;
 
-export interface MemberHost {
-  send(to: string, message: ProtocolMessage): void;
+export interface MemberHost extends OutboxHost {
   persist(records: Readonly<Record<string, unknown>>, at: number, onDurable: () => void): void;
-  reply(reply: ProtocolReply): void;
   /** The member has broken its contract, while it handled `request` if that is given. */
   fail(error: Error, request?: number): void;
 }
@@ -29,6 +20,7 @@ export interface MemberHost {
 export class Member {
   readonly #settings: Settings;
   readonly #host: MemberHost;
+  readonly #outbox: Outbox;
   readonly #clock = new HostClock(() => this.#tick());
   /** A simulated clock runs on through a restart, so this one counts from 1970. */
   readonly #origin: number;
@@ -40,6 +32,7 @@ export class Member {
   constructor(settings: Settings, host: MemberHost, lastAt: number) {
     this.#settings = settings;
     this.#host = host;
+    this.#outbox = new Outbox(settings.protocol, settings.roster.members, settings.name, host);
     this.#origin = Math.max(Date.now(), lastAt + 1) - this.#clock.now();
   }
 
@@ -74,24 +67,27 @@ export class Member {
 
   step(input: Untimed<ProtocolInput>): void {
     if (this.#isStopped) return;
-    const { protocol, roster } = this.#settings;
-    const host = this.#host;
     const at = this.#origin + this.#clock.now();
     try {
-      const returned = this.#instance!.step(Object.freeze({ ...input, at }));
-      const effects = checkedEffects(returned, roster.members, protocol.messages);
-      const { deadline, persist, send, replies } = effects;
-      if (deadline !== undefined) {
-        this.#deadline = deadline === null ? Infinity : Math.ceil(deadline) - this.#origin;
-        this.#clock.arm(this.#deadline);
-      }
-      if (persist !== undefined)
-        host.persist(persist.records, at, () => this.step({ type: 'Persisted', tag: persist.tag }));
-      for (const { to, message } of send ?? []) host.send(to, message);
-      for (const reply of replies ?? []) host.reply(reply);
+      let next: ProtocolInput | null = { ...input, at };
+      for (; next !== null; next = this.#outbox.nextToSelf(at)) this.#stepOnce(next);
     } catch (thrown) {
       this.#fail(thrown, input.type === 'Request' ? input.request.id : undefined);
     }
+  }
+
+  #stepOnce(input: ProtocolInput): void {
+    const effects = this.#outbox.effectsOf(input, this.#instance!.step(Object.freeze(input)));
+    const { deadline, persist } = effects;
+    if (deadline !== undefined) {
+      this.#deadline = deadline === null ? Infinity : Math.ceil(deadline) - this.#origin;
+      this.#clock.arm(this.#deadline);
+    }
+    if (persist !== undefined) {
+      const onDurable = (): void => this.step({ type: 'Persisted', tag: persist.tag });
+      this.#host.persist(persist.records, input.at, onDurable);
+    }
+    this.#outbox.post(effects);
   }
 
   #tick(): void {

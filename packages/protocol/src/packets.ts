@@ -6,7 +6,6 @@ import {
   type FrameError,
   field,
   HEADER_BYTES,
-  MAX_PAYLOAD_BYTES,
   sealFrame,
 } from 'seedraft/wire';
 
@@ -50,14 +49,6 @@ export type Packet<Type extends keyof Fields = keyof Fields> = Type extends unkn
   : never;
 
 export type Answer = Packet<'reserved' | 'output' | 'refused' | 'failed'>;
-
-/**
- * The largest encoded message, input or output. The rest of a frame is left to the other fields.
- */
-export const MAX_VALUE_BYTES = MAX_PAYLOAD_BYTES - 2 ** 20;
-
-export const tooLarge = (what: string, { length }: Uint8Array): string =>
-  `${what} has ${length} bytes, and the limit is ${MAX_VALUE_BYTES}: send it in parts`;
 
 export function encodePacket(packet: Packet): Uint8Array {
   return sealFrame(FRAME_KIND.packet, encodeAfter(HEADER_BYTES, packet));

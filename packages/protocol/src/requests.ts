@@ -2,7 +2,7 @@
 import { encode } from 'seedraft/codec';
 import type { ProtocolReply } from 'seedraft/sim';
 import type { Connection } from './connection.ts';
-import { type Answer, encodePacket, MAX_VALUE_BYTES, tooLarge } from './packets.ts';
+import { type Answer, encodePacket } from './packets.ts';
 
 /** A member need not answer, so the oldest requests of a connection are forgotten. */
 const MAX_OPEN = 16_384;
@@ -34,8 +34,7 @@ export class OpenRequests {
       return;
     }
     const output = encode(reply.output ?? null);
-    if (output.length > MAX_VALUE_BYTES) this.fail(reply.request, tooLarge('the output', output));
-    else this.#answer(reply.request, (tag) => ({ type: 'output', tag, output }));
+    this.#answer(reply.request, (tag) => ({ type: 'output', tag, output }));
   }
 
   fail(id: number, reason: string): void {

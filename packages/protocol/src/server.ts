@@ -5,7 +5,7 @@ import { connectionLimit, type Listener, listen, turnAway } from 'seedraft/node'
 import type { ProtocolMessage } from 'seedraft/sim';
 import { encodeRefusal, type PeerRefusal } from 'seedraft/wire';
 import { LogThrottle } from '#server/serve/log-throttle';
-import { frozen } from '#simulator';
+import { frozen, tooLarge } from '#simulator';
 import { Connection, type Endpoint, endpointOf, type Hello } from './connection.ts';
 import { type Disk, writeFailure } from './disk.ts';
 import { CLIENT_IDS, Ids } from './ids.ts';
@@ -13,7 +13,7 @@ import type { ProtocolNode } from './index.ts';
 import { Link } from './link.ts';
 import { Member } from './member.ts';
 import type { Settings } from './options.ts';
-import { encodePacket, MAX_VALUE_BYTES, type Packet, tooLarge } from './packets.ts';
+import { encodePacket, type Packet } from './packets.ts';
 import { OpenRequests } from './requests.ts';
 
 const MAX_CONNECTIONS = 4096;
@@ -46,7 +46,17 @@ export class Server implements ProtocolNode {
     this.#member = new Member(
       settings,
       {
-        send: (to, message) => this.#send(to, message),
+        send: (to, message) =>
+          this.#links.get(to)!.send(encodePacket({ type: 'message', message: encode(message) })),
+        onOversizeMessage: (to, type, bytes) =>
+          this.#warn('message', `dropped a message to ${to}: ${tooLarge(type, bytes)}`),
+        onOversizeOutput: (request, bytes) =>
+          this.#requests.fail(request, tooLarge('the output', bytes)),
+        onLostToSelf: (type) =>
+          this.#warn(
+            'message',
+            `dropped ${type}, which this member sent to itself: add sendsToSelf: true to the protocol`,
+          ),
         persist: (records, at, onDurable) =>
           void disk.write({ at }, records).then(onDurable, this.#onWriteFailed),
         reply: (reply) => this.#requests.reply(reply),
@@ -156,18 +166,6 @@ export class Server implements ProtocolNode {
       },
     });
     this.#accepted.add(connection);
-  }
-
-  #send(to: string, sent: ProtocolMessage): void {
-    const message = encode(sent);
-    if (message.length > MAX_VALUE_BYTES)
-      this.#warn('message', `dropped a message to ${to}: ${tooLarge(sent.type, message)}`);
-    else if (to === this.#settings.name)
-      this.#warn(
-        'message',
-        `dropped ${sent.type}: as in the simulator, a member cannot send to itself`,
-      );
-    else this.#links.get(to)!.send(encodePacket({ type: 'message', message }));
   }
 
   #receive(from: string, bytes: Uint8Array): void {

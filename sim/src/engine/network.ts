@@ -423,6 +423,11 @@ export class Network {
     return true;
   }
 
+  /** Counts a message that has arrived without a link. */
+  countDelivered(type: string): void {
+    this.delivered[this.#wire.numberOf(type)]! += 1;
+  }
+
   /** A part that cannot pass is not lost: it arrives with the next one, or with its message. */
   #arrivePart(flight: Flight, link: Link): boolean {
     if (flight.part === SLICE_END) link.transmitter!.onSliceEnd(flight, this.#host.now);

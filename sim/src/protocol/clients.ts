@@ -18,8 +18,9 @@ import type { Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
 import { frozen } from '../values/copy.ts';
 import { WorkloadDraw } from '../workloads/user-workload.ts';
-import { assertPlain } from './contract.ts';
+import { asReceived, MAX_VALUE_BYTES, tooLarge } from './carried.ts';
 import type { Invocation } from './early-observer.ts';
+import { bytesOf } from './effects.ts';
 import type { Answered, Submission } from './member.ts';
 import type { ProtocolClient, ProtocolOperation } from './protocol.ts';
 import type { ProtocolWorld } from './world.ts';
@@ -195,7 +196,7 @@ export class ProtocolClients implements ClientHandlers {
       client: `c${client.index}`,
       process: client.process,
       f: asked.f,
-      input: frozen(asked.input ?? null),
+      input: asReceived(frozen(asked.input ?? null)),
       readOnly,
       retry: asked.retry === true,
       invokedAt: this.#world.now,
@@ -231,7 +232,9 @@ export class ProtocolClients implements ClientHandlers {
           "next of the workload must return an operation: { f: 'write', input: ... }",
         );
       }
-      assertPlain(`the input of ${asked.f}`, asked.input ?? null);
+      const bytes = bytesOf('the input of', asked.f, asked.input ?? null);
+      if (bytes > MAX_VALUE_BYTES)
+        throw new UserMistake(tooLarge(`the input of ${asked.f}`, bytes));
       for (const key of Object.keys(asked)) this.keys.add(key);
       return asked;
     });
@@ -332,7 +335,8 @@ export class ProtocolClients implements ClientHandlers {
   #complete(client: Client, outcome: Completion, output: unknown): void {
     const operation = client.operation!;
     if (outcome === 'ok') {
-      const { f, input } = operation;
+      const { f, input: given } = client.asked!;
+      const input = given ?? null;
       runUserCode('learn of the workload', () => client.user?.learn?.({ f, input }, output));
     } else if (outcome === 'info') client.process = this.#tally.newProcess();
 

@@ -19,6 +19,7 @@ const OPTIONS = Object.keys({
   clockDriftBound: 0,
   moments: 0,
   messages: 0,
+  sendsToSelf: 0,
   member: 0,
   rules: 0,
   workload: 0,

@@ -14,10 +14,11 @@ import type { Stream } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
 import { type Violation, violated } from '../violations/violation.ts';
 import { WorkloadDraw } from '../workloads/user-workload.ts';
-import { BrokenContract, checkedEffects, memberFailure } from './contract.ts';
+import { asReceived, MAX_VALUE_BYTES } from './carried.ts';
+import { BrokenContract, memberFailure } from './effects.ts';
+import { Outbox, type OutboxHost } from './outbox.ts';
 import type {
   MemberPorts,
-  ProtocolEffects,
   ProtocolInput,
   ProtocolMember,
   ProtocolMessage,
@@ -97,6 +98,7 @@ export class SimProtocolMember extends Process implements MemberView {
   readonly #stepName: string;
   readonly #requests = new Map<number, Submission>();
   readonly #streams = new Map<string, Stream>();
+  #outbox: Outbox | null = null;
   #deadline = Infinity;
   #writes = 0;
 
@@ -163,6 +165,7 @@ export class SimProtocolMember extends Process implements MemberView {
       reached: (moment) => world.reached(this, moment),
       log: (...values) => world.log(this.name, values),
     };
+    this.#outbox = new Outbox(protocol, roster.members, this.name, this.#host);
     const start = { type: 'Start', at: this.clock() } as const;
     world.earlyObserver?.onInput?.(this.name, start, 0);
     this.instance = this.#guarded(`member() of ${this.name}`, () => {
@@ -178,6 +181,7 @@ export class SimProtocolMember extends Process implements MemberView {
   override stopped(): void {
     super.stopped();
     this.instance = null;
+    this.#outbox = null;
     this.#requests.clear();
     this.#deadline = Infinity;
   }
@@ -189,7 +193,7 @@ export class SimProtocolMember extends Process implements MemberView {
     switch (kind) {
       case EventKind.Deliver: {
         const flight = item as Flight;
-        const message = flight.message as ProtocolMessage;
+        const message = asReceived(flight.message as ProtocolMessage);
         this.#world.network.recycle(flight);
         this.#step(
           { type: 'Receive', at, from: this.#world.names[from - 1]!, message },
@@ -234,60 +238,83 @@ export class SimProtocolMember extends Process implements MemberView {
     const id = this.#world.nextRequestId();
     this.#requests.set(id, submission);
     const { client, operation, f, input } = submission;
-    return { id, operation, client: `c${client}`, f, input };
+    return { id, operation, client: `c${client}`, f, input: asReceived(input) };
   }
 
   // --- effects
 
+  /**
+   * The member's messages to itself belong to the same event, so a schedule has no step for them.
+   */
   #step(input: ProtocolInput, ordinal = 0): void {
-    const { names, protocol } = this.#world;
+    const outbox = this.#outbox!;
+    this.#stepOnce(outbox, input, ordinal);
+    for (let own = outbox.nextToSelf(input.at); own !== null; own = outbox.nextToSelf(input.at)) {
+      this.#world.network.countDelivered(handledBy(own));
+      this.#stepOnce(outbox, own, 0);
+    }
+  }
+
+  #stepOnce(outbox: Outbox, input: ProtocolInput, ordinal: number): void {
+    const world = this.#world;
     const instance = this.instance!;
-    if (input.type !== 'Start') this.#world.earlyObserver?.onInput?.(this.name, input, ordinal);
+    if (input.type !== 'Start') world.earlyObserver?.onInput?.(this.name, input, ordinal);
     const effects = this.#guarded(
       this.#stepName,
       () =>
-        checkedEffects(
-          this.#world.isBreakpoint()
+        outbox.effectsOf(
+          input,
+          world.isBreakpoint()
             ? stepInDebugger(instance, input)
             : instance.step(Object.freeze(input)),
-          names,
-          protocol.messages,
         ),
       input,
     );
-    this.#world.ran(this, input, effects);
-    this.#execute(effects);
-    this.#world.checked({ type: 'step', member: this.name, input, effects });
-  }
-
-  #execute({ deadline, persist, send, replies }: ProtocolEffects): void {
-    const { network, names } = this.#world;
+    world.ran(this, input, effects);
+    const { deadline, persist } = effects;
     if (deadline !== undefined) this.#deadline = deadline === null ? Infinity : Math.ceil(deadline);
     if (persist !== undefined) this.disk.persist(persist.records, persist.tag);
-    for (const { to, message } of send ?? []) {
-      if (to === this.name) {
-        this.#world.uses.warn(
-          'to itself',
-          () =>
-            'a member sends messages to itself, which never arrive. Handle them in the same step',
-        );
-      }
-      network.send(this.id, names.indexOf(to) + 1, message.type, '', message);
+    try {
+      outbox.post(effects);
+    } catch (thrown) {
+      throw thrown instanceof BrokenContract ? this.#violation(thrown) : thrown;
     }
-    for (const reply of replies ?? []) this.#reply(reply);
+    world.checked({ type: 'step', member: this.name, input, effects });
   }
 
-  #reply(reply: ProtocolReply): void {
-    const submission = this.#requests.get(reply.request);
-    if (submission === undefined) {
-      throw this.#violation(
-        new BrokenContract(
-          `it answered request ${reply.request}, which is not open at this member`,
-        ),
-      );
-    }
-    this.#requests.delete(reply.request);
-    this.#world.network.sendReply(this.id, submission.client, { submission, reply });
+  readonly #host: OutboxHost = {
+    send: (to, message) => {
+      const { network, names } = this.#world;
+      network.send(this.id, names.indexOf(to) + 1, message.type, '', message);
+    },
+    reply: (reply) => {
+      const submission = this.#close(reply.request);
+      this.#world.network.sendReply(this.id, submission.client, { submission, reply });
+    },
+    onOversizeMessage: (_to, type) => this.#warnOfSize(`a message ${type}`),
+    onOversizeOutput: (request) => this.#warnOfSize(`an output of ${this.#close(request).f}`),
+    onLostToSelf: () =>
+      this.#world.uses.warn(
+        'to itself',
+        () =>
+          'a member sends messages to itself, which never arrive. Add sendsToSelf: true to the protocol',
+      ),
+  };
+
+  #warnOfSize(what: string): void {
+    this.#world.uses.warn(
+      what,
+      () =>
+        `${what} is over the limit of ${MAX_VALUE_BYTES / 2 ** 20} MiB, and never arrives. Send it in parts`,
+    );
+  }
+
+  #close(request: number): Submission {
+    const submission = this.#requests.get(request);
+    if (submission === undefined)
+      throw new BrokenContract(`it answered request ${request}, which is not open at this member`);
+    this.#requests.delete(request);
+    return submission;
   }
 
   #guarded<T>(handler: string, action: () => T, input?: ProtocolInput): T {

@@ -46,6 +46,8 @@ function checkLists(protocol: Protocol): string | null {
   if (new Set([...messages, ...CLIENT_TYPES]).size < messages.length + CLIENT_TYPES.length) {
     return `messages of ${name}: each type once, and none of them ${CLIENT_TYPES.join(' or ')}`;
   }
+  if (typeof (protocol.sendsToSelf ?? false) !== 'boolean')
+    return mustBe(protocol, 'sendsToSelf', 'true or false');
   for (const key of ['moments', 'faults', 'without'] as const) {
     const list = protocol[key];
     if (list !== undefined && !isNames(list)) return mustBe(protocol, key, 'a list of names');

@@ -58,9 +58,14 @@ export type ProtocolReply =
    */
   | { readonly request: number; readonly refused: string; readonly ask?: string };
 
+export interface Envelope<M extends ProtocolMessage = ProtocolMessage> {
+  readonly to: string;
+  readonly message: M;
+}
+
 /** The effects of a step. All are optional. */
 export interface ProtocolEffects<M extends ProtocolMessage = ProtocolMessage> {
-  readonly send?: readonly { readonly to: string; readonly message: M }[];
+  readonly send?: readonly Envelope<M>[];
   /**
    * Records to write, by key; null deletes. They are durable when `Persisted` arrives with the tag,
    * and not before: a crash in between keeps all, none, or the first few of them (each record is
@@ -68,8 +73,17 @@ export interface ProtocolEffects<M extends ProtocolMessage = ProtocolMessage> {
    * on its disk; it is restarted from what is durable.
    */
   readonly persist?: {
-    readonly records: Readonly<Record<string, unknown>>;
+    // biome-ignore lint/suspicious/noExplicitAny: released code reads it without a check.
+    readonly records?: any;
     readonly tag?: unknown;
+    /**
+     * Messages that leave once this write and all earlier ones are durable, unless the member
+     * crashes first. Without records and a tag, nothing is written and no `Persisted` follows: they
+     * wait only for the earlier writes.
+     */
+    readonly send?: readonly Envelope<M>[];
+    /** Replies that wait in the same way. */
+    readonly replies?: readonly ProtocolReply[];
   };
   readonly replies?: readonly ProtocolReply[];
   /** The time of the next Tick on the member's clock. Null cancels it; undefined keeps it. */
@@ -158,6 +172,7 @@ export type ProtocolEvent<M extends ProtocolMessage = ProtocolMessage> =
       readonly type: 'step';
       readonly member: string;
       readonly input: ProtocolInput<M>;
+      /** Its `send` and `replies` are all that leaves in this step, also what has waited. */
       readonly effects: ProtocolEffects<M>;
     }
   | { readonly type: 'boot' | 'crash'; readonly member: string }
@@ -241,6 +256,11 @@ export interface Protocol<M extends ProtocolMessage = ProtocolMessage, S = unkno
   readonly moments?: readonly string[];
   /** All message types. Random draws depend on their order, so only append new ones. */
   readonly messages: readonly M['type'][];
+  /**
+   * If true, a member's messages to itself arrive in order, right after the step that sent them.
+   * Otherwise they are lost.
+   */
+  readonly sendsToSelf?: boolean;
   /** Creates a member at each of its boots. */
   member(ports: MemberPorts): ProtocolMember<M, S>;
   readonly rules?: readonly ProtocolRule<S, M>[];

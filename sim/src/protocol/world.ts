@@ -18,8 +18,9 @@ import { EventKind } from '../time/choices.ts';
 import { Clock, seconds } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
 import { mayGoDown } from './assumptions.ts';
-import { BrokenContract, digestOf, sizeOf, wireOf } from './contract.ts';
+import { digestOf, sizeOf, wireOf } from './contract.ts';
 import type { ProtocolObserver } from './early-observer.ts';
+import { BrokenContract } from './effects.ts';
 import {
   type Answered,
   DiskFailed,

@@ -72,6 +72,8 @@ class StepRecorder implements ProtocolObserver {
       if (replayed.member.boots > 1) this.#add({ step: 'restart', member });
       this.#add({ step: 'stall', member });
     } else if (input.type === 'Receive') {
+      // A message to oneself arrives within the step that sent it.
+      if (input.from === member) return;
       this.#add({ step: 'deliver', from: input.from, member, type: input.message.type, ordinal });
     } else if (input.type === 'Request') {
       const { client, operation, f, input: given } = input.request;

@@ -103,6 +103,10 @@ export class ProtocolNotes extends EventNotes {
     } else if (input.type === 'Request') {
       this.#requests.set(input.request.id, input.request.operation);
     } else if (input.type === 'Persisted') this.#durable(name);
+    else if (input.type === 'Receive' && input.from === name) {
+      const line = `${name} receives from itself ${shown(input.message, 200)}`;
+      this.did({ type: 'log', member: name, line });
+    }
 
     const { persist, replies = [] } = effects;
     if (persist !== undefined) this.#writing(name, persist.records);

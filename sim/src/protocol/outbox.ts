@@ -1,0 +1,143 @@
+/**
+ * Decides when the messages and replies of a member leave, for the simulator and for a deployment.
+ * An outbox lasts from a boot to the next crash, which loses all that waits in it.
+ */
+
+import { asReceived, MAX_VALUE_BYTES } from './carried.ts';
+import { BrokenContract, checkedEffects, type EffectLimits } from './effects.ts';
+import type {
+  Envelope,
+  Protocol,
+  ProtocolEffects,
+  ProtocolInput,
+  ProtocolMessage,
+  ProtocolReply,
+} from './protocol.ts';
+
+/** The driver's ways out of a member. */
+export interface OutboxHost {
+  send(to: string, message: ProtocolMessage): void;
+  reply(reply: ProtocolReply): void;
+  onOversizeMessage(to: string, type: string, bytes: number): void;
+  onOversizeOutput(request: number, bytes: number): void;
+  /** A message to the member itself is lost, since the protocol lacks `sendsToSelf`. */
+  onLostToSelf(type: string): void;
+}
+
+interface Held {
+  readonly send: Envelope[];
+  readonly replies: ProtocolReply[];
+}
+
+/**
+ * A member gets no other input while it talks to itself, so a longer exchange counts as endless.
+ */
+const MAX_TO_SELF = 100_000;
+
+export class Outbox implements EffectLimits {
+  readonly members: readonly string[];
+  readonly types: readonly string[];
+  readonly #name: string;
+  readonly #sendsToSelf: boolean;
+  readonly #host: OutboxHost;
+  /** For each write whose `Persisted` is still to come: what waits for it. */
+  readonly #writes: (Held | null)[] = [];
+  readonly #toSelf: ProtocolMessage[] = [];
+  #received = 0;
+  /** The bytes of each message and reply that is over the limit. */
+  #oversize: WeakMap<object, number> | null = null;
+
+  constructor(protocol: Protocol, members: readonly string[], name: string, host: OutboxHost) {
+    this.members = members;
+    this.types = protocol.messages;
+    this.#name = name;
+    this.#sendsToSelf = protocol.sendsToSelf === true;
+    this.#host = host;
+  }
+
+  onMeasured(sent: object, bytes: number): void {
+    if (bytes <= MAX_VALUE_BYTES) return;
+    this.#oversize ??= new WeakMap();
+    this.#oversize.set(sent, bytes);
+  }
+
+  /**
+   * Checks what a step has returned. The `send` and `replies` of the result are all that leaves in
+   * this step, and its `persist` is a write that the driver must make.
+   */
+  effectsOf(input: ProtocolInput, returned: unknown): ProtocolEffects {
+    const effects = checkedEffects(returned, this);
+    const { persist } = effects;
+    const due = input.type === 'Persisted' ? (this.#writes.shift() ?? null) : null;
+    if (persist === undefined) return due === null ? effects : joined(due, effects, undefined);
+    if (persist.send === undefined && persist.replies === undefined) {
+      this.#writes.push(null);
+      return due === null ? effects : joined(due, effects, persist);
+    }
+
+    const isWrite = persist.tag !== undefined || Object.keys(persist.records).length > 0;
+    if (isWrite) this.#writes.push(null);
+    const last = this.#writes.length - 1;
+    const held = (last < 0 ? due : this.#writes[last]) ?? { send: [], replies: [] };
+    for (const envelope of persist.send ?? []) held.send.push(envelope);
+    for (const reply of persist.replies ?? []) held.replies.push(reply);
+    if (last < 0) return joined(held, effects, undefined);
+    this.#writes[last] = held;
+    return joined(due, effects, isWrite ? persist : undefined);
+  }
+
+  /** Sends the messages and replies of a result of `effectsOf`. */
+  post({ send, replies }: ProtocolEffects): void {
+    const host = this.#host;
+    for (let n = 0; send && n < send.length; n += 1) {
+      const { to, message } = send[n]!;
+      const bytes = this.#oversize?.get(message);
+      if (to === this.#name && this.#sendsToSelf) this.#keep(message);
+      else if (bytes !== undefined) host.onOversizeMessage(to, message.type, bytes);
+      else if (to === this.#name) host.onLostToSelf(message.type);
+      else host.send(to, message);
+    }
+    for (let n = 0; replies && n < replies.length; n += 1) {
+      const reply = replies[n]!;
+      const bytes = this.#oversize?.get(reply);
+      if (bytes === undefined) host.reply(reply);
+      else host.onOversizeOutput(reply.request, bytes);
+    }
+  }
+
+  /** Returns the member's next message to itself, which it must get before any other input. */
+  nextToSelf(at: number): ProtocolInput | null {
+    if (this.#received < this.#toSelf.length) {
+      const message = asReceived(this.#toSelf[this.#received++]!);
+      return { type: 'Receive', at, from: this.#name, message };
+    }
+    if (this.#received > 0) this.#toSelf.length = 0;
+    this.#received = 0;
+    return null;
+  }
+
+  #keep(message: ProtocolMessage): void {
+    if (this.#toSelf.push(message) <= MAX_TO_SELF) return;
+    throw new BrokenContract(
+      `it sent itself ${MAX_TO_SELF} messages in a row, most recently ${message.type}. End the exchange, or continue it at a deadline`,
+    );
+  }
+}
+
+/** Puts what has waited ahead of the step's own messages and replies. */
+function joined(
+  due: Held | null,
+  { send, replies, deadline }: ProtocolEffects,
+  persist: ProtocolEffects['persist'],
+): ProtocolEffects {
+  const effects: { -readonly [Key in keyof ProtocolEffects]: ProtocolEffects[Key] } = {};
+  const allSent = due?.send.length ? Object.freeze(due.send.concat(send ?? [])) : send;
+  const allReplies = due?.replies.length
+    ? Object.freeze(due.replies.concat(replies ?? []))
+    : replies;
+  if (allSent) effects.send = allSent;
+  if (persist) effects.persist = persist;
+  if (allReplies) effects.replies = allReplies;
+  if (deadline !== undefined) effects.deadline = deadline;
+  return Object.freeze(effects);
+}

@@ -1,0 +1,76 @@
+/** Proves how the simulator shows held messages and those to oneself, and what a receiver gets. */
+import fc from 'fast-check';
+import { decodeOrThrow, encode, encodedLength } from 'seedraft/codec';
+import { expect, test } from 'vitest';
+import { asReceived } from '../../../sim/src/protocol/carried.ts';
+import { play, watching } from './play.ts';
+
+/** n1 writes at its first start, and then tells itself, which tells n2. */
+const relay = (options) => ({
+  name: 'relay',
+  members: 2,
+  messages: ['Own', 'Told'],
+  sendsToSelf: true,
+  member: ({ name, records }) => ({
+    state: () => null,
+    step({ type, message }) {
+      if (message?.type === 'Own') return { send: [{ to: 'n2', message: { type: 'Told' } }] };
+      if (type !== 'Start' || name !== 'n1' || records.size > 0) return undefined;
+      return { persist: { records: { a: 1 }, send: [{ to: name, message: { type: 'Own' } }] } };
+    },
+  }),
+  ...options,
+});
+
+function stepsOf(schedule) {
+  const steps = [];
+  const check = (_view, { type, member, input, effects }) => {
+    const sent = effects?.send?.map(({ message }) => message.type) ?? [];
+    if (type === 'step' && input.type !== 'Start')
+      steps.push([member, input.message?.type ?? input.type, ...sent].join(' '));
+  };
+  const { warnings } = play(relay(watching(check)), { workload: { kind: 'protocol' }, schedule });
+  expect(warnings).toBeUndefined();
+  return steps;
+}
+
+test('rules see a held message when it leaves, and a schedule needs no step for one to oneself', () => {
+  expect(stepsOf(['deliver n1->n2 Told#0'])).toEqual([
+    'n1 Persisted Own',
+    'n1 Own Told',
+    'n2 Told',
+  ]);
+});
+
+test('a crash loses what waits for a write, even if the write is kept', () => {
+  expect(stepsOf(['stall n1', 'crash n1 kept 1', 'restart n1'])).toEqual([]);
+});
+
+test('a trigger strikes when a held message leaves', () => {
+  const { faults, messages } = play(relay(), {
+    workload: { kind: 'protocol', for: '1s' },
+    faults: [{ crash: 'self', for: '100ms', trigger: { sent: 'Own' } }],
+  });
+  expect([faults.crash, messages.Own]).toEqual([1, 1]);
+});
+
+test('the copy that a receiver gets is the decoded encoding', () => {
+  const key = fc.oneof(fc.constantFrom('__proto__', '10', '9', 'é', 'ab'), fc.string());
+  const { value } = fc.letrec((tie) => ({
+    value: fc.oneof(
+      { maxDepth: 3 },
+      fc.constantFrom(null, true, -0, 'é'),
+      fc.double({ noNaN: true, noDefaultInfinity: true }),
+      fc.uint8Array().map((bytes) => Buffer.from(bytes)),
+      fc.array(tie('value'), { maxLength: 3 }),
+      fc.dictionary(key, tie('value'), { maxKeys: 4 }),
+    ),
+  }));
+  const property = fc.property(value, (one) => {
+    const [copy, decoded] = [asReceived(one), decodeOrThrow(encode(one))];
+    expect(copy).toEqual(decoded);
+    expect(JSON.stringify(copy)).toBe(JSON.stringify(decoded));
+    expect(encodedLength(one)).toBe(encode(one).length);
+  });
+  fc.assert(property, { seed: 1, numRuns: 300 });
+});
