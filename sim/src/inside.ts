@@ -90,6 +90,7 @@ export { memberFailure } from './protocol/effects.ts';
 export { Outbox, type OutboxHost } from './protocol/outbox.ts';
 export { type Roster, roleOf, rosterOf, sizesOf } from './protocol/roster.ts';
 export { parseProtocolStep } from './protocol/schedule/step.ts';
+export { notingSharedState } from './protocol/shared-state.ts';
 export { userPatch } from './recording/format/user-state.ts';
 export { EventNotes } from './recording/recorder/event-notes.ts';
 export { messageLine, recordEvents } from './recording/recorder/events.ts';

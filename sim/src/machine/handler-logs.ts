@@ -21,7 +21,8 @@ let [calls, call] = [0, 0];
 
 /** Runs a function of the user's, which messages call `handler`. */
 export function asHandler<T>(handler: string, action: () => T): T {
-  const [outer, outerCall] = [current.handler, call];
+  const outer = current.handler;
+  const outerCall = call;
   current.handler = handler;
   calls += 1;
   call = calls;

@@ -15,7 +15,10 @@ export function isProtocol(own: object): own is Protocol {
 export const CLIENT_TYPES = ['ClientRequest', 'ClientReply'] as const;
 
 /** Hashes the state that a member reports. Throws UserMistake if it is not plain data. */
-export function digestOf(member: ProtocolMember): { readonly hi: number; readonly lo: number } {
+export function digestOf(member: Pick<ProtocolMember, 'state'>): {
+  readonly hi: number;
+  readonly lo: number;
+} {
   const encoded = tryEncode(flattened(runUserCode('state()', () => member.state())));
   if (!encoded.ok) {
     throw new UserMistake(

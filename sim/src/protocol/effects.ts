@@ -40,11 +40,9 @@ export function checkedEffects(returned: unknown, limits: EffectLimits): Protoco
     );
   }
   Object.freeze(returned);
-  const [sent, written, answers] = [
-    checkedSend(send, limits),
-    persist === undefined ? persist : checkedPersist(persist, limits),
-    checkedReplies(replies, limits),
-  ];
+  const sent = checkedSend(send, limits);
+  const written = persist === undefined ? persist : checkedPersist(persist, limits);
+  const answers = checkedReplies(replies, limits);
   if (sent === send && written === persist && answers === replies) return returned;
   return Object.freeze({
     ...returned,

@@ -3,14 +3,13 @@
  * members (disk/object.ts): one sync is in progress, and later writes form the next group. A crash
  * keeps the current group, drops it, or tears it, so that only its first few records are written. A
  * single record is written completely or not at all, as with a checksum; writes reported as durable
- * are kept. Records are stored as bytes, so that reading returns a frozen copy.
+ * are kept. Reading returns a frozen copy, as if the records were stored as bytes.
  */
 
-import { decodeOrThrow, encode } from 'seedraft/codec';
 import { resolveCrash, TransientFault } from '../disk/disk-faults.ts';
 import type { CrashFate, DiskFault } from '../plan/observer.ts';
 import type { DiskKnobs } from '../plan/plan.ts';
-import { frozen } from '../values/copy.ts';
+import { asReceived, asSent } from './carried.ts';
 
 /** The disk's interface to its process. Scheduled actions are dropped if the process crashes. */
 export interface RecordDiskHost {
@@ -27,15 +26,15 @@ export interface RecordDiskHost {
 
 interface Write {
   readonly tag: unknown;
-  /** Null in place of the bytes deletes the record. */
-  readonly records: readonly (readonly [key: string, bytes: Uint8Array | null])[];
+  /** Null in place of the value deletes the record. */
+  readonly records: readonly (readonly [key: string, value: unknown])[];
 }
 
 export class RecordDisk {
   readonly #host: RecordDiskHost;
   readonly #knobs: DiskKnobs;
   readonly #transientFault: TransientFault;
-  readonly #durable = new Map<string, Uint8Array>();
+  readonly #durable = new Map<string, unknown>();
   readonly #damaged = new Set<string>();
   #queue: Write[] = [];
   #inFlight: Write[] = [];
@@ -43,7 +42,7 @@ export class RecordDisk {
   /** How many records have been written so far. */
   written = 0;
   /**
-   * Decoded copies of the durable, undamaged records, except for the keys in #changed, which were
+   * Copies of the durable, undamaged records, except for the keys in #changed, which were
    * written since the last read.
    */
   readonly #view = new Map<string, unknown>();
@@ -67,10 +66,11 @@ export class RecordDisk {
 
   /** The records that are durable and readable now; the map changes with the disk. */
   get records(): ReadonlyMap<string, unknown> {
+    if (this.#changed.size === 0) return this.#view;
     for (const key of this.#changed) {
-      const bytes = this.#damaged.has(key) ? undefined : this.#durable.get(key);
-      if (bytes === undefined) this.#view.delete(key);
-      else this.#view.set(key, frozen(decodeOrThrow(bytes)));
+      const value = this.#damaged.has(key) ? undefined : this.#durable.get(key);
+      if (value === undefined) this.#view.delete(key);
+      else this.#view.set(key, asReceived(value));
     }
     this.#changed.clear();
     return this.#view;
@@ -78,10 +78,9 @@ export class RecordDisk {
 
   persist(records: Readonly<Record<string, unknown>>, tag: unknown): void {
     if (this.#isBroken) return;
-    const encoded = Object.entries(records).map(
-      ([key, value]) => [key, value === null ? null : encode(value)] as const,
-    );
-    this.#queue.push({ tag, records: encoded });
+    const values: [string, unknown][] = [];
+    for (const key of Object.keys(records)) values.push([key, asSent(records[key])]);
+    this.#queue.push({ tag, records: values });
     if (this.#inFlight.length === 0) this.#startGroup();
   }
 
@@ -95,10 +94,9 @@ export class RecordDisk {
     this.#damaged.clear();
     // The order of the view depends on when it was read.
     const { records } = this;
-    return {
-      records: new Map(Array.from(this.#durable.keys(), (key) => [key, records.get(key)])),
-      damaged,
-    };
+    const copies = new Map<string, unknown>();
+    for (const key of this.#durable.keys()) copies.set(key, asSent(records.get(key)));
+    return { records: copies, damaged };
   }
 
   crash(how: CrashFate): void {
@@ -184,11 +182,11 @@ export class RecordDisk {
 
   #write(records: Write['records']): void {
     this.written += records.length;
-    for (const [key, bytes] of records) {
+    for (const [key, value] of records) {
       this.#damaged.delete(key);
       this.#changed.add(key);
-      if (bytes === null) this.#durable.delete(key);
-      else this.#durable.set(key, bytes);
+      if (value === null) this.#durable.delete(key);
+      else this.#durable.set(key, value);
     }
   }
 }

@@ -28,6 +28,8 @@ interface RulesWorld {
 interface ActiveRule {
   readonly name: string;
   readonly watcher: ProtocolWatcher;
+  /** How errors name it. */
+  readonly title: string;
   checks: number;
 }
 
@@ -40,7 +42,8 @@ export class ProtocolRules {
       .filter(({ name }) => only?.includes(name) ?? true)
       .map((rule) => {
         const watcher = runUserCode(`watch of the rule ${rule.name}`, () => rule.watch());
-        if (isWatcher(watcher)) return { name: rule.name, watcher, checks: 0 };
+        const title = `the rule ${rule.name}`;
+        if (isWatcher(watcher)) return { name: rule.name, watcher, title, checks: 0 };
         throw new UserMistake(
           `watch of the rule ${rule.name} must return { check(view, event) }, { end(view) }, or both`,
         );
@@ -61,10 +64,10 @@ export class ProtocolRules {
 
   after(event: ProtocolEvent): void {
     for (const active of this.#rules) {
-      const { name, watcher } = active;
+      const { name, watcher, title } = active;
       if (watcher.check === undefined) continue;
-      const answer = askRule(`the rule ${name}`, () => watcher.check?.(this.#view, event));
-      assertNoComplaint(name, answer);
+      const answer = askRule(title, () => watcher.check?.(this.#view, event));
+      if (answer !== undefined && typeof answer !== 'boolean') assertNoComplaint(name, answer);
       if (answer !== false) active.checks += 1;
     }
   }

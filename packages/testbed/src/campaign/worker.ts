@@ -12,10 +12,10 @@ const { campaign, measures, running } = workerData as WorkerData;
 const meter = measures ? new (await import('./coverage.ts')).CoverageMeter() : null;
 preload(new URL('./runner.js', import.meta.url));
 const { run } = await import('seedraft/sim');
+const { current, notingSharedState } = await import('#simulator');
 const { UnitRunner } = await import('./runner.ts');
 
 async function loadSystem(bundle: NonNullable<typeof campaign.config>) {
-  const { current } = await import('#simulator');
   (await import('../endless/probe.ts')).installProbe();
   (await import('../endless/published-handler.ts')).publishHandler(current, running);
   const { systemOf, planOptions } = await import('../config/define.ts');
@@ -26,7 +26,7 @@ async function loadSystem(bundle: NonNullable<typeof campaign.config>) {
 const { own, planned } = campaign.config ? await loadSystem(campaign.config) : {};
 const runner = new UnitRunner(
   campaign,
-  (plan, options) => run(plan, { ...options, own }),
+  (plan, options) => notingSharedState(own, (own) => run(plan, { ...options, own })),
   planned,
   meter,
 );
