@@ -72,7 +72,6 @@ export {
   type PlannedCall,
   type SearchDepth,
   searchBudget,
-  withCalls,
 } from './plan/search.ts';
 export { largestDrift } from './plan/settings.ts';
 export { isSoloSeed, soloSeeds } from './plan/solo-seeds.ts';
@@ -101,6 +100,7 @@ export { changeOf, wholeState } from './recording/recorder/raft-state.ts';
 export { StateLog } from './recording/recorder/state-log.ts';
 export { withSubject } from './recording/subject/about.ts';
 export { fieldsIn, fieldValue, mentions, wordsOf } from './recording/subject/matcher.ts';
+export { withFound } from './run/found.ts';
 export { NO_COUNTS, Run } from './run/run.ts';
 export { withEveryCheck } from './run/sampled.ts';
 export { withNames } from './scenario/brief.ts';
@@ -108,7 +108,7 @@ export { WHOLE_EXAMPLE } from './scenario/examples.ts';
 export { writtenFaultsOf } from './scenario/expand-faults.ts';
 export { kindNamed } from './scenario/fault-line.ts';
 export type { OwnOperations } from './scenario/mix.ts';
-export { derived } from './scenario/plan-common.ts';
+export { derived, isFullyRandom } from './scenario/plan-common.ts';
 export { hasSearch, searchPlan } from './scenario/search.ts';
 export { ENTRY_BYTES } from './scenario/tables.ts';
 export { ddmin } from './shrink/ddmin.ts';

@@ -89,6 +89,10 @@ export interface RunResult {
   readonly search?: SearchDepth;
   /** The steps that ran without a cluster. Those of a search are its shrunk finding. */
   readonly calls?: readonly PlannedCall[];
+  /** For a search by steps: the steps of its last run, which the other fields describe. */
+  readonly schedule?: readonly string[];
+  /** If no run of that search has failed: their totals. The counts below then cover them all. */
+  readonly searched?: Readonly<Record<'runs' | 'events' | 'simulatedMicros', number>>;
   /** For a search for races. */
   readonly races?: RaceReport;
   /** Names a real server that has answered the same requests in two ways. */

@@ -325,6 +325,11 @@ export interface Plan {
    * network.
    */
   readonly schedule?: readonly string[];
+  /**
+   * For a protocol: a search chooses the steps of many short runs. The faults and conditions apply
+   * only if schedules cannot express the protocol. Beside `schedule`, it says where that came from.
+   */
+  readonly search?: 'steps';
   /** With tables: steps that run without a cluster, in place of workload and faults. */
   readonly calls?: readonly PlannedCall[];
   /** For programs: a search for races takes the place of workload and faults. */

@@ -25,12 +25,20 @@ import type { Answered, Submission } from './member.ts';
 import type { ProtocolClient, ProtocolOperation } from './protocol.ts';
 import type { ProtocolWorld } from './world.ts';
 
-interface Client {
+/** A client of the user's workload. */
+export interface WorkloadClient {
   readonly index: number;
   readonly draw: WorkloadDraw;
+  /** Null until its first operation. */
+  user: ProtocolClient | null;
+}
+
+/** The operations per second of the clients that follow a schedule. */
+const RATE_AFTER_SCHEDULE = 40;
+
+interface Client extends WorkloadClient {
   readonly arrival: Stream;
   readonly choice: Stream;
-  user: ProtocolClient | null;
   operation: Mutable<Invocation> | null;
   asked: ProtocolOperation | null;
   /** The id of the member it asks. */
@@ -49,14 +57,19 @@ interface Client {
 
 export class ProtocolClients implements ClientHandlers {
   readonly #world: ProtocolWorld;
-  readonly #clients: Client[] = [];
+  readonly #clients = new Map<number, Client>();
   readonly #operations: Mutable<Invocation>[] = [];
-  readonly #pace: Pace;
+  #pace: Pace;
   readonly #tally: Tally;
   /** The keys of all operations that the workload has returned. */
   readonly keys = new Set<string>();
   #retired = false;
   #roaming: number;
+  /** The highest number of an operation, and the highest index of a client with one. */
+  #lastId = 0;
+  #lastIndex = -1;
+  /** A schedule has numbered its own processes below this. */
+  #firstProcess = 0;
 
   constructor(world: ProtocolWorld) {
     this.#world = world;
@@ -76,10 +89,10 @@ export class ProtocolClients implements ClientHandlers {
     return this.#operations;
   }
 
-  #add(index: number): void {
+  #add(index: number): Client {
     const { randomness, plan, members } = this.#world;
     const choice = randomness.stream('client.choice', index);
-    this.#clients.push({
+    const client: Client = {
       index,
       draw: new WorkloadDraw(randomness.stream('client.own', index), index, plan.workload),
       arrival: randomness.stream('client.arrival', index),
@@ -95,11 +108,27 @@ export class ProtocolClients implements ClientHandlers {
       nextArrival: 0,
       token: 0,
       process: index,
-    });
+    };
+    this.#clients.set(index, client);
+    return client;
   }
 
   start(): void {
-    for (const client of this.#clients) this.#idle(client);
+    for (const client of this.#clients.values()) this.#idle(client);
+  }
+
+  /** Adds clients for the healed end of a schedule, at least one for each member. */
+  addAfterSchedule(): void {
+    const { members, network } = this.#world;
+    const count = Math.max(4, members.length);
+    this.#pace = new Pace(this.#world, count, RATE_AFTER_SCHEDULE);
+    this.#firstProcess = this.#operations.length;
+    for (let n = 0; n < count; n += 1) {
+      const client = this.#add(this.#lastIndex + 1 + n);
+      client.target = 1 + (n % members.length);
+      client.process = this.#firstProcess + this.#tally.newProcess();
+      for (const { id } of members) network.addClient(client.index, id);
+    }
   }
 
   /** Returns the operations that were answered, and the writes that may have taken effect. */
@@ -134,7 +163,7 @@ export class ProtocolClients implements ClientHandlers {
   // --- timing
 
   wake(index: number, token: number): void {
-    const client = this.#clients[index]!;
+    const client = this.#clients.get(index)!;
     if (token !== client.token) return;
 
     const world = this.#world;
@@ -161,7 +190,7 @@ export class ProtocolClients implements ClientHandlers {
   /** Sets the rate, in ppm of the planned one; returns a function that restores it. */
   tune(ratePpm: number): () => void {
     return this.#pace.tune(ratePpm, () =>
-      this.#clients.filter(({ operation }) => operation === null),
+      [...this.#clients.values()].filter(({ operation }) => operation === null),
     );
   }
 
@@ -169,13 +198,12 @@ export class ProtocolClients implements ClientHandlers {
 
   #begin(client: Client): void {
     const { timeout, retries } = this.#world.plan.workload;
-    const id = this.#operations.length + 1;
-    const asked = this.#next(client, id);
+    const { id, asked } = this.draw(client);
     client.asked = asked;
     client.attempt = 0;
     client.timeouts = 0;
     client.giveUpAt = this.#world.now + timeout * (retries + 2);
-    if (asked.to !== undefined) client.target = this.#idOf(asked.to, asked.f);
+    if (asked.to !== undefined) client.target = this.idOf(asked.to, asked.f);
     else if (this.#roaming > 0 && client.choice.chance(this.#roaming)) {
       client.target = 1 + client.choice.below(this.#world.members.length);
     }
@@ -207,6 +235,8 @@ export class ProtocolClients implements ClientHandlers {
     };
 
     this.#operations.push(operation);
+    this.#lastId = Math.max(this.#lastId, id);
+    this.#lastIndex = Math.max(this.#lastIndex, client.index);
     this.#world.earlyObserver?.onInvoke(operation);
     this.#world.checked({ type: 'invoke', operation });
     return operation;
@@ -221,9 +251,19 @@ export class ProtocolClients implements ClientHandlers {
     world.checked({ type: 'complete', operation });
   }
 
-  #next(client: Client, id: number): ProtocolOperation {
+  /** Returns the client's next operation and its number. `invoke` must follow. */
+  draw(client: WorkloadClient): { readonly id: number; readonly asked: ProtocolOperation } {
+    client.draw.id = this.#operations.length + 1;
+    return { id: this.#lastId + 1, asked: this.#next(client) };
+  }
+
+  learn({ user }: WorkloadClient, { f, input = null }: ProtocolOperation, output: unknown): void {
+    if (user?.learn !== undefined)
+      runUserCode('learn of the workload', () => user.learn!({ f, input }, output));
+  }
+
+  #next(client: WorkloadClient): ProtocolOperation {
     const { protocol } = this.#world;
-    client.draw.id = id;
     return runUserCode('next of the workload', () => {
       client.user ??= protocol.workload!(client.index);
       const asked = askInMix(client.draw, () => client.user!.next(client.draw));
@@ -240,7 +280,7 @@ export class ProtocolClients implements ClientHandlers {
     });
   }
 
-  #idOf(name: string, f: string): number {
+  idOf(name: string, f: string): number {
     const { names } = this.#world;
     const position = names.indexOf(name);
     if (position >= 0) return position + 1;
@@ -260,10 +300,10 @@ export class ProtocolClients implements ClientHandlers {
   }
 
   answered(index: number, answered: unknown): void {
-    const client = this.#clients[index]!;
+    const client = this.#clients.get(index);
     const { submission, reply } = answered as Answered;
-    // Ignores an answer to an operation that has ended.
-    if (client.operation === null || submission.operation !== client.operation.id) return;
+    // Ignores an answer to an operation that has ended, as those of a schedule have.
+    if (client === undefined || submission.operation !== client.operation?.id) return;
     if ('output' in reply) {
       this.#complete(client, 'ok', reply.output);
     } else if (submission.attempt === client.attempt && !client.backingOff) {
@@ -307,7 +347,7 @@ export class ProtocolClients implements ClientHandlers {
   renew(): void {
     this.#pace.reset();
     this.#roaming = 0;
-    for (const client of this.#clients) client.nextArrival = this.#world.now;
+    for (const client of this.#clients.values()) client.nextArrival = this.#world.now;
     this.#giveUpAll();
   }
 
@@ -318,7 +358,7 @@ export class ProtocolClients implements ClientHandlers {
   }
 
   #giveUpAll(): void {
-    for (const client of this.#clients) {
+    for (const client of this.#clients.values()) {
       if (client.operation === null) this.#idle(client);
       else {
         client.timeouts += 1;
@@ -334,11 +374,8 @@ export class ProtocolClients implements ClientHandlers {
 
   #complete(client: Client, outcome: Completion, output: unknown): void {
     const operation = client.operation!;
-    if (outcome === 'ok') {
-      const { f, input: given } = client.asked!;
-      const input = given ?? null;
-      runUserCode('learn of the workload', () => client.user?.learn?.({ f, input }, output));
-    } else if (outcome === 'info') client.process = this.#tally.newProcess();
+    if (outcome === 'ok') this.learn(client, client.asked!, output);
+    else if (outcome === 'info') client.process = this.#firstProcess + this.#tally.newProcess();
 
     this.complete(operation, outcome, output);
     this.#idle(client);

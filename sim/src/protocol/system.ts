@@ -28,8 +28,8 @@ import { validateProtocol } from './options.ts';
 import { type Protocol, RECOVERS, WRITES } from './protocol.ts';
 import { sizesOf } from './roster.ts';
 import { assertHolds } from './rules.ts';
-import { SchedulePlayer } from './schedule/player.ts';
-import { type ProtocolStep, parseProtocolStep } from './schedule/step.ts';
+import { SchedulePlayer, type StepSource } from './schedule/player.ts';
+import { parseProtocolStep } from './schedule/step.ts';
 import { ScheduledWorld } from './schedule/world.ts';
 import { ProtocolTrace } from './trace.ts';
 import { ProtocolWorld } from './world.ts';
@@ -39,6 +39,8 @@ import { assertFaultFits } from './written-faults.ts';
 const HEALED_LATENCY = 5_000;
 /** How long a healed cluster gets for the first success of a run, in µs. */
 const FIRST_SUCCESS = 20_000_000;
+const TIME_AFTER_SCHEDULE = 3_000_000;
+const ANSWERS_AFTER_SCHEDULE = 6;
 const SETTLES_HINT = 'If members only need time to settle, set `settles` in the protocol';
 
 export class ProtocolSystem implements System {
@@ -57,9 +59,7 @@ export class ProtocolSystem implements System {
     plan: Plan,
     given: Protocol | null,
     { record, rules, debugging = {} }: PlayOptions,
-    steps: readonly ProtocolStep[] | undefined = plan.schedule?.map(
-      (text) => parseProtocolStep(text)!,
-    ),
+    steps: StepSource | undefined = plan.schedule?.map((text) => parseProtocolStep(text)!),
   ) {
     const protocol = protocolFor(plan, given);
     for (const planned of plan.faults) assertFaultFits(protocol, planned);
@@ -92,9 +92,7 @@ export class ProtocolSystem implements System {
 
   start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
     const trace = this.trace === null ? [] : [this.trace.observer];
-    const isSettled = this.#protocol.settles === undefined || this.world.plan.liveness;
-    // A schedule ends wherever its steps do, so nothing has settled.
-    const rules: Observer = isSettled && !this.player ? { onEnd: () => this.#checkEnd() } : {};
+    const rules: Observer = { onEnd: () => this.#checkEnd() };
     this.world.capturingConsole(() =>
       this.world.start([...trace, ...earlyObservers, rules, ...observers]),
     );
@@ -103,6 +101,10 @@ export class ProtocolSystem implements System {
   }
 
   #checkEnd(): void {
+    // Without `heal` a schedule ends wherever its steps do, so nothing has settled.
+    const isSettled =
+      this.player?.isHealed ?? (this.#protocol.settles === undefined || this.world.plan.liveness);
+    if (!isSettled) return;
     try {
       this.world.rules.end(this.world.uses);
     } catch (thrown) {
@@ -112,14 +114,17 @@ export class ProtocolSystem implements System {
   }
 
   advance(wait: Wait): boolean | null {
-    return this.world.capturingConsole(() => this.player?.play(wait) ?? this.world.advance(wait));
+    const { world, player } = this;
+    return world.capturingConsole(() =>
+      player?.isHealed === false ? player.play(wait) : world.advance(wait),
+    );
   }
 
   *heal(): Phase<RunOutcome> {
-    const { world } = this;
-    const { recovers, settles, history } = this.#protocol;
+    const { world, player } = this;
+    const { recovers, settles, history, workload } = this.#protocol;
     const { clients, rate } = world.plan.workload;
-    const hasLoad = clients > 0 && rate > 0;
+    const hasLoad = player ? workload !== undefined : clients > 0 && rate > 0;
     // Faults may have kept every operation from succeeding. Checks of the final state rule out a
     // further wait, which would change that state.
     const awaitsSuccess =
@@ -128,21 +133,38 @@ export class ProtocolSystem implements System {
       !world.rules.hasEnd &&
       history === undefined;
     const claims = [hasLoad ? recovers : undefined, settles, awaitsSuccess || undefined];
-    if (!world.plan.liveness || this.player || claims.every((claim) => claim === undefined))
-      return PASS;
+    const heals =
+      player?.isHealed ?? (world.plan.liveness && claims.some((claim) => claim !== undefined));
+    if (!heals) return PASS;
 
+    if (player && hasLoad) this.clients.addAfterSchedule();
     world.capturingConsole(() => this.#nemesis.healAll(HEALED_LATENCY));
     world.reportFault('healed', 'every fault is over: all members are up and connected');
     if (hasLoad && recovers !== undefined) yield* this.#recover(recovers);
     else if (awaitsSuccess)
       yield { until: world.now + FIRST_SUCCESS, isMet: () => this.clients.counts.acknowledged > 0 };
 
-    if (settles === undefined) return PASS;
+    if (settles === undefined) {
+      if (player) yield this.#afterSchedule();
+      return PASS;
+    }
     this.clients.retire();
     if (hasLoad) world.reportFault('quiet', 'clients send no more requests');
     // The last requests are still in progress.
     yield { until: world.now + HEALED_LATENCY + settles * 1_000, isMet: null };
     return PASS;
+  }
+
+  /**
+   * A few more answers show a lost write. A check of the final state may count on as much time
+   * as the shortest timed run has.
+   */
+  #afterSchedule(): Wait {
+    const { world, clients } = this;
+    const enough = clients.counts.acknowledged + ANSWERS_AFTER_SCHEDULE;
+    const checksEnd = world.rules.hasEnd || this.#protocol.history !== undefined;
+    const isMet = checksEnd ? null : (): boolean => clients.counts.acknowledged >= enough;
+    return { until: world.now + TIME_AFTER_SCHEDULE, isMet };
   }
 
   /** With all faults healed, a new operation must be answered in time, whatever happened before. */

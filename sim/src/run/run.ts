@@ -23,6 +23,7 @@ import { StepsSystem } from '../steps/system.ts';
 import { setRunTraps, withoutAmbient } from '../time/ambient.ts';
 import { seconds } from '../time/clock.ts';
 import { runSampled } from './sampled.ts';
+import { searchBySteps } from './search-by-steps.ts';
 
 export interface RunOptions extends PlayOptions {
   /**
@@ -35,6 +36,7 @@ export interface RunOptions extends PlayOptions {
 type RunKind =
   | { readonly kind: 'cluster' | 'sampled cluster' }
   | { readonly kind: 'without cluster'; readonly runner: WithoutCluster }
+  | { readonly kind: 'search by steps'; readonly protocol: Protocol }
   | { readonly kind: 'programs'; readonly programs: SimulatedPrograms }
   | { readonly kind: 'refused'; readonly reason: string };
 
@@ -58,6 +60,17 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
       return withHandlerLogs(options.debugging?.onLog, () =>
         chosen.runner.run(plan, options.record),
       );
+    case 'search by steps': {
+      const removeTraps = setRunTraps(true);
+      try {
+        const searched = searchBySteps(plan, chosen.protocol, playOptions, (one, given, create) =>
+          new Run(one, { ...given, own }, create).toEnd(),
+        );
+        return searched ?? execute(plan, options);
+      } finally {
+        removeTraps();
+      }
+    }
     case 'programs':
       return chosen.programs.play(plan, playOptions);
     case 'refused':
@@ -85,6 +98,9 @@ function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
   }
   if (plan.races !== undefined)
     return refused('races needs a config with programs: remove it from the scenario');
+  const searches = plan.search !== undefined && plan.schedule === undefined;
+  if (searches && own !== undefined && isProtocol(own))
+    return { kind: 'search by steps', protocol: own };
   return { kind: plan.checks === 'sampled' ? 'sampled cluster' : 'cluster' };
 }
 
@@ -105,16 +121,12 @@ function execute(plan: Plan, options: RunOptions): RunResult {
   // Each step also sets the traps, which costs more than some steps do. Setting them once here
   // avoids that.
   const removeTraps = setRunTraps(options.own !== undefined);
-  const finish = (): RunResult => {
-    for (;;) {
-      const result = steps.next();
-      if (result !== null) return result;
-    }
-  };
   const onLog = options.debugging?.onLog;
   try {
-    if (plan.workload.kind !== 'own') return finish();
-    return withHandlerLogs(onLog && ((line) => onLog(`${steps.position} ${line}`)), finish);
+    if (plan.workload.kind !== 'own') return steps.toEnd();
+    return withHandlerLogs(onLog && ((line) => onLog(`${steps.position} ${line}`)), () =>
+      steps.toEnd(),
+    );
   } finally {
     removeTraps();
   }
@@ -163,6 +175,14 @@ export class Run {
   /** Executes the next step. Returns the result, or null if the run continues. */
   next(): RunResult | null {
     return withoutAmbient(() => this.step(), this.#options.own !== undefined);
+  }
+
+  /** @internal */
+  toEnd(): RunResult {
+    for (;;) {
+      const result = this.next();
+      if (result !== null) return result;
+    }
   }
 
   /**

@@ -6,7 +6,7 @@ import { largestDrift } from '../plan/settings.ts';
 import { expandSeed, Randomness } from '../time/random.ts';
 import { CALM_DISK, CALM_NETWORK } from './defaults.ts';
 import { drawDisk, drawNetwork } from './knobs.ts';
-import type { Scenario } from './schema.ts';
+import { type Scenario, SWARM_GROUPS } from './schema.ts';
 import { drawFaults, drawIntensity, drawSwitches } from './swarm.ts';
 import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
 
@@ -42,6 +42,15 @@ export function beginPlan(
     },
     disk: { ...(isDrawn('disk') ? drawDisk(draw, switches) : CALM_DISK), ...given(disk) },
   };
+}
+
+/** True if the scenario leaves every group to the seed, and fixes no part of it. */
+export function isFullyRandom(scenario: Scenario): boolean {
+  const { cluster, network, disk, clocks, workload } = scenario;
+  return (
+    SWARM_GROUPS.every((group) => scenario.swarm.includes(group)) &&
+    [cluster, network, disk, clocks, workload].every((part) => Object.keys(part).length === 0)
+  );
 }
 
 export function planWorkload(scenario: Scenario, base: WorkloadPlan, own: boolean): WorkloadPlan {

@@ -9,10 +9,11 @@ import { classesFor } from '../protocol/fault-classes.ts';
 import { validateProtocol } from '../protocol/options.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import { rosterOf, sizesOf } from '../protocol/roster.ts';
-import type { Draw } from '../time/random.ts';
+import { isSearchable } from '../protocol/search/assumptions.ts';
+import { type Draw, Randomness } from '../time/random.ts';
 import { type Aim, drawAimedFaults } from './aimed-faults.ts';
 import { CALM_DISK, CALM_NETWORK } from './defaults.ts';
-import { beginPlan, given, withNumbers } from './plan-common.ts';
+import { beginPlan, given, isFullyRandom, withNumbers } from './plan-common.ts';
 import { planPeers } from './plan-peers.ts';
 import type { Scenario } from './schema.ts';
 import { drawFaults, drawSwitches } from './swarm.ts';
@@ -33,7 +34,19 @@ const BANDWIDTHS = {
   queueBytes: [256, 4096, 65_536],
 };
 
-export function planProtocol(named: Scenario, seed: string, protocol: Protocol): Plan {
+/** The share of the default swarm's seeds that search by steps, in ppm. */
+const SEARCHING = 500_000;
+
+export function planProtocol(scenario: Scenario, seed: string, protocol: Protocol): Plan {
+  const plan = planInTime(scenario, seed, protocol);
+  const mayChoose = isFullyRandom(scenario) && scenario.faults.length === 0 && scenario.liveness;
+  const isChosen = new Randomness(plan.root).draw('plan.search', 0).chance('steps', SEARCHING);
+  const { search = mayChoose && isChosen ? 'steps' : 'time' } = scenario;
+  const searches = search === 'steps' && validateProtocol(protocol) === null;
+  return searches && isSearchable(protocol) ? { ...plan, search } : plan;
+}
+
+function planInTime(named: Scenario, seed: string, protocol: Protocol): Plan {
   // The run reports what is wrong with the protocol.
   if (validateProtocol(protocol) !== null)
     return planPeers(named, seed, { messages: [] }, { classes: new Set() });

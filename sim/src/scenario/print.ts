@@ -79,10 +79,10 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
   };
 
   const printed = printWith(scenarioSchema, plain) as Omit<ScenarioInput, 'faults'>;
-  const { schedule, calls } = plan;
+  const { schedule, calls, search } = plan;
   if (calls !== undefined) return { ...printed, faults: [], calls: [...calls] };
   if (schedule !== undefined) return { ...printed, faults: [], schedule: [...schedule] };
-  return { ...printed, faults: plan.faults.map(printFault) };
+  return { ...printed, ...(search && { search }), faults: plan.faults.map(printFault) };
 }
 
 function printSettings({ electionTimeoutMin, electionTimeoutMax, ...rest }: MixedSettings) {

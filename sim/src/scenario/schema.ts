@@ -292,6 +292,11 @@ export const scenarioSchema = z.strictObject({
   faults: z.array(faultLine()).default([]),
   /** Replaces time, faults and workload by single steps. */
   schedule: z.array(z.string()).max(100_000).optional(),
+  /**
+   * For a protocol: whether a seed searches by steps, or runs in time. Default: `time`, but the
+   * seed chooses if the scenario has `swarm: all` and nothing else.
+   */
+  search: z.enum(['steps', 'time']).optional(),
   /** With tables: steps that run without a cluster, in place of workload and faults. */
   calls: z.array(callSchema).max(100_000).optional(),
   /** For programs: a search for races takes the place of workload and faults. */

@@ -244,8 +244,11 @@ function checkCalls({ calls, faults, swarm, schedule, races }: Scenario): Proble
 }
 
 /** A schedule defines everything that happens, and only to existing members. */
-function checkSchedule({ schedule, faults, swarm, cluster, workload }: Scenario): Problem[] {
+function checkSchedule(scenario: Scenario): Problem[] {
+  const { schedule, search, faults, swarm, cluster, workload } = scenario;
   if (schedule === undefined) return [];
+  if (search !== undefined)
+    return [problem(['search'], 'a scenario with a schedule has its steps; remove search')];
   const isOfProtocol = workload.kind === 'protocol';
   const invalid = schedule.flatMap((text, index) => {
     if ((isOfProtocol ? parseProtocolStep : parseStep)(text) !== null) return [];
@@ -267,6 +270,9 @@ function checkSchedule({ schedule, faults, swarm, cluster, workload }: Scenario)
     return [
       problem(['swarm'], 'a scenario with a schedule draws nothing from the seed; remove swarm'),
     ];
+  const heal = isOfProtocol ? schedule.slice(0, -1).indexOf('heal') : -1;
+  if (heal >= 0)
+    return [problem(['schedule', heal], 'heal must be the last step; remove the steps after it')];
   // Only the protocol knows its members.
   if (isOfProtocol) return [];
   let count = (cluster.voters ?? DEFAULTS.voters) + (cluster.learners ?? 0);

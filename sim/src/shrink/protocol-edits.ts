@@ -11,7 +11,7 @@ export const FEW_STEPS = 60;
 
 /** The kind of a step, its members, its type of message, its client and its operation. */
 function groupsOf(one: ProtocolStep): string[] {
-  if (one.step === 'wait') return ['wait'];
+  if (!('member' in one)) return [one.step];
   const groups = [one.step, one.member, `${one.step} ${one.member}`];
   if (one.step === 'deliver')
     groups.push(`type ${one.type}`, `link ${[one.from, one.member].sort().join()}`);
@@ -118,7 +118,7 @@ function subsets(items: readonly number[], size: number): number[][] {
 }
 
 function renamed(step: ProtocolStep, names: ReadonlyMap<string, string>): Steps {
-  if (step.step === 'wait') return [step];
+  if (!('member' in step)) return [step];
   const member = names.get(step.member);
   if (member === undefined) return [];
   if (step.step !== 'deliver') return [{ ...step, member }];

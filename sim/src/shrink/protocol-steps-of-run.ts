@@ -133,7 +133,13 @@ class StepRecorder implements ProtocolObserver {
   }
 
   #add(step: ProtocolStep): void {
-    const { now } = this.#world;
+    const { now, faultEpoch } = this.#world;
+    // The healed end of a schedule takes the place of the run's.
+    if (this.#steps.at(-1)?.step === 'heal') return;
+    if (faultEpoch > 0) {
+      this.#steps.push({ step: 'heal' });
+      return;
+    }
     if (now > this.#now) this.#steps.push({ step: 'wait', micros: now - this.#now });
     this.#now = now;
     this.#steps.push(step);

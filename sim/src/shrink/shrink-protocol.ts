@@ -9,10 +9,11 @@ import type { Plan } from '../plan/plan.ts';
 import type { Invocation } from '../protocol/early-observer.ts';
 import { classesFor } from '../protocol/fault-classes.ts';
 import type { Protocol } from '../protocol/protocol.ts';
-import { formatProtocolStep, parseProtocolStep } from '../protocol/schedule/step.ts';
+import { formatProtocolStep, hasText, parseProtocolStep } from '../protocol/schedule/step.ts';
 import { ProtocolSystem } from '../protocol/system.ts';
 import { Run } from '../run/run.ts';
 import { derived } from '../scenario/plan-common.ts';
+import { withSchedule } from '../scenario/plan-schedule.ts';
 import { setRunTraps } from '../time/ambient.ts';
 import { isSame } from '../values/compare.ts';
 import { ddmin } from './ddmin.ts';
@@ -28,7 +29,7 @@ import {
 import { protocolStepsOf } from './protocol-steps-of-run.ts';
 import { type Failure, isFailure } from './same-failure.ts';
 import type { ShrinkBudget } from './shrink-plan.ts';
-import { type ScheduleShrink, withoutTime } from './shrink-steps.ts';
+import type { ScheduleShrink } from './shrink-steps.ts';
 
 /** Returns null if the failure cannot be written as steps. */
 export function shrinkProtocol(
@@ -42,25 +43,14 @@ export function shrinkProtocol(
   // Setting the traps for each run would cost more than a short run does.
   const removeTraps = setRunTraps(true);
   try {
-    const recorded = protocolStepsOf(plan, protocol);
+    const written = plan.schedule?.map((text, id) => ({ ...parseProtocolStep(text)!, id }));
+    const recorded = written ?? protocolStepsOf(plan, protocol);
     if (!recorded.every(hasText)) return null;
-    const timeless = withoutTime(plan);
-    const workload = { ...timeless.workload, kind: 'protocol', clients: 0, rate: 0 } as const;
-    return new Search(
-      protocol,
-      failure,
-      budget,
-      derived({ ...timeless, workload }),
-      recorded,
-    ).shrink();
+    return new Search(protocol, failure, budget, withSchedule(plan, []), recorded).shrink();
   } finally {
     removeTraps();
   }
 }
-
-/** JSON has no bytes, and a name may have spaces. */
-const hasText = (step: Steps[number]): boolean =>
-  isSame({ ...parseProtocolStep(formatProtocolStep(step)), id: step.id }, step);
 
 class Search {
   readonly #protocol: Protocol;
@@ -174,11 +164,7 @@ class Search {
 
   #play(plan: Plan, steps: Steps): { result: RunResult; system: ProtocolSystem } {
     const system = new ProtocolSystem(plan, this.#protocol, {}, steps);
-    const run = new Run(plan, { own: this.#protocol }, () => system);
-    for (;;) {
-      const result = run.next();
-      if (result !== null) return { result, system };
-    }
+    return { result: new Run(plan, { own: this.#protocol }, () => system).toEnd(), system };
   }
 
   /**

@@ -48,6 +48,9 @@ function mix(value: number): number {
   return x ^ (x >>> 15);
 }
 
+/** A hash of two integers, with 32 bits. */
+export const combine = (one: number, other: number): number => mix(mix(one) + other);
+
 /** The draws for one (purpose, a, b), counted by an ordinal. */
 export class Stream {
   readonly #low: number;

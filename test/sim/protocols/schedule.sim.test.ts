@@ -57,7 +57,8 @@ test('the steps of a run give its members the same inputs, disks and faults', ()
       { at: '2s', 'clock-freeze': 'n2', for: '1s' },
       { at: '3s', amnesia: 'n1' },
     ];
-    const plan = planOf(own, { swarm: 'all', workload: { for: '6s', rate: 2 }, faults }, seed);
+    const workload = { for: '6s', rate: 2 };
+    const plan = planOf(own, { swarm: 'all', workload, faults, liveness: false }, seed);
     const steps = protocolStepsOf(plan, own);
     const timed = seen.splice(0);
     run({ ...scheduled(own, steps.map(formatProtocolStep)), members: plan.members }, { own });

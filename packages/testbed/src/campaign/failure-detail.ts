@@ -4,7 +4,7 @@
  */
 
 import { type Plan, type RunResult, scenarioToPlan } from 'seedraft/sim';
-import { withCalls } from '#simulator';
+import { withFound } from '#simulator';
 import { commandLine, shownPath } from '#support/shell';
 import { planOptions, systemOf } from '../config/define.ts';
 import type { ActiveConfig } from '../config/load.ts';
@@ -128,8 +128,8 @@ export class FailureSaver {
     const { config, bundle: own } = this.#activeConfig;
     const source = this.#sourceOf(unit.unit);
     const drawn = scenarioToPlan(loadScenario(source), unit.seed, planOptions(config));
-    const plan = withCalls(drawn, unit);
-    const { result, story } = runWithStory(plan, programs ?? systemOf(config));
+    const { result, story } = runWithStory(withFound(drawn, unit), programs ?? systemOf(config));
+    const plan = withFound(withFound(drawn, unit), result);
     const bundle = programs ? { ...own!, attachments: programs } : own;
     const folder = writeRunFolder(this.#out, { source: source.file, plan, result, bundle });
     const saved = { plan, result, story, folder: shownPath(folder) };

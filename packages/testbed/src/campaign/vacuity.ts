@@ -11,8 +11,6 @@ import {
   isProtocol,
   missingFaults,
   type RunOptions,
-  type Scenario,
-  SWARM_GROUPS,
   VACUITY_RUNS,
   vacuityGaps,
 } from 'seedraft/sim';
@@ -27,15 +25,6 @@ export interface Vacuity {
   readonly gaps: readonly string[];
   /** For a protocol: the option that excludes the faults among the gaps. */
   readonly remedy?: string;
-}
-
-/** True if the scenario leaves every group to the seed, and fixes no part of it. */
-export function isFullyRandom(scenario: Scenario): boolean {
-  const { cluster, network, disk, clocks, workload } = scenario;
-  return (
-    SWARM_GROUPS.every((group) => scenario.swarm.includes(group)) &&
-    [cluster, network, disk, clocks, workload].every((part) => Object.keys(part).length === 0)
-  );
 }
 
 /**
@@ -57,8 +46,8 @@ const EXPECTED_OF_USER_MACHINE = {
  * in one run of a hundred, so fewer runs often miss it by chance.
  */
 export const RARE_RUNS = 1024;
-/** The same for a protocol's faults, the rarest of which occurs in one run of twenty. */
-const RARE_PROTOCOL_RUNS = 256;
+/** The same for a protocol's faults, the rarest of which occurs in one timed run of twenty. */
+const RARE_PROTOCOL_RUNS = 512;
 
 /** Everything that runs of this system must exercise. */
 export function expectedFrom(own: RunOptions['own']): Expected {

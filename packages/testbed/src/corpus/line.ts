@@ -7,12 +7,12 @@
 
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { IDENTITY_FIELDS, type PlannedCall } from '#simulator';
+import { IDENTITY_FIELDS, isFullyRandom, type PlannedCall } from '#simulator';
 import { buildIdentity } from '#support/build-identity';
 import { COUNTS, knownRuns, NUMBERS, type TallyRecord } from '../campaign/tally.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import type { UnitVerdict } from '../campaign/unit.ts';
-import { expectedFrom, isFullyRandom } from '../campaign/vacuity.ts';
+import { expectedFrom } from '../campaign/vacuity.ts';
 import { systemOf } from '../config/define.ts';
 import type { ActiveConfig } from '../config/load.ts';
 import { loadScenario } from '../scenarios.ts';

@@ -1,5 +1,6 @@
 /** Steers campaigns, judges their results and keeps their corpus. */
 
+export { isFullyRandom } from '#simulator';
 export {
   DETAILED_FAILURES,
   type DetailedFailure,
@@ -7,7 +8,7 @@ export {
   listFailure,
 } from '../campaign/failure-detail.ts';
 export { searchWithoutCluster } from '../campaign/solo.ts';
-export { checkVacuity, expectedFrom, isFullyRandom } from '../campaign/vacuity.ts';
+export { checkVacuity, expectedFrom } from '../campaign/vacuity.ts';
 export { type CampaignVerdict, campaignVerdict } from '../campaign/verdict.ts';
 export {
   type CampaignLine,

@@ -11,7 +11,7 @@ import {
   record,
   relevantPast,
 } from 'seedraft/sim';
-import { withCalls } from '#simulator';
+import { withFound } from '#simulator';
 import type { ReportedRun } from '#viewer';
 import { recordedRule } from '../rules.ts';
 
@@ -53,7 +53,7 @@ export function recordFailure(
   // A whole search for races is long, and its result has its findings.
   if (rule === null || plan.races === 'all') return undefined;
   try {
-    const { result, recording } = record(withCalls(plan, failed), { own });
+    const { result, recording } = record(withFound(plan, failed), { own });
     return result.rule === rule ? recording : undefined;
   } catch {
     // `explain` shows the error.

@@ -13,7 +13,7 @@ import {
 import path from 'node:path';
 import { printHistory } from 'seedraft/check';
 import { isUsersSystem, type Plan, type RunResult } from 'seedraft/sim';
-import { withCalls } from '#simulator';
+import { withFound } from '#simulator';
 import { buildIdentity } from '#support/build-identity';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
@@ -144,7 +144,7 @@ export function createFolder(parent: string, name: string): string {
 
 function writeParts(folder: string, { source, plan, result, bundle }: KeptRun): void {
   const contents: Record<RunFile, string | Uint8Array> = {
-    'plan.json': `${JSON.stringify(withCalls(plan, result), null, 1)}\n`,
+    'plan.json': `${JSON.stringify(withFound(plan, result), null, 1)}\n`,
     'choices.bin': choiceBytes(result.choices),
     'history.ndjson': printHistory(historyEvents(result.history ?? []), 'ndjson'),
   };

@@ -6,6 +6,8 @@ import {
   type Failure,
   type FindingIdentity,
   type Plan,
+  type PlanOptions,
+  planOptionsOf,
   type RunOptions,
   readScenario,
   run,
@@ -68,20 +70,47 @@ export function* sampleSeeds(
   const candidates = plans.map((plan) => {
     const isOriginal = plan === original;
     const scenario = isOriginal ? whole.scenario : scenarioOf(plan, own);
-    const read = readScenario(scenario, membersOf(own));
-    if (!read.ok)
-      throw new Error(`the generated scenario is invalid: ${read.problems[0]?.message}`);
-    const play = (seed: string): ReturnType<typeof run> =>
-      run(scenarioToPlan(read.scenario, seed, planOptionsFor(plan, own)), { own });
-    const sample = { scenario, tried: 0, failed: 0, failsAsShrunk: false, isOriginal };
-    return { play, sample, cost: 0 };
+    return candidateOf(scenario, planOptionsFor(plan, own), own, isOriginal);
   });
+  yield* sampleAll(candidates, { original: whole, seed: shrunk.seed }, failure);
+}
 
+/** The finding of a search by steps has no faults in time, so its test searches again. */
+export function sampleSearches(
+  { scenario: name, seed }: Plan,
+  failure: Failure,
+  own: RunOptions['own'],
+): Generator<SeedSample> {
+  const scenario = { name, swarm: 'all', search: 'steps' } as const;
+  const candidate = candidateOf(scenario, planOptionsOf(own), own, true);
+  return sampleAll([candidate], { original: { scenario, seed }, seed }, failure);
+}
+
+function candidateOf(
+  scenario: ScenarioInput,
+  options: PlanOptions,
+  own: RunOptions['own'],
+  isOriginal: boolean,
+) {
+  const read = readScenario(scenario, membersOf(own));
+  if (!read.ok) throw new Error(`the generated scenario is invalid: ${read.problems[0]?.message}`);
+  const play = (seed: string): ReturnType<typeof run> =>
+    run(scenarioToPlan(read.scenario, seed, options), { own });
+  const sample = { scenario, tried: 0, failed: 0, failsAsShrunk: false, isOriginal };
+  return { play, sample, cost: 0 };
+}
+
+/** `seed` is that of the shrunk run. */
+function* sampleAll(
+  candidates: readonly ReturnType<typeof candidateOf>[],
+  { original, seed }: Pick<SeedSample, 'original'> & { readonly seed: string },
+  failure: Failure,
+): Generator<SeedSample> {
   const others = new Map<string, FindingIdentity>();
   for (let runs = 0; runs < MAX_RUNS; runs += 1) {
     const next = candidates.reduce((least, one) => (one.cost < least.cost ? one : least));
     const { sample } = next;
-    if (sample.tried === 0) sample.failsAsShrunk = isFailure(failure, next.play(shrunk.seed));
+    if (sample.tried === 0) sample.failsAsShrunk = isFailure(failure, next.play(seed));
     sample.tried += 1;
     const result = next.play(String(sample.tried));
     if (isFailure(failure, result)) sample.failed += 1;
@@ -93,7 +122,7 @@ export function* sampleSeeds(
     const best = candidates.reduce((most, one) =>
       one.sample.failed > most.sample.failed ? one : most,
     );
-    yield { ...best.sample, original: whole, others: [...others.values()] };
+    yield { ...best.sample, original, others: [...others.values()] };
     if (sample.failed === WANTED_FAILURES) return;
   }
 }

@@ -21,7 +21,7 @@ import {
   startOf,
   type UserSystem,
 } from 'seedraft/sim';
-import { shrinkProtocol, withEveryCheck, withoutClusterFor } from '#simulator';
+import { shrinkProtocol, withEveryCheck, withFound, withoutClusterFor } from '#simulator';
 import { runWithStory } from '../reporters/recent-events.ts';
 import { type Artifacts, artifactsOf, type Origin } from './artifacts.ts';
 import {
@@ -31,7 +31,7 @@ import {
   withoutCluster,
   withSentCalls,
 } from './calls.ts';
-import { type SeedSample, sampleSeeds } from './seeds.ts';
+import { type SeedSample, sampleSearches, sampleSeeds } from './seeds.ts';
 
 export interface ShrunkRun {
   readonly failure: Failure;
@@ -69,7 +69,12 @@ export interface Smallest
  * Finds the smallest run that fails in the same way. `raw` is the result of `plan`. Returns null if
  * it did not break a rule.
  */
-export function shrinkRun(plan: Plan, raw: RunResult, options: ShrinkRunOptions): ShrunkRun | null {
+export function shrinkRun(
+  given: Plan,
+  raw: RunResult,
+  options: ShrinkRunOptions,
+): ShrunkRun | null {
+  const plan = withFound(given, raw);
   const failure = failureOf(raw);
   if (failure === null) return null;
   const smallest = findSmallest(plan, failure, options);
@@ -86,6 +91,7 @@ export function samplesFor(
   failure: Failure,
   own: RunOptions['own'],
 ): Iterable<SeedSample> {
+  if (original.search && original.schedule) return sampleSearches(original, failure, own);
   const isTimed = (shrunk.calls ?? shrunk.schedule) === undefined;
   if (!isTimed) return [];
   return sampleSeeds({ shrunk: withSentCalls(shrunk, own as UserSystem), original }, failure, own);
@@ -173,7 +179,7 @@ function smallestInTime(
     onSmaller({ plan: best, planEvents, timed: undefined });
   const protocol = plan.workload.kind === 'protocol' ? (own as Protocol) : null;
   const mayHaveSteps =
-    failure.verdict !== 'liveness' && (protocol !== null || !isUnschedulable(plan));
+    protocol !== null || (failure.verdict !== 'liveness' && !isUnschedulable(plan));
   // Most runs are left to the steps, since those are many, and each of their runs is short.
   const share = mayHaveSteps
     ? Math.min(Math.ceil(budget.runs / 2), protocol ? PROTOCOL_PLAN_RUNS : PLAN_RUNS)

@@ -10,7 +10,7 @@ import {
   type ScenarioInput,
   scenarioToPlan,
 } from 'seedraft/sim';
-import { knownEntryOf, searchPlan, withCalls } from '#simulator';
+import { knownEntryOf, searchPlan, withFound } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
 import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';
@@ -213,7 +213,7 @@ function runSeed(scenario: Scenario, seed: string, config: Config | undefined): 
   const search = searchPlan(scenario, seed, options);
   const searched = search && run(search, { own });
   if (searched !== null && searched.verdict !== 'pass') {
-    const plan = withCalls(search!, searched);
+    const plan = withFound(search!, searched);
     const { choices, history } = plan.calls
       ? runWithStory(plan, own, {}, debugging).result
       : searched;
@@ -221,7 +221,8 @@ function runSeed(scenario: Scenario, seed: string, config: Config | undefined): 
     return { plan, result, story: [], searched };
   }
   const plan = scenarioToPlan(scenario, seed, options);
-  return { plan, ...runWithStory(plan, own, {}, debugging), searched };
+  const { result, story } = runWithStory(plan, own, {}, debugging);
+  return { plan: withFound(plan, result), result, story, searched };
 }
 
 type SeedResult = Exercised &

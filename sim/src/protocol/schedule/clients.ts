@@ -27,6 +27,8 @@ export class ScheduledClients {
   readonly #latest = new Map<number, Asked>();
   /** By operation: how many of its requests are still to come. */
   readonly #left = new Map<number, number>();
+  /** The operations whose next answer is lost. */
+  readonly #toLose = new Set<number>();
 
   constructor(world: ProtocolWorld, history: ProtocolClients, requests: readonly RequestStep[]) {
     this.#world = world;
@@ -46,7 +48,7 @@ export class ScheduledClients {
   /** Sends a request. Returns false if no client would repeat it. */
   send(step: RequestStep, to: number): boolean {
     const { client, operation, mode } = step;
-    this.#left.set(operation, this.#left.get(operation)! - 1);
+    this.#left.set(operation, (this.#left.get(operation) ?? 1) - 1);
     const known = this.#byNumber.get(operation);
     if (known !== undefined && mode === undefined && known.attempts > known.refusals) return false;
 
@@ -58,6 +60,19 @@ export class ScheduledClients {
     network.addClient(client, to);
     network.sendRequest(client, to, { client, operation, attempt: asked.attempts, f, input });
     return true;
+  }
+
+  loseAnswer(operation: number): void {
+    this.#toLose.add(operation);
+  }
+
+  /** Returns true once for each `loseAnswer`. A refusal always arrives. */
+  isLost({ submission, reply }: Answered): boolean {
+    return 'output' in reply && this.#toLose.delete(submission.operation);
+  }
+
+  giveUpAll(): void {
+    for (const asked of this.#latest.values()) this.#end(asked, 'info');
   }
 
   answered({ submission, reply }: Answered): void {
@@ -81,10 +96,8 @@ export class ScheduledClients {
       latest === undefined || latest.operation.outcome === 'info' || isLate
         ? this.#byNumber.size
         : latest.operation.process;
-    const operation = this.#history.invoke({ f, input, readOnly: mode === 'readOnly' }, id, {
-      index: client,
-      process,
-    });
+    const call = { f, input, readOnly: mode === 'readOnly', retry: mode === 'retry' };
+    const operation = this.#history.invoke(call, id, { index: client, process });
     const asked = { operation, attempts: 0, refusals: 0 };
     this.#byNumber.set(id, asked);
     if (isLate) this.#end(asked, 'info');

@@ -1,6 +1,7 @@
 /** The messages between the members of a schedule, which stay until a step delivers them. */
 
 import type { Flight } from '../../engine/link.ts';
+import { CLIENT_TYPES } from '../contract.ts';
 import type { ProtocolWorld } from '../world.ts';
 import type { Delivery } from './step.ts';
 
@@ -12,11 +13,13 @@ interface Letter {
   isDelivered: boolean;
 }
 
+const keyOf = (from: number, to: number, type: number): number => (from << 16) | (to << 8) | type;
+
 export class Mail {
   readonly #world: ProtocolWorld;
   readonly #classes: ReadonlySet<string>;
   /** By link and type, in the order of their ordinals. */
-  readonly #letters = new Map<string, Letter[]>();
+  readonly #letters = new Map<number, Letter[]>();
   /** By link: the number of the last message that it has delivered. */
   readonly #last = new Map<unknown, number>();
   #count = 0;
@@ -28,23 +31,25 @@ export class Mail {
   }
 
   post(flight: Flight, id: number | undefined): void {
-    const { endpointName, network } = this.#world;
     const { from, to } = flight.link!;
-    const key = `${endpointName(from)} ${endpointName(to)} ${network.typeOf(flight)}`;
+    const key = keyOf(from, to, flight.type);
     const letters = this.#letters.get(key) ?? [];
+    if (letters.length === 0) this.#letters.set(key, letters);
     const before = letters.at(-1)?.source;
     const position = before !== undefined && before.id === id ? before.position + 1 : 0;
     this.#count += 1;
     letters.push({ flight, source: { id, position }, number: this.#count, isDelivered: false });
-    this.#letters.set(key, letters);
   }
 
   /** If the source of a message has been removed, the newest message of its type stands in. */
   take({ from, member, type, ordinal, source }: Delivery): Letter | undefined {
-    const letters = this.#letters.get(`${from} ${member} ${type}`) ?? [];
+    const { names, protocol } = this.#world;
+    const number = CLIENT_TYPES.length + protocol.messages.indexOf(type);
+    const key = keyOf(names.indexOf(from) + 1, names.indexOf(member) + 1, number);
+    const letters = this.#letters.get(key) ?? [];
     const letter =
       source === undefined
-        ? letters[ordinal]
+        ? letters[ordinal ?? letters.length - 1]
         : (letters.findLast(
             (one) => one.source.id === source.id && one.source.position === source.position,
           ) ?? letters.findLast(({ isDelivered }) => !isDelivered));

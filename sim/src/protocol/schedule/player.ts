@@ -21,17 +21,26 @@ type MemberStep = Extract<ProtocolStep, { member: string }>;
 /** The classes of faults that stop a member. */
 const STOPPING = /^(crash|amnesia|disk-full|disk-error|fsync-failure)/;
 
+/** The steps of a schedule, or a function that chooses them one by one through `take`. */
+export type StepSource = readonly ProtocolStep[] | ((player: SchedulePlayer) => void);
+
 export class SchedulePlayer {
-  /** The steps that were not skipped, each delivery with its ordinal and source. */
+  /** The steps that were not skipped. A delivery with an id gets its ordinal and source. */
   readonly performed: ProtocolStep[] = [];
+  /** Is told of each message between members. */
+  onSent: ((flight: Flight) => void) | null = null;
+  /** True after the step `heal`. */
+  isHealed = false;
   readonly #world: ScheduledWorld;
   readonly #nemesis: ProtocolNemesis;
   readonly #classes: ReadonlySet<string>;
-  readonly #steps: readonly ProtocolStep[];
+  readonly #source: StepSource;
   readonly #clients: ScheduledClients;
   readonly #mail: Mail;
+  readonly #mayStop: boolean;
   /** The members whose writes wait for `persisted`. */
   readonly #stalled = new Set<SimProtocolMember>();
+  #previous: ProtocolStep | undefined;
 
   constructor(
     {
@@ -40,44 +49,56 @@ export class SchedulePlayer {
       clients,
     }: { world: ScheduledWorld; nemesis: ProtocolNemesis; clients: ProtocolClients },
     classes: ReadonlySet<string>,
-    steps: readonly ProtocolStep[],
+    source: StepSource,
   ) {
+    const steps = typeof source === 'function' ? [] : source;
     for (const step of steps) assertKnown(world, step);
     this.#world = world;
     this.#nemesis = nemesis;
     this.#classes = classes;
-    this.#steps = steps;
+    this.#source = source;
     this.#clients = new ScheduledClients(
       world,
       clients,
       steps.filter((one) => one.step === 'request'),
     );
     this.#mail = new Mail(world, classes);
+    this.#mayStop = [...classes].some((name) => STOPPING.test(name));
   }
 
   /** Returns true if `isMet` has ended the schedule early. */
   play({ isMet }: Wait): boolean {
-    this.#route(undefined);
-    let previous: ProtocolStep | undefined;
-    for (const step of this.#steps) {
-      // A `stall` that follows a start holds back the writes of that start.
-      const isStarting =
-        previous === undefined || previous.step === 'restart' || previous.step === 'stall';
-      if (step.step !== 'stall' || !isStarting) this.#completeWrites(previous?.id);
-      // A step that breaks a rule throws, so it is listed first.
-      this.performed.push(step);
-      if (step.step === 'wait') this.#world.now += step.micros;
-      else if (!this.#perform(step)) this.#skip(step);
-      this.#route(step.id);
-      if (isMet?.()) return true;
-      previous = step;
+    const source = this.#source;
+    if (typeof source === 'function') source(this);
+    else {
+      for (const step of source) {
+        if (!this.take(step)) this.#warnOfSkipped(step);
+        if (isMet?.()) return true;
+      }
     }
-    this.#completeWrites(previous?.id);
+    this.#route(undefined);
+    if (!this.isHealed) this.#completeWrites(this.#previous?.id);
     return false;
   }
 
-  #skip(step: ProtocolStep): void {
-    this.performed.pop();
+  /** Returns false if the step was skipped. */
+  take(step: ProtocolStep): boolean {
+    const previous = this.#previous;
+    if (previous === undefined) this.#route(undefined);
+    // A `stall` that follows a start holds back the writes of that start.
+    const isStarting =
+      previous === undefined || previous.step === 'restart' || previous.step === 'stall';
+    if (step.step !== 'stall' || !isStarting) this.#completeWrites(previous?.id);
+    this.#previous = step;
+    // A step that breaks a rule throws, so it is listed first.
+    this.performed.push(step);
+    const isPerformed = this.#perform(step);
+    if (!isPerformed) this.performed.pop();
+    this.#route(step.id);
+    return isPerformed;
+  }
+
+  #warnOfSkipped(step: ProtocolStep): void {
     this.#world.uses.warn(
       'skipped',
       () =>
@@ -85,7 +106,25 @@ export class SchedulePlayer {
     );
   }
 
-  #perform(step: MemberStep): boolean {
+  #perform(step: ProtocolStep): boolean {
+    switch (step.step) {
+      case 'wait':
+        this.#world.now += step.micros;
+        return true;
+      case 'lose':
+        if (this.#classes.has('drop')) this.#clients.loseAnswer(step.operation);
+        return this.#classes.has('drop');
+      case 'heal':
+        this.isHealed = true;
+        this.#clients.giveUpAll();
+        this.#world.startTime();
+        return true;
+      default:
+        return this.#performAtMember(step);
+    }
+  }
+
+  #performAtMember(step: MemberStep): boolean {
     const world = this.#world;
     const member = world.members[world.names.indexOf(step.member)]!;
     const { isRunning } = member;
@@ -94,7 +133,8 @@ export class SchedulePlayer {
         const letter = isRunning ? this.#mail.take(step) : undefined;
         if (letter === undefined) return false;
         const { flight, source } = letter;
-        this.performed[this.performed.length - 1] = { ...step, ordinal: flight.ordinal, source };
+        if (step.id !== undefined)
+          this.performed[this.performed.length - 1] = { ...step, ordinal: flight.ordinal, source };
         this.#deliver(EventKind.Deliver, flight);
         return true;
       }
@@ -124,8 +164,7 @@ export class SchedulePlayer {
   #crash(member: SimProtocolMember, kept: number, id: number | undefined): boolean {
     const world = this.#world;
     const { without = [] } = world.protocol;
-    const mayStop = [...this.#classes].some((name) => STOPPING.test(name));
-    if (!mayStop || !world.mayGoDown(member)) return false;
+    if (!this.#mayStop || !world.mayGoDown(member)) return false;
     const mayTear = !without.includes('crash:torn');
     const mayLose = mayTear || !without.includes('crash:dropped');
     world.executed(EventKind.Crash, member.id, 0, 0);
@@ -161,7 +200,9 @@ export class SchedulePlayer {
   }
 
   #completeWrites(cause: number | undefined): void {
-    for (const member of this.#world.members) {
+    const { members } = this.#world;
+    if (this.#stalled.size === members.length) return;
+    for (const member of members) {
       while (!this.#stalled.has(member) && this.#completeWrite(member)) this.#route(cause);
     }
   }
@@ -175,12 +216,17 @@ export class SchedulePlayer {
   /** Requests and answers arrive at once, and other messages are kept. */
   #route(cause: number | undefined): void {
     const world = this.#world;
+    if (world.sent.length === 0) return;
     // The list grows while requests are handled.
     for (const flight of world.sent) {
       const { from, to } = flight.link!;
       if (from >= CLIENT_BASE) this.#deliver(EventKind.ClientRequest, flight);
-      else if (to < CLIENT_BASE) this.#mail.post(flight, cause);
-      else {
+      else if (to < CLIENT_BASE) {
+        this.#mail.post(flight, cause);
+        this.onSent?.(flight);
+      } else if (this.#clients.isLost(flight.message as Answered)) {
+        world.network.trace?.onLost(flight, 'dropped');
+      } else {
         world.executed(EventKind.ClientReply, from, to, flight.key);
         this.#clients.answered(flight.message as Answered);
       }
@@ -192,7 +238,12 @@ export class SchedulePlayer {
   #deliver(kind: number, flight: Flight): void {
     const { from, to } = flight.link!;
     this.#world.network.delivered[flight.type]! += 1;
-    this.#world.member(to).input(kind, from, flight.key, Object.assign(new Flight(), flight));
+    const copy = new Flight();
+    copy.link = flight.link;
+    copy.type = flight.type;
+    copy.ordinal = flight.ordinal;
+    copy.message = flight.message;
+    this.#world.member(to).input(kind, from, flight.key, copy);
   }
 }
 

@@ -1,5 +1,7 @@
 /** The steps of a protocol's schedule, and their text. */
 
+import { isSame } from '../../values/compare.ts';
+
 export type ProtocolStep = (
   | { readonly step: 'wait'; readonly micros: number }
   | {
@@ -11,6 +13,10 @@ export type ProtocolStep = (
   | { readonly step: 'begin' | 'end'; readonly member: string; readonly fault: string }
   | Delivery
   | RequestStep
+  /** The next answer to this operation is lost. */
+  | { readonly step: 'lose'; readonly client: number; readonly operation: number }
+  /** The last step: all faults end, and the run goes on in time. */
+  | { readonly step: 'heal' }
 ) & {
   /** Identifies the step while it is being shrunk. */
   readonly id?: number | undefined;
@@ -21,7 +27,8 @@ export interface Delivery {
   readonly from: string;
   readonly member: string;
   readonly type: string;
-  readonly ordinal: number;
+  /** Counts the messages of this type on this link. Default: the latest one. */
+  readonly ordinal: number | undefined;
   /**
    * The step that sent the message, and which of its messages of this type on this link it was.
    * Unlike the ordinal, this stays valid when other steps are removed.
@@ -44,11 +51,15 @@ export function formatProtocolStep(one: ProtocolStep): string {
     case 'wait':
       return `wait ${one.micros / 1000}ms`;
     case 'deliver':
-      return `deliver ${one.from}->${one.member} ${one.type}#${one.ordinal}`;
+      return `deliver ${one.from}->${one.member} ${one.type}${one.ordinal === undefined ? '' : `#${one.ordinal}`}`;
     case 'request': {
       const input = one.input === null ? '' : ` ${JSON.stringify(one.input)}`;
       return `c${one.client}#${one.operation} ${one.f}${input} at ${one.member}${one.mode ? `, ${one.mode}` : ''}`;
     }
+    case 'lose':
+      return `lose answer to c${one.client}#${one.operation}`;
+    case 'heal':
+      return 'heal';
     case 'crash':
       return `crash ${one.member}${one.amount > 0 ? ` kept ${one.amount}` : ''}`;
     case 'drift':
@@ -65,6 +76,7 @@ export function formatProtocolStep(one: ProtocolStep): string {
 
 const NAME = '([^\\s,>]+)';
 const TIME = '(\\d{1,6}(?:\\.\\d{1,3})?)ms';
+const OPERATION = 'c(\\d{1,4})#([1-9]\\d{0,14}|[1-8]\\d{15})';
 const microsOf = (millis: string | undefined): number => Math.round(Number(millis) * 1000);
 
 type Reader = (...parts: (string | undefined)[]) => object;
@@ -84,11 +96,20 @@ const READERS = (
     [`jump ${NAME} ${TIME}`, (member, time) => ({ step: 'jump', member, amount: microsOf(time) })],
     [`(begin|end) (.+) at ${NAME}`, (step, fault, member) => ({ step, fault, member })],
     [
-      `deliver ${NAME}->${NAME} (.+)#(\\d{1,7})`,
-      (from, member, type, n) => ({ step: 'deliver', from, member, type, ordinal: Number(n) }),
+      `deliver ${NAME}->${NAME} (.+?)(?:#(\\d{1,7}))?`,
+      (from, member, type, n) => ({ step: 'deliver', from, member, type, ordinal: n && Number(n) }),
     ],
     [
-      `c(\\d{1,4})#([1-9]\\d{0,7}) (\\S+)(?: (.+))? at ${NAME}(?:, (readOnly|retry))?`,
+      `lose answer to ${OPERATION}`,
+      (client, operation) => ({
+        step: 'lose',
+        client: Number(client),
+        operation: Number(operation),
+      }),
+    ],
+    ['heal', () => ({ step: 'heal' })],
+    [
+      `${OPERATION} (\\S+)(?: (.+))? at ${NAME}(?:, (readOnly|retry))?`,
       (client, operation, f, json, member, mode) => ({
         step: 'request',
         member,
@@ -112,6 +133,13 @@ export function parseProtocolStep(text: string): ProtocolStep | null {
   }
 }
 
+/**
+ * Whether the step's text gives the same step again. JSON has no bytes, and a name may have spaces.
+ */
+export const hasText = (step: ProtocolStep): boolean =>
+  isSame({ ...parseProtocolStep(formatProtocolStep(step)), id: step.id }, { ...step, id: step.id });
+
 export const EXPECTED_PROTOCOL_STEP =
   'expected a step such as: tick n1; wait 250ms; deliver n1->n2 Prepare#0; c0#1 put {"key":"a"} at n1; c0#2 get at n1, readOnly; ' +
-  'stall n1; persisted n1; crash n1; crash n1 kept 1; restart n1; wipe n1; bit-rot n1; drift n1 -500ppm; jump n1 250ms; begin FAULT at n1; end FAULT at n1';
+  'stall n1; persisted n1; crash n1; crash n1 kept 1; restart n1; wipe n1; bit-rot n1; drift n1 -500ppm; jump n1 250ms; begin FAULT at n1; end FAULT at n1; ' +
+  'lose answer to c0#1; heal';

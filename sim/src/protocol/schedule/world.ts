@@ -1,15 +1,20 @@
 /**
  * A protocol's world in which nothing happens by itself: messages, ticks and writes await a step.
+ * After the step `heal`, it is an ordinary world.
  */
 
 import { CLIENT_BASE, type Flight } from '../../engine/link.ts';
 import type { Observer } from '../../plan/observer.ts';
+import type { Micros } from '../../time/clock.ts';
 import type { SimProtocolMember } from '../member.ts';
 import { ProtocolWorld } from '../world.ts';
 
 export class ScheduledWorld extends ProtocolWorld {
   /** The messages that were sent since the player last took them. */
   readonly sent: Flight[] = [];
+  /** By member: the action that ends its disk's current sync. */
+  readonly #syncs = new Map<SimProtocolMember, () => void>();
+  #isTimed = false;
 
   override start(observers: readonly Observer[]): void {
     const { network, members } = this;
@@ -17,7 +22,10 @@ export class ScheduledWorld extends ProtocolWorld {
     // The network's time of arrival means nothing here.
     const { trace } = network;
     network.trace = trace && {
-      onSend: (flight) => trace.onSend(flight, flight.link!.to < CLIENT_BASE ? Infinity : this.now),
+      onSend: (flight, arrival) => {
+        const scheduled = flight.link!.to < CLIENT_BASE ? Infinity : this.now;
+        trace.onSend(flight, this.#isTimed ? arrival : scheduled);
+      },
       onLost: (flight, loss) => trace.onLost(flight, loss),
     };
     super.start(observers);
@@ -25,12 +33,28 @@ export class ScheduledWorld extends ProtocolWorld {
 
   /** Only a pause explains why a member has not had its Tick. */
   override statusOf(member: SimProtocolMember): SimProtocolMember['status'] {
-    return member.deadline < member.clock() ? 'paused' : member.status;
+    return !this.#isTimed && member.deadline < member.clock() ? 'paused' : member.status;
   }
 
-  override launch(flight: Flight): void {
-    this.sent.push(flight);
+  /** From now on things happen by themselves. The caller must schedule the members' ticks again. */
+  startTime(): void {
+    this.#isTimed = true;
+    for (const [member, endSync] of this.#syncs) {
+      if (member.disk.pending) this.scheduleDisk(member, 0, endSync);
+    }
   }
-  override scheduleTick(): void {}
-  override scheduleDisk(): void {}
+
+  override launch(flight: Flight, at: Micros): void {
+    if (this.#isTimed) super.launch(flight, at);
+    else this.sent.push(flight);
+  }
+
+  override scheduleTick(member: SimProtocolMember, at: Micros): void {
+    if (this.#isTimed) super.scheduleTick(member, at);
+  }
+
+  override scheduleDisk(member: SimProtocolMember, delay: Micros, action: () => void): void {
+    if (this.#isTimed) super.scheduleDisk(member, delay, action);
+    else this.#syncs.set(member, action);
+  }
 }

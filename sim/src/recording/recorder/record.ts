@@ -11,6 +11,7 @@ import type { Observer } from '../../plan/observer.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { ProtocolWorld } from '../../protocol/world.ts';
 import type { World } from '../../raft/world.ts';
+import { withFound } from '../../run/found.ts';
 import { type RunOptions, run } from '../../run/run.ts';
 import { ScheduleWorld } from '../../steps/world.ts';
 import { decodeChoices } from '../../time/choices.ts';
@@ -55,14 +56,18 @@ export function record(
   return withHandlerLogs(undefined, () => recorded(plan, options));
 }
 
-function recorded(plan: Plan, options: Omit<RunOptions, 'earlyObservers' | 'witnesses'>): Recorded {
+function recorded(
+  given: Plan,
+  options: Omit<RunOptions, 'earlyObservers' | 'witnesses'>,
+): Recorded {
   const { own } = options;
-  const withoutCluster = withoutClusterFor(plan, own);
-  if (withoutCluster !== undefined) return withoutCluster.record(plan, options.record) as Recorded;
+  const withoutCluster = withoutClusterFor(given, own);
+  if (withoutCluster !== undefined) return withoutCluster.record(given, options.record) as Recorded;
   const { observers: _observers, debugging: _debugging, ...plain } = options;
   // How closely a protocol's states are followed depends on the distance to the end.
-  const events = plan.workload.kind === 'protocol' ? run(plan, { ...plain, record: {} }).events : 0;
-  const recorder = new RunRecorder(plan, new ProtocolLog(events));
+  const first = given.workload.kind === 'protocol' ? run(given, { ...plain, record: {} }) : null;
+  const plan = first === null ? given : withFound(given, first);
+  const recorder = new RunRecorder(plan, new ProtocolLog(first?.events ?? 0));
   if (plan.workload.kind === 'programs' && own !== undefined && 'record' in own) {
     return asJson(diagnosed((own as RecordingPrograms).record(plan), plan, options, recorder));
   }

@@ -1,7 +1,7 @@
 /** `seedraft run`: runs one scenario with one seed. */
 
 import { type Plan, type RunResult, scenarioToPlan } from 'seedraft/sim';
-import { withCalls } from '#simulator';
+import { withFound } from '#simulator';
 import { sanitizeBlock } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
@@ -119,7 +119,7 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
   const execute = () => runWithStory(drawn, own, { trace: flags.trace === true }, logLines(flags));
   const isMachine = config !== null && 'machine' in config;
   const { result: ran, story } = isMachine ? await withWatchdog(execute) : execute();
-  const plan = withCalls(drawn, ran);
+  const plan = withFound(drawn, ran);
   const warnings = [
     ...warningsOf(config),
     ...(ran.warnings ?? []),

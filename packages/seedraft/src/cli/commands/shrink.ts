@@ -2,7 +2,7 @@
 
 import path from 'node:path';
 import { failureOf, type Plan, type RunResult, run, type ShrinkProgress } from 'seedraft/sim';
-import { withCalls } from '#simulator';
+import { withFound } from '#simulator';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';
@@ -107,7 +107,7 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
 
   const folder =
     one.folder ?? writeRunFolder(flags.out, { ...one, result, bundle: activeConfig.bundle });
-  const raw = { plan: withCalls(plan, result), result, folder, activeConfig };
+  const raw = { plan: withFound(plan, result), result, folder, activeConfig };
   const report = await shrinkAndSave(raw, budget, flags.quiet === true);
   if (flags.json) outObject(shrunkJson(report));
   else out(shrunkText(report, { isVerbose: flags.verbose === true, isTold: false }));

@@ -1,0 +1,50 @@
+/** Derives from a protocol's assumptions which steps a search may take. */
+
+import { classesFor } from '../fault-classes.ts';
+import type { Protocol } from '../protocol.ts';
+
+/**
+ * Any schedule amounts to these faults, since a message that has no step is lost, a late one was
+ * held, and a member without a step is paused.
+ */
+const IMPLIED = /^(drop|latency|clog|hold|pause|slow|partition:.*)$/;
+
+/** Whether the protocol tolerates all that a search does by choosing the order of steps. */
+export function isSearchable(protocol: Protocol): boolean {
+  const tolerated = classesFor(protocol);
+  const possible = classesFor({ ...protocol, without: [] });
+  return [...possible].every((name) => tolerated.has(name) || !IMPLIED.test(name));
+}
+
+export interface Permissions {
+  readonly reorder: boolean;
+  /** Whether a write may stay pending while time passes. */
+  readonly stall: boolean;
+  /** What a crash may do to pending writes. Empty if no member may crash. */
+  readonly fates: readonly ('kept' | 'dropped' | 'torn')[];
+  readonly crashWhileWriting: boolean;
+  readonly crashAll: boolean;
+  readonly losses: readonly ('wipe' | 'bit-rot')[];
+  readonly drift: boolean;
+  readonly jump: boolean;
+  readonly ownFaults: readonly string[];
+}
+
+export function permissionsOf(protocol: Protocol): Permissions {
+  const classes = classesFor(protocol);
+  const tolerates = (...names: string[]): boolean => names.every((name) => classes.has(name));
+  return {
+    reorder: tolerates('reorder'),
+    stall: tolerates('disk-stall', 'disk-slow', 'disk-latency'),
+    fates: (['kept', 'dropped', 'torn'] as const).filter((fate) => tolerates(`crash:${fate}`)),
+    crashWhileWriting: tolerates('crash:persist-pending'),
+    crashAll: tolerates('crash-all'),
+    losses: [
+      ...(tolerates('amnesia') ? (['wipe'] as const) : []),
+      ...(tolerates('bit-rot') ? (['bit-rot'] as const) : []),
+    ],
+    drift: tolerates('clock-drift', 'clock-skew'),
+    jump: tolerates('clock-step'),
+    ownFaults: (protocol.faults ?? []).filter((name) => tolerates(`own:${name}`)),
+  };
+}

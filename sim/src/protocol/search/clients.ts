@@ -1,0 +1,105 @@
+/** Chooses the requests of a search from the protocol's workload. */
+
+import type { Stream } from '../../time/random.ts';
+import { StreamDraw } from '../../workloads/user-workload.ts';
+import type { WorkloadClient } from '../clients.ts';
+import type { Invocation } from '../early-observer.ts';
+import type { SchedulePlayer } from '../schedule/player.ts';
+import { hasText, type RequestStep } from '../schedule/step.ts';
+import type { ProtocolSystem } from '../system.ts';
+import { SkewedDraw } from './skewed-draw.ts';
+
+/** The workload has returned an operation that no step can hold. */
+export class NoStepForOperation extends Error {}
+
+/** A late request belongs to one of so many latest operations. */
+const RECENT = 6;
+
+interface Sent {
+  readonly step: RequestStep;
+  /** Whether the workload has named the member. */
+  readonly isAddressed: boolean;
+  outcome: Invocation['outcome'];
+}
+
+interface Client extends WorkloadClient {
+  latest: Sent | null;
+}
+
+export class SearchClients {
+  readonly #system: ProtocolSystem;
+  readonly #player: SchedulePlayer;
+  readonly #draw: StreamDraw;
+  readonly #clients: readonly Client[];
+  readonly #sent: Sent[] = [];
+  readonly #byOperation = new Map<number, Sent>();
+  readonly #lostAnswers: number;
+
+  constructor(system: ProtocolSystem, stream: Stream) {
+    const draw = new StreamDraw(stream);
+    this.#system = system;
+    this.#player = system.player!;
+    this.#draw = draw;
+    this.#lostAnswers = draw.pick([0, 0, 0, 0.3]);
+    const skew = { strength: draw.pick([0, 0.7, 0.9]), salt: stream.uint32() };
+    const load = { ...system.world.plan.workload, keys: draw.pick([1, 1, 2, 3]) };
+    this.#clients = Array.from({ length: draw.pick([2, 3, 5, 16]) }, (_, index) => ({
+      index,
+      draw: new SkewedDraw(stream, index, load, skew),
+      user: null,
+      latest: null,
+    }));
+  }
+
+  /** A client repeats its open operation, or gives it up for a new one. */
+  request(member: string): void {
+    const draw = this.#draw;
+    const first = draw.pick(this.#clients);
+    const client = first.latest?.outcome === 'open' ? draw.pick(this.#clients) : first;
+    const { latest } = client;
+    if (latest?.outcome === 'open' && latest.step.mode !== undefined && draw.chance(0.7))
+      this.#repeat(latest, member);
+    else this.#begin(client, member);
+  }
+
+  /** An attempt that was held up arrives after its client has gone on. */
+  lateRequest(member: string): void {
+    const sent = this.#sent.at(-this.#draw.integer(1, RECENT));
+    // An operation has failed only because no further request was to come.
+    if (sent?.step.mode === 'retry' && sent.outcome !== 'fail') this.#repeat(sent, member);
+  }
+
+  onComplete(operation: Invocation): void {
+    const sent = this.#byOperation.get(operation.id);
+    if (sent === undefined) return;
+    sent.outcome = operation.outcome;
+    if (operation.outcome === 'ok')
+      this.#system.clients.learn(this.#clients[sent.step.client]!, sent.step, operation.output);
+  }
+
+  /** As in a timed run, a retry may go to a member that the workload has not named. */
+  #repeat({ step, isAddressed }: Sent, member: string): void {
+    this.#player.take(isAddressed && this.#draw.chance(0.8) ? step : { ...step, member });
+  }
+
+  #begin(client: Client, chosen: string): void {
+    const { clients, world } = this.#system;
+    const { id: operation, asked } = clients.draw(client);
+    const { f, to, input = null } = asked;
+    const named = to === undefined ? null : world.member(clients.idOf(to, f));
+    // The request is lost, and like a lost message it has no step.
+    if (named?.isRunning === false) return;
+    const member = named?.name ?? chosen;
+    const mode = asked.readOnly === true ? 'readOnly' : asked.retry === true ? 'retry' : undefined;
+    const { index } = client;
+    const step: RequestStep = { step: 'request', member, client: index, operation, f, input, mode };
+    if (!hasText(step)) throw new NoStepForOperation();
+
+    client.latest = { step, isAddressed: named !== null, outcome: 'open' };
+    this.#sent.push(client.latest);
+    this.#byOperation.set(operation, client.latest);
+    if (mode !== 'readOnly' && this.#draw.chance(this.#lostAnswers))
+      this.#player.take({ step: 'lose', client: index, operation });
+    this.#player.take(step);
+  }
+}

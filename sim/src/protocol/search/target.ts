@@ -1,0 +1,231 @@
+/**
+ * A protocol as the target of a search. Each move becomes steps of a schedule, which the schedule's
+ * own player executes. So a search and its replay cannot differ in what a step means.
+ */
+
+import { runUserCode } from '../../machine/system.ts';
+import type { SearchTarget, SentMessage } from '../../search/target.ts';
+import { combine, purposeOf, type Stream } from '../../time/random.ts';
+import { StreamDraw } from '../../workloads/user-workload.ts';
+import { maxDriftOf } from '../assumptions.ts';
+import { CLIENT_TYPES } from '../contract.ts';
+import type { Invocation, ProtocolObserver } from '../early-observer.ts';
+import type { SimProtocolMember } from '../member.ts';
+import type { ProtocolEffects, ProtocolInput } from '../protocol.ts';
+import type { SchedulePlayer } from '../schedule/player.ts';
+import type { ProtocolSystem } from '../system.ts';
+import type { ProtocolWorld } from '../world.ts';
+import type { Permissions } from './assumptions.ts';
+import { SearchClients } from './clients.ts';
+
+interface Message extends SentMessage {
+  readonly ordinal: number;
+}
+
+/** A member may take its clock for the number of its boot, so a restart takes time, in µs. */
+const DOWNTIME = 5_000;
+/** The drift of clocks that have no bound, in ppm. */
+const UNBOUNDED_DRIFT = 300_000;
+/** Waits follow the longest timer that a member has set, between these limits in ms. */
+const TIMERS = { shortest: 10, longest: 20_000 };
+/** A member may answer each durable write with another one. */
+const MAX_WRITES_AT_ONCE = 100;
+
+export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
+  readonly size: number;
+  readonly hasClients: boolean;
+  readonly mayReorder: boolean;
+  readonly sent: Message[] = [];
+  readonly last = { member: 0, kind: 0, isMoment: false };
+  steps = 0;
+  readonly #world: ProtocolWorld;
+  readonly #members: readonly SimProtocolMember[];
+  readonly #player: SchedulePlayer;
+  readonly #may: Permissions;
+  readonly #draw: StreamDraw;
+  readonly #clients: SearchClients | null;
+  /** The last two members that have answered a client, or that a refusal has named. */
+  #servers: number[] = [];
+  #moments = 0;
+  #longestTimer = TIMERS.shortest;
+
+  constructor(system: ProtocolSystem, may: Permissions, stream: Stream) {
+    const { world } = system;
+    this.#world = world;
+    this.#members = world.members;
+    this.#player = system.player!;
+    this.#may = may;
+    this.#draw = new StreamDraw(stream);
+    this.#clients = world.protocol.workload ? new SearchClients(system, stream) : null;
+    this.size = world.members.length;
+    this.hasClients = this.#clients !== null;
+    this.mayReorder = may.reorder;
+    world.earlyObserver = this;
+    this.#player.onSent = ({ link, type, ordinal }) => {
+      const { from, to } = link!;
+      this.sent.push({ from: from - 1, to: to - 1, type: type - CLIENT_TYPES.length, ordinal });
+    };
+  }
+
+  /** Takes over the members' writes. In half of the runs, clocks drift as far as they may. */
+  begin(): void {
+    const { names, protocol } = this.#world;
+    for (const member of names) this.#player.take({ step: 'stall', member });
+    if (!this.#may.drift || this.#draw.chance(0.5)) return;
+    const most = protocol.clockDriftBound === undefined ? UNBOUNDED_DRIFT : maxDriftOf(protocol);
+    for (const member of names)
+      this.#player.take({ step: 'drift', member, amount: this.#draw.pick([-most, most]) });
+  }
+
+  heal(): void {
+    this.#wait(DOWNTIME);
+    this.#world.earlyObserver = null;
+    this.#player.take({ step: 'heal' });
+  }
+
+  // --- what the search sees
+
+  isRunning(member: number): boolean {
+    return this.#members[member]!.isRunning;
+  }
+
+  isWriting(member: number): boolean {
+    return this.#members[member]!.disk.pending;
+  }
+
+  dueAt(member: number): number {
+    const { time, deadline } = this.#members[member]!;
+    return time.reaches(this.#world.now, deadline);
+  }
+
+  servers(): readonly number[] {
+    const { leads } = this.#world.protocol;
+    if (leads === undefined) return this.#servers;
+    const isLeader = ({ instance }: SimProtocolMember): boolean =>
+      instance !== null && leads.call(this.#world.protocol, instance.state()) === true;
+    const leaders = runUserCode('leads', () => this.#members.filter(isLeader));
+    return leaders.length > 0 ? leaders.map(({ id }) => id - 1) : this.#servers;
+  }
+
+  onStep(name: string, input: ProtocolInput, effects: ProtocolEffects): void {
+    const { last } = this;
+    const { deadline, persist, send = NONE, replies = NONE } = effects;
+    const member = this.#world.names.indexOf(name);
+    // A sum would count the messages, and a broadcast is no other kind of step than one message.
+    let outputs = this.#moments | Number(persist !== undefined);
+    for (const { message } of send) outputs |= 8 << (purposeOf(message.type) % 28);
+    for (const reply of replies) {
+      const server = 'output' in reply ? member : this.#world.names.indexOf(reply.ask ?? '');
+      if (server >= 0 && server !== this.#servers[0])
+        this.#servers = [server, ...this.#servers.slice(0, 1)];
+      outputs |= 'output' in reply ? 2 : 4;
+    }
+    const timer = (deadline ?? 0) - input.at;
+    if (timer > this.#longestTimer) this.#longestTimer = Math.min(timer, TIMERS.longest);
+
+    this.steps += 1;
+    last.member = member;
+    last.kind = combine(purposeOf(nameOf(input)), outputs);
+    last.isMoment = this.#moments !== 0;
+    this.#moments = 0;
+  }
+
+  onReached(_member: string, moment: string): void {
+    this.#moments |= 8 << ((purposeOf(moment) >>> 8) % 28);
+  }
+
+  onInvoke(): void {}
+
+  onComplete(operation: Invocation): void {
+    this.#clients!.onComplete(operation);
+  }
+
+  // --- what the search does
+
+  deliver({ from, to, type, ordinal }: Message): void {
+    const { names, protocol } = this.#world;
+    this.#player.take({
+      step: 'deliver',
+      from: names[from]!,
+      member: names[to]!,
+      type: protocol.messages[type]!,
+      ordinal,
+    });
+  }
+
+  persist(member: number): void {
+    this.#player.take({ step: 'persisted', member: this.#nameOf(member) });
+  }
+
+  tick(member: number): void {
+    if (this.dueAt(member) === Infinity) return;
+    this.#beforeTimePasses();
+    this.#player.take({ step: 'tick', member: this.#nameOf(member) });
+  }
+
+  crash(position: number): void {
+    const { fates, crashAll, crashWhileWriting, losses } = this.#may;
+    const draw = this.#draw;
+    const { name: member, disk } = this.#members[position]!;
+    const isLastUp = this.#members.every((one) => one.name === member || !one.isRunning);
+    const wouldStopAll = isLastUp && this.size > 1;
+    if (fates.length === 0 || (wouldStopAll && !crashAll) || (disk.pending && !crashWhileWriting))
+      return;
+
+    const fate = draw.pick(fates);
+    const amount = fate === 'dropped' ? 0 : fate === 'kept' ? Infinity : draw.integer(1, 3);
+    const hasCrashed = this.#player.take({ step: 'crash', member, amount });
+    if (hasCrashed && losses.length > 0 && draw.chance(0.3))
+      this.#player.take({ step: draw.pick(losses), member });
+  }
+
+  restart(position: number): void {
+    if (this.isRunning(position)) return;
+    const member = this.#nameOf(position);
+    this.#wait(DOWNTIME);
+    this.#player.take({ step: 'restart', member });
+    this.#player.take({ step: 'stall', member });
+  }
+
+  request(member: number): void {
+    if (this.isRunning(member)) this.#clients?.request(this.#nameOf(member));
+  }
+
+  disturb(position: number): void {
+    const { jump, reorder, ownFaults } = this.#may;
+    const draw = this.#draw;
+    const { name: member, struck } = this.#members[position]!;
+    const micros = draw.integer(1, Math.ceil(this.#longestTimer * draw.pick([100, 1000, 8000])));
+    const kind = draw.integer(0, ownFaults.length > 0 ? 4 : 2);
+    if (kind > 2) {
+      const fault = draw.pick(ownFaults);
+      this.#player.take({ step: struck.get(fault) ? 'end' : 'begin', member, fault });
+    } else if (kind === 2 && reorder && this.hasClients) this.#clients!.lateRequest(member);
+    else if (kind === 1 && jump) this.#player.take({ step: 'jump', member, amount: micros });
+    else this.#wait(micros);
+  }
+
+  #nameOf(member: number): string {
+    return this.#members[member]!.name;
+  }
+
+  #wait(micros: number): void {
+    this.#beforeTimePasses();
+    this.#player.take({ step: 'wait', micros });
+  }
+
+  #beforeTimePasses(): void {
+    if (this.#may.stall) return;
+    for (let member = 0; member < this.size; member += 1) {
+      for (let left = MAX_WRITES_AT_ONCE; left > 0 && this.isWriting(member); left -= 1)
+        this.persist(member);
+    }
+  }
+}
+
+const NONE: readonly never[] = [];
+
+function nameOf(input: ProtocolInput): string {
+  if (input.type === 'Receive') return input.message.type;
+  return input.type;
+}

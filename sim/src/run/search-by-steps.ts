@@ -1,0 +1,132 @@
+/**
+ * The search by steps of one seed: short runs of a protocol, until one fails or the seed has had
+ * about as many events as a timed run has. The result is that of its last run, played again as a
+ * schedule with the caller's options. If none has failed, it has the counts of all runs.
+ */
+
+import { NO_SUCCESS } from '../engine/outcomes.ts';
+import type { HandlerCount, PlayOptions, RunResult } from '../engine/result.ts';
+import { inconclusive } from '../engine/stop-reason.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Protocol } from '../protocol/protocol.ts';
+import { formatProtocolStep } from '../protocol/schedule/step.ts';
+import { type Permissions, permissionsOf } from '../protocol/search/assumptions.ts';
+import { NoStepForOperation } from '../protocol/search/clients.ts';
+import { ProtocolTarget } from '../protocol/search/target.ts';
+import { ProtocolSystem } from '../protocol/system.ts';
+import { withSchedule } from '../scenario/plan-schedule.ts';
+import { takeSteps } from '../search/search.ts';
+import { expandSeed, Randomness, type Stream } from '../time/random.ts';
+import { StreamDraw } from '../workloads/user-workload.ts';
+
+export const TUNING = {
+  events: 16_000,
+  lengths: [200, 400, 800, 1600],
+  short: [50, 100, 200, 400],
+  heals: 0.5,
+};
+
+/** Executes one run, on the system that `create` returns if it is given. */
+type Play = (plan: Plan, options: PlayOptions, create?: () => ProtocolSystem) => RunResult;
+
+/** Returns null if schedules cannot express the protocol's operations. The traps must be set. */
+export function searchBySteps(
+  plan: Plan,
+  own: Protocol,
+  options: PlayOptions,
+  play: Play,
+): RunResult | null {
+  const idle = withSchedule(plan, []);
+  const may = permissionsOf(own);
+  // A variation of a seed has the same root, and must still search differently.
+  const stream = new Randomness(expandSeed(plan.seed)).stream('search');
+  const passed: RunResult[] = [];
+  let last: ShortRun | null;
+  let events = 0;
+  do {
+    last = shortRun({ ...idle, expect: 'pass' }, own, options, { may, stream, play });
+    if (last === null) return null;
+    events += last.result.events;
+    if (last.result.verdict === 'pass') passed.push(last.result);
+  } while (last.result.verdict === 'pass' && events < TUNING.events);
+
+  const schedule = last.system?.player?.performed.map(formatProtocolStep) ?? [];
+  const replayed = play({ ...idle, schedule }, options);
+  // Code that keeps state from run to run may fail only once.
+  const isLost = last.result.verdict !== 'pass' && replayed.hash !== last.result.hash;
+  const result = { ...(isLost ? last.result : replayed), schedule };
+  return last.result.verdict === 'pass' && result.verdict === 'pass'
+    ? withCountsOf(passed, result)
+    : result;
+}
+
+interface ShortRun {
+  readonly result: RunResult;
+  /** Undefined if the protocol's definition is wrong. */
+  readonly system: ProtocolSystem | undefined;
+}
+
+function shortRun(
+  plan: Plan,
+  own: Protocol,
+  { rules }: PlayOptions,
+  { may, stream, play }: { may: Permissions; stream: Stream; play: Play },
+): ShortRun | null {
+  const draw = new StreamDraw(stream);
+  let system: ProtocolSystem | undefined;
+  let target: ProtocolTarget;
+  let hasSteps = true;
+  const choose = (): void => {
+    target.begin();
+    try {
+      takeSteps(target, draw, draw.pick(own.workload ? TUNING.lengths : TUNING.short));
+    } catch (thrown) {
+      hasSteps = !(thrown instanceof NoStepForOperation);
+      throw thrown;
+    }
+    const checksEnd = system!.world.rules.hasEnd || own.history !== undefined;
+    if (checksEnd || draw.chance(TUNING.heals)) target.heal();
+  };
+  const create = (): ProtocolSystem => {
+    system = new ProtocolSystem(plan, own, { ...(rules && { rules }) }, choose);
+    target = new ProtocolTarget(system, may, stream);
+    return system;
+  };
+  const result = play(plan, {}, create);
+  return hasSteps ? { result, system } : null;
+}
+
+type Counts = Readonly<Record<string, number>>;
+
+function withCountsOf(runs: readonly RunResult[], last: RunResult): RunResult {
+  const sum = <T extends object>(countsOf: (run: RunResult) => T): T => {
+    const sums: Record<string, number> = {};
+    for (const [name, count] of runs.flatMap((run) => Object.entries(countsOf(run) as Counts)))
+      sums[name] = (sums[name] ?? 0) + count;
+    return sums as T;
+  };
+  const operations = sum((run) => run.operations);
+  const warnings = [...new Set(runs.flatMap((run) => run.warnings ?? []))];
+  return {
+    ...last,
+    ...(operations.invoked > 0 && operations.acknowledged === 0 && inconclusive(NO_SUCCESS)),
+    searched: sum(({ events, simulatedMicros }) => ({ runs: 1, events, simulatedMicros })),
+    operations,
+    rules: sum((run) => run.rules),
+    messages: sum((run) => run.messages),
+    sometimes: sum((run) => run.sometimes),
+    handlers: sumOfHandlers(runs.flatMap((run) => run.handlers ?? [])),
+    ...(warnings.length > 0 && { warnings }),
+  };
+}
+
+function sumOfHandlers(all: readonly HandlerCount[]): HandlerCount[] {
+  const sums = new Map<string, HandlerCount>();
+  for (const { codes, ...one } of all) {
+    const key = `${one.kind} ${one.name}`;
+    const accepted = one.accepted + (sums.get(key)?.accepted ?? 0);
+    const rejected = one.rejected + (sums.get(key)?.rejected ?? 0);
+    sums.set(key, { ...one, accepted, rejected, ...(accepted === 0 && codes && { codes }) });
+  }
+  return [...sums.values()];
+}

@@ -1,0 +1,27 @@
+/**
+ * Chooses the steps of one short run. No strategy finds every mistake, so each run draws one. No
+ * run learns from another: feedback would make a seed depend on earlier ones.
+ */
+
+import type { StreamDraw } from '../workloads/user-workload.ts';
+import { bareMajorities } from './bare-majorities.ts';
+import { Moves, type Strategy } from './moves.ts';
+import { phases } from './phases.ts';
+import { randomWalk } from './random-walk.ts';
+import { rounds } from './rounds.ts';
+import type { SearchTarget } from './target.ts';
+
+export const STRATEGIES: Strategy[] = [randomWalk, rounds, phases, bareMajorities];
+
+/** A system may come to rest, and then no move is a step. */
+const MAX_MOVES_PER_STEP = 4;
+
+/** Takes about `length` steps on a target whose members have started. */
+export function takeSteps(target: SearchTarget, draw: StreamDraw, length: number): void {
+  const moves = new Moves(target, draw);
+  const move = draw.pick(STRATEGIES)(moves);
+  for (let left = MAX_MOVES_PER_STEP * length; left > 0 && target.steps < length; left -= 1) {
+    move();
+    moves.dropOldest();
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * What the search by steps needs from a system. Members are numbered from 0. The target keeps the
+ * system's assumptions, so the search may ask for any step: one that is impossible does nothing. A
+ * step that breaks a rule throws.
+ */
+
+export interface SentMessage {
+  readonly from: number;
+  readonly to: number;
+  /** The position of its type among all types. */
+  readonly type: number;
+}
+
+export interface LastStep {
+  readonly member: number;
+  /** A hash of the types of the step's input and effects, which is equal for similar steps. */
+  readonly kind: number;
+  /** Whether the step reached a moment that the system considers important, such as an election. */
+  readonly isMoment: boolean;
+}
+
+export interface SearchTarget<Message extends SentMessage = SentMessage> {
+  /** The number of members, at most 30. */
+  readonly size: number;
+  readonly hasClients: boolean;
+  readonly mayReorder: boolean;
+  /** The number of steps that members have taken. */
+  readonly steps: number;
+  readonly last: LastStep;
+  /** The target appends each new message here, and the search empties the list. */
+  readonly sent: Message[];
+
+  isRunning(member: number): boolean;
+  /** Whether the member has a write that is not durable. */
+  isWriting(member: number): boolean;
+  /** The true time of the member's next tick, or Infinity. */
+  dueAt(member: number): number;
+  /** The members that probably accept requests, such as an old and a new leader. */
+  servers(): readonly number[];
+
+  /** May be called again for a duplicate. */
+  deliver(message: Message): void;
+  /** Makes the member's oldest pending write durable. */
+  persist(member: number): void;
+  tick(member: number): void;
+  crash(member: number): void;
+  restart(member: number): void;
+  /** A client sends a new request or a retry. */
+  request(member: number): void;
+  /** Takes any step that has no method above, such as a wait or a jump of a clock. */
+  disturb(member: number): void;
+}
