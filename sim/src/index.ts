@@ -61,6 +61,7 @@ export type {
 export { LINEARIZABILITY } from './properties/history.ts';
 export { RULES } from './properties/index.ts';
 export type { RuleDefinition } from './properties/rule.ts';
+export { logsAgree } from './protocol/logs-agree/rule.ts';
 export {
   defineProtocol,
   type MemberPorts,

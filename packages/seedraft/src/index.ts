@@ -10,6 +10,7 @@ export type { RunningNode } from 'seedraft/node';
 export type { ApplyContext, StateMachine } from 'seedraft/replica';
 export {
   defineProtocol,
+  logsAgree,
   type MemberPorts,
   type Protocol,
   type ProtocolClient,

@@ -4,6 +4,7 @@ import type { Observer, WorldView } from '../plan/observer.ts';
 import type { FaultPlan } from '../plan/plan.ts';
 import type { PlannedCall, SearchDepth } from '../plan/search.ts';
 import type { Checkpoint } from '../time/choices.ts';
+import type { LogConflict } from '../violations/conflict.ts';
 import type { FindingIdentity } from '../violations/identity.ts';
 import type { ImpossibleHistory } from '../violations/impossible.ts';
 import type { MachineFinding } from '../violations/machine.ts';
@@ -64,6 +65,8 @@ export interface RunResult {
   readonly definition?: string;
   /** @internal The fields of a violation of LIN. */
   readonly impossible?: ImpossibleHistory;
+  /** @internal The fields of a violation of `logsAgree`. */
+  readonly conflict?: LogConflict;
   /** The fields of a mistake in the user's machine. */
   readonly finding?: MachineFinding;
   /** Tells this violation from others. A run that passed has it if its scenario expected one. */

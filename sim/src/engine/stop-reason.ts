@@ -5,6 +5,7 @@
 
 import { isError } from 'seedraft/codec';
 import type { Plan } from '../plan/plan.ts';
+import { LogsDiffer } from '../violations/conflict.ts';
 import { NotLinearizable } from '../violations/impossible.ts';
 import { BrokenMachine, identityOfFinding, MachineViolation } from '../violations/machine.ts';
 import { Text } from '../violations/text.ts';
@@ -22,6 +23,7 @@ export type RunOutcome = Pick<
   | 'finding'
   | 'identity'
   | 'impossible'
+  | 'conflict'
   | 'sentence'
   | 'reason'
 >;
@@ -46,6 +48,7 @@ export function outcomeOfError(
       ...(finding !== undefined && { finding }),
       identity: finding ? identityOfFinding(check ?? rule, finding) : thrown.identity(),
       ...(thrown instanceof NotLinearizable && { impossible: thrown.impossible }),
+      ...(thrown instanceof LogsDiffer && { conflict: thrown.conflict }),
       sentence: message,
       reason: null,
     };

@@ -188,6 +188,8 @@ export interface ProtocolWatcher<S = unknown, M extends ProtocolMessage = Protoc
   check?(view: ProtocolView<S>, event: ProtocolEvent<M>): boolean | string | undefined;
   /** Called after the last event; see `Protocol.settles`. */
   end?(view: ProtocolView<S>): void;
+  /** @internal Makes the checks that `check` has put off. Unlike `end`, it follows every run. */
+  finish?(): void;
 }
 
 export interface ProtocolRule<S = unknown, M extends ProtocolMessage = ProtocolMessage> {

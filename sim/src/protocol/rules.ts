@@ -81,6 +81,11 @@ export class ProtocolRules {
     }
   }
 
+  finish(): void {
+    for (const { name, watcher } of this.#rules)
+      askRule(`the rule ${name}`, () => watcher.finish?.());
+  }
+
   checks(): Record<string, number> {
     return Object.fromEntries(this.#rules.map(({ name, checks }) => [name, checks]));
   }

@@ -87,7 +87,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
 
   /** Attaches observers, and boots all members. */
   start(observers: readonly Observer[]): void {
-    this.attach(observers);
+    this.attach([...observers, { onEnd: () => this.rules.finish() }]);
     for (const member of this.members) this.boot(member);
   }
 

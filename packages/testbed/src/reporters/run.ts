@@ -41,6 +41,7 @@ export function runJson({
     subject: _s,
     summary: _m,
     impossible: _i,
+    conflict: _e,
     ...rest
   } = result;
   return {

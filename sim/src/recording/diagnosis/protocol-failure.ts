@@ -4,14 +4,14 @@
  */
 import { compare, isSame, type Path, pathText, valueAt } from '../../values/compare.ts';
 import { copyOf } from '../../values/copy.ts';
-import { callText } from '../../values/show.ts';
-import type { RecordingHeader, StateComparison } from '../format/recording.ts';
-import { bestMatches, mentions } from '../subject/matcher.ts';
+import type { StateComparison } from '../format/recording.ts';
 import type { DiagnosisStep, Evidence, Findings } from './evidence.ts';
+import { logConflict } from './log-conflict.ts';
+import { mentionedChange } from './mentioned-change.ts';
 import type { ProtocolLog, ProtocolStep } from './protocol-log.ts';
-import { changesText, code, comparisonOf, keyIn, valueText } from './text.ts';
+import { inputText, STEPS_PER_MEMBER, stepOf, touches } from './protocol-steps.ts';
+import { code, comparisonOf, valueText } from './text.ts';
 
-const STEPS_PER_MEMBER = 5;
 const MAX_DETAILS = 3;
 /** A message may carry a whole state, so only so many steps are searched for an ignored one. */
 const MAX_SEARCHED = 200;
@@ -22,6 +22,7 @@ export function protocolFailure({ protocol: log, recording, result }: Evidence):
   const last = log.steps.at(-1);
   const failing = !isJudgedAtEnd && last?.event === violation ? last : null;
   const states = failing ? [aroundLastStep(log, failing)] : [];
+  if (result.conflict) return logConflict(log, result.conflict, states);
 
   const mentioned = result.subject ? undefined : mentionedChange(log, recording.header);
   if (mentioned === undefined) {
@@ -50,31 +51,6 @@ export function protocolFailure({ protocol: log, recording, result }: Evidence):
     ...(isJudgedAtEnd && { event: step.event }),
     states: failing ? states : [changesOf(step)],
   };
-}
-
-/**
- * Of the changes that the named members still hold, the latest one of which the sentence mentions
- * the most keys and values. Its path is cut after the last key that is mentioned.
- */
-function mentionedChange(
-  log: ProtocolLog,
-  { sentence, about }: RecordingHeader,
-): { path: Path; step: ProtocolStep } | undefined {
-  const steps = log.steps.filter(({ member }) => about.members.includes(member));
-  const cache: Parameters<typeof valueAt>[2] = new Map();
-  const candidates = steps.flatMap((step) =>
-    step.changes.flatMap(({ path, values: [, value] }) => {
-      // In `n1 believes that n2 is dead`, the first name is not a key of n1's state.
-      const keys = path.filter(
-        (one) => one !== `.${step.member}` && mentions(sentence!, keyIn(one)),
-      );
-      if (keys.length === 0 || !isSame(value, valueAt(log.stateOf(step.member), path, cache)))
-        return [];
-      const count = keys.length + Number(mentions(sentence!, valueText(value)));
-      return [{ step, path: path.slice(0, path.indexOf(keys.at(-1)!) + 1), count }];
-    }),
-  );
-  return bestMatches(candidates, ({ count }) => count).at(-1);
 }
 
 /** The latest message since the member's last change that has another value at this path. */
@@ -120,31 +96,4 @@ function changesOf(step: ProtocolStep): StateComparison {
     isChanged: true,
   }));
   return { title: inputText(step), labels: ['before', 'after'], rows, leftOut: 0 };
-}
-
-/** Whether one of the paths continues the other. */
-const overlaps = (one: Path, other: Path): boolean =>
-  one.every((step, at) => at >= other.length || step === other[at]);
-
-const touches = ({ changes }: ProtocolStep, path: Path): boolean =>
-  changes.some((change) => overlaps(change.path, path));
-
-function stepOf(step: ProtocolStep, path: Path): DiagnosisStep {
-  const changes = step.changes.filter((change) => overlaps(change.path, path));
-  return { event: step.event, why: `${inputText(step)}: ${changesText('', changes)}` };
-}
-
-function inputText({ member, input }: ProtocolStep): string {
-  switch (input.type) {
-    case 'Start':
-      return `${member} starts again`;
-    case 'Receive':
-      return `${member} receives ${input.message.type} from ${input.from}`;
-    case 'Request':
-      return `${member} is asked ${code(callText(input.request.f, input.request.input))}`;
-    case 'Persisted':
-      return `a write of ${member} is durable`;
-    case 'Tick':
-      return `the deadline of ${member} passes`;
-  }
 }

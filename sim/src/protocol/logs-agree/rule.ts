@@ -1,0 +1,44 @@
+/** The ready rule that no two members, and no member at two times, commit different entries. */
+import { UserMistake } from '../../engine/stop-reason.ts';
+import type { ProtocolMemberView, ProtocolRule, ProtocolWatcher } from '../protocol.ts';
+import { Committed } from './committed.ts';
+import { type Log, LogReader } from './reader.ts';
+
+/**
+ * Creates the rule that all members commit the same entry at an index, and never change it.
+ * `committed` returns the committed entries of a running member: as a list, in which holes are
+ * skipped, as a Map or an object by index, or as `{ entries, first, last }`. Entries are compared
+ * by value, and a log may become shorter. Give a `name` to check several logs.
+ */
+export function logsAgree<S>(
+  committed: (state: S, member: ProtocolMemberView<S>) => Log,
+  name = 'agreement',
+): ProtocolRule<S> {
+  return {
+    name,
+    definition: 'All members commit the same entry at an index, and none changes it.',
+    watch(): ProtocolWatcher<S> {
+      if (typeof committed !== 'function') {
+        throw new UserMistake(
+          'logsAgree needs a function that returns the committed entries: logsAgree((state) => state.log.slice(0, state.commit))',
+        );
+      }
+      const all = new Committed(name);
+      const readers = new Map<string, LogReader>();
+      return {
+        check({ members }, event) {
+          if (event.type === 'crash') readers.get(event.member)?.close();
+          if (event.type !== 'step') return false;
+
+          const { member } = event;
+          if (!readers.has(member)) readers.set(member, new LogReader(member, all));
+          const view = members.find((one) => one.name === member)!;
+          return readers.get(member)!.afterStep(committed(view.state as S, view));
+        },
+        finish() {
+          for (const reader of readers.values()) reader.close();
+        },
+      };
+    },
+  };
+}

@@ -1,0 +1,117 @@
+/**
+ * Finds the part of the state that the message of a user's rule is about. A number in the message
+ * may be an index that counts from 0 or from 1, or no index at all. So it leads only to a part in
+ * which the named members differ.
+ */
+import { isSame, type Part, type Path, valueAt } from '../../values/compare.ts';
+import type { RecordingHeader } from '../format/recording.ts';
+import { bestMatches, fieldsIn, fieldValue, mentions, numbersAfter } from '../subject/matcher.ts';
+import type { ProtocolLog, ProtocolStep } from './protocol-log.ts';
+import { touches } from './protocol-steps.ts';
+import { keyIn, valueText } from './text.ts';
+
+interface Candidate {
+  readonly step: ProtocolStep;
+  readonly path: Path;
+  readonly score: number;
+}
+
+/** If numbers follow these words, the other numbers of the message are not positions in a list. */
+const INDEX_WORDS = ['index', 'slot', 'position', 'entry', 'instance'];
+const MAX_FIELDS = 20;
+/** The score of a mentioned key. Mentioned fields score 1 each, so they only break a tie. */
+const KEY = 100;
+
+const isNumbered = (step: string): boolean => /^(\[|\.\w+\()"?\d+"?[\])]$/.test(step);
+const positionIn = (step: string): number => Number(/^\[(\d+)\]$/.exec(step)?.[1]);
+
+/**
+ * Of the changes that the named members still hold, the latest one of which the sentence mentions
+ * the most keys and values. Its path is cut after the last key that is mentioned.
+ */
+export function mentionedChange(log: ProtocolLog, header: RecordingHeader): Candidate | undefined {
+  const { members } = header.about;
+  const search = new Search(log, header.sentence!, members);
+  const candidates = log.steps
+    .filter(({ member }) => members.includes(member))
+    .flatMap((step) => step.changes.flatMap((change) => search.candidate(step, change) ?? []));
+  return bestMatches(candidates, ({ score }) => score).at(-1);
+}
+
+class Search {
+  readonly #log: ProtocolLog;
+  readonly #sentence: string;
+  readonly #members: readonly string[];
+  readonly #indexes: readonly number[];
+  readonly #cache: Parameters<typeof valueAt>[2] = new Map();
+
+  constructor(log: ProtocolLog, sentence: string, members: readonly string[]) {
+    this.#log = log;
+    this.#sentence = sentence;
+    this.#members = members;
+    this.#indexes = INDEX_WORDS.flatMap((word) => numbersAfter(sentence.toLowerCase(), word));
+  }
+
+  candidate(step: ProtocolStep, { path: whole, values: [before, value] }: Part): Candidate | null {
+    // In `n1 believes that n2 is dead`, the first name is not a key of n1's state.
+    const keys = whole.filter(
+      (one) => one !== `.${step.member}` && (this.#names(one) || this.#namesFromOne(one)),
+    );
+    if (keys.length === 0 || !isSame(value, this.#valueAt(step.member, whole))) return null;
+    const path = whole.slice(0, whole.indexOf(keys.at(-1)!) + 1);
+    const score = KEY * (keys.length + Number(mentions(this.#sentence, valueText(value))));
+    if (!path.some(isNumbered)) return { step, path, score };
+
+    const values = this.#members.map((member) => this.#valueAt(member, path));
+    const isCompared = values.length > 1;
+    if (isCompared && !this.#differ(path, values)) return null;
+    const fields = this.#mentionedFields([...values, before], path);
+    if (keys.every((one) => this.#names(one))) return { step, path, score: score + fields };
+
+    // A rule names the first index at which logs differ. So if they also differ in the item before,
+    // it counts from 1. For one member, only the values tell that.
+    if (!isCompared && fields === 0) return null;
+    const bias = isCompared && this.#indexes.length > 0 ? 0.5 : -0.5;
+    return { step, path, score: score + fields + bias };
+  }
+
+  #valueAt(member: string, path: Path): unknown {
+    return valueAt(this.#log.stateOf(member), path, this.#cache);
+  }
+
+  #names(step: string): boolean {
+    const position = positionIn(step);
+    return position >= 0 ? this.#hasIndex(position) : mentions(this.#sentence, keyIn(step));
+  }
+
+  #namesFromOne(step: string): boolean {
+    const position = positionIn(step);
+    return position >= 0 && this.#hasIndex(position + 1);
+  }
+
+  #hasIndex(index: number): boolean {
+    const indexes = this.#indexes;
+    return indexes.length > 0 ? indexes.includes(index) : mentions(this.#sentence, String(index));
+  }
+
+  /** Members that all lack a part still differ if it was removed by different inputs. */
+  #differ(path: Path, values: readonly unknown[]): boolean {
+    if (values.some((one) => one !== undefined))
+      return values.some((one) => !isSame(one, values[0]));
+    const causes = this.#members.flatMap((member) => {
+      const last = this.#log.steps.findLast((one) => one.member === member && touches(one, path));
+      if (last === undefined) return [];
+      return last.input.type === 'Receive' ? last.input.message.type : last.input.type;
+    });
+    return new Set(causes).size > 1;
+  }
+
+  /** How many of the numbers and strings in the values the sentence has, apart from the index. */
+  #mentionedFields(values: readonly unknown[], path: Path): number {
+    const fields = values.flatMap((value) => fieldsIn(value, keyIn(path.at(-1)!), MAX_FIELDS));
+    const isMentioned = (field: string): boolean =>
+      mentions(this.#sentence, field) ||
+      (mentions(this.#sentence, fieldValue(field)) && !this.#indexes.includes(+fieldValue(field)));
+    return Math.min(MAX_FIELDS, [...new Set(fields)].filter(isMentioned).length);
+  }
+}
