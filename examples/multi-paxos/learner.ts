@@ -1,9 +1,9 @@
 /** The learner applies chosen commands to the keys and values, in the order of their slots. */
 import type { MemberPorts } from 'seedraft';
-import type { Command } from './messages.ts';
+import { type Command, RESEND_MS } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 
-/** The most commands in one message. */
+/** The most commands in one `Chosen`. */
 export const BATCH = 200;
 
 export class Learner {
@@ -14,8 +14,11 @@ export class Learner {
   /** The request that waits for each operation. */
   readonly waiting = new Map<number, number>();
   readonly values = new Map<string, string>();
+  /** The operation in each applied slot, or null for a no-op. */
+  readonly log: (number | null)[] = [];
   /** The first slot that is not applied. */
   applied = 0;
+  #asked = { slot: -1, at: 0 };
 
   constructor({ records }: MemberPorts, out: Outbox) {
     this.#out = out;
@@ -33,8 +36,14 @@ export class Learner {
     this.#apply();
   }
 
-  /** Sends the commands that a member lacks from `slot` on. */
-  catchUp(to: string, slot: number): void {
+  /** Only one request is open, so that a slow link carries each command once. */
+  ask(to: string, at: number): void {
+    if (this.#asked.slot === this.applied && at < this.#asked.at + RESEND_MS) return;
+    this.#asked = { slot: this.applied, at };
+    this.#out.send(to, { type: 'Ask', slot: this.applied });
+  }
+
+  tell(to: string, slot: number): void {
     const commands = this.#chosen.slice(slot, Math.min(this.applied, slot + BATCH));
     if (commands.length > 0) this.#out.send(to, { type: 'Chosen', slot, commands });
   }
@@ -42,6 +51,7 @@ export class Learner {
   #apply(): void {
     for (; this.applied in this.#chosen; this.applied += 1) {
       const command = this.#chosen[this.applied];
+      this.log.push(command?.operation ?? null);
       if (!command) continue;
       const { client, operation, f, key, value } = command;
       if (operation > (this.#lastOperation.get(client) ?? 0)) {

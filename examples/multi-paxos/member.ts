@@ -8,18 +8,21 @@ import type {
 } from 'seedraft';
 import { Acceptor } from './acceptor.ts';
 import { BATCH, Learner } from './learner.ts';
-import { HEARTBEAT_MS, LEASE_MS, type Message } from './messages.ts';
-import { type Envelope, Outbox } from './outbox.ts';
+import { LEASE_MS, type Message } from './messages.ts';
+import { Outbox } from './outbox.ts';
 import { Proposer } from './proposer.ts';
 
 export interface State {
   readonly role: 'follower' | 'candidate' | 'leader';
   readonly promised: number;
   readonly applied: number;
+  readonly log: readonly (number | null)[];
   readonly values: ReadonlyMap<string, string>;
 }
 
-/** With this limit, a promise that lists several batches still fits into one message. */
+/** How far an acceptor runs ahead of its learner. A promise has at most `BATCH + AHEAD` commands. */
+const AHEAD = 800;
+/** With this limit, such a promise fits into a message of 15 MiB. */
 const MAX_CHARACTERS = 4096;
 const USAGE = `use get { key }, put { key, value } or append { key, value }, with at most ${MAX_CHARACTERS} characters of text`;
 
@@ -39,28 +42,20 @@ export class Member implements ProtocolMember<Message, State> {
   }
 
   state(): State {
-    const { applied, values } = this.#learner;
+    const { applied, log, values } = this.#learner;
     const role = this.#proposer?.isLeader ? 'leader' : this.#proposer ? 'candidate' : 'follower';
-    return { role, promised: this.#acceptor.promised, applied, values };
+    return { role, promised: this.#acceptor.promised, applied, log, values };
   }
 
   step(input: ProtocolInput<Message>): ProtocolEffects<Message> {
     const { at } = input;
-    const { sent } = this.#out;
     if (input.type === 'Start') {
       this.#acceptor.start(at);
       this.#awaitLeader(at);
     } else if (input.type === 'Tick') this.#onTick(at);
     else if (input.type === 'Request') this.#onRequest(input.request, at);
     else if (input.type === 'Receive') this.#onMessage(input.from, input.message, at);
-    else sent.push(...(input.tag as Envelope[]));
-
-    // The network carries no messages from a member to itself.
-    for (let next = 0; next < sent.length; ) {
-      if (sent[next]!.to !== this.#ports.name) next += 1;
-      else this.#onMessage(this.#ports.name, sent.splice(next, 1)[0]!.message, at);
-    }
-    return { ...this.#out.take(), deadline: this.#deadline };
+    return this.#out.take(this.#proposer?.heartbeatAt ?? this.#deadline);
   }
 
   /** The wait is random, so that two candidates do not outbid each other for ever. */
@@ -83,17 +78,18 @@ export class Member implements ProtocolMember<Message, State> {
   }
 
   #onRequest({ id: request, client, operation, f, input }: ProtocolRequest, at: number): void {
-    const { replies } = this.#out;
+    const [{ replies }, { name }] = [this.#out, this.#ports];
     const { key, value = f === 'get' ? '' : null } = (input ?? {}) as Record<string, unknown>;
     const isText = typeof key === 'string' && typeof value === 'string';
     if (!['get', 'put', 'append'].includes(f) || !isText || (key + value).length > MAX_CHARACTERS) {
       replies.push({ request, output: { error: USAGE } });
     } else if (f === 'get' && this.#proposer?.mayRead(at)) {
       replies.push({ request, output: this.#learner.values.get(key) ?? null });
-    } else if (f !== 'get' && this.#proposer?.mayPropose) {
+    } else if (f !== 'get' && this.#proposer?.mayPropose(at)) {
       this.#learner.waiting.set(operation, request);
       this.#proposer.propose({ client, operation, f, key, value }, at);
-    } else if (this.#leader === undefined) replies.push({ request, refused: 'no leader is ready' });
+    } else if (this.#proposer?.mayRead(at)) replies.push({ request, refused: 'busy', ask: name });
+    else if (this.#leader === undefined) replies.push({ request, refused: 'no leader is ready' });
     else replies.push({ request, refused: 'not the leader', ask: this.#leader });
   }
 
@@ -106,14 +102,14 @@ export class Member implements ProtocolMember<Message, State> {
     switch (message.type) {
       case 'Prepare':
         // A candidate that lags far behind would need a promise with most of the log.
-        if (message.slot + BATCH < learner.applied) learner.catchUp(from, message.slot);
+        if (message.slot + BATCH < learner.applied) learner.tell(from, message.slot);
         else acceptor.onPrepare(from, message, at);
         break;
       case 'Promise':
         proposer?.onPromise(from, message, at);
         break;
       case 'Accept':
-        acceptor.onAccept(from, message);
+        if (message.slot < learner.applied + AHEAD) acceptor.onAccept(from, message);
         break;
       case 'Accepted':
         proposer?.onAccepted(from, message);
@@ -121,28 +117,26 @@ export class Member implements ProtocolMember<Message, State> {
       case 'Heartbeat':
         if (!acceptor.onHeartbeat(from, message, at)) break;
         this.#out.send(from, { ...message, type: 'Grant', applied: learner.applied });
-        this.#heardFrom(from, at);
+        if (learner.applied < message.applied) learner.ask(from, at);
+        if (proposer) break;
+        this.#leader = from;
+        this.#awaitLeader(at);
         break;
       case 'Grant':
-        proposer?.onGrant(from, message);
-        learner.catchUp(from, message.applied);
+        proposer?.onGrant(from, message, at);
+        break;
+      case 'Ask':
+        learner.tell(from, message.slot);
         break;
       case 'Chosen':
         for (const [n, command] of message.commands.entries())
           learner.learn(message.slot + n, command);
+        if (message.commands.length === BATCH) learner.ask(from, at);
         break;
       case 'Reject':
         acceptor.promise(Math.max(message.ballot, before));
     }
     if (acceptor.promised > before) this.#stepDown(at);
-  }
-
-  #heardFrom(leader: string, at: number): void {
-    if (leader === this.#ports.name) this.#deadline = at + HEARTBEAT_MS;
-    else {
-      this.#leader = leader;
-      this.#awaitLeader(at);
-    }
   }
 
   /** Waiting writes may still be chosen, so they must not be refused. Their clients retry. */

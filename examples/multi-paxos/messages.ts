@@ -1,4 +1,4 @@
-/** What members send to each other, and the times on which they agree. */
+/** What members send to each other, and the limits on which they agree. */
 
 /** A write of a client. Null fills a slot that a new leader finds empty. */
 export type Command = {
@@ -23,16 +23,18 @@ export type Message =
   | { type: 'Accept'; ballot: number; slot: number; command: Command }
   | { type: 'Accepted'; ballot: number; slot: number }
   /** Asks for a lease. `sentAt` is a time on the leader's clock, which the grant returns. */
-  | { type: 'Heartbeat'; ballot: number; sentAt: number }
+  | { type: 'Heartbeat'; ballot: number; sentAt: number; applied: number }
   | { type: 'Grant'; ballot: number; sentAt: number; applied: number }
-  /** The commands that were chosen from `slot` on. */
+  /** The commands that were chosen from `slot` on, and the request for them. */
   | { type: 'Chosen'; slot: number; commands: Command[] }
+  | { type: 'Ask'; slot: number }
   /** The sender has promised this higher ballot. */
   | { type: 'Reject'; ballot: number };
 
 export type Of<Type> = Extract<Message, { type: Type }>;
 
 export const HEARTBEAT_MS = 100;
+export const RESEND_MS = 300;
 export const LEASE_MS = 600;
 /** No clock runs more than 1 % fast or slow. */
 export const DRIFT = 0.01;

@@ -3,32 +3,28 @@ import type { ProtocolEffects } from 'seedraft';
 import type { Message } from './messages.ts';
 
 type Effects = ProtocolEffects<Message>;
-export type Envelope = { readonly to: string; readonly message: Message };
 
 export class Outbox {
-  readonly sent: Envelope[] = [];
   readonly replies: NonNullable<Effects['replies']>[number][] = [];
-  readonly #records = new Map<string, unknown>();
-  readonly #held: Envelope[] = [];
+  readonly #sent: { to: string; message: Message }[] = [];
+  readonly #held: { to: string; message: Message }[] = [];
+  #records: Record<string, unknown> = {};
 
   write(key: string, value: unknown): void {
-    this.#records.set(key, value);
+    this.#records[key] = value;
   }
 
   send(to: string, message: Message): void {
-    this.sent.push({ to, message });
+    this.#sent.push({ to, message });
   }
 
-  /** The message waits in the tag of a write, which returns once all earlier writes are durable. */
   sendWhenDurable(to: string, message: Message): void {
     this.#held.push({ to, message });
   }
 
-  take(): Effects {
-    const effects = { send: this.sent.splice(0), replies: this.replies.splice(0) };
-    if (this.#records.size + this.#held.length === 0) return effects;
-    const records = Object.fromEntries(this.#records);
-    this.#records.clear();
-    return { ...effects, persist: { records, tag: this.#held.splice(0) } };
+  take(deadline: number): Effects {
+    const persist = { records: this.#records, send: this.#held.splice(0) };
+    this.#records = {};
+    return { send: this.#sent.splice(0), replies: this.replies.splice(0), persist, deadline };
   }
 }

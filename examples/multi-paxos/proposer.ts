@@ -1,18 +1,20 @@
 /** The proposer of one ballot: a candidate until a majority has promised, and then the leader. */
 import type { MemberPorts } from 'seedraft';
+import { FlowControl } from './flow-control.ts';
 import type { Learner } from './learner.ts';
-import { type Command, DRIFT, LEASE_MS, type Message, type Of, type Proposal } from './messages.ts';
+import type { Command, Message, Of, Proposal } from './messages.ts';
+import { DRIFT, HEARTBEAT_MS, LEASE_MS, RESEND_MS } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 
 /** The leader's clock may be slow while an acceptor's is fast, and both round to milliseconds. */
 const OWN_LEASE_MS = LEASE_MS * (1 - 2 * DRIFT) - 2;
-/** The most proposals that are open at once. */
+/** The most commands that are proposed and not applied, or applied and not announced. */
 const WINDOW = 64;
-const RESEND_MS = 300;
 
 export class Proposer {
   readonly ballot: number;
   isLeader = false;
+  heartbeatAt: number | undefined;
   readonly #ports: MemberPorts;
   readonly #out: Outbox;
   readonly #learner: Learner;
@@ -21,7 +23,9 @@ export class Proposer {
   readonly #open = new Map<number, { command: Command; votes: string[]; sentAt: number }>();
   /** For each member, when the newest heartbeat that it answered was sent. */
   readonly #grants = new Map<string, number>();
+  readonly #flow = new FlowControl();
   #nextSlot: number;
+  #announced: number;
   /** Earlier leaders may have chosen commands in the slots before this one. */
   #firstOwnSlot = Infinity;
 
@@ -31,7 +35,7 @@ export class Proposer {
     this.#out = out;
     this.#learner = learner;
     this.#majority = Math.floor(ports.members.length / 2) + 1;
-    this.#nextSlot = learner.applied;
+    this.#nextSlot = this.#announced = learner.applied;
     // The ballot is on the disk before anyone hears of it, so no restart uses it again.
     for (const to of ports.members)
       out.sendWhenDurable(to, { type: 'Prepare', ballot, slot: this.#nextSlot });
@@ -57,8 +61,9 @@ export class Proposer {
     this.onTick(at);
   }
 
-  get mayPropose(): boolean {
-    return this.isLeader && this.#open.size < WINDOW;
+  mayPropose(at: number): boolean {
+    const slot = this.#nextSlot;
+    return this.isLeader && slot < this.#learner.applied + WINDOW && this.#flow.admits(slot, at);
   }
 
   propose(command: Command, at: number): void {
@@ -73,11 +78,14 @@ export class Proposer {
     if (open.votes.push(from) < this.#majority) return;
     this.#open.delete(slot);
     this.#learner.learn(slot, open.command);
+    if (this.#learner.applied >= this.#announced + WINDOW) this.#announce();
   }
 
   onTick(at: number): void {
     const { ballot } = this;
-    this.#broadcast({ type: 'Heartbeat', ballot, sentAt: at });
+    this.heartbeatAt = at + HEARTBEAT_MS;
+    this.#announce();
+    this.#broadcast({ type: 'Heartbeat', ballot, sentAt: at, applied: this.#announced });
     for (const [slot, open] of this.#open) {
       if (at < open.sentAt + RESEND_MS) continue;
       open.sentAt = at;
@@ -86,14 +94,21 @@ export class Proposer {
   }
 
   /** A lease counts from the heartbeat, since the grant may have been under way for long. */
-  onGrant(from: string, { sentAt }: Of<'Grant'>): void {
+  onGrant(from: string, { sentAt, applied }: Of<'Grant'>, at: number): void {
     this.#grants.set(from, Math.max(sentAt, this.#grants.get(from) ?? 0));
+    this.#flow.onProgress(from, applied, this.#nextSlot, at);
   }
 
   /** Whether the learner has every write that was acknowledged, by any member. */
   mayRead(at: number): boolean {
     const valid = [...this.#grants.values()].filter((sentAt) => at < sentAt + OWN_LEASE_MS);
     return valid.length >= this.#majority && this.#learner.applied >= this.#firstOwnSlot;
+  }
+
+  #announce(): void {
+    const { members, name } = this.#ports;
+    for (const to of members) if (to !== name) this.#learner.tell(to, this.#announced);
+    this.#announced = this.#learner.applied;
   }
 
   #broadcast(message: Message, except: readonly string[] = []): void {

@@ -30,9 +30,8 @@ export function member(ports: ProtocolPorts): ProtocolMember<Message, State> {
 function coordinator({ members, records }: ProtocolPorts): ProtocolMember<Message, State> {
   const participants = members.filter((name) => name !== COORDINATOR);
   const committed = new Set(records.keys());
-  /** The yes votes of each transaction, by its request's id, until the decision is durable. */
+  /** The yes votes of each transaction, by its request's id, until the decision. */
   const open = new Map<number, Set<string>>();
-  const isDecided = (tx: number) => open.get(tx)?.size === participants.length;
   const toAll = (message: Message) => participants.map((to) => ({ to, message }));
 
   function begin({ id, f, input }: ProtocolRequest): Effects {
@@ -42,21 +41,19 @@ function coordinator({ members, records }: ProtocolPorts): ProtocolMember<Messag
   }
 
   function count(from: string, { tx, vote }: Message & { type: 'Vote' }): Effects {
-    if (!open.has(tx) || isDecided(tx)) return undefined;
+    const votes = open.get(tx);
+    if (votes === undefined) return undefined;
     if (vote !== 'yes') return abort(tx, vote);
-    open.get(tx)?.add(from);
-    return isDecided(tx) ? decide(tx) : undefined;
+    return votes.add(from).size === participants.length ? commit(tx) : undefined;
   }
 
   /** Persists the decision before announcing it, or a crash could turn the commit into an abort. */
-  function decide(tx: number): Effects {
-    return { persist: { records: { [tx]: 'commit' }, tag: tx } };
-  }
-
   function commit(tx: number): Effects {
-    if (!open.delete(tx)) return undefined;
+    open.delete(tx);
     committed.add(String(tx));
-    return { send: toAll({ type: 'Commit', tx }), replies: [{ request: tx, output: 'booked' }] };
+    const send = toAll({ type: 'Commit', tx });
+    const replies = [{ request: tx, output: 'booked' }];
+    return { persist: { records: { [tx]: 'commit' }, send, replies } };
   }
 
   function abort(tx: number, why: 'busy' | 'taken'): Effects {
@@ -67,17 +64,16 @@ function coordinator({ members, records }: ProtocolPorts): ProtocolMember<Messag
 
   /** Answers an `Ask`. Presumed abort: a transaction without a record counts as aborted. */
   function tell(to: string, tx: number): Effects {
-    if (open.has(tx)) return isDecided(tx) ? undefined : abort(tx, 'busy');
-    return {
-      send: [{ to, message: { type: committed.has(String(tx)) ? 'Commit' : 'Abort', tx } }],
-    };
+    if (open.has(tx)) return abort(tx, 'busy');
+    const type = committed.has(String(tx)) ? 'Commit' : 'Abort';
+    // The answer waits for the earlier writes, since the decision may be among them.
+    return { persist: { send: [{ to, message: { type, tx } }] } };
   }
 
   return {
     state: () => ({ role: 'coordinator', open, committed }),
     step(input) {
       if (input.type === 'Request') return begin(input.request);
-      if (input.type === 'Persisted') return commit(input.tag as number);
       if (input.type !== 'Receive') return undefined;
       if (input.message.type === 'Vote') return count(input.from, input.message);
       return input.message.type === 'Ask' ? tell(input.from, input.message.tx) : undefined;
@@ -94,7 +90,7 @@ function participant({ records }: ProtocolPorts): ProtocolMember<Message, State>
     else owners.set(key, record as string);
   }
   const isPromised = (thing: string) => [...promised.values()].some((one) => one.thing === thing);
-  const tell = (message: Message): Effects => ({ send: [{ to: COORDINATOR, message }] });
+  const tell = (message: Message) => ({ send: [{ to: COORDINATOR, message }] });
 
   function answer({ id, f, input }: ProtocolRequest): Effects {
     const { thing } = input as Booking;
@@ -108,7 +104,8 @@ function participant({ records }: ProtocolPorts): ProtocolMember<Message, State>
     if (owners.has(booking.thing)) return tell({ type: 'Vote', tx, vote: 'taken' });
     if (isPromised(booking.thing)) return tell({ type: 'Vote', tx, vote: 'busy' });
     promised.set(tx, booking);
-    return { persist: { records: { [`tx ${tx}`]: booking }, tag: tx }, deadline: at + ASK_EVERY };
+    const { send } = tell({ type: 'Vote', tx, vote: 'yes' });
+    return { persist: { records: { [`tx ${tx}`]: booking }, send }, deadline: at + ASK_EVERY };
   }
 
   /** Applies a decision. A torn write may keep both owner and promise; it then asks again. */
@@ -133,10 +130,7 @@ function participant({ records }: ProtocolPorts): ProtocolMember<Message, State>
     step(input) {
       if (input.type === 'Request') return answer(input.request);
       if (input.type === 'Tick' || input.type === 'Start') return ask(input.at);
-      if (input.type === 'Persisted') {
-        const isVote = promised.has(input.tag as number);
-        return isVote ? tell({ type: 'Vote', tx: input.tag as number, vote: 'yes' }) : undefined;
-      }
+      if (input.type !== 'Receive') return undefined;
       const { message } = input;
       if (message.type === 'Prepare') return prepare(input.at, message);
       return message.type === 'Commit' || message.type === 'Abort'

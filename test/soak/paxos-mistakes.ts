@@ -19,8 +19,8 @@ export const PAXOS_MISTAKES: Readonly<Record<string, readonly [string, string, s
   'a repeated acceptance counts twice': ['proposer.ts', ' || open.votes.includes(from)', ''],
   'a lease counts from the arrival of its grant': [
     'member.ts',
-    'onGrant(from, message)',
-    'onGrant(from, { ...message, sentAt: at })',
+    'onGrant(from, message,',
+    'onGrant(from, { ...message, sentAt: at },',
   ],
   'a restart forgets a granted lease': ['member.ts', 'this.#acceptor.start(at);', ''],
   'a new leader reads before it has recovered': [

@@ -228,8 +228,8 @@ describe('a campaign of a protocol, merged', () => {
 
   test('fails for a broken rule with its definition; lines and the shrunk test name the config', async () => {
     const folder = booking('hasty', {
-      "return { persist: { records: { [tx]: 'commit' }, tag: tx } };":
-        "return { ...commit(tx), persist: { records: { [tx]: 'commit' } } };",
+      "return { persist: { records: { [tx]: 'commit' }, send, replies } };":
+        "return { persist: { records: { [tx]: 'commit' } }, send, replies };",
     });
     const flags = [
       '--seeds',

@@ -26,9 +26,8 @@ function hastyMember(ports: ProtocolPorts): ProtocolMember {
     state: () => member.state(),
     step(input) {
       const effects = member.step(input);
-      const { tag, records = {} } = effects?.persist ?? {};
-      if (tag === undefined) return effects;
-      return { ...member.step({ type: 'Persisted', at: input.at, tag }), persist: { records } };
+      const { records, ...held } = effects?.persist ?? {};
+      return records === undefined ? effects : { ...held, persist: { records } };
     },
   };
 }

@@ -52,7 +52,7 @@ test('a guest leads to the votes on their booking, which have only its transacti
       const effects = sound.step(input);
       if (input.message?.type !== 'Prepare' || input.message.tx < 3 || !effects?.persist)
         return effects;
-      return sound.step({ type: 'Persisted', at: input.at, tag: effects.persist.tag });
+      return { send: effects.persist.send };
     };
     return { state: () => sound.state(), step };
   };

@@ -1,0 +1,22 @@
+/** Slows the leader to the pace of each member that answers it. */
+import { LEASE_MS } from './messages.ts';
+
+/** Members report their progress with each heartbeat, so this also limits the throughput. */
+const MAX_LAG = 2000;
+
+export class FlowControl {
+  readonly #members = new Map<string, { applied: number; limit: number; heardAt: number }>();
+
+  /** A member that returns from an outage gets two commands for each new one, so writes go on. */
+  onProgress(from: string, applied: number, nextSlot: number, at: number): void {
+    const last = this.#members.get(from);
+    const isBack = last === undefined || at >= last.heardAt + LEASE_MS;
+    const limit = isBack ? nextSlot + MAX_LAG : last.limit + (applied - last.applied) / 2;
+    this.#members.set(from, { applied, limit: Math.max(limit, applied + MAX_LAG), heardAt: at });
+  }
+
+  admits(slot: number, at: number): boolean {
+    const members = [...this.#members.values()];
+    return members.every(({ limit, heardAt }) => slot < limit || at >= heardAt + LEASE_MS);
+  }
+}
