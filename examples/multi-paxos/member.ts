@@ -20,7 +20,9 @@ export interface State {
   readonly values: ReadonlyMap<string, string>;
 }
 
-/** How far an acceptor runs ahead of its learner. A promise has at most `BATCH + AHEAD` commands. */
+/**
+ * How far an acceptor runs ahead of its learner. A promise has at most `BATCH + AHEAD` commands.
+ */
 const AHEAD = 800;
 /** With this limit, such a promise fits into a message of 15 MiB. */
 const MAX_CHARACTERS = 4096;

@@ -86,6 +86,7 @@ export { checkAgainstModel } from './protocol/checked-history.ts';
 export { describeEvent } from './protocol/describe-event.ts';
 export type { Invocation } from './protocol/early-observer.ts';
 export { memberFailure } from './protocol/effects.ts';
+export { CLIENT_IDS, counterOfDate, ID_STEP, IdCounter } from './protocol/ids.ts';
 export { Outbox, type OutboxHost } from './protocol/outbox.ts';
 export { type Roster, roleOf, rosterOf, sizesOf } from './protocol/roster.ts';
 export { parseProtocolStep } from './protocol/schedule/step.ts';

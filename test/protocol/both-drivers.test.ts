@@ -21,7 +21,10 @@ const DRIVERS = {
       warnings = [],
     } = play(
       { name: 'contract', members: 2, messages: ['Note'], workload, ...options },
-      { workload: { kind: 'protocol', clients: 1, rate: 20, timeout: '200ms', for: '2s' } },
+      {
+        date: '2027-01-01',
+        workload: { kind: 'protocol', clients: 1, rate: 20, timeout: '200ms', for: '2s' },
+      },
     );
     return { outputs, told: [sentence, reason, ...warnings].join('\n') };
   },
@@ -76,6 +79,19 @@ describe.each(Object.entries(DRIVERS))('%s', (_name, drive) => {
       ['second'],
       ['second'],
     ]);
+  });
+
+  test('clocks show a date, and numbers are large, distinct and 32 apart', async () => {
+    const member = memberOf(() => ({
+      show: ({ id, operation, client }, at) => answer(id, { id, operation, client, at }),
+    }));
+    const [first, second] = (await drive({ member }, [{ f: 'show' }, { f: 'show' }])).outputs;
+    expect(Number.isInteger(first.at) && first.at > Date.UTC(2026, 0)).toBe(true);
+    expect(first.client).toMatch(/^c\d{9,}$/);
+    expect(Math.min(first.id, first.operation)).toBeGreaterThan(2 ** 32);
+    expect(first.id).not.toBe(first.operation);
+    const { id, operation, client } = first;
+    expect(second).toMatchObject({ id: id + 32, operation: operation + 32, client });
   });
 
   test('without sendsToSelf, a message to oneself is lost with a warning', async () => {

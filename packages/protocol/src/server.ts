@@ -5,10 +5,10 @@ import { connectionLimit, type Listener, listen, turnAway } from 'seedraft/node'
 import type { ProtocolMessage } from 'seedraft/sim';
 import { encodeRefusal, type PeerRefusal } from 'seedraft/wire';
 import { LogThrottle } from '#server/serve/log-throttle';
-import { frozen, tooLarge } from '#simulator';
+import { CLIENT_IDS, frozen, tooLarge } from '#simulator';
 import { Connection, type Endpoint, endpointOf, type Hello } from './connection.ts';
 import { type Disk, writeFailure } from './disk.ts';
-import { CLIENT_IDS, Ids } from './ids.ts';
+import { Ids } from './ids.ts';
 import type { ProtocolNode } from './index.ts';
 import { Link } from './link.ts';
 import { Member } from './member.ts';

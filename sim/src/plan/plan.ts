@@ -330,6 +330,11 @@ export interface Plan {
    * only if schedules cannot express the protocol. Beside `schedule`, it says where that came from.
    */
   readonly search?: 'steps';
+  /**
+   * For a protocol: the day on which its clocks start, such as 2027-01-01. Operations, requests and
+   * clients are then numbered as in a deployment.
+   */
+  readonly date?: string;
   /** With tables: steps that run without a cluster, in place of workload and faults. */
   readonly calls?: readonly PlannedCall[];
   /** For programs: a search for races takes the place of workload and faults. */

@@ -19,6 +19,7 @@ import type { Stream } from '../time/random.ts';
 import { frozen } from '../values/copy.ts';
 import { WorkloadDraw } from '../workloads/user-workload.ts';
 import { asReceived, MAX_VALUE_BYTES, tooLarge } from './carried.ts';
+import { ClientNumbers, clientName } from './client-numbers.ts';
 import type { Invocation } from './early-observer.ts';
 import { bytesOf } from './effects.ts';
 import type { Answered, Submission } from './member.ts';
@@ -53,6 +54,8 @@ interface Client extends WorkloadClient {
   token: number;
   /** The process in the history. A process must not continue after an unknown outcome. */
   process: number;
+  /** The name under which it sent its last operation. */
+  name: string | null;
 }
 
 export class ProtocolClients implements ClientHandlers {
@@ -65,8 +68,8 @@ export class ProtocolClients implements ClientHandlers {
   readonly keys = new Set<string>();
   #retired = false;
   #roaming: number;
-  /** The highest number of an operation, and the highest index of a client with one. */
-  #lastId = 0;
+  readonly #numbers: ClientNumbers;
+  /** The highest index of a client with an operation. */
   #lastIndex = -1;
   /** A schedule has numbered its own processes below this. */
   #firstProcess = 0;
@@ -77,6 +80,7 @@ export class ProtocolClients implements ClientHandlers {
     this.#roaming = roaming;
     this.#pace = new Pace(world, clients, rate);
     this.#tally = new Tally(clients);
+    this.#numbers = new ClientNumbers(world.randomness, world.date, world.members.length);
     const hasLoad = rate > 0 && world.protocol.workload !== undefined;
     for (let index = 0; hasLoad && index < clients; index += 1) this.#add(index);
   }
@@ -108,6 +112,7 @@ export class ProtocolClients implements ClientHandlers {
       nextArrival: 0,
       token: 0,
       process: index,
+      name: null,
     };
     this.#clients.set(index, client);
     return client;
@@ -126,7 +131,7 @@ export class ProtocolClients implements ClientHandlers {
     for (let n = 0; n < count; n += 1) {
       const client = this.#add(this.#lastIndex + 1 + n);
       client.target = 1 + (n % members.length);
-      client.process = this.#firstProcess + this.#tally.newProcess();
+      client.process = this.#newProcess();
       for (const { id } of members) network.addClient(client.index, id);
     }
   }
@@ -208,6 +213,9 @@ export class ProtocolClients implements ClientHandlers {
       client.target = 1 + client.choice.below(this.#world.members.length);
     }
 
+    const name = clientName(client.index, id);
+    if (name !== (client.name ?? name)) client.process = this.#newProcess();
+    client.name = name;
     client.operation = this.invoke(asked, id, client);
     this.#submit(client);
   }
@@ -221,7 +229,7 @@ export class ProtocolClients implements ClientHandlers {
     const readOnly = asked.readOnly === true;
     const operation: Mutable<Invocation> = {
       id,
-      client: `c${client.index}`,
+      client: clientName(client.index, id),
       process: client.process,
       f: asked.f,
       input: asReceived(frozen(asked.input ?? null)),
@@ -235,7 +243,7 @@ export class ProtocolClients implements ClientHandlers {
     };
 
     this.#operations.push(operation);
-    this.#lastId = Math.max(this.#lastId, id);
+    this.#numbers.onInvoke(client.index, id);
     this.#lastIndex = Math.max(this.#lastIndex, client.index);
     this.#world.earlyObserver?.onInvoke(operation);
     this.#world.checked({ type: 'invoke', operation });
@@ -254,7 +262,13 @@ export class ProtocolClients implements ClientHandlers {
   /** Returns the client's next operation and its number. `invoke` must follow. */
   draw(client: WorkloadClient): { readonly id: number; readonly asked: ProtocolOperation } {
     client.draw.id = this.#operations.length + 1;
-    return { id: this.#lastId + 1, asked: this.#next(client) };
+    const asked = this.#next(client);
+    // A client that learns or knows its number may count on its name, as the holder of a lock does.
+    const mayLeave =
+      client.user!.learn === undefined &&
+      !client.draw.isIdentified &&
+      this.#world.protocol.workload!.length === 0;
+    return { id: this.#numbers.next(client.index, mayLeave), asked };
   }
 
   learn({ user }: WorkloadClient, { f, input = null }: ProtocolOperation, output: unknown): void {
@@ -375,10 +389,14 @@ export class ProtocolClients implements ClientHandlers {
   #complete(client: Client, outcome: Completion, output: unknown): void {
     const operation = client.operation!;
     if (outcome === 'ok') this.learn(client, client.asked!, output);
-    else if (outcome === 'info') client.process = this.#firstProcess + this.#tally.newProcess();
+    else if (outcome === 'info') client.process = this.#newProcess();
 
     this.complete(operation, outcome, output);
     this.#idle(client);
+  }
+
+  #newProcess(): number {
+    return this.#firstProcess + this.#tally.newProcess();
   }
 
   #otherMember({ target, choice }: Client): number {

@@ -15,7 +15,9 @@ import { msg } from '../violations/text.ts';
 import { type Violation, violated } from '../violations/violation.ts';
 import { WorkloadDraw } from '../workloads/user-workload.ts';
 import { asReceived, MAX_VALUE_BYTES } from './carried.ts';
+import { clientName } from './client-numbers.ts';
 import { BrokenContract, memberFailure } from './effects.ts';
+import { IdCounter } from './ids.ts';
 import { Outbox, type OutboxHost } from './outbox.ts';
 import type {
   MemberPorts,
@@ -62,6 +64,7 @@ type MemberWorld = ProcessWorld &
     ProtocolWorld,
     | 'checked'
     | 'completed'
+    | 'date'
     | 'earlyObserver'
     | 'mayGoDown'
     | 'isBreakpoint'
@@ -99,6 +102,8 @@ export class SimProtocolMember extends Process implements MemberView {
   readonly #requests = new Map<number, Submission>();
   readonly #streams = new Map<string, Stream>();
   #outbox: Outbox | null = null;
+  /** Numbers its requests, if the plan has a date. */
+  #ids: IdCounter | null = null;
   #deadline = Infinity;
   #writes = 0;
 
@@ -166,6 +171,8 @@ export class SimProtocolMember extends Process implements MemberView {
       log: (...values) => world.log(this.name, values),
     };
     this.#outbox = new Outbox(protocol, roster.members, this.name, this.#host);
+    if (world.date > 0)
+      this.#ids = new IdCounter(this.id - 1, this.#ids?.reserved ?? 0, this.clock());
     const start = { type: 'Start', at: this.clock() } as const;
     world.earlyObserver?.onInput?.(this.name, start, 0);
     this.instance = this.#guarded(`member() of ${this.name}`, () => {
@@ -235,10 +242,10 @@ export class SimProtocolMember extends Process implements MemberView {
   }
 
   #open(submission: Submission): ProtocolRequest {
-    const id = this.#world.nextRequestId();
+    const id = this.#ids?.take(1) ?? this.#world.nextRequestId();
     this.#requests.set(id, submission);
     const { client, operation, f, input } = submission;
-    return { id, operation, client: `c${client}`, f, input: asReceived(input) };
+    return { id, operation, client: clientName(client, operation), f, input: asReceived(input) };
   }
 
   // --- effects

@@ -10,6 +10,7 @@ import type { NetworkTrace } from '../engine/network.ts';
 import type { TraceRange } from '../engine/result.ts';
 import type { Observer } from '../plan/observer.ts';
 import { seconds } from '../time/clock.ts';
+import { shortClientName } from './client-numbers.ts';
 import type { ProtocolObserver } from './early-observer.ts';
 import type { ProtocolEffects, ProtocolInput, ProtocolOutcome } from './protocol.ts';
 import type { ProtocolWorld } from './world.ts';
@@ -119,7 +120,7 @@ export function formatInput(input: ProtocolInput): string {
 }
 
 export function formatOperation({ client, f, input, id }: ProtocolOutcome): string {
-  return `${client} ${f} ${text(input)} (operation ${id})`;
+  return `${shortClientName(client)} ${f} ${text(input)} (operation ${id})`;
 }
 
 function text(value: unknown): string {

@@ -16,6 +16,7 @@ import { unhandledError } from '../properties/s22-bounds.ts';
 import { withAmbient } from '../time/ambient.ts';
 import { EventKind } from '../time/choices.ts';
 import { Clock, seconds } from '../time/clock.ts';
+import { millisOfDate } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
 import { mayGoDown } from './assumptions.ts';
 import { digestOf, sizeOf, wireOf } from './contract.ts';
@@ -49,6 +50,8 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   readonly rules: ProtocolRules;
   readonly members: readonly SimProtocolMember[];
   readonly roster: Roster;
+  /** The plan's date in ms since 1970, or 0 if it has none. */
+  readonly date: number;
   /** The names that the protocol uses. A plan calls the same members n1, n2, ... */
   readonly names: readonly string[];
   earlyObserver: ProtocolObserver | null = null;
@@ -75,8 +78,9 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
       sizeOfClientMessage(message as Submission | Answered);
     this.roster = rosterOf(protocol, plan.members.length);
     this.names = this.roster.members;
-    // Clocks never show a negative time, however far apart their offsets are.
-    const origin = -Math.min(0, ...plan.members.map(({ clock }) => clock.offset));
+    this.date = plan.date === undefined ? 0 : millisOfDate(plan.date);
+    // Clocks never show a time before the date, however far apart their offsets are.
+    const origin = this.date * 1000 - Math.min(0, ...plan.members.map(({ clock }) => clock.offset));
     this.members = plan.members.map(({ clock }, position) => {
       const time = new Clock(origin + clock.offset, clock.drift);
       return new SimProtocolMember(this, position + 1, this.names[position]!, time);

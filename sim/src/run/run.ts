@@ -108,7 +108,8 @@ const refused = (reason: string): RunKind => ({ kind: 'refused', reason });
 
 const MAX_VOTERS = 15;
 
-function onlyForProtocols({ faults, members, workload }: Plan): string | null {
+function onlyForProtocols({ date, faults, members, workload }: Plan): string | null {
+  if (date !== undefined) return 'date needs a config with a protocol: remove it from the scenario';
   if (faults.some(({ trigger }) => trigger))
     return 'trigger needs a config with a protocol: remove it from the scenario';
   const voters = members.filter(({ learner }) => !learner).length;

@@ -52,7 +52,8 @@ export function planOptionsOf(
 
 /** The complete plan of one run. */
 export function scenarioToPlan(scenario: Scenario, seed: string, options: PlanOptions = {}): Plan {
-  return withOthersNamed(planOf(withDrawnTimes(scenario, seed), seed, options));
+  const plan = withOthersNamed(planOf(withDrawnTimes(scenario, seed), seed, options));
+  return scenario.date === undefined ? plan : { ...plan, date: scenario.date };
 }
 
 function planOf(scenario: Scenario, seed: string, options: PlanOptions): Plan {

@@ -37,8 +37,12 @@ const BANDWIDTHS = {
 /** The share of the default swarm's seeds that search by steps, in ppm. */
 const SEARCHING = 500_000;
 
+/** In ms, this date is negative when it is cut to 32 bits. */
+const SWARM_DATE = '2027-01-01';
+
 export function planProtocol(scenario: Scenario, seed: string, protocol: Protocol): Plan {
-  const plan = planInTime(scenario, seed, protocol);
+  const timed = planInTime(scenario, seed, protocol);
+  const plan = scenario.swarm.length > 0 ? { ...timed, date: SWARM_DATE } : timed;
   const mayChoose = isFullyRandom(scenario) && scenario.faults.length === 0 && scenario.liveness;
   const isChosen = new Randomness(plan.root).draw('plan.search', 0).chance('steps', SEARCHING);
   const { search = mayChoose && isChosen ? 'steps' : 'time' } = scenario;

@@ -61,6 +61,7 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
     network: plan.network,
     disk: plan.disk,
     ...(plan.archive !== undefined && { archive: plan.archive }),
+    ...(plan.date !== undefined && { date: plan.date }),
     clocks: Object.fromEntries(clocks),
     workload: { ...workload, clients, rate, for: plan.duration, calls: timedCalls },
     swarm: 'none',

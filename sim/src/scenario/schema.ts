@@ -268,6 +268,9 @@ const callSchema = z.union(
   { error: 'expected { f, input, caller }, { effect, result }, { wait: ms } or { upgrade: true }' },
 );
 
+/** The numbers of a deployment begin in 2026, and follow the date for 69 years. */
+const EXPECTED_DATE = 'expected a day from 2026 to 2089, such as 2027-01-01';
+
 export const scenarioSchema = z.strictObject({
   name: z.string().min(1),
   story: z.string().min(1).optional(),
@@ -297,6 +300,11 @@ export const scenarioSchema = z.strictObject({
    * seed chooses if the scenario has `swarm: all` and nothing else.
    */
   search: z.enum(['steps', 'time']).optional(),
+  /** See Plan.date. A scenario with a `swarm` has one by default. */
+  date: z.iso
+    .date({ error: EXPECTED_DATE, abort: true })
+    .refine((date) => date >= '2026' && date < '2090', { error: EXPECTED_DATE })
+    .optional(),
   /** With tables: steps that run without a cluster, in place of workload and faults. */
   calls: z.array(callSchema).max(100_000).optional(),
   /** For programs: a search for races takes the place of workload and faults. */

@@ -2,6 +2,7 @@
 
 import type { Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
+import { shortClientName } from '../protocol/client-numbers.ts';
 import type { Invocation, ProtocolObserver } from '../protocol/early-observer.ts';
 import type { SimProtocolMember } from '../protocol/member.ts';
 import type {
@@ -81,7 +82,7 @@ class StepRecorder implements ProtocolObserver {
       this.#add({
         step: 'request',
         member,
-        client: Number(client.slice(1)),
+        client: Number(shortClientName(client).slice(1)),
         operation,
         f,
         input: given,

@@ -29,6 +29,13 @@ export function parseRatio(text: string): number | null {
   return Math.round(Number(found[1]) * (found[2] === '%' ? 10_000 : 1));
 }
 
+/** The start of a day such as 2027-01-31, in ms since 1970 in UTC. */
+export function millisOfDate(date: string): number {
+  const [year, month, day] = date.split('-').map(Number);
+  // eslint-disable-next-line no-restricted-globals -- no clock is read.
+  return Date.UTC(year!, month! - 1, day);
+}
+
 /** The shortest exact way to write it: 1500000 -> 1500ms, 2000000 -> 2s. */
 export function formatDuration(micros: number): string {
   if (micros === 0) return '0s';

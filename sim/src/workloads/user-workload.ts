@@ -285,15 +285,22 @@ export class StreamDraw {
 /** Adds what only a workload needs. */
 export class WorkloadDraw extends StreamDraw implements UserDraw {
   id = 0;
-  readonly client: number;
+  /** @internal Whether the workload has read `client`. */
+  isIdentified = false;
+  readonly #client: number;
   readonly #stream: Stream;
   readonly #plan: WorkloadPlan;
 
   constructor(stream: Stream, client: number, plan: WorkloadPlan) {
     super(stream);
     this.#stream = stream;
-    this.client = client;
+    this.#client = client;
     this.#plan = plan;
+  }
+
+  get client(): number {
+    this.isIdentified = true;
+    return this.#client;
   }
 
   /** @internal */

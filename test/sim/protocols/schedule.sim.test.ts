@@ -61,7 +61,10 @@ test('the steps of a run give its members the same inputs, disks and faults', ()
     const plan = planOf(own, { swarm: 'all', workload, faults, liveness: false }, seed);
     const steps = protocolStepsOf(plan, own);
     const timed = seen.splice(0);
-    run({ ...scheduled(own, steps.map(formatProtocolStep)), members: plan.members }, { own });
+    run(
+      { ...scheduled(own, steps.map(formatProtocolStep)), members: plan.members, date: plan.date },
+      { own },
+    );
     expect(seen, `seed ${seed}`).toEqual(timed);
     for (const { step } of steps) kinds.add(step);
   }

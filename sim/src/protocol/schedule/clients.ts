@@ -7,6 +7,7 @@ import type { Mutable } from '../../clients/client.ts';
 import { CLIENT_BASE } from '../../engine/link.ts';
 import { UserMistake } from '../../engine/stop-reason.ts';
 import { EventKind } from '../../time/choices.ts';
+import { clientName } from '../client-numbers.ts';
 import type { ProtocolClients } from '../clients.ts';
 import type { Invocation } from '../early-observer.ts';
 import type { Answered } from '../member.ts';
@@ -93,7 +94,9 @@ export class ScheduledClients {
 
     // A process must not continue after an unknown outcome.
     const process =
-      latest === undefined || latest.operation.outcome === 'info' || isLate
+      latest?.operation.client !== clientName(client, id) ||
+      latest.operation.outcome === 'info' ||
+      isLate
         ? this.#byNumber.size
         : latest.operation.process;
     const call = { f, input, readOnly: mode === 'readOnly', retry: mode === 'retry' };

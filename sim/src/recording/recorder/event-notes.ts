@@ -6,6 +6,7 @@
 
 import { CLIENT_BASE, endpointName } from '../../engine/link.ts';
 import type { ClientOperation, Observer } from '../../plan/observer.ts';
+import { shortClientName } from '../../protocol/client-numbers.ts';
 import type { Invocation } from '../../protocol/early-observer.ts';
 import { formatOperation as formatOfProtocol } from '../../protocol/trace.ts';
 import { formatCompletion, formatOperation } from '../../raft/trace.ts';
@@ -152,7 +153,7 @@ const isOfRaft = (operation: AnyOperation): operation is ClientOperation =>
   'sessionId' in operation;
 
 function clientOf({ client }: AnyOperation): string {
-  return typeof client === 'string' ? client : endpointName(CLIENT_BASE + client);
+  return typeof client === 'string' ? shortClientName(client) : endpointName(CLIENT_BASE + client);
 }
 
 function lineOf(operation: AnyOperation): string {

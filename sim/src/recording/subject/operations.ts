@@ -42,5 +42,5 @@ export function relevantOperations({ header, operations }: Recording): RecordedO
     const first = there.find(({ readOnly }) => !readOnly) ?? reader;
     if (first !== undefined) relevant.add(first);
   }
-  return [...relevant].sort((one, other) => one.id - other.id);
+  return [...relevant].sort((one, other) => one.invoked - other.invoked);
 }

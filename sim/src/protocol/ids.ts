@@ -1,0 +1,41 @@
+/**
+ * The numbers of requests and operations, in both drivers. A number is a member's counter with that
+ * member's position in the lowest bits, so members need not agree on anything. The counter is
+ * reserved on disk ahead of its use. It starts no lower than a value that follows the date, which
+ * keeps a member that has lost its disk clear of its earlier numbers.
+ */
+
+/** The distance between two numbers of a member. It is above the largest number of members. */
+export const ID_STEP = 32;
+/** How many numbers a client gets at once. */
+export const CLIENT_IDS = 256;
+
+const RESERVED_AHEAD = 1 << 14;
+const PER_MS = 64;
+/** 1 January 2026. */
+const EPOCH = 1_767_225_600_000;
+
+/** The limit leaves half of the safe integers, whatever the clock says. */
+export const counterOfDate = (date: number): number => Math.min((date - EPOCH) * PER_MS, 2 ** 47);
+
+/** The counter of one member, from a start to the next crash. */
+export class IdCounter {
+  readonly #position: number;
+  next: number;
+  /** The counter of the member's next start. */
+  reserved: number;
+
+  constructor(position: number, reserved: number, date: number) {
+    this.#position = position;
+    this.reserved = reserved;
+    this.next = Math.max(reserved, counterOfDate(date));
+  }
+
+  /** Returns the first of `count` numbers above `after`. */
+  take(count: number, after = 0): number {
+    const first = Math.max(this.next, Math.floor(after / ID_STEP) + 1);
+    this.next = first + count;
+    if (this.next > this.reserved) this.reserved = this.next + RESERVED_AHEAD;
+    return first * ID_STEP + this.#position;
+  }
+}
