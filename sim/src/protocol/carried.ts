@@ -1,7 +1,8 @@
 /** What becomes of a message, input or output on its way, in the simulator as in a deployment. */
 
-import { sortKeys } from 'seedraft/codec';
+import { isWellFormed, MAX_DEPTH, sortKeys } from 'seedraft/codec';
 import { MAX_PAYLOAD_BYTES } from 'seedraft/wire';
+import { frozen } from '../values/copy.ts';
 
 /**
  * The largest encoded message, input or output. The rest of a frame is left to the other fields.
@@ -40,21 +41,36 @@ export function asReceived<T>(value: T): T {
  * holds for bytes, and for what lies inside of an object that the sender has frozen itself.
  */
 export function asSent<T>(value: T): T {
-  return seal(value, true) ? value : asReceived(value);
+  return seal(value) < Infinity ? value : asReceived(frozen(value));
 }
 
-function seal(value: unknown, mayFreeze: boolean): boolean {
-  if (typeof value !== 'object' || value === null) return true;
-  if (ArrayBuffer.isView(value)) return false;
-  const wasFrozen = Object.isFrozen(value);
-  if (!wasFrozen && !mayFreeze) return false;
-  if (!wasFrozen) Object.freeze(value);
+/** No number, and no head of a text, list or object has more bytes. */
+const HEAD_BYTES = 9;
+const BYTES_PER_UNIT = 3;
 
-  let isSealed = true;
+/**
+ * Checks and freezes a value in one pass. Returns an upper bound of its encoded length, or Infinity
+ * if it is not surely encodable, or can still be changed. The codec must then decide.
+ */
+export function seal(value: unknown, mayFreeze = true, depth = 0): number {
+  if (typeof value === 'string')
+    return isWellFormed(value) ? HEAD_BYTES + BYTES_PER_UNIT * value.length : Infinity;
+  if (typeof value === 'number') return Number.isFinite(value) ? HEAD_BYTES : Infinity;
+  if (typeof value === 'boolean' || value === null) return 1;
+  if (typeof value !== 'object' || depth === MAX_DEPTH) return Infinity;
+  const isOpen = !Object.isFrozen(value);
+  if (isOpen && !mayFreeze) return Infinity;
+
+  let bytes = HEAD_BYTES;
   if (Array.isArray(value)) {
-    for (let n = 0; n < value.length; n += 1) if (!seal(value[n], !wasFrozen)) isSealed = false;
-  } else {
-    for (const key in value) if (!seal(value[key as keyof object], !wasFrozen)) isSealed = false;
-  }
-  return isSealed;
+    for (let n = 0; n < value.length && bytes < Infinity; n += 1)
+      bytes += seal(value[n], isOpen, depth + 1);
+  } else if (Object.getPrototypeOf(value) === Object.prototype) {
+    for (const key in value) {
+      bytes += seal(key) + seal(value[key as keyof object], isOpen, depth + 1);
+      if (bytes === Infinity) break;
+    }
+  } else return Infinity;
+  if (isOpen && bytes < Infinity) Object.freeze(value);
+  return bytes;
 }

@@ -18,7 +18,7 @@ import type { Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
 import { frozen } from '../values/copy.ts';
 import { WorkloadDraw } from '../workloads/user-workload.ts';
-import { asReceived, MAX_VALUE_BYTES, tooLarge } from './carried.ts';
+import { asReceived, MAX_VALUE_BYTES, seal, tooLarge } from './carried.ts';
 import { ClientNumbers, clientName } from './client-numbers.ts';
 import type { Invocation } from './early-observer.ts';
 import { bytesOf } from './effects.ts';
@@ -286,7 +286,8 @@ export class ProtocolClients implements ClientHandlers {
           "next of the workload must return an operation: { f: 'write', input: ... }",
         );
       }
-      const bytes = bytesOf('the input of', asked.f, asked.input ?? null);
+      const input = asked.input ?? null;
+      const bytes = seal(input) <= MAX_VALUE_BYTES ? 0 : bytesOf('the input of', asked.f, input);
       if (bytes > MAX_VALUE_BYTES)
         throw new UserMistake(tooLarge(`the input of ${asked.f}`, bytes));
       for (const key of Object.keys(asked)) this.keys.add(key);

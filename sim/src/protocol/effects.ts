@@ -6,7 +6,7 @@
 import { CodecError, encodedLength, isMap } from 'seedraft/codec';
 import { describeThrown } from '../engine/stop-reason.ts';
 import { frozen, isFrozenWrite } from '../values/copy.ts';
-import { asReceived, asSent } from './carried.ts';
+import { asReceived, asSent, MAX_VALUE_BYTES, seal } from './carried.ts';
 import type { Envelope, ProtocolEffects, ProtocolMessage, ProtocolReply } from './protocol.ts';
 
 /** A member violated its contract, which is a finding about the protocol. */
@@ -20,8 +20,8 @@ export class BrokenContract extends Error {
 export interface EffectLimits {
   readonly members: readonly string[];
   readonly types: readonly string[];
-  /** Gets each message and each reply of the checked effects, with the bytes of its value. */
-  onMeasured(sent: object, bytes: number): void;
+  /** Gets each message and reply of the checked effects whose value is over the limit. */
+  onOversize(sent: object, bytes: number): void;
 }
 
 type Persist = NonNullable<ProtocolEffects['persist']>;
@@ -44,12 +44,22 @@ export function checkedEffects(returned: unknown, limits: EffectLimits): Protoco
   const written = persist === undefined ? persist : checkedPersist(persist, limits);
   const answers = checkedReplies(replies, limits);
   if (sent === send && written === persist && answers === replies) return returned;
-  return Object.freeze({
-    ...returned,
-    ...(sent && { send: sent }),
-    ...(written && { persist: written }),
-    ...(answers && { replies: answers }),
-  });
+  return effectsWith(sent, written, answers, deadline);
+}
+
+/** Returns frozen effects without the keys that have no value. */
+export function effectsWith(
+  send: ProtocolEffects['send'],
+  persist: ProtocolEffects['persist'],
+  replies: ProtocolEffects['replies'],
+  deadline: ProtocolEffects['deadline'],
+): ProtocolEffects {
+  const effects: { -readonly [Key in keyof ProtocolEffects]: ProtocolEffects[Key] } = {};
+  if (send) effects.send = send;
+  if (persist) effects.persist = persist;
+  if (replies) effects.replies = replies;
+  if (deadline !== undefined) effects.deadline = deadline;
+  return Object.freeze(effects);
 }
 
 function assertEffects(returned: unknown): asserts returned is ProtocolEffects {
@@ -73,20 +83,30 @@ function assertEffects(returned: unknown): asserts returned is ProtocolEffects {
 
 function checkedPersist(persist: Persist, limits: EffectLimits): Persist {
   const given: unknown = persist?.records;
-  const records = given === undefined && onlyWaits(persist) ? NOTHING : given;
+  const records = given === undefined && onlyWaits(persist) ? NOTHING : checkedRecords(given);
+  const send = checkedSend(persist.send, limits);
+  const replies = checkedReplies(persist.replies, limits);
+  frozen(persist.tag);
+  Object.freeze(persist);
+  if (records === given && send === persist.send && replies === persist.replies) return persist;
+  return Object.freeze({ ...persist, records, ...(send && { send }), ...(replies && { replies }) });
+}
+
+function checkedRecords(records: unknown): object {
   if (typeof records !== 'object' || records === null || isMap(records)) {
     throw new BrokenContract(
       'persist must have a plain object of records: { records: { key: value }, tag, send, replies }',
     );
   }
-  for (const key of Object.keys(records)) bytesOf('the record', key, records[key as keyof object]);
-  const send = checkedSend(persist.send, limits);
-  const replies = checkedReplies(persist.replies, limits);
+  if (seal(records) < Infinity) return records;
+  const entries = Object.entries(records);
+  for (const [key, value] of entries) bytesOf('the record', key, value);
   frozen(records);
-  frozen(persist.tag);
-  Object.freeze(persist);
-  if (records === given && send === persist.send && replies === persist.replies) return persist;
-  return Object.freeze({ ...persist, records, ...(send && { send }), ...(replies && { replies }) });
+  const copies = entries.map(([key, value]) => [
+    key,
+    seal(value, false) < Infinity ? value : asReceived(value),
+  ]);
+  return Object.freeze(Object.fromEntries(copies));
 }
 
 /** Without `records`, any other key is probably a record that would be lost. */
@@ -125,9 +145,10 @@ function checkedMessage(message: ProtocolMessage, limits: EffectLimits): Protoco
       `a message has the type ${String(message?.type)}, which messages does not list`,
     );
   }
+  if (seal(message) <= MAX_VALUE_BYTES) return message;
   const bytes = bytesOf('the message', message.type, message);
   const sent = asSent(message);
-  limits.onMeasured(sent, bytes);
+  if (bytes > MAX_VALUE_BYTES) limits.onOversize(sent, bytes);
   return sent;
 }
 
@@ -137,7 +158,8 @@ function checkedReplies(replies: ProtocolEffects['replies'], limits: EffectLimit
     throw new BrokenContract('replies must be a list: [{ request, output }]');
   if (replies.length === 0) return Object.freeze(replies);
   const checked = replies.map((reply) => Object.freeze(checkedReply(reply, limits)));
-  frozen(replies);
+  for (let n = 0; n < replies.length; n += 1) frozen(replies[n]);
+  Object.freeze(replies);
   return Object.freeze(checked);
 }
 
@@ -151,9 +173,11 @@ function checkedReply(reply: ProtocolReply, limits: EffectLimits): ProtocolReply
     );
   }
   if ('output' in reply && !refused) {
-    const bytes = bytesOf('the output for request', request, output ?? null);
-    const checked = { request, output: asReceived(output ?? null) };
-    limits.onMeasured(checked, bytes);
+    const value = output ?? null;
+    const isSmall = seal(value) <= MAX_VALUE_BYTES;
+    const bytes = isSmall ? 0 : bytesOf('the output for request', request, value);
+    const checked = { request, output: asReceived(value) };
+    if (bytes > MAX_VALUE_BYTES) limits.onOversize(checked, bytes);
     return checked;
   }
   if (refused !== undefined || 'ask' in reply) {

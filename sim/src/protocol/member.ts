@@ -160,7 +160,8 @@ export class SimProtocolMember extends Process implements MemberView {
       return (this.struck.get(fault) ?? 0) > 0;
     };
     const ports: MemberPorts = {
-      ...roster,
+      members: roster.members,
+      roles: roster.roles,
       name: this.name,
       role: this.role,
       records,

@@ -3,8 +3,8 @@
  * An outbox lasts from a boot to the next crash, which loses all that waits in it.
  */
 
-import { asReceived, MAX_VALUE_BYTES } from './carried.ts';
-import { BrokenContract, checkedEffects, type EffectLimits } from './effects.ts';
+import { asReceived } from './carried.ts';
+import { BrokenContract, checkedEffects, type EffectLimits, effectsWith } from './effects.ts';
 import type {
   Envelope,
   Protocol,
@@ -55,8 +55,7 @@ export class Outbox implements EffectLimits {
     this.#host = host;
   }
 
-  onMeasured(sent: object, bytes: number): void {
-    if (bytes <= MAX_VALUE_BYTES) return;
+  onOversize(sent: object, bytes: number): void {
     this.#oversize ??= new WeakMap();
     this.#oversize.set(sent, bytes);
   }
@@ -79,11 +78,11 @@ export class Outbox implements EffectLimits {
     if (isWrite) this.#writes.push(null);
     const last = this.#writes.length - 1;
     const held = (last < 0 ? due : this.#writes[last]) ?? { send: [], replies: [] };
-    for (const envelope of persist.send ?? []) held.send.push(envelope);
-    for (const reply of persist.replies ?? []) held.replies.push(reply);
+    append(held.send, persist.send);
+    append(held.replies, persist.replies);
     if (last < 0) return joined(held, effects, undefined);
     this.#writes[last] = held;
-    return joined(due, effects, isWrite ? persist : undefined);
+    return isWrite && due === null ? effects : joined(due, effects, isWrite ? persist : undefined);
   }
 
   /** Sends the messages and replies of a result of `effectsOf`. */
@@ -130,14 +129,16 @@ function joined(
   { send, replies, deadline }: ProtocolEffects,
   persist: ProtocolEffects['persist'],
 ): ProtocolEffects {
-  const effects: { -readonly [Key in keyof ProtocolEffects]: ProtocolEffects[Key] } = {};
-  const allSent = due?.send.length ? Object.freeze(due.send.concat(send ?? [])) : send;
-  const allReplies = due?.replies.length
-    ? Object.freeze(due.replies.concat(replies ?? []))
-    : replies;
-  if (allSent) effects.send = allSent;
-  if (persist) effects.persist = persist;
-  if (allReplies) effects.replies = allReplies;
-  if (deadline !== undefined) effects.deadline = deadline;
-  return Object.freeze(effects);
+  return effectsWith(after(due?.send, send), persist, after(due?.replies, replies), deadline);
+}
+
+function after<T>(held: T[] | undefined, own: readonly T[] | undefined): readonly T[] | undefined {
+  if (held === undefined || held.length === 0) return own;
+  append(held, own);
+  return Object.freeze(held);
+}
+
+/** `concat` and iterators are slow on frozen lists. */
+function append<T>(list: T[], more: readonly T[] | undefined): void {
+  for (let n = 0; more && n < more.length; n += 1) list.push(more[n]!);
 }

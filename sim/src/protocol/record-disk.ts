@@ -76,10 +76,11 @@ export class RecordDisk {
     return this.#view;
   }
 
+  /** Takes the checked records of a step, which can no longer change. */
   persist(records: Readonly<Record<string, unknown>>, tag: unknown): void {
     if (this.#isBroken) return;
     const values: [string, unknown][] = [];
-    for (const key of Object.keys(records)) values.push([key, asSent(records[key])]);
+    for (const key of Object.keys(records)) values.push([key, records[key]]);
     this.#queue.push({ tag, records: values });
     if (this.#inFlight.length === 0) this.#startGroup();
   }

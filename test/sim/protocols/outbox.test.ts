@@ -1,8 +1,8 @@
 /** Proves how the simulator shows held messages and those to oneself, and what a receiver gets. */
 import fc from 'fast-check';
-import { decodeOrThrow, encode, encodedLength } from 'seedraft/codec';
+import { decodeOrThrow, encode, encodedLength, tryEncode } from 'seedraft/codec';
 import { expect, test } from 'vitest';
-import { asReceived } from '../../../sim/src/protocol/carried.ts';
+import { asReceived, seal } from '../../../sim/src/protocol/carried.ts';
 import { play, watching } from './play.ts';
 
 /** n1 writes at its first start, and then tells itself, which tells n2. */
@@ -73,4 +73,20 @@ test('the copy that a receiver gets is the decoded encoding', () => {
     expect(encodedLength(one)).toBe(encode(one).length);
   });
   fc.assert(property, { seed: 1, numRuns: 300 });
+});
+
+test('the quick check passes nothing that the codec refuses, and never counts too few bytes', () => {
+  const odd = { withBigInt: true, withBoxedValues: true, withDate: true, withMap: true };
+  const stringUnit = fc.constantFrom('a', '€', '\ud800');
+  const property = fc.property(
+    fc.anything({ ...odd, stringUnit, withSparseArray: true }),
+    (one) => {
+      const encoded = tryEncode(one);
+      expect(seal(one)).toBeGreaterThanOrEqual(encoded.ok ? encoded.bytes.length : Infinity);
+    },
+  );
+  const nested = (depth) => (depth === 0 ? 0 : [nested(depth - 1)]);
+  const cycle = [];
+  cycle.push(cycle, cycle);
+  fc.assert(property, { seed: 1, numRuns: 500, examples: [[nested(65)], [cycle]] });
 });
