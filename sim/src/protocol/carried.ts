@@ -7,7 +7,7 @@ import { frozen } from '../values/copy.ts';
 /**
  * The largest encoded message, input or output. The rest of a frame is left to the other fields.
  */
-export const MAX_VALUE_BYTES = MAX_PAYLOAD_BYTES - 2 ** 20;
+export const MAX_VALUE_BYTES = MAX_PAYLOAD_BYTES - (1 << 20);
 
 export const tooLarge = (what: string, bytes: number): string =>
   `${what} has ${bytes} bytes, and the limit is ${MAX_VALUE_BYTES}: send it in parts`;
@@ -66,6 +66,7 @@ export function seal(value: unknown, mayFreeze = true, depth = 0): number {
     for (let n = 0; n < value.length && bytes < Infinity; n += 1)
       bytes += seal(value[n], isOpen, depth + 1);
   } else if (Object.getPrototypeOf(value) === Object.prototype) {
+    // eslint-disable-next-line no-restricted-syntax -- a sum does not depend on the order.
     for (const key in value) {
       bytes += seal(key) + seal(value[key as keyof object], isOpen, depth + 1);
       if (bytes === Infinity) break;

@@ -10,7 +10,7 @@ import type { Randomness, Stream } from '../time/random.ts';
 import { CLIENT_IDS, counterOfDate, ID_STEP } from './ids.ts';
 
 /** The size of a range. Numbers in the first one belong to no deployment. */
-const RANGE = ID_STEP * 2 ** 22;
+const RANGE = ID_STEP * (1 << 22);
 const BLOCK = ID_STEP * CLIENT_IDS;
 /** Ranges begin this many ms after the date, which keeps them clear of the numbers of requests. */
 const HEAD_START = 30 * 86_400_000;

@@ -15,8 +15,10 @@ const PER_MS = 64;
 /** 1 January 2026. */
 const EPOCH = 1_767_225_600_000;
 
-/** The limit leaves half of the safe integers, whatever the clock says. */
-export const counterOfDate = (date: number): number => Math.min((date - EPOCH) * PER_MS, 2 ** 47);
+/** This limit of 2^47 leaves half of the safe integers, whatever the clock says. */
+const MAX_START = 0x8000_0000_0000;
+
+export const counterOfDate = (date: number): number => Math.min((date - EPOCH) * PER_MS, MAX_START);
 
 /** The counter of one member, from a start to the next crash. */
 export class IdCounter {

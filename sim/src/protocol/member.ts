@@ -313,7 +313,7 @@ export class SimProtocolMember extends Process implements MemberView {
     this.#world.uses.warn(
       what,
       () =>
-        `${what} is over the limit of ${MAX_VALUE_BYTES / 2 ** 20} MiB, and never arrives. Send it in parts`,
+        `${what} is over the limit of ${MAX_VALUE_BYTES >> 20} MiB, and never arrives. Send it in parts`,
     );
   }
 
