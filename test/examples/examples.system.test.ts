@@ -113,17 +113,17 @@ describe('two-phase commit, which is not Raft', () => {
     const readme = readFileSync(path.join(folder, 'README.md'), 'utf8');
     const [, right, wrong] = /^```diff .*\n-(.*)\n\+(.*)$/m.exec(readme) ?? [];
     writeFileSync(file, text.replace(right ?? 'nothing', wrong ?? 'nothing'));
-    const args = ['fuzz', '--seeds', '121..121', '--workers', '1', '--verbose'];
+    const args = ['fuzz', '--seeds', '168..168', '--workers', '1', '--verbose'];
     const failed = await seedraft(folder, ...args);
     expect(failed.code, failed.text).toBe(10);
-    expect(failed.text).toMatch(/SAFETY VIOLATION: swarm, seed 121/);
+    expect(failed.text).toMatch(/SAFETY VIOLATION: swarm, seed 168/);
     expect(failed.text).toMatch(/^atomicity: No participant is told to commit what another/m);
 
     // A number of runs, unlike the default time limit, gives the same result on a busy machine.
     const small = await seedraft(
       folder,
       'shrink',
-      'runs/swarm-seed-121',
+      'runs/swarm-seed-168',
       '--runs',
       '200',
       '--for',
@@ -133,12 +133,12 @@ describe('two-phase commit, which is not Raft', () => {
       /^Shrunk: +atomicity, in (\d+) events \(before: (\d+)\)$/m.exec(small.text) ?? [];
     expect(Number(shrunk)).toBeLessThan(Number(whole) / 10);
     expect(small.text).toMatch(/^ +\d members, 1?\d steps; /m);
-    const replayed = await seedraft(folder, 'replay', 'runs/swarm-seed-121/shrunk');
+    const replayed = await seedraft(folder, 'replay', 'runs/swarm-seed-168/shrunk');
     expect([replayed.code, replayed.text]).toEqual([
       10,
       expect.stringMatching(/^replayed: hash /m),
     ]);
-    const explained = await seedraft(folder, 'explain', 'runs/swarm-seed-121/shrunk');
+    const explained = await seedraft(folder, 'explain', 'runs/swarm-seed-168/shrunk');
     expect([explained.code, explained.text.replaceAll(/\s+/g, ' ')]).toEqual([
       10,
       expect.stringMatching(
@@ -146,8 +146,8 @@ describe('two-phase commit, which is not Raft', () => {
       ),
     ]);
     // The failure is saved with its page, which shows both runs after shrinking.
-    expect(existsSync(path.join(folder, 'runs/swarm-seed-121/report.html'))).toBe(true);
-    const drawn = await seedraft(folder, 'report', 'runs/swarm-seed-121', '--json');
+    expect(existsSync(path.join(folder, 'runs/swarm-seed-168/report.html'))).toBe(true);
+    const drawn = await seedraft(folder, 'report', 'runs/swarm-seed-168', '--json');
     const { runs } = JSON.parse(drawn.text) as { runs: { name: string; rule: string }[] };
     expect(runs.map(({ name, rule }) => [name, rule])).toEqual([
       ['shrunk', 'atomicity'],

@@ -233,27 +233,27 @@ describe('a campaign of a protocol, merged', () => {
     });
     const flags = [
       '--seeds',
-      '121..121',
+      '168..168',
       '--workers',
       '1',
       '--results',
-      '121.ndjson',
+      '168.ndjson',
       '--config',
       CONFIG,
     ];
     expect((await seedraft(folder, 'fuzz', 'swarm', ...flags)).code).toBe(10);
     const small = ['--config', CONFIG, '--runs', '20'];
-    const shrunk = await seedraft(folder, 'shrink', 'runs/swarm-seed-121', ...small);
+    const shrunk = await seedraft(folder, 'shrink', 'runs/swarm-seed-168', ...small);
     const [, reported = ''] = /^As a test: +(\S+) /m.exec(shrunk.stdout) ?? [];
-    expect(reported).toBe('runs/swarm-seed-121/shrunk/swarm-atomicity.test.ts');
+    expect(reported).toBe('runs/swarm-seed-168/shrunk/swarm-atomicity.test.ts');
     const written = readFileSync(path.join(folder, reported), 'utf8');
     const [, imported = ''] = /^import config from "(.*)";$/m.exec(written) ?? [];
     expect(path.resolve(folder, path.dirname(reported), imported)).toBe(path.join(folder, CONFIG));
-    const merged = await seedraft(folder, 'corpus', 'merge', '121.ndjson', '--verbose');
+    const merged = await seedraft(folder, 'corpus', 'merge', '168.ndjson', '--verbose');
     expect([merged.code, merged.stderr]).toEqual([10, '']);
     expect(merged.stdout).toContain('No participant is told to commit what another');
     expect(merged.stdout).toMatch(
-      /^Replay it: .* run swarm --seed 121 --config booking\.config\.ts$/m,
+      /^Replay it: .* run swarm --seed 168 --config booking\.config\.ts$/m,
     );
   });
 });
