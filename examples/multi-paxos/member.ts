@@ -1,15 +1,9 @@
 /** A member is an acceptor and a learner, and becomes a proposer when it hears of no leader. */
-import type {
-  MemberPorts,
-  ProtocolEffects,
-  ProtocolInput,
-  ProtocolMember,
-  ProtocolRequest,
-} from 'seedraft';
+import type { MemberPorts, ProtocolInput, ProtocolMember, ProtocolRequest } from 'seedraft';
 import { Acceptor } from './acceptor.ts';
 import { BATCH, Learner } from './learner.ts';
 import { LEASE_MS, type Message } from './messages.ts';
-import { Outbox } from './outbox.ts';
+import { type Effects, Outbox } from './outbox.ts';
 import { Proposer } from './proposer.ts';
 
 export interface State {
@@ -49,7 +43,7 @@ export class Member implements ProtocolMember<Message, State> {
     return { role, promised: this.#acceptor.promised, applied, log, values };
   }
 
-  step(input: ProtocolInput<Message>): ProtocolEffects<Message> {
+  step(input: ProtocolInput<Message>): Effects {
     const { at } = input;
     if (input.type === 'Start') {
       this.#acceptor.start(at);

@@ -2,7 +2,7 @@
 import type { ProtocolEffects } from 'seedraft';
 import type { Message } from './messages.ts';
 
-type Effects = ProtocolEffects<Message>;
+export type Effects = ProtocolEffects<Message>;
 
 export class Outbox {
   readonly replies: NonNullable<Effects['replies']>[number][] = [];
