@@ -1,18 +1,31 @@
 /**
- * Bare majorities. Each move picks a group that is just large enough to decide, and lets one thing
- * happen in it: a tick, requests, a reboot or an old message. Its consequences then run within the
- * group until they are cut off at a random step. So successive quorums share as little as they can.
+ * Bare majorities. Each move starts an exchange in a group that is just large enough to decide, by
+ * a tick, requests, a reboot or old messages. A broadcast may go to another such group, so
+ * successive quorums share as little as they can. An exchange may be suspended at any step. A few
+ * others then take place, mostly without its member, before it goes on.
  */
 
 import { EVERYONE, has, type MemberSet, type Moves, type Strategy } from './moves.ts';
 import type { SentMessage } from './target.ts';
 
-type Cause = 'tick' | 'request' | 'reboot' | 'late message' | 'disturbance';
+type Cause = 'tick' | 'request' | 'reboot' | 'missed messages' | 'old message' | 'disturbance';
 
-/** The most steps that follow from one cause. */
-const MAX_CONSEQUENCES = 60;
-/** A late message is one of so many that were cut off last. */
-const RECENT = 12;
+interface Suspended {
+  /** The member at which the exchange began. */
+  readonly member: number;
+  readonly messages: readonly SentMessage[];
+  /** The members that the other exchanges leave out if they can. */
+  readonly avoided: MemberSet;
+  /** The number of other exchanges that come first. */
+  waitsFor: number;
+}
+
+const MAX_STEPS_OF_EXCHANGE = 60;
+const MAX_SUSPENDED = 2;
+/** The messages that so many of the latest exchanges have not delivered may still arrive. */
+const MAX_MISSED = 4;
+/** A member may count several ticks before it acts. */
+const MAX_SILENT_TICKS = 8;
 
 export const bareMajorities: Strategy = (moves) => {
   const strategy = new BareMajorities(moves);
@@ -20,85 +33,161 @@ export const bareMajorities: Strategy = (moves) => {
 };
 
 function drawSettings({ draw, target }: Moves) {
-  const crashes = draw.pick([0, 0.3, 0.8]);
+  const crashes = draw.pick([0, 0, 0.3, 0.8]);
   const times = (count: number, cause: Cause): Cause[] => new Array<Cause>(count).fill(cause);
   return {
     causes: [
-      ...times(3, 'tick'),
-      ...times(target.hasClients ? draw.pick([1, 3]) : 0, 'request'),
-      ...times(draw.pick([0, 1, 4]), 'late message'),
+      ...times(4, 'tick'),
+      ...times(target.hasClients ? draw.pick([2, 4]) : 0, 'request'),
+      ...times(draw.pick([0, 0, 1, 3]), 'missed messages'),
+      ...times(draw.pick([0, 0, 0, 1]), 'old message'),
       ...times(crashes > 0 ? draw.pick([0, 1, 3]) : 0, 'reboot'),
       ...times(draw.pick([0, 0, 1]), 'disturbance'),
     ],
-    /** The probability that the consequences end after a step, and its increase at a moment. */
-    cuts: draw.pick([0.02, 0.1, 0.2]),
-    cutsAtMoment: draw.pick([0, 0.2, 0.5]),
-    /** The probabilities that a cut only changes the group, and that it reboots a member. */
-    regroups: draw.pick([0, 0.7]),
+    /** The probability of a suspension after a step that sends something, and after any other. */
+    suspensions: draw.pick([0.2, 0.35, 0.5]),
+    silentSuspensions: draw.pick([0, 0, 0.1]),
+    /** The factor for both while an exchange is suspended, and right after it. */
+    nesting: draw.pick([0, 0.2, 1]),
+    /** The probability that a suspension reboots a member. */
     crashes,
+    /** The probability that a suspended exchange goes on. */
+    resumptions: draw.pick([0.3, 0.9, 1]),
+    /** The most exchanges that it waits for. */
+    maxWait: draw.pick([1, 2, 4]),
+    /** The probability that a broadcast goes to another group than the exchange had so far. */
+    regroups: draw.pick([0.1, 0.5, 0.7]),
+    /** The probability that a group is one member short, which a change of members may allow. */
+    shortGroups: draw.pick([0, 0.1, 0.5]),
     /** The probability that the next cause is at the member that took the last step. */
-    stays: draw.pick([0, 0.5]),
+    stays: draw.pick([0, 0, 0.5]),
+    /** The most requests at once. */
+    burst: draw.pick([1, 1, 1, 4]),
   };
 }
 
 class BareMajorities {
   readonly #moves: Moves;
   readonly #settings: ReturnType<typeof drawSettings>;
-  readonly #cutOff: SentMessage[] = [];
+  readonly #roles: readonly (readonly number[])[];
+  readonly #suspended: Suspended[] = [];
+  readonly #missed: (readonly SentMessage[])[] = [];
   #group: MemberSet = 0;
+  /** Counts down the exchanges that show what a suspension has brought about. */
+  #calmExchanges = 0;
 
   constructor(moves: Moves) {
+    const { roles, size } = moves.target;
     this.#moves = moves;
     this.#settings = drawSettings(moves);
+    this.#roles = roles ?? [Array.from({ length: size }, (_, member) => member)];
   }
 
   move(): void {
     const moves = this.#moves;
-    const { target, draw } = moves;
-    const cause = draw.pick(this.#settings.causes);
-    const late = cause === 'late message' && draw.chance(0.5) ? this.#anyCutOff() : undefined;
-    const stays = cause !== 'tick' && draw.chance(this.#settings.stays);
-    const other = cause === 'request' ? moves.anyServer() : moves.anyMember();
-    const member = late?.to ?? (stays ? target.last.member : other);
-    if (!has(this.#group, member) || draw.chance(0.6)) this.#regroup(member);
+    const { draw } = moves;
+    const latest = this.#suspended.at(-1);
+    if (latest !== undefined && latest.waitsFor <= 0) {
+      this.#suspended.pop();
+      this.#calmExchanges = 2;
+      if (draw.chance(this.#settings.resumptions)) this.#resume(latest.messages, latest.member);
+      else this.#miss(latest.messages);
+      return;
+    }
 
-    if (late !== undefined) moves.deliver(late);
-    else this.#cause(cause, member);
-    if (!draw.chance(0.15)) this.#runConsequences();
-    this.#cutOff.push(...moves.inTransit.splice(0));
+    const before = moves.lastSentAt;
+    const cause = draw.pick(this.#settings.causes);
+    if (cause === 'missed messages') this.#resumeMissed();
+    else this.#begin(cause, latest !== undefined && draw.chance(0.8) ? latest.avoided : 0);
+    // A refused request does not count, but a cluster that sends nothing must not wait for ever.
+    if (latest !== undefined) latest.waitsFor -= moves.lastSentAt > before ? 1 : 0.25;
+  }
+
+  #begin(cause: Cause, avoided: MemberSet): void {
+    const moves = this.#moves;
+    const { target, draw } = moves;
+    const stays = cause !== 'tick' && draw.chance(this.#settings.stays);
+    const drawn = cause === 'request' ? moves.anyServer() : moves.anyMember();
+    const wanted = stays ? target.last.member : drawn;
+    const member = has(avoided, wanted) ? moves.anyMember() : wanted;
+    const fits = has(this.#group, member) && (this.#group & avoided) === 0;
+    if (!fits || draw.chance(0.6)) this.#regroup(1 << member, avoided);
+
+    // An election may need a second timeout, for instance after its member has learnt the term.
+    for (let left = cause === 'tick' ? draw.pick([1, 3]) : 1; left > 0; left -= 1) {
+      this.#cause(cause, member);
+      const isFruitless = this.#runExchange(member, cause === 'request');
+      if (!isFruitless || target.servers().includes(member)) return;
+    }
   }
 
   #cause(cause: Cause, member: number): void {
     const moves = this.#moves;
-    if (cause === 'late message') moves.deliverOld(member);
+    if (cause === 'old message') moves.deliverOld(member);
     else if (cause === 'reboot' || !moves.target.isRunning(member)) moves.reboot(member);
     else if (cause === 'disturbance') moves.disturb(member);
-    else if (cause === 'tick' && moves.target.dueAt(member) < Infinity) moves.tick(member);
-    else for (let left = moves.draw.pick([1, 1, 4]); left > 0; left -= 1) moves.request(member);
-  }
-
-  #runConsequences(): void {
-    const moves = this.#moves;
-    const { target, draw } = moves;
-    const { cuts, cutsAtMoment, regroups, crashes } = this.#settings;
-    const isDiskSlow = draw.chance(0.5);
-    for (let left = MAX_CONSEQUENCES; left > 0 && this.#nextStep(isDiskSlow); left -= 1) {
-      const { member, isMoment } = target.last;
-      if (!draw.chance(isMoment ? cuts + cutsAtMoment : cuts)) continue;
-      if (draw.chance(regroups)) this.#regroup(member);
-      else {
-        if (draw.chance(crashes)) moves.reboot(this.#anyWriter(EVERYONE) ?? member);
-        return;
-      }
+    else if (cause === 'tick' && moves.target.dueAt(member) < Infinity) this.#timeOut(member);
+    else {
+      for (let left = 1 + moves.below(this.#settings.burst); left > 0; left -= 1)
+        moves.request(member);
     }
   }
 
+  #timeOut(member: number): void {
+    const moves = this.#moves;
+    for (let left = MAX_SILENT_TICKS; left > 0; left -= 1) {
+      moves.tick(member);
+      if (moves.lastSent > 0 || moves.target.isWriting(member)) return;
+    }
+  }
+
+  #resumeMissed(): void {
+    if (this.#missed.length === 0) return;
+    const [messages] = this.#missed.splice(this.#moves.below(this.#missed.length), 1);
+    this.#resume(messages!, messages![0]!.from);
+  }
+
+  #resume(messages: readonly SentMessage[], member: number): void {
+    const { draw, inTransit } = this.#moves;
+    const receiver = messages.length > 0 ? draw.pick(messages).to : member;
+    inTransit.push(...messages);
+    this.#regroup((1 << member) | (1 << receiver));
+    this.#runExchange(member);
+  }
+
+  /** Returns true if the group has come to rest, and no member has reached a moment. */
+  #runExchange(first: number, isRequest = false): boolean {
+    const moves = this.#moves;
+    const { target, draw } = moves;
+    const { suspensions, silentSuspensions, nesting, regroups } = this.#settings;
+    const factor = this.#suspended.length > 0 || this.#calmExchanges > 0 ? nesting : 1;
+    this.#calmExchanges -= 1;
+    const isDiskSlow = draw.chance(0.5);
+    const missed: SentMessage[] = [];
+    let hasBroadcast = moves.inTransit.length > 0;
+    let isFruitless = true;
+    let isSuspended = draw.chance(factor * suspensions * (isRequest && hasBroadcast ? 1 : 0.3));
+    for (let left = MAX_STEPS_OF_EXCHANGE; left > 0 && !isSuspended; left -= 1) {
+      if (!this.#nextStep(isDiskSlow, missed)) break;
+      const { member, isMoment } = target.last;
+      isFruitless &&= !isMoment;
+      isSuspended = draw.chance(factor * (moves.lastSent > 0 ? suspensions : silentSuspensions));
+      if (moves.lastSent < 2) continue;
+      if (hasBroadcast && draw.chance(regroups)) this.#regroup(1 << member, this.#group);
+      hasBroadcast = true;
+    }
+
+    this.#miss(missed);
+    if (isSuspended) this.#suspend(first);
+    else this.#miss(moves.inTransit.splice(0));
+    return isFruitless && !isSuspended;
+  }
+
   /** Returns false if the group has come to rest. */
-  #nextStep(isDiskSlow: boolean): boolean {
+  #nextStep(isDiskSlow: boolean, missed: SentMessage[]): boolean {
     const moves = this.#moves;
     const { inTransit } = moves;
-    while (inTransit.length > 0 && !has(this.#group, inTransit[0]!.to))
-      this.#cutOff.push(moves.take(0));
+    while (inTransit.length > 0 && !has(this.#group, inTransit[0]!.to)) missed.push(moves.take(0));
     const writer = isDiskSlow && inTransit.length > 0 ? undefined : this.#anyWriter(this.#group);
     if (writer !== undefined) moves.persist(writer);
     else if (inTransit.length > 0) moves.deliverAt(0);
@@ -106,10 +195,39 @@ class BareMajorities {
     return true;
   }
 
-  #regroup(member: number): void {
+  #suspend(member: number): void {
     const moves = this.#moves;
-    const majority = (moves.target.size >> 1) + 1;
-    this.#group = moves.draw.chance(0.25) ? EVERYONE : moves.anySet(majority, member);
+    const { crashes, maxWait } = this.#settings;
+    const messages = moves.inTransit.splice(0);
+    const victim = moves.draw.chance(crashes)
+      ? (this.#anyWriter(EVERYONE) ?? moves.draw.pick([member, moves.target.last.member]))
+      : undefined;
+    // A member that has forgotten its exchange may well begin the next one.
+    const avoided = victim === member && moves.draw.chance(0.5) ? 0 : 1 << member;
+    if (this.#suspended.length === MAX_SUSPENDED) this.#miss(messages);
+    else this.#suspended.push({ member, messages, avoided, waitsFor: 1 + moves.below(maxWait) });
+    if (victim !== undefined) moves.reboot(victim);
+  }
+
+  #miss(messages: readonly SentMessage[]): void {
+    if (messages.length > 0 && this.#missed.push(messages) > MAX_MISSED) this.#missed.shift();
+  }
+
+  /** The group gets `given`, and a majority of each role with as few of `avoided` as it can. */
+  #regroup(given: MemberSet, avoided: MemberSet = 0): void {
+    const { draw } = this.#moves;
+    const isShort = draw.chance(this.#settings.shortGroups);
+    let group = avoided === 0 && draw.chance(0.15) ? EVERYONE : given;
+    for (const role of this.#roles) {
+      const wanted = (role.length >> 1) + 1 - Number(isShort && role.length > 3);
+      for (;;) {
+        const outside = role.filter((member) => !has(group, member));
+        if (role.length - outside.length >= wanted) break;
+        const fresh = outside.filter((member) => !has(avoided, member));
+        group |= 1 << draw.pick(fresh.length > 0 ? fresh : outside);
+      }
+    }
+    this.#group = group;
   }
 
   #anyWriter(among: MemberSet): number | undefined {
@@ -120,14 +238,5 @@ class BareMajorities {
       if (has(among, member) && target.isWriting(member)) return member;
     }
     return undefined;
-  }
-
-  /** A rare type is as likely as a common one. */
-  #anyCutOff(): SentMessage | undefined {
-    const { draw } = this.#moves;
-    const recent = this.#cutOff.slice(-RECENT);
-    if (recent.length === 0) return undefined;
-    const type = draw.pick([...new Set(recent.map((one) => one.type))]);
-    return draw.pick(recent.filter((one) => one.type === type));
   }
 }

@@ -20,16 +20,28 @@ export class Moves {
   readonly inTransit: SentMessage[] = [];
   /** The sender of the last message that was delivered. */
   lastSender = 0;
+  /** The number of messages that the last move has sent. */
+  lastSent = 0;
+  /** The number of steps that had been taken when the latest message was sent. */
+  lastSentAt = 0;
   /** By receiver and type: all messages so far. */
   readonly #history: Map<number, SentMessage[]>[];
   /** Older messages are dropped, or a few members' timers would bury the rare messages. */
   readonly #maxInTransit: number;
+  /** The probabilities that a message arrives twice, and that an old one takes its place. */
+  readonly #duplicates: number;
+  readonly #mixUps: number;
+  /** The probability that a request goes to a member that accepts them. */
+  readonly #preference: number;
 
   constructor(target: SearchTarget, draw: StreamDraw) {
     this.target = target;
     this.draw = draw;
     this.#history = Array.from({ length: target.size }, () => new Map());
     this.#maxInTransit = Math.max(48, 2 * target.size * target.size);
+    this.#duplicates = draw.pick([0, 0, 0, 0, 0.1, 0.5]);
+    this.#preference = draw.pick([0.3, 0.7, 0.9]);
+    this.#mixUps = target.mayReorder ? draw.pick([0, 0, 0, 0.05, 0.2]) : 0;
     this.#collect();
   }
 
@@ -56,7 +68,9 @@ export class Moves {
   /** Prefers a member that accepts requests. */
   anyServer(): number {
     const servers = this.target.servers();
-    return servers.length > 0 && this.draw.chance(0.7) ? this.draw.pick(servers) : this.anyMember();
+    return servers.length > 0 && this.draw.chance(this.#preference)
+      ? this.draw.pick(servers)
+      : this.anyMember();
   }
 
   /** Returns the member of the set whose tick is due first, or any member if none has a timer. */
@@ -82,18 +96,29 @@ export class Moves {
   }
 
   /** If links keep their order, this delivers the oldest message of the same link. */
-  deliverAt(position: number): SentMessage {
+  deliverAt(position: number): void {
     const { from, to } = this.inTransit[position]!;
     const message = this.take(
       this.target.mayReorder
         ? position
         : this.inTransit.findIndex((one) => one.from === from && one.to === to),
     );
-    this.deliver(message);
-    return message;
+    // A member that waits for an answer may take one to an earlier question for it.
+    const { draw } = this;
+    const isMixedUp = this.#mixUps > 0 && draw.chance(this.#mixUps);
+    const similar = this.#history[to]!.get(message.type)!;
+    const arriving = isMixedUp ? similar[this.#anyPosition(similar)]! : message;
+    this.#deliver(arriving);
+    if (this.#duplicates > 0 && draw.chance(this.#duplicates)) this.#deliver(arriving);
   }
 
-  deliver(message: SentMessage): void {
+  /** Half of the time it is one of the last few. */
+  #anyPosition({ length }: readonly SentMessage[]): number {
+    const range = this.draw.chance(0.5) ? length : Math.min(length, 2 * this.target.size);
+    return length - 1 - this.below(range);
+  }
+
+  #deliver(message: SentMessage): void {
     this.lastSender = message.from;
     this.target.deliver(message);
     this.#collect();
@@ -108,10 +133,9 @@ export class Moves {
     const byType = this.#history[member]!;
     if (byType.size === 0) return;
     const all = draw.pick([...byType.values()]);
-    const age = this.below(draw.chance(0.5) ? all.length : Math.min(all.length, 2 * target.size));
-    const first = all.length - 1 - age;
+    const first = this.#anyPosition(all);
     for (const message of all.slice(first, first + draw.pick([1, 1, target.size])))
-      this.deliver(message);
+      this.#deliver(message);
   }
 
   persist(member: number): void {
@@ -157,7 +181,9 @@ export class Moves {
 
   #collect(): void {
     const { sent } = this.target;
+    this.lastSent = sent.length;
     if (sent.length === 0) return;
+    this.lastSentAt = this.target.steps;
     for (const message of sent) {
       this.inTransit.push(message);
       const byType = this.#history[message.to]!;

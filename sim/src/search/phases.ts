@@ -47,7 +47,6 @@ function drawSettings({ draw, target }: Moves) {
     /** The probability that a phase delays its blocked messages, and does not drop them. */
     holds: draw.pick([0, 0.5, 1]),
     oldMessages: draw.pick([0, 0, 0.05, 0.3]),
-    duplicates: draw.pick([0, 0, 0.2]),
     loss: draw.pick([0, 0, 0, 0.1, 0.25]),
     disturbances: draw.pick([0, 0.03, 0.15]),
     requests: target.hasClients ? draw.pick([0.2, 0.4, 0.7]) : 0,
@@ -109,13 +108,9 @@ class Phases {
 
   #take(enabled: number): void {
     const moves = this.#moves;
-    const { loss, duplicates } = this.#settings;
     if (enabled < 0) moves.persist(~enabled);
-    else if (moves.draw.chance(loss)) moves.take(enabled);
-    else {
-      const message = moves.deliverAt(enabled);
-      if (moves.draw.chance(duplicates)) moves.deliver(message);
-    }
+    else if (moves.draw.chance(this.#settings.loss)) moves.take(enabled);
+    else moves.deliverAt(enabled);
   }
 
   #tickOrRequest(): void {

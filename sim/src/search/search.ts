@@ -16,6 +16,9 @@ export const STRATEGIES: Strategy[] = [randomWalk, rounds, phases, bareMajoritie
 /** A system may come to rest, and then no move is a step. */
 const MAX_MOVES_PER_STEP = 4;
 
+/** Without clients, a system that sends nothing for so many steps has probably decided. */
+const MAX_SILENT_STEPS = 40;
+
 /** Takes about `length` steps on a target whose members have started. */
 export function takeSteps(target: SearchTarget, draw: StreamDraw, length: number): void {
   const moves = new Moves(target, draw);
@@ -23,5 +26,6 @@ export function takeSteps(target: SearchTarget, draw: StreamDraw, length: number
   for (let left = MAX_MOVES_PER_STEP * length; left > 0 && target.steps < length; left -= 1) {
     move();
     moves.dropOldest();
+    if (!target.hasClients && target.steps > moves.lastSentAt + MAX_SILENT_STEPS) return;
   }
 }

@@ -22,6 +22,8 @@ export interface LastStep {
 export interface SearchTarget<Message extends SentMessage = SentMessage> {
   /** The number of members, at most 30. */
   readonly size: number;
+  /** The members of each role. Default: all have the same one. */
+  readonly roles?: readonly (readonly number[])[] | undefined;
   readonly hasClients: boolean;
   readonly mayReorder: boolean;
   /** The number of steps that members have taken. */

@@ -1,11 +1,12 @@
 /** Chooses the requests of a search from the protocol's workload. */
 
+import { isRecord } from 'seedraft/codec';
 import type { Stream } from '../../time/random.ts';
 import { StreamDraw } from '../../workloads/user-workload.ts';
 import type { WorkloadClient } from '../clients.ts';
 import type { Invocation } from '../early-observer.ts';
 import type { SchedulePlayer } from '../schedule/player.ts';
-import { hasText, type RequestStep } from '../schedule/step.ts';
+import type { RequestStep } from '../schedule/step.ts';
 import type { ProtocolSystem } from '../system.ts';
 import { SkewedDraw } from './skewed-draw.ts';
 
@@ -33,7 +34,9 @@ export class SearchClients {
   readonly #clients: readonly Client[];
   readonly #sent: Sent[] = [];
   readonly #byOperation = new Map<number, Sent>();
+  /** The probabilities that an answer is lost, and that a client repeats an open operation. */
   readonly #lostAnswers: number;
+  readonly #retries: number;
 
   constructor(system: ProtocolSystem, stream: Stream) {
     const draw = new StreamDraw(stream);
@@ -41,6 +44,7 @@ export class SearchClients {
     this.#player = system.player!;
     this.#draw = draw;
     this.#lostAnswers = draw.pick([0, 0, 0, 0.3]);
+    this.#retries = draw.pick([0, 0.3, 0.8]);
     const skew = { strength: draw.pick([0, 0.7, 0.9]), salt: stream.uint32() };
     const load = { ...system.world.plan.workload, keys: draw.pick([1, 1, 2, 3]) };
     this.#clients = Array.from({ length: draw.pick([2, 3, 5, 16]) }, (_, index) => ({
@@ -57,7 +61,7 @@ export class SearchClients {
     const first = draw.pick(this.#clients);
     const client = first.latest?.outcome === 'open' ? draw.pick(this.#clients) : first;
     const { latest } = client;
-    if (latest?.outcome === 'open' && latest.step.mode !== undefined && draw.chance(0.7))
+    if (latest?.outcome === 'open' && latest.step.mode !== undefined && draw.chance(this.#retries))
       this.#repeat(latest, member);
     else this.#begin(client, member);
   }
@@ -93,7 +97,7 @@ export class SearchClients {
     const mode = asked.readOnly === true ? 'readOnly' : asked.retry === true ? 'retry' : undefined;
     const { index } = client;
     const step: RequestStep = { step: 'request', member, client: index, operation, f, input, mode };
-    if (!hasText(step)) throw new NoStepForOperation();
+    if (!/^\S+$/.test(f) || !isJson(input)) throw new NoStepForOperation();
 
     client.latest = { step, isAddressed: named !== null, outcome: 'open' };
     this.#sent.push(client.latest);
@@ -102,4 +106,12 @@ export class SearchClients {
       this.#player.take({ step: 'lose', client: index, operation });
     this.#player.take(step);
   }
+}
+
+/** Whether JSON gives the same value again. This is much quicker than writing and parsing a step. */
+function isJson(value: unknown): boolean {
+  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0);
+  if (Array.isArray(value)) return Array.from(value).every(isJson);
+  if (isRecord(value)) return Object.values(value).every(isJson);
+  return value === null || typeof value === 'string' || typeof value === 'boolean';
 }

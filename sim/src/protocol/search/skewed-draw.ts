@@ -11,6 +11,8 @@ import { WorkloadDraw } from '../../workloads/user-workload.ts';
 /** A choice among more values may be meant to be unique. */
 const MAX_SMALL_CHOICE = 16;
 
+const SKEWED_CHANCES = [0.1, 0.5, 0.5, 0.9];
+
 export interface Skew {
   /** The probability that a skewed choice takes the run's favourite value. */
   readonly strength: number;
@@ -36,11 +38,12 @@ export class SkewedDraw extends WorkloadDraw {
     return favourite === undefined ? drawn : from[favourite]!;
   }
 
-  /** A rare outcome may become as likely as the other. */
+  /** A rare outcome may become as likely as the other, or the usual one. */
   override chance(probability: number): boolean {
-    const isOpen = probability > 0 && probability < 1;
-    const isEvened = isOpen && this.#isSkewed(Math.round(-1000 * probability));
-    return super.chance(isEvened ? 0.5 : probability);
+    const choice = Math.round(-1000 * probability);
+    if (probability <= 0 || probability >= 1 || !this.#isSkewed(choice))
+      return super.chance(probability);
+    return super.chance(SKEWED_CHANCES[(combine(this.#skew.salt, choice) >>> 2) & 3]!);
   }
 
   override weighted<Name extends string>(weights: Readonly<Record<Name, number>>): Name {

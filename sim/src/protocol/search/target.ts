@@ -33,6 +33,7 @@ const MAX_WRITES_AT_ONCE = 100;
 
 export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
   readonly size: number;
+  readonly roles: SearchTarget['roles'];
   readonly hasClients: boolean;
   readonly mayReorder: boolean;
   readonly sent: Message[] = [];
@@ -58,6 +59,11 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
     this.#draw = new StreamDraw(stream);
     this.#clients = world.protocol.workload ? new SearchClients(system, stream) : null;
     this.size = world.members.length;
+    const roles = Object.values(world.roster.roles);
+    this.roles =
+      roles.length === 0
+        ? undefined
+        : roles.map((all) => all.map((one) => world.names.indexOf(one)));
     this.hasClients = this.#clients !== null;
     this.mayReorder = may.reorder;
     world.earlyObserver = this;
