@@ -19,12 +19,12 @@ import { takeSteps } from '../search/search.ts';
 import { expandSeed, Randomness, type Stream } from '../time/random.ts';
 import { StreamDraw } from '../workloads/user-workload.ts';
 
-export const TUNING = {
-  events: 16_000,
-  lengths: [200, 400, 800, 1600],
-  short: [50, 100, 200, 400],
-  heals: 0.5,
-};
+/** The events of all runs of a seed. They take about as long as one timed run does. */
+const EVENTS_PER_SEED = 16_000;
+/** Some errors need a fresh cluster, and others a long history. Few protocols without clients do. */
+const STEPS = { withClients: [100, 300, 800, 1600], without: [50, 100, 200, 400] };
+/** The share of the runs that end healed, unless the protocol checks their end. */
+const HEALED = 0.25;
 
 /** Executes one run, on the system that `create` returns if it is given. */
 type Play = (plan: Plan, options: PlayOptions, create?: () => ProtocolSystem) => RunResult;
@@ -48,7 +48,7 @@ export function searchBySteps(
     if (last === null) return null;
     events += last.result.events;
     if (last.result.verdict === 'pass') passed.push(last.result);
-  } while (last.result.verdict === 'pass' && events < TUNING.events);
+  } while (last.result.verdict === 'pass' && events < EVENTS_PER_SEED);
 
   const schedule = last.system?.player?.performed.map(formatProtocolStep) ?? [];
   const replayed = play({ ...idle, schedule }, options);
@@ -79,13 +79,13 @@ function shortRun(
   const choose = (): void => {
     target.begin();
     try {
-      takeSteps(target, draw, draw.pick(own.workload ? TUNING.lengths : TUNING.short));
+      takeSteps(target, draw, draw.pick(own.workload ? STEPS.withClients : STEPS.without));
     } catch (thrown) {
       hasSteps = !(thrown instanceof NoStepForOperation);
       throw thrown;
     }
     const checksEnd = system!.world.rules.hasEnd || own.history !== undefined;
-    if (checksEnd || draw.chance(TUNING.heals)) target.heal();
+    if (checksEnd || draw.chance(HEALED)) target.heal();
   };
   const create = (): ProtocolSystem => {
     system = new ProtocolSystem(plan, own, { ...(rules && { rules }) }, choose);

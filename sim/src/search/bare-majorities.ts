@@ -61,6 +61,8 @@ function drawSettings({ draw, target }: Moves) {
     shortGroups: draw.pick([0, 0.1, 0.5]),
     /** The probability that the next cause is at the member that took the last step. */
     stays: draw.pick([0, 0, 0.5]),
+    /** The probability that a member gets a request right after it has reached a moment. */
+    requestsAtMoment: draw.pick([0, 0.3, 0.8]),
     /** The most requests at once. */
     burst: draw.pick([1, 1, 1, 4]),
   };
@@ -166,11 +168,18 @@ class BareMajorities {
     const missed: SentMessage[] = [];
     let hasBroadcast = moves.inTransit.length > 0;
     let isFruitless = true;
+    let mayAsk = target.hasClients && !isRequest;
     let isSuspended = draw.chance(factor * suspensions * (isRequest && hasBroadcast ? 1 : 0.3));
     for (let left = MAX_STEPS_OF_EXCHANGE; left > 0 && !isSuspended; left -= 1) {
       if (!this.#nextStep(isDiskSlow, missed)) break;
       const { member, isMoment } = target.last;
       isFruitless &&= !isMoment;
+      if (isMoment && mayAsk && draw.chance(this.#settings.requestsAtMoment)) {
+        mayAsk = false;
+        this.#askAtOnce(member);
+        isSuspended = draw.chance(Math.max(factor, 0.3) * 0.7);
+        continue;
+      }
       isSuspended = draw.chance(factor * (moves.lastSent > 0 ? suspensions : silentSuspensions));
       if (moves.lastSent < 2) continue;
       if (hasBroadcast && draw.chance(regroups)) this.#regroup(1 << member, this.#group);
@@ -181,6 +190,14 @@ class BareMajorities {
     if (isSuspended) this.#suspend(first);
     else this.#miss(moves.inTransit.splice(0));
     return isFruitless && !isSuspended;
+  }
+
+  /** A new leader gets a request before anybody has heard of it. */
+  #askAtOnce(member: number): void {
+    const moves = this.#moves;
+    this.#miss(moves.inTransit.splice(0));
+    this.#regroup(1 << member, this.#suspended.at(-1)?.avoided);
+    moves.request(member);
   }
 
   /** Returns false if the group has come to rest. */

@@ -22,6 +22,7 @@ const CUTS = [
 /** The blocked types of a link are bits, which several types share if there are more than 30. */
 const ALL_TYPES = -1;
 const TYPE_BITS = 30;
+const WORDS = 1 << TYPE_BITS;
 
 export const phases: Strategy = (moves) => {
   const strategy = new Phases(moves);
@@ -36,7 +37,7 @@ function drawSettings({ draw, target }: Moves) {
     ends: draw.pick([0.04, 0.08, 0.15, 0.3]),
     /** If true, the same kinds of steps end the phases throughout the run. */
     isAimed: draw.chance(0.5),
-    salt: draw.integer(0, 2 ** 30),
+    salt: draw.integer(0, WORDS),
     /** A phase ends after so many ticks and requests without a new kind of step. */
     patience: draw.pick([6, 12, 30]),
     crashes: draw.pick([0, 0, 0.2, 0.5, 0.8]),
@@ -130,7 +131,7 @@ class Phases {
     const { kind, member } = moves.target.last;
     const { ends, isAimed, salt, reboots, oldMessages } = this.#settings;
     const isChosen = (purpose: number, share: number): boolean =>
-      combine(salt + purpose, kind) >>> 0 < share * 2 ** 32;
+      combine(salt + purpose, kind) >>> 2 < share * WORDS;
     this.#kindsSeen.add(kind);
     this.#idleMoves = 0;
 
@@ -182,7 +183,7 @@ class Phases {
     const first = isAimed ? draw.pick([last, moves.anyServer()]) : moves.anyMember();
     const side = cut === 'none' ? 0 : moves.anySet(count, first);
     const isOutbound = draw.chance(0.5);
-    const types = moves.below(2 ** TYPE_BITS) & moves.below(2 ** TYPE_BITS);
+    const types = moves.below(WORDS) & moves.below(WORDS);
     const other = moves.anyMember();
 
     const blockedTypes = (from: number, to: number): number => {

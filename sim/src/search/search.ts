@@ -11,7 +11,17 @@ import { randomWalk } from './random-walk.ts';
 import { rounds } from './rounds.ts';
 import type { SearchTarget } from './target.ts';
 
-export const STRATEGIES: Strategy[] = [randomWalk, rounds, phases, bareMajorities];
+/** Each strategy is listed as often as it should be drawn. */
+const STRATEGIES: readonly Strategy[] = [
+  randomWalk,
+  rounds,
+  phases,
+  phases,
+  bareMajorities,
+  bareMajorities,
+  bareMajorities,
+  bareMajorities,
+];
 
 /** A system may come to rest, and then no move is a step. */
 const MAX_MOVES_PER_STEP = 4;

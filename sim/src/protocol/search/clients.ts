@@ -45,7 +45,7 @@ export class SearchClients {
     this.#draw = draw;
     this.#lostAnswers = draw.pick([0, 0, 0, 0.3]);
     this.#retries = draw.pick([0, 0.3, 0.8]);
-    const skew = { strength: draw.pick([0, 0.7, 0.9]), salt: stream.uint32() };
+    const skew = { strength: draw.pick([0, 0.8, 1, 1]), salt: stream.uint32() };
     const load = { ...system.world.plan.workload, keys: draw.pick([1, 1, 2, 3]) };
     this.#clients = Array.from({ length: draw.pick([2, 3, 5, 16]) }, (_, index) => ({
       index,

@@ -11,7 +11,7 @@ import { WorkloadDraw } from '../../workloads/user-workload.ts';
 /** A choice among more values may be meant to be unique. */
 const MAX_SMALL_CHOICE = 16;
 
-const SKEWED_CHANCES = [0.1, 0.5, 0.5, 0.9];
+const SKEWED_CHANCES = [0.05, 0.5, 0.5, 0.95];
 
 export interface Skew {
   /** The probability that a skewed choice takes the run's favourite value. */
@@ -58,9 +58,9 @@ export class SkewedDraw extends WorkloadDraw {
     return (combine(this.#skew.salt, values) >>> 2) % values;
   }
 
-  /** A quarter of the choices stay as they are. */
+  /** Half of the choices stay as they are. */
   #isSkewed(choice: number): boolean {
     const { salt, strength } = this.#skew;
-    return (combine(salt, choice) & 3) !== 0 && super.chance(strength);
+    return (combine(salt, choice) & 1) === 0 && super.chance(strength);
   }
 }
