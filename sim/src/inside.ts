@@ -72,6 +72,7 @@ export {
   type PlannedCall,
   type SearchDepth,
   searchBudget,
+  withCalls,
 } from './plan/search.ts';
 export { largestDrift } from './plan/settings.ts';
 export { isSoloSeed, soloSeeds } from './plan/solo-seeds.ts';

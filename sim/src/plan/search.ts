@@ -31,6 +31,10 @@ const MAX_BUDGET = 400_000;
 export const searchBudget = ({ workload, duration }: Plan): number =>
   Math.min(MAX_BUDGET, (COST_IN_CLUSTER * workload.rate * duration) / 1_000_000);
 
+/** The plan that repeats the finding of a search without searching again. */
+export const withCalls = (plan: Plan, { calls }: Pick<Plan, 'calls'>): Plan =>
+  calls === undefined ? plan : { calls, ...plan };
+
 /** How far searches have got. Their operations add up, and the rest are maxima. */
 export interface SearchDepth {
   readonly operations: number;

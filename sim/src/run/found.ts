@@ -2,13 +2,14 @@
 
 import type { RunResult } from '../engine/result.ts';
 import type { Plan } from '../plan/plan.ts';
+import { withCalls } from '../plan/search.ts';
 import { withSchedule } from '../scenario/plan-schedule.ts';
 
 /** Returns the plan that repeats the run of a result without searching again. */
-export function withFound(
-  plan: Plan,
-  { calls, schedule }: Pick<RunResult, 'calls' | 'schedule'>,
-): Plan {
-  if (schedule !== undefined) return withSchedule(plan, schedule);
-  return calls === undefined ? plan : { calls, ...plan };
+export function withFound(plan: Plan, result: RunResult): Plan {
+  if (result.schedule !== undefined) return withSchedule(plan, result.schedule);
+  if (plan.search === undefined || plan.schedule !== undefined) return withCalls(plan, result);
+  // Schedules cannot express this protocol, so it has run in time.
+  const { search: _, ...timed } = plan;
+  return timed;
 }

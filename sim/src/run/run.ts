@@ -15,6 +15,7 @@ import { withHandlerLogs } from '../machine/handler-logs.ts';
 import { type UserSystem, type WithoutCluster, withoutClusterFor } from '../machine/system.ts';
 import type { Plan } from '../plan/plan.ts';
 import { isProtocol } from '../protocol/contract.ts';
+import { validateProtocol } from '../protocol/options.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import { ProtocolSystem } from '../protocol/system.ts';
 import { RaftSystem } from '../raft/system.ts';
@@ -66,7 +67,9 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
         const searched = searchBySteps(plan, chosen.protocol, playOptions, (one, given, create) =>
           new Run(one, { ...given, own }, create).toEnd(),
         );
-        return searched ?? execute(plan, options);
+        if (typeof searched !== 'string') return searched;
+        const timed = execute(plan, options);
+        return { ...timed, warnings: [...(timed.warnings ?? []), searched] };
       } finally {
         removeTraps();
       }
@@ -99,7 +102,7 @@ function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
   if (plan.races !== undefined)
     return refused('races needs a config with programs: remove it from the scenario');
   const searches = plan.search !== undefined && plan.schedule === undefined;
-  if (searches && own !== undefined && isProtocol(own))
+  if (searches && own !== undefined && isProtocol(own) && validateProtocol(own) === null)
     return { kind: 'search by steps', protocol: own };
   return { kind: plan.checks === 'sampled' ? 'sampled cluster' : 'cluster' };
 }
@@ -108,7 +111,9 @@ const refused = (reason: string): RunKind => ({ kind: 'refused', reason });
 
 const MAX_VOTERS = 15;
 
-function onlyForProtocols({ date, faults, members, workload }: Plan): string | null {
+function onlyForProtocols({ date, search, faults, members, workload }: Plan): string | null {
+  if (search !== undefined)
+    return 'search needs a config with a protocol: remove it from the scenario';
   if (date !== undefined) return 'date needs a config with a protocol: remove it from the scenario';
   if (faults.some(({ trigger }) => trigger))
     return 'trigger needs a config with a protocol: remove it from the scenario';

@@ -5,12 +5,12 @@
  */
 
 import { NO_SUCCESS } from '../engine/outcomes.ts';
-import type { HandlerCount, PlayOptions, RunResult } from '../engine/result.ts';
+import type { HandlerCount, MissedFault, PlayOptions, RunResult } from '../engine/result.ts';
 import { inconclusive } from '../engine/stop-reason.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import { formatProtocolStep } from '../protocol/schedule/step.ts';
-import { type Permissions, permissionsOf } from '../protocol/search/assumptions.ts';
+import { isSearchable, type Permissions, permissionsOf } from '../protocol/search/assumptions.ts';
 import { NoStepForOperation } from '../protocol/search/clients.ts';
 import { ProtocolTarget } from '../protocol/search/target.ts';
 import { ProtocolSystem } from '../protocol/system.ts';
@@ -20,7 +20,7 @@ import { expandSeed, Randomness, type Stream } from '../time/random.ts';
 import { StreamDraw } from '../workloads/user-workload.ts';
 
 /** The events of all runs of a seed. They take about as long as one timed run does. */
-const EVENTS_PER_SEED = 16_000;
+const EVENTS = { withClients: 9_000, without: 2_500 };
 /** Some errors need a fresh cluster, and others a long history. Few protocols without clients do. */
 const STEPS = { withClients: [100, 300, 800, 1600], without: [50, 100, 200, 400] };
 /** The share of the runs that end healed, unless the protocol checks their end. */
@@ -29,36 +29,46 @@ const HEALED = 0.25;
 /** Executes one run, on the system that `create` returns if it is given. */
 type Play = (plan: Plan, options: PlayOptions, create?: () => ProtocolSystem) => RunResult;
 
-/** Returns null if schedules cannot express the protocol's operations. The traps must be set. */
+const NOT_SEARCHED = 'seeds run in time and do not search by steps, since';
+
+/** Returns a note if schedules cannot express the protocol. The caller sets the traps. */
 export function searchBySteps(
   plan: Plan,
   own: Protocol,
   options: PlayOptions,
   play: Play,
-): RunResult | null {
+): RunResult | string {
+  if (!isSearchable(own))
+    return `${NOT_SEARCHED} any schedule loses, delays or partitions, and \`without\` excludes that`;
   const idle = withSchedule(plan, []);
   const may = permissionsOf(own);
   // A variation of a seed has the same root, and must still search differently.
   const stream = new Randomness(expandSeed(plan.seed)).stream('search');
   const passed: RunResult[] = [];
   let last: ShortRun | null;
-  let events = 0;
+  let eventsLeft = own.workload ? EVENTS.withClients : EVENTS.without;
   do {
     last = shortRun({ ...idle, expect: 'pass' }, own, options, { may, stream, play });
-    if (last === null) return null;
-    events += last.result.events;
+    if (last === null)
+      return `${NOT_SEARCHED} an operation has an input that is not JSON, or a space in its name`;
+    eventsLeft -= last.result.events;
     if (last.result.verdict === 'pass') passed.push(last.result);
-  } while (last.result.verdict === 'pass' && events < EVENTS_PER_SEED);
+  } while (last.result.verdict === 'pass' && eventsLeft > 0);
 
   const schedule = last.system?.player?.performed.map(formatProtocolStep) ?? [];
   const replayed = play({ ...idle, schedule }, options);
-  // Code that keeps state from run to run may fail only once.
-  const isLost = last.result.verdict !== 'pass' && replayed.hash !== last.result.hash;
-  const result = { ...(isLost ? last.result : replayed), schedule };
-  return last.result.verdict === 'pass' && result.verdict === 'pass'
-    ? withCountsOf(passed, result)
-    : result;
+  const { hash, verdict } = last.result;
+  if (verdict === 'pass' && replayed.verdict === 'pass')
+    return withCountsOf(passed, { ...replayed, schedule, missedFaults: missedIn(plan) });
+  // A schedule does not call the workload, and code that keeps state may fail only once.
+  const isRepeated = replayed.hash === hash && (replayed.verdict === verdict || replayed.identity);
+  const isLost = verdict !== 'pass' && !isRepeated && options.stopAt === undefined;
+  return { ...(isLost ? last.result : replayed), schedule };
 }
+
+/** A scenario may have written faults beside its search, and a pass must not claim them. */
+const missedIn = ({ faults }: Plan): MissedFault[] =>
+  faults.map(({ id, fault, at }) => ({ id, fault, at, reason: 'not due' }));
 
 interface ShortRun {
   readonly result: RunResult;

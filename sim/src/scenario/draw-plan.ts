@@ -53,7 +53,8 @@ export function planOptionsOf(
 /** The complete plan of one run. */
 export function scenarioToPlan(scenario: Scenario, seed: string, options: PlanOptions = {}): Plan {
   const plan = withOthersNamed(planOf(withDrawnTimes(scenario, seed), seed, options));
-  return scenario.date === undefined ? plan : { ...plan, date: scenario.date };
+  const { date, search } = scenario;
+  return { ...plan, ...(date !== undefined && { date }), ...(search === 'steps' && { search }) };
 }
 
 function planOf(scenario: Scenario, seed: string, options: PlanOptions): Plan {

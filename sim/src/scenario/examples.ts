@@ -31,6 +31,7 @@ const VALUES: Readonly<Fields> = {
   clocks: { n1: { offset: '900ms', drift: '200ppm' } },
   schedule: ['tick n1', 'persisted n1'],
   calls: [{ wait: 1000 }],
+  search: 'steps',
   date: '2027-01-01',
   races: 'all',
   raceStep: 'deposit',

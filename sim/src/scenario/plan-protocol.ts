@@ -43,11 +43,15 @@ const SWARM_DATE = '2027-01-01';
 export function planProtocol(scenario: Scenario, seed: string, protocol: Protocol): Plan {
   const timed = planInTime(scenario, seed, protocol);
   const plan = scenario.swarm.length > 0 ? { ...timed, date: SWARM_DATE } : timed;
-  const mayChoose = isFullyRandom(scenario) && scenario.faults.length === 0 && scenario.liveness;
-  const isChosen = new Randomness(plan.root).draw('plan.search', 0).chance('steps', SEARCHING);
-  const { search = mayChoose && isChosen ? 'steps' : 'time' } = scenario;
-  const searches = search === 'steps' && validateProtocol(protocol) === null;
-  return searches && isSearchable(protocol) ? { ...plan, search } : plan;
+  const { search, faults, liveness } = scenario;
+  const isDefault = isFullyRandom(scenario) && faults.length === 0 && liveness;
+  const searches =
+    isDefault &&
+    search === undefined &&
+    new Randomness(plan.root).draw('plan.search', 0).chance('steps', SEARCHING) &&
+    validateProtocol(protocol) === null &&
+    isSearchable(protocol);
+  return searches ? { ...plan, search: 'steps' } : plan;
 }
 
 function planInTime(named: Scenario, seed: string, protocol: Protocol): Plan {

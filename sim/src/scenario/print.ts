@@ -61,6 +61,7 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
     network: plan.network,
     disk: plan.disk,
     ...(plan.archive !== undefined && { archive: plan.archive }),
+    ...(plan.search !== undefined && { search: plan.search }),
     ...(plan.date !== undefined && { date: plan.date }),
     clocks: Object.fromEntries(clocks),
     workload: { ...workload, clients, rate, for: plan.duration, calls: timedCalls },
@@ -80,10 +81,10 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
   };
 
   const printed = printWith(scenarioSchema, plain) as Omit<ScenarioInput, 'faults'>;
-  const { schedule, calls, search } = plan;
+  const { schedule, calls } = plan;
   if (calls !== undefined) return { ...printed, faults: [], calls: [...calls] };
   if (schedule !== undefined) return { ...printed, faults: [], schedule: [...schedule] };
-  return { ...printed, ...(search && { search }), faults: plan.faults.map(printFault) };
+  return { ...printed, faults: plan.faults.map(printFault) };
 }
 
 function printSettings({ electionTimeoutMin, electionTimeoutMax, ...rest }: MixedSettings) {

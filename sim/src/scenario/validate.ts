@@ -244,11 +244,8 @@ function checkCalls({ calls, faults, swarm, schedule, races }: Scenario): Proble
 }
 
 /** A schedule defines everything that happens, and only to existing members. */
-function checkSchedule(scenario: Scenario): Problem[] {
-  const { schedule, search, faults, swarm, cluster, workload } = scenario;
+function checkSchedule({ schedule, faults, swarm, cluster, workload }: Scenario): Problem[] {
   if (schedule === undefined) return [];
-  if (search !== undefined)
-    return [problem(['search'], 'a scenario with a schedule has its steps; remove search')];
   const isOfProtocol = workload.kind === 'protocol';
   const invalid = schedule.flatMap((text, index) => {
     if ((isOfProtocol ? parseProtocolStep : parseStep)(text) !== null) return [];

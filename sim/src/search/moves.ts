@@ -131,7 +131,7 @@ export class Moves {
   deliverOld(member: number): void {
     const { draw, target } = this;
     const byType = this.#history[member]!;
-    if (byType.size === 0) return;
+    if (byType.size === 0 || !target.mayReorder) return;
     const all = draw.pick([...byType.values()]);
     const first = this.#anyPosition(all);
     for (const message of all.slice(first, first + draw.pick([1, 1, target.size])))

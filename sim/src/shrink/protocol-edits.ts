@@ -36,6 +36,25 @@ export function joinWaits(steps: Steps): Steps {
   return joined;
 }
 
+/** Numbers the operations from 1 and the clients from 0, each in their present order. */
+export function renumbered(steps: Steps): Steps {
+  const ofClients = steps.filter((step) => 'operation' in step);
+  const ranksOf = (key: 'operation' | 'client'): ReadonlyMap<number, number> => {
+    const used = [...new Set(ofClients.map((step) => step[key]))];
+    return new Map(used.sort((one, other) => one - other).map((value, rank) => [value, rank]));
+  };
+  const [operations, clients] = [ranksOf('operation'), ranksOf('client')];
+  return steps.map((step) =>
+    'operation' in step
+      ? {
+          ...step,
+          operation: operations.get(step.operation)! + 1,
+          client: clients.get(step.client)!,
+        }
+      : step,
+  );
+}
+
 /** A later `stall` needs fewer `persisted`, and a wait can join its neighbour. */
 export function* moves(steps: Steps): Generator<Steps> {
   for (const [from, step] of steps.entries()) {

@@ -23,6 +23,7 @@ import {
   joinWaits,
   moves,
   pairsAndRanges,
+  renumbered,
   type Steps,
   smallerClusters,
 } from './protocol-edits.ts';
@@ -46,7 +47,8 @@ export function shrinkProtocol(
     const written = plan.schedule?.map((text, id) => ({ ...parseProtocolStep(text)!, id }));
     const recorded = written ?? protocolStepsOf(plan, protocol);
     if (!recorded.every(hasText)) return null;
-    return new Search(protocol, failure, budget, withSchedule(plan, []), recorded).shrink();
+    const { search: _, ...idle } = withSchedule(plan, []);
+    return new Search(protocol, failure, budget, idle, recorded).shrink();
   } finally {
     removeTraps();
   }
@@ -95,6 +97,7 @@ class Search {
         this.#takeFirst(pairsAndRanges(this.#steps));
     }
     this.#roundNumbers();
+    this.#simplifyIds();
     return {
       plan: this.#best(),
       before,
@@ -137,6 +140,15 @@ class Search {
         one.step === 'wait' ? { ...one, micros: Math.ceil(one.micros / unit) * unit } : one,
       );
     [100_000, 1_000].some((unit) => this.#take(rounded(unit), this.#plan, 0));
+  }
+
+  /** Most failures need neither a real date nor the large numbers of a deployment. */
+  #simplifyIds(): void {
+    // The operations stay the same, and only `#isPossible` knows them by their numbers.
+    this.#operations = null;
+    this.#take(renumbered(this.#steps), this.#plan, 0);
+    const { date, ...undated } = this.#plan;
+    if (date !== undefined) this.#take(this.#steps, undated, 0);
   }
 
   #takeFirst(candidates: Iterable<Steps>): boolean {

@@ -1,6 +1,7 @@
 import { defineProtocol, defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
 
-export const SWARM = { swarm: 'all' };
+export const SWARM = { swarm: 'all', search: 'time' };
+export const SEARCH = { swarm: 'all', search: 'steps' };
 
 export const planOf = (own, scenario, seed = 1) =>
   scenarioToPlan(defineScenario({ name: 'test', ...scenario }), String(seed), planOptionsOf(own));

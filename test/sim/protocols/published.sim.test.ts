@@ -1,5 +1,5 @@
 /**
- * Proves that the default campaign passes published protocols, and finds their classic mistakes.
+ * Proves that timed runs pass published protocols, and find their classic mistakes.
  */
 import { describe, expect, test } from 'vitest';
 import { play, SWARM, seeds } from './play.ts';

@@ -4,7 +4,7 @@
  */
 
 import { type Plan, type RunResult, scenarioToPlan } from 'seedraft/sim';
-import { withFound } from '#simulator';
+import { withCalls, withFound } from '#simulator';
 import { commandLine, shownPath } from '#support/shell';
 import { planOptions, systemOf } from '../config/define.ts';
 import type { ActiveConfig } from '../config/load.ts';
@@ -128,8 +128,9 @@ export class FailureSaver {
     const { config, bundle: own } = this.#activeConfig;
     const source = this.#sourceOf(unit.unit);
     const drawn = scenarioToPlan(loadScenario(source), unit.seed, planOptions(config));
-    const { result, story } = runWithStory(withFound(drawn, unit), programs ?? systemOf(config));
-    const plan = withFound(withFound(drawn, unit), result);
+    const given = withCalls(drawn, unit);
+    const { result, story } = runWithStory(given, programs ?? systemOf(config));
+    const plan = withFound(given, result);
     const bundle = programs ? { ...own!, attachments: programs } : own;
     const folder = writeRunFolder(this.#out, { source: source.file, plan, result, bundle });
     const saved = { plan, result, story, folder: shownPath(folder) };

@@ -14,7 +14,7 @@ import {
   type Scenario,
   scenarioToPlan,
 } from 'seedraft/sim';
-import { NO_SUCCESS, searchPlan, withFound } from '#simulator';
+import { NO_SUCCESS, searchPlan, withCalls } from '#simulator';
 import type { CoverageMeter } from './coverage.ts';
 import { seedText } from './seeds.ts';
 import type { CampaignTask, CampaignWork, ParsedWork } from './task.ts';
@@ -94,7 +94,7 @@ export class UnitRunner {
       const search = first ? null : searchPlan(scenario, seed, this.#options);
       const searched = search && (yield search);
       const isFound = searched !== null && searched.verdict !== 'pass';
-      const plan = isFound ? search! : withFound(this.#planOf(unit, seed), first ?? {});
+      const plan = isFound ? search! : withCalls(this.#planOf(unit, seed), first ?? {});
       const ran = isFound ? searched : yield plan;
       const own = { ...unitResultOf(unit, plan, ran), ...exercisedBy(scenario, plan, ran) };
       const both = isFound ? own : withSearch(own, searched);
@@ -133,7 +133,7 @@ export class UnitRunner {
       return { ...first, twice: true };
     }
 
-    const plan = withFound(this.#planOf(first.unit, first.seed), first);
+    const plan = withCalls(this.#planOf(first.unit, first.seed), first);
     const runner = (options: RunOptions): RunResult => this.#execute(plan, options);
     const divergence = firstDivergence(runner, runner);
     this.#meter?.reset();

@@ -42,6 +42,7 @@ export function runJson({
     summary: _m,
     impossible: _i,
     conflict: _e,
+    schedule: _l,
     ...rest
   } = result;
   return {
@@ -81,9 +82,11 @@ export function runText(report: RunReport, isVerbose: boolean): string {
 
 function passText(report: RunReport, isVerbose: boolean): string {
   const { plan, subject, result, folder, isIncomplete } = report;
-  const { events, simulatedMicros, operations, rules, sentence, hash } = result;
+  const { searched, operations, rules, sentence, hash } = result;
+  const { events, simulatedMicros } = searched ?? result;
   const checks = Object.values(rules).reduce((sum, count) => sum + count, 0);
   const counts = [
+    ...(searched ? [`${plural(searched.runs, 'run')} of a search by steps`] : []),
     `${events} events`,
     `${(simulatedMicros / 1e6).toFixed(1)} simulated seconds`,
     `${operations.acknowledged} acknowledged operations`,

@@ -12,6 +12,7 @@ import {
   type Protocol,
   type RunOptions,
   type RunResult,
+  run,
   type ScheduleShrink,
   type ShrinkBudget,
   type ShrinkProgress,
@@ -178,6 +179,13 @@ function smallestInTime(
   const onPlan = (best: Plan, planEvents: number): void =>
     onSmaller({ plan: best, planEvents, timed: undefined });
   const protocol = plan.workload.kind === 'protocol' ? (own as Protocol) : null;
+  if (protocol !== null && plan.schedule !== undefined) {
+    const { events } = run(plan, { own });
+    const onBest = (best: Plan): void => onPlan(best, events);
+    const steps = shrinkProtocol(startOf(plan), protocol, failure, { ...budget, onBest });
+    if (steps !== null)
+      return { plan: steps.plan, planEvents: events, runs: steps.runs, finished: steps.finished };
+  }
   const mayHaveSteps =
     protocol !== null || (failure.verdict !== 'liveness' && !isUnschedulable(plan));
   // Most runs are left to the steps, since those are many, and each of their runs is short.

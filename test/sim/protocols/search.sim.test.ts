@@ -1,0 +1,251 @@
+/**
+ * Proves that the search by steps keeps a protocol's assumptions, that each of its runs is a
+ * schedule, and that only the step `heal` enables the checks at the end.
+ */
+import fc from 'fast-check';
+import { shrinkRun } from 'seedraft';
+import { defineProtocol, readScenario, run } from 'seedraft/sim';
+import { describe, expect, test } from 'vitest';
+import { pings, planOf, play, SEARCH, seeds, watching } from './play.ts';
+import { chain, gossip, paxos } from './small.ts';
+import { DATA_TYPES, oneServer } from './stores.ts';
+import { viewstamped } from './viewstamped.ts';
+
+const scheduled = (own, schedule) => play(own, { workload: { kind: 'protocol' }, schedule });
+/** The runs include those that look for the seeds of the kept test. */
+const shrink = (own, plan, runs = Infinity) =>
+  shrinkRun(plan, run(plan, { own }), {
+    own,
+    origin: plan,
+    budget: { runs: 3000, stop: () => runs-- <= 0 },
+    onProgress() {},
+  });
+
+describe('which seeds search', () => {
+  const searching = (own, scenario) =>
+    seeds(40).filter((seed) => planOf(own, scenario, seed).search === 'steps').length;
+
+  test('about half of those of the default swarm do, and none of a written scenario', () => {
+    expect(searching(pings(), { swarm: 'all' })).toBeGreaterThan(12);
+    expect(searching(pings(), { swarm: 'all' })).toBeLessThan(28);
+    for (const written of [
+      { swarm: ['network'] },
+      { swarm: 'all', cluster: { voters: 3 } },
+      { swarm: 'all', faults: [{ at: '1s', crash: 'n1' }] },
+      { swarm: 'all', search: 'time' },
+    ])
+      expect(searching(pings(), written)).toBe(0);
+  });
+
+  test.each(['drop', 'pause', 'partition', 'partition:bridge', 'hold', 'network'])(
+    'none does without %s, and a scenario that asks for it gets a note',
+    (excluded) => {
+      const own = pings({ without: [excluded] });
+      expect(searching(own, { swarm: 'all' })).toBe(0);
+      const result = play(own, { search: 'steps', workload: { for: '1s' } });
+      expect(result).toMatchObject({ verdict: 'pass', warnings: [expect.stringMatching(/time/)] });
+      expect(result.schedule).toBeUndefined();
+    },
+  );
+
+  test.each([
+    [{ f: 'add', input: new Uint8Array(1) }],
+    [{ f: 'add one' }],
+  ])('a workload with the operation %o runs in time', (operation) => {
+    const own = pings({ workload: () => ({ next: () => operation }) });
+    const result = play(own, SEARCH);
+    expect(result.hash).toBe(play(own, { swarm: 'all', search: 'time' }).hash);
+    expect(result.warnings.join()).toContain('not JSON');
+  });
+
+  test('faults that are written beside a search count as missed', () => {
+    const { missedFaults } = play(pings(), {
+      search: 'steps',
+      faults: [{ at: '1s', crash: 'n1' }],
+    });
+    expect(missedFaults).toMatchObject([{ fault: 'crash' }]);
+  });
+});
+
+test('the schedule of a search shows the rules the same events as the search did', () => {
+  const protocols = [viewstamped(), chain(), gossip(), paxos(), oneServer(DATA_TYPES.queue)];
+  const property = fc.property(fc.constantFrom(...protocols), fc.nat(), (protocol, seed) => {
+    const runs = [];
+    const watch = () => {
+      const events = [];
+      runs.push(events);
+      return { check: ({ now }, event) => void events.push(JSON.stringify([now, event])) };
+    };
+    const rules = [...(protocol.rules ?? []), { name: 'all', definition: '', watch }];
+    const { verdict, searched } = play({ ...protocol, rules }, SEARCH, seed);
+    expect([verdict, runs.length]).toEqual(['pass', searched.runs + 1]);
+    expect(runs.at(-1).join('\n')).toBe(runs.at(-2).join('\n'));
+  });
+  fc.assert(property, { seed: 1, numRuns: 8 });
+});
+
+/** Returns the kinds of faults that members and rules can notice in some seeds of a search. */
+function faultsSeen(options) {
+  const seen = new Set();
+  const member = ({ name, members, records, damaged, suffers, draw }) => {
+    const boot = draw.integer(1, 1e9);
+    const heard = new Map();
+    let count = 0;
+    if (damaged.length > 0) seen.add('bit rot');
+    if (records.get('a') !== records.get('b') && damaged.length === 0) seen.add('torn');
+    return {
+      state: () => 0,
+      step({ type, at, from, message }) {
+        if (options.faults && suffers('noise')) seen.add('noise');
+        if (type === 'Receive') {
+          const earlier = heard.get(`${from} ${message.boot}`) ?? [];
+          if (earlier.includes(message.count)) seen.add('duplicate');
+          else if (earlier.some((one) => one > message.count)) seen.add('reorder');
+          heard.set(`${from} ${message.boot}`, [...earlier, message.count]);
+        }
+        if (type !== 'Start' && type !== 'Tick') return undefined;
+        count += 1;
+        const ping = { type: 'Ping', boot, count };
+        const send = members.filter((to) => to !== name).map((to) => ({ to, message: ping }));
+        return { deadline: at + 100, send, persist: { records: { a: at, b: at }, tag: at } };
+      },
+    };
+  };
+  const watch = () => {
+    const [firsts, written, begun] = [new Map(), new Set(), new Map()];
+    const check = ({ now, members }, { type, member: name, input }) => {
+      const down = members.filter(({ status }) => status === 'down').length;
+      if (type === 'crash') seen.add(down > 1 ? 'two down' : 'crash');
+      const { records } = members.find((one) => one.name === name);
+      if (records.size > 0) written.add(name);
+      else if (type === 'boot' && written.has(name)) seen.add('wipe');
+      if (type !== 'step') return;
+      if (!firsts.has(name)) firsts.set(name, input.at);
+      const error = Math.abs(input.at - firsts.get(name) - now / 1000) - 2;
+      if (error > 0) seen.add(error > now / 1000 / 50 ? 'clock beyond 2 %' : 'drift');
+      if (input.type !== 'Persisted') begun.set(`${name} ${input.at}`, now);
+      else if (now - begun.get(`${name} ${input.tag}`) > 20_000) seen.add('stall');
+    };
+    return { check };
+  };
+  const rules = [{ name: 'notes', definition: '', watch }];
+  const own = defineProtocol({
+    name: 'p',
+    sizes: [3],
+    messages: ['Ping'],
+    member,
+    rules,
+    ...options,
+  });
+  for (const seed of seeds(3)) expect(play(own, SEARCH, seed).searched).toBeDefined();
+  return [...seen];
+}
+
+test.each([
+  [
+    {},
+    ['duplicate', 'reorder', 'two down', 'torn', 'stall', 'clock beyond 2 %'],
+    ['wipe', 'bit rot'],
+  ],
+  [{ mayLose: 1, faults: ['noise'] }, ['wipe', 'bit rot', 'noise'], []],
+  [{ mayLose: 1, faults: ['noise'], without: ['bit-rot', 'own'] }, ['wipe'], ['bit rot', 'noise']],
+  [{ without: ['duplicate', 'crash:torn'] }, ['reorder', 'crash'], ['duplicate', 'torn']],
+  [{ without: ['reorder', 'disk-stall'] }, ['duplicate'], ['reorder', 'stall']],
+  [{ without: ['clock', 'crash'] }, ['stall'], ['drift', 'clock beyond 2 %', 'crash']],
+  [{ mayBeDown: 1, clockDriftBound: 0.02 }, ['crash', 'drift'], ['two down', 'clock beyond 2 %']],
+])('with %j, a search has %j and none of %j', (options, wanted, excluded) => {
+  const seen = faultsSeen(options);
+  expect(seen).toEqual(expect.arrayContaining(wanted));
+  expect(seen.filter((fault) => excluded.includes(fault))).toEqual([]);
+});
+
+test('a search reports a workload that throws, and is inconclusive if nothing is answered', () => {
+  const next = (draw) => (draw.id < 5 ? { f: 'add' } : draw.missing());
+  expect(play(pings({ workload: () => ({ next }) }), SEARCH).verdict).toBe('mistake');
+  const member = () => ({ state: () => 0, step: () => undefined });
+  const deaf = pings({ member, workload: () => ({ next: () => ({ f: 'add' }) }) });
+  expect(play(deaf, SEARCH).verdict).toBe('inconclusive');
+});
+
+test('a member that writes without a pause is not taken for a livelock', () => {
+  const member = () => ({ state: () => 0, step: () => ({ persist: { records: { a: 1 } } }) });
+  expect(play(pings({ member, without: ['disk-stall'] }), SEARCH).verdict).toBe('pass');
+});
+
+describe('the step heal', () => {
+  const failing = (end) => ({ rules: [{ name: 'end', definition: '', watch: () => ({ end }) }] });
+
+  test('restarts members, ends their writes, and only then lets rules check the end', () => {
+    const end = ({ members }) =>
+      members.map(({ status, records }) => `${status} ${records.get('ticks')}`).join();
+    const own = pings({ members: 2, settles: 250, ...failing(end) });
+    const steps = ['stall n1', 'tick n1', 'crash n2'];
+    expect(scheduled(own, steps).verdict).toBe('pass');
+    expect(scheduled(own, [...steps, 'heal']).sentence).toBe('up 3,up 2');
+  });
+
+  test('brings new clients, of which one must be answered in time', () => {
+    const member = () => {
+      let isStuck = false;
+      const step = ({ request }) => {
+        isStuck ||= request?.f === 'jam';
+        return request && !isStuck ? { replies: [{ request: request.id }] } : undefined;
+      };
+      return { state: () => isStuck, step };
+    };
+    const workload = () => ({ next: () => ({ f: 'add' }) });
+    const own = pings({ members: 1, member, workload, recovers: 1000 });
+    expect(scheduled(own, ['c0#7 jam at n1']).verdict).toBe('pass');
+    expect(scheduled(own, ['c0#7 add at n1', 'heal']).rules.recovers).toBe(1);
+    expect(scheduled(own, ['c0#7 jam at n1', 'heal']).rule).toBe('recovers');
+  });
+
+  test('must be the last one', () => {
+    const scenario = { name: 'a', workload: { kind: 'protocol' }, schedule: ['heal', 'tick n1'] };
+    expect(readScenario(scenario).problems[0].message).toContain('must be the last step');
+  });
+
+  test.each([SEARCH, { swarm: 'all', search: 'time' }])(
+    'ends the shrunk schedule of a failure at the end of %j',
+    (scenario) => {
+      const own = gossip('refutes only higher versions');
+      const seed = seeds(50).find((one) => play(own, scenario, one).rule !== null);
+      const { schedule } = shrink(own, planOf(own, scenario, seed), 300).plan;
+      expect(schedule.at(-1)).toBe('heal');
+      expect(schedule.length).toBeLessThan(15);
+    },
+  );
+});
+
+test('a lost answer leaves its operation open for a retry, and the latest message needs no number', () => {
+  const outputs = [];
+  const check = (_, { type, operation, input }) => {
+    if (type === 'complete') outputs.push(operation.output);
+    if (input?.type === 'Receive') outputs.push(`ping ${input.message.count}`);
+  };
+  const member = (_, count = 0) => ({
+    state: () => count,
+    step: ({ request }) =>
+      request && {
+        replies: [{ request: request.id, output: ++count }],
+        send: [{ to: 'n2', message: { type: 'Ping', count } }],
+      },
+  });
+  const twice = ['c0#1 add at n1, retry', 'c0#1 add at n1, retry'];
+  const own = pings({ member, ...watching(check) });
+  scheduled(own, twice);
+  scheduled(own, ['lose answer to c0#1', ...twice, 'deliver n1->n2 Ping']);
+  expect(outputs).toEqual([1, 2, 'ping 2']);
+});
+
+test('a finding shrinks to a short schedule with small numbers, and its test searches again', () => {
+  const own = viewstamped('executes a retry again');
+  const seed = seeds(50).find((one) => play(own, SEARCH, one).rule !== null);
+  const { plan, sample } = shrink(own, planOf(own, SEARCH, seed));
+  const requests = plan.schedule.filter((step) => /^c\d/.test(step));
+  expect(plan.schedule.length).toBeLessThan(20);
+  expect([plan.date, plan.search]).toEqual([undefined, undefined]);
+  expect(requests.filter((step) => /^c\d#\d .*, retry$/.test(step)).length).toBeGreaterThan(1);
+  expect(run(plan, { own: viewstamped() }).verdict).toBe('pass');
+  expect(sample).toMatchObject({ scenario: { search: 'steps' }, failed: 10 });
+});
