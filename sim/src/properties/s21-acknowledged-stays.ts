@@ -8,7 +8,7 @@
  * Counted: writes acknowledged.
  */
 
-import type { Index } from 'seedraft/core';
+import type { Configuration, Index } from 'seedraft/core';
 import type { ClientOperation } from '../plan/observer.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
@@ -27,6 +27,12 @@ export class AcknowledgedStays extends Rule implements Hooks {
   };
   /** The acknowledged write with the highest index. */
   #last: { readonly index: Index; readonly operation: ClientOperation } | null = null;
+  /** A leader commits in its latest configuration, which may itself be uncommitted at the end. */
+  #committedIn: Configuration | undefined;
+
+  onCommit(): void {
+    this.#committedIn = this.ledger.committing?.configuration ?? this.#committedIn;
+  }
 
   onComplete(operation: ClientOperation): void {
     if (operation.outcome !== 'ok' || operation.readOnly || operation.index === 0) return;
@@ -62,7 +68,7 @@ export class AcknowledgedStays extends Rule implements Hooks {
     const { configuration } = latest;
     const { term } = recorded.entry;
     const holds = (id: number) => ledger.durablyHolds(id, index, term);
-    if (!isQuorum(configuration, holds)) {
+    if (!isQuorum(configuration, holds) && !isQuorum(this.#committedIn!, holds)) {
       const holders = ledger.shadows.filter(({ id }) => holds(id)).map(({ id }) => id);
       fail(
         operation,

@@ -22,6 +22,8 @@ import type { MemberShadow } from './shadow.ts';
 interface Sending {
   readonly index: Index;
   readonly since: Micros;
+  /** The same moment on the leader's clock, in a schedule. */
+  readonly shown: Micros;
   /** How often it repeated what it had already sent. */
   times: number;
   /** Offset of the last chunk of a snapshot. */
@@ -58,12 +60,14 @@ export class NoIdleWork extends Rule implements Hooks {
   readonly #catchUps = new CatchUps(this.ledger);
   readonly #entries: Sendings;
   readonly #snapshots: Sendings;
+  readonly #isSchedule: boolean;
 
   constructor(ledger: Ledger) {
     super(ledger);
     const { plan } = ledger.world;
     this.#entries = new Sendings(plan.raft.heartbeatInterval * 1000);
     this.#snapshots = new Sendings(longestTimeout(plan) * 1000);
+    this.#isSchedule = plan.schedule !== undefined;
   }
 
   onBoot({ id }: MemberShadow): void {
@@ -110,7 +114,9 @@ export class NoIdleWork extends Rule implements Hooks {
 
   /** Copies, late answers and restarts cause a few repetitions, so the bound is above one. */
   #count(shadow: MemberShadow, to: MemberId, all: Sendings, index: Index, offset = 0): void {
-    const { times, since } = all.count(shadow.id, to, index, offset, this.ledger.now);
+    // In a schedule, one step can move the leader's clock by a whole timeout.
+    const shown = this.#isSchedule ? shadow.view.clock() * 1000 : 0;
+    const { times, since } = all.count(shadow.id, to, index, offset, this.ledger.now, shown);
     if (times <= BOUNDS.resends) return;
 
     const what =
@@ -137,12 +143,22 @@ class Sendings {
     for (const sendings of this.#last) if (sendings !== undefined) sendings[follower] = undefined;
   }
 
-  count(leader: MemberId, follower: MemberId, index: Index, offset: number, now: Micros): Sending {
+  count(
+    leader: MemberId,
+    follower: MemberId,
+    index: Index,
+    offset: number,
+    now: Micros,
+    shown: Micros,
+  ): Sending {
     this.#last[leader] ??= [];
     const sendings = this.#last[leader];
     let sending = sendings[follower];
-    if (sending?.index !== index || now - sending.since >= this.#period) {
-      sending = { index, since: now, times: 0, offset };
+    if (
+      sending?.index !== index ||
+      Math.max(now - sending.since, shown - sending.shown) >= this.#period
+    ) {
+      sending = { index, since: now, shown, times: 0, offset };
       sendings[follower] = sending;
     }
     if (offset <= sending.offset) sending.times += 1;

@@ -22,6 +22,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'Math.min(clockDriftBound, apart)',
     replace: 'clockDriftBound',
   },
+  'committed-amid-a-removal': {
+    file: 'sim/src/properties/s21-acknowledged-stays.ts',
+    find: ' && !isQuorum(this.#committedIn!, holds)',
+    replace: '',
+  },
   'configuration-under-way': {
     file: 'sim/src/raft/liveness-core.ts',
     find: 'of this.#entriesInTransit()',
@@ -161,6 +166,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     file: 'sim/src/clients/clients.ts',
     find: 'Math.max(longest, ofSession)',
     replace: 'ofSession',
+  },
+  'resent-at-each-tick': {
+    file: 'sim/src/properties/s25-no-idle-work.ts',
+    find: 'shadow.view.clock() * 1000',
+    replace: '0',
   },
   'slow-at-the-end': {
     file: 'sim/src/raft/nemesis.ts',
