@@ -1,8 +1,8 @@
 /**
  * `npm run bench [-- --json] [core|simulator|programs|servers|check|store|client|machine]` measures
  * each speed beside another implementation or a baseline in the same run. It only prints, and never
- * fails for being slow. `campaigns`, `services`, `search`, `tables`, `archive`, `live`, `start` and
- * `failover` take minutes, and run only if they are named.
+ * fails for being slow. `campaigns`, `services`, `search`, `steps`, `tables`, `archive`, `live`,
+ * `start` and `failover` take minutes, and run only if they are named.
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -19,6 +19,7 @@ import { percentile } from './rounds.ts';
 import { benchServers } from './servers.ts';
 import { type ByKind, benchSimulator, type Speed } from './simulator.ts';
 import { benchStart } from './start.ts';
+import { benchSteps } from './steps.ts';
 import { benchStore } from './store.ts';
 import { benchTables } from './tables/calls.ts';
 import { benchLive } from './tables/live.ts';
@@ -44,13 +45,14 @@ const say = (line: string): void => {
 };
 const report: Record<string, unknown> = { node: process.version, cpu: cpus()[0]?.model ?? '' };
 
-const method = ['campaigns', 'services', 'search', 'failover'].includes(positionals.join())
+const method = ['campaigns', 'services', 'search', 'steps', 'failover'].includes(positionals.join())
   ? ''
   : `; medians of ${rounds} interleaved rounds`;
 say(`Node ${process.version}, ${cpus()[0]?.model ?? 'unknown CPU'}${method}`);
 if (positionals.includes('campaigns')) report.campaigns = await benchCampaigns(values, say);
 if (positionals.includes('services')) report.services = await reportServices(values, say);
 if (positionals.includes('search')) report.search = await benchSearch(values, say);
+if (positionals.includes('steps')) report.steps = await benchSteps(values, say);
 if (positionals.includes('tables')) report.tables = await benchTables(rounds, values, say);
 if (positionals.includes('archive')) report.archive = await benchArchive(rounds, values, say);
 if (positionals.includes('live')) report.live = await benchLive(rounds, say);

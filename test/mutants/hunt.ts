@@ -30,6 +30,8 @@ export interface HuntTask {
   readonly retriesAlone?: boolean;
   /** The bug to switch on, in a build of switchable.ts. */
   readonly bug?: string;
+  /** CPU time after which no further seed begins. */
+  readonly cpuSeconds?: number;
   readonly targets: readonly Target[];
 }
 
@@ -68,6 +70,7 @@ export interface HuntResult {
   /** Seeds run in the scenario of the finding, or in all of them. */
   readonly seeds: number;
   readonly seconds: number;
+  readonly cpuSeconds: number;
   /** Other rules that fired on the way, with how often. */
   readonly others: Readonly<Record<string, number>>;
 }
@@ -109,18 +112,25 @@ function isLookedFor({ rules }: HuntTask, rule: string): boolean {
   return rules === null || rules === 'any' || rules.includes(rule);
 }
 
+function cpuSecondsSince(before: NodeJS.CpuUsage): number {
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / 1e6;
+}
+
 function hunt(task: HuntTask): HuntResult {
   const began = performance.now();
+  const before = process.cpuUsage();
   const others: Record<string, number> = {};
   const end = (found: Found | null, seeds: number): HuntResult => {
     const seconds = Math.round(performance.now() - began) / 1000;
-    return { found, seeds, seconds, others };
+    return { found, seeds, seconds, cpuSeconds: cpuSecondsSince(before), others };
   };
 
   Object.assign(globalThis, { plantedBug: task.bug });
   let total = 0;
   for (const target of task.targets) {
     for (const [n, seed] of target.seeds.entries()) {
+      if (cpuSecondsSince(before) >= (task.cpuSeconds ?? Infinity)) return end(null, total);
       const first = failureOf(task, target, seed, task.only);
       total += 1;
       if (first === null) continue;
@@ -181,13 +191,13 @@ function probe({ targets, secondsEach = Infinity }: ProbeTask): Probed {
     const plan = planOf(scenario, text, seed);
     const before = process.cpuUsage();
     const { verdict, sentence, reason } = run(plan);
-    const { user, system } = process.cpuUsage(before);
+    const spent = cpuSecondsSince(before);
     if (verdict !== 'pass' && verdict !== 'inconclusive') {
       throw new Error(`${scenario}, seed ${seed}, fails without a mutant: ${sentence ?? reason}`);
     }
     for (const number of new Set([...always, ...takeReached()]))
       met[number] = [...(met[number] ?? []), seed];
-    return (user + system) / 1e6;
+    return spent;
   };
 
   const queues = targets.map((target) => ({ target, waiting: [...target.seeds], spent: 0 }));

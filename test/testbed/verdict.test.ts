@@ -11,14 +11,13 @@ import {
   VACUITY_RUNS,
 } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import { NO_SUCCESS } from '#simulator';
+import { isFullyRandom, NO_SUCCESS } from '#simulator';
 import type { CampaignResult } from '../../packages/testbed/src/campaign/campaign.ts';
 import { CampaignTally } from '../../packages/testbed/src/campaign/tally.ts';
 import type { UnitVerdict } from '../../packages/testbed/src/campaign/unit.ts';
 import {
   checkVacuity,
   expectedFrom,
-  isFullyRandom,
   RARE_RUNS,
 } from '../../packages/testbed/src/campaign/vacuity.ts';
 import { campaignVerdict } from '../../packages/testbed/src/campaign/verdict.ts';
@@ -123,6 +122,7 @@ describe('vacuity', () => {
 
   test('is checked only where a scenario leaves everything to the seed', () => {
     expect(isFullyRandom(swarm)).toBe(true);
+    expect(isFullyRandom({ ...swarm, search: 'steps' })).toBe(false);
     expect(isFullyRandom(defineScenario({ name: 'disks', swarm: ['disk'] }))).toBe(false);
     const pinned = defineScenario({ name: 'p', swarm: 'all', workload: { clients: 2 } });
     expect(isFullyRandom(pinned)).toBe(false);

@@ -326,8 +326,8 @@ export interface Plan {
    */
   readonly schedule?: readonly string[];
   /**
-   * For a protocol: a search chooses the steps of many short runs. The faults and conditions apply
-   * only if schedules cannot express the protocol. Beside `schedule`, it says where that came from.
+   * A search chooses the steps of many short runs. The faults and conditions apply only to a
+   * protocol that schedules cannot express. Beside `schedule`, it says where that came from.
    */
   readonly search?: 'steps';
   /**

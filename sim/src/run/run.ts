@@ -23,6 +23,7 @@ import { knobClassesOf } from '../scenario/knob-classes.ts';
 import { StepsSystem } from '../steps/system.ts';
 import { setRunTraps, withoutAmbient } from '../time/ambient.ts';
 import { seconds } from '../time/clock.ts';
+import { isUsersSystem } from '../workloads/built-in.ts';
 import { runSampled } from './sampled.ts';
 import { searchBySteps } from './search-by-steps.ts';
 
@@ -37,7 +38,7 @@ export interface RunOptions extends PlayOptions {
 type RunKind =
   | { readonly kind: 'cluster' | 'sampled cluster' }
   | { readonly kind: 'without cluster'; readonly runner: WithoutCluster }
-  | { readonly kind: 'search by steps'; readonly protocol: Protocol }
+  | { readonly kind: 'search by steps'; readonly protocol?: Protocol }
   | { readonly kind: 'programs'; readonly programs: SimulatedPrograms }
   | { readonly kind: 'refused'; readonly reason: string };
 
@@ -62,7 +63,7 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
         chosen.runner.run(plan, options.record),
       );
     case 'search by steps': {
-      const removeTraps = setRunTraps(true);
+      const removeTraps = setRunTraps(own !== undefined);
       try {
         const searched = searchBySteps(plan, chosen.protocol, playOptions, (one, given, create) =>
           new Run(one, { ...given, own }, create).toEnd(),
@@ -104,6 +105,7 @@ function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
   const searches = plan.search !== undefined && plan.schedule === undefined;
   if (searches && own !== undefined && isProtocol(own) && validateProtocol(own) === null)
     return { kind: 'search by steps', protocol: own };
+  if (searches && plan.workload.kind !== 'protocol') return { kind: 'search by steps' };
   return { kind: plan.checks === 'sampled' ? 'sampled cluster' : 'cluster' };
 }
 
@@ -112,8 +114,8 @@ const refused = (reason: string): RunKind => ({ kind: 'refused', reason });
 const MAX_VOTERS = 15;
 
 function onlyForProtocols({ date, search, faults, members, workload }: Plan): string | null {
-  if (search !== undefined)
-    return 'search needs a config with a protocol: remove it from the scenario';
+  if (search !== undefined && isUsersSystem(workload.kind))
+    return 'search: steps tests a protocol or the built-in store, but no machine or programs: remove it from the scenario, or run swarm';
   if (date !== undefined) return 'date needs a config with a protocol: remove it from the scenario';
   if (faults.some(({ trigger }) => trigger))
     return 'trigger needs a config with a protocol: remove it from the scenario';

@@ -1,12 +1,14 @@
 /**
- * The search by steps of one seed: short runs of a protocol, until one fails or the seed has had
- * about as many events as a timed run has. The result is that of its last run, played again as a
- * schedule with the caller's options. If none has failed, it has the counts of all runs.
+ * The search by steps of one seed: short runs of a protocol or of a Raft cluster, until one fails
+ * or the seed has had about as many events as a timed run has. The result is that of its last run,
+ * played again as a schedule with the caller's options. If none has failed, it has the counts of
+ * all runs.
  */
 
 import { NO_SUCCESS } from '../engine/outcomes.ts';
 import type { HandlerCount, MissedFault, PlayOptions, RunResult } from '../engine/result.ts';
 import { inconclusive } from '../engine/stop-reason.ts';
+import type { System } from '../engine/system.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import { formatProtocolStep } from '../protocol/schedule/step.ts';
@@ -16,46 +18,57 @@ import { ProtocolTarget } from '../protocol/search/target.ts';
 import { ProtocolSystem } from '../protocol/system.ts';
 import { withSchedule } from '../scenario/plan-schedule.ts';
 import { takeSteps } from '../search/search.ts';
+import { ClusterTarget } from '../steps/search-target.ts';
+import { formatStep, type ScheduleStep } from '../steps/step.ts';
+import { StepsSystem } from '../steps/system.ts';
 import { expandSeed, Randomness, type Stream } from '../time/random.ts';
 import { StreamDraw } from '../workloads/user-workload.ts';
 
 /** The events of all runs of a seed. They take about as long as one timed run does. */
 const EVENTS = { withClients: 9_000, without: 2_500 };
-/** Some errors need a fresh cluster, and others a long history. Few protocols without clients do. */
+/**
+ * Some errors need a fresh cluster, and others a long history. Few protocols without clients do.
+ */
 const STEPS = { withClients: [100, 300, 800, 1600], without: [50, 100, 200, 400] };
 /** The share of the runs that end healed, unless the protocol checks their end. */
 const HEALED = 0.25;
 
+/** A Raft cluster has short seeds, since all runs of a seed have the same settings. */
+const CLUSTER = { events: 4_000, steps: [200, 400, 800, 1600] };
+
 /** Executes one run, on the system that `create` returns if it is given. */
-type Play = (plan: Plan, options: PlayOptions, create?: () => ProtocolSystem) => RunResult;
+type Play = (plan: Plan, options: PlayOptions, create?: () => System) => RunResult;
 
 const NOT_SEARCHED = 'seeds run in time and do not search by steps, since';
 
 /** Returns a note if schedules cannot express the protocol. The caller sets the traps. */
 export function searchBySteps(
   plan: Plan,
-  own: Protocol,
+  own: Protocol | undefined,
   options: PlayOptions,
   play: Play,
 ): RunResult | string {
-  if (!isSearchable(own))
+  if (own && !isSearchable(own))
     return `${NOT_SEARCHED} any schedule loses, delays or partitions, and \`without\` excludes that`;
   const idle = withSchedule(plan, []);
-  const may = permissionsOf(own);
+  const may = own && permissionsOf(own);
   // A variation of a seed has the same root, and must still search differently.
   const stream = new Randomness(expandSeed(plan.seed)).stream('search');
   const passed: RunResult[] = [];
   let last: ShortRun | null;
-  let eventsLeft = own.workload ? EVENTS.withClients : EVENTS.without;
+  let eventsLeft = own ? EVENTS[own.workload ? 'withClients' : 'without'] : CLUSTER.events;
   do {
-    last = shortRun({ ...idle, expect: 'pass' }, own, options, { may, stream, play });
+    const one = { ...idle, expect: 'pass' } as const;
+    last = may
+      ? shortRun(one, own, options, { may, stream, play })
+      : shortClusterRun(one, options, stream, play);
     if (last === null)
       return `${NOT_SEARCHED} an operation has an input that is not JSON, or a space in its name`;
     eventsLeft -= last.result.events;
     if (last.result.verdict === 'pass') passed.push(last.result);
   } while (last.result.verdict === 'pass' && eventsLeft > 0);
 
-  const schedule = last.system?.player?.performed.map(formatProtocolStep) ?? [];
+  const schedule = last.schedule();
   const replayed = play({ ...idle, schedule }, options);
   const { hash, verdict } = last.result;
   if (verdict === 'pass' && replayed.verdict === 'pass')
@@ -72,8 +85,25 @@ const missedIn = ({ faults }: Plan): MissedFault[] =>
 
 interface ShortRun {
   readonly result: RunResult;
-  /** Undefined if the protocol's definition is wrong. */
-  readonly system: ProtocolSystem | undefined;
+  schedule(): readonly string[];
+}
+
+function shortClusterRun(
+  plan: Plan,
+  { rules, machine }: PlayOptions,
+  stream: Stream,
+  play: Play,
+): ShortRun {
+  const draw = new StreamDraw(stream);
+  const steps: ScheduleStep[] = [];
+  const create = (): System => {
+    const options = { ...(rules && { rules }), ...(machine && { machine }) };
+    const system = new StepsSystem(plan, options, () =>
+      takeSteps(new ClusterTarget(system, draw, steps), draw, draw.pick(CLUSTER.steps)),
+    );
+    return system;
+  };
+  return { result: play(plan, {}, create), schedule: () => steps.map(formatStep) };
 }
 
 function shortRun(
@@ -103,7 +133,9 @@ function shortRun(
     return system;
   };
   const result = play(plan, {}, create);
-  return hasSteps ? { result, system } : null;
+  // There is no system if the protocol's definition is wrong.
+  const schedule = (): string[] => system?.player?.performed.map(formatProtocolStep) ?? [];
+  return hasSteps ? { result, schedule } : null;
 }
 
 type Counts = Readonly<Record<string, number>>;

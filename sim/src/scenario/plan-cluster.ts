@@ -38,7 +38,9 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
 
   const onDisk = !own && isDrawn('cluster') && switches.has('state-on-disk');
   const state = scenario.cluster.state ?? (onDisk ? 'mixed' : 'memory');
-  const unbound = scenario.cluster.unbound ?? (isDrawn('cluster') && switches.has('unbound'));
+  // Members that must first meet each other would use up the few steps of a search.
+  const mayBeUnbound = isDrawn('cluster') && scenario.search !== 'steps';
+  const unbound = scenario.cluster.unbound ?? (mayBeUnbound && switches.has('unbound'));
   const turn = scenario.cluster.turn ?? (isDrawn('raft') ? drawTurn(draw, switches) : 0);
   const raft = planRaft(
     scenario,
@@ -107,6 +109,9 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
     ...(scenario.schedule !== undefined && { schedule: scenario.schedule }),
     expect: scenario.expect,
   };
+
+  // Situations and drills happen in time.
+  if (scenario.search === 'steps') return plan;
 
   const { drill: isNeeded, ...whole } = leavesAllToSeed(scenario)
     ? derived(planSituations(scenario, plan, base, faultsFrom))

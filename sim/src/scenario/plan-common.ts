@@ -48,6 +48,7 @@ export function beginPlan(
 export function isFullyRandom(scenario: Scenario): boolean {
   const { cluster, network, disk, clocks, workload } = scenario;
   return (
+    scenario.search !== 'steps' &&
     SWARM_GROUPS.every((group) => scenario.swarm.includes(group)) &&
     [cluster, network, disk, clocks, workload].every((part) => Object.keys(part).length === 0)
   );

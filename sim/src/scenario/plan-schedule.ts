@@ -1,17 +1,20 @@
-/** The plan of a protocol's schedule. */
+/** The plan of a schedule. */
 
 import type { Plan } from '../plan/plan.ts';
 import { CALM_DISK, CALM_NETWORK, CALM_WORKLOAD, DEFAULTS } from './defaults.ts';
 import { derived } from './plan-common.ts';
 
 /** Keeps a plan's members and seed, and replaces all that happens in time by the steps. */
-export function withSchedule(plan: Plan, schedule: readonly string[]): Plan {
+export function withSchedule({ drill: _, ...plan }: Plan, schedule: readonly string[]): Plan {
+  const isProtocol = plan.workload.kind === 'protocol';
+  const workload = { ...CALM_WORKLOAD, kind: 'protocol', clients: 0, rate: 0 } as const;
   return derived({
     ...plan,
+    ...(!isProtocol && { turn: 0, blackBox: false }),
     swarm: [],
     network: CALM_NETWORK,
     disk: CALM_DISK,
-    workload: { ...CALM_WORKLOAD, kind: 'protocol', clients: 0, rate: 0 },
+    workload: isProtocol ? workload : CALM_WORKLOAD,
     faults: [],
     bytes: false,
     duration: DEFAULTS.duration,

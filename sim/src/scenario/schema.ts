@@ -296,7 +296,7 @@ export const scenarioSchema = z.strictObject({
   /** Replaces time, faults and workload by single steps. */
   schedule: z.array(z.string()).max(100_000).optional(),
   /**
-   * For a protocol: whether a seed searches by steps, or runs in time. Default: `time`, but the
+   * Whether a seed searches by steps, or runs in time. Default: `time`, but for a protocol the
    * seed chooses if the scenario has `swarm: all` and nothing else.
    */
   search: z.enum(['steps', 'time']).optional(),

@@ -8,19 +8,13 @@
  */
 
 import type { Plan } from '../plan/plan.ts';
-import {
-  CALM_DISK,
-  CALM_NETWORK,
-  CALM_RAFT,
-  CALM_SNAPSHOT,
-  CALM_WORKLOAD,
-  DEFAULTS,
-} from '../scenario/defaults.ts';
+import { CALM_RAFT, CALM_SNAPSHOT } from '../scenario/defaults.ts';
 import { derived } from '../scenario/plan-common.ts';
+import { withSchedule } from '../scenario/plan-schedule.ts';
 import { parseStep } from '../steps/parse.ts';
 import { formatStep, type ScheduleStep } from '../steps/step.ts';
 import { ddmin } from './ddmin.ts';
-import { isExpressible, seedEdits, withoutLiveness, withoutMember } from './edits.ts';
+import { isExpressible, seedEdits, withoutMember } from './edits.ts';
 import type { SameFailure } from './same-failure.ts';
 import { onlySteps, sendsOf } from './sends.ts';
 import type { ShrinkBudget } from './shrink-plan.ts';
@@ -44,7 +38,7 @@ export function shrinkSchedule(
   budget: ShrinkBudget,
 ): ScheduleShrink | null {
   const recorded = recordSchedule(plan);
-  let best = withoutTime(plan);
+  let best = withSchedule(plan, []);
   let steps: readonly ScheduleStep[] = [];
   let runs = 0;
   let isSpent = false;
@@ -146,7 +140,7 @@ function startsOf(
   plan: Plan,
   { steps, timed }: RecordedSchedule,
 ): (readonly [Plan, readonly ScheduleStep[]])[] {
-  const timeless = withoutTime(plan);
+  const timeless = withSchedule(plan, []);
   const plain = [steps, keeping(steps), timed, keeping(timed)];
   const starts = plain.map((all) => [timeless, all] as const);
   if (!plan.bytes) return starts;
@@ -198,21 +192,6 @@ const withSteps = (plan: Plan, steps: readonly ScheduleStep[]): Plan => ({
   ...plan,
   schedule: steps.map(formatStep),
 });
-
-/** Settings that a schedule ignores get their defaults. */
-export function withoutTime(plan: Plan): Plan {
-  return derived({
-    ...withoutLiveness(plan),
-    network: CALM_NETWORK,
-    disk: CALM_DISK,
-    workload: CALM_WORKLOAD,
-    faults: [],
-    bytes: false,
-    turn: 0,
-    blackBox: false,
-    duration: DEFAULTS.duration,
-  });
-}
 
 /** Makes every crash keep a pending write. The recording does not say whether it did. */
 function keeping(steps: readonly ScheduleStep[]): readonly ScheduleStep[] {

@@ -14,6 +14,7 @@ import type { DiskFault, MemberView, Observer, WorldView } from '../plan/observe
 import type { Plan } from '../plan/plan.ts';
 import { World } from '../raft/world.ts';
 import { run } from '../run/run.ts';
+import { parseStep } from '../steps/parse.ts';
 import { DISK_STEPS, type ScheduledChange, type ScheduleStep } from '../steps/step.ts';
 import { type Choice, decodeChoices, EventKind } from '../time/choices.ts';
 
@@ -23,8 +24,13 @@ export interface RecordedSchedule {
   readonly timed: readonly ScheduleStep[];
 }
 
-/** Runs the plan once. */
+/** Runs the plan once, unless it has a schedule. */
 export function recordSchedule(plan: Plan): RecordedSchedule {
+  const written = plan.schedule?.flatMap((text) => parseStep(text) ?? []);
+  return written ? { steps: written, timed: written } : recordRun(plan);
+}
+
+function recordRun(plan: Plan): RecordedSchedule {
   const recorder = new StepRecorder(plan.members.length);
   const observers = (world: WorldView) => recorder.watch(world);
   const { choices } = run(plan, { record: { choices: true }, observers });

@@ -63,6 +63,15 @@ export class ScheduleClients extends Invocations {
     return this.#send(member, submission);
   }
 
+  /**
+   * Whether a client would send the operation at this position of the history again. A write
+   * outside a session would then be applied twice.
+   */
+  mayRepeat(position: number): boolean {
+    const operation = this.operations[position];
+    return operation?.outcome === 'open' && (operation.readOnly || operation.sessionId > 0);
+  }
+
   #invoke(
     index: number,
     client: ScheduledClient,

@@ -35,11 +35,13 @@ export class StepsSystem implements System {
   readonly trace: Trace | null;
   readonly #readings = new ClockReadings();
   readonly #rulebook: Rulebook;
+  readonly #choose: (() => void) | undefined;
   /** Number of executed steps. */
   #taken = 0;
 
-  /** `plan` must have a schedule. */
-  constructor(plan: Plan, { record, rules, machine }: PlayOptions) {
+  /** `plan` must have a schedule. A search passes `choose`, which takes steps of its own. */
+  constructor(plan: Plan, { record, rules, machine }: PlayOptions, choose?: () => void) {
+    this.#choose = choose;
     this.world = new ScheduleWorld({
       plan,
       machine: machine ?? kvSubject.machine,
@@ -66,10 +68,15 @@ export class StepsSystem implements System {
       this.#taken += 1;
       const step = parseStep(text);
       if (step === null) throw new Error(`${text}: ${EXPECTED_STEP}`);
-      this.world.step(() => this.#perform(step));
+      this.take(step);
       if (isMet?.()) return true;
     }
+    this.#choose?.();
     return false;
+  }
+
+  take(step: ScheduleStep): void {
+    this.world.step(() => this.#perform(step));
   }
 
   /** Nothing happens without a step here, so liveness cannot be checked. */

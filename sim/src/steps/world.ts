@@ -256,6 +256,11 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     return isDone;
   }
 
+  /** Whether `persisted` would have an effect. */
+  hasDiskWork({ id, epoch }: SimMember): boolean {
+    return this.#diskActions.get(id)?.at(-1)?.epoch === epoch;
+  }
+
   request(member: SimMember, submission: Submission | Order): boolean {
     if (member.replica === null) return false;
     if (!('client' in submission)) {

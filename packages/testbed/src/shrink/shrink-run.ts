@@ -189,8 +189,9 @@ function smallestInTime(
   const mayHaveSteps =
     protocol !== null || (failure.verdict !== 'liveness' && !isUnschedulable(plan));
   // Most runs are left to the steps, since those are many, and each of their runs is short.
+  const isExact = protocol !== null || plan.schedule !== undefined;
   const share = mayHaveSteps
-    ? Math.min(Math.ceil(budget.runs / 2), protocol ? PROTOCOL_PLAN_RUNS : PLAN_RUNS)
+    ? Math.min(Math.ceil(budget.runs / 2), isExact ? EXACT_PLAN_RUNS : PLAN_RUNS)
     : budget.runs;
   const shrunk = shrinkPlan(plan, oracle, { ...budget, runs: share, onBest: onPlan }, onProgress);
 
@@ -225,8 +226,11 @@ function smallestInTime(
 }
 
 const PLAN_RUNS = 1_500;
-/** The steps of a protocol repeat its run exactly, so its plan need not be small first. */
-const PROTOCOL_PLAN_RUNS = 40;
+/**
+ * The steps of a protocol or a schedule repeat its run exactly, so its plan need not be small
+ * first.
+ */
+const EXACT_PLAN_RUNS = 40;
 
 /** Runs the smallest plan once more, and creates its files. `raw` must have broken a rule. */
 export function shrunkRunOf(

@@ -108,7 +108,9 @@ export class SearchClients {
   }
 }
 
-/** Whether JSON gives the same value again. This is much quicker than writing and parsing a step. */
+/**
+ * Whether JSON gives the same value again. This is much quicker than writing and parsing a step.
+ */
 function isJson(value: unknown): boolean {
   if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0);
   if (Array.isArray(value)) return Array.from(value).every(isJson);

@@ -1,0 +1,81 @@
+/**
+ * Proves for the search by steps of a Raft cluster: it finds planted bugs, a find is a schedule
+ * that replays and shrinks, it reaches what it is meant to test, and it refuses what it cannot
+ * test.
+ */
+import { parseScenario } from 'seedraft';
+import { defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { withFound } from '../../sim/src/run/found.ts';
+import { MUTANTS } from '../mutants/mutants.ts';
+import { switchable } from '../mutants/switchable.ts';
+import { importWithBug } from '../tools/planted.ts';
+import { withSomeSeed } from '../tools/seeds.ts';
+import { counters } from './user-machines.ts';
+
+const STEPS = { name: 'steps', swarm: 'all', search: 'steps' } as const;
+const planOf = (seed, options = {}) => scenarioToPlan(defineScenario(STEPS), seed, options);
+
+describe('with a planted bug', () => {
+  const BUGS = MUTANTS.filter(({ id }) => ['M11', 'M20', 'ROUND-OF-OLD-TERM'].includes(id));
+  let lab;
+  beforeAll(async () => {
+    lab = await importWithBug(switchable(BUGS), 'test/mutants/lab.ts');
+  });
+  afterAll(() => {
+    delete globalThis.plantedBug;
+  });
+
+  function find({ id, expectedRule }) {
+    globalThis.plantedBug = id;
+    return withSomeSeed(expectedRule, 1, (seed) => {
+      const plan = planOf(seed);
+      const result = lab.run(plan);
+      return result.rule === expectedRule && { plan, result };
+    });
+  }
+
+  test.each(BUGS)('the search finds $id, and its steps pass without the bug', (bug) => {
+    const { plan, result } = find(bug);
+    const found = withFound(plan, result);
+    expect(lab.run(found)).toMatchObject({ rule: bug.expectedRule, hash: result.hash });
+    expect(run(found).verdict).toBe('pass');
+  });
+
+  test('a find shrinks to a scenario of few steps, with the requests that it needs', () => {
+    const { plan, result } = find(BUGS.find(({ id }) => id === 'M20'));
+    const shrunk = lab.shrinkRun(plan, result, {
+      own: undefined,
+      origin: { scenario: 'steps', seed: plan.seed },
+      budget: { runs: 1_500 },
+      onProgress: () => {},
+    });
+    expect(shrunk.plan.schedule.length).toBeLessThanOrEqual(40);
+    const { scenario } = parseScenario(shrunk.artifacts.scenario);
+    expect(lab.run(scenarioToPlan(scenario, shrunk.plan.seed)).rule).toBe('S14');
+  });
+});
+
+test('a few seeds pass, and reach changes of members, reads and snapshots', () => {
+  const missing = new Set([
+    'a joint configuration was left',
+    'a read was served by a follower',
+    'a lease read was served',
+    'a snapshot was installed',
+    'a crash lost writes under way',
+  ]);
+  withSomeSeed('each of these', 1, (seed) => {
+    const { rule, sentence, sometimes } = run(planOf(seed));
+    expect(rule, `seed ${seed}: ${sentence}`).toBeNull();
+    for (const point of missing) if (sometimes[point] > 0) missing.delete(point);
+    return missing.size === 0;
+  });
+});
+
+test("a user's machine is refused", () => {
+  const own = counters();
+  expect(run(planOf('1', planOptionsOf(own)), { own })).toMatchObject({
+    verdict: 'mistake',
+    reason: expect.stringContaining('but no machine or programs'),
+  });
+});
