@@ -58,6 +58,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('paxos'),
     smoke: '--only durable',
   },
+  'correct-protocols': {
+    title: 'correct protocols under the default swarm, without a false alarm',
+    command: program('correct-protocols'),
+    smoke: '--only lease --runs 50 --root smoke',
+  },
   'two-phase-commit': example('two-phase-commit'),
   tests: {
     title: `all tests, with SEEDRAFT_PROPERTIES=${PROPERTY_SEED}`,

@@ -30,6 +30,9 @@ test('multi-paxos', () => expectPassedRuns(smoke('multi-paxos', '--json')));
 test('paxos-mistakes', async () => {
   expect((await smoke('paxos-mistakes')).stdout).toMatch(/durability: 1?\d steps/);
 });
+test('correct-protocols', async () => {
+  expect((await smoke('correct-protocols')).stdout).toMatch(/^\d\d+ runs .* 0 alarms/m);
+});
 test('two-phase-commit', () => expectPassedRuns(smoke('two-phase-commit', '--json')));
 test('tables', () => expectPassedRuns(smoke('tables', '--json')));
 test('archive', () => expectPassedRuns(smoke('archive', '--json')));

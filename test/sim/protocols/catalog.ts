@@ -1,0 +1,8 @@
+/** All protocols that have mistakes to find, for benchmarks and campaigns. */
+import { FAMOUS } from './famous/index.ts';
+import { PUBLISHED } from './published.ts';
+
+export default [
+  ...PUBLISHED.map(([name, create, mistakes]) => ({ name, create, mistakes })),
+  ...FAMOUS,
+];
