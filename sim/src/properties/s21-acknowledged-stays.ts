@@ -68,7 +68,7 @@ export class AcknowledgedStays extends Rule implements Hooks {
     const { configuration } = latest;
     const { term } = recorded.entry;
     const holds = (id: number) => ledger.durablyHolds(id, index, term);
-    if (!isQuorum(configuration, holds) && !isQuorum(this.#committedIn!, holds)) {
+    if (!isQuorum(configuration, holds) && !isQuorum(this.#committedIn ?? configuration, holds)) {
       const holders = ledger.shadows.filter(({ id }) => holds(id)).map(({ id }) => id);
       fail(
         operation,

@@ -48,15 +48,15 @@ describe('which seeds search', () => {
     },
   );
 
-  test.each([
-    [{ f: 'add', input: new Uint8Array(1) }],
-    [{ f: 'add one' }],
-  ])('a workload with the operation %o runs in time', (operation) => {
-    const own = pings({ workload: () => ({ next: () => operation }) });
-    const result = play(own, SEARCH);
-    expect(result.hash).toBe(play(own, { swarm: 'all', search: 'time' }).hash);
-    expect(result.warnings.join()).toContain('not JSON');
-  });
+  test.each([[{ f: 'add', input: new Uint8Array(1) }], [{ f: 'add one' }]])(
+    'a workload with the operation %o runs in time',
+    (operation) => {
+      const own = pings({ workload: () => ({ next: () => operation }) });
+      const result = play(own, SEARCH);
+      expect(result.hash).toBe(play(own, { swarm: 'all', search: 'time' }).hash);
+      expect(result.warnings.join()).toContain('not JSON');
+    },
+  );
 
   test('faults that are written beside a search count as missed', () => {
     const { missedFaults } = play(pings(), {
