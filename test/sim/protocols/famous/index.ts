@@ -1,0 +1,2 @@
+/** Well-known protocols, each with errors that were published. */
+export const FAMOUS = [];
