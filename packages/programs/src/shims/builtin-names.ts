@@ -60,7 +60,6 @@ export const MODULES: Readonly<Record<string, Names>> = {
   async_hooks: { pure: 'asyncWrapProviders executionAsyncResource' },
   buffer: {
     pure: 'atob Blob btoa Buffer constants INSPECT_MAX_BYTES isAscii isUtf8 SlowBuffer transcode',
-    refused: 'resolveObjectURL',
   },
   child_process: {
     refused: '_forkChild ChildProcess exec execFile execFileSync execSync fork spawn spawnSync',
@@ -188,7 +187,7 @@ export const MODULES: Readonly<Record<string, Names>> = {
   },
   wasi: { refused: 'WASI' },
   worker_threads: {
-    refused: 'BroadcastChannel locks moveMessagePortToContext postMessageToThread',
+    refused: 'moveMessagePortToContext postMessageToThread',
   },
   zlib: {
     pure: `brotliCompressSync brotliDecompressSync codes constants crc32 deflateRawSync deflateSync
@@ -203,7 +202,7 @@ export const ALIASES: Readonly<Record<string, string>> = { sys: 'util' };
  * The same for globals. The clock and the locale that some pure ones read are replaced inside them
  * (realm/).
  */
-export const GLOBALS: Required<Names> = {
+export const GLOBALS: Names = {
   pure: `AbortController AbortSignal AggregateError Array ArrayBuffer AsyncDisposableStack atob
     BigInt BigInt64Array BigUint64Array Blob Boolean btoa Buffer ByteLengthQueuingStrategy
     CountQueuingStrategy Crypto CryptoKey CustomEvent DataView decodeURI decodeURIComponent
@@ -217,7 +216,6 @@ export const GLOBALS: Required<Names> = {
     TransformStream TransformStreamDefaultController TypeError Uint16Array Uint32Array Uint8Array
     Uint8ClampedArray undefined unescape URIError URL URLPattern URLSearchParams WeakMap WeakSet
     WritableStream WritableStreamDefaultController WritableStreamDefaultWriter`,
-  refused: 'BroadcastChannel Navigator',
 };
 
 export const namesIn = (list = ''): string[] => list.split(/\s+/).filter((name) => name !== '');

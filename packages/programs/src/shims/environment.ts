@@ -20,7 +20,8 @@ import { httpOf, httpsOf } from './net/http.ts';
 import { http2Of } from './net/http2.ts';
 import { netOf } from './net/net.ts';
 import { tlsOf } from './net/tls.ts';
-import { navigatorOf, osOf } from './os.ts';
+import { resolveObjectUrl } from './object-urls.ts';
+import { navigatorClassOf, osOf } from './os.ts';
 import { PERFORMANCE_CLASSES, perfHooksOf } from './perf-hooks.ts';
 import { processOf } from './process.ts';
 import { atomics } from './realm/atomics.ts';
@@ -54,7 +55,10 @@ export const SHIMS: Readonly<Record<string, Shim>> = {
   },
   _http_client: (_, environment) => ({ ClientRequest: environment.module('http').ClientRequest }),
   async_hooks: asyncHooksOf,
-  buffer: () => ({ File: SimulatedFile }),
+  buffer: (host) => ({
+    File: SimulatedFile,
+    resolveObjectURL: (url: unknown) => resolveObjectUrl(host, url),
+  }),
   console: consoleOf,
   crypto: cryptoOf,
   diagnostics_channel: diagnosticsChannelOf,
@@ -92,9 +96,14 @@ const SIMULATED_GLOBALS: Readonly<Record<string, Global>> = {
     namesIn('setTimeout setInterval setImmediate clearTimeout clearInterval clearImmediate'),
   ),
   ...fromModule('perf_hooks', ['performance', ...PERFORMANCE_CLASSES]),
+  ...fromModule('worker_threads', ['BroadcastChannel']),
   ...fromModule('stream/web', ['CompressionStream', 'DecompressionStream']),
   ...Object.fromEntries(
     FETCH_NAMES.map((name) => [name, ({ undici }: Environment) => undici[name]]),
+  ),
+  // Libraries that find no Web Storage do without it.
+  ...Object.fromEntries(
+    namesIn('localStorage sessionStorage Storage').map((name) => [name, () => undefined]),
   ),
   Atomics: () => atomics,
   console: (own) => own.module('console'),
@@ -107,7 +116,8 @@ const SIMULATED_GLOBALS: Readonly<Record<string, Global>> = {
   globalThis: ({ globalObject }) => globalObject,
   MessageChannel: () => MessageChannel,
   MessagePort: () => MessagePort,
-  navigator: (_, host) => navigatorOf(host),
+  Navigator: (_, host) => navigatorClassOf(host),
+  navigator: ({ globals }) => Object.create((globals.Navigator as () => void).prototype),
   process: (own) => own.module('process'),
   queueMicrotask: () => realQueueMicrotask,
   WeakRef: () => StrongRef,

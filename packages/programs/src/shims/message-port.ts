@@ -11,6 +11,9 @@ export type Transfer = readonly unknown[] | { readonly transfer?: readonly unkno
 /** Marks the place of a transferred port while a message is copied. */
 const PORT = '\0port';
 
+/** The method behind `receiveMessageOnPort`. */
+export const RECEIVE: unique symbol = Symbol('receive');
+
 const sharedBuffers = new WeakSet<object>();
 
 /** Whether a SharedArrayBuffer has been in a message, so that another thread may have it. */
@@ -137,8 +140,7 @@ export class MessagePort extends EventEmitter {
     });
   }
 
-  /** For `receiveMessageOnPort`. */
-  receive(): { readonly message: unknown } | undefined {
+  [RECEIVE](): { readonly message: unknown } | undefined {
     return this.#waiting.length === 0 ? undefined : { message: this.#waiting.shift() };
   }
 

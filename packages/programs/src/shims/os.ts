@@ -1,6 +1,7 @@
 /** The machine as a program sees it: Linux, with one CPU and 4 GiB. */
 import process from 'node:process';
 import { OS_CONSTANTS } from '../kernel/constants.ts';
+import { codedError } from '../kernel/errors.ts';
 import { localeOf } from './realm/locale.ts';
 import type { ThreadHost } from './thread-host.ts';
 
@@ -73,8 +74,18 @@ export function osOf(host: ThreadHost): object {
   };
 }
 
-export function navigatorOf(host: ThreadHost): object {
+export function navigatorClassOf(host: ThreadHost): object {
+  function Navigator(): never {
+    throw codedError(TypeError, 'ERR_ILLEGAL_CONSTRUCTOR', 'Illegal constructor');
+  }
   const language = localeOf(host);
   const userAgent = `Node.js/${Number.parseInt(process.versions.node, 10)}`;
-  return { hardwareConcurrency: 1, language, languages: [language], platform: 'linux', userAgent };
+  Object.assign(Navigator.prototype, {
+    hardwareConcurrency: 1,
+    language,
+    languages: [language],
+    platform: 'linux',
+    userAgent,
+  });
+  return Navigator;
 }

@@ -8,7 +8,14 @@ import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { codedError, invalidType } from '../kernel/errors.ts';
 import { notSimulated } from '../loader/refusal.ts';
-import { copyMessage, MessageChannel, MessagePort, type Transfer } from './message-port.ts';
+import { broadcastChannelOf } from './broadcast-channel.ts';
+import {
+  copyMessage,
+  MessageChannel,
+  MessagePort,
+  RECEIVE,
+  type Transfer,
+} from './message-port.ts';
 import type { ThreadHost } from './thread-host.ts';
 
 interface WorkerOptions {
@@ -49,7 +56,10 @@ function envOf(host: ThreadHost, given: WorkerOptions['env']): Record<string, st
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, String(value)]));
 }
 
-export function threadsOf(host: ThreadHost): object {
+export function threadsOf(
+  host: ThreadHost,
+  environment: { readonly undici: Readonly<Record<string, unknown>> },
+): object {
   const inherited = host.worker?.exports(host) ?? {};
   const { environmentData, ...own } = inherited;
   const data = new Map(environmentData as Map<unknown, unknown> | undefined);
@@ -153,6 +163,9 @@ export function threadsOf(host: ThreadHost): object {
   const ignore = (): void => {};
   return {
     Worker,
+    BroadcastChannel: broadcastChannelOf(host, () => environment.undici.MessageEvent),
+    // Libraries that find no Web Locks do without them.
+    locks: undefined,
     MessageChannel,
     MessagePort,
     SHARE_ENV,
@@ -163,7 +176,7 @@ export function threadsOf(host: ThreadHost): object {
     resourceLimits: {},
     parentPort: null,
     workerData: null,
-    receiveMessageOnPort: (port: MessagePort) => port.receive(),
+    receiveMessageOnPort: (port: MessagePort) => port[RECEIVE](),
     getEnvironmentData: (key: unknown) => data.get(key),
     setEnvironmentData: (key: unknown, value: unknown) =>
       void (value === undefined ? data.delete(key) : data.set(key, value)),

@@ -4,12 +4,12 @@ import process from 'node:process';
 import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream';
 import { setTraps } from 'seedraft/sim';
 import { assertInteger } from '../../kernel/errors.ts';
-import { notSimulated } from '../../loader/refusal.ts';
 import { installStackTraces } from '../../loader/stack-traces.ts';
 import { GLOBALS, namesIn } from '../builtin-names.ts';
 import { REPLACED_GLOBALS } from '../environment.ts';
 import { installHttpDate } from '../net/http-date.ts';
 import { dropIdleParsers } from '../net/http-server.ts';
+import { createObjectUrl, revokeObjectUrl } from '../object-urls.ts';
 import { runningThread, type ThreadHost } from '../thread-host.ts';
 import { installDate, SimulatedDate } from './date.ts';
 import { installEmitterTraces } from './emitters.ts';
@@ -68,9 +68,8 @@ function installWebApis(): void {
     timers.set(abort, ms).unref();
     return controller.signal;
   });
-  replaceInPrograms(URL, 'createObjectURL', () => {
-    throw notSimulated('calls URL.createObjectURL');
-  });
+  replaceInPrograms(URL, 'createObjectURL', (host, _, [blob]) => createObjectUrl(host, blob));
+  replaceInPrograms(URL, 'revokeObjectURL', (host, _, [url]) => revokeObjectUrl(host, url));
 
   // An event gets its time when that is first read, since Node's constructor has no hook.
   const times = new WeakMap<object, number>();
