@@ -106,6 +106,7 @@ export { withFound } from './run/found.ts';
 export { NO_COUNTS, Run } from './run/run.ts';
 export { withEveryCheck } from './run/sampled.ts';
 export { withNames } from './scenario/brief.ts';
+export { CALM_NETWORK } from './scenario/defaults.ts';
 export { WHOLE_EXAMPLE } from './scenario/examples.ts';
 export { writtenFaultsOf } from './scenario/expand-faults.ts';
 export { kindNamed } from './scenario/fault-line.ts';

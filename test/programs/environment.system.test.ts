@@ -85,8 +85,8 @@ describe('a refusal', () => {
 
   test('is kept if it is caught, and whether the program was only starting', async () => {
     const { world } = await simulate(
-      `import dgram from 'node:dgram'; import net from 'node:net'; import v8 from 'node:v8';
-      setTimeout(() => { try { dgram.createSocket('udp4'); } catch {} });
+      `import domain from 'node:domain'; import net from 'node:net'; import v8 from 'node:v8';
+      setTimeout(() => { try { domain.create(); } catch {} });
       const server = net.createServer((socket) => {
         try { v8.getHeapSnapshot(); } catch {}
         socket.destroy();
@@ -97,7 +97,7 @@ describe('a refusal', () => {
     );
     const limits = [...world.limits].filter(([message]) => message.startsWith('m1'));
     expect(limits.map(([message, isProbe]) => [message.split(' ')[2], isProbe])).toEqual([
-      ['dgram.createSocket', true],
+      ['domain.create', true],
       ['v8.getHeapSnapshot', false],
     ]);
   });

@@ -12,11 +12,13 @@ import { ROOT } from '../mutants/root.ts';
 import { PROJECTS, type Project } from './libraries/projects.ts';
 
 const CALM = { name: 'calm', workload: { for: '5s', clients: 2, rate: 10 } } as const;
+const SWARM = { name: 'faults', swarm: 'all', workload: CALM.workload } as const;
+const SWARM_SEEDS = [1, 2, 3];
 const MIN_ACKNOWLEDGED = 10;
 
 /** Returns the reason why the library does not work, or null if it works. */
 async function problemOf(
-  { packages, server, client }: Project,
+  { packages, server, client, instances = 1, usesUdp }: Project,
   folder: string,
 ): Promise<string | null> {
   const write = (name: string, text: string): void => writeFileSync(path.join(folder, name), text);
@@ -31,7 +33,10 @@ async function problemOf(
     `import { operation } from 'seedraft/programs';\n${setup}\nexport default async () => { await operation('greet', async () => ${answer}); };`,
   );
   if (server !== null) write('server.js', server);
-  const service = server === null ? 'cluster({ api: { redis: 6379 } })' : "program('./server.js')";
+  const service =
+    server === null
+      ? 'cluster({ api: { redis: 6379 } })'
+      : `program('./server.js', { instances: ${instances} })`;
   write(
     'seedraft.config.js',
     `import { cluster, defineConfig, program } from 'seedraft/programs';
@@ -47,6 +52,11 @@ async function problemOf(
   const [first, second] = [simulate(config, CALM, 1), simulate(config, CALM, 1)];
   if (first.verdict !== 'pass') return first.sentence ?? first.reason;
   if (first.hash !== second.hash) return 'the same seed does not give the same run';
+  for (const seed of usesUdp ? SWARM_SEEDS : []) {
+    const { hash } = simulate(config, SWARM, seed);
+    if (simulate(config, SWARM, seed).hash !== hash)
+      return `seed ${seed} does not give the same run under faults`;
+  }
   const { acknowledged } = first.operations;
   return acknowledged >= MIN_ACKNOWLEDGED ? null : `only ${acknowledged} requests were answered`;
 }

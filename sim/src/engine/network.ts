@@ -336,7 +336,7 @@ export class Network {
       : (this.#wire.sizeOf?.(flight.message) ??
         (flight.bytes ?? this.#wire.encode(flight.message)).length);
     flight.size = Math.max(1, size);
-    if (isClient || this.#wire.hasFlowControl) return true;
+    if (isClient || this.#wire.hasFlowControl?.(flight.message)) return true;
     const backlog = transmitter?.backlog ?? 0;
     return backlog === 0 || backlog + flight.size <= queueBytes;
   }
@@ -381,7 +381,7 @@ export class Network {
 
   #evictOne(link: Link, key: number): void {
     const victim = link.flights[scale(link.evict.at(key), link.flights.length)];
-    if (victim === undefined) return;
+    if (victim === undefined || this.#wire.isSpared?.(victim.message, link.knobs.capacity)) return;
     this.counts.evicted += 1;
     victim.evicted = true;
     this.trace?.onLost(victim, 'evicted');

@@ -24,8 +24,10 @@ export interface Wire {
   encode(message: unknown): Uint8Array;
   /** The bytes of a message on a link with limited bandwidth. Default: those of its frame. */
   sizeOf?(message: unknown): number;
-  /** If true, senders wait for a full queue, which therefore loses nothing. */
-  readonly hasFlowControl?: boolean;
+  /** Whether the sender of this message waits for a full queue, which therefore never loses it. */
+  hasFlowControl?(message: unknown): boolean;
+  /** Whether this message stays on a link that holds more than its capacity. */
+  isSpared?(message: unknown, capacity: number): boolean;
   /** Must refuse every frame that was changed. */
   decode(bytes: Uint8Array): Decoded;
   /**

@@ -5,6 +5,10 @@ export interface Project {
   readonly packages: readonly string[];
   /** The service's source, or null for a seedraft cluster that speaks the Redis protocol. */
   readonly server: string | null;
+  /** Default: 1. */
+  readonly instances?: number;
+  /** If true, it must also replay under random faults. */
+  readonly usesUdp?: boolean;
   /** The module's first lines, and an expression for the answer. */
   readonly client: readonly [setup: string, answer: string];
 }
@@ -72,6 +76,75 @@ export const PROJECTS: readonly Project[] = [
       const [tiny, pool] = [new Tinypool({ filename: '/project/task.js' }), workerpool.pool()];
       http.createServer(async (_, response) => response.end(await tiny.run() + await pool.exec(() => 'lo'))).listen(80);`,
     client: FETCH,
+  },
+  {
+    name: 'democracy',
+    packages: ['democracy@3.1.3'],
+    instances: 3,
+    usesUdp: true,
+    server: `
+      import http from 'node:http';
+      import { hostname } from 'node:os';
+      import Democracy from 'democracy';
+      const peers = [1, 2, 3].map((n) => 'server-' + n + ':5000');
+      const node = new Democracy({ source: hostname() + ':5000', peers, interval: 300, timeout: 900 });
+      const states = () => Object.values(node.nodes()).map(({ state }) => state).sort().join();
+      http.createServer((_, response) => response.end(states() === 'citizen,citizen,leader' ? 'hello' : states())).listen(80);`,
+    client: FETCH,
+  },
+  {
+    name: 'node-discover',
+    packages: ['node-discover@1.2.1'],
+    instances: 3,
+    usesUdp: true,
+    // The client finds the elected server by its broadcasts.
+    server: `
+      import Discover from 'node-discover';
+      const node = Discover({ helloInterval: 200, checkInterval: 400, nodeTimeout: 800, masterTimeout: 800 });
+      node.on('promotion', () => node.advertise('hello')).on('demotion', () => node.advertise(null));`,
+    client: [
+      `import Discover from 'node-discover';
+      const node = Discover({ client: true });`,
+      'Object.values(node.nodes).filter(({ isMaster }) => isMaster).map(({ advertisement }) => advertisement).join()',
+    ],
+  },
+  {
+    name: 'multicast-dns',
+    packages: ['multicast-dns@7.2.5'],
+    usesUdp: true,
+    server: `
+      import multicastDns from 'multicast-dns';
+      const dns = multicastDns();
+      dns.on('query', ({ questions: [{ name }] }) => dns.respond([{ name, type: 'TXT', data: 'hello' }]));`,
+    client: [
+      `import { once } from 'node:events';
+      import multicastDns from 'multicast-dns';
+      const dns = multicastDns();`,
+      `{
+        dns.query('greeting.local', 'TXT');
+        const [{ answers }] = await once(dns, 'response', { signal: AbortSignal.timeout(500) });
+        return String(answers[0].data);
+      }`,
+    ],
+  },
+  {
+    name: 'bittorrent-dht',
+    packages: ['bittorrent-dht@11.0.12'],
+    instances: 3,
+    usesUdp: true,
+    server: `
+      import DHT from 'bittorrent-dht';
+      new DHT({ bootstrap: ['server-1:6881'] }).listen(6881);`,
+    client: [
+      `import { promisify } from 'node:util';
+      import DHT from 'bittorrent-dht';
+      const [writer, reader] = [1, 2].map((n) => new DHT({ bootstrap: ['server-' + n + ':6881'] }));`,
+      `{
+        const key = await promisify(writer.put).call(writer, { v: Buffer.from('hello') });
+        const { v } = await promisify(reader.get).call(reader, key, { cache: false });
+        return Buffer.from(v).toString();
+      }`,
+    ],
   },
   {
     name: 'Hono',

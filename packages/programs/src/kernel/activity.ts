@@ -16,6 +16,13 @@ export type TcpActivity =
   | { readonly type: 'woken'; readonly by: number }
   | { readonly type: 'failed'; readonly code: string };
 
+/** What happens to a datagram at its sender, and at each machine that it reaches. */
+export type UdpActivity =
+  /** `to` is 0 for an address that no machine has. */
+  | { readonly type: 'sent'; readonly to: number }
+  /** No socket takes an `unwanted` one, and an `overflowed` one finds the buffer full. */
+  | { readonly type: 'read' | 'unwanted' | 'overflowed' };
+
 export type FileActivity = { readonly path: string } & (
   | { readonly type: 'created' | 'truncated' | 'removed' | 'synced' }
   | { readonly type: 'wrote'; readonly length: number }

@@ -22,13 +22,28 @@ const EPHEMERAL_PORTS = 28_232;
 
 export const addressOf = (machine: number): string => `10.0.0.${machine}`;
 
-function covers({ address, isIPv6Only }: Binding, target: string): boolean {
+/** The inverse of `addressOf`. Returns 0 for an address of another subnet. */
+export const machineAt = (address: string): number =>
+  Number(/^10\.0\.0\.(\d+)$/.exec(address)?.[1] ?? 0);
+
+export const isLoopback = (address: string): boolean =>
+  address === '::1' || address.startsWith('127.');
+export const isWildcard = (address: string): boolean => address === '::' || address === '0.0.0.0';
+export const isBroadcast = (address: string): boolean =>
+  address === '255.255.255.255' || address === addressOf(255) || address === '127.255.255.255';
+export const isMulticast = (address: string): boolean =>
+  /^(22[4-9]\.|23\d\.|ff\w\w:)/.test(address);
+
+export function covers({ address, isIPv6Only }: Binding, target: string): boolean {
   if (address === '::') return !isIPv6Only || target.includes(':');
   return address === target || (address === '0.0.0.0' && !target.includes(':'));
 }
 
-export class Ports<T extends Binding> {
-  readonly #bound = new Map<number, T[]>();
+/** Whether two bindings of one port have an address in common. */
+export const overlap = (one: Binding, other: Binding): boolean =>
+  covers(one, other.address) || covers(other, one.address);
+
+export class EphemeralPorts {
   #turn: number;
 
   /** Each start of a machine uses other ephemeral ports. */
@@ -36,10 +51,25 @@ export class Ports<T extends Binding> {
     this.#turn = (boots - 1) * 1000;
   }
 
+  next(isBound: (port: number) => boolean): number {
+    for (let tries = 1; ; tries += 1) {
+      const port = FIRST_EPHEMERAL + (this.#turn % EPHEMERAL_PORTS);
+      this.#turn += 1;
+      if (!isBound(port) || tries === EPHEMERAL_PORTS) return port;
+    }
+  }
+}
+
+export class Ports<T extends Binding> {
+  readonly #bound = new Map<number, T[]>();
+  readonly #ephemeral: EphemeralPorts;
+
+  constructor(boots: number) {
+    this.#ephemeral = new EphemeralPorts(boots);
+  }
+
   isFree(wanted: Binding): boolean {
-    const overlaps = (one: T): boolean =>
-      covers(one, wanted.address) || covers(wanted, one.address);
-    return !this.#bound.get(wanted.port)?.some(overlaps);
+    return !this.#bound.get(wanted.port)?.some((one) => overlap(one, wanted));
   }
 
   /** Returns the function that unbinds, or null if the address is in use. */
@@ -71,11 +101,7 @@ export class Ports<T extends Binding> {
   }
 
   ephemeral(): number {
-    for (let tries = 1; ; tries += 1) {
-      const port = FIRST_EPHEMERAL + (this.#turn % EPHEMERAL_PORTS);
-      this.#turn += 1;
-      if (!this.#bound.has(port) || tries === EPHEMERAL_PORTS) return port;
-    }
+    return this.#ephemeral.next((port) => this.#bound.has(port));
   }
 
   clear(): void {

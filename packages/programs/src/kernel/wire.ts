@@ -1,20 +1,26 @@
 /**
- * Configures the links between machines. TCP detects damaged segments by their checksum, so damage
- * counts as loss, and segments are never encoded.
+ * Configures the links between machines. TCP and UDP detect damage by their checksums, so it counts
+ * as loss, and packets are never encoded.
  */
-import type { Wire } from '#simulator';
+import { CALM_NETWORK, type Wire } from '#simulator';
 import type { Segment } from './tcp.ts';
+import type { Datagram } from './udp-socket.ts';
 
-const TYPES = ['Segment', 'ClientRequest', 'ClientReply'] as const;
+export type Packet = Segment | Datagram;
+
+const TYPES = ['Segment', 'ClientRequest', 'ClientReply', 'Datagram'] as const;
 
 export const PROGRAM_WIRE: Wire = {
   types: TYPES,
   numberOf: (type) => TYPES.indexOf(type as (typeof TYPES)[number]),
   // Headers are not counted, so a link's bandwidth is what programs get.
-  sizeOf: (segment) => (segment as Segment).bytes?.length ?? 0,
-  hasFlowControl: true,
+  sizeOf: (packet) => (packet as Packet).bytes?.length ?? 0,
+  hasFlowControl: (packet) => (packet as Packet).type === 'Segment',
+  // Nothing repeats a datagram, so a burst must not lose one on a network without faults.
+  isSpared: (packet, capacity) =>
+    (packet as Packet).type === 'Datagram' && capacity >= CALM_NETWORK.capacity,
   encode: () => {
-    throw new Error('segments are not encoded');
+    throw new Error('packets are not encoded');
   },
-  decode: () => ({ ok: false, reason: 'segments are not encoded' }),
+  decode: () => ({ ok: false, reason: 'packets are not encoded' }),
 };

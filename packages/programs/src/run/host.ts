@@ -1,6 +1,6 @@
 /**
  * A simulated machine that runs one program: a process of the engine (sim/src/engine/process.ts)
- * with its own clock, disk, files and TCP stack. If the program dies, the machine keeps running and
+ * with its own clock, disk, files, TCP and UDP. If the program dies, the machine keeps running and
  * closes its connections. A machine without power sends nothing.
  */
 import { isIP } from 'node:net';
@@ -13,6 +13,8 @@ import { addressOf, HTTPS_PORT } from '../kernel/ports.ts';
 import type { Segment } from '../kernel/tcp.ts';
 import { type TcpHost, TcpStack } from '../kernel/tcp-stack.ts';
 import { type Timer, Timers } from '../kernel/timers.ts';
+import { UdpStack } from '../kernel/udp-stack.ts';
+import type { Packet } from '../kernel/wire.ts';
 import { PROJECT } from '../loader/paths.ts';
 import { Program, type ProjectProgram } from '../loader/program.ts';
 import { notSimulated } from '../loader/refusal.ts';
@@ -76,6 +78,7 @@ export class Host extends Process implements MemberView {
   /** Timers of the machine, which continue when the program has died. */
   systemTimers: Timers;
   tcp: TcpStack;
+  udp: UdpStack;
   readonly backlog: Backlog = new Backlog(this, () => this.#wake());
   readonly dnsFaults = new Set<DnsFault>();
   lacksOwnName = false;
@@ -137,6 +140,7 @@ export class Host extends Process implements MemberView {
     this.systemTimers = new Timers(() => this.micros());
     this.#durations = world.randomness.stream('program.durations', id);
     this.tcp = this.#newStack();
+    this.udp = this.#newUdpStack();
     this.files = new SimulatedFileSystem(this, world.plan.disk, BUILT_MS);
     this.server =
       options.program instanceof ServerProgram ? new ServerMachine(options.program, this) : null;
@@ -305,6 +309,7 @@ export class Host extends Process implements MemberView {
     this.#forgetProgram();
     this.systemTimers = new Timers(() => this.micros());
     this.tcp = this.#newStack();
+    this.udp = this.#newUdpStack();
     this.#hasTick = false;
     this.stopped();
     this.server?.end(resolveCrash(fate, this, this.#world.plan.disk));
@@ -376,6 +381,21 @@ export class Host extends Process implements MemberView {
     );
   }
 
+  #newUdpStack(): UdpStack {
+    const world = this.#world;
+    return new UdpStack(
+      {
+        id: this.id,
+        timers: this.systemTimers,
+        backlog: this.backlog,
+        machines: () => world.members.length,
+        send: (to, datagram) => this.send(to, datagram),
+        report: (datagram, did) => world.onUdp(this, datagram, did),
+      },
+      this.boots + 1,
+    );
+  }
+
   /** Marks the program as running, for a callback of I/O. */
   #wake(): void {
     this.#world.enter(this);
@@ -411,13 +431,19 @@ export class Host extends Process implements MemberView {
     this.#world.guard(() => {
       if (kind === EventKind.Deliver) {
         const flight = item as Flight;
-        const segment = flight.message as Segment;
+        const packet = flight.message as Packet;
         this.#world.network.recycle(flight);
-        this.tcp.receive(a, segment);
+        this.#wasConnected ||= packet.type === 'Datagram' && this.udp.socketsFor(packet).length > 0;
+        this.#receive(a, packet);
         this.#wasConnected ||= this.tcp.connections > 0;
       } else if (kind === EventKind.Tick) this.#tick();
       else this.backlog.call(item as () => void);
     });
+  }
+
+  #receive(from: number, packet: Packet): void {
+    if (packet.type === 'Segment') this.tcp.receive(from, packet);
+    else this.udp.receive(from, packet);
   }
 
   #tick(): void {
@@ -434,17 +460,17 @@ export class Host extends Process implements MemberView {
     throw new Error('a program does not receive client requests from the engine');
   }
 
-  // --- called by the TCP stack, the file system and the shims
+  // --- called by the network stacks, the file system and the shims
 
-  /** Sends a segment, or drops it if `to` is 0, which stands for an unknown address. */
-  send(to: number, segment: Segment): void {
+  /** Sends a packet, or drops it if `to` is 0, which stands for an unknown address. */
+  send(to: number, packet: Packet): void {
     if (to === 0) return;
     if (to !== this.id) {
-      this.#world.network.send(this.id, to, 'Segment', '', segment);
+      this.#world.network.send(this.id, to, packet.type, '', packet);
       return;
     }
     this.spend(LOOPBACK_MICROS);
-    this.systemTimers.setImmediate(() => this.tcp.receive(to, segment));
+    this.systemTimers.setImmediate(() => this.#receive(to, packet));
   }
 
   after(delay: number, action: () => void): void {
@@ -472,6 +498,11 @@ export class Host extends Process implements MemberView {
     const found = this.#world.hostNamed(name);
     if (found === null && isIP(name) === 0) this.unknownNames.add(name);
     return found;
+  }
+
+  /** Whether its program listens on this port of TCP or UDP, or else on any. */
+  listens(port?: number): boolean {
+    return this.tcp.listens(port) || this.udp.listens(port);
   }
 
   offloadsTls(port: number): boolean {

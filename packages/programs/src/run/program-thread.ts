@@ -33,7 +33,7 @@ export interface ProgramStart {
 const UNSETTLED = 13;
 /** After so many readings of the clock in one callback, each further one takes time. */
 const FREE_READINGS = 1_000;
-const NETWORK_MODULE = /^(node:)?(net|tls|http[s2]?|worker_threads)$/;
+const NETWORK_MODULE = /^(node:)?(net|dgram|tls|http[s2]?|worker_threads)$/;
 const BUNDLE = /^data:text\/javascript;base64,(.*)$/;
 /** Node shows these ids in a promise while the simulator watches for real work. They vary. */
 const ASYNC_IDS = /,\s*\[?Symbol\((?:trigger_)?async_id_symbol\)\]?: \d+/g;
@@ -68,6 +68,7 @@ export class ProgramThread implements ThreadHost, TimerScope {
   readonly #environment: Environment;
   readonly #settings: Settings = new Settings(this);
   readonly #tcp: ThreadHost['tcp'];
+  readonly #udp: ThreadHost['udp'];
   readonly #releases: (() => void)[] = [];
   /** Output without a final newline, by descriptor. */
   readonly #unfinished = { 1: '', 2: '' };
@@ -92,6 +93,7 @@ export class ProgramThread implements ThreadHost, TimerScope {
     this.argv = [EXEC_PATH, file, ...((worker ?? own)?.args ?? [])];
 
     this.#tcp = worker === null ? host.tcp : this.#closingTcp();
+    this.#udp = host.udp.scopedTo(this);
     this.#environment = new Environment(this, (extras.SEEDRAFT ?? {}) as Values);
     this.globals = this.#environment.globals;
     this.loader = new Loader(
@@ -276,6 +278,11 @@ export class ProgramThread implements ThreadHost, TimerScope {
   get tcp(): ThreadHost['tcp'] {
     this.#assertUsable();
     return this.#tcp;
+  }
+
+  get udp(): ThreadHost['udp'] {
+    this.#assertUsable();
+    return this.#udp;
   }
 
   /** Returns a worker's view of the TCP stack, whose connections and ports close with it. */

@@ -5,6 +5,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Micros } from 'seedraft/sim';
 import type { Readiness } from '../define.ts';
+import { isLoopback } from '../kernel/ports.ts';
 import { withoutShimFrames } from '../loader/stack-traces.ts';
 import type { Host } from './host.ts';
 import { probeHttp } from './http-probe.ts';
@@ -30,7 +31,7 @@ export class Startup {
   lastExit = '';
   /** The number of starts that have failed. */
   failures = 0;
-  /** Whether another machine has ever connected to it. */
+  /** Whether another machine has ever connected to it, or sent it a datagram. */
   hasAccepted = false;
   readonly #world: ProgramWorld;
   /** The number of the boot that `thrown` has ended. */
@@ -51,6 +52,10 @@ export class Startup {
       this.hasAccepted ||= type === 'accepted';
       this.#hasDialed ||= type === 'dialed';
       if (type === 'read' && id % 2 === 0) this.#answeredAt ??= world.now;
+    });
+    world.udpObservers.push((at, { source }, { type }) => {
+      if (at === host && type === 'read' && source.address !== host.address)
+        this.hasAccepted ||= !isLoopback(source.address);
     });
   }
 
@@ -119,8 +124,8 @@ export class Startup {
   #meetsCondition(): boolean {
     const { port, path, log } = this.ready || {};
     if (path !== undefined && !this.#start.isHealthy) return false;
-    if (log === undefined) return this.host.tcp.listens(port);
-    return (port === undefined || this.host.tcp.listens(port)) && this.#hasPrinted(log);
+    if (log === undefined) return this.host.listens(port);
+    return (port === undefined || this.host.listens(port)) && this.#hasPrinted(log);
   }
 
   /** Stays at the line that matches, so that no other one is searched twice. */

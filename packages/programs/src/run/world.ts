@@ -16,9 +16,10 @@ import {
   type WorldView,
 } from 'seedraft/sim';
 import { Engine, LimitReached, msg, UserMistake, type Wait } from '#simulator';
-import type { TcpActivity } from '../kernel/activity.ts';
+import type { TcpActivity, UdpActivity } from '../kernel/activity.ts';
 import { Exit, running, switchTo } from '../kernel/context.ts';
 import type { Connection } from '../kernel/tcp.ts';
+import type { Datagram } from '../kernel/udp-socket.ts';
 import { PROGRAM_WIRE } from '../kernel/wire.ts';
 import { isLoadError } from '../loader/loader.ts';
 import { NotSimulated } from '../loader/refusal.ts';
@@ -52,6 +53,7 @@ export interface ProgramObserver {
 }
 
 export type TcpObserver = (host: Host, connection: Connection, activity: TcpActivity) => void;
+type UdpObserver = (host: Host, datagram: Datagram, activity: UdpActivity) => void;
 
 /** Finds a refusal of the simulator in an error or its causes. */
 function limitIn(thrown: unknown, depth = 0): NotSimulated | null {
@@ -66,6 +68,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   readonly aliases = new Map<string, Host>();
   earlyObserver: ProgramObserver | null = null;
   readonly tcpObservers: TcpObserver[] = [];
+  readonly udpObservers: UdpObserver[] = [];
   /**
    * The limits of the simulator that programs have met. The value is true if each time the program
    * only looked for an optional feature.
@@ -247,6 +250,11 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     for (const observer of this.tcpObservers) observer(host, connection, activity);
   }
 
+  onUdp(host: Host, datagram: Datagram, activity: UdpActivity): void {
+    if (activity.type === 'sent') this.choices.mix(crc32c(datagram.bytes));
+    for (const observer of this.udpObservers) observer(host, datagram, activity);
+  }
+
   // --- the driver
 
   protected override readonly eventsPerStep = 1;
@@ -284,6 +292,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   stop(): void {
     this.earlyObserver = null;
     this.tcpObservers.length = 0;
+    this.udpObservers.length = 0;
     for (const host of this.members) host.release();
   }
 

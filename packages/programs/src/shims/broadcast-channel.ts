@@ -1,4 +1,6 @@
-/** `BroadcastChannel`, which reaches the channels of the same name in all threads of one program. */
+/**
+ * `BroadcastChannel`, which reaches the channels of the same name in all threads of one program.
+ */
 import { inspect } from 'node:util';
 import { Context } from '../kernel/context.ts';
 import { codedError } from '../kernel/errors.ts';

@@ -75,7 +75,7 @@ export const MODULES: Readonly<Record<string, Names>> = {
       publicDecrypt scryptSync argon2Sync timingSafeEqual Verify X509Certificate`,
     refused: 'decapsulate encapsulate secureHeapUsed setEngine setFips',
   },
-  dgram: { refused: '_createSocketHandle createSocket Socket' },
+  dgram: { refused: '_createSocketHandle' },
   diagnostics_channel: { pure: 'Channel' },
   dns: { pure: '' },
   'dns/promises': { pure: '' },

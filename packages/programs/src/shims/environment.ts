@@ -14,6 +14,7 @@ import { classicLevelOf } from './fs/classic-level.ts';
 import { fsOf } from './fs/fs.ts';
 import { lua } from './lua.ts';
 import { MessageChannel, MessagePort } from './message-port.ts';
+import { dgramOf } from './net/dgram.ts';
 import { dnsOf } from './net/dns.ts';
 import { FETCH_NAMES, undiciOf } from './net/fetch.ts';
 import { httpOf, httpsOf } from './net/http.ts';
@@ -61,6 +62,7 @@ export const SHIMS: Readonly<Record<string, Shim>> = {
   }),
   console: consoleOf,
   crypto: cryptoOf,
+  dgram: dgramOf,
   diagnostics_channel: diagnosticsChannelOf,
   dns: dnsOf,
   'dns/promises': (_, environment) => environment.module('dns').promises as object,

@@ -4,6 +4,7 @@ import type { SimulatedFileSystem } from '../kernel/file-system.ts';
 import type { Lead } from '../kernel/lead.ts';
 import type { ResolverHost } from '../kernel/resolver.ts';
 import type { TcpStack } from '../kernel/tcp-stack.ts';
+import type { UdpCalls } from '../kernel/udp-stack.ts';
 import type { Loader } from '../loader/loader.ts';
 
 /** The state that the threads of a process share. */
@@ -42,8 +43,9 @@ export interface ThreadHost extends ResolverHost, Scope {
   readonly state: ProcessState;
   /** Shims must not keep the file system, since this getter throws `Exit` once the thread ends. */
   readonly files: SimulatedFileSystem;
-  /** The same holds for this. */
+  /** The same holds for these two. */
   readonly tcp: Pick<TcpStack, 'dial' | 'listen' | 'isFree' | 'freePort'>;
+  readonly udp: UdpCalls;
   readonly loader: Loader;
   readonly address: string;
   /** Sockets, servers and threads that keep the program running. */

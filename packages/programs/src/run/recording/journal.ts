@@ -2,6 +2,7 @@
  * What the programs of a run did, as they would see it: connections with their messages and closes,
  * file operations, printed lines. Segments, acknowledgements and probes do not occur.
  */
+import type { RecordedMessage } from 'seedraft/sim';
 import { type Moment, seconds } from '#simulator';
 import type { FileActivity, TcpActivity } from '../../kernel/activity.ts';
 import type { Connection } from '../../kernel/tcp.ts';
@@ -34,7 +35,17 @@ export interface Entry extends Instant {
   readonly cause?: Entry;
 }
 
+export interface DatagramFacts {
+  /** Its port, with the address unless that is a host's own. */
+  readonly destination: string;
+  readonly isCopy: boolean;
+  lost: RecordedMessage['lost'];
+}
+
 export interface Message {
+  /**
+   * A datagram has an empty one with the number 0, which is not among the journal's connections.
+   */
   readonly connection: LoggedConnection;
   readonly from: string;
   readonly to: string;
@@ -46,6 +57,8 @@ export interface Message {
   /** On a link with limited bandwidth: its bytes, and the µs until the first of them left. */
   size?: number;
   waited?: number;
+  /** Set for a datagram, which is never a request or an answer (datagrams.ts). */
+  readonly datagram?: DatagramFacts;
 
   /** Set for a request to a database, with its answer once there is one. */
   statement?: Statement;
@@ -118,12 +131,12 @@ export class Journal {
   }
 
   add(kind: Entry['kind'], host: string, line: string, cause?: Entry): Entry {
-    const entry = { ...this.#now(), kind, host, line, ...(cause && { cause }) };
+    const entry = { ...this.now(), kind, host, line, ...(cause && { cause }) };
     this.entries.push(entry);
     return entry;
   }
 
-  #now(): Instant {
+  now(): Instant {
     this.#order += 1;
     return { event: this.#moment.event, time: this.#moment.now, order: this.#order };
   }
@@ -289,13 +302,13 @@ export class Journal {
   #send(connection: LoggedConnection, side: number, type: string, detail: string): Message {
     const { client, server } = connection;
     const [from, to] = side === 0 ? [client, server] : [server, client];
-    const message = { connection, from, to, type, detail, sent: this.#now(), read: null };
+    const message = { connection, from, to, type, detail, sent: this.now(), read: null };
     this.messages.push(message);
     return message;
   }
 
   #arrived(message: Message | null): void {
-    if (message !== null) message.read ??= this.#now();
+    if (message !== null) message.read ??= this.now();
   }
 
   /** A connection is idle after an answer. Requests on their way are unknown to its server. */

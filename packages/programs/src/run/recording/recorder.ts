@@ -1,7 +1,7 @@
 /**
- * Records a run of programs for explanations and reports, in the format used for protocols.
- * Hosts are the members, and what their programs write to connections are the messages. Segments
- * occur only as the inputs of events.
+ * Records a run of programs for explanations and reports, in the format used for protocols. Hosts
+ * are the members, and what their programs write to connections or send as datagrams are the
+ * messages. Segments occur only as the inputs of events.
  */
 import { stripVTControlCharacters } from 'node:util';
 import type { Observer, RecordedMessage, Recording, RunResult } from 'seedraft/sim';
@@ -22,10 +22,11 @@ import {
   withSubject,
 } from '#simulator';
 import type { SeenOperation } from '../../define.ts';
-import type { Segment } from '../../kernel/tcp.ts';
+import { type Packet, PROGRAM_WIRE } from '../../kernel/wire.ts';
 import { RACE } from '../races/search.ts';
 import type { ProgramsSystem } from '../system.ts';
 import { coreNotes } from './core-notes.ts';
+import { DatagramLog } from './datagrams.ts';
 import { type Entry, Journal, type Message } from './journal.ts';
 import { raceDiagnosis } from './race-diagnosis.ts';
 import { preview, RequestTrace } from './request-trace.ts';
@@ -111,8 +112,8 @@ export class ProgramRecorder {
     this.#faults = new FaultLog(moment, false);
     this.#journal = new Journal(moment, this.#hostName);
 
-    const content = (segment: unknown) => ({ detail: segmentText(segment as Segment), facts: {} });
-    const contents = { types: ['Segment'], member: content, client: content };
+    const content = (packet: unknown) => ({ detail: packetText(packet as Packet), facts: {} });
+    const contents = { types: PROGRAM_WIRE.types, member: content, client: content };
     this.#segments = new MessageLog(moment, contents, this.#hostName);
   }
 
@@ -121,7 +122,9 @@ export class ProgramRecorder {
     const [notes, journal] = [this.#notes, this.#journal];
 
     if (drivers !== null) drivers.earlyObserver = coreNotes(this.#states, journal);
-    world.network.trace = this.#segments;
+    const datagrams = new DatagramLog(world, journal, this.#segments);
+    world.network.trace = datagrams;
+    world.udpObservers.push((host, datagram, did) => datagrams.onUdp(host, datagram, did));
     world.tcpObservers.push((host, connection, did) => journal.onTcp(host, connection, did));
     for (const { files, name } of world.members)
       files.disk.observer = (did) => journal.onFile(name, did);
@@ -242,7 +245,10 @@ export class ProgramRecorder {
       const text = statement
         ? shortSql(statement.text).replace(/^\w*/, '').trimStart()
         : preview(detail);
-      const ordinal = counts.get(`${from} ${to} ${type}`) ?? 0;
+      const { isCopy = false, lost = null, destination } = message.datagram ?? {};
+      const route = destination ? `to ${destination}` : `connection ${connection.number}`;
+      // A copy follows its original, and shares its number.
+      const ordinal = (counts.get(`${from} ${to} ${type}`) ?? 0) - Number(isCopy);
       counts.set(`${from} ${to} ${type}`, ordinal + 1);
       return {
         id,
@@ -250,8 +256,8 @@ export class ProgramRecorder {
         to: this.#system.world.members.some(({ name }) => name === to) ? to : from,
         type,
         ordinal,
-        isCopy: false,
-        detail: `${text} (connection ${connection.number})`.trimStart(),
+        isCopy,
+        detail: `${text} (${route})`.trimStart(),
         facts: {
           ...factsOf(message, transactions),
           ...(size !== undefined && { size, waited: waited! }),
@@ -260,7 +266,7 @@ export class ProgramRecorder {
         sentAt: sent.time,
         arrivesAt: read?.time ?? null,
         deliveredAt: read?.event ?? null,
-        lost: null,
+        lost,
       };
     });
   }
@@ -321,13 +327,21 @@ const NOTED: ReadonlySet<Entry['kind']> = new Set([
 ]);
 
 function factsOf(message: Message, transactions: Transactions): RecordedMessage['facts'] {
+  if (message.datagram !== undefined) return {};
   const { number: connection, server: database } = message.connection;
   const number = transactions.of(message)?.number;
   if (number === undefined) return { connection };
   return number === 0 ? { connection, database } : { connection, database, transaction: number };
 }
 
-function segmentText({ kind, bytes }: Segment): string {
+function packetText(packet: Packet): string {
+  if (packet.type === 'Datagram') {
+    const { source, destination, bytes, isRefusal } = packet;
+    return isRefusal
+      ? `port ${source.port} is closed`
+      : `${bytes.length} bytes to ${destination.address}:${destination.port}`;
+  }
+  const { kind, bytes } = packet;
   if (bytes === null) return kind;
   return bytes.length === 0 ? 'probe' : `${bytes.length} bytes`;
 }

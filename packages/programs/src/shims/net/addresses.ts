@@ -1,19 +1,18 @@
 /** A machine has one IPv4 address in the network, and the loopback addresses of both families. */
 import { SocketAddress } from 'node:net';
 import { posix } from 'node:path';
-import type { Endpoint } from '../../kernel/ports.ts';
+import { type Endpoint, isLoopback, isWildcard } from '../../kernel/ports.ts';
 import type { ThreadHost } from '../thread-host.ts';
 
 export interface AddressInfo extends Endpoint {
   readonly family: 'IPv4' | 'IPv6';
 }
 
+export { isLoopback, isWildcard };
+
 const MAPPED = '::ffff:';
 
 export const isIPv6 = (address: string): boolean => address.includes(':');
-export const isLoopback = (address: string): boolean =>
-  address === '::1' || address.startsWith('127.');
-export const isWildcard = (address: string): boolean => address === '::' || address === '0.0.0.0';
 
 /** Returns the kernel's spelling of an IP address. */
 export function canonical(address: string): string {

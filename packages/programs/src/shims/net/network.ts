@@ -38,7 +38,7 @@ export function normalizeArguments(args: readonly unknown[]): Arguments {
 }
 
 /** Publishes on one of the thread's diagnostics channels. */
-export function publish({ host }: Network, name: string, message: object): void {
+export function publish({ host }: Pick<Network, 'host'>, name: string, message: object): void {
   const channels = host.builtin('diagnostics_channel') as typeof import('node:diagnostics_channel');
   if (channels.hasSubscribers(name)) channels.channel(name).publish(message);
 }

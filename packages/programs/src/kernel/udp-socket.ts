@@ -1,0 +1,105 @@
+/** One UDP socket of a machine: its address and options, and which datagrams it accepts. */
+import { covers, type Endpoint } from './ports.ts';
+
+/** The default size of a socket's buffers in Linux, which is also the most that one may ask for. */
+export const UDP_BUFFER_BYTES = 212_992;
+/** Linux counts about this much for each datagram in a buffer, besides its payload. */
+const OVERHEAD_BYTES = 832;
+
+/** The interfaces of a machine, as `os.networkInterfaces` names them. */
+export type Device = 'lo' | 'eth0';
+
+export interface Datagram {
+  readonly type: 'Datagram';
+  readonly source: Endpoint;
+  readonly destination: Endpoint;
+  readonly bytes: Uint8Array;
+  /** Whether its socket is connected. Only such a socket learns that nobody listens. */
+  readonly isConnected: boolean;
+  /** True for ICMP's answer that the port `source` is closed. */
+  readonly isRefusal: boolean;
+}
+
+export interface Membership {
+  readonly group: string;
+  readonly device: Device;
+  /** Null for any source. */
+  readonly source: string | null;
+}
+
+/** The program's side of a socket. */
+export interface UdpOwner {
+  onDatagram(datagram: Datagram): void;
+  onRefused(): void;
+}
+
+export interface UdpBinding extends Endpoint {
+  readonly isIPv6Only: boolean;
+  readonly reusesAddress: boolean;
+  readonly reusesPort: boolean;
+  /** False if it was bound only in order to send. */
+  readonly isListener: boolean;
+}
+
+export class UdpSocket {
+  readonly binding: UdpBinding;
+  readonly owner: UdpOwner;
+  /** Set while it is connected. */
+  remote: Endpoint | null = null;
+  /** Whether a refusal has arrived that the program has not been told of. */
+  isRefused = false;
+  mayBroadcast = false;
+  multicastDevice: Device | null = null;
+  multicastTtl = 1;
+  loopsMulticast = true;
+  memberships: readonly Membership[] = [];
+  receiveBufferBytes: number = UDP_BUFFER_BYTES;
+  sendBufferBytes: number = UDP_BUFFER_BYTES;
+  /** The datagrams that the program has not read. */
+  readonly #unread: Datagram[] = [];
+  #unreadBytes = 0;
+
+  constructor(binding: UdpBinding, owner: UdpOwner) {
+    this.binding = binding;
+    this.owner = owner;
+  }
+
+  get isFull(): boolean {
+    return this.#unreadBytes >= this.receiveBufferBytes;
+  }
+
+  /** Of the sockets that match a unicast datagram, the one with the highest rank gets it. */
+  get rank(): number {
+    const { address } = this.binding;
+    const ofAddress = { '::': 0, '0.0.0.0': 1 }[address] ?? 4;
+    return ofAddress + (this.remote === null ? 0 : 2);
+  }
+
+  matches({ source, destination }: Datagram): boolean {
+    const { binding, remote } = this;
+    if (binding.port !== destination.port || !covers(binding, destination.address)) return false;
+    return remote === null || (remote.address === source.address && remote.port === source.port);
+  }
+
+  /**
+   * Whether it has joined the datagram's group for its source. Null if it has not joined at all.
+   */
+  hasJoined({ source, destination }: Datagram, device: Device): boolean | null {
+    const own = this.memberships.filter(
+      (one) => one.group === destination.address && one.device === device,
+    );
+    if (own.length === 0) return null;
+    return own.some((one) => one.source === null || one.source === source.address);
+  }
+
+  put(datagram: Datagram): void {
+    this.#unread.push(datagram);
+    this.#unreadBytes += datagram.bytes.length + OVERHEAD_BYTES;
+  }
+
+  take(): Datagram | undefined {
+    const datagram = this.#unread.shift();
+    if (datagram !== undefined) this.#unreadBytes -= datagram.bytes.length + OVERHEAD_BYTES;
+    return datagram;
+  }
+}

@@ -1,0 +1,132 @@
+/**
+ * Adds datagrams to the journal, as one-way messages with their fates. A broadcast or multicast is
+ * one message for each host that listens to it.
+ */
+import type { Flight } from 'seedraft/sim';
+import type { UdpActivity } from '../../kernel/activity.ts';
+import { isBroadcast, isMulticast } from '../../kernel/ports.ts';
+import type { Datagram } from '../../kernel/udp-socket.ts';
+import type { Packet } from '../../kernel/wire.ts';
+import type { Host } from '../host.ts';
+import type { ProgramWorld } from '../world.ts';
+import type { DatagramFacts, Journal, Message } from './journal.ts';
+import { plainData } from './payloads.ts';
+
+type Trace = NonNullable<ProgramWorld['network']['trace']>;
+type Loss = NonNullable<DatagramFacts['lost']>['reason'];
+
+export class DatagramLog implements Trace {
+  readonly #world: ProgramWorld;
+  readonly #journal: Journal;
+  readonly #packets: Trace;
+  /** The message of each datagram, and that of its copy if the network has made one. */
+  readonly #messages = new WeakMap<Packet, Message[]>();
+  /** The hosts that have ever listened to a group, each with that group. */
+  readonly #listeners = new Set<string>();
+  /** Messages to a group, for any other host. They count only if it reads them. */
+  readonly #unexpected = new WeakSet<Message>();
+
+  /** Passes all that the network tells on to `packets`. */
+  constructor(world: ProgramWorld, journal: Journal, packets: Trace) {
+    this.#world = world;
+    this.#journal = journal;
+    this.#packets = packets;
+  }
+
+  onUdp(host: Host, datagram: Datagram, activity: UdpActivity): void {
+    if (activity.type === 'sent') this.#sent(host, datagram, this.#world.members[activity.to - 1]);
+    else if (activity.type === 'read') this.#read(datagram);
+    else if (activity.type === 'overflowed') this.#lose(datagram, 'evicted');
+    else this.#lose(datagram, host.isAlive ? 'refused' : 'down');
+  }
+
+  #sent({ name }: Host, datagram: Datagram, to: Host | undefined): void {
+    const { address, port } = datagram.destination;
+    const isGroup = isBroadcast(address) || isMulticast(address);
+    const destination = isGroup || to === undefined ? `${address}:${port}` : `port ${port}`;
+    const receiver = to?.name ?? address;
+    const message: Message = {
+      connection: {
+        number: 0,
+        client: name,
+        server: receiver,
+        entries: [],
+        messages: [],
+        isBroken: false,
+      },
+      from: name,
+      to: receiver,
+      type: 'UDP',
+      detail: plainData(Buffer.from(datagram.bytes)).detail,
+      sent: this.#journal.now(),
+      read: null,
+      datagram: { destination, isCopy: false, lost: null },
+    };
+    this.#messages.set(datagram, [message]);
+    const listener = `${receiver} ${destination}`;
+    if (isGroup && to!.udp.socketsFor(datagram).length > 0) this.#listeners.add(listener);
+    if (isGroup && !this.#listeners.has(listener)) this.#unexpected.add(message);
+    else this.#insert(message);
+    if (to === undefined) this.#lose(datagram, 'dropped');
+  }
+
+  #insert(message: Message): void {
+    const { messages } = this.#journal;
+    const before = messages.findLastIndex(({ sent }) => sent.order <= message.sent.order);
+    messages.splice(before + 1, 0, message);
+  }
+
+  /** A datagram and its copy are alike, so the first fate is taken for that of the original. */
+  #inTransit(packet: Packet): Message | undefined {
+    return this.#messages
+      .get(packet)
+      ?.find(({ read, datagram }) => read === null && datagram!.lost === null);
+  }
+
+  #read(datagram: Datagram): void {
+    const message = this.#inTransit(datagram);
+    if (message === undefined) return;
+    message.read = this.#journal.now();
+    if (this.#unexpected.delete(message)) this.#insert(message);
+  }
+
+  #lose(packet: Packet, reason: Loss): void {
+    const message = this.#inTransit(packet);
+    if (message !== undefined) message.datagram!.lost = { reason, at: this.#world.now };
+  }
+
+  /** Returns the message of a flight, if that is a datagram. */
+  #messageOf({ message, copy }: Flight): Message | undefined {
+    const known = this.#messages.get(message as Packet);
+    if (known === undefined || !copy) return known?.[0];
+    if (known.length === 1) {
+      const original = known[0]!;
+      known.push({ ...original, datagram: { ...original.datagram!, isCopy: true } });
+      if (this.#unexpected.has(original)) this.#unexpected.add(known[1]!);
+      else this.#insert(known[1]!);
+    }
+    return known[1];
+  }
+
+  #noteWait(flight: Flight): void {
+    const message = this.#messageOf(flight);
+    if (message === undefined || flight.size === 0) return;
+    message.size = flight.size;
+    message.waited = flight.waited;
+  }
+
+  onSend(flight: Flight, arrival: number): void {
+    this.#packets.onSend(flight, arrival);
+    this.#noteWait(flight);
+  }
+
+  onTransmitted(flight: Flight, arrival: number): void {
+    this.#packets.onTransmitted?.(flight, arrival);
+    this.#noteWait(flight);
+  }
+
+  onLost(flight: Flight, loss: Loss): void {
+    this.#packets.onLost(flight, loss);
+    if (this.#messageOf(flight) !== undefined) this.#lose(flight.message as Packet, loss);
+  }
+}

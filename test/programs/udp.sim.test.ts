@@ -1,0 +1,35 @@
+/**
+ * Proves: a run of programs with UDP starts at once, and its recording has each datagram's fate.
+ */
+import { expect, test } from 'vitest';
+import { recorderOf } from './recorded.ts';
+
+const { play } = await recorderOf('gossip/seedraft.config.ts');
+const workload = { for: '2s', clients: 1, rate: 1 };
+
+test('a program that only listens on UDP is ready, and its datagrams are messages', () => {
+  const { result, recording } = play({ workload });
+  expect([result.verdict, result.warnings]).toEqual(['pass', undefined]);
+  expect(recording.messages).toHaveLength(20);
+  expect(recording.messages.filter(({ from }) => from === 'peer-2')[0]).toMatchObject({
+    to: 'peer-1',
+    type: 'UDP',
+    detail: 'value 1 of peer-2 (to 239.1.1.1:5000)',
+    deliveredAt: expect.any(Number),
+  });
+});
+
+test('the recording has copies and losses, and a restarted program gets its port again', () => {
+  const { result, recording } = play({
+    workload,
+    network: { drop: '20%', duplicate: '20%' },
+    faults: [{ at: '450ms', crash: 'peer-1', for: '200ms' }],
+  });
+  expect(result.rule).toBe('hears ten values');
+  const fates = recording.messages.map(
+    ({ isCopy, lost }) => lost?.reason ?? (isCopy ? 'copy' : 'read'),
+  );
+  expect(new Set(fates)).toEqual(new Set(['read', 'copy', 'dropped', 'down']));
+  const last = recording.messages.findLast(({ to, lost }) => to === 'peer-1' && lost === null);
+  expect(last!.sentAt).toBeGreaterThan(700_000);
+});
