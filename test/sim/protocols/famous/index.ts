@@ -1,2 +1,18 @@
-/** Well-known protocols, each with errors that were published. */
-export const FAMOUS = [];
+/** Well-known protocols, each with errors that were published, and a schedule that shows each. */
+import { abd, abdWithLostDisk } from './abd.ts';
+import { fastPaxos } from './fast-paxos.ts';
+import { kafka } from './kafka.ts';
+import { raft, raftWithChanges } from './raft.ts';
+import { twoPhaseCommit } from './two-phase-commit.ts';
+import { zab } from './zab.ts';
+
+export const FAMOUS = [
+  raft,
+  raftWithChanges,
+  abd,
+  abdWithLostDisk,
+  zab,
+  kafka,
+  fastPaxos,
+  twoPhaseCommit,
+];

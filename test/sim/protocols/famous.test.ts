@@ -1,0 +1,18 @@
+/** Proves that each published error breaks a rule, in steps that its correct protocol passes. */
+import { describe, expect, test } from 'vitest';
+import { FAMOUS } from './famous/index.ts';
+import { play, SWARM } from './play.ts';
+
+describe.each(FAMOUS)('$name', ({ create, mistakes }) => {
+  for (const [mistake, { voters, schedule }] of Object.entries(mistakes))
+    test(`a schedule fails only with the mistake: ${mistake}`, () => {
+      const scenario = { cluster: { voters }, workload: { kind: 'protocol' }, schedule };
+      expect(['agreement', 'LIN']).toContain(play(create(mistake), scenario).rule);
+      expect(play(create(), scenario).verdict).toBe('pass');
+    });
+
+  if (Object.keys(mistakes).length > 0) return;
+  test('passes a timed run', () => {
+    expect(play(create(), SWARM).verdict).toBe('pass');
+  });
+});

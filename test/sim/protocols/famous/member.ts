@@ -1,0 +1,77 @@
+/** What the protocols of this folder share. */
+
+/** Makes a member from a handler for each type of input and message. */
+export const memberOf = (create) => (ports) => {
+  let effects = {};
+  const persist = () => {
+    effects.persist ??= { send: [] };
+    return effects.persist;
+  };
+  const copies = (names, message) => [names].flat().map((to) => ({ to, message }));
+  const handlers = create(ports, {
+    others: ports.members.filter((one) => one !== ports.name),
+    majority: Math.floor(ports.members.length / 2) + 1,
+    send: (names, message) => effects.send.push(...copies(names, message)),
+    sendWhenDurable: (names, message) => persist().send.push(...copies(names, message)),
+    write: (key, value) => {
+      persist().records = { ...persist().records, [key]: value };
+    },
+    reply: (reply) => effects.replies.push(reply),
+    wakeIn: (least, most = least) => {
+      effects.deadline = now + ports.draw.integer(least, most);
+    },
+  });
+  let now = 0;
+  return {
+    state: handlers.state,
+    step(input) {
+      now = input.at;
+      effects = { send: [], replies: [] };
+      const { from, message, request } = input;
+      handlers[(message ?? input).type]?.(message ?? request, from);
+      return effects;
+    },
+  };
+};
+
+/** A log whose changes are one record each, so that a crash cannot tear them. */
+export function storedLog(records, write) {
+  const log = [];
+  let changes = 0;
+  const apply = ({ start, entries }) => {
+    log.length = start;
+    log.push(...entries);
+    changes += 1;
+  };
+  while (records.has(`log/${changes}`)) apply(records.get(`log/${changes}`));
+  const replaceFrom = (start, entries) => {
+    write(`log/${changes}`, { start, entries });
+    apply({ start, entries });
+  };
+  return { log, replaceFrom };
+}
+
+/** Clients' requests that wait until the log is committed up to their entries. */
+export function waitingRequests(reply) {
+  const waiting = [];
+  return {
+    add: (request, length) => waiting.push({ request, length }),
+    clear: () => waiting.splice(0),
+    answerUpTo(commit) {
+      while (waiting[0]?.length <= commit) reply({ request: waiting.shift().request });
+    },
+  };
+}
+
+export const committed = ({ log, commit }) => ({ entries: log, first: 1, last: commit });
+export const appends = () => ({ next: (draw) => ({ f: 'append', input: draw.id }) });
+
+/** The steps of a schedule, from text in which line breaks and semicolons separate them. */
+export const steps = (text) => text.trim().split(/\s*[;\n]\s*/);
+
+/** The steps in which each of `peers` gets the latest `question` of `from`, and answers it. */
+export const exchange = (from, peers, question, answer) =>
+  peers
+    .split(' ')
+    .map((to) => `deliver ${from}->${to} ${question}; deliver ${to}->${from} ${answer}`)
+    .join('\n');
