@@ -58,7 +58,7 @@ export class ClientNumbers {
       const position = draw(1) % this.#ranges.length;
       return (Math.max(this.#ranges[position]!, rangeOf(latest)) + 1) * RANGE + position;
     }
-    // Other clients have got the blocks in between.
+    // A deployed client reserves its numbers in blocks, and other clients may have taken the next.
     const next = latest + ID_STEP;
     return next % BLOCK < ID_STEP ? next + (draw(1) % 2) * BLOCK : next;
   }

@@ -36,6 +36,8 @@ export interface WorkloadClient {
 
 /** The operations per second of the clients that follow a schedule. */
 const RATE_AFTER_SCHEDULE = 40;
+/** The inputs of a shrunk schedule keep values of `draw.id` from a run with more operations. */
+const IDS_OF_SCHEDULE = 10_000;
 
 interface Client extends WorkloadClient {
   readonly arrival: Stream;
@@ -73,6 +75,9 @@ export class ProtocolClients implements ClientHandlers {
   #lastIndex = -1;
   /** A schedule has numbered its own processes below this. */
   #firstProcess = 0;
+  #skippedIds = 0;
+  /** False once a client may count on its name, so that no new client can take its place. */
+  areReplaceable = true;
 
   constructor(world: ProtocolWorld) {
     this.#world = world;
@@ -128,6 +133,7 @@ export class ProtocolClients implements ClientHandlers {
     const count = Math.max(4, members.length);
     this.#pace = new Pace(this.#world, count, RATE_AFTER_SCHEDULE);
     this.#firstProcess = this.#operations.length;
+    this.#skippedIds = IDS_OF_SCHEDULE;
     for (let n = 0; n < count; n += 1) {
       const client = this.#add(this.#lastIndex + 1 + n);
       client.target = 1 + (n % members.length);
@@ -261,13 +267,14 @@ export class ProtocolClients implements ClientHandlers {
 
   /** Returns the client's next operation and its number. `invoke` must follow. */
   draw(client: WorkloadClient): { readonly id: number; readonly asked: ProtocolOperation } {
-    client.draw.id = this.#operations.length + 1;
+    client.draw.id = this.#skippedIds + this.#operations.length + 1;
     const asked = this.#next(client);
     // A client that learns or knows its number may count on its name, as the holder of a lock does.
     const mayLeave =
       client.user!.learn === undefined &&
       !client.draw.isIdentified &&
       this.#world.protocol.workload!.length === 0;
+    this.areReplaceable &&= mayLeave;
     return { id: this.#numbers.next(client.index, mayLeave), asked };
   }
 

@@ -7,10 +7,10 @@
 
 import { NO_SUCCESS } from '../engine/outcomes.ts';
 import type { HandlerCount, MissedFault, PlayOptions, RunResult } from '../engine/result.ts';
-import { inconclusive } from '../engine/stop-reason.ts';
+import { inconclusive, PASS } from '../engine/stop-reason.ts';
 import type { System } from '../engine/system.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { Protocol } from '../protocol/protocol.ts';
+import { type Protocol, RECOVERS } from '../protocol/protocol.ts';
 import { formatProtocolStep } from '../protocol/schedule/step.ts';
 import { isSearchable, type Permissions, permissionsOf } from '../protocol/search/assumptions.ts';
 import { NoStepForOperation } from '../protocol/search/clients.ts';
@@ -26,12 +26,12 @@ import { StreamDraw } from '../workloads/user-workload.ts';
 
 /** The events of all runs of a seed. They take about as long as one timed run does. */
 const EVENTS = { withClients: 9_000, without: 2_500 };
-/**
- * Some errors need a fresh cluster, and others a long history. Few protocols without clients do.
- */
+/** The lengths of runs vary, since some errors need a fresh cluster and others a long history. */
 const STEPS = { withClients: [100, 300, 800, 1600], without: [50, 100, 200, 400] };
 /** The share of the runs that end healed, unless the protocol checks their end. */
 const HEALED = 0.25;
+/** No timed run has a longer outage, in µs. A protocol's backoff may grow with the outage. */
+const MAX_OUTAGE = 30_000_000;
 
 /** A Raft cluster has short seeds, since all runs of a seed have the same settings. */
 const CLUSTER = { events: 4_000, steps: [200, 400, 800, 1600] };
@@ -73,6 +73,14 @@ export function searchBySteps(
   const { hash, verdict } = last.result;
   if (verdict === 'pass' && replayed.verdict === 'pass')
     return withCountsOf(passed, { ...replayed, schedule, missedFaults: missedIn(plan) });
+  if (
+    verdict === 'pass' &&
+    options.stopAt === undefined &&
+    replayed.rule !== null &&
+    own &&
+    plan.expect === 'pass'
+  )
+    return `${NOT_SEARCHED} a schedule does not call the workload, on which a rule depends`;
   // A schedule does not call the workload, and code that keeps state may fail only once.
   const isRepeated = replayed.hash === hash && (replayed.verdict === verdict || replayed.identity);
   const isLost = verdict !== 'pass' && !isRepeated && options.stopAt === undefined;
@@ -116,6 +124,7 @@ function shortRun(
   let system: ProtocolSystem | undefined;
   let target: ProtocolTarget;
   let hasSteps = true;
+  let mustRecover = true;
   const choose = (): void => {
     target.begin();
     try {
@@ -125,6 +134,8 @@ function shortRun(
       throw thrown;
     }
     const checksEnd = system!.world.rules.hasEnd || own.history !== undefined;
+    // The clients after `heal` are new, and cannot release what an earlier one holds.
+    mustRecover = system!.clients.areReplaceable && system!.world.now <= MAX_OUTAGE;
     if (checksEnd || draw.chance(HEALED)) target.heal();
   };
   const create = (): ProtocolSystem => {
@@ -135,6 +146,8 @@ function shortRun(
   const result = play(plan, {}, create);
   // There is no system if the protocol's definition is wrong.
   const schedule = (): string[] => system?.player?.performed.map(formatProtocolStep) ?? [];
+  if (result.rule === RECOVERS && !mustRecover)
+    return { result: { ...result, ...PASS }, schedule: () => schedule().slice(0, -1) };
   return hasSteps ? { result, schedule } : null;
 }
 

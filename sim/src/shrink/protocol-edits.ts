@@ -44,12 +44,14 @@ export function renumbered(steps: Steps): Steps {
     return new Map(used.sort((one, other) => one - other).map((value, rank) => [value, rank]));
   };
   const [operations, clients] = [ranksOf('operation'), ranksOf('client')];
+  // An input may contain the number of its client, which a client after `heal` must not get.
+  const keepsClients = steps.at(-1)?.step === 'heal';
   return steps.map((step) =>
     'operation' in step
       ? {
           ...step,
           operation: operations.get(step.operation)! + 1,
-          client: clients.get(step.client)!,
+          client: keepsClients ? step.client : clients.get(step.client)!,
         }
       : step,
   );

@@ -3,6 +3,7 @@
 import type { Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { shortClientName } from '../protocol/client-numbers.ts';
+import type { ProtocolClients } from '../protocol/clients.ts';
 import type { Invocation, ProtocolObserver } from '../protocol/early-observer.ts';
 import type { SimProtocolMember } from '../protocol/member.ts';
 import type {
@@ -134,11 +135,12 @@ class StepRecorder implements ProtocolObserver {
   }
 
   #add(step: ProtocolStep): void {
-    const { now, faultEpoch } = this.#world;
+    const { now, faultEpoch, clients, protocol } = this.#world;
     // The healed end of a schedule takes the place of the run's.
     if (this.#steps.at(-1)?.step === 'heal') return;
     if (faultEpoch > 0) {
-      this.#steps.push({ step: 'heal' });
+      const { areReplaceable } = clients as ProtocolClients;
+      if (areReplaceable || protocol.recovers === undefined) this.#steps.push({ step: 'heal' });
       return;
     }
     if (now > this.#now) this.#steps.push({ step: 'wait', micros: now - this.#now });

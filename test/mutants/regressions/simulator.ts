@@ -24,7 +24,7 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
   },
   'committed-amid-a-removal': {
     file: 'sim/src/properties/s21-acknowledged-stays.ts',
-    find: ' && !isQuorum(this.#committedIn!, holds)',
+    find: ' && !isQuorum(this.#committedIn ?? configuration, holds)',
     replace: '',
   },
   'configuration-under-way': {

@@ -37,7 +37,7 @@ describe('which seeds search', () => {
       expect(searching(pings(), written)).toBe(0);
   });
 
-  test.each(['drop', 'pause', 'partition', 'partition:bridge', 'hold', 'network'])(
+  test.each(['drop', 'pause', 'partition', 'partition:bridge', 'hold', 'old-messages', 'network'])(
     'none does without %s, and a scenario that asks for it gets a note',
     (excluded) => {
       const own = pings({ without: [excluded] });
@@ -215,6 +215,80 @@ describe('the step heal', () => {
       expect(schedule.length).toBeLessThan(15);
     },
   );
+});
+
+describe('a correct protocol passes', () => {
+  const verdicts = (own, count = 4) => seeds(count).map((seed) => play(own, SEARCH, seed).rule);
+  const serving = (answer, options) =>
+    pings({
+      members: 1,
+      without: ['crash', 'crash-all'],
+      member: () => {
+        const state = {};
+        const step = ({ request, at }) =>
+          request && { replies: [{ request: request.id, ...answer(request, state, at) }] };
+        return { state: () => state, step };
+      },
+      ...options,
+    });
+
+  test('with a workload that draws until two values differ', () => {
+    const next = (draw) => {
+      const from = draw.integer(0, 3);
+      for (let tries = 0; tries < 1000; tries += 1)
+        if (draw.integer(0, 3) !== from) return { f: 'transfer' };
+      throw new Error('the draw repeats one value');
+    };
+    const own = serving(() => ({ output: 1 }), { workload: () => ({ next }) });
+    expect(play(own, SEARCH).verdict).toBe('pass');
+  });
+
+  test('with `recovers`, although the holder of its lock is gone after `heal`', () => {
+    const lock = ({ f, input }, state) => {
+      if ((state.holder ?? input) !== input) return { refused: 'held' };
+      state.holder = f === 'acquire' ? input : null;
+      return { output: f };
+    };
+    const workload = (client, holds = false) => ({
+      next: () => ({ f: holds ? 'release' : 'acquire', input: client }),
+      learn: ({ f }) => {
+        holds = f === 'acquire';
+      },
+    });
+    const own = serving(lock, { workload, recovers: 1000 });
+    expect(scheduled(own, ['c0#1 acquire 0 at n1', 'heal'])).toMatchObject({ reason: null, rule: 'recovers' });
+    expect(verdicts(own, 2)).toEqual([null, null]);
+  });
+
+  test('with a rule that reads what the workload has noted', () => {
+    const proposed = new Set();
+    const next = ({ id }) => {
+      proposed.add(id);
+      return { f: 'add', input: id };
+    };
+    const check = (_, { type, operation }) =>
+      type === 'invoke' && !proposed.has(operation.input) ? 'nobody proposed it' : undefined;
+    const watch = () => {
+      proposed.clear();
+      return { check };
+    };
+    const rules = [{ name: 'valid', definition: '', watch }];
+    const own = serving(() => ({ output: 1 }), { workload: () => ({ next }), rules });
+    const { verdict, warnings } = play(own, SEARCH);
+    expect([verdict, warnings.join()]).toEqual(['pass', expect.stringContaining('the workload')]);
+  });
+
+  test('a shrunk schedule, whose inputs have values of draw.id from a longer run', () => {
+    const once = ({ input }, state) => {
+      if (state[input]) throw new Error(`${input} is not unique`);
+      state[input] = true;
+      return { output: 1 };
+    };
+    const workload = () => ({ next: ({ id }) => ({ f: 'add', input: id }) });
+    const result = scheduled(serving(once, { workload }), ['c0#1 add 3 at n1', 'heal']);
+    expect(result).toMatchObject({ verdict: 'pass' });
+    expect(result.operations.acknowledged).toBeGreaterThan(3);
+  });
 });
 
 test('a lost answer leaves its operation open for a retry, and the latest message needs no number', () => {

@@ -92,7 +92,11 @@ export class SearchClients {
     const { f, to, input = null } = asked;
     const named = to === undefined ? null : world.member(clients.idOf(to, f));
     // The request is lost, and like a lost message it has no step.
-    if (named?.isRunning === false) return;
+    if (named?.isRunning === false) {
+      if (client.latest !== null) this.#byOperation.delete(client.latest.step.operation);
+      client.latest = null;
+      return;
+    }
     const member = named?.name ?? chosen;
     const mode = asked.readOnly === true ? 'readOnly' : asked.retry === true ? 'retry' : undefined;
     const { index } = client;

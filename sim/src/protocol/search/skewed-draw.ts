@@ -11,6 +11,9 @@ import { WorkloadDraw } from '../../workloads/user-workload.ts';
 /** A choice among more values may be meant to be unique. */
 const MAX_SMALL_CHOICE = 16;
 
+/** A workload may draw until two values differ, so an operation's later choices are fair. */
+const MAX_SKEWED_CHOICES = 32;
+
 const SKEWED_CHANCES = [0.05, 0.5, 0.5, 0.95];
 
 export interface Skew {
@@ -21,6 +24,7 @@ export interface Skew {
 
 export class SkewedDraw extends WorkloadDraw {
   readonly #skew: Skew;
+  readonly #skewed = { operation: 0, choices: 0 };
 
   constructor(stream: Stream, client: number, plan: WorkloadPlan, skew: Skew) {
     super(stream, client, plan);
@@ -61,6 +65,10 @@ export class SkewedDraw extends WorkloadDraw {
   /** Half of the choices stay as they are. */
   #isSkewed(choice: number): boolean {
     const { salt, strength } = this.#skew;
-    return (combine(salt, choice) & 1) === 0 && super.chance(strength);
+    if ((combine(salt, choice) & 1) === 1) return false;
+    const skewed = this.#skewed;
+    skewed.choices = skewed.operation === this.id ? skewed.choices + 1 : 1;
+    skewed.operation = this.id;
+    return skewed.choices <= MAX_SKEWED_CHOICES && super.chance(strength);
   }
 }

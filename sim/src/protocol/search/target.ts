@@ -117,7 +117,7 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
     const { last } = this;
     const { deadline, persist, send = NONE, replies = NONE } = effects;
     const member = this.#world.names.indexOf(name);
-    // A sum would count the messages, and a broadcast is no other kind of step than one message.
+    // Each type of output sets one bit, so a step's kind does not depend on how many it has.
     let outputs = this.#moments | Number(persist !== undefined);
     for (const { message } of send) outputs |= 8 << (purposeOf(message.type) % 28);
     for (const reply of replies) {
