@@ -1,8 +1,8 @@
 /**
  * `npm run bench [-- --json] [core|simulator|programs|servers|check|store|client|machine]` measures
  * each speed beside another implementation or a baseline in the same run. It only prints, and never
- * fails for being slow. `campaigns`, `services`, `search`, `steps`, `tables`, `archive`, `live`,
- * `start` and `failover` take minutes, and run only if they are named.
+ * fails for being slow. `campaigns`, `services`, `search`, `steps`, `protocols`, `tables`,
+ * `archive`, `live`, `start` and `failover` take minutes, and run only if they are named.
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -15,6 +15,7 @@ import { benchFailover } from './failover.ts';
 import { benchCheck } from './linearizability.ts';
 import { benchCounters, benchPauses } from './machine.ts';
 import { benchPrograms } from './programs.ts';
+import { benchProtocols } from './protocols.ts';
 import { percentile } from './rounds.ts';
 import { benchServers } from './servers.ts';
 import { type ByKind, benchSimulator, type Speed } from './simulator.ts';
@@ -45,7 +46,8 @@ const say = (line: string): void => {
 };
 const report: Record<string, unknown> = { node: process.version, cpu: cpus()[0]?.model ?? '' };
 
-const method = ['campaigns', 'services', 'search', 'steps', 'failover'].includes(positionals.join())
+const WITHOUT_ROUNDS = ['campaigns', 'services', 'search', 'steps', 'protocols', 'failover'];
+const method = WITHOUT_ROUNDS.includes(positionals.join())
   ? ''
   : `; medians of ${rounds} interleaved rounds`;
 say(`Node ${process.version}, ${cpus()[0]?.model ?? 'unknown CPU'}${method}`);
@@ -53,6 +55,7 @@ if (positionals.includes('campaigns')) report.campaigns = await benchCampaigns(v
 if (positionals.includes('services')) report.services = await reportServices(values, say);
 if (positionals.includes('search')) report.search = await benchSearch(values, say);
 if (positionals.includes('steps')) report.steps = await benchSteps(values, say);
+if (positionals.includes('protocols')) report.protocols = await benchProtocols(values, say);
 if (positionals.includes('tables')) report.tables = await benchTables(rounds, values, say);
 if (positionals.includes('archive')) report.archive = await benchArchive(rounds, values, say);
 if (positionals.includes('live')) report.live = await benchLive(rounds, say);
