@@ -16,7 +16,7 @@ import {
   planWorkload,
 } from './plan-common.ts';
 import type { Scenario } from './schema.ts';
-import { drawElectionCuts, type drawFaults, drawTrafficCuts, drawUserFaults } from './swarm.ts';
+import { drawElectionCuts, type drawFaults, drawSecondRecoveries, drawTrafficCuts, drawUserFaults } from './swarm.ts';
 
 interface PeerOptions {
   readonly classes: ReadonlySet<string>;
@@ -70,6 +70,12 @@ export function planPeers(
     );
     faults.push(...drawTrafficCuts(randomness, switches, duration, firstFree()));
     faults.push(...drawElectionCuts(randomness, switches, duration, firstFree()));
+    const mayRestartAll =
+      classes.has('rolling-restart') && scenario.swarm.includes('process') && intensity !== 'calm';
+    const drawnFaults = faults.slice(explicitCount);
+    faults.push(
+      ...drawSecondRecoveries(randomness, { switches, mayRestartAll }, drawnFaults, duration, firstFree()),
+    );
   }
 
   const plan: Plan = {

@@ -18,7 +18,9 @@ import {
   KNOB_GROUPS,
 } from '../faults/index.ts';
 import { own } from '../faults/own.ts';
+import { crashAgain } from '../faults/programs/crash-again.ts';
 import { electionCut } from '../faults/programs/election-cut.ts';
+import { rollingRestart } from '../faults/programs/rolling-restart.ts';
 import { trafficCut } from '../faults/programs/traffic-cut.ts';
 import type { FaultPlan } from '../plan/plan.ts';
 import type { Draw, Randomness } from '../time/random.ts';
@@ -66,6 +68,10 @@ export function drawSwitches(
   return classes;
 }
 
+const OUTSIDE_EPISODES: ReadonlySet<string> = new Set(
+  [trafficCut, electionCut, crashAgain, rollingRestart].map(({ name }) => name),
+);
+
 interface FaultClass {
   readonly fault: Fault;
   readonly variant: string | undefined;
@@ -79,7 +85,7 @@ interface FaultClass {
 function shuffledClasses(draw: Draw, switches: ReadonlySet<string>): FaultClass[] {
   const classes: FaultClass[] = [];
   for (const fault of DRAWN_FAULTS) {
-    if (fault.name === trafficCut.name || fault.name === electionCut.name) continue;
+    if (OUTSIDE_EPISODES.has(fault.name)) continue;
     for (const variant of fault.variants ?? [undefined]) {
       const name = variant === undefined ? fault.name : `${fault.name}:${variant}`;
       if (switches.has(name)) classes.push({ fault, variant, order: draw.uint32(`order.${name}`) });
@@ -204,6 +210,33 @@ export function drawElectionCuts(
       duration,
     });
   });
+}
+
+const CRASHES: ReadonlySet<string> = new Set(['crash', 'crash-all', 'crash-in-write']);
+
+/**
+ * Draws the faults that test a recovery twice: a second crash after the first and the last of the
+ * `drawn` crashes, and for drivers of the core a restart of all members at the end.
+ */
+export function drawSecondRecoveries(
+  randomness: Randomness,
+  { switches, mayRestartAll }: { switches: ReadonlySet<string>; mayRestartAll: boolean },
+  drawn: readonly FaultPlan[],
+  duration: number,
+  firstId: number,
+): FaultPlan[] {
+  const crashes = drawn.filter(({ fault }) => CRASHES.has(fault) && switches.has(crashAgain.name));
+  const starts = [...new Set([...crashes.slice(0, 1), ...crashes.slice(-1)])].map(({ at }) => at);
+  const all = [
+    ...starts.map((at) => ({ fault: crashAgain, at })),
+    ...(mayRestartAll ? [{ fault: rollingRestart, at: duration }] : []),
+  ];
+  return all.map(({ fault, at }, position) =>
+    planFault(randomness, { fault, variant: undefined, order: 0 }, firstId + position, at, {
+      end: duration,
+      duration,
+    }),
+  );
 }
 
 /**

@@ -28,11 +28,14 @@ import { OS_CONSTANTS } from '../kernel/constants.ts';
 import { otherEnd } from '../kernel/tcp.ts';
 import type { CommitCut } from '../servers/machine.ts';
 import type { Host } from './host.ts';
+import type { Startup } from './startup.ts';
 import { Traffic } from './traffic.ts';
 import type { ProgramWorld } from './world.ts';
 
 /** The endpoint of clients in partitions. */
 const CLIENTS = 0;
+/** A program that has never written a file counts as recovered after this time, in µs. */
+const WITHOUT_FILES = 1_000_000;
 
 export interface NemesisOptions {
   /** Their machines suffer from the network only. */
@@ -40,6 +43,7 @@ export interface NemesisOptions {
   /** So do these, unless a fault names them. */
   readonly spared?: readonly Host[];
   readonly databases?: readonly Database[];
+  readonly startups?: readonly Startup[];
   /**
    * Sets the rate of the clients' operations, in ppm of the planned one; returns a function that
    * restores it.
@@ -54,6 +58,8 @@ const NETWORK_GROUPS: ReadonlySet<string | undefined> = new Set([
 ]);
 
 export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld {
+  /** The restarts that are due once all other faults are healed, in order. */
+  readonly finalRestarts: { readonly host: Host; readonly restart: () => void }[] = [];
   readonly #world: ProgramWorld;
   readonly #options: NemesisOptions;
   readonly #servers: readonly Host[];
@@ -126,6 +132,23 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
 
   hasStored(id: MemberId, write: 'truncation' | 'vote'): boolean {
     return this.#world.member(id).driven?.hasStored(write) === true;
+  }
+
+  watchRecovery(id: MemberId): () => boolean {
+    const host = this.#world.member(id);
+    const startup = this.#options.startups?.find((one) => one.host === host);
+    const { disk } = host.files;
+    // What a program writes while it starts belongs to its recovery.
+    let up = { boot: host.boots, at: Infinity, writes: Infinity };
+    return () => {
+      if (!host.isAlive || (startup?.serves === true && !startup.isReady)) return false;
+      if (up.boot !== host.boots) up = { boot: host.boots, at: this.now, writes: disk.writes };
+      return disk.writes > up.writes || (disk.writes === 0 && this.now >= up.at + WITHOUT_FILES);
+    };
+  }
+
+  restartAfterHealing(id: MemberId, restart: () => void): void {
+    this.finalRestarts.push({ host: this.#world.member(id), restart });
   }
 
   wallClockStep(id: MemberId, by: number): void {

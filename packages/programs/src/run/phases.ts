@@ -2,10 +2,11 @@
  * The phases of a run that depend on how programs start: the wait until they are ready, the
  * workload with its faults, and the wait until they have come up again.
  */
-import { type Micros, Violation } from 'seedraft/sim';
+import { EventKind, type Micros, Violation } from 'seedraft/sim';
 import { msg, type Phase, type Wait } from '#simulator';
 import type { ClientIterations } from './client-iterations.ts';
 import { describeLosses } from './disk-advice.ts';
+import type { Drivers } from './drivers.ts';
 import type { ProgramNemesis } from './nemesis.ts';
 import { LISTENS_WITHIN, type Startup } from './startup.ts';
 import type { ProgramWorld } from './world.ts';
@@ -141,4 +142,21 @@ export function* awaitRecovery(world: ProgramWorld, startups: readonly Startup[]
   if (failing === undefined) return;
   const message = msg`${failing.host} still fails at every start, ${Math.round(limit / 1e6)} s after every fault was over: ${failing.failure!}${describeLosses(failing.host)}`;
   throw Object.assign(new Violation(ALIVE, message), { cause: failing.thrown });
+}
+
+/** Performs the fault `rolling-restart`. The groups must work again before each restart. */
+export function* restartInTurn(
+  world: ProgramWorld,
+  { finalRestarts }: ProgramNemesis,
+  drivers: Drivers,
+  startups: readonly Startup[],
+): Phase<void> {
+  for (const { host, restart } of finalRestarts) {
+    yield* awaitRecovery(world, startups);
+    yield* drivers.awaitProgress(startups);
+    if (host.driven === null) continue;
+    const { boots } = host;
+    world.defer(0, EventKind.Later, host.id, restart);
+    yield { until: world.now + UP_WITHIN, isMet: () => host.boots > boots && host.driven !== null };
+  }
 }

@@ -48,6 +48,7 @@ import {
   awaitRecovery,
   idleWarnings,
   readinessWarnings,
+  restartInTurn,
   runWorkload,
 } from './phases.ts';
 import { RACE, RaceSearch } from './races/search.ts';
@@ -208,6 +209,7 @@ export class ProgramsSystem implements System {
       clients: this.#clientHosts,
       spared: this.world.members.filter((_, position) => machines[position]?.isSpared),
       databases: databasesOf(this.world, machines),
+      startups: this.#startups,
       tune: (rate) => this.#iterations.tune(rate),
     });
 
@@ -335,6 +337,8 @@ export class ProgramsSystem implements System {
 
     this.#iterations.end();
     this.#nemesis.healAll(HEALED_LATENCY);
+    if (this.drivers !== null)
+      yield* restartInTurn(world, this.#nemesis, this.drivers, this.#startups);
     seen.healed = world.now / 1000;
     world.reportFault('healed', 'every fault is over; clients begin nothing new');
 

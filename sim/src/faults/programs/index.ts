@@ -2,11 +2,13 @@
 import type { Fault } from '../../engine/fault.ts';
 import { commitCut } from './commit-cut.ts';
 import { connectionDrop, connectionReset } from './connection.ts';
+import { crashAgain } from './crash-again.ts';
 import { crashInWrite } from './crash-in-write.ts';
 import { dnsFailure, dnsSlow } from './dns.ts';
 import { electionCut } from './election-cut.ts';
 import { failover } from './failover.ts';
 import { hang } from './hang.ts';
+import { rollingRestart } from './rolling-restart.ts';
 import { trafficCut } from './traffic-cut.ts';
 import { wallClockStep } from './wall-clock-step.ts';
 import { onlyForPrograms } from './world.ts';
@@ -23,4 +25,6 @@ export const PROGRAM_FAULTS: readonly Fault[] = [
   commitCut,
   failover,
   electionCut,
+  crashAgain,
+  rollingRestart,
 ].map(onlyForPrograms);

@@ -61,6 +61,10 @@ export interface ProgramFaultWorld extends FaultWorld {
   interruptWrites(id: MemberId, changes: number, crash: () => void): () => void;
   /** See `DrivenMember.hasStored`. It is false for a program without a core. */
   hasStored(id: MemberId, write: 'truncation' | 'vote'): boolean;
+  /** Returns a function that tells whether the program has since restarted, come up and written. */
+  watchRecovery(id: MemberId): () => boolean;
+  /** Calls `restart` once the faults are healed and the group works, if the program has a core. */
+  restartAfterHealing(id: MemberId, restart: () => void): void;
   wallClockStep(id: MemberId, by: Micros): void;
   /** The working connections between this machine and others. */
   connectionsOf(id: MemberId): readonly OpenConnection[];

@@ -40,6 +40,8 @@ interface Interruption {
 export class Disk {
   /** Set while a run is recorded. */
   observer: ((activity: FileActivity) => void) | null = null;
+  /** The number of writes to files so far. */
+  writes = 0;
   readonly faults: TransientFault;
   readonly journal: Journal = new Journal();
   readonly #host: DiskHost;
@@ -145,6 +147,7 @@ export class Disk {
   write(file: Inode, offset: number, bytes: Uint8Array): number {
     const failure = this.faults.takeWriteFailure();
     if (failure !== null) throw fileError(failure === 'EIO' ? 'EIO' : 'ENOSPC', 'write');
+    this.writes += 1;
     const length = this.#lengthBeforeCrash(offset, bytes.length);
     this.#modify(file, offset + length).write(offset, bytes.subarray(0, length));
     return length;

@@ -1,0 +1,42 @@
+/**
+ * After all other faults, each driver of the core restarts in turn. What a driver has stored shows
+ * only when it boots, so without this the writes since its last crash would never be checked.
+ */
+import { z } from 'zod';
+import { described } from '../../engine/fault.ts';
+import { msg } from '../../violations/text.ts';
+import { defineFault } from '../define.ts';
+import { names, resolve, target } from '../target.ts';
+import type { ProgramFaultWorld } from './world.ts';
+
+const NAME = 'rolling-restart';
+
+export const rollingRestart = defineFault({
+  name: NAME,
+  group: 'process',
+  appliesTo: ['programs'],
+  needs: 'cores',
+  summary: 'once all other faults are over, the members crash and restart one by one',
+  schema: z.strictObject({
+    target: target().default('all'),
+    disk: z.enum(['kept', 'dropped', 'torn', 'drawn']).default('drawn'),
+  }),
+  subject: 'target',
+  draw: () => ({ target: 'all', disk: 'drawn' as const }),
+
+  inject(world: ProgramFaultWorld, { target: word, disk }, draw) {
+    // A member that is down now is up again by then.
+    const chosen = word === 'all' ? world.members : resolve(world, word, draw);
+    if (chosen.length === 0) return null;
+    for (const member of chosen) {
+      const restart = world.postponed<void>(() => {
+        world.crash(member.id, disk);
+        world.report(NAME, msg`${member} crashes, and restarts at once`, [NAME]);
+        world.restart(member.id);
+      });
+      world.restartAfterHealing(member.id, restart);
+    }
+    const message = msg`the members among ${names(chosen)} will restart one by one, after all other faults`;
+    return { ...described(message), classes: [], isPending: true };
+  },
+});
