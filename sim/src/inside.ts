@@ -94,7 +94,7 @@ export { parseProtocolStep } from './protocol/schedule/step.ts';
 export { notingSharedState } from './protocol/shared-state.ts';
 export { userPatch } from './recording/format/user-state.ts';
 export { EventNotes } from './recording/recorder/event-notes.ts';
-export { messageLine, recordEvents } from './recording/recorder/events.ts';
+export { eventRecorder, messageLine } from './recording/recorder/events.ts';
 export { FaultLog } from './recording/recorder/fault-log.ts';
 export { headerOf } from './recording/recorder/header.ts';
 export { type Contents, MessageLog, type Moment } from './recording/recorder/message-log.ts';

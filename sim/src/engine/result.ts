@@ -13,10 +13,14 @@ import type { OperationOutcomes } from './outcomes.ts';
 import type { RaceFinding, RaceReport } from './races.ts';
 import type { OperationCounts } from './tally.ts';
 
-/** For a person who follows the run of a protocol. */
+/** For a person who follows a run. */
 export interface Debugging {
   /** Gets each log line, with its event, time and member. */
   readonly onLog?: ((line: string) => void) | undefined;
+  /** Gets the lines of the trace of programs while they run. The result has them too. */
+  readonly onTrace?: ((lines: readonly string[]) => void) | undefined;
+  /** Gets about once a second what keeps a run of programs busy, or null. */
+  readonly onExchange?: ((sentence: string | null) => void) | undefined;
   /** A debugger stops at this event. */
   readonly breakAt?: number | undefined;
 }

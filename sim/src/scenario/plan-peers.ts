@@ -16,7 +16,13 @@ import {
   planWorkload,
 } from './plan-common.ts';
 import type { Scenario } from './schema.ts';
-import { drawElectionCuts, type drawFaults, drawSecondRecoveries, drawTrafficCuts, drawUserFaults } from './swarm.ts';
+import {
+  drawElectionCuts,
+  type drawFaults,
+  drawSecondRecoveries,
+  drawTrafficCuts,
+  drawUserFaults,
+} from './swarm.ts';
 
 interface PeerOptions {
   readonly classes: ReadonlySet<string>;
@@ -71,10 +77,19 @@ export function planPeers(
     faults.push(...drawTrafficCuts(randomness, switches, duration, firstFree()));
     faults.push(...drawElectionCuts(randomness, switches, duration, firstFree()));
     const mayRestartAll =
-      classes.has('rolling-restart') && scenario.swarm.includes('process') && intensity !== 'calm';
+      classes.has('rolling-restart') &&
+      scenario.swarm.includes('process') &&
+      scenario.liveness &&
+      intensity !== 'calm';
     const drawnFaults = faults.slice(explicitCount);
     faults.push(
-      ...drawSecondRecoveries(randomness, { switches, mayRestartAll }, drawnFaults, duration, firstFree()),
+      ...drawSecondRecoveries(
+        randomness,
+        { switches, mayRestartAll },
+        drawnFaults,
+        duration,
+        firstFree(),
+      ),
     );
   }
 

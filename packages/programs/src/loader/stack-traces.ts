@@ -60,6 +60,12 @@ function sourcePosition(script: string, line: number, column: number): string {
   return `${file}:${found.originalLine + 1}:${found.originalColumn + 1}`;
 }
 
+/** Like `sourcePosition`, but null for a file that is not of a program. */
+export const programPosition = (script: string, line: number, column: number): string | null =>
+  scripts.has(script) || script.startsWith(`${PROJECT}/`)
+    ? withProjectPaths(sourcePosition(script, line, column))
+    : null;
+
 /** Replaces positions in bundles by those in source files. */
 export function withSourceLines(text: string): string {
   if (!text.includes('program:')) return text;
@@ -89,6 +95,8 @@ function frameOf(site: NodeJS.CallSite, showsShims: boolean): string | null {
   const script = scriptOf(site);
   const text = String(site);
   if (site.isEval() && !isOfProgram(site)) return 'eval (<anonymous>)';
+  // The simulator calls listeners through this module (throw-site.ts).
+  if (script === 'node:vm') return null;
   if (script === '' || script.startsWith('node:')) return text;
   if (isOfProgram(site)) {
     const position = `${script}:${site.getLineNumber()}:${site.getColumnNumber()}`;

@@ -6,7 +6,6 @@ import { EventKind, type Micros, Violation } from 'seedraft/sim';
 import { msg, type Phase, type Wait } from '#simulator';
 import type { ClientIterations } from './client-iterations.ts';
 import { describeLosses } from './disk-advice.ts';
-import type { Drivers } from './drivers.ts';
 import type { ProgramNemesis } from './nemesis.ts';
 import { LISTENS_WITHIN, type Startup } from './startup.ts';
 import type { ProgramWorld } from './world.ts';
@@ -148,7 +147,7 @@ export function* awaitRecovery(world: ProgramWorld, startups: readonly Startup[]
 export function* restartInTurn(
   world: ProgramWorld,
   { finalRestarts }: ProgramNemesis,
-  drivers: Drivers,
+  drivers: { awaitProgress(startups: readonly Startup[]): Phase<void> },
   startups: readonly Startup[],
 ): Phase<void> {
   for (const { host, restart } of finalRestarts) {

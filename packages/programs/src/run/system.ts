@@ -14,6 +14,7 @@ import {
   checkAgainstModel,
   inconclusive,
   join,
+  LimitReached,
   msg,
   NO_SUCCESS,
   outcomeOfError,
@@ -34,6 +35,7 @@ import { Causes } from './causes/causes.ts';
 import { assertClient, ClientIterations, type ClientModule } from './client-iterations.ts';
 import { databasesOf } from './databases.ts';
 import { DRIVER, Drivers, NO_CORE } from './drivers.ts';
+import { Exchanges } from './exchange.ts';
 import { heldSockets } from './held-sockets.ts';
 import type { Host } from './host.ts';
 import { type Copies, InstalledFiles } from './installed-files.ts';
@@ -115,6 +117,7 @@ export interface LoadedPrograms {
 export class ProgramsSystem implements System {
   readonly world: ProgramWorld;
   readonly seen: SeenRun;
+  readonly exchanges: Exchanges;
   readonly trace = null;
   /** Takes the place of the clients' loops, the faults and the user's rules. */
   readonly races: RaceSearch | null;
@@ -193,6 +196,7 @@ export class ProgramsSystem implements System {
     });
 
     this.seen = new SeenRun(this.world, () => this.#checkNew());
+    this.exchanges = new Exchanges(this.world);
     // A search for races restores the data of programs, which looks like lost writes.
     this.drivers = config.raft && !plan.races ? new Drivers(this.world, config.raft) : null;
     this.#iterations = new ClientIterations(this.world);
@@ -423,6 +427,10 @@ export class ProgramsSystem implements System {
 
   outcomeOfError(thrown: unknown): RunOutcome {
     this.#isBroken = this.#awaited.some(({ isAwaited }) => isAwaited);
+    const isTooLong = this.world.choices.events > this.world.plan.limits.maxEvents;
+    const exchange = isTooLong ? this.exchanges.describe() : null;
+    if (exchange !== null && thrown instanceof LimitReached)
+      return inconclusive(`${thrown.message}: ${exchange}`);
     const { eventually = {} } = this.#config;
     const isEventual = (rule: string): boolean =>
       Object.hasOwn(eventually, rule) || (rule === DRIVER && this.drivers?.hasStalled === true);

@@ -3,9 +3,9 @@
  * asynchronous code. After each event the real event loop turns once, so that promises settle
  * before the next event begins; nothing else is asynchronous, so a seed determines a run.
  */
-import { inspect } from 'node:util';
 import { crc32c, hash64 } from 'seedraft/codec';
 import {
+  type Choice,
   Clock,
   type CrashFate,
   EventKind,
@@ -24,8 +24,9 @@ import { PROGRAM_WIRE } from '../kernel/wire.ts';
 import { isLoadError } from '../loader/loader.ts';
 import { NotSimulated } from '../loader/refusal.ts';
 import { withoutShimFrames, withProjectPaths, withSourceLines } from '../loader/stack-traces.ts';
-import { emissionOf } from '../shims/realm/emitters.ts';
+import { notingThrow } from '../loader/throw-site.ts';
 import type { SharedChanges } from '../shims/realm/shared-objects.ts';
+import { crashDetails, stackOf } from './crash-details.ts';
 import { diskErrorAdvice } from './disk-advice.ts';
 import { Host, type HostOptions } from './host.ts';
 import type { ProgramThread } from './program-thread.ts';
@@ -50,6 +51,8 @@ export interface ProgramObserver {
   onStart(host: Host): void;
   onEnd(host: Host): void;
   onPrint(host: Host, line: string): void;
+  /** Called before an event begins, when all earlier ones are complete. */
+  onEvent(choice: Choice): void;
 }
 
 export type TcpObserver = (host: Host, connection: Connection, activity: TcpActivity) => void;
@@ -176,7 +179,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   /** Runs code of the current program, and treats what it throws as an uncaught exception. */
   guard(run: () => void): void {
     try {
-      run();
+      notingThrow(run);
     } catch (thrown) {
       if (thrown instanceof Violation || thrown instanceof UserMistake) throw thrown;
       // A real server runs no code here, so the error is the simulator's.
@@ -188,15 +191,15 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   died(host: Host, thrown: unknown): void {
     if (!host.isAlive) return;
     const limit = limitIn(thrown);
-    const what = thrown instanceof Error ? (thrown.stack ?? thrown.message) : inspect(thrown);
+    const what = stackOf(thrown);
     if (limit === null && host.options.startup?.().isStarting) {
-      this.print(host, withProjectPaths(what));
+      this.print(host, withProjectPaths(what), crashDetails(thrown));
       host.options.startup().threw(thrown);
       this.exited(host, 1);
       return;
     }
     if (limit === null) {
-      const message = msg`${host} ended by itself: ${withProjectPaths(withoutShimFrames(what) + emissionOf(thrown))}${diskErrorAdvice(host, thrown)}`;
+      const message = msg`${host} ended by itself: ${withProjectPaths(withoutShimFrames(what))}${crashDetails(thrown)}${diskErrorAdvice(host, thrown)}`;
       this.fail(Object.assign(new Violation('ALIVE', message), { cause: thrown }));
     } else this.fail(new LimitReached(limit.message.replace('the program', host.name)));
     host.kill();
@@ -235,9 +238,11 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     this.#bootLater(host, RESTART_DELAY);
   }
 
-  print(host: Host, line: string): void {
-    const shown = withSourceLines(line);
-    this.choices.mix(hash64(shown).lo);
+  /** The run's hash does not cover `details`, which the simulator adds. */
+  print(host: Host, line: string, details = ''): void {
+    const printed = withSourceLines(line);
+    this.choices.mix(hash64(printed).lo);
+    const shown = printed + details;
     this.printed.push({ at: this.now, host: host.name, line: shown });
     this.earlyObserver?.onPrint(host, shown);
   }
@@ -256,6 +261,11 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   }
 
   // --- the driver
+
+  override executed(kind: number, a: number, b: number, ordinal: number): void {
+    this.earlyObserver?.onEvent({ kind, time: this.now, a, b, ordinal });
+    super.executed(kind, a, b, ordinal);
+  }
 
   protected override readonly eventsPerStep = 1;
 

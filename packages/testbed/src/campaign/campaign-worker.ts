@@ -53,7 +53,8 @@ export class CampaignWorker {
         return { ...failedUnit(campaign, task, message, 'unfinished'), culprit: ENDLESS };
       }
       const at = watched.position === undefined ? '' : ` at ${watched.position}`;
-      const message = `it had not ended after ${watched.seconds} s of real time, and was aborted${at}`;
+      const why = this.#thread.exchange ? `: ${this.#thread.exchange}` : '';
+      const message = `it had not ended after ${watched.seconds} s of real time, and was aborted${at}${why}`;
       return failedUnit(campaign, task, message, 'unfinished');
     } finally {
       this.milliseconds = watched === undefined ? 0 : this.#watch.end(watched);

@@ -12,6 +12,8 @@ export interface TaskThread {
   readonly id: number | undefined;
   /** The user's function that is running, or in which the thread has died. */
   readonly running?: RunningHandler;
+  /** For programs: names the hosts that keep its run busy. */
+  readonly exchange?: string | null;
   /** Resolves once the thread has loaded its code. */
   load(): Promise<unknown>;
   /** Rejects if the thread dies, or the task is aborted. */
@@ -55,6 +57,9 @@ export function programsThread(
   let isClosed = false;
   return {
     id: undefined,
+    get exchange() {
+      return own.exchange;
+    },
     load: () => own.load(),
     async run(task, signal) {
       signal.addEventListener('abort', () => void close());

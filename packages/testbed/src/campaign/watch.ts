@@ -19,7 +19,7 @@ export interface WatchOptions {
   /** Time limit of a unit, or Infinity. */
   readonly unitMilliseconds: number;
   /** Reports a slow unit. Called at most once per run. */
-  readonly onLong: (unit: number, seconds: number) => void;
+  readonly onLong: (unit: number, seconds: number, exchange?: string | null) => void;
   /** Whether the campaign only waits for the last runs. */
   readonly isOver: () => boolean;
   /** Whether the runs are of a user's machine or protocol, whose code may never return. */
@@ -122,6 +122,6 @@ export class UnitWatch {
   #reportSlow(watched: WatchedRun): void {
     if (watched.isReported) return;
     watched.isReported = true;
-    this.#options.onLong(watched.unit, watched.seconds);
+    this.#options.onLong(watched.unit, watched.seconds, watched.thread?.exchange);
   }
 }

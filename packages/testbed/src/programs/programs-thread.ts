@@ -8,6 +8,7 @@ const STUCK_MS = 120_000;
 /** Compiling and making templates count no steps, and are slow on a busy machine. */
 const PREPARING_MS = 1_800_000;
 
+export type OnProgress = (progress: Progress['progress']) => void;
 type Woken = ReturnType<typeof Atomics.wait>;
 /** Yields the longest time to wait for the signal. */
 type Exchange = Generator<number, Answer, Woken>;
@@ -41,7 +42,7 @@ export class ProgramsThread {
   }
 
   /** Blocks until the answer arrives. */
-  ask(request: Request, onProgress?: (progress: Progress['progress']) => void): Answer {
+  ask(request: Request, onProgress?: OnProgress): Answer {
     const exchange = this.#exchange(request, onProgress);
     let step = exchange.next();
     while (!step.done) step = exchange.next(Atomics.wait(this.#signal, 0, 0, step.value));
@@ -49,8 +50,8 @@ export class ProgramsThread {
   }
 
   /** The wait does not keep the process alive. */
-  async askLater(request: Request): Promise<Answer> {
-    const exchange = this.#exchange(request);
+  async askLater(request: Request, onProgress?: OnProgress): Promise<Answer> {
+    const exchange = this.#exchange(request, onProgress);
     let step = exchange.next();
     while (!step.done) {
       step = exchange.next(await waitAsync(this.#signal, 0, 0, step.value).value);
@@ -65,7 +66,7 @@ export class ProgramsThread {
     await this.#guard.terminate();
   }
 
-  *#exchange(request: Request, onProgress?: (progress: Progress['progress']) => void): Exchange {
+  *#exchange(request: Request, onProgress?: OnProgress): Exchange {
     this.#work.port1.postMessage(request);
     const limit = 'prepare' in request ? PREPARING_MS : STUCK_MS;
     let answer = yield* this.#receive(limit);

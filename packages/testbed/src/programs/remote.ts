@@ -17,11 +17,9 @@ import type {
 import { impossibleFaults, machinesOf } from '#programs/config';
 import type { Attachments } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
-import { ProgramsThread } from './programs-thread.ts';
+import { type OnProgress, ProgramsThread } from './programs-thread.ts';
 import { changedSince, type Location } from './project.ts';
 import type { Answer, Request, RunAnswer, RunRequest, Work } from './work.ts';
-
-type OnProgress = PlayOptions['onProgress'];
 
 export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly machines: readonly string[];
@@ -33,6 +31,8 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly sometimes: readonly string[];
   /** It is set in the thread that has bundled the config. */
   location: Location | null = null;
+  /** Names the hosts that keep the latest run of `playLater` busy. */
+  exchange: string | null = null;
   readonly #config: ProgramsConfig;
   readonly #bundle: Work['bundle'];
   /** The recorded replies of real servers, by `keyOf` a plan. */
@@ -62,9 +62,18 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   }
 
   /** Runs a plan. Observers receive its faults in order, but only after the run has ended. */
-  play(plan: Plan, { record, stopAt, observers, onProgress }: PlayOptions): RunResult {
+  play(plan: Plan, { record, stopAt, observers, onProgress, debugging }: PlayOptions): RunResult {
     const options = { ...(record && { record }), ...(stopAt !== undefined && { stopAt }) };
-    const answer = this.#run({ plan, options, isRecorded: false }, onProgress);
+    const wantsProgress = onProgress !== undefined;
+    const trace: string[] = [];
+    const answer = this.#run({ plan, options, isRecorded: false, wantsProgress }, (progress) => {
+      if ('races' in progress) onProgress?.(progress.races);
+      else if ('exchange' in progress) debugging?.onExchange?.(progress.exchange);
+      else {
+        trace.push(...progress.trace);
+        debugging?.onTrace?.(progress.trace);
+      }
+    });
 
     const view = { now: 0, plan, members: [] };
     const listeners = observers?.(view as unknown as WorldView) ?? [];
@@ -72,7 +81,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
       view.now = at;
       for (const observer of listeners) observer.onFault?.(...fault);
     }
-    return answer.result;
+    return record?.trace ? { ...answer.result, trace } : answer.result;
   }
 
   /** Starts the thread and its servers, without blocking. What fails here fails again in a run. */
@@ -82,7 +91,13 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
 
   /** Runs a plan of a campaign, without blocking. The campaign reports what there is to warn of. */
   async playLater(plan: Plan): Promise<RunResult> {
-    const answer = await this.#thread().askLater({ plan, options: {}, isRecorded: false });
+    this.exchange = null;
+    const answer = await this.#thread().askLater(
+      { plan, options: {}, isRecorded: false },
+      (progress) => {
+        if ('exchange' in progress) this.exchange = progress.exchange;
+      },
+    );
     return unwrap<RunAnswer>(answer).result;
   }
 
@@ -124,10 +139,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   #run(request: RunRequest, onProgress?: OnProgress): RunAnswer {
     const replies = this.#replies.size === 0 ? undefined : this.#replies.get(keyOf(request.plan));
     if (replies === undefined) this.prepareServers();
-    const answer = this.#request<RunAnswer>(
-      { ...request, replies, wantsProgress: onProgress !== undefined },
-      onProgress,
-    );
+    const answer = this.#request<RunAnswer>({ ...request, replies }, onProgress);
     if (answer.result.unrepeatable !== undefined) warn(answer.result.unrepeatable);
     return answer;
   }

@@ -1,10 +1,11 @@
 /**
  * The thread in which programs run. It runs only as compiled code. The caller is in remote.ts.
  */
+import { performance } from 'node:perf_hooks';
 import { fileURLToPath } from 'node:url';
 import { type MessagePort, workerData } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
-import type { RecordedEvent, RunResult } from 'seedraft/sim';
+import type { RaceFinding, RecordedEvent, RunResult } from 'seedraft/sim';
 import {
   drive,
   MEMBER,
@@ -51,6 +52,8 @@ const OWN_MODULES = {
 /** Real servers are checked in the first runs, in one of so many, and in each that may be saved. */
 const VERIFIED_FIRST = 2;
 const VERIFIED_EVERY = 16;
+/** In real ms: how often the caller is told what a long run does. */
+const EXCHANGE_EVERY = 1_000;
 
 async function load() {
   const config = (await runBundle(bundle)) as ProgramsConfig;
@@ -101,7 +104,7 @@ let rules: ReturnType<typeof freshRules> | null = null;
 
 async function execute(request: RunRequest): Promise<RunAnswer> {
   const { plan, isRecorded, replies, wantsProgress } = request;
-  const onProgress = (progress: Progress['progress']): void => answer({ progress });
+  const onProgress = (races: string | RaceFinding): void => answer({ progress: { races } });
   const options = { ...request.options, ...(wantsProgress && { onProgress }) };
   const { loaded: first, servers } = await loading!;
   rules ??= freshRules(bundle.module, first.config);
@@ -114,14 +117,26 @@ async function execute(request: RunRequest): Promise<RunAnswer> {
     void faults.push({ at: world.now, fault });
   const range = rangeOf(options.record?.trace);
   const recorder = isRecorded || range !== null ? new ProgramRecorder(plan, system) : null;
+  if (range !== null) {
+    recorder!.onEvent = (event) => {
+      if (event.number >= range.from && event.number < range.to)
+        answer({ progress: { trace: linesOf(event) } });
+    };
+  }
   const earlyObservers = () => recorder?.observers() ?? [];
   const observers = () => [{ onFault }];
 
   const run = new Run(plan, { ...options, earlyObservers, observers }, () => system);
+  let toldAt = performance.now();
   const ran = await drive(world, () => {
     countStep();
+    if (performance.now() - toldAt >= EXCHANGE_EVERY) {
+      toldAt = performance.now();
+      answer({ progress: { exchange: system.exchanges.describe() } });
+    }
     return run.step();
   }).finally(() => system.races?.stop());
+  recorder?.finish();
   runs += 1;
   // Before the answer, since the process may end right after it.
   ownCode?.scripts.save();
@@ -135,10 +150,7 @@ async function execute(request: RunRequest): Promise<RunAnswer> {
   lastPlan = options.stopAt === undefined && replies === undefined ? JSON.stringify(plan) : '';
   isLast ||= !world.sharedChanges.isUndone;
 
-  const recording = recorder?.recording(result) ?? null;
-  if (range === null || recording === null) return { result, faults, recording };
-  const trace = recording.events.slice(range.from, range.to).flatMap(linesOf);
-  return { result: { ...result, trace }, faults, recording: isRecorded ? recording : null };
+  return { result, faults, recording: isRecorded ? recorder!.recording(result) : null };
 }
 
 function caveatsOf(

@@ -33,7 +33,11 @@ export type Request =
 
 /** May come before the answer. */
 export interface Progress {
-  readonly progress: string | RaceFinding;
+  readonly progress:
+    | { readonly races: string | RaceFinding }
+    | { readonly trace: readonly string[] }
+    /** Names the hosts that keep the run busy. */
+    | { readonly exchange: string | null };
 }
 
 /** The start or end of a fault, to be passed to observers. */

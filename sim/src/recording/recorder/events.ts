@@ -31,15 +31,26 @@ const WORLD_KINDS: ReadonlySet<number> = new Set([
   EventKind.OperatorReply,
 ]);
 
-export function recordEvents(
+type Messages = Pick<MessageLog, 'take'>;
+type Actions = Pick<EventNotes, 'asked' | 'actions' | 'downed' | 'inputs'>;
+
+export const recordEvents = (
   choices: readonly Choice[],
-  messages: Pick<MessageLog, 'take'>,
-  actions: Pick<EventNotes, 'asked' | 'actions' | 'downed' | 'inputs'>,
+  messages: Messages,
+  actions: Actions,
   endpointLabel = endpointName,
-): RecordedEvent[] {
+): RecordedEvent[] => choices.map(eventRecorder(choices, messages, actions, endpointLabel));
+
+/** Returns a function that must get each choice once, in order. `choices` may grow meanwhile. */
+export function eventRecorder(
+  choices: readonly Choice[],
+  messages: Messages,
+  actions: Actions,
+  endpointLabel = endpointName,
+): (choice: Choice, number: EventNumber) => RecordedEvent {
   /** By endpoint: its latest event, and the events that took it down since. */
   const latest = new Map<Endpoint, readonly EventNumber[]>();
-  return choices.map((choice, number) => {
+  return (choice, number) => {
     const { kind, time, a, b, ordinal } = choice;
     const where = whereOf(choice, endpointLabel);
     const message = CARRIED.has(kind) ? messages.take(a, b, ordinal, number, time) : null;
@@ -68,7 +79,7 @@ export function recordEvents(
       causes: [...causes].sort((one, other) => one - other),
       did: actions.actions.get(number) ?? [],
     };
-  });
+  };
 }
 
 function whereOf({ kind, a, b }: Choice, endpointLabel = endpointName): Endpoint {

@@ -58,6 +58,7 @@ export class DatagramLog implements Trace {
       to: receiver,
       type: 'UDP',
       detail: plainData(Buffer.from(datagram.bytes)).detail,
+      ordinal: 0,
       sent: this.#journal.now(),
       read: null,
       datagram: { destination, isCopy: false, lost: null },
@@ -66,14 +67,8 @@ export class DatagramLog implements Trace {
     const listener = `${receiver} ${destination}`;
     if (isGroup && to!.udp.socketsFor(datagram).length > 0) this.#listeners.add(listener);
     if (isGroup && !this.#listeners.has(listener)) this.#unexpected.add(message);
-    else this.#insert(message);
+    else this.#journal.addMessage(message);
     if (to === undefined) this.#lose(datagram, 'dropped');
-  }
-
-  #insert(message: Message): void {
-    const { messages } = this.#journal;
-    const before = messages.findLastIndex(({ sent }) => sent.order <= message.sent.order);
-    messages.splice(before + 1, 0, message);
   }
 
   /** A datagram and its copy are alike, so the first fate is taken for that of the original. */
@@ -86,8 +81,8 @@ export class DatagramLog implements Trace {
   #read(datagram: Datagram): void {
     const message = this.#inTransit(datagram);
     if (message === undefined) return;
-    message.read = this.#journal.now();
-    if (this.#unexpected.delete(message)) this.#insert(message);
+    this.#journal.arrived(message);
+    if (this.#unexpected.delete(message)) this.#journal.addMessage(message);
   }
 
   #lose(packet: Packet, reason: Loss): void {
@@ -103,7 +98,7 @@ export class DatagramLog implements Trace {
       const original = known[0]!;
       known.push({ ...original, datagram: { ...original.datagram!, isCopy: true } });
       if (this.#unexpected.has(original)) this.#unexpected.add(known[1]!);
-      else this.#insert(known[1]!);
+      else this.#journal.addMessage(known[1]!);
     }
     return known[1];
   }

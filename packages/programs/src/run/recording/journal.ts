@@ -51,6 +51,8 @@ export interface Message {
   readonly to: string;
   readonly type: string;
   detail: string;
+  /** Counts the messages of its type between these two hosts. A copy has its original's. */
+  ordinal: number;
   readonly sent: Instant;
   /** When the program at the other end got it. */
   read: Instant | null;
@@ -114,6 +116,9 @@ export class Journal {
   readonly entries: Entry[] = [];
   /** In the order of sending, with a `connect`, `close` or `reset` for each such call. */
   readonly messages: Message[] = [];
+  /** In the order in which programs have read them. */
+  readonly arrivals: Message[] = [];
+  readonly #counts = new Map<string, number>();
   readonly #moment: Moment;
   readonly #hostName: (id: number) => string;
   readonly #connections = new Map<number, TrackedConnection>();
@@ -157,7 +162,7 @@ export class Journal {
       case 'dialed':
         return;
       case 'accepted':
-        this.#arrived(connection.connecting);
+        this.arrived(connection.connecting);
         return;
       case 'wrote':
         this.#wrote(connection, side, Buffer.from(activity.bytes));
@@ -168,7 +173,7 @@ export class Journal {
       case 'read':
         incoming.read += activity.bytes.length;
         while ((incoming.unread[0]?.end ?? Infinity) <= incoming.read) {
-          this.#arrived(incoming.unread.shift()!.message);
+          this.arrived(incoming.unread.shift()!.message);
         }
         return;
       case 'closed':
@@ -182,12 +187,12 @@ export class Journal {
         return;
       }
       case 'ended':
-        this.#arrived(incoming.closing);
+        this.arrived(incoming.closing);
         if (outgoing.closing === null) note(`${name} sees that ${which} was closed`);
         return;
       case 'failed':
         connection.isBroken = true;
-        if (incoming.closing?.type === 'reset') this.#arrived(incoming.closing);
+        if (incoming.closing?.type === 'reset') this.arrived(incoming.closing);
         note(`${which} fails at ${name} with ${activity.code}`);
         return;
       case 'woken':
@@ -302,13 +307,35 @@ export class Journal {
   #send(connection: LoggedConnection, side: number, type: string, detail: string): Message {
     const { client, server } = connection;
     const [from, to] = side === 0 ? [client, server] : [server, client];
-    const message = { connection, from, to, type, detail, sent: this.now(), read: null };
-    this.messages.push(message);
+    const message = {
+      connection,
+      from,
+      to,
+      type,
+      detail,
+      ordinal: 0,
+      sent: this.now(),
+      read: null,
+    };
+    this.addMessage(message);
     return message;
   }
 
-  #arrived(message: Message | null): void {
-    if (message !== null) message.read ??= this.now();
+  /** A datagram may be added later than it was sent. */
+  addMessage(message: Message): void {
+    const key = `${message.from} ${message.to} ${message.type}`;
+    if (message.datagram?.isCopy !== true) {
+      message.ordinal = this.#counts.get(key) ?? 0;
+      this.#counts.set(key, message.ordinal + 1);
+    }
+    const before = this.messages.findLastIndex(({ sent }) => sent.order <= message.sent.order);
+    this.messages.splice(before + 1, 0, message);
+  }
+
+  arrived(message: Message | null): void {
+    if (message === null || message.read !== null) return;
+    message.read = this.now();
+    this.arrivals.push(message);
   }
 
   /** A connection is idle after an answer. Requests on their way are unknown to its server. */

@@ -98,6 +98,13 @@ export function decoderFor(bytes: Buffer): Decoder | null {
   return REQUEST.test(leadingText(bytes)) ? httpDecoder() : null;
 }
 
+/** Describes a write without knowing those before it. */
+export function describeWrite(bytes: Buffer, isWebSocket: boolean): Payload | null {
+  if (isWebSocket) return webSocketFrame(bytes);
+  if (RESPONSE.test(leadingText(bytes))) return httpDecoder()(bytes, false);
+  return (decoderFor(bytes) ?? plainData)(bytes, true);
+}
+
 /** Recognises the first write of a database's client, whose protocol pairs requests and answers. */
 export function sessionFor(bytes: Buffer): Session | null {
   if (/^\*\d+\r\n\$/.test(leadingText(bytes))) return new RedisSession();

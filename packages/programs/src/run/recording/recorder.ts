@@ -4,10 +4,18 @@
  * messages. Segments occur only as the inputs of events.
  */
 import { stripVTControlCharacters } from 'node:util';
-import type { Observer, RecordedMessage, Recording, RunResult } from 'seedraft/sim';
-import { decodeChoices, type Plan } from 'seedraft/sim';
+import type {
+  Choice,
+  Observer,
+  Plan,
+  RecordedEvent,
+  RecordedMessage,
+  Recording,
+  RunResult,
+} from 'seedraft/sim';
 import {
   EventNotes,
+  eventRecorder,
   FaultLog,
   fieldsIn,
   fieldValue,
@@ -15,7 +23,6 @@ import {
   type Invocation,
   MessageLog,
   messageLine,
-  recordEvents,
   StateLog,
   shown,
   userPatch,
@@ -27,6 +34,7 @@ import { RACE } from '../races/search.ts';
 import type { ProgramsSystem } from '../system.ts';
 import { coreNotes } from './core-notes.ts';
 import { DatagramLog } from './datagrams.ts';
+import { valuesIn } from './delivery.ts';
 import { type Entry, Journal, type Message } from './journal.ts';
 import { raceDiagnosis } from './race-diagnosis.ts';
 import { preview, RequestTrace } from './request-trace.ts';
@@ -81,6 +89,8 @@ function invocationOf(
 }
 
 export class ProgramRecorder {
+  /** Gets each event as soon as it is complete. */
+  onEvent: ((event: RecordedEvent) => void) | null = null;
   readonly #plan: Plan;
   readonly #system: ProgramsSystem;
   readonly #hostName: (endpoint: number) => string;
@@ -92,6 +102,11 @@ export class ProgramRecorder {
   /** By operation: the entries of its start and its end. */
   readonly #operations = new Map<number, [Entry, Entry?]>();
   readonly #lines = new Map<string, string[]>();
+  readonly #choices: Choice[] = [];
+  readonly #events: RecordedEvent[] = [];
+  readonly #recordEvent: ReturnType<typeof eventRecorder>;
+  /** How much of the journal belongs to events that are complete. */
+  #completed = { entries: 0, arrivals: 0 };
 
   constructor(plan: Plan, system: ProgramsSystem) {
     const { world } = system;
@@ -115,6 +130,7 @@ export class ProgramRecorder {
     const content = (packet: unknown) => ({ detail: packetText(packet as Packet), facts: {} });
     const contents = { types: PROGRAM_WIRE.types, member: content, client: content };
     this.#segments = new MessageLog(moment, contents, this.#hostName);
+    this.#recordEvent = eventRecorder(this.#choices, this.#segments, this.#notes, this.#hostName);
   }
 
   observers(): readonly Observer[] {
@@ -130,6 +146,10 @@ export class ProgramRecorder {
       files.disk.observer = (did) => journal.onFile(name, did);
 
     world.earlyObserver = {
+      onEvent: (choice) => {
+        this.#completeEvent();
+        this.#choices.push(choice);
+      },
       onStart: (host) => {
         const line = `${host.name} starts`;
         notes.did({ type: 'start', member: host.name, line });
@@ -190,27 +210,46 @@ export class ProgramRecorder {
     if (own !== null) this.#states.note(name, { own });
   }
 
-  recording(result: RunResult): Recording {
-    const notes = this.#notes;
-    for (const entry of this.#journal.entries) if (NOTED.has(entry.kind)) notes.note(entry);
-    const transactions = new Transactions(this.#journal.messages);
-    const messages = this.#messages(transactions);
-    const taken = new Map<number, RecordedMessage>();
-    for (const message of messages) {
-      const { deliveredAt, sentBy } = message;
-      if (deliveredAt === null) continue;
-      notes.asked.set(deliveredAt, [...(notes.asked.get(deliveredAt) ?? []), sentBy]);
-      if (!taken.has(deliveredAt)) taken.set(deliveredAt, message);
-    }
+  /** Records the event that has run last. Call it once for each event, when that is complete. */
+  #completeEvent(): void {
+    const number = this.#events.length;
+    const choice = this.#choices[number];
+    if (choice === undefined) return;
+    const { entries, arrivals } = this.#journal;
+    const done = this.#completed;
+    for (const entry of entries.slice(done.entries))
+      if (NOTED.has(entry.kind)) this.#notes.note(entry);
+    const read = arrivals
+      .slice(done.arrivals)
+      .sort((one, other) => one.sent.order - other.sent.order);
+    this.#completed = { entries: entries.length, arrivals: arrivals.length };
+    if (read.length > 0)
+      this.#notes.asked.set(
+        number,
+        read.map(({ sent }) => sent.event),
+      );
 
-    const choices = decodeChoices(result.choices ?? new Int32Array(0));
-    const events = recordEvents(choices, this.#segments, notes, this.#hostName).map((event) => {
-      // The engine's name for this event would be taken for the input of a core.
-      if (event.kind === 'Persisted' && this.#system.drivers !== null)
-        return { ...event, what: `${event.where} completes a file operation` };
-      const message = taken.get(event.number);
-      return message === undefined ? event : { ...event, what: messageLine(message) };
-    });
+    const event = this.#recordEvent(choice, number);
+    // The engine's name for this event would be taken for the input of a core.
+    const isFileOperation = event.kind === 'Persisted' && this.#system.drivers !== null;
+    const what = isFileOperation
+      ? `${event.where} completes a file operation`
+      : read[0] === undefined
+        ? event.what
+        : messageLine(this.#recorded(read[0], 0));
+    this.#events.push({ ...event, what });
+    this.onEvent?.(this.#events[number]!);
+  }
+
+  /** Call it when the run has ended. */
+  finish(): void {
+    this.#completeEvent();
+  }
+
+  recording(result: RunResult): Recording {
+    const [notes, events] = [this.#notes, this.#events];
+    const transactions = new Transactions(this.#journal.messages);
+    const messages = this.#journal.messages.map((one, id) => this.#recorded(one, id, transactions));
     const operations = notes.operations([]);
     const { members } = this.#system.world;
     const protocol = { name: 'programs', messages: [...new Set(messages.map(({ type }) => type))] };
@@ -238,37 +277,33 @@ export class ProgramRecorder {
       : this.#traced(withSubject(recording, result), result, transactions);
   }
 
-  #messages(transactions: Transactions): RecordedMessage[] {
-    const counts = new Map<string, number>();
-    return this.#journal.messages.map((message, id) => {
-      const { connection, from, to, type, detail, sent, read, statement, size, waited } = message;
-      const text = statement
-        ? shortSql(statement.text).replace(/^\w*/, '').trimStart()
-        : preview(detail);
-      const { isCopy = false, lost = null, destination } = message.datagram ?? {};
-      const route = destination ? `to ${destination}` : `connection ${connection.number}`;
-      // A copy follows its original, and shares its number.
-      const ordinal = (counts.get(`${from} ${to} ${type}`) ?? 0) - Number(isCopy);
-      counts.set(`${from} ${to} ${type}`, ordinal + 1);
-      return {
-        id,
-        from,
-        to: this.#system.world.members.some(({ name }) => name === to) ? to : from,
-        type,
-        ordinal,
-        isCopy,
-        detail: `${text} (${route})`.trimStart(),
-        facts: {
-          ...factsOf(message, transactions),
-          ...(size !== undefined && { size, waited: waited! }),
-        },
-        sentBy: sent.event,
-        sentAt: sent.time,
-        arrivesAt: read?.time ?? null,
-        deliveredAt: read?.event ?? null,
-        lost,
-      };
-    });
+  /** Without `transactions`, the facts lack those of databases. */
+  #recorded(message: Message, id: number, transactions?: Transactions): RecordedMessage {
+    const { connection, from, to, type, ordinal, detail, sent, read, statement, size, waited } =
+      message;
+    const text = statement
+      ? shortSql(statement.text).replace(/^\w*/, '').trimStart()
+      : preview(detail);
+    const { isCopy = false, lost = null, destination } = message.datagram ?? {};
+    const route = destination ? `to ${destination}` : `connection ${connection.number}`;
+    return {
+      id,
+      from,
+      to: this.#system.world.members.some(({ name }) => name === to) ? to : from,
+      type,
+      ordinal,
+      isCopy,
+      detail: `${text} (${route})`.trimStart(),
+      facts: {
+        ...(transactions && factsOf(message, transactions)),
+        ...(size !== undefined && { size, waited: waited! }),
+      },
+      sentBy: sent.event,
+      sentAt: sent.time,
+      arrivesAt: read?.time ?? null,
+      deliveredAt: read?.event ?? null,
+      lost,
+    };
   }
 
   /** Adds the trace of the subject's requests as the diagnosis, which `record` completes. */
@@ -284,10 +319,10 @@ export class ProgramRecorder {
         (one) => about.operations.includes(one.id) || (one === last && isJudgedAtEnd && !subject),
       )
       .slice(-MAX_OPERATIONS);
-    for (const { id, input } of followed) {
+    for (const { id, input, outcome } of followed) {
       const [began, ended] = this.#operations.get(id)!;
       const fields = fieldsIn(input, 'input');
-      trace.addOperation(began, ended, fields.map(fieldValue));
+      trace.addOperation(began, ended, fields.map(fieldValue), outcome !== 'ok');
       const values = fields.filter((field) => identifiers.includes(field)).map(fieldValue);
       for (const value of values) if (!SMALL_NUMBER.test(value)) trace.addValue(value);
     }
@@ -297,6 +332,9 @@ export class ProgramRecorder {
     const isExposed = exposed && !subject && (followed.length === 0 || exposed.event === violation);
     for (const host of [...about.members, ...(isExposed ? [exposed.host] : [])])
       trace.addHost(host);
+
+    const values = valuesIn(header.sentence!, about.values ?? [], header.members);
+    for (const host of subject ? [] : about.members) trace.addDelivery(values, host);
 
     const diagnosis = {
       ...trace.explain(faults),

@@ -6,6 +6,7 @@
 import type { Diagnosis, FaultBar } from 'seedraft/sim';
 import { linkWaitText, mentions, seconds } from '#simulator';
 import { shortened } from '../../servers/sessions/session.ts';
+import { deliveryOf, isOneWay, whyUnread } from './delivery.ts';
 import type { Entry, Instant, Journal, LoggedConnection, Message } from './journal.ts';
 import { shortSql } from './sql-text.ts';
 import type { TimelineEntry, Transaction, Transactions } from './transactions.ts';
@@ -18,6 +19,8 @@ interface Span {
   readonly values: readonly string[];
   /** The number of hosts that have passed the request on. */
   readonly depth: number;
+  /** Whether the operation has failed or never ended, so that it may have lacked an answer. */
+  readonly hasFailed: boolean;
 }
 
 const MAX_DEPTH = 4;
@@ -45,6 +48,9 @@ export class RequestTrace {
   /** By request that got no answer: a sentence that says so, and why for its first attempt. */
   readonly #unanswered = new Map<string, string>();
 
+  /** What became of the values that the rule names. */
+  readonly #deliveries: string[] = [];
+
   readonly #transactions: Transactions;
   readonly #followed = new Set<Transaction>();
   /** For each time in which a host worked on an operation: all its statements. */
@@ -56,9 +62,14 @@ export class RequestTrace {
   }
 
   /** `values` are those of its input. */
-  addOperation(began: Entry, ended: Entry | undefined, values: readonly string[]): void {
+  addOperation(
+    began: Entry,
+    ended: Entry | undefined,
+    values: readonly string[],
+    hasFailed: boolean,
+  ): void {
     this.#add([began, ...(ended === undefined ? [] : [ended])]);
-    this.#follow({ host: began.host, from: began, to: ended, values, depth: 0 });
+    this.#follow({ host: began.host, from: began, to: ended, values, depth: 0, hasFailed });
   }
 
   /** A value that was stored in a database leads to others who worked on it, such as on a job. */
@@ -69,6 +80,15 @@ export class RequestTrace {
     if (!found.some((message) => this.#transactions.of(message) !== undefined)) return;
     const ends = [...found.slice(0, MAX_REQUESTS), ...found.slice(-MAX_REQUESTS)];
     for (const message of ends) this.#addMessage(message);
+  }
+
+  /** Adds the way of the first of these values that one-way messages have carried. */
+  addDelivery(values: readonly string[], host: string): void {
+    const [delivery] = values.flatMap((value) => deliveryOf(this.#journal, value, host) ?? []);
+    if (delivery === undefined) return;
+    for (const message of delivery.messages) this.#addMessage(message);
+    if (delivery.lost !== null) this.#addConnection(delivery.lost.connection);
+    this.#deliveries.push(delivery.sentence);
   }
 
   /** Adds the last things that a host did, for a rule that is about it. */
@@ -140,20 +160,19 @@ export class RequestTrace {
     if (answer !== undefined) this.#addMessage(answer);
     if (read !== null && request.statement === undefined) {
       const depth = span.depth + 1;
-      this.#follow({ host: to, from: read, to: answer?.sent, values: span.values, depth });
+      this.#follow({ ...span, host: to, from: read, to: answer?.sent, depth });
     }
     // A statement's own reply may have come, and that of its COMMIT not.
     const last = this.#transactions.of(request)?.statements.at(-1) ?? request;
     if (last !== request) this.#followRequest(last, span);
-    // Between servers, data of an unknown protocol may need no answer.
-    if (answer?.read || (span.depth > 0 && request.type === 'data')) return;
+    // Only a failed operation shows that a message of an unknown protocol needed an answer.
+    const isAwaited = !isOneWay(request) || (span.depth === 0 && (span.hasFailed || read === null));
+    if (answer?.read || !isAwaited) return;
 
     this.#addConnection(connection);
-    const [, end] = connection.entries;
-    const why = end === undefined ? '' : `: at ${seconds(end.time)} ${end.line}`;
     const outcome = read === null ? `${to} never reads` : `${from} gets no answer to`;
     const what = `${outcome} ${contentOf(request)}`;
-    if (!this.#unanswered.has(what)) this.#unanswered.set(what, `${what}${why}.`);
+    if (!this.#unanswered.has(what)) this.#unanswered.set(what, `${what}${whyUnread(request)}.`);
   }
 
   #addConnection({ entries, server }: LoggedConnection): void {
@@ -185,7 +204,10 @@ export class RequestTrace {
     const lost = touched.map(({ time, line }) => `At ${seconds(time)} ${line}.`);
     return {
       steps: sorted,
-      details: [...lost.slice(-2), ...this.#unanswered.values()].slice(0, MAX_DETAILS),
+      details: [...lost.slice(-2), ...this.#deliveries, ...this.#unanswered.values()].slice(
+        0,
+        MAX_DETAILS,
+      ),
     };
   }
 

@@ -1,11 +1,16 @@
-/** Says where an `'error'` event without a listener came from. */
+/** Says where an `'error'` event came from, if it had no listener or its listener threw. */
 import { EventEmitter } from 'node:events';
 import { type Trace, traceHere, usersFramesIn } from '../../loader/stack-traces.ts';
+import { notingThrow } from '../../loader/throw-site.ts';
 import { runningThread } from '../thread-host.ts';
 import { wrapMethod } from './methods.ts';
 
 const created = new WeakMap<object, Trace>();
-const unheard = new WeakMap<object, { readonly emitter: object; readonly emitted: Trace }>();
+/** `emitted` is null if the event had a listener. */
+const emissions = new WeakMap<
+  object,
+  { readonly emitter: object; readonly emitted: Trace | null }
+>();
 
 /** Each request makes several streams, and a trace for each would slow a run by a quarter. */
 const MAX_TRACES_PER_CLASS = 100;
@@ -38,14 +43,17 @@ export function installEmitterTraces(): void {
     'emit',
     (emit) =>
       function (...args) {
-        const { _events: listeners } = this as { _events?: { error?: unknown } };
-        if (args[0] !== 'error' || listeners?.error !== undefined) {
-          return Reflect.apply(emit, this, args);
-        }
+        if (args[0] !== 'error') return Reflect.apply(emit, this, args);
+        const emitter = this as { _events?: { error?: unknown } };
+        const hasListener = emitter._events?.error !== undefined;
+        const error = Object(args[1]) as object;
+        if (hasListener && !emissions.has(error)) emissions.set(error, { emitter, emitted: null });
+        if (hasListener && runningThread() !== null)
+          return notingThrow(() => Reflect.apply(emit, this, args));
         try {
           return Reflect.apply(emit, this, args);
         } catch (thrown) {
-          unheard.set(Object(thrown) as object, { emitter: this as object, emitted: traceHere() });
+          emissions.set(Object(thrown) as object, { emitter, emitted: traceHere() });
           throw thrown;
         }
       },
@@ -54,7 +62,7 @@ export function installEmitterTraces(): void {
 
 /** Returns lines to add to the stack of an error, or '' if it is not from such an event. */
 export function emissionOf(thrown: unknown): string {
-  const found = unheard.get(Object(thrown) as object);
+  const found = emissions.get(Object(thrown) as object);
   if (found === undefined) return '';
   const { emitter, emitted } = found;
   const section = (heading: string, trace: Trace | undefined): string => {
@@ -62,9 +70,11 @@ export function emissionOf(thrown: unknown): string {
     return frames.length === 0 ? '' : [`\n${heading}`, ...frames].join('\n    at ');
   };
   const name = emitter.constructor?.name || 'EventEmitter';
+  const creation = section(`The ${name} was created`, created.get(emitter));
+  if (emitted === null) return creation && `\nEmitted as an 'error' event on ${name}.${creation}`;
   return [
     `\nEmitted as an 'error' event on ${name}, which has no listener for it. Add one with .on('error', ...).`,
     section('It was emitted', emitted),
-    section(`The ${name} was created`, created.get(emitter)),
+    creation,
   ].join('');
 }

@@ -304,9 +304,10 @@ function execute(
           onBroken: (result) => {
             if (!quiet) remark(brokenText(result));
           },
-          onLong: (unit, seconds) => {
+          onLong: (unit, seconds, exchange) => {
             const seed = guide?.seedOf(unit) ?? seedOf(request, unit);
             status.print(runLine(request, { unit, seed }, `has been running for ${seconds} s`));
+            if (exchange) status.print(`  ${sanitizeLine(exchange)}`);
           },
         }));
       for (const one of known) result.tally.tolerate(one);

@@ -8,13 +8,7 @@ import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';
 import { findConfig, subjectOf, systemOf } from '#testbed/exports/config';
-import {
-  agreementOf,
-  recordFailure,
-  runJson,
-  runText,
-  runWithStory,
-} from '#testbed/exports/reports';
+import { agreementOf, recordFailure, runJson, runText } from '#testbed/exports/reports';
 import {
   CONFIG_FILE,
   configNeeded,
@@ -25,7 +19,8 @@ import {
 import { wrap } from '#testbed/exports/terminal';
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
-import { awaitDebugger, isInDebugger, logLines } from '../shared/debugging.ts';
+import { awaitDebugger, isInDebugger } from '../shared/debugging.ts';
+import { followRun } from '../shared/follow-run.ts';
 import { addScenarioFlags, addVerboseFlag, type ScenarioFlags } from '../shared/scenario-flags.ts';
 import { assertNoMistake, verdictExit } from './run.ts';
 
@@ -70,12 +65,7 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const own = systemOf(config);
   const breakAt = breakpointOf(flags.breakAt, kept);
   if (breakAt !== undefined) awaitDebugger();
-  const { result, story } = runWithStory(
-    kept.plan,
-    own,
-    { trace: flags.trace === true },
-    { ...logLines(flags), breakAt },
-  );
+  const { result, story } = followRun(kept.plan, own, flags, breakAt);
   const isChanged = Boolean(kept.record.config) && kept.record.config !== bundle?.hash;
   if (isChanged) assertNoMistake(result);
   const { agrees, message } = agreementOf(kept, result, { own, isChanged });

@@ -23,13 +23,13 @@ import {
   recordFailure,
   runJson,
   runText,
-  runWithStory,
   withUntested,
 } from '#testbed/exports/reports';
 import { assertWritable, type KeptRun, writeRunFolder } from '#testbed/exports/runs';
 import type { CliCommand } from '../command.ts';
 import { exitWith, out, outObject, warn } from '../output.ts';
-import { isInDebugger, logLines } from '../shared/debugging.ts';
+import { isInDebugger } from '../shared/debugging.ts';
+import { followRun } from '../shared/follow-run.ts';
 import {
   addScenarioFlags,
   addUntestedFlag,
@@ -116,7 +116,7 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
 
   assertWritable(flags.out);
   const own = systemOf(config);
-  const execute = () => runWithStory(drawn, own, { trace: flags.trace === true }, logLines(flags));
+  const execute = () => followRun(drawn, own, flags);
   const isMachine = config !== null && 'machine' in config;
   const { result: ran, story } = isMachine ? await withWatchdog(execute) : execute();
   const plan = withFound(drawn, ran);

@@ -1,0 +1,48 @@
+/**
+ * The line that has thrown an error, which its stack does not show if it was created elsewhere.
+ * V8 tells that line only to an embedder, and `node:vm` puts it in front of the error's stack.
+ */
+import { Script } from 'node:vm';
+import { programPosition } from './stack-traces.ts';
+
+const MAX_SOURCE = 120;
+const PREFIX = /^(.+):(\d+)\n(.*)\n(?:([ \t]*)\^*\n)?\n/;
+
+/** A script cannot reach this module, so it finds its function on the real global object. */
+const CALL = 'seedraft.call';
+const script = new Script(`this[Symbol.for('${CALL}')]()`, { filename: 'node:vm' });
+let pending: () => unknown;
+Object.defineProperty(globalThis, Symbol.for(CALL), { value: () => pending(), configurable: true });
+
+export interface ThrowSite {
+  /** `FILE:LINE:COLUMN` */
+  readonly position: string;
+  readonly source: string;
+}
+
+const sites = new WeakMap<object, ThrowSite | undefined>();
+
+export const throwSiteOf = (thrown: unknown): ThrowSite | undefined =>
+  sites.get(Object(thrown) as object);
+
+/** Calls `run`, and notes where an error that it throws was thrown. */
+export function notingThrow<T>(run: () => T): T {
+  pending = run;
+  try {
+    return script.runInThisContext() as T;
+  } catch (thrown) {
+    if (typeof thrown === 'object' && thrown !== null) takePrefix(thrown);
+    throw thrown;
+  }
+}
+
+function takePrefix(error: { stack?: unknown }): void {
+  const { stack } = error;
+  const [prefix, file, line, source, indent = ''] = PREFIX.exec(String(stack)) ?? [];
+  if (prefix === undefined || sites.has(error)) return;
+  Reflect.set(error, 'stack', String(stack).slice(prefix.length));
+  const position = programPosition(file!, Number(line), indent.length + 1);
+  const start = Math.max(0, indent.length - MAX_SOURCE / 2);
+  const text = source!.slice(start, start + MAX_SOURCE).trim();
+  sites.set(error, position === null ? undefined : { position, source: text });
+}

@@ -1,0 +1,64 @@
+/** Describes an uncaught error with all that Node prints of it, and with where it came from. */
+import { inspect } from 'node:util';
+import { withoutShimFrames, withProjectPaths } from '../loader/stack-traces.ts';
+import { throwSiteOf } from '../loader/throw-site.ts';
+import { emissionOf } from '../shims/realm/emitters.ts';
+
+/** Errors may wrap each other in a circle, or by the thousand. */
+const MAX_WRAPPED = 8;
+const MAX_PROPERTIES = 400;
+const SHOWN_ELSEWHERE: ReadonlySet<string> = new Set(['name', 'message', 'stack', 'cause']);
+
+export const stackOf = (thrown: unknown): string =>
+  thrown instanceof Error ? (thrown.stack ?? thrown.message) : inspect(thrown);
+
+/** Returns the lines that follow the error's stack. */
+export function crashDetails(thrown: unknown): string {
+  const seen = new Set([thrown]);
+  const detailsOf = (error: unknown): string => {
+    if (!(error instanceof Error)) return '';
+    let text = propertiesOf(error) + siteOf(error) + emissionOf(error);
+    for (const [label, inner] of wrappedBy(error)) {
+      if (seen.has(inner) || seen.size > MAX_WRAPPED) continue;
+      seen.add(inner);
+      text += `\n${label}: ${stackOf(inner)}${detailsOf(inner)}`;
+    }
+    return text;
+  };
+  return withProjectPaths(withoutShimFrames(detailsOf(thrown)));
+}
+
+/** Getters are left out, since they would run the program's code. */
+function valuesOf(error: Error, keys: readonly string[]): [string, unknown][] {
+  return keys.flatMap((key) => {
+    const value: unknown = Object.getOwnPropertyDescriptor(error, key)?.value;
+    return value === undefined ? [] : [[key, value] as [string, unknown]];
+  });
+}
+
+function wrappedBy(error: Error): [label: string, error: unknown][] {
+  const [cause] = valuesOf(error, ['cause']);
+  const inner = valuesOf(error, [...new Set([...Object.keys(error), 'errors'])])
+    .filter(([key]) => key !== 'cause')
+    .flatMap(([key, value]) => [value].flat().map((one): [string, unknown] => [`In ${key}`, one]))
+    .filter(([, one]) => one instanceof Error);
+  return cause === undefined ? inner : [['Caused by', cause[1]], ...inner];
+}
+
+function propertiesOf(error: Error): string {
+  const keys = Object.keys(error).filter((key) => !SHOWN_ELSEWHERE.has(key));
+  const plain = valuesOf(error, keys).filter(([, value]) => !([value].flat()[0] instanceof Error));
+  if (plain.length === 0) return '';
+  const options = { depth: 1, breakLength: Infinity, customInspect: false };
+  const text = inspect(Object.fromEntries(plain), options).replaceAll(/\s*\n\s*/g, ' ');
+  return `\n    ${text.length > MAX_PROPERTIES ? `${text.slice(0, MAX_PROPERTIES)}…` : text}`;
+}
+
+/** Says nothing if the stack begins with the same line. */
+function siteOf(error: Error): string {
+  const site = throwSiteOf(error);
+  if (site === undefined) return '';
+  const [top = ''] = /^ +at .*/m.exec(withProjectPaths(stackOf(error))) ?? [];
+  if (top.includes(site.position.replace(/\d+$/, ''))) return '';
+  return `\nThrown at ${site.position}: ${site.source}`;
+}

@@ -1,0 +1,56 @@
+/** Runs one plan for `run` and `replay`, and shows what a long run of programs does meanwhile. */
+import { runInNewContext } from 'node:vm';
+import type { Plan, RunOptions } from 'seedraft/sim';
+import { sanitizeLine } from '#support/escape';
+import { runWithStory } from '#testbed/exports/reports';
+import { note, out } from '../output.ts';
+import { logLines } from './debugging.ts';
+
+const SLOW_SECONDS = 20;
+
+/** The trace of the result lacks the lines that have been printed. */
+export function followRun(
+  plan: Plan,
+  own: RunOptions['own'],
+  flags: { readonly trace?: boolean; readonly json?: boolean },
+  breakAt?: number,
+): ReturnType<typeof runWithStory> {
+  const record = { trace: flags.trace === true };
+  if (plan.workload.kind !== 'programs')
+    return runWithStory(plan, own, record, { ...logLines(flags), breakAt });
+
+  const began = performance.now();
+  let exchange: string | null = null;
+  let isTold = false;
+  const onExchange = (sentence: string | null): void => {
+    exchange = sentence && sanitizeLine(sentence);
+    if (isTold || exchange === null || performance.now() - began < SLOW_SECONDS * 1000) return;
+    isTold = true;
+    note(`The run has taken over ${SLOW_SECONDS} s so far: ${exchange}`);
+  };
+  const onTrace = flags.json
+    ? undefined
+    : (lines: readonly string[]): void => out(lines.map(sanitizeLine).join('\n'));
+  const { result, story } = untilInterrupted(
+    () => runWithStory(plan, own, record, { onExchange, onTrace }),
+    () => exchange !== null && note(`Interrupted: ${exchange}`),
+  );
+  return { result: flags.json ? result : { ...result, trace: [] }, story };
+}
+
+/** No listener of a signal runs while `action` blocks this thread, but `node:vm` can end it. */
+function untilInterrupted<T>(action: () => T, onInterrupt: () => unknown): T {
+  try {
+    return runInNewContext(
+      'action()',
+      { action },
+      { breakOnSigint: true, displayErrors: false },
+    ) as T;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_INTERRUPTED') throw error;
+    onInterrupt();
+    // A shell stops its script only if the command has died of the signal.
+    process.removeAllListeners('SIGINT').kill(process.pid, 'SIGINT');
+    throw error;
+  }
+}
