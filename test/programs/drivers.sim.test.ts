@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig, simulate } from 'seedraft';
-import { CHECKS } from 'seedraft/sim';
+import { CHECKS, defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';
 import { TempProject } from '../tools/temp-project.ts';
 
@@ -193,6 +193,46 @@ test('a pass names the rare writes that no restart has followed', async () => {
       .filter((name) => !name.includes('snapshot'));
   expect(untested('vote')).toEqual(['a restart after a truncation']);
   expect(untested('truncation')).toEqual(['a restart after a vote without a new term']);
+});
+
+test('a rolling restart checks what each member has stored, and passes a correct driver', async () => {
+  const scenario = { ...CALM, faults: [{ at: '0ms', 'rolling-restart': 'all', disk: 'dropped' }] };
+  expect(simulate(await configOf(), scenario, 1)).toMatchObject({
+    verdict: 'pass',
+    faults: { 'rolling-restart': 3 },
+  });
+  expect(simulate(await configOf(NO_SYNC), scenario, 1).rule).toBe('DRIVER');
+});
+
+test('a second crash finds a driver that stops syncing once it has recovered', async () => {
+  const config = await configOf(
+    [STORAGE, 'await this.#log.datasync();', 'if (!this.old) await this.#log.datasync();'],
+    [STORAGE, 'return stored;', 'this.old = stored.hardState.term > 0; return stored;'],
+  );
+  const first = { at: '600ms', crash: 'node-1', disk: 'dropped', restart: '10ms' };
+  const again = { at: '600ms', 'crash-again': 'all', disk: 'dropped', restart: '10ms' };
+  const workload = { ...CALM.workload, for: '3s' };
+  expect(simulate(config, { ...CALM, workload, faults: [first] }, 1).verdict).toBe('pass');
+  expect(simulate(config, { ...CALM, workload, faults: [first, again] }, 1)).toMatchObject({
+    check: 'DRIVER.durable',
+    faults: { 'crash-again': 1 },
+  });
+});
+
+test('recovery is tested twice only by seeds that may crash, and never on a spared host', async () => {
+  const programs = { machines: ['a', 'b', 'c'], hasCores: true };
+  const drawn = (swarm) =>
+    Array.from({ length: 30 }, (_, seed) =>
+      scenarioToPlan(defineScenario({ name: 'a', swarm }), `${seed}`, { programs }),
+    ).flatMap(({ faults }) => faults.map(({ fault }) => fault));
+  expect(drawn('all')).toEqual(expect.arrayContaining(['crash-again', 'rolling-restart']));
+  expect(drawn(['network', 'disk']).join()).not.toMatch(/crash|restart/);
+
+  const config = await configOf([CONFIG, 'instances: 3', 'instances: 3, spared: true']);
+  const faults = [{ at: '0ms', 'rolling-restart': 'all' }];
+  expect(simulate(config, { ...CALM, faults }, 1).missedFaults).toMatchObject([
+    { reason: 'no target' },
+  ]);
 });
 
 test('members that keep exiting are named with their error', async () => {

@@ -158,7 +158,8 @@ export class ProtocolClients implements ClientHandlers {
 
   /** Whether an operation that began at or after `since` has been answered. */
   answeredSince(since: Micros): boolean {
-    for (let n = this.#operations.length - 1; n >= 0; n -= 1) {
+    // The operations of a schedule may have begun at that very moment, but before `heal`.
+    for (let n = this.#operations.length - 1; n >= this.#firstProcess; n -= 1) {
       const { invokedAt, outcome } = this.#operations[n] as Invocation;
       if (invokedAt < since) return false;
       if (outcome === 'ok') return true;

@@ -10,8 +10,8 @@ import { duration } from '../../time/units.ts';
 import { msg } from '../../violations/text.ts';
 import { restartIfDown } from '../crash.ts';
 import { defineFault } from '../define.ts';
-import { names, resolve, target } from '../target.ts';
-import type { ProgramFaultWorld } from './world.ts';
+import { names, target } from '../target.ts';
+import { type ProgramFaultWorld, resolveWithDown } from './world.ts';
 
 const NAME = 'crash-again';
 
@@ -39,7 +39,7 @@ export const crashAgain = defineFault({
   }),
 
   inject(world: ProgramFaultWorld, { target: word, after, disk, within, restart }, draw) {
-    const chosen = resolve(world, word, draw);
+    const chosen = resolveWithDown(world, word, draw);
     if (chosen.length === 0) return null;
 
     const watches = chosen.map(({ id }) => world.watchRecovery(id));

@@ -6,8 +6,8 @@ import { z } from 'zod';
 import { described } from '../../engine/fault.ts';
 import { msg } from '../../violations/text.ts';
 import { defineFault } from '../define.ts';
-import { names, resolve, target } from '../target.ts';
-import type { ProgramFaultWorld } from './world.ts';
+import { names, target } from '../target.ts';
+import { type ProgramFaultWorld, resolveWithDown } from './world.ts';
 
 const NAME = 'rolling-restart';
 
@@ -25,8 +25,7 @@ export const rollingRestart = defineFault({
   draw: () => ({ target: 'all', disk: 'drawn' as const }),
 
   inject(world: ProgramFaultWorld, { target: word, disk }, draw) {
-    // A member that is down now is up again by then.
-    const chosen = word === 'all' ? world.members : resolve(world, word, draw);
+    const chosen = resolveWithDown(world, word, draw);
     if (chosen.length === 0) return null;
     for (const member of chosen) {
       const restart = world.postponed<void>(() => {

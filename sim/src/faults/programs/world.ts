@@ -7,7 +7,7 @@ import { UserMistake } from '../../engine/stop-reason.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import type { Micros } from '../../time/clock.ts';
 import type { Draw } from '../../time/random.ts';
-import { isNamed, MEMBER_NAME } from '../target.ts';
+import { isNamed, MEMBER_NAME, resolve } from '../target.ts';
 
 /** The ends of a connection that receive a reset. The client is the one that connected. */
 export type ResetSide = 'both' | 'client' | 'server' | 'none';
@@ -101,6 +101,13 @@ export function chooseServer(
       isNamed(primary, word) || (replica !== null && isNamed(replica, word)),
   );
 }
+
+/** For a fault that strikes later, `all` includes the machines that are down now. */
+export const resolveWithDown = (
+  world: FaultWorld,
+  word: string,
+  draw: Draw,
+): readonly MemberView[] => (word === 'all' ? world.members : resolve(world, word, draw));
 
 /** Makes a fault refuse any system but programs. */
 export function onlyForPrograms(fault: Fault): Fault {

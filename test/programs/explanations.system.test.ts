@@ -1,0 +1,121 @@
+/** Proves that one-way messages, endless exchanges and crashes get a true explanation. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import path from 'node:path';
+import { run } from 'seedraft/sim';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { ROOT } from '../mutants/root.ts';
+import { TempProject } from '../tools/temp-project.ts';
+import { inSimulator } from './project.ts';
+import { recorderOf } from './recorded.ts';
+
+describe('a value in one-way messages is followed to the host that the rule names', async () => {
+  const { play } = await recorderOf('replicas/seedraft.config.ts');
+  const workload = { for: '3s', clients: 2, rate: 20 };
+
+  test.each([
+    [
+      'which has received it before an unrelated fault',
+      [{ at: '2s', crash: 'relay-1', disk: 'kept', restart: '100ms' }],
+      /^client-2 receives note-7 from relay-1 at 1\.\d+ s\.$/,
+    ],
+    [
+      'which never reads it',
+      [
+        { at: '500ms', partition: { from: 'relay-1' }, clients: true, for: '2s' },
+        { at: '2s', crash: 'relay-1', disk: 'dropped', restart: '1s' },
+      ],
+      /^relay-1 sends note-7 to client-2 at 1\.\d+ s, which never reads it/,
+    ],
+    [
+      'to which nobody sends it',
+      [
+        { at: '500ms', hang: 'relay-1' },
+        { at: '2s', crash: 'relay-1', disk: 'kept', restart: '100ms' },
+      ],
+      /^client-1 sends note-7 to relay-1 .* never reads it.* No message to client-2 shows it\.$/,
+    ],
+  ])('%s', (_, faults, sentence) => {
+    const { details } = play({ workload, faults }).recording.header.diagnosis;
+    expect(details[0]).toMatch(sentence);
+    expect(details.join()).not.toContain('gets no answer');
+  });
+});
+
+describe('an endless exchange', () => {
+  const NAMED =
+    /echo-1 and echo-2 keep exchanging messages, \d+ in a simulated second, most often: data my state \d+ differs/;
+  const project = () => {
+    const made = new TempProject('test/programs/replicas');
+    onTestFinished(() => made.remove());
+    return made;
+  };
+
+  test('fails no run, and is named at the limit of events', async () => {
+    const { planOf, system: own } = await recorderOf('replicas/echo.config.ts');
+    const plan = planOf({ workload: { for: '1s' } });
+    expect(run(plan, { own }).verdict).toBe('pass');
+    const limited = run({ ...plan, limits: { ...plan.limits, maxEvents: 200 } }, { own });
+    expect([limited.verdict, limited.reason]).toEqual([
+      'inconclusive',
+      expect.stringMatching(NAMED),
+    ]);
+  });
+
+  test('shows in the trace while it goes on, and is named at Ctrl-C', async () => {
+    const bin = path.join(ROOT, 'packages/seedraft/bin/seedraft.js');
+    const args = 'run long --seed 1 --trace --config echo.config.ts'.split(' ');
+    const child = spawn(process.execPath, [bin, ...args], { cwd: project().path });
+    onTestFinished(() => void child.kill('SIGKILL'));
+    let [stderr, first] = ['', Infinity];
+    child.stderr.on('data', (text) => {
+      stderr += text;
+    });
+    // The run tells what it does once a second.
+    child.stdout.on('data', (text) => {
+      if (String(text).includes('echo-2->echo-1 data')) first = Math.min(first, Date.now());
+      if (Date.now() > first + 3000 && !child.killed) child.kill('SIGINT');
+    });
+    const [, signal] = await once(child, 'close');
+    expect([signal, stderr]).toEqual(['SIGINT', expect.stringMatching(NAMED)]);
+  });
+});
+
+describe('a crash is described', () => {
+  const crashOf = (text) =>
+    inSimulator({ 'main.cjs': text }).then(
+      () => 'no crash',
+      ({ message }) => message,
+    );
+
+  test('with the line that throws an error of Node, and its properties', async () => {
+    const text = "require('fs').readFile('/none', (error) => {\n  if (error) throw error;\n});";
+    expect(await crashOf(text)).toMatch(/code: 'ENOENT'.*Thrown at main.cjs:2:\d+: if \(error\)/s);
+  });
+
+  test('with its causes, also if they form a circle', async () => {
+    const text = `const inner = new AggregateError([new RangeError('first')], 'inner');
+      const outer = new Error('outer', { cause: inner });
+      inner.cause = outer;
+      Promise.reject(outer);`;
+    expect(await crashOf(text)).toMatch(
+      /outer.*Caused by: AggregateError: inner\s+at .*main.cjs:1.*In errors: RangeError: first/s,
+    );
+  });
+
+  test('with the socket whose error a listener has thrown again', async () => {
+    const text =
+      "const socket = require('net').connect(1, 'localhost');\nsocket.on('error', (error) => { throw error; });";
+    expect(await crashOf(text)).toMatch(/Thrown at main.cjs:2.*was created\s+at .*main.cjs:1/s);
+  });
+
+  test('without a change to the stack that the program sees', async () => {
+    const { lines } = await inSimulator({
+      'main.cjs': `const error = new Error('mine');
+        const { stack } = error;
+        process.on('uncaughtException', () => console.log(error.stack === stack));
+        setTimeout(() => { throw error; });`,
+    });
+    expect(lines).toEqual(['true']);
+  });
+});

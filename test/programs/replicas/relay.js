@@ -1,0 +1,11 @@
+/** Passes each message on to all other clients. */
+import { createServer } from 'node:net';
+
+const sockets = new Set();
+createServer((socket) => {
+  sockets.add(socket);
+  socket.on('error', () => {}).on('close', () => sockets.delete(socket));
+  socket.on('data', (bytes) => {
+    for (const other of sockets) if (other !== socket) other.write(bytes);
+  });
+}).listen(80);
