@@ -226,6 +226,40 @@ describe('machines and runs do not share', () => {
     expect('mine' in globalThis).toBe(false);
   });
 
+  test('variables that sloppy code assigns without a declaration', async () => {
+    const text = `const name = require('os').hostname();
+      console.log(typeof plain, typeof URL, typeof Buffer, typeof onThis, typeof declared);
+      plain = both = gone = name;
+      globalThis.both += '!';
+      [listed] = [name];
+      for (key in { [name]: 1 });
+      (function () { this.onThis = name; })();
+      (0, eval)('var declared = "' + name + '"');
+      new Function('value', 'generated = value')(name);
+      URL = Buffer = name;
+      try { (function () { 'use strict'; never = 1; })(); } catch (error) { console.log(error.name); }
+      setTimeout(async () => { await null; late = name; if (name === 'm1') delete gone; }, 100);
+      setTimeout(() => {
+        console.log(plain, both, listed, key, onThis, declared, generated, URL, Buffer, late, global.plain, typeof gone);
+      }, 200 * name[1]);`;
+    const start = ['undefined function function undefined undefined', 'ReferenceError'];
+    for (const _ of [1, 2]) {
+      const { lines, world } = await inSimulator({ 'main.cjs': text }, { machines: 2 });
+      expect(lines).toEqual([
+        ...start,
+        ...start,
+        'm1 m1! m1 m1 m1 m1 m1 m1 m1 m1 m1 undefined',
+        'm2 m2! m2 m2 m2 m2 m2 m2 m2 m2 m2 string',
+      ]);
+      expect(world.sharedChanges.names).toEqual([]);
+    }
+    expect([typeof URL, typeof Buffer, 'plain' in globalThis]).toEqual([
+      'function',
+      'function',
+      false,
+    ]);
+  });
+
   test('prototypes between runs, and a change to them is named', async () => {
     const text = `import { Readable } from 'node:stream';
       console.log([].count, typeof Readable.prototype.pipe, typeof stray);
@@ -237,11 +271,7 @@ describe('machines and runs do not share', () => {
       expect(lines).toEqual(['undefined function undefined']);
       // The name of a class depends on the module that loaded it first.
       const names = world.sharedChanges.names.map((name) => name.replace(/^.*(?=Readable)/, ''));
-      expect(names.sort()).toEqual([
-        'Array.prototype.count',
-        'Readable.prototype.pipe',
-        'globalThis.stray',
-      ]);
+      expect(names.sort()).toEqual(['Array.prototype.count', 'Readable.prototype.pipe']);
     }
   });
 });

@@ -56,6 +56,10 @@ export class TransientFault {
     return this.#readErrors > 0;
   }
 
+  get isSlow(): boolean {
+    return this.#factor > 1;
+  }
+
   get isFull(): boolean {
     return this.#full;
   }

@@ -27,6 +27,15 @@ import {
   TYPE_VALUE,
 } from 'seedraft/store';
 
+/** How the strings that stand for keys become bytes, and back. */
+export interface KeyCoding {
+  readonly encode: (key: string) => Uint8Array;
+  /** Decodes bytes[0, length). Without it, keys are UTF-8. */
+  readonly decode?: (bytes: Uint8Array, length?: number) => string;
+}
+
+export const TEXT_KEYS: KeyCoding = { encode: bytesOfKey };
+
 /** A growing byte string with LevelDB's primitive types. */
 export class ByteWriter {
   #bytes = new Uint8Array(1024);
@@ -98,7 +107,7 @@ export class ByteWriter {
   }
 
   /** Writes a key, prefixed by its length. */
-  key(key: string): this {
+  key(key: string, { encode }: KeyCoding): this {
     // Nearly all keys are ASCII, so the characters can be written directly.
     const before = this.#length;
     this.varint(key.length);
@@ -107,7 +116,7 @@ export class ByteWriter {
       const unit = key.charCodeAt(i);
       if (unit > 0x7f) {
         this.#length = before;
-        return this.prefixed(bytesOfKey(key));
+        return this.prefixed(encode(key));
       }
       this.#bytes[at + i] = unit;
     }
@@ -171,10 +180,35 @@ export function writeFrames(writer: ByteWriter, record: Uint8Array, offset: numb
   return writer;
 }
 
-export function writeBatch(writer: ByteWriter, batch: Batch, firstSequence: number): ByteWriter {
+/** Returns what LevelDB reads of a damaged log: it skips the rest of a block after a bad record. */
+export function withoutDamagedBlocks(log: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(log);
+  const view = new DataView(bytes.buffer);
+  for (let block = 0; block < bytes.length; block += LOG_BLOCK_BYTES) {
+    const end = Math.min(bytes.length, block + LOG_BLOCK_BYTES);
+    let at = block;
+    while (at + LOG_HEADER_BYTES <= end) {
+      const from = at + LOG_HEADER_BYTES;
+      const to = from + view.getUint16(at + 4, true);
+      const type = bytes[at + 6]!;
+      if (to > end || type < FULL || type > LAST) break;
+      if (view.getUint32(at, true) !== fragmentChecksum(type, bytes, from, to)) break;
+      at = to;
+    }
+    bytes.fill(0, at, end);
+  }
+  return bytes;
+}
+
+export function writeBatch(
+  writer: ByteWriter,
+  batch: Batch,
+  firstSequence: number,
+  keys = TEXT_KEYS,
+): ByteWriter {
   writer.fixed64(firstSequence).fixed32(batch.deletes.length + batch.puts.length);
-  for (const key of batch.deletes) writer.byte(TYPE_DELETION).key(key);
-  for (const { key, value } of batch.puts) writer.byte(TYPE_VALUE).key(key).prefixed(value);
+  for (const key of batch.deletes) writer.byte(TYPE_DELETION).key(key, keys);
+  for (const { key, value } of batch.puts) writer.byte(TYPE_VALUE).key(key, keys).prefixed(value);
   return writer;
 }
 
@@ -231,14 +265,19 @@ interface BlockHandle {
 /**
  * Builds a sorted table from at least one row. Rows are in order of key, newest first within a key.
  */
-export function buildTable(number: number, level: number, rows: readonly TableRow[]): BuiltTable {
+export function buildTable(
+  number: number,
+  level: number,
+  rows: readonly TableRow[],
+  keys = TEXT_KEYS,
+): BuiltTable {
   const file = new ByteWriter();
   const handles: BlockHandle[] = [];
-  const smallest = internalKey(rows[0]!);
+  const smallest = internalKey(rows[0]!, keys);
   let largest = smallest;
   let block = new BlockWriter(file);
   for (const row of rows) {
-    largest = internalKey(row);
+    largest = internalKey(row, keys);
     block.add(largest, row.value ?? NOTHING);
     if (block.size < BLOCK_BYTES) continue;
     handles.push(block.finish(largest));
@@ -263,8 +302,8 @@ function writeHandle(writer: ByteWriter, { offset, size }: BlockHandle): ByteWri
 }
 
 /** The sort key of a table: the key, then sequence and type. */
-function internalKey({ key, sequence, value }: TableRow): Uint8Array {
-  const name = bytesOfKey(key);
+function internalKey({ key, sequence, value }: TableRow, { encode }: KeyCoding): Uint8Array {
+  const name = encode(key);
   const bytes = new Uint8Array(name.length + 8);
   copyInto(bytes, 0, name, 0, name.length);
   bytes[name.length] = value === null ? TYPE_DELETION : TYPE_VALUE;

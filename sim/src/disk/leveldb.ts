@@ -32,7 +32,10 @@ import {
   buildTable,
   encodeVersionEdit,
   frameRecord,
+  type KeyCoding,
   type TableRow,
+  TEXT_KEYS,
+  withoutDamagedBlocks,
   writeBatch,
   writeFrames,
 } from './level-format.ts';
@@ -41,6 +44,13 @@ import {
 const MERGE_AT = 4;
 /** Size of each level relative to the one above. */
 const LEVEL_RATIO = 10;
+/** What a table adds to a key and its value: three lengths, the sequence and the type. */
+const ROW_BYTES = 11;
+
+/** A log, a table or a MANIFEST. Other files in the directory are left alone. */
+const NUMBERED_FILE = /^(\d+\.(log|ldb)|MANIFEST-\d+)$/;
+
+const numberOf = (name: string): number => Number(/\d+/.exec(name)![0]);
 
 /** Position of a key's newest row in its table. */
 interface Located {
@@ -78,7 +88,10 @@ const batchBytes = new ByteWriter();
 const logBytes = new ByteWriter();
 
 export class SimulatedLevel {
+  /** The first defect in a table that was read. */
+  defect: string | null = null;
   readonly #files: LevelFiles;
+  readonly #keys: KeyCoding;
   /** Size of the memtable that starts a new log, in bytes. */
   readonly #writeBuffer: number;
   #tables: TableFile[] = [];
@@ -96,14 +109,20 @@ export class SimulatedLevel {
   #sequence = 0;
   #steps: (() => void)[] = [];
 
-  private constructor(files: LevelFiles, writeBuffer: number) {
+  private constructor(files: LevelFiles, writeBuffer: number, keys: KeyCoding) {
     this.#files = files;
+    this.#keys = keys;
     this.#writeBuffer = writeBuffer;
   }
 
   /** Creates the files of a new database with these records, all durable. */
-  static create(files: LevelFiles, writeBuffer: number, puts: readonly Put[]): SimulatedLevel {
-    const level = new SimulatedLevel(files, writeBuffer);
+  static create(
+    files: LevelFiles,
+    writeBuffer: number,
+    puts: readonly Put[],
+    keys = TEXT_KEYS,
+  ): SimulatedLevel {
+    const level = new SimulatedLevel(files, writeBuffer, keys);
     level.#begin([], []);
     level.append({ deletes: [], puts });
     level.syncLog();
@@ -114,8 +133,8 @@ export class SimulatedLevel {
    * Opens the database like LevelDB: converts logs to a table, and starts a new log and a new
    * MANIFEST. The files were verified before.
    */
-  static open(files: LevelFiles, writeBuffer: number): SimulatedLevel {
-    const level = new SimulatedLevel(files, writeBuffer);
+  static open(files: LevelFiles, writeBuffer: number, keys = TEXT_KEYS): SimulatedLevel {
+    const level = new SimulatedLevel(files, writeBuffer, keys);
     const current = utf8Decode(readWhole(files, CURRENT_FILE).bytes)!.trim();
     const version = new Version();
     for (const { bytes } of readLog(readWhole(files, current).bytes).records) version.apply(bytes);
@@ -123,22 +142,47 @@ export class SimulatedLevel {
     level.#sequence = version.lastSequence;
 
     const isLive = (name: string): boolean => {
-      const number = Number.parseInt(name, 10);
-      if (name.endsWith('.log')) return number >= version.logNumber;
-      if (name.endsWith('.ldb')) return version.tables.has(number);
-      return name === current || !name.startsWith('MANIFEST');
+      if (name.endsWith('.log')) return numberOf(name) >= version.logNumber;
+      return name.endsWith('.ldb') ? version.tables.has(numberOf(name)) : name === current;
     };
 
-    for (const name of files.list()) if (!isLive(name)) files.remove(name);
-    const logs = files.list().filter((name) => name.endsWith('.log'));
-    for (const name of logs) level.#replay(readWhole(files, name).bytes);
+    const names = files.list().filter((name) => NUMBERED_FILE.test(name));
+    for (const name of names) if (!isLive(name)) files.remove(name);
+    const logs = names.filter((name) => name.endsWith('.log') && isLive(name));
     for (const name of logs) {
-      level.#nextFile = Math.max(level.#nextFile, Number.parseInt(name, 10) + 1);
+      level.#recover(name);
+      level.#nextFile = Math.max(level.#nextFile, numberOf(name) + 1);
     }
 
     level.#tables = [...version.tables.values()];
     level.#begin([...logs, current], newestOfEach([...level.#memtable.values()]));
     return level;
+  }
+
+  /**
+   * Makes a new database of what can be read in these logs and tables, whatever a MANIFEST says,
+   * and deletes the old one.
+   */
+  static salvage(
+    files: LevelFiles,
+    writeBuffer: number,
+    sources: readonly string[],
+    keys: KeyCoding,
+  ): SimulatedLevel {
+    const level = new SimulatedLevel(files, writeBuffer, keys);
+    const names = files.list().filter((name) => NUMBERED_FILE.test(name));
+    level.#nextFile = Math.max(0, ...names.map(numberOf)) + 1;
+    for (const name of sources) level.#recover(name);
+    level.#begin(names, newestOfEach([...level.#memtable.values()]));
+    return level;
+  }
+
+  get tables(): readonly TableFile[] {
+    return this.#tables;
+  }
+
+  get memtableBytes(): number {
+    return this.#memtableBytes;
   }
 
   /** True while background steps are pending. */
@@ -151,10 +195,11 @@ export class SimulatedLevel {
     this.#steps.shift()?.();
   }
 
-  /** Writes to the cache of the current log, and to the memtable. */
-  append(batch: Batch): void {
-    this.#switchLogIfFull();
+  /** Writes to the cache of the current log, and to the memtable unless `afterLog` throws. */
+  append(batch: Batch, afterLog?: () => void): void {
+    if (this.#memtableBytes >= this.#writeBuffer) this.switchLog();
     this.#files.append(this.#logName, this.#framed(batch));
+    afterLog?.();
     for (const key of batch.deletes) this.#hold(key, null);
     for (const { key, value } of batch.puts) this.#hold(key, value);
   }
@@ -167,7 +212,7 @@ export class SimulatedLevel {
 
   /** Encodes a batch for the log. The result must be used at once, because its buffer is shared. */
   #framed(batch: Batch): Uint8Array {
-    const record = writeBatch(batchBytes.reset(), batch, this.#sequence + 1).view();
+    const record = writeBatch(batchBytes.reset(), batch, this.#sequence + 1, this.#keys).view();
     return writeFrames(logBytes.reset(), record, this.#files.size(this.#logName)).view();
   }
 
@@ -211,11 +256,23 @@ export class SimulatedLevel {
     for (const key of [...known].sort()) if (this.read(key) !== null) yield key;
   }
 
+  /** The bytes that the keys from `first` to `before` (excluded) take in tables. */
+  sizeOf(first: string, before: string): number {
+    let size = 0;
+    for (const { number } of this.#tables) {
+      for (const [key, { length }] of this.#indexOf(number).rows) {
+        if (key >= first && key < before) size += key.length + (length ?? 0) + ROW_BYTES;
+      }
+    }
+    return size;
+  }
+
   #indexOf(number: number): TableIndex {
     const known = this.#indexes.get(number);
     if (known !== undefined) return known;
     const { bytes, unreadable } = readWhole(this.#files, tableName(number));
-    const { changes, defects } = readTable(bytes, true);
+    const { changes, defects } = readTable(bytes, true, this.#keys.decode);
+    this.defect ??= defects[0]?.reason ?? null;
     const rows = new Map<string, Located>();
     for (const { key, sequence, value, offset } of changes) {
       const other = rows.get(key);
@@ -246,19 +303,27 @@ export class SimulatedLevel {
     this.#memtableBytes += key.length + (value?.length ?? 0) + 16;
   }
 
-  #replay(log: Uint8Array): void {
-    for (const { bytes } of readLog(log).records) {
-      for (const change of decodeWriteBatch(bytes) ?? []) {
-        this.#memtable.set(change.key, change);
-        this.#sequence = Math.max(this.#sequence, change.sequence);
-      }
+  /** Reads a log or a table into the memtable. */
+  #recover(name: string): void {
+    const { bytes } = readWhole(this.#files, name);
+    const { decode } = this.#keys;
+    const changes = name.endsWith('.log')
+      ? recordsOf(bytes).flatMap((record) => decodeWriteBatch(record.bytes, decode) ?? [])
+      : readTable(bytes, false, decode).changes;
+    for (const change of changes) {
+      if ((this.#memtable.get(change.key)?.sequence ?? 0) > change.sequence) continue;
+      this.#memtable.set(change.key, change);
+      this.#sequence = Math.max(this.#sequence, change.sequence);
     }
   }
 
   // --- switching logs
 
-  #switchLogIfFull(): void {
-    if (this.#memtableBytes < this.#writeBuffer || this.#steps.length > 0) return;
+  /**
+   * Starts a new log, and plans a table for the memtable. It does nothing while steps are pending.
+   */
+  switchLog(): void {
+    if (this.hasWork) return;
     const old = this.#logName;
     // The old log is closed, not synced. So its cached bytes may be lost, although later ones in
     // the new log are not.
@@ -280,7 +345,7 @@ export class SimulatedLevel {
     inputs: readonly TableFile[],
     logs: readonly string[],
   ): void {
-    const built = rows.length === 0 ? null : buildTable(this.#nextFile++, level, rows);
+    const built = rows.length === 0 ? null : buildTable(this.#nextFile++, level, rows, this.#keys);
     this.#steps.push(
       () => {
         if (built !== null) this.#writeTable(built);
@@ -295,22 +360,27 @@ export class SimulatedLevel {
       () => {
         for (const log of logs) this.#files.remove(log);
         for (const { number } of inputs) this.#files.remove(tableName(number));
-        this.#mergeIfDeep();
+        if (this.#tables.filter((table) => table.level === 0).length >= MERGE_AT) this.#merge(1);
       },
     );
   }
 
+  /** Plans a merge of all tables. It does nothing while steps are pending. */
+  mergeAll(): void {
+    if (!this.hasWork) this.#merge(Math.max(1, ...this.#tables.map(({ level }) => level)));
+  }
+
   /**
-   * Merges level 0, and every lower level for which the result is too large, into one table. Like
-   * LevelDB, it does not verify the bytes that it reads, and writes them with new checksums.
+   * Merges the levels down to `least`, and every lower level for which the result is too large,
+   * into one table. Like LevelDB, it does not verify the bytes that it reads, and writes them with
+   * new checksums.
    */
-  #mergeIfDeep(): void {
-    if (this.#tables.filter((table) => table.level === 0).length < MERGE_AT) return;
+  #merge(least: number): void {
     const sizeOf = (depth: number): number =>
       this.#tables.reduce((sum, table) => sum + (table.level <= depth ? table.size : 0), 0);
-    let depth = 1;
+    let depth = least;
     for (
-      let capacity = this.#writeBuffer * LEVEL_RATIO;
+      let capacity = this.#writeBuffer * LEVEL_RATIO ** depth;
       sizeOf(depth) > capacity;
       capacity *= LEVEL_RATIO
     ) {
@@ -322,7 +392,7 @@ export class SimulatedLevel {
     const found: TableRow[] = [];
     for (const { number } of inputs) {
       const { bytes, unreadable } = readWhole(this.#files, tableName(number));
-      const { changes, defects } = readTable(bytes, true);
+      const { changes, defects } = readTable(bytes, true, this.#keys.decode);
       // Damaged tables are left alone; the real LevelDB also stops compacting.
       if (defects.length > 0 || unreadable.length > 0) return;
       for (const change of changes) found.push(change);
@@ -378,7 +448,7 @@ export class SimulatedLevel {
   #begin(obsolete: readonly string[], rows: readonly TableRow[]): void {
     const manifest = this.#nextFile++;
     if (rows.length > 0) {
-      const built = buildTable(this.#nextFile++, 0, rows);
+      const built = buildTable(this.#nextFile++, 0, rows, this.#keys);
       this.#writeTable(built);
       this.#tables.push(tableOf(built));
     }
@@ -398,6 +468,11 @@ export class SimulatedLevel {
     for (const name of obsolete) this.#files.remove(name);
     this.#syncManifest();
   }
+}
+
+function recordsOf(log: Uint8Array): ReturnType<typeof readLog>['records'] {
+  const { records, damages } = readLog(log);
+  return damages.length === 0 ? records : readLog(withoutDamagedBlocks(log)).records;
 }
 
 const byKey = (a: TableRow, b: TableRow): number =>

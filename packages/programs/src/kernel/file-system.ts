@@ -138,7 +138,10 @@ export class SimulatedFileSystem {
     const { disk, paths, descriptors } = this;
     const folder = paths.get(path, 'open');
     const at = (name: string): string => folder.pathOf(name);
-    const file = (name: string): Inode => folder.entries.get(name) ?? paths.get(at(name), 'open');
+    // The database holds its files open, so it can use them after others have deleted them.
+    const created = new Map<string, Inode>();
+    const file = (name: string): Inode =>
+      created.get(name) ?? folder.entries.get(name) ?? paths.get(at(name), 'open');
     const sync = (inode: Inode): void => {
       disk.sync(inode, 'fsync');
       disk.changed(null);
@@ -149,7 +152,10 @@ export class SimulatedFileSystem {
       list: () => this.#tree.list(folder).map(([name]) => name),
       has: (name) => this.#tree.child(folder, name) !== null,
       size: (name) => file(name).size,
-      create: (name) => descriptors.close(descriptors.open(at(name), flags, 0o644, this)),
+      create: (name) => {
+        descriptors.close(descriptors.open(at(name), flags, 0o644, this));
+        created.set(name, paths.get(at(name), 'open'));
+      },
       append: (name, bytes) => {
         disk.write(file(name), file(name).size, bytes);
         disk.changed(null);
@@ -159,7 +165,10 @@ export class SimulatedFileSystem {
         return bytes && new Uint8Array(bytes);
       },
       rename: (from, to) => paths.rename(at(from), at(to)),
-      remove: (name) => paths.unlink(at(name)),
+      remove: (name) => {
+        created.delete(name);
+        paths.unlink(at(name));
+      },
       fsync: (name) => sync(file(name)),
       failFsync: (name) => disk.failSync(file(name)),
       syncNames: () => sync(folder),

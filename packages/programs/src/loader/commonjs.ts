@@ -52,6 +52,8 @@ export interface CommonHost {
   resolve(specifier: string, folder: string): string | null;
   /** Returns the exports of a native addon. `loaders` are the files that led to it, last first. */
   addon(file: string, loaders: readonly string[]): unknown;
+  /** Returns the exports of a file that only loads an addon which is simulated, else undefined. */
+  simulatedAddon(file: string): unknown;
   modulePaths(folder: string): string[];
   text(file: string): string;
   compile(file: string, source: string): Compiled;
@@ -142,7 +144,9 @@ export function moduleClassOf(host: CommonHost): ModuleClass {
 function extensionsOf(host: CommonHost): ModuleClass['_extensions'] {
   return Object.assign(Object.create(null) as ModuleClass['_extensions'], {
     '.js': (module: CommonModule, file: string) => {
-      if (file.endsWith('.txt')) module.exports = host.text(file);
+      const simulated = host.simulatedAddon(file);
+      if (simulated !== undefined) module.exports = simulated;
+      else if (file.endsWith('.txt')) module.exports = host.text(file);
       else module._compile(host.text(file), file);
     },
     '.json': (module: CommonModule, file: string) => {

@@ -25,12 +25,14 @@ export interface LoaderHost {
   cwd(): string;
   /** Returns a module of Node, or another that the machine replaces. Undefined for other names. */
   builtin(name: string): unknown;
+  /** Returns what stands in for the native addon of this version of classic-level. */
+  levelBinding(version: string): unknown;
   /** Returns what the program gets as `seedraft/core`. */
   core(module: unknown): unknown;
 }
 
-/** Packages that the simulator replaces. */
-const REPLACED: ReadonlySet<string> = new Set(['classic-level', 'seedraft/programs']);
+/** The module that the simulator replaces. */
+const REPLACED = 'seedraft/programs';
 const NOT_CODE = /\.(json|node|txt)$/;
 
 /** Whether a module is missing or does not compile. */
@@ -177,11 +179,11 @@ export class Loader implements CommonHost {
   isProvided(specifier: string): boolean {
     if (specifier[0] === '.' || specifier[0] === '/') return false;
     const isOwn = isOwnModule(specifier) || specifier.startsWith(LEFT_OUT);
-    return isOwn || isBuiltin(specifier) || REPLACED.has(specifier);
+    return isOwn || isBuiltin(specifier);
   }
 
   provided(specifier: string): unknown {
-    if (isBuiltin(specifier) || REPLACED.has(specifier)) return this.#host.builtin(specifier);
+    if (isBuiltin(specifier) || specifier === REPLACED) return this.#host.builtin(specifier);
     if (specifier.startsWith(LEFT_OUT)) {
       return standInFor(specifier.slice(LEFT_OUT.length), () => this.isLoading);
     }
@@ -206,6 +208,13 @@ export class Loader implements CommonHost {
     if (file !== null) return file;
     const message = `Cannot find '${target}', which replaces '${specifier}' in ${importer}`;
     throw codedError(Error, 'ERR_MODULE_NOT_FOUND', message);
+  }
+
+  simulatedAddon(file: string): unknown {
+    if (!file.endsWith('/binding.js')) return undefined;
+    const found = this.#sources?.project.resolver.packageOf(folderOf(file));
+    if (found?.manifest.name !== 'classic-level') return undefined;
+    return this.#host.levelBinding(String(found.manifest.version));
   }
 
   addon(file: string, loaders: readonly string[]): unknown {

@@ -97,7 +97,12 @@ export class Packages {
   /** Returns the exports of a native addon. */
   addon(file: string, loaders: readonly string[]): unknown {
     const name = this.#ownerOf(file, loaders) ?? '';
-    const { image, packages } = this.#project;
+    const { image, packages, resolver } = this.#project;
+    if (name === 'leveldown' && !packages.addons?.includes(name)) {
+      const { version } = resolver.packageOf(posix.dirname(file))?.manifest ?? {};
+      const remedy = `Or use level 8 to 10, whose LevelDB is simulated, in place of leveldown ${version}.`;
+      throw this.#refuse(name, file, remedy);
+    }
     if (!this.#addons.isKnown(name) && !packages.addons?.includes(name)) {
       throw this.#refuse(name, file, `Or, if it only computes, add addons: ['${name}'].`);
     }

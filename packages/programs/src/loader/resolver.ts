@@ -16,6 +16,7 @@ type Purpose = 'code' | 'types';
 
 export interface Manifest {
   readonly name?: string;
+  readonly version?: string;
   readonly type?: string;
   readonly main?: unknown;
   readonly types?: unknown;

@@ -12,7 +12,9 @@ import { Sources } from '../loader/sources.ts';
 import { callerLocation } from '../loader/stack-traces.ts';
 import { addons } from '../shims/addons/addons.ts';
 import { Environment } from '../shims/environment.ts';
+import { bindingOf } from '../shims/level/binding.ts';
 import { CATCH, type SimulatedProcess } from '../shims/process.ts';
+import { adoptAssignedGlobals } from '../shims/realm/global-object.ts';
 import { Settings } from '../shims/realm/realm.ts';
 import type { ProcessState, ThreadHost, WorkerStart } from '../shims/thread-host.ts';
 import type { Host } from './host.ts';
@@ -101,6 +103,7 @@ export class ProgramThread implements ThreadHost, TimerScope {
         addons,
         cwd: () => this.state.cwd,
         builtin: (name) => this.builtin(name),
+        levelBinding: (version) => bindingOf(this, version),
         core: (module) => host.options.core?.(host, module as CoreModule) ?? module,
       },
       own && new Sources(own.project, host.files),
@@ -234,6 +237,8 @@ export class ProgramThread implements ThreadHost, TimerScope {
   }
 
   suspend(): void {
+    // A bundle is strict code, and is spared the search.
+    if (!(this.#start.program instanceof Program)) adoptAssignedGlobals(this.globals);
     this.#settings.swap();
   }
 

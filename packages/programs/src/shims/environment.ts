@@ -10,8 +10,8 @@ import { ALIASES, GLOBALS, namesIn } from './builtin-names.ts';
 import { completeModule } from './builtins.ts';
 import { consoleOf } from './console.ts';
 import { cryptoOf } from './crypto/crypto.ts';
-import { classicLevelOf } from './fs/classic-level.ts';
 import { fsOf } from './fs/fs.ts';
+import { ownClassicLevel } from './level/own-copy.ts';
 import { lua } from './lua.ts';
 import { MessageChannel, MessagePort } from './message-port.ts';
 import { dgramOf } from './net/dgram.ts';
@@ -213,7 +213,7 @@ export class Environment {
   }
 
   #replacedPackage(name: string): object | null {
-    if (name === 'classic-level') return classicLevelOf(this.host);
+    if (name === 'classic-level') return ownClassicLevel(this.host);
     if (name === 'wasmoon-lua5.1') return lua;
     if (name !== 'seedraft/programs') return null;
     const { operation = definitions.operation, expose = definitions.expose } = this.#functions;

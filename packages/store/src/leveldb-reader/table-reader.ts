@@ -35,8 +35,12 @@ interface Handle {
 }
 
 /** Reads a table. With `skipsChecksums` it verifies nothing, like LevelDB's own compactions. */
-export function readTable(bytes: Uint8Array, skipsChecksums = false): TableContents {
-  return new TableReader(bytes, skipsChecksums).read();
+export function readTable(
+  bytes: Uint8Array,
+  skipsChecksums = false,
+  decodeKey = textOfKey,
+): TableContents {
+  return new TableReader(bytes, skipsChecksums).read(decodeKey);
 }
 
 /**
@@ -63,9 +67,9 @@ class TableReader {
     this.#skipsChecksums = skipsChecksums;
   }
 
-  read(): TableContents {
+  read(decodeKey: typeof textOfKey): TableContents {
     for (const block of this.#findBlocks()) {
-      if (this.#verify(block, 'a block')) this.#readData(block);
+      if (this.#verify(block, 'a block')) this.#readData(block, decodeKey);
     }
     return { changes: this.#changes, defects: this.#defects };
   }
@@ -124,13 +128,13 @@ class TableReader {
     if (!isRead) this.#bad(metaindex.offset, 'the metaindex cannot be decoded');
   }
 
-  #readData(handle: Handle): void {
+  #readData(handle: Handle, decodeKey: typeof textOfKey): void {
     const isRead = this.#forEach(handle, (internalKey, length, value, offset) => {
       // A key of this package, a type byte, and seven bytes of sequence.
       const end = length - 8;
       const type = end < 0 ? 0xff : internalKey[end]!;
       const sequence = end < 0 ? 0 : sequenceAt(internalKey, end + 1);
-      const key = textOfKey(internalKey, Math.max(0, end));
+      const key = decodeKey(internalKey, Math.max(0, end));
       if (type > TYPE_VALUE || key === null || !Number.isSafeInteger(sequence)) {
         this.#bad(offset, 'a key cannot be decoded');
         return;

@@ -17,14 +17,14 @@ export interface Change {
 }
 
 /** Decodes a write batch. Returns null if it is malformed. */
-export function decodeWriteBatch(bytes: Uint8Array): Change[] | null {
+export function decodeWriteBatch(bytes: Uint8Array, decodeKey = textOfKey): Change[] | null {
   const reader = new ByteReader(bytes);
   const first = reader.fixed64();
   const count = reader.fixed32();
   const changes: Change[] = [];
   while (!reader.atEnd) {
     const type = reader.byte();
-    const key = textOfKey(reader.prefixed());
+    const key = decodeKey(reader.prefixed());
     if (key === null || type > TYPE_VALUE) return null;
     const value = type === TYPE_VALUE ? reader.prefixed() : null;
     changes.push({ key, sequence: first + changes.length, value });

@@ -3,6 +3,7 @@
  * is an accessor that asks the running thread, and has its real value while none runs. So bare
  * names, `eval` and generated code all see what `globalThis` has.
  */
+import { compileFunction } from 'node:vm';
 import { running } from '../../kernel/context.ts';
 
 const real = globalThis as unknown as Record<PropertyKey, unknown>;
@@ -52,6 +53,64 @@ function redirectForRun(name: PropertyKey): void {
   redirectGlobal(name);
 }
 
+/** The enumerable globals that the run began with. An assignment adds one that is enumerable. */
+let listed: ReadonlySet<string> = new Set();
+/** The descriptors and values of the globals that programs use as they are. */
+const pure = new Map<string, readonly [PropertyDescriptor, unknown]>();
+let isPureIntact = (): boolean => true;
+
+/** Call before a run, with the names of the globals that have no accessor. */
+export function watchAssignments(names: readonly string[]): void {
+  listed = new Set(Object.keys(real));
+  const known = names.filter((name) => name in real);
+  if (pure.size > 0 && known.every((name) => Object.is(real[name], pure.get(name)?.[1]))) return;
+  for (const name of known) {
+    const value = real[name];
+    pure.set(name, [Object.getOwnPropertyDescriptor(real, name)!, value]);
+  }
+
+  // This runs after each event, and V8 reads a bare name many times faster than a computed one.
+  const writable = known.filter((name) => pure.get(name)![0].configurable);
+  const comparisons = writable.map((name, at) => `${name} === values[${at}]`).join(' && ');
+  const source = `return () => { try { return ${comparisons}; } catch { return false; } };`;
+  const values = writable.map((name) => real[name]);
+  isPureIntact = compileFunction(source, ['values'])(values) as () => boolean;
+}
+
+/**
+ * An assignment to a bare name that has no accessor, such as an undeclared variable, changes the
+ * real global object. This moves such values to the thread that ran last, before other code runs.
+ */
+export function adoptAssignedGlobals(globals: Record<PropertyKey, unknown>): void {
+  for (const name of Object.keys(real)) {
+    if (listed.has(name) || pure.has(name) || (redirected.has(name) && !added.has(name))) continue;
+    const value = real[name];
+    // A variable that `vm.runInThisContext` declares cannot be removed.
+    if (!Reflect.deleteProperty(real, name)) continue;
+    added.add(name);
+    redirectGlobal(name);
+    globals[name] = value;
+  }
+
+  // `delete name` has removed the accessor, which the other threads still need.
+  for (const name of added) {
+    if (name in real) continue;
+    delete globals[name];
+    redirectGlobal(name);
+  }
+
+  if (isPureIntact()) return;
+  for (const [name, [descriptor, original]] of pure) {
+    const value = real[name];
+    if (redirected.has(name) || Object.is(value, original)) continue;
+    // Some of Node's globals are accessors, which keep the value that was set.
+    Object.defineProperty(real, name, descriptor);
+    real[name] = original;
+    redirectForRun(name);
+    globals[name] = value;
+  }
+}
+
 /** Removes the accessors that the programs of a run have caused. */
 export function forgetAddedGlobals(): void {
   for (const name of added) delete real[name];
@@ -69,23 +128,29 @@ export function globalThisOf(globals: Record<PropertyKey, unknown>, hidden: symb
   const isShared = (key: PropertyKey): boolean =>
     key === Symbol.toStringTag || (typeof key === 'string' && !added.has(key) && key in real);
 
+  const redirect = (key: PropertyKey): void => {
+    // The real value may be one that this thread has just assigned.
+    if (!redirected.has(key) && key in real) adoptAssignedGlobals(globals);
+    redirectForRun(key);
+  };
+
   return new Proxy(globals, {
     has: (_, key) => key in globals || isShared(key),
     get: (_, key) => (key in globals || !isShared(key) ? globals[key] : real[key]),
     set: (_, key, value) => {
-      redirectForRun(key);
+      redirect(key);
       return Reflect.set(globals, key, value);
     },
     defineProperty: (_, key, descriptor) => {
-      redirectForRun(key);
+      redirect(key);
       // The attributes that the descriptor omits stay as they are.
       if (key in globals) Reflect.get(globals, key);
       return Reflect.defineProperty(globals, key, descriptor);
     },
     deleteProperty: (_, key) => {
+      if (isShared(key)) redirect(key);
       if (!Reflect.deleteProperty(globals, key)) return false;
       if (!isShared(key)) return true;
-      redirectForRun(key);
       return Reflect.defineProperty(globals, key, { writable: true, configurable: true });
     },
     getPrototypeOf: () => Object.getPrototypeOf(real) as object,

@@ -13,7 +13,7 @@ import { createObjectUrl, revokeObjectUrl } from '../object-urls.ts';
 import { runningThread, type ThreadHost } from '../thread-host.ts';
 import { installDate, SimulatedDate } from './date.ts';
 import { installEmitterTraces } from './emitters.ts';
-import { forgetAddedGlobals, redirectGlobal } from './global-object.ts';
+import { forgetAddedGlobals, redirectGlobal, watchAssignments } from './global-object.ts';
 import { SimulatedFunction } from './language.ts';
 import { installLocale } from './locale.ts';
 import { replaceInPrograms } from './methods.ts';
@@ -121,6 +121,7 @@ function install(): void {
 /** Call before a run. Returns the function to call after it. */
 export function prepareRealm(): () => SharedChanges {
   if (!isInstalled) install();
+  watchAssignments(namesIn(GLOBALS.pure));
   watchGlobalObject();
   const marks = [getDefaultHighWaterMark(false), getDefaultHighWaterMark(true)] as const;
   const { captureRejections } = EventEmitter;

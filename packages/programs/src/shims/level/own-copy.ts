@@ -1,0 +1,64 @@
+/**
+ * The classic-level that seedraft's own store gets. It is seedraft's dependency, not a project's.
+ */
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { posix } from 'node:path';
+import * as abstractLevel from 'abstract-level';
+import { outside } from '../../kernel/context.ts';
+import { type CompiledScript, compileScript } from '../../loader/compiler.ts';
+import type { ThreadHost } from '../thread-host.ts';
+import { version3 } from './binding.ts';
+
+/** The package's files are compiled once. */
+const scripts = new Map<string, CompiledScript>();
+const dependencies = new Map<string, unknown>([['abstract-level', abstractLevel]]);
+
+const requireInPackage = (): NodeJS.Require =>
+  createRequire(createRequire(import.meta.url).resolve('classic-level'));
+
+function scriptOf(name: string): CompiledScript {
+  if (!scripts.has(name)) {
+    const source = readFileSync(requireInPackage().resolve(name), 'utf8');
+    const file = posix.join('/seedraft/node_modules/classic-level', `${name}.js`);
+    scripts.set(name, compileScript(file, source, null));
+  }
+  return scripts.get(name)!;
+}
+
+function dependencyOf(name: string): unknown {
+  if (!dependencies.has(name)) dependencies.set(name, requireInPackage()(name));
+  return dependencies.get(name);
+}
+
+export function ownClassicLevel(host: ThreadHost): object {
+  const binding = version3(host, 'classic-level 3');
+  const forStore: typeof binding = {
+    ...binding,
+    // The store has to sync these names itself, on any file system.
+    db_open: (handle, location, options) =>
+      binding.db_open(handle, location, { ...options, leavesNamesUnsynced: true }),
+    // The store compacts after every snapshot, only to save space, which would slow every run.
+    db_compact_range: async () => {},
+    db_approximate_size: async () => 0,
+    // In the members' saved plans, the end of a range takes a read of its own.
+    iterator_init: (handle, _state, options, snapshot) =>
+      binding.iterator_init(handle, new Uint8Array(1), options, snapshot),
+  };
+  // In those plans a directory is also made in the step that opens it, so this makes its parents.
+  const mkdir = async (location: string): Promise<void> => {
+    const { mkdirSync } = host.builtin('fs') as typeof import('node:fs');
+    const parent = posix.dirname(posix.resolve(host.state.cwd, location));
+    if (host.files.paths.find(parent) === null) mkdirSync(parent, { recursive: true });
+  };
+
+  const require = (name: string): unknown => {
+    if (name === './binding') return forStore;
+    if (name === 'fs/promises') return { mkdir };
+    if (!name.startsWith('.')) return outside(() => dependencyOf(name));
+    const exports = {};
+    outside(() => scriptOf(name)).run(exports, require);
+    return exports;
+  };
+  return require('./index') as object;
+}
