@@ -103,6 +103,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     full: '--seeds 2000',
     smoke: `${SMOKE_SCENARIO} ${ONE_SEED}`,
   },
+  level: {
+    title: 'each major version of classic-level on the simulated LevelDB',
+    command: program('level'),
+    smoke: INSTALLS,
+  },
   coverage: {
     title: 'the lines that swarm and members reach',
     command: program('coverage'),

@@ -18,6 +18,7 @@ export const TEST_MAP: Readonly<Record<string, string>> = {
   'programs/run/races/': 'programs/races/',
   'programs/servers/': 'programs/servers/',
   'programs/shims/fs/': 'programs/fs/',
+  'programs/shims/level/': 'programs/level/',
   'protocol/': 'protocol/ examples/multi-paxos',
   'replica/': 'replica/ known-answers/ sim/proofs/',
   'seedraft/': 'seedraft/',

@@ -3,33 +3,42 @@ import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ROOT } from '../../mutants/root.ts';
 import { inSimulator, onNode, writeProject } from '../project.ts';
 import { runs } from './steps.ts';
 
-const installed = { node_modules: { link: path.join(ROOT, 'node_modules') } };
+const packagesOf = (root) => ({ node_modules: { link: path.join(root, 'node_modules') } });
+const installed = packagesOf(ROOT);
 const textOf = (name) => readFileSync(new URL(name, import.meta.url), 'utf8');
 const IMPORTS = `import fs from 'node:fs'; import { ClassicLevel } from 'classic-level';
   const codeOf = (call) => call.then(() => 'ok', ({ code, cause }) => cause?.code ?? code);`;
 
-test('any calls give the same results', async () => {
-  const property = fc.asyncProperty(runs, async (steps) => {
-    const files = {
-      'main.cjs': textOf('observe.cjs'),
-      'steps.json': JSON.stringify(steps),
-      ...installed,
-    };
-    const { lines, code } = await inSimulator(files);
-    expect({ lines, code }).toEqual({ lines: onNode(files).lines, code: 0 });
-  });
-  await fc.assert(property, { numRuns: 2, seed: 1, endOnFailure: true });
-}, 120_000);
+/** `npm run soak -- level` names projects with other versions. */
+const projects = process.env.LEVEL_PROJECTS?.split(path.delimiter) ?? [ROOT];
 
-test("abstract-level's own test suite passes", async () => {
-  const { lines } = await inSimulator({ 'main.cjs': textOf('suite.cjs'), ...installed });
-  expect(lines).toEqual([expect.stringMatching(/^\d{4,} passed, 0 failed$/)]);
-}, 120_000);
+describe.each(projects)('with the packages of %s', (project) => {
+  const installed = packagesOf(project);
+
+  test('any calls give the same results', async () => {
+    const property = fc.asyncProperty(runs, async (steps) => {
+      const files = {
+        'main.cjs': textOf('observe.cjs'),
+        'steps.json': JSON.stringify(steps),
+        ...installed,
+      };
+      const { lines, code } = await inSimulator(files);
+      expect({ lines, code }).toEqual({ lines: onNode(files).lines, code: 0 });
+    });
+    await fc.assert(property, { numRuns: 2, seed: 1, endOnFailure: true });
+  });
+
+  test("abstract-level's own test suite passes", async () => {
+    const { lines } = await inSimulator({ 'main.cjs': textOf('suite.cjs'), ...installed });
+    const results = lines.filter((line) => /^not ok|failed$/.test(line));
+    expect(results).toEqual([expect.stringMatching(/^\d{4,} passed, 0 failed$/)]);
+  });
+});
 
 test('damaged files, sizes, threads and aborts give the same results', async () => {
   const main = `${IMPORTS} import { Worker } from 'node:worker_threads'; import { once } from 'node:events';

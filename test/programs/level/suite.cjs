@@ -34,7 +34,17 @@ async function runTest(name, body) {
   const is = (a, b, what) => check(Object.is(a, b), what);
   const notOk = (value, what) => check(!value, what);
   const result = body({
-    ...{ same, deepEqual: same, is, equal: is, notOk, error: notOk, ifError: notOk, ok: check },
+    ...{
+      same,
+      deepEqual: same,
+      is,
+      equal: is,
+      equals: is,
+      notOk,
+      error: notOk,
+      ifError: notOk,
+      ok: check,
+    },
     isNot: (a, b, what) => check(!Object.is(a, b), what),
     pass: () => check(true),
     fail: (what) => check(false, what),
