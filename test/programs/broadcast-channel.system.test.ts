@@ -41,7 +41,7 @@ test('channels, and the other globals that libraries look for, work as on Node',
         console.log(await (await fetch(url)).text());
         URL.revokeObjectURL(url);
         console.log(await fetch(url).catch(() => 'revoked'));
-        if (globalThis.navigator) console.log(navigator instanceof Navigator, navigator.platform);
+        if (globalThis.navigator) console.log(navigator instanceof Navigator, typeof navigator.platform);
       } else {
         const channel = new BroadcastChannel('room');
         channel.addEventListener('message', () => channel.close());

@@ -6,6 +6,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import dgram from 'node:dgram';
 import { once } from 'node:events';
+import { BlockList } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
 
 const LOCAL = '127.0.0.1';
@@ -109,6 +110,9 @@ const loopback = {
     await attempt(() => create({ lookup: 1 }));
     await attempt(() => create({ recvBufferSize: -1 }));
     await attempt(() => create({ signal: 1 }));
+    await attempt(() => create().close().connect(9));
+    const shared = await bound(0, LOCAL, { reusePort: true });
+    await attempt(async () => (await bound(portOf(shared), LOCAL, { reusePort: true })).type);
   },
 
   async 'connected sockets'() {
@@ -145,12 +149,18 @@ const loopback = {
     }
   },
 
-  async 'signals, lookups and contexts'() {
+  async 'signals, block lists, lookups and contexts'() {
     const controller = new AbortController();
     const aborted = await bound(0, LOCAL, { signal: controller.signal });
     controller.abort();
     await once(aborted, 'close');
     await once(create({ signal: controller.signal }), 'close');
+
+    const list = new BlockList();
+    list.addAddress(LOCAL);
+    const blocked = await bound(0, LOCAL, { receiveBlockList: list, sendBlockList: list });
+    await attempt(async () => receivers(await bound(), LOCAL, { blocked }));
+    await attempt(() => send(blocked, 'x', portOf(blocked)));
 
     const lookup = (name, family, done) => {
       log('looks up', name, family);

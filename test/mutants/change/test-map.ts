@@ -14,7 +14,7 @@ export const TEST_MAP: Readonly<Record<string, string>> = {
   'machine/': 'machine/ replica/table- testbed/machine/ testbed/search/ server/machines/',
   'node/': 'node/ server/',
   'programs/': 'programs/',
-  'programs/kernel/': 'programs/tcp programs/bandwidth',
+  'programs/kernel/': 'programs/tcp programs/udp programs/bandwidth',
   'programs/run/races/': 'programs/races/',
   'programs/servers/': 'programs/servers/',
   'programs/shims/fs/': 'programs/fs/',

@@ -89,11 +89,17 @@ export class UdpStack {
     return socket;
   }
 
+  #close(socket: UdpSocket): void {
+    this.#sockets.delete(socket);
+    for (let unread = socket.take(); unread !== undefined; unread = socket.take())
+      this.#host.report(unread, { type: 'unwanted' });
+  }
+
   /** Returns a thread's view of this stack, whose sockets close when the thread ends. */
   scopedTo(thread: { onEnd(release: () => void): void }): UdpCalls {
     const own = new Set<UdpSocket>();
     thread.onEnd(() => {
-      for (const socket of own) this.#sockets.delete(socket);
+      for (const socket of own) this.#close(socket);
     });
     return {
       bind: (wanted, owner) => {
@@ -103,7 +109,7 @@ export class UdpStack {
       },
       close: (socket) => {
         own.delete(socket);
-        this.#sockets.delete(socket);
+        this.#close(socket);
       },
       route: (socket, address) => this.#route(socket, address),
       send: (socket, to, bytes) => this.#send(socket, to, bytes),
@@ -228,7 +234,7 @@ export class UdpStack {
     const read = (socket: UdpSocket): void =>
       backlog.call(() => {
         const next = socket.take();
-        if (next === undefined || !this.#sockets.has(socket)) return;
+        if (next === undefined) return;
         if (!isReported) this.#host.report(datagram, { type: 'read' });
         isReported = true;
         socket.owner.onDatagram(next);

@@ -54,10 +54,15 @@ function keysOf(real: Methods): Keys {
 
 let keys: Keys | null = null;
 
+// The options that Node keeps in the state of a socket.
+const FLAGS = ['reuseAddr', 'reusePort', 'ipv6Only'];
+const SIZES = ['recvBufferSize', 'sendBufferSize'];
+const BLOCK_LISTS = ['receiveBlockList', 'sendBlockList'];
+
 function assertOptions(options: Values): void {
-  for (const name of ['recvBufferSize', 'sendBufferSize'])
+  for (const name of SIZES)
     if (options[name]) assertInteger(`options.${name}`, options[name], 0, 2 ** 32 - 1);
-  for (const name of ['receiveBlockList', 'sendBlockList']) {
+  for (const name of BLOCK_LISTS) {
     if (options[name] && !(options[name] instanceof BlockList))
       throw invalidType(`options.${name}`, 'an net.BlockList', options[name]);
   }
@@ -90,13 +95,8 @@ export function dgramOf(host: ThreadHost): object {
     socket.type = type;
     if (typeof listener === 'function') socket.on('message', listener as () => void);
 
-    const { reuseAddr, reusePort, ipv6Only, recvBufferSize, sendBufferSize } = options;
-    const { receiveBlockList, sendBlockList } = options;
-    const value = {
-      ...{ handle, receiving: false, bindState: 0, connectState: 0, queue: undefined },
-      ...{ reuseAddr, reusePort, ipv6Only, recvBufferSize, sendBufferSize },
-      ...{ receiveBlockList, sendBlockList },
-    };
+    const value: Values = { handle, receiving: false, bindState: 0, connectState: 0 };
+    for (const name of [...FLAGS, ...SIZES, ...BLOCK_LISTS]) value[name] = options[name];
     Object.defineProperty(socket, state, { value });
 
     if (signal !== undefined) closeOnAbort(socket, signal as AbortSignal);
@@ -119,7 +119,8 @@ export function dgramOf(host: ThreadHost): object {
 
     // Node's `send` and `connect` bind a socket with these arguments.
     const isImplicit = second === null && options.port === 0 && options.exclusive === true;
-    if (isImplicit) handleOf(this)!.isListener = false;
+    const handle = handleOf(this);
+    if (isImplicit && handle !== null) handle.isListener = false;
     // Without `exclusive`, a simulator in a worker of `cluster` would get a real socket.
     const exclusive = { port: options.port, address: options.address, exclusive: true };
     return real.bind.call(this, exclusive, args.at(-1));

@@ -20,7 +20,7 @@ import { canBind, canonical, infoOf, isLoopback, isWildcard } from './addresses.
 export type Lookup = (address: string, family: number, done: unknown) => void;
 
 /** The flags of libuv's `bind`. */
-const FLAGS = { ipv6Only: 1, reuseAddr: 4, reusePort: 256 } as const;
+const FLAGS = { ipv6Only: 1, reuseAddr: 4, reusePort: 64 } as const;
 /** The smallest buffers of Linux. */
 const MIN_BYTES = { receive: 2304, send: 4608 } as const;
 
