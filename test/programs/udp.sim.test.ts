@@ -30,6 +30,12 @@ test('the recording has copies and losses, and a restarted program gets its port
     ({ isCopy, lost }) => lost?.reason ?? (isCopy ? 'copy' : 'read'),
   );
   expect(new Set(fates)).toEqual(new Set(['read', 'copy', 'dropped', 'down']));
+  expect(recording.header.diagnosis!.steps.map(({ why }) => why)).toContainEqual(
+    expect.stringMatching(
+      /^peer-2 sends UDP value \d+ of peer-2 to peer-1 \(239.1.1.1:5000\): it is lost/,
+    ),
+  );
+  expect(JSON.stringify(recording.header.diagnosis)).not.toContain('connection');
   const last = recording.messages.findLast(({ to, lost }) => to === 'peer-1' && lost === null);
   expect(last!.sentAt).toBeGreaterThan(700_000);
 });
