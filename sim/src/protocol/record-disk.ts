@@ -113,6 +113,11 @@ export class RecordDisk {
     this.#transientFault.crash();
   }
 
+  /** For a schedule: the number of records in each pending write, oldest first. */
+  get pendingSizes(): number[] {
+    return [...this.#inFlight, ...this.#queue].map(({ records }) => records.length);
+  }
+
   /** For a schedule: makes the oldest pending write durable, and returns it. */
   completeOldest(): { readonly tag: unknown } | undefined {
     const write = this.#inFlight.shift() ?? this.#queue.shift();

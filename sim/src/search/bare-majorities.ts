@@ -51,6 +51,8 @@ function drawSettings({ draw, target }: Moves) {
     nesting: draw.pick([0, 0.2, 1]),
     /** The probability that a suspension reboots a member. */
     crashes,
+    /** The probability that a member reboots in place of completing a write. */
+    lostWrites: crashes > 0 ? draw.pick([0, 0.03, 0.1]) : 0,
     /** The probability that a suspended exchange goes on. */
     resumptions: draw.pick([0.3, 0.9, 1]),
     /** The most exchanges that it waits for. */
@@ -206,10 +208,20 @@ class BareMajorities {
     const { inTransit } = moves;
     while (inTransit.length > 0 && !has(this.#group, inTransit[0]!.to)) missed.push(moves.take(0));
     const writer = isDiskSlow && inTransit.length > 0 ? undefined : this.#anyWriter(this.#group);
-    if (writer !== undefined) moves.persist(writer);
+    if (writer !== undefined) this.#write(writer);
     else if (inTransit.length > 0) moves.deliverAt(0);
     else return false;
     return true;
+  }
+
+  /** A write with several records is rare, and a crash inside it leaves a state of its own. */
+  #write(writer: number): void {
+    const moves = this.#moves;
+    const { lostWrites } = this.#settings;
+    const factor = lostWrites > 0 && moves.target.mayTear?.(writer) ? 4 : 1;
+    if (moves.draw.chance(factor * lostWrites)) moves.reboot(writer);
+    // The assumptions may have ruled the crash out.
+    moves.persist(writer);
   }
 
   #suspend(member: number): void {

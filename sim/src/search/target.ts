@@ -35,6 +35,8 @@ export interface SearchTarget<Message extends SentMessage = SentMessage> {
   isRunning(member: number): boolean;
   /** Whether the member has a write that is not durable. */
   isWriting(member: number): boolean;
+  /** Whether a crash could now keep only a part of one write. */
+  mayTear?(member: number): boolean;
   /** The true time of the member's next tick, or Infinity. */
   dueAt(member: number): number;
   /** The members that probably accept requests, such as an old and a new leader. */

@@ -12,7 +12,11 @@ import type {
   ProtocolEvent,
   ProtocolInput,
 } from '../protocol/protocol.ts';
-import type { ProtocolStep, RequestStep } from '../protocol/schedule/step.ts';
+import {
+  type ProtocolStep,
+  parseProtocolStep,
+  type RequestStep,
+} from '../protocol/schedule/step.ts';
 import type { ProtocolWorld } from '../protocol/world.ts';
 import { run } from '../run/run.ts';
 import { Clock } from '../time/clock.ts';
@@ -20,13 +24,28 @@ import { Clock } from '../time/clock.ts';
 /** A frozen clock is written as the slowest one. */
 const FROZEN = -999_999;
 
-export function protocolStepsOf(plan: Plan, own: Protocol): readonly ProtocolStep[] {
-  const steps: ProtocolStep[] = [];
+/**
+ * With `keepsHeal`, that step takes the place of the healed end. Otherwise the end is recorded like
+ * the rest. The steps of a plan's own schedule stay as they are.
+ */
+export function protocolStepsOf(
+  plan: Plan,
+  own: Protocol,
+  keepsHeal: boolean,
+): readonly ProtocolStep[] {
+  const written = plan.schedule?.map((text) => parseProtocolStep(text)!);
+  const numbered = (all: readonly ProtocolStep[]): ProtocolStep[] =>
+    all.map((step, id) => ({ ...step, id }));
+  if (written && (keepsHeal || written.at(-1)?.step !== 'heal')) return numbered(written);
+
+  const steps = written?.slice(0, -1) ?? [];
   run(plan, {
     own,
-    earlyObservers: (world) => [new StepRecorder(world as ProtocolWorld, steps).observer],
+    earlyObservers: (world) => [
+      new StepRecorder(world as ProtocolWorld, steps, keepsHeal).observer,
+    ],
   });
-  return steps.map((step, id) => ({ ...step, id }));
+  return numbered(steps);
 }
 
 /** What the steps so far have made of a member. */
@@ -50,9 +69,11 @@ class StepRecorder implements ProtocolObserver {
   readonly #steps: ProtocolStep[];
   readonly #members = new Map<string, Replayed>();
   readonly #modes = new Map<number, RequestStep['mode']>();
+  readonly #keepsHeal: boolean;
   #now = 0;
 
-  constructor(world: ProtocolWorld, steps: ProtocolStep[]) {
+  constructor(world: ProtocolWorld, steps: ProtocolStep[], keepsHeal: boolean) {
+    this.#keepsHeal = keepsHeal;
     this.#world = world;
     this.#steps = steps;
     world.earlyObserver = this;
@@ -135,10 +156,13 @@ class StepRecorder implements ProtocolObserver {
   }
 
   #add(step: ProtocolStep): void {
-    const { now, faultEpoch, clients, protocol } = this.#world;
-    // The healed end of a schedule takes the place of the run's.
+    const { now, faultEpoch, clients, protocol, plan } = this.#world;
+    if (plan.schedule !== undefined && faultEpoch === 0) {
+      this.#now = now;
+      return;
+    }
     if (this.#steps.at(-1)?.step === 'heal') return;
-    if (faultEpoch > 0) {
+    if (faultEpoch > 0 && this.#keepsHeal) {
       const { areReplaceable } = clients as ProtocolClients;
       if (areReplaceable || protocol.recovers === undefined) this.#steps.push({ step: 'heal' });
       return;

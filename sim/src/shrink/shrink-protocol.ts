@@ -9,7 +9,7 @@ import type { Plan } from '../plan/plan.ts';
 import type { Invocation } from '../protocol/early-observer.ts';
 import { classesFor } from '../protocol/fault-classes.ts';
 import type { Protocol } from '../protocol/protocol.ts';
-import { formatProtocolStep, hasText, parseProtocolStep } from '../protocol/schedule/step.ts';
+import { formatProtocolStep, hasText } from '../protocol/schedule/step.ts';
 import { ProtocolSystem } from '../protocol/system.ts';
 import { Run } from '../run/run.ts';
 import { derived } from '../scenario/plan-common.ts';
@@ -44,11 +44,14 @@ export function shrinkProtocol(
   // Setting the traps for each run would cost more than a short run does.
   const removeTraps = setRunTraps(true);
   try {
-    const written = plan.schedule?.map((text, id) => ({ ...parseProtocolStep(text)!, id }));
-    const recorded = written ?? protocolStepsOf(plan, protocol);
-    if (!recorded.every(hasText)) return null;
     const { search: _, ...idle } = withSchedule(plan, []);
-    return new Search(protocol, failure, budget, idle, recorded).shrink();
+    const shrink = (keepsHeal: boolean): ScheduleShrink | null => {
+      const recorded = protocolStepsOf(plan, protocol, keepsHeal);
+      if (!recorded.every(hasText)) return null;
+      return new Search(protocol, failure, budget, idle, recorded).shrink();
+    };
+    // `heal` hides the steps after it, so it stays only if the failure needs it.
+    return shrink(false) ?? shrink(true);
   } finally {
     removeTraps();
   }

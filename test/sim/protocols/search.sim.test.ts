@@ -200,6 +200,13 @@ describe('the step heal', () => {
     expect(scheduled(own, ['c0#7 jam at n1', 'heal']).rule).toBe('recovers');
   });
 
+  test('gives way to the steps after it, if they break a rule of safety', () => {
+    const check = (_, { input }) => (input?.type === 'Receive' ? 'a ping arrived' : undefined);
+    const own = pings({ members: 2, ...watching(check) });
+    const plan = planOf(own, { workload: { kind: 'protocol' }, schedule: ['heal'] });
+    expect(shrink(own, plan, 100).plan.schedule).toEqual([expect.stringMatching(/^deliver/)]);
+  });
+
   test('must be the last one', () => {
     const scenario = { name: 'a', workload: { kind: 'protocol' }, schedule: ['heal', 'tick n1'] };
     expect(readScenario(scenario).problems[0].message).toContain('must be the last step');
@@ -256,7 +263,10 @@ describe('a correct protocol passes', () => {
       },
     });
     const own = serving(lock, { workload, recovers: 1000 });
-    expect(scheduled(own, ['c0#1 acquire 0 at n1', 'heal'])).toMatchObject({ reason: null, rule: 'recovers' });
+    expect(scheduled(own, ['c0#1 acquire 0 at n1', 'heal'])).toMatchObject({
+      reason: null,
+      rule: 'recovers',
+    });
     expect(verdicts(own, 2)).toEqual([null, null]);
   });
 

@@ -97,6 +97,8 @@ function methodText(kept: Kept): string {
 /** Warns of a test whose seeds seldom fail. Only calls without a cluster need no seeds. */
 export function weaknessOf(plan: Plan, sample: SeedSample | undefined): string | null {
   if (plan.calls !== undefined || (sample?.failed ?? 0) >= WANTED_FAILURES / 2) return null;
+  if (sample === undefined)
+    return 'No other seed was tried, so an unrelated edit may make the test pass. Shrink again with a longer --for.';
   return 'Too few seeds fail, so an unrelated edit may make the test pass. Shrink again with a longer --for, or raise its seeds.';
 }
 

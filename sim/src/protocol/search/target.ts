@@ -99,6 +99,11 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
     return this.#members[member]!.disk.pending;
   }
 
+  mayTear(member: number): boolean {
+    const { pendingSizes } = this.#members[member]!.disk;
+    return this.#may.fates.includes('torn') && pendingSizes.some((size) => size > 1);
+  }
+
   dueAt(member: number): number {
     const { time, deadline } = this.#members[member]!;
     return time.reaches(this.#world.now, deadline);
@@ -178,8 +183,10 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
     if (fates.length === 0 || (wouldStopAll && !crashAll) || (disk.pending && !crashWhileWriting))
       return;
 
-    const fate = draw.pick(fates);
-    const amount = fate === 'dropped' ? 0 : fate === 'kept' ? Infinity : draw.integer(1, 3);
+    const fate = this.mayTear(position) && draw.chance(0.5) ? 'torn' : draw.pick(fates);
+    const records = disk.pendingSizes.reduce((sum, size) => sum + size, 0);
+    const part = draw.integer(1, Math.max(1, records - 1));
+    const amount = fate === 'dropped' ? 0 : fate === 'kept' ? Infinity : part;
     const hasCrashed = this.#player.take({ step: 'crash', member, amount });
     if (hasCrashed && losses.length > 0 && draw.chance(0.3))
       this.#player.take({ step: draw.pick(losses), member });

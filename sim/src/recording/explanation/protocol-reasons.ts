@@ -26,6 +26,7 @@ export class ProtocolReasons extends EventReasons {
   readonly #identifiers: ReadonlySet<string>;
   readonly #operations: ReadonlyMap<number, RecordedOperation>;
   readonly #isSubjectKnown: boolean;
+  readonly #isSchedule: boolean;
   readonly #sent = new Map<EventNumber, RecordedMessage[]>();
   /** Events with relevant writes. */
   readonly #wrote = new Set<EventNumber>();
@@ -54,6 +55,7 @@ export class ProtocolReasons extends EventReasons {
     ];
     this.#operations = new Map(operations.map((one) => [one.id, one]));
     // Each step of a shrunk schedule is needed.
+    this.#isSchedule = header.isSchedule === true;
     this.#isSubjectKnown = !header.isSchedule && (operations.length > 0 || identified.length > 0);
 
     const news = messages.filter(({ facts }) => facts.brings !== undefined);
@@ -76,6 +78,7 @@ export class ProtocolReasons extends EventReasons {
 
     const before = [
       received === undefined ? null : this.#ofReceived(received),
+      this.#ofTick(event),
       this.#ofDurable(event),
       ...did.map((action) => this.#ofOperation(action, number)),
     ];
@@ -108,7 +111,15 @@ export class ProtocolReasons extends EventReasons {
     const operation = this.#operations.get(facts.operation ?? 0);
     if (operation !== undefined) return normal(`${to} receives ${this.named(operation)}`);
     if (this.#isSubjectKnown && !this.#hasIdentifier(message)) return null;
-    return normal(`${to} receives ${`${type} ${detail}`.trimEnd()} from ${from}`);
+    return normal(
+      `${to} receives ${`${type} ${detail}`.trimEnd()} from ${from}${message.isCopy ? ' again' : ''}`,
+    );
+  }
+
+  #ofTick({ kind, where, did }: RecordedEvent): Reason | null {
+    const hasEffect = did.some(({ type }) => type === 'change' || type === 'write');
+    if (kind !== 'Tick' || !this.#isSchedule || !hasEffect) return null;
+    return major(`the deadline of ${where} passes`);
   }
 
   #ofDurable({ kind, where, causes }: RecordedEvent): Reason | null {
@@ -126,7 +137,11 @@ export class ProtocolReasons extends EventReasons {
   }
 
   #ofSent(event: EventNumber): Reason | null {
-    const sent = (this.#sent.get(event) ?? []).filter((message) => this.#hasIdentifier(message));
+    const isRead = ({ deliveredAt, facts }: RecordedMessage): boolean =>
+      deliveredAt !== null && facts.operation === undefined;
+    const sent = (this.#sent.get(event) ?? []).filter(
+      (message) => this.#hasIdentifier(message) || (this.#isSchedule && isRead(message)),
+    );
     if (sent.length === 0) return null;
 
     const parts = [...new Set(sent.map(({ type }) => type))].map((type) => {
