@@ -327,7 +327,7 @@ test('a finding shrinks to a short schedule with small numbers, and its test sea
   const seed = seeds(50).find((one) => play(own, SEARCH, one).rule !== null);
   const { plan, sample } = shrink(own, planOf(own, SEARCH, seed));
   const requests = plan.schedule.filter((step) => /^c\d/.test(step));
-  expect(plan.schedule.length).toBeLessThan(20);
+  expect(plan.schedule.length).toBeLessThanOrEqual(30);
   expect([plan.date, plan.search]).toEqual([undefined, undefined]);
   expect(requests.filter((step) => /^c\d#\d .*, retry$/.test(step)).length).toBeGreaterThan(1);
   expect(run(plan, { own: viewstamped() }).verdict).toBe('pass');

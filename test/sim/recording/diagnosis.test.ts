@@ -140,10 +140,10 @@ describe('a protocol without clients and without a disk', () => {
           messages: { Ping: 1, Ack: 1 },
         }),
       );
-      return checkVacuity(1, 1, { ...tally, units: 256 }, expected);
+      return checkVacuity(1, 1, { ...tally, units: 512 }, expected);
     };
     expect(expected.faults).not.toContain('clients-cut');
-    expect(vacuityWith({})).toEqual({ runs: 256, isEnforced: true, gaps: [] });
+    expect(vacuityWith({})).toEqual({ runs: 512, isEnforced: true, gaps: [] });
 
     const member = () => ({
       state: () => ({}),

@@ -2,10 +2,8 @@
  * The datagrams that an explanation shows. None counts as a request, since nothing tells which of
  * them answers another.
  */
-import type { Diagnosis } from 'seedraft/sim';
 import { linkWaitText, seconds } from '#simulator';
-import type { Entry, Journal, Message } from './journal.ts';
-import { preview } from './request-trace.ts';
+import type { DatagramFacts, Entry, Journal, Message } from './journal.ts';
 
 const MAX_OF_OPERATION = 4;
 const MAX_OF_HOST = 3;
@@ -38,50 +36,16 @@ export function mishapsOf({ messages }: Journal, host: string): Message[] {
   ];
 }
 
-/** Adds a step for each of `datagrams`, and words those that `steps` tell of in the same way. */
-export function withDatagrams(
-  steps: Diagnosis['steps'],
-  { messages }: Journal,
-  datagrams: ReadonlySet<Message>,
-): Diagnosis['steps'] {
-  const toldOf = new Map(
-    messages
-      .filter(({ datagram }) => datagram !== undefined)
-      .flatMap((message) =>
-        steps.filter((step) => tellsOf(step, message)).map((step) => [step, message] as const),
-      ),
-  );
-  const others = steps.filter((step) => !toldOf.has(step));
-  const added = [...new Set([...datagrams, ...toldOf.values()])].map(stepOf);
-  // A receipt comes before what it causes, and a sending after what has caused it.
-  return [
-    ...added.filter(({ isRead }) => isRead),
-    ...others,
-    ...added.filter(({ isRead }) => !isRead),
-  ]
-    .sort((one, other) => one.event - other.event)
-    .map(({ event, why }) => ({ event, why }));
-}
+/** What became of a datagram that nobody has read. */
+export const fateOf = ({ lost }: DatagramFacts): string =>
+  lost === null ? 'it is not read by the end' : LOSSES[lost.reason];
 
-type Step = Diagnosis['steps'][number];
-
-const contentOf = ({ detail }: Message): string => preview(`UDP ${detail}`.trimEnd());
-
-function tellsOf({ event, why }: Step, message: Message): boolean {
+export function datagramLine(message: Message, content: string): string {
   const { from, to, sent, read } = message;
-  if (event !== (read ?? sent).event) return false;
-  return [`${from} `, `${to} `, contentOf(message)].every((part) => why.includes(part));
-}
-
-function stepOf(message: Message): Step & { readonly isRead: boolean } {
-  const { from, to, sent, read } = message;
-  const { destination, isCopy, lost } = message.datagram!;
-  const content = `${isCopy ? 'a copy of ' : ''}${contentOf(message)}`;
-  if (read !== null) {
-    const why = `${to} receives ${content} from ${from}, sent at ${seconds(sent.time)}${linkWaitText(message)}`;
-    return { event: read.event, why, isRead: true };
-  }
+  const { destination, isCopy } = message.datagram!;
+  const what = isCopy ? `a copy of ${content}` : content;
+  if (read !== null)
+    return `${to} receives ${what} from ${from}, sent at ${seconds(sent.time)}${linkWaitText(message)}`;
   const place = destination.startsWith(`${to}:`) ? destination : `${to} (${destination})`;
-  const fate = lost === null ? 'it is not read by the end' : LOSSES[lost.reason];
-  return { event: sent.event, why: `${from} sends ${content} to ${place}: ${fate}`, isRead: false };
+  return `${from} sends ${what} to ${place}: ${fateOf(message.datagram!)}`;
 }

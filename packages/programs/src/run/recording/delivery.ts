@@ -3,6 +3,7 @@
  * that a rule names. A value is found only where a message shows it as text.
  */
 import { mentions, seconds } from '#simulator';
+import { fateOf } from './datagram-steps.ts';
 import type { Journal, Message } from './journal.ts';
 
 export interface Delivery {
@@ -92,7 +93,7 @@ function pathTo(last: Message, carriers: readonly Message[]): Message[] {
 
 /** Returns the rest of a sentence, or '' if nothing is known. */
 export function whyUnread({ connection, datagram }: Message): string {
-  if (datagram?.lost) return `: the datagram is lost (${datagram.lost.reason})`;
+  if (datagram !== undefined) return `: ${fateOf(datagram)}`;
   const [, end] = connection.entries;
   return end === undefined ? '' : `: at ${seconds(end.time)} ${end.line}`;
 }

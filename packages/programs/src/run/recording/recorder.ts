@@ -33,7 +33,6 @@ import { type Packet, PROGRAM_WIRE } from '../../kernel/wire.ts';
 import { RACE } from '../races/search.ts';
 import type { ProgramsSystem } from '../system.ts';
 import { coreNotes } from './core-notes.ts';
-import { datagramsDuring, mishapsOf, withDatagrams } from './datagram-steps.ts';
 import { DatagramLog } from './datagrams.ts';
 import { valuesIn } from './delivery.ts';
 import { type Entry, Journal, type Message } from './journal.ts';
@@ -312,7 +311,6 @@ export class ProgramRecorder {
     const { header, operations, faults } = recording;
     const { about, identifiers = [], isJudgedAtEnd, violation } = header;
     const trace = new RequestTrace(this.#journal, transactions);
-    const datagrams = new Set<Message>();
 
     // A user's rule for the end looks at the result of the last operation.
     const last = operations.findLast(({ outcome }) => outcome !== 'open');
@@ -325,10 +323,6 @@ export class ProgramRecorder {
       const [began, ended] = this.#operations.get(id)!;
       const fields = fieldsIn(input, 'input');
       trace.addOperation(began, ended, fields.map(fieldValue), outcome !== 'ok');
-      for (const message of datagramsDuring(this.#journal, began, ended)) {
-        datagrams.add(message);
-        if (message.read === null) trace.addHost(message.to);
-      }
       const values = fields.filter((field) => identifiers.includes(field)).map(fieldValue);
       for (const value of values) if (!SMALL_NUMBER.test(value)) trace.addValue(value);
     }
@@ -336,18 +330,14 @@ export class ProgramRecorder {
     // A user's rule is also checked when a host exposes a value.
     const exposed = this.#journal.entries.findLast(({ kind }) => kind === 'expose');
     const isExposed = exposed && !subject && (followed.length === 0 || exposed.event === violation);
-    for (const host of [...about.members, ...(isExposed ? [exposed.host] : [])]) {
+    for (const host of [...about.members, ...(isExposed ? [exposed.host] : [])])
       trace.addHost(host);
-      for (const message of mishapsOf(this.#journal, host)) datagrams.add(message);
-    }
 
     const values = valuesIn(header.sentence!, about.values ?? [], header.members);
     for (const host of subject ? [] : about.members) trace.addDelivery(values, host);
 
-    const explained = trace.explain(faults);
     const diagnosis = {
-      ...explained,
-      steps: withDatagrams(explained.steps, this.#journal, datagrams),
+      ...trace.explain(faults),
       headline: header.sentence!,
       kind: header.rule!,
       event: violation!,

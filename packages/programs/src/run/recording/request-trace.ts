@@ -6,6 +6,7 @@
 import type { Diagnosis, FaultBar } from 'seedraft/sim';
 import { linkWaitText, mentions, seconds } from '#simulator';
 import { shortened } from '../../servers/sessions/session.ts';
+import { datagramLine, datagramsDuring, mishapsOf } from './datagram-steps.ts';
 import { deliveryOf, isOneWay, whyUnread } from './delivery.ts';
 import type { Entry, Instant, Journal, LoggedConnection, Message } from './journal.ts';
 import { shortSql } from './sql-text.ts';
@@ -70,6 +71,10 @@ export class RequestTrace {
   ): void {
     this.#add([began, ...(ended === undefined ? [] : [ended])]);
     this.#follow({ host: began.host, from: began, to: ended, values, depth: 0, hasFailed });
+    for (const message of datagramsDuring(this.#journal, began, ended)) {
+      this.#addMessage(message);
+      if (message.read === null) this.#addDoings(message.to);
+    }
   }
 
   /** A value that was stored in a database leads to others who worked on it, such as on a job. */
@@ -91,8 +96,14 @@ export class RequestTrace {
     this.#deliveries.push(delivery.sentence);
   }
 
-  /** Adds the last things that a host did, for a rule that is about it. */
+  /** For a rule that is about this host. */
   addHost(host: string): void {
+    this.#addDoings(host);
+    for (const message of mishapsOf(this.#journal, host)) this.#addMessage(message);
+  }
+
+  /** Adds the last things that a host did. */
+  #addDoings(host: string): void {
     this.#hosts.add(host);
     const own = this.#journal.entries.filter((entry) => entry.host === host);
     for (const kind of ['expose', 'print', 'file', 'close', 'raft']) {
@@ -274,6 +285,7 @@ function answerTo({ connection, read, statement, answer }: Message): Message | u
 function stepOf(message: Message): TimelineEntry {
   const { connection, from, to, sent, read } = message;
   const [content, on] = [contentOf(message), `on connection ${connection.number}`];
+  if (message.datagram) return { ...(read ?? sent), line: datagramLine(message, content) };
   if (read === null) {
     return { ...sent, line: `${from} sends ${content} ${on}, which ${to} never reads` };
   }
