@@ -229,6 +229,7 @@ describe('machines and runs do not share', () => {
   test('variables that sloppy code assigns without a declaration', async () => {
     const text = `const name = require('os').hostname();
       console.log(typeof plain, typeof URL, typeof Buffer, typeof onThis, typeof declared);
+      try { plain; } catch (error) { console.log(error.message); }
       plain = both = gone = name;
       globalThis.both += '!';
       [listed] = [name];
@@ -242,7 +243,11 @@ describe('machines and runs do not share', () => {
       setTimeout(() => {
         console.log(plain, both, listed, key, onThis, declared, generated, URL, Buffer, late, global.plain, typeof gone);
       }, 200 * name[1]);`;
-    const start = ['undefined function function undefined undefined', 'ReferenceError'];
+    const start = [
+      'undefined function function undefined undefined',
+      'plain is not defined',
+      'ReferenceError',
+    ];
     for (const _ of [1, 2]) {
       const { lines, world } = await inSimulator({ 'main.cjs': text }, { machines: 2 });
       expect(lines).toEqual([

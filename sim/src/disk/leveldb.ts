@@ -378,10 +378,10 @@ export class SimulatedLevel {
   #merge(least: number): void {
     const sizeOf = (depth: number): number =>
       this.#tables.reduce((sum, table) => sum + (table.level <= depth ? table.size : 0), 0);
-    let depth = least;
+    let depth = 1;
     for (
-      let capacity = this.#writeBuffer * LEVEL_RATIO ** depth;
-      sizeOf(depth) > capacity;
+      let capacity = this.#writeBuffer * LEVEL_RATIO;
+      depth < least || sizeOf(depth) > capacity;
       capacity *= LEVEL_RATIO
     ) {
       depth += 1;

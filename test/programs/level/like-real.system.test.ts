@@ -106,6 +106,22 @@ test('writes that are not awaited keep their order on a healthy disk', async () 
   expect((await inSimulator({ 'main.mjs': main, ...installed })).lines).toEqual(['second']);
 });
 
+test("a project that has not installed classic-level gets seedraft's", async () => {
+  const main = `${IMPORTS} const db = new ClassicLevel('a/b/db'); await db.put('key', 'value');
+    console.log(await db.get('key'));`;
+  expect((await inSimulator({ 'main.mjs': main })).lines).toEqual(['value']);
+});
+
+test('leveldown is refused, with a remedy', async () => {
+  const { world } = await inSimulator({
+    'main.cjs': "try { require('leveldown'); } catch {}",
+    'node_modules/leveldown/package.json': '{ "name": "leveldown", "version": "6.1.1" }',
+    'node_modules/leveldown/index.js': "require('./prebuilds/node.napi.node');",
+    'node_modules/leveldown/prebuilds/node.napi.node': '',
+  });
+  expect([...world.limits.keys()].join()).toMatch(/level 8 to 10, .* leveldown 6\.1\.1/);
+});
+
 test('an unknown version is refused, with a remedy', async () => {
   const { world } = await inSimulator({
     'main.cjs': "try { require('classic-level'); } catch {}",

@@ -104,4 +104,4 @@ async function main() {
     await db.close();
   }
 }
-main();
+void main();

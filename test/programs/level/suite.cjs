@@ -79,4 +79,4 @@ async function main() {
   for (const test of tests) await runTest(...test);
   console.log(`${counts.passed} passed, ${counts.failed} failed`);
 }
-main();
+void main();

@@ -33,6 +33,8 @@ export interface LoaderHost {
 
 /** The module that the simulator replaces. */
 const REPLACED = 'seedraft/programs';
+/** Names seedraft's classic-level, which serves a project that has installed none. */
+const OWN_LEVEL = 'own:classic-level';
 const NOT_CODE = /\.(json|node|txt)$/;
 
 /** Whether a module is missing or does not compile. */
@@ -179,11 +181,12 @@ export class Loader implements CommonHost {
   isProvided(specifier: string): boolean {
     if (specifier[0] === '.' || specifier[0] === '/') return false;
     const isOwn = isOwnModule(specifier) || specifier.startsWith(LEFT_OUT);
-    return isOwn || isBuiltin(specifier);
+    return isOwn || isBuiltin(specifier) || specifier === OWN_LEVEL;
   }
 
   provided(specifier: string): unknown {
     if (isBuiltin(specifier) || specifier === REPLACED) return this.#host.builtin(specifier);
+    if (specifier === OWN_LEVEL) return this.#host.builtin('classic-level');
     if (specifier.startsWith(LEFT_OUT)) {
       return standInFor(specifier.slice(LEFT_OUT.length), () => this.isLoading);
     }
@@ -199,6 +202,10 @@ export class Loader implements CommonHost {
 
   replaced(specifier: string, importer: string, kind: ImportKind): string | null {
     const target = this.#packages?.replacementOf(specifier, importer) ?? null;
+    if (target === null && specifier === 'classic-level') {
+      const file = this.#sources?.project.resolver.resolve(specifier, folderOf(importer), kind);
+      return file ? null : OWN_LEVEL;
+    }
     if (target === null || this.isProvided(target)) return target;
     const { configFolder } = this.#sources!.project.packages;
     const file =

@@ -14,7 +14,7 @@ import { addons } from '../shims/addons/addons.ts';
 import { Environment } from '../shims/environment.ts';
 import { bindingOf } from '../shims/level/binding.ts';
 import { CATCH, type SimulatedProcess } from '../shims/process.ts';
-import { adoptAssignedGlobals } from '../shims/realm/global-object.ts';
+import { adoptAssignedGlobals, showAssignedGlobals } from '../shims/realm/global-object.ts';
 import { Settings } from '../shims/realm/realm.ts';
 import type { ProcessState, ThreadHost, WorkerStart } from '../shims/thread-host.ts';
 import type { Host } from './host.ts';
@@ -234,6 +234,7 @@ export class ProgramThread implements ThreadHost, TimerScope {
   resume(): void {
     this.#readings = 0;
     this.#settings.swap();
+    showAssignedGlobals(this.globals);
   }
 
   suspend(): void {

@@ -52,13 +52,13 @@ export function ownClassicLevel(host: ThreadHost): object {
     if (host.files.paths.find(parent) === null) mkdirSync(parent, { recursive: true });
   };
 
-  const require = (name: string): unknown => {
+  const load = (name: string): unknown => {
     if (name === './binding') return forStore;
     if (name === 'fs/promises') return { mkdir };
     if (!name.startsWith('.')) return outside(() => dependencyOf(name));
     const exports = {};
-    outside(() => scriptOf(name)).run(exports, require);
+    outside(() => scriptOf(name)).run(exports, load);
     return exports;
   };
-  return require('./index') as object;
+  return load('./index') as object;
 }

@@ -12,6 +12,8 @@ const real = globalThis as unknown as Record<PropertyKey, unknown>;
 const redirected = new Set<PropertyKey>();
 /** Names that only programs define. Their accessors are removed after the run. */
 const added = new Set<string>();
+/** Those that a program has created by assigning to a bare name. */
+const assigned = new Set<string>();
 /** The original descriptors of Node's globals that a program of this run has replaced. */
 const replaced = new Map<string, PropertyDescriptor>();
 
@@ -88,6 +90,7 @@ export function adoptAssignedGlobals(globals: Record<PropertyKey, unknown>): voi
     // A variable that `vm.runInThisContext` declares cannot be removed.
     if (!Reflect.deleteProperty(real, name)) continue;
     added.add(name);
+    assigned.add(name);
     redirectGlobal(name);
     globals[name] = value;
   }
@@ -111,12 +114,24 @@ export function adoptAssignedGlobals(globals: Record<PropertyKey, unknown>): voi
   }
 }
 
+/** Hides the undeclared variables that a thread lacks, so that reading them throws as in Node. */
+export function showAssignedGlobals(globals: Record<PropertyKey, unknown>): void {
+  for (const name of assigned) {
+    if (name in globals) redirectForRun(name);
+    else if (added.delete(name)) {
+      redirected.delete(name);
+      delete real[name];
+    }
+  }
+}
+
 /** Removes the accessors that the programs of a run have caused. */
 export function forgetAddedGlobals(): void {
   for (const name of added) delete real[name];
   for (const [name, original] of replaced) Object.defineProperty(real, name, original);
   for (const name of [...added, ...replaced.keys()]) redirected.delete(name);
   added.clear();
+  assigned.clear();
   replaced.clear();
 }
 
