@@ -13,6 +13,7 @@ type Cause = 'tick' | 'request' | 'reboot' | 'missed messages' | 'old message' |
 interface Suspended {
   /** The member at which the exchange began. */
   readonly member: number;
+  readonly cause: Cause;
   readonly messages: readonly SentMessage[];
   /** The members that the other exchanges leave out if they can. */
   readonly avoided: MemberSet;
@@ -48,21 +49,25 @@ function drawSettings({ draw, target }: Moves) {
     suspensions: draw.pick([0.2, 0.35, 0.5]),
     silentSuspensions: draw.pick([0, 0, 0.1]),
     /** The factor for both while an exchange is suspended, and right after it. */
-    nesting: draw.pick([0, 0.2, 1]),
+    nesting: draw.pick([0, 0, 0, 0.2, 1]),
     /** The probability that a suspension reboots a member. */
     crashes,
     /** The probability that a member reboots in place of completing a write. */
     lostWrites: crashes > 0 ? draw.pick([0, 0.03, 0.1]) : 0,
     /** The probability that a suspended exchange goes on. */
-    resumptions: draw.pick([0.3, 0.9, 1]),
+    resumptions: draw.pick([0.3, 0.9, 1, 1]),
     /** The most exchanges that it waits for. */
     maxWait: draw.pick([1, 2, 4]),
     /** The probability that a broadcast goes to another group than the exchange had so far. */
-    regroups: draw.pick([0.1, 0.5, 0.7]),
+    regroups: draw.pick([0.1, 0.5, 0.7, 0.7]),
     /** The probability that a group is one member short, which a change of members may allow. */
     shortGroups: draw.pick([0, 0.1, 0.5]),
     /** The probability that the next cause is at the member that took the last step. */
     stays: draw.pick([0, 0, 0.5]),
+    /** The probability that an exchange has the same cause as the one that it interrupts. */
+    rivals: draw.pick([0, 0.5, 0.8]),
+    /** The probability that a member times out next, after a late exchange or a lost write. */
+    followUps: draw.pick([0, 0.5, 0.9]),
     /** The probability that a member gets a request right after it has reached a moment. */
     requestsAtMoment: draw.pick([0, 0.3, 0.8]),
     /** The most requests at once. */
@@ -77,6 +82,9 @@ class BareMajorities {
   readonly #suspended: Suspended[] = [];
   readonly #missed: (readonly SentMessage[])[] = [];
   #group: MemberSet = 0;
+  #latestCause: Cause = 'tick';
+  /** The member whose state an interruption has most likely spoilt. */
+  #affected: number | undefined;
   /** Counts down the exchanges that show what a suspension has brought about. */
   #calmExchanges = 0;
 
@@ -96,23 +104,34 @@ class BareMajorities {
       this.#calmExchanges = 2;
       if (draw.chance(this.#settings.resumptions)) this.#resume(latest.messages, latest.member);
       else this.#miss(latest.messages);
+      this.#affected ??= latest.member;
+      return;
+    }
+
+    const affected = this.#affected;
+    this.#affected = undefined;
+    if (affected !== undefined && draw.chance(this.#settings.followUps)) {
+      this.#calmExchanges = 2;
+      this.#begin('tick', 0, affected);
       return;
     }
 
     const before = moves.lastSentAt;
-    const cause = draw.pick(this.#settings.causes);
+    const isRival = latest !== undefined && draw.chance(this.#settings.rivals);
+    const cause = isRival ? latest.cause : draw.pick(this.#settings.causes);
     if (cause === 'missed messages') this.#resumeMissed();
     else this.#begin(cause, latest !== undefined && draw.chance(0.8) ? latest.avoided : 0);
     // A refused request does not count, but a cluster that sends nothing must not wait for ever.
     if (latest !== undefined) latest.waitsFor -= moves.lastSentAt > before ? 1 : 0.25;
   }
 
-  #begin(cause: Cause, avoided: MemberSet): void {
+  #begin(cause: Cause, avoided: MemberSet, given?: number): void {
     const moves = this.#moves;
     const { target, draw } = moves;
     const stays = cause !== 'tick' && draw.chance(this.#settings.stays);
     const drawn = cause === 'request' ? moves.anyServer() : moves.anyMember();
-    const wanted = stays ? target.last.member : drawn;
+    const wanted = given ?? (stays ? target.last.member : drawn);
+    this.#latestCause = cause;
     const member = has(avoided, wanted) ? moves.anyMember() : wanted;
     const fits = has(this.#group, member) && (this.#group & avoided) === 0;
     if (!fits || draw.chance(0.6)) this.#regroup(1 << member, avoided);
@@ -219,7 +238,10 @@ class BareMajorities {
     const moves = this.#moves;
     const { lostWrites } = this.#settings;
     const factor = lostWrites > 0 && moves.target.mayTear?.(writer) ? 4 : 1;
-    if (moves.draw.chance(factor * lostWrites)) moves.reboot(writer);
+    if (moves.draw.chance(factor * lostWrites)) {
+      moves.reboot(writer);
+      this.#affected = writer;
+    }
     // The assumptions may have ruled the crash out.
     moves.persist(writer);
   }
@@ -234,7 +256,14 @@ class BareMajorities {
     // A member that has forgotten its exchange may well begin the next one.
     const avoided = victim === member && moves.draw.chance(0.5) ? 0 : 1 << member;
     if (this.#suspended.length === MAX_SUSPENDED) this.#miss(messages);
-    else this.#suspended.push({ member, messages, avoided, waitsFor: 1 + moves.below(maxWait) });
+    else
+      this.#suspended.push({
+        member,
+        cause: this.#latestCause,
+        messages,
+        avoided,
+        waitsFor: 1 + moves.below(maxWait),
+      });
     if (victim !== undefined) moves.reboot(victim);
   }
 
