@@ -36,9 +36,11 @@ describe('a value in one-way messages is followed to the host that the rule name
       /^client-1 sends note-7 to relay-1 .* never reads it.* No message to client-2 shows it\.$/,
     ],
   ])('%s', (_, faults, sentence) => {
-    const { details } = play({ workload, faults }).recording.header.diagnosis;
-    expect(details[0]).toMatch(sentence);
-    expect(details.join()).not.toContain('gets no answer');
+    const { details, steps } = play({ workload, faults }).recording.header.diagnosis;
+    expect(details).toEqual([expect.stringMatching(sentence)]);
+    const timeline = steps.map(({ why }) => why).join('\n');
+    expect(timeline).toMatch(/data long .*…note-7/);
+    expect(timeline).toContain('client-2 exposes began');
   });
 });
 

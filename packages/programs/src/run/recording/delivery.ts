@@ -7,6 +7,7 @@ import { fateOf } from './datagram-steps.ts';
 import type { Journal, Message } from './journal.ts';
 
 export interface Delivery {
+  readonly value: string;
   /** The messages that carried the value as far as it got. */
   readonly messages: readonly Message[];
   /** The last of them, if it was sent to the host and never read. */
@@ -54,13 +55,13 @@ export function deliveryOf(journal: Journal, value: string, host: string): Deliv
     );
     const restart = start === undefined ? '' : `, and restarts at ${seconds(start.time)}`;
     const sentence = `${host} receives ${value} from ${from} at ${seconds(read!.time)}${restart}.`;
-    return { messages: pathTo(received, carriers), lost: null, sentence };
+    return { value, messages: pathTo(received, carriers), lost: null, sentence };
   }
 
   const lost = toHost.at(-1);
   if (lost !== undefined) {
     const sentence = `${lost.from} sends ${value} to ${host} at ${seconds(lost.sent.time)}, which never reads it${whyUnread(lost)}.`;
-    return { messages: pathTo(lost, carriers), lost, sentence };
+    return { value, messages: pathTo(lost, carriers), lost, sentence };
   }
 
   const holders = [...new Set(carriers.filter(({ read }) => read !== null).map(({ to }) => to))];
@@ -71,7 +72,12 @@ export function deliveryOf(journal: Journal, value: string, host: string): Deliv
       ? `${first!.from} sends ${value} to ${first!.to} at ${seconds(first!.sent.time)}, which never reads it${whyUnread(first!)}`
       : `${value} reaches ${others.join(', ')} by ${seconds(last.read!.time)}`;
   const sentence = `${reach}. No message to ${host} shows it.`;
-  return { messages: pathTo(last ?? first!, carriers), lost: last ? null : first!, sentence };
+  return {
+    value,
+    messages: pathTo(last ?? first!, carriers),
+    lost: last ? null : first!,
+    sentence,
+  };
 }
 
 const firstRead = (messages: readonly Message[]): Message | undefined =>

@@ -200,7 +200,7 @@ export class Journal {
         return;
       case 'cut':
         connection.isBroken = true;
-        if (side === 0) note(`the fault strikes ${which}`);
+        if (side === 0) note(`a fault breaks ${which}`);
     }
   }
 

@@ -34,7 +34,7 @@ import { RACE } from '../races/search.ts';
 import type { ProgramsSystem } from '../system.ts';
 import { coreNotes } from './core-notes.ts';
 import { DatagramLog } from './datagrams.ts';
-import { valuesIn } from './delivery.ts';
+import { deliveryOf, valuesIn } from './delivery.ts';
 import { type Entry, Journal, type Message } from './journal.ts';
 import { raceDiagnosis } from './race-diagnosis.ts';
 import { preview, RequestTrace } from './request-trace.ts';
@@ -310,14 +310,18 @@ export class ProgramRecorder {
   #traced(recording: Recording, { subject }: RunResult, transactions: Transactions): Recording {
     const { header, operations, faults } = recording;
     const { about, identifiers = [], isJudgedAtEnd, violation } = header;
-    const trace = new RequestTrace(this.#journal, transactions);
+    const named = valuesIn(header.sentence!, about.values ?? [], header.members);
+    const deliveries = (subject ? [] : about.members).flatMap((host) =>
+      named.flatMap((value) => deliveryOf(this.#journal, value, host) ?? []).slice(0, 1),
+    );
+    const trace = new RequestTrace(this.#journal, transactions, deliveries);
 
-    // A user's rule for the end looks at the result of the last operation.
+    // A user's rule for the end looks at the result of the last operation, unless it is about a
+    // value that was to reach a host.
     const last = operations.findLast(({ outcome }) => outcome !== 'open');
+    const isAboutLast = isJudgedAtEnd && !subject && deliveries.length === 0;
     const followed = operations
-      .filter(
-        (one) => about.operations.includes(one.id) || (one === last && isJudgedAtEnd && !subject),
-      )
+      .filter((one) => about.operations.includes(one.id) || (one === last && isAboutLast))
       .slice(-MAX_OPERATIONS);
     for (const { id, input, outcome } of followed) {
       const [began, ended] = this.#operations.get(id)!;
@@ -332,9 +336,7 @@ export class ProgramRecorder {
     const isExposed = exposed && !subject && (followed.length === 0 || exposed.event === violation);
     for (const host of [...about.members, ...(isExposed ? [exposed.host] : [])])
       trace.addHost(host);
-
-    const values = valuesIn(header.sentence!, about.values ?? [], header.members);
-    for (const host of subject ? [] : about.members) trace.addDelivery(values, host);
+    trace.addDeliveries();
 
     const diagnosis = {
       ...trace.explain(faults),

@@ -7,7 +7,7 @@ import type { Diagnosis, FaultBar } from 'seedraft/sim';
 import { linkWaitText, mentions, seconds } from '#simulator';
 import { shortened } from '../../servers/sessions/session.ts';
 import { datagramLine, datagramsDuring, mishapsOf } from './datagram-steps.ts';
-import { deliveryOf, isOneWay, whyUnread } from './delivery.ts';
+import { type Delivery, isOneWay, whyUnread } from './delivery.ts';
 import type { Entry, Instant, Journal, LoggedConnection, Message } from './journal.ts';
 import { shortSql } from './sql-text.ts';
 import type { TimelineEntry, Transaction, Transactions } from './transactions.ts';
@@ -35,8 +35,6 @@ const AT_ONCE = 1_000;
 const LATE = 200_000;
 
 export const preview = (text: string): string => shortened(text, PREVIEW);
-const contentOf = ({ type, detail, statement }: Message): string =>
-  statement ? shortSql(statement.text, PREVIEW) : preview(`${type} ${detail}`.trimEnd());
 const isRequest = ({ from, connection }: Message): boolean => from === connection.client;
 const isDuring = ({ order }: Instant, { from, to }: Span): boolean =>
   order > from.order && order < (to?.order ?? Infinity);
@@ -50,16 +48,17 @@ export class RequestTrace {
   readonly #unanswered = new Map<string, string>();
 
   /** What became of the values that the rule names. */
-  readonly #deliveries: string[] = [];
+  readonly #deliveries: readonly Delivery[];
 
   readonly #transactions: Transactions;
   readonly #followed = new Set<Transaction>();
   /** For each time in which a host worked on an operation: all its statements. */
   readonly #sequences: (readonly Message[])[] = [];
 
-  constructor(journal: Journal, transactions: Transactions) {
+  constructor(journal: Journal, transactions: Transactions, deliveries: readonly Delivery[]) {
     this.#journal = journal;
     this.#transactions = transactions;
+    this.#deliveries = deliveries;
   }
 
   /** `values` are those of its input. */
@@ -87,13 +86,12 @@ export class RequestTrace {
     for (const message of ends) this.#addMessage(message);
   }
 
-  /** Adds the way of the first of these values that one-way messages have carried. */
-  addDelivery(values: readonly string[], host: string): void {
-    const [delivery] = values.flatMap((value) => deliveryOf(this.#journal, value, host) ?? []);
-    if (delivery === undefined) return;
-    for (const message of delivery.messages) this.#addMessage(message);
-    if (delivery.lost !== null) this.#addConnection(delivery.lost.connection);
-    this.#deliveries.push(delivery.sentence);
+  /** Adds the messages of the deliveries. It comes last, since no message is followed twice. */
+  addDeliveries(): void {
+    for (const { messages, lost } of this.#deliveries) {
+      for (const message of messages) this.#addMessage(message);
+      if (lost !== null) this.#addConnection(lost.connection);
+    }
   }
 
   /** For a rule that is about this host. */
@@ -109,6 +107,10 @@ export class RequestTrace {
     for (const kind of ['expose', 'print', 'file', 'close', 'raft']) {
       this.#add(own.filter((entry) => entry.kind === kind).slice(1 - MAX_ENTRIES));
     }
+    // A value that often changes must not hide the last change of another.
+    const exposed = own.filter(({ kind }) => kind === 'expose');
+    const latest = new Map(exposed.map((entry) => [entry.line.split(': ', 1)[0], entry]));
+    this.#add([...latest.values()].slice(-MAX_ENTRIES));
     const taken = this.#journal.messages.findLast(({ to, read }) => to === host && read !== null);
     if (taken !== undefined) this.#addMessage(taken);
   }
@@ -181,6 +183,8 @@ export class RequestTrace {
     if (answer?.read || !isAwaited) return;
 
     this.#addConnection(connection);
+    // The message may have been sent again, and a delivery tells what became of all attempts.
+    if (isOneWay(request) && this.#deliveries.length > 0) return;
     const outcome = read === null ? `${to} never reads` : `${from} gets no answer to`;
     const what = `${outcome} ${contentOf(request)}`;
     if (!this.#unanswered.has(what)) this.#unanswered.set(what, `${what}${whyUnread(request)}.`);
@@ -202,9 +206,10 @@ export class RequestTrace {
     this.#add(losses.flatMap((loss) => (loss.cause === undefined ? [loss] : [loss.cause, loss])));
     this.#add(own.filter(({ kind }) => kind === 'start').slice(-MAX_ENTRIES));
 
+    const values = this.#deliveries.map(({ value }) => value);
     const steps = [
       ...this.#entries,
-      ...[...this.#messages].map(stepOf),
+      ...[...this.#messages].map((message) => stepOf(message, values)),
       ...this.#transactions.stepsOf(this.#followed, this.#sequences),
     ];
     const bars = this.#faultsOf(faults, Math.min(...steps.map(({ time }) => time)));
@@ -213,9 +218,10 @@ export class RequestTrace {
       .map(({ event, line }) => ({ event, why: line }));
     // A file that none of the operations wrote may have nothing to do with the violation.
     const lost = touched.map(({ time, line }) => `At ${seconds(time)} ${line}.`);
+    const delivered = this.#deliveries.map(({ sentence }) => sentence);
     return {
       steps: sorted,
-      details: [...lost.slice(-2), ...this.#deliveries, ...this.#unanswered.values()].slice(
+      details: [...lost.slice(-2), ...delivered, ...this.#unanswered.values()].slice(
         0,
         MAX_DETAILS,
       ),
@@ -282,9 +288,19 @@ function answerTo({ connection, read, statement, answer }: Message): Message | u
   return connection.messages.find((one) => !isRequest(one) && one.sent.order > read.order);
 }
 
-function stepOf(message: Message): TimelineEntry {
+/** A long message is shortened so that the first of `values` in it still shows. */
+function contentOf({ type, detail, statement }: Message, values: readonly string[] = []): string {
+  if (statement) return shortSql(statement.text, PREVIEW);
+  const whole = `${type} ${detail}`.trimEnd();
+  const short = preview(whole);
+  const value = values.find((one) => mentions(detail, one));
+  if (value === undefined || mentions(short, value)) return short;
+  return `${short}${preview(value)}${whole.endsWith(value) ? '' : '…'}`;
+}
+
+function stepOf(message: Message, values: readonly string[]): TimelineEntry {
   const { connection, from, to, sent, read } = message;
-  const [content, on] = [contentOf(message), `on connection ${connection.number}`];
+  const [content, on] = [contentOf(message, values), `on connection ${connection.number}`];
   if (message.datagram) return { ...(read ?? sent), line: datagramLine(message, content) };
   if (read === null) {
     return { ...sent, line: `${from} sends ${content} ${on}, which ${to} never reads` };
