@@ -6,7 +6,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ROOT } from '../mutants/root.ts';
-import { MANUAL, POINT_IN_TIME, RECIPES, RUNNABLE, read, SECURITY } from './manual.ts';
+import { MANUAL, POINT_IN_TIME, RECIPES, RUNNABLE, read, SECURITY, SOAKED } from './manual.ts';
 
 const everything = entriesBelow('');
 const pages = everything.filter((entry) => entry.endsWith('.md'));
@@ -87,7 +87,8 @@ test('the samples of a page are run, wherever the page is moved', () => {
   const withSamples = pages.filter((page) =>
     (page.startsWith('docs/') ? /^```sh/m : /^```(text output|\w+ \S+\.\w+$)/m).test(read(page)),
   );
-  expect(new Set([...RUNNABLE, ...RECIPES, SECURITY, POINT_IN_TIME])).toEqual(new Set(withSamples));
+  const run = [...RUNNABLE, ...RECIPES, SECURITY, POINT_IN_TIME, ...SOAKED];
+  expect(new Set(run)).toEqual(new Set(withSamples));
   expect(pages.filter((page) => page.startsWith('docs/') && !MANUAL.includes(page))).toEqual([]);
 });
 

@@ -30,10 +30,17 @@ export const SECURITY = 'docs/operating/security.md';
 /** The tests in test/server/archive run this page, since it needs an object store. */
 export const POINT_IN_TIME = 'docs/operating/point-in-time.md';
 
+/**
+ * These pages install packages that the repository lacks, so `replica-bugs` of the soak runs them.
+ */
+export const GUIDE_TO_LIBRARIES = 'docs/services/libraries.md';
+export const YJS_EXAMPLE = 'examples/yjs/README.md';
+export const SOAKED = [GUIDE_TO_LIBRARIES, YJS_EXAMPLE];
+
 /** pages.system.test.ts runs these. Examples without output start servers, in test/examples. */
 export const RUNNABLE = [
   ...MANUAL.filter(
     (page) => ![...RECIPES, SECURITY, POINT_IN_TIME].includes(page) && /^```sh/m.test(read(page)),
   ),
   ...EXAMPLES.filter((page) => read(page).match(OUTPUT_BLOCK)),
-];
+].filter((page) => !SOAKED.includes(page));

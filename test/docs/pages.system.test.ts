@@ -18,7 +18,7 @@ import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { EXAMPLES, MANUAL, RUNNABLE, read } from './manual.ts';
+import { EXAMPLES, MANUAL, RUNNABLE, read, SOAKED } from './manual.ts';
 import { OUTPUT_BLOCK, runPage, TOP } from './run-page.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-pages-'));
@@ -36,8 +36,9 @@ test.each(RUNNABLE)('%s', async (page) => {
 });
 
 test('no page shows output that is not compared', () => {
+  const compared = [...RUNNABLE, ...SOAKED];
   const uncompared = [...MANUAL, ...EXAMPLES].filter((page) =>
-    hasPlainBlock(RUNNABLE.includes(page) ? read(page).replaceAll(OUTPUT_BLOCK, '') : read(page)),
+    hasPlainBlock(compared.includes(page) ? read(page).replaceAll(OUTPUT_BLOCK, '') : read(page)),
   );
   expect(uncompared).toEqual([]);
 });

@@ -32,9 +32,7 @@ export interface PageRun {
 /** `page` is Markdown. The folder is created if needed. */
 export async function runPage(page: string, folder: string): Promise<PageRun> {
   const modules = path.join(folder, 'node_modules');
-  const temporary = path.join(folder, '.tmp');
   mkdirSync(modules, { recursive: true });
-  mkdirSync(temporary);
   // Packages are linked one by one, so that writes into node_modules stay in the page's folder.
   const installed = path.join(TOP, 'node_modules');
   for (const name of readdirSync(installed)) {
@@ -42,6 +40,13 @@ export async function runPage(page: string, folder: string): Promise<PageRun> {
   }
   writeFileSync(path.join(folder, 'package.json'), '{ "private": true, "type": "module" }\n');
   writeFileSync(path.join(folder, 'vitest.config.js'), LINKED);
+  return runBlocks(page, folder);
+}
+
+/** Runs a page, or a part of one, in a project that has its packages. */
+export async function runBlocks(page: string, folder: string): Promise<PageRun> {
+  const temporary = path.join(folder, '.tmp');
+  mkdirSync(temporary, { recursive: true });
   const script = path.join(temporary, 'page');
   writeFileSync(script, scriptOf(await onFreePorts(withShortCampaigns(page))));
 

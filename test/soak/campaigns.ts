@@ -128,6 +128,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('server-bugs'),
     smoke: INSTALLS,
   },
+  'replica-bugs': {
+    title: 'reported bugs of ShareDB and y-websocket',
+    command: program('replica-bugs'),
+    smoke: INSTALLS,
+  },
   races: {
     title: 'the known races of public applications',
     command: program('races'),
