@@ -44,6 +44,12 @@ describe('a value in one-way messages is followed to the host that the rule name
   });
 });
 
+test('a value is not said to be missing if a message was too long to search', async () => {
+  const { play } = await recorderOf('replicas/long.config.ts');
+  const { diagnosis } = play({ workload: { for: '2s', clients: 2, rate: 20 } }).recording.header;
+  expect(diagnosis.details[0]).toMatch(/^client-2 may have received note-7 .* too long/);
+});
+
 describe('an endless exchange', () => {
   const NAMED =
     /echo-1 and echo-2 keep exchanging messages, \d+ in a simulated second, most often: data my state \d+ differs/;
@@ -109,6 +115,18 @@ describe('a crash is described', () => {
     const text =
       "const socket = require('net').connect(1, 'localhost');\nsocket.on('error', (error) => { throw error; });";
     expect(await crashOf(text)).toMatch(/Thrown at main.cjs:2.*was created\s+at .*main.cjs:1/s);
+  });
+
+  test('with the frames of the program that has emitted the error', async () => {
+    const text = `const source = new (require('events'))().on('error', () => { throw new Error('in'); });
+      const [a, b, c] = [() => source.emit('error', 1), () => a(), () => b()];
+      setTimeout(function replicate() { c(); });`;
+    expect(await crashOf(text)).toContain('replicate');
+  });
+
+  test('in the same words each time, although its error holds a promise', async () => {
+    const text = "throw Object.assign(new Error('held'), { promise: Promise.resolve(1) });";
+    expect(await crashOf(text)).toBe(await crashOf(text));
   });
 
   test('without a change to the stack that the program sees', async () => {

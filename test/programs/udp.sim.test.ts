@@ -39,3 +39,9 @@ test('the recording has copies and losses, and a restarted program gets its port
   const last = recording.messages.findLast(({ to, lost }) => to === 'peer-1' && lost === null);
   expect(last!.sentAt).toBeGreaterThan(700_000);
 });
+
+test('clients wait for the TCP port of a program that binds UDP first', async () => {
+  const late = await recorderOf('gossip/late-http.config.ts');
+  const { faults } = late.play({ workload }).recording;
+  expect(faults.find(({ name }) => name === 'ready').from).toBeGreaterThanOrEqual(2_000_000);
+});

@@ -95,8 +95,6 @@ function frameOf(site: NodeJS.CallSite, showsShims: boolean): string | null {
   const script = scriptOf(site);
   const text = String(site);
   if (site.isEval() && !isOfProgram(site)) return 'eval (<anonymous>)';
-  // The simulator calls listeners through this module (throw-site.ts).
-  if (script === 'node:vm') return null;
   if (script === '' || script.startsWith('node:')) return text;
   if (isOfProgram(site)) {
     const position = `${script}:${site.getLineNumber()}:${site.getColumnNumber()}`;

@@ -6,6 +6,8 @@ import { Script } from 'node:vm';
 import { programPosition } from './stack-traces.ts';
 
 const MAX_SOURCE = 120;
+/** Node marks no column beyond this one, as in minified code. */
+const MAX_COLUMN = 1_020;
 const PREFIX = /^(.+):(\d+)\n(.*)\n(?:([ \t]*)\^*\n)?\n/;
 
 /** A script cannot reach this module, so it finds its function on the real global object. */
@@ -44,5 +46,8 @@ function takePrefix(error: { stack?: unknown }): void {
   const position = programPosition(file!, Number(line), indent.length + 1);
   const start = Math.max(0, indent.length - MAX_SOURCE / 2);
   const text = source!.slice(start, start + MAX_SOURCE).trim();
-  sites.set(error, position === null ? undefined : { position, source: text });
+  sites.set(
+    error,
+    position === null || indent.length >= MAX_COLUMN ? undefined : { position, source: text },
+  );
 }

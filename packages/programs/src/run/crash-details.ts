@@ -7,6 +7,8 @@ import { emissionOf } from '../shims/realm/emitters.ts';
 /** Errors may wrap each other in a circle, or by the thousand. */
 const MAX_WRAPPED = 8;
 const MAX_PROPERTIES = 400;
+/** The ids of promises and async resources differ between two runs of a seed. */
+const ASYNC_ID = /(?<=async_id_symbol\)\]?: )\d+/g;
 const SHOWN_ELSEWHERE: ReadonlySet<string> = new Set(['name', 'message', 'stack', 'cause']);
 
 export const stackOf = (thrown: unknown): string =>
@@ -49,8 +51,10 @@ function propertiesOf(error: Error): string {
   const keys = Object.keys(error).filter((key) => !SHOWN_ELSEWHERE.has(key));
   const plain = valuesOf(error, keys).filter(([, value]) => !([value].flat()[0] instanceof Error));
   if (plain.length === 0) return '';
-  const options = { depth: 1, breakLength: Infinity, customInspect: false };
-  const text = inspect(Object.fromEntries(plain), options).replaceAll(/\s*\n\s*/g, ' ');
+  const options = { depth: 1, breakLength: Infinity, compact: true, customInspect: false };
+  const text = inspect(Object.fromEntries(plain), options)
+    .replaceAll(/\s*\n\s*/g, ' ')
+    .replaceAll(ASYNC_ID, '…');
   return `\n    ${text.length > MAX_PROPERTIES ? `${text.slice(0, MAX_PROPERTIES)}…` : text}`;
 }
 

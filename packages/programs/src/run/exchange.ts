@@ -64,10 +64,11 @@ export class Exchanges {
     const hosts = members
       .map(({ name }) => name)
       .filter((name) => busy.some(({ from, to }) => from === name || to === name));
-    const who =
-      hosts.length === 1
-        ? `${hosts[0]} keeps sending to itself`
-        : `${hosts.slice(0, -1).join(', ')} and ${hosts.at(-1)} keep exchanging messages`;
+    const { from: sender } = busy[0]!;
+    const receivers = hosts.filter((name) => name !== sender).join(', ') || 'itself';
+    const who = busy.every(({ from }) => from === sender)
+      ? `${sender} keeps sending messages to ${receivers}`
+      : `${hosts.slice(0, -1).join(', ')} and ${hosts.at(-1)} keep exchanging messages`;
     const texts = busy.map(textOf).filter((text) => text !== '');
     const common = groupsOf(texts, (text) => text.replaceAll(/\d+/g, ''))[0]?.[0];
     const example = common === undefined ? '' : `, most often: ${common}`;

@@ -500,8 +500,8 @@ export class Host extends Process implements MemberView {
     return found;
   }
 
-  /** Whether its program listens on this port of TCP or UDP, or else on any. */
-  listens(port?: number): boolean {
+  /** Whether its program listens on this port of TCP or UDP. */
+  listens(port: number): boolean {
     return this.tcp.listens(port) || this.udp.listens(port);
   }
 

@@ -36,6 +36,7 @@ const UNSETTLED = 13;
 /** After so many readings of the clock in one callback, each further one takes time. */
 const FREE_READINGS = 1_000;
 const NETWORK_MODULE = /^(node:)?(net|dgram|tls|http[s2]?|worker_threads)$/;
+const TCP_MODULE = /^(node:)?(net|tls|http[s2]?)$/;
 const BUNDLE = /^data:text\/javascript;base64,(.*)$/;
 /** Node shows these ids in a promise while the simulator watches for real work. They vary. */
 const ASYNC_IDS = /,\s*\[?Symbol\((?:trigger_)?async_id_symbol\)\]?: \d+/g;
@@ -49,6 +50,7 @@ export class ProgramThread implements ThreadHost, TimerScope {
   topLevel: 'running' | 'finished' | 'threw' = 'running';
   /** Whether it has loaded a module with which it could listen, or start a thread that does. */
   usesNetwork = false;
+  usesTcp = false;
   readonly name: string;
   readonly address: string;
   readonly threadId: number;
@@ -245,6 +247,7 @@ export class ProgramThread implements ThreadHost, TimerScope {
 
   builtin(name: string): unknown {
     this.usesNetwork ||= NETWORK_MODULE.test(name);
+    this.usesTcp ||= TCP_MODULE.test(name);
     return this.#environment.builtin(name);
   }
 

@@ -13,6 +13,8 @@ import type { ProgramWorld } from './world.ts';
 
 /** A program that has not listened by then is taken for one that never does. */
 export const LISTENS_WITHIN: Micros = 30_000_000;
+/** A program that has bound a UDP port is given this long to listen on TCP as well. */
+const TCP_WITHIN: Micros = 5_000_000;
 /** Where nothing else shows it, a program has come up if it outlives its first answer by this. */
 const SURVIVES: Micros = 1_000_000;
 
@@ -41,6 +43,7 @@ export class Startup {
   #hasDialed = false;
   #hasWorked = false;
   #hasFinished = false;
+  #servesTcp = false;
 
   constructor(world: ProgramWorld, host: Host, ready: Readiness | undefined) {
     this.#world = world;
@@ -124,8 +127,17 @@ export class Startup {
   #meetsCondition(): boolean {
     const { port, path, log } = this.ready || {};
     if (path !== undefined && !this.#start.isHealthy) return false;
-    if (log === undefined) return this.host.listens(port);
+    if (log === undefined) return port === undefined ? this.#listens() : this.host.listens(port);
     return (port === undefined || this.host.listens(port)) && this.#hasPrinted(log);
+  }
+
+  /** A service may gossip over UDP some time before it accepts requests over TCP. */
+  #listens(): boolean {
+    const { tcp, udp, main } = this.host;
+    this.#servesTcp ||= tcp.listens();
+    if (this.#servesTcp) return tcp.listens();
+    const hasWaited = this.serves || this.#world.now - this.#start.at >= TCP_WITHIN;
+    return udp.listens() && (hasWaited || !main!.usesTcp);
   }
 
   /** Stays at the line that matches, so that no other one is searched twice. */

@@ -49,7 +49,8 @@ export const crashAgain = defineFault({
       return victim !== undefined;
     };
     const crash = (member: MemberView): void => {
-      if (member.status === 'down') return;
+      // Another fault may have crashed it meanwhile.
+      if (!watches[chosen.indexOf(member)]!()) return;
       world.crash(member.id, disk);
       world.after(restart, () => restartIfDown(world, member));
       const message = msg`${member} crashes again after its recovery, and restarts after ${restart / 1000} ms`;

@@ -14,8 +14,7 @@ export function isSearchable(protocol: Protocol): boolean {
   const tolerated = classesFor(protocol);
   const possible = classesFor({ ...protocol, without: [] });
   // A search may deliver a copy of a message at any later time.
-  if (protocol.without?.includes('old-messages') && tolerated.has('duplicate'))
-    return false;
+  if (protocol.without?.includes('old-messages') && tolerated.has('duplicate')) return false;
   return [...possible].every((name) => tolerated.has(name) || !IMPLIED.test(name));
 }
 

@@ -10,7 +10,7 @@ import type { Packet } from '../../kernel/wire.ts';
 import type { Host } from '../host.ts';
 import type { ProgramWorld } from '../world.ts';
 import type { DatagramFacts, Journal, Message } from './journal.ts';
-import { plainData } from './payloads.ts';
+import { MAX_BYTES, plainData } from './payloads.ts';
 
 type Trace = NonNullable<ProgramWorld['network']['trace']>;
 type Loss = NonNullable<DatagramFacts['lost']>['reason'];
@@ -58,6 +58,7 @@ export class DatagramLog implements Trace {
       to: receiver,
       type: 'UDP',
       detail: plainData(Buffer.from(datagram.bytes)).detail,
+      isCut: datagram.bytes.length > MAX_BYTES,
       ordinal: 0,
       sent: this.#journal.now(),
       read: null,

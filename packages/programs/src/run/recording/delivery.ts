@@ -58,6 +58,14 @@ export function deliveryOf(journal: Journal, value: string, host: string): Deliv
     return { value, messages: pathTo(received, carriers), lost: null, sentence };
   }
 
+  const unsearched = journal.messages.find(
+    ({ to, isCut, read, sent }) => to === host && isCut && read && sent.order > first!.sent.order,
+  );
+  if (unsearched !== undefined) {
+    const sentence = `${host} may have received ${value} in a message from ${unsearched.from} at ${seconds(unsearched.read!.time)}, which is too long to be searched.`;
+    return { value, messages: [first!, unsearched], lost: null, sentence };
+  }
+
   const lost = toHost.at(-1);
   if (lost !== undefined) {
     const sentence = `${lost.from} sends ${value} to ${host} at ${seconds(lost.sent.time)}, which never reads it${whyUnread(lost)}.`;

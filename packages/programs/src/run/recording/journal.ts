@@ -53,6 +53,8 @@ export interface Message {
   detail: string;
   /** Counts the messages of its type between these two hosts. A copy has its original's. */
   ordinal: number;
+  /** Whether `detail` lacks the end of a long message. */
+  isCut?: boolean;
   readonly sent: Instant;
   /** When the program at the other end got it. */
   read: Instant | null;
@@ -249,10 +251,12 @@ export class Journal {
     if (payload.type === 'data' && last?.message.sent.time === this.#moment.now) {
       last.message.detail = `${last.message.detail} ${payload.detail}`.slice(0, MAX_DETAIL);
       last.end = direction.written;
+      last.message.isCut = last.end - last.start > MAX_DETAIL;
       if (last.message.size !== undefined) last.message.size = last.end - last.start;
       return;
     }
     const message = this.#send(connection, side, payload.type, payload.detail);
+    message.isCut = bytes.length > MAX_DETAIL;
     connection.messages.push(message);
     direction.unread.push({ message, start, end: direction.written });
   }

@@ -17,7 +17,7 @@ export interface Payload {
 export type Decoder = (bytes: Buffer, isFromClient: boolean) => Payload | null;
 
 /** Only the start of a large write is read. */
-const MAX_BYTES = 4096;
+export const MAX_BYTES = 4096;
 
 const leadingText = (bytes: Buffer): string => bytes.toString('latin1', 0, MAX_BYTES);
 const printable = (text: string): string => text.replace(/[^\x20-\x7e]+/g, ' ').trim();

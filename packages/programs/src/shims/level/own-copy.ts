@@ -45,7 +45,7 @@ export function ownClassicLevel(host: ThreadHost): object {
     iterator_init: (handle, _state, options, snapshot) =>
       binding.iterator_init(handle, new Uint8Array(1), options, snapshot),
   };
-  // In those plans a directory is also made in the step that opens it, so this makes its parents.
+  // An asynchronous `mkdir` would add an event to those plans. Opening creates the folder itself.
   const mkdir = async (location: string): Promise<void> => {
     const { mkdirSync } = host.builtin('fs') as typeof import('node:fs');
     const parent = posix.dirname(posix.resolve(host.state.cwd, location));

@@ -1,6 +1,6 @@
 /** Says where an `'error'` event came from, if it had no listener or its listener threw. */
 import { EventEmitter } from 'node:events';
-import { type Trace, traceHere, usersFramesIn } from '../../loader/stack-traces.ts';
+import { callerLocation, type Trace, traceHere, usersFramesIn } from '../../loader/stack-traces.ts';
 import { notingThrow } from '../../loader/throw-site.ts';
 import { runningThread } from '../thread-host.ts';
 import { wrapMethod } from './methods.ts';
@@ -48,8 +48,10 @@ export function installEmitterTraces(): void {
         const hasListener = emitter._events?.error !== undefined;
         const error = Object(args[1]) as object;
         if (hasListener && !emissions.has(error)) emissions.set(error, { emitter, emitted: null });
-        if (hasListener && runningThread() !== null)
+        // The frames of `notingThrow` would push those of a calling program out of stack traces.
+        if (hasListener && runningThread() !== null && callerLocation() === '')
           return notingThrow(() => Reflect.apply(emit, this, args));
+        if (hasListener) return Reflect.apply(emit, this, args);
         try {
           return Reflect.apply(emit, this, args);
         } catch (thrown) {

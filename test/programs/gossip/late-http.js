@@ -1,0 +1,5 @@
+/** Gossips at once, and accepts requests only later. */
+import { createServer } from 'node:http';
+import './peer.js';
+
+setTimeout(() => createServer().listen(80), 2000);
