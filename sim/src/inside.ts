@@ -5,7 +5,7 @@
 
 export { Pace } from './clients/pace.ts';
 export { resolveCrash, TransientFault } from './disk/disk-faults.ts';
-export { type Fate, Inode as FileBytes } from './disk/inode.ts';
+export { type Fate, Inode as FileBytes, SECTOR_BYTES } from './disk/inode.ts';
 export type { KeyCoding } from './disk/level-format.ts';
 export { type LevelFiles, SimulatedLevel } from './disk/leveldb.ts';
 export { Engine, LimitReached } from './engine/engine.ts';

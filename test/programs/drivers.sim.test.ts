@@ -219,6 +219,24 @@ test('a second crash finds a driver that stops syncing once it has recovered', a
   });
 });
 
+test('a torn append and a rolling restart find a driver that appends behind a torn record', async () => {
+  const faults = [
+    { at: '600ms', 'crash-in-write': 'all', tear: true, disk: 'torn', restart: '10ms' },
+    { at: '600ms', 'rolling-restart': 'all' },
+  ];
+  const scenario = { ...CALM, workload: { ...CALM.workload, for: '2s' }, faults };
+  const config = await configOf([
+    STORAGE,
+    'await this.#rewrite(stored);',
+    "if (existsSync(this.#path('log'))) this.#log = await open(this.#path('log'), 'a'); else await this.#rewrite(stored);",
+  ]);
+  expect(simulate(config, scenario, 1).sentence).toMatch(/is damaged, and others follow it/);
+  expect(simulate(await configOf(), scenario, 1)).toMatchObject({
+    verdict: 'pass',
+    faults: { 'crash-in-write:torn': 1 },
+  });
+});
+
 test('recovery is tested twice only by seeds that may crash, and never on a spared host', async () => {
   const programs = { machines: ['a', 'b', 'c'], hasCores: true };
   const drawn = (swarm) =>

@@ -19,6 +19,7 @@ import {
 } from '../faults/index.ts';
 import { own } from '../faults/own.ts';
 import { crashAgain } from '../faults/programs/crash-again.ts';
+import { crashInWrite } from '../faults/programs/crash-in-write.ts';
 import { electionCut } from '../faults/programs/election-cut.ts';
 import { rollingRestart } from '../faults/programs/rolling-restart.ts';
 import { trafficCut } from '../faults/programs/traffic-cut.ts';
@@ -216,7 +217,8 @@ const CRASHES: ReadonlySet<string> = new Set(['crash', 'crash-all', 'crash-in-wr
 
 /**
  * Draws the faults that test a recovery twice: a second crash after the first and the last of the
- * `drawn` crashes, and for drivers of the core a restart of all members at the end.
+ * `drawn` crashes. Drivers of the core all restart at the end. Before that, some get a torn append,
+ * which a crash at a random moment seldom leaves, since most records fit into their sector.
  */
 export function drawSecondRecoveries(
   randomness: Randomness,
@@ -225,18 +227,21 @@ export function drawSecondRecoveries(
   duration: number,
   firstId: number,
 ): FaultPlan[] {
+  const faults: FaultPlan[] = [];
+  const add = (fault: Fault, at: number, given: FaultPlan['parameters'] = {}): void => {
+    const faultClass = { fault, variant: undefined, order: 0 };
+    const until = { end: duration, duration };
+    const planned = planFault(randomness, faultClass, firstId + faults.length, at, until);
+    faults.push({ ...planned, parameters: { ...planned.parameters, ...given } });
+  };
   const crashes = drawn.filter(({ fault }) => CRASHES.has(fault) && switches.has(crashAgain.name));
-  const starts = [...new Set([...crashes.slice(0, 1), ...crashes.slice(-1)])].map(({ at }) => at);
-  const all = [
-    ...starts.map((at) => ({ fault: crashAgain, at })),
-    ...(mayRestartAll ? [{ fault: rollingRestart, at: duration }] : []),
-  ];
-  return all.map(({ fault, at }, position) =>
-    planFault(randomness, { fault, variant: undefined, order: 0 }, firstId + position, at, {
-      end: duration,
-      duration,
-    }),
-  );
+  for (const { at } of new Set([...crashes.slice(0, 1), ...crashes.slice(-1)])) add(crashAgain, at);
+  if (!mayRestartAll) return faults;
+
+  add(rollingRestart, duration);
+  if (switches.has(`${crashInWrite.name}:torn`))
+    add(crashInWrite, WARM_UP, { changes: 1, tear: true, disk: 'torn', within: duration });
+  return faults;
 }
 
 /**

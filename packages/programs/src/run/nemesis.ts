@@ -130,6 +130,10 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     return this.#undoable(this.#world.member(id).files.disk.interrupt(changes, crash));
   }
 
+  tearAppend(id: MemberId, crash: () => void): () => void {
+    return this.#undoable(this.#world.member(id).files.disk.tear(crash));
+  }
+
   hasStored(id: MemberId, write: 'truncation' | 'vote'): boolean {
     return this.#world.member(id).driven?.hasStored(write) === true;
   }

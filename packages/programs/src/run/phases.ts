@@ -23,6 +23,8 @@ const START_MARGIN: Micros = 5_000_000;
 /** How often conditions are checked that the passing of time alone can meet. */
 const STEP: Micros = 50_000;
 
+const LOAD_AFTER_RESTART: Micros = 400_000;
+
 /** With `workload.backoff`: the part of an outage that clients and faults meet at full rate. */
 const FULL_RATE: Micros = 200_000;
 /** After that, they slow down by this factor, or by more, so that a start counts as `FULL_RATE`. */
@@ -75,7 +77,13 @@ export function readinessWarnings(startups: readonly Startup[]): readonly string
 export function idleWarnings(startups: readonly Startup[]): readonly string[] {
   const names = (all: readonly Startup[]): string[] => all.map(({ host }) => host.programName);
   const used = names(startups.filter(({ hasAccepted }) => hasAccepted));
-  return [...new Set(names(startups.filter(({ serves }) => serves)))]
+  return [
+    ...new Set(
+      names(
+        startups.filter(({ serves, host }) => serves && (host.tcp.listens() || host.udp.listens())),
+      ),
+    ),
+  ]
     .filter((name) => !used.includes(name))
     .map(
       (name) =>
@@ -83,7 +91,7 @@ export function idleWarnings(startups: readonly Startup[]): readonly string[] {
     );
 }
 
-interface Workload {
+export interface Workload {
   readonly world: ProgramWorld;
   readonly startups: readonly Startup[];
   readonly nemesis: ProgramNemesis;
@@ -143,19 +151,29 @@ export function* awaitRecovery(world: ProgramWorld, startups: readonly Startup[]
   throw Object.assign(new Violation(ALIVE, message), { cause: failing.thrown });
 }
 
-/** Performs the fault `rolling-restart`. The groups must work again before each restart. */
+/**
+ * Performs the fault `rolling-restart`. The groups must work again before and after each restart.
+ * Clients then go on for a while, so that they read what the member has recovered.
+ */
 export function* restartInTurn(
-  world: ProgramWorld,
-  { finalRestarts }: ProgramNemesis,
-  drivers: { awaitProgress(startups: readonly Startup[]): Phase<void> },
-  startups: readonly Startup[],
+  { world, startups, nemesis, iterations }: Workload,
+  awaitProgress: () => Phase<void>,
 ): Phase<void> {
-  for (const { host, restart } of finalRestarts) {
+  function* awaitHealth(): Phase<void> {
+    iterations.tune(0);
     yield* awaitRecovery(world, startups);
-    yield* drivers.awaitProgress(startups);
+    yield* awaitProgress();
+  }
+
+  iterations.backOff(1);
+  for (const { host, restart } of nemesis.finalRestarts) {
+    yield* awaitHealth();
     if (host.driven === null) continue;
     const { boots } = host;
     world.defer(0, EventKind.Later, host.id, restart);
     yield { until: world.now + UP_WITHIN, isMet: () => host.boots > boots && host.driven !== null };
+    yield* awaitHealth();
+    iterations.tune(1_000_000);
+    yield { until: world.now + LOAD_AFTER_RESTART, isMet: null };
   }
 }

@@ -52,6 +52,7 @@ import {
   readinessWarnings,
   restartInTurn,
   runWorkload,
+  type Workload,
 } from './phases.ts';
 import { RACE, RaceSearch } from './races/search.ts';
 import { type ProgramFunctions, RuleSet, SeenRun } from './seen.ts';
@@ -295,6 +296,16 @@ export class ProgramsSystem implements System {
     return this.#startups.filter(({ ready = hasClients }) => ready !== false);
   }
 
+  get #workload(): Workload {
+    const { world } = this;
+    return {
+      world,
+      startups: this.#startups,
+      nemesis: this.#nemesis,
+      iterations: this.#iterations,
+    };
+  }
+
   /** The times of the plan count from the moment at which the programs are ready. */
   *work(isStopped: Wait['isMet']): Phase<boolean> {
     const { world } = this;
@@ -307,12 +318,7 @@ export class ProgramsSystem implements System {
       world.bootAll(this.#clientHosts);
     }
     if (this.races !== null) return false;
-    const parts = {
-      startups: this.#startups,
-      nemesis: this.#nemesis,
-      iterations: this.#iterations,
-    };
-    if (yield* runWorkload({ world, ...parts }, isStopped)) return true;
+    if (yield* runWorkload(this.#workload, isStopped)) return true;
     if (this.#config.client === undefined) this.#warnings.push(...idleWarnings(this.#startups));
     return false;
   }
@@ -339,15 +345,16 @@ export class ProgramsSystem implements System {
       return PASS;
     }
 
-    this.#iterations.end();
     this.#nemesis.healAll(HEALED_LATENCY);
-    if (this.drivers !== null)
-      yield* restartInTurn(world, this.#nemesis, this.drivers, this.#startups);
+    const { drivers } = this;
+    if (drivers !== null)
+      yield* restartInTurn(this.#workload, () => drivers.awaitProgress(this.#startups));
+    this.#iterations.end();
     seen.healed = world.now / 1000;
     world.reportFault('healed', 'every fault is over; clients begin nothing new');
 
     yield* awaitRecovery(world, this.#startups);
-    if (this.drivers !== null) yield* this.drivers.awaitProgress(this.#startups);
+    if (drivers !== null) yield* drivers.awaitProgress(this.#startups);
     if (!(yield { until: world.now + DRAIN_TIMEOUT, isMet: () => !this.#iterations.areBusy })) {
       const [open] = seen.open;
       const what =

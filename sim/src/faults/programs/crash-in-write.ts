@@ -25,6 +25,8 @@ export const crashInWrite = defineFault({
     target: target().default('all'),
     /** The number of calls that still change or sync a file. */
     changes: z.number().int().min(1).default(1),
+    /** Waits for an append that crosses the end of a sector instead, and keeps its first part. */
+    tear: z.literal(true).optional(),
     disk: z.enum([...DISKS, 'drawn']).default('drawn'),
     within: duration().default(2_000_000),
     restart: duration().default(500_000),
@@ -39,7 +41,7 @@ export const crashInWrite = defineFault({
     restart: draw.pick('restart', [1_000, 50_000, 500_000]),
   }),
 
-  inject(world: ProgramFaultWorld, { target: word, changes, disk, within, restart }, draw) {
+  inject(world: ProgramFaultWorld, { target: word, changes, tear, disk, within, restart }, draw) {
     const chosen = resolve(world, word, draw);
     if (chosen.length === 0) return null;
 
@@ -48,11 +50,16 @@ export const crashInWrite = defineFault({
       world.crash(victim.id, disk);
       world.after(restart, () => restartIfDown(world, victim));
       const data = disk === 'drawn' ? '' : `, unsynced data ${disk}`;
-      const message = msg`${victim} crashes while it changes its files${data}, and restarts after ${restart / 1000} ms`;
+      const moment = tear ? 'inside an append, which is torn' : 'while it changes its files';
+      const message = msg`${victim} crashes ${moment}${data}, and restarts after ${restart / 1000} ms`;
       world.report('crash-in-write', message, [`crash-in-write:${disk}`]);
     });
     const cancel = together(
-      chosen.map((member) => world.interruptWrites(member.id, changes, () => crash(member))),
+      chosen.map((member) =>
+        tear
+          ? world.tearAppend(member.id, () => crash(member))
+          : world.interruptWrites(member.id, changes, () => crash(member)),
+      ),
     );
     world.after(within, cancel);
 

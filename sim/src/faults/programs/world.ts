@@ -59,6 +59,8 @@ export interface ProgramFaultWorld extends FaultWorld {
    * may be partial. Returns a function that cancels this.
    */
   interruptWrites(id: MemberId, changes: number, crash: () => void): () => void;
+  /** The same inside its next append that a power loss can tear, which is then torn. */
+  tearAppend(id: MemberId, crash: () => void): () => void;
   /** See `DrivenMember.hasStored`. It is false for a program without a core. */
   hasStored(id: MemberId, write: 'truncation' | 'vote'): boolean;
   /** Returns a function that tells whether the program has since restarted, come up and written. */

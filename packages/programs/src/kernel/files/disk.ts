@@ -4,7 +4,7 @@
  * once.
  */
 import type { CrashFate, DiskKnobs } from 'seedraft/sim';
-import { type Fate, FileBytes, resolveCrash, TransientFault } from '#simulator';
+import { type Fate, FileBytes, resolveCrash, SECTOR_BYTES, TransientFault } from '#simulator';
 import type { FileActivity } from '../activity.ts';
 import { Exit } from '../context.ts';
 import { fileError } from './errors.ts';
@@ -52,6 +52,7 @@ export class Disk {
   /** Files whose fsync has failed. A later one does not write their lost pages. */
   readonly #failed = new WeakSet<FileBytes>();
   readonly #interruptions = new Set<Interruption>();
+  readonly #tears = new Set<() => void>();
   #completions = 0;
   #writing = 0;
 
@@ -98,6 +99,28 @@ export class Disk {
     const interruption = { changes, crash };
     this.#interruptions.add(interruption);
     return () => void this.#interruptions.delete(interruption);
+  }
+
+  /**
+   * Calls `crash` inside the next append that crosses the end of a sector, when the bytes before
+   * that end are durable. Returns a function that cancels this.
+   */
+  tear(crash: () => void): () => void {
+    this.#tears.add(crash);
+    return () => void this.#tears.delete(crash);
+  }
+
+  #tearIfDue(file: Inode, offset: number, bytes: Uint8Array): void {
+    const [crash] = this.#tears;
+    const part = SECTOR_BYTES - (offset % SECTOR_BYTES);
+    const isAppend = offset > 0 && offset === file.contents.length;
+    if (crash === undefined || !isAppend || part >= bytes.length) return;
+    const torn = this.#modify(file, offset + part);
+    torn.write(offset, bytes.subarray(0, part));
+    torn.sync();
+    this.observer?.({ type: 'wrote', path: file.path, length: part });
+    crash();
+    throw new Exit('the program has ended');
   }
 
   /** Ends each call that changes or syncs something. Throws `Exit` if the program crashes here. */
@@ -148,6 +171,7 @@ export class Disk {
     const failure = this.faults.takeWriteFailure();
     if (failure !== null) throw fileError(failure === 'EIO' ? 'EIO' : 'ENOSPC', 'write');
     this.writes += 1;
+    if (this.#tears.size > 0) this.#tearIfDue(file, offset, bytes);
     const length = this.#lengthBeforeCrash(offset, bytes.length);
     this.#modify(file, offset + length).write(offset, bytes.subarray(0, length));
     return length;
