@@ -94,8 +94,8 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
   const project = new TempProject('test/programs/proofs');
   afterAll(() => project.remove());
 
-  const play = (faults) => {
-    const workload = { for: `${readyAt + 1400}ms`, clients: 1, rate: 40 };
+  const play = (faults, length = 1400) => {
+    const workload = { for: `${readyAt + length}ms`, clients: 1, rate: 40 };
     return simulate(config, { name: 'proof', workload, faults, liveness: false }, 1);
   };
   const watch = (faults) => {
@@ -138,6 +138,15 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
     expect(slowest(ping)).toBeGreaterThan(Math.max(80, slowest(calm.ping)));
   });
 
+  test('crash-again strikes only a host that has restarted', () => {
+    // The client does not reconnect, so a lone program would not write after a later crash.
+    const at = `${kind === 'programs' ? 0 : readyAt - 50}ms`;
+    const again = { at, 'crash-again': 'db-1', after: '1ms', disk: 'kept' };
+    const first = { at, crash: 'db-1', disk: 'kept', restart: '1ms' };
+    expect(play([first, again], 3000).faults['crash-again']).toBe(1);
+    expect(() => play([again])).toThrow('crash-again');
+  });
+
   test('every other fault is refused', () => {
     const planOf = (faults) =>
       scenarioToPlan(defineScenario({ name: 'refused', faults }), '1', { programs: config.system });
@@ -147,7 +156,9 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
       return `${verdict}: ${reason}`;
     };
     const refused = [
-      ...NAMED_FAULTS.filter((one) => !isProven(one)).map(({ name }) => [name, { target: 'n1' }]),
+      ...NAMED_FAULTS.filter((one) => !isProven(one) && one.name !== 'crash-again').map(
+        ({ name }) => [name, { target: 'n1' }],
+      ),
       ['crash', { when: 'elected' }],
       ['disk-error', { operation: 'read' }],
       ['partition', { types: ['AppendEntries'] }],
