@@ -158,7 +158,9 @@ describe('plans', () => {
 
   test('have the faults of the named groups only', () => {
     expect(faultsOf(['clock'])).toBe('clock-drift clock-freeze clock-step wall-clock-step');
-    expect(faultsOf(['process'])).toBe('crash crash-all crash-in-write hang own pause slow');
+    expect(faultsOf(['process'])).toBe(
+      'crash crash-again crash-all crash-in-write hang own pause slow',
+    );
     expect(faultsOf(['network', 'partition'])).toBe(
       'clog connection-drop connection-reset dns-failure dns-slow hold network partition swizzle traffic-cut',
     );

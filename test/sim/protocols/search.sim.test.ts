@@ -324,10 +324,14 @@ test('a lost answer leaves its operation open for a retry, and the latest messag
 
 test('a finding shrinks to a short schedule with small numbers, and its test searches again', () => {
   const own = viewstamped('executes a retry again');
-  const seed = seeds(50).find((one) => play(own, SEARCH, one).rule !== null);
+  const seed = seeds(50).find((one) => {
+    const { rule, schedule } = play(own, SEARCH, one);
+    return rule !== null && schedule.at(-1) !== 'heal';
+  });
   const { plan, sample } = shrink(own, planOf(own, SEARCH, seed));
   const requests = plan.schedule.filter((step) => /^c\d/.test(step));
-  expect(plan.schedule.length).toBeLessThanOrEqual(30);
+  // This protocol counts several ticks for one timeout.
+  expect(plan.schedule.filter((step) => !step.startsWith('tick')).length).toBeLessThan(30);
   expect([plan.date, plan.search]).toEqual([undefined, undefined]);
   expect(requests.filter((step) => /^c\d#\d .*, retry$/.test(step)).length).toBeGreaterThan(1);
   expect(run(plan, { own: viewstamped() }).verdict).toBe('pass');

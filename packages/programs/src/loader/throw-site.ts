@@ -13,8 +13,11 @@ const PREFIX = /^(.+):(\d+)\n(.*)\n(?:([ \t]*)\^*\n)?\n/;
 /** A script cannot reach this module, so it finds its function on the real global object. */
 const CALL = 'seedraft.call';
 const script = new Script(`this[Symbol.for('${CALL}')]()`, { filename: 'node:vm' });
-let pending: () => unknown;
-Object.defineProperty(globalThis, Symbol.for(CALL), { value: () => pending(), configurable: true });
+let pending: (() => unknown) | null = null;
+Object.defineProperty(globalThis, Symbol.for(CALL), {
+  value: () => pending!(),
+  configurable: true,
+});
 
 export interface ThrowSite {
   /** `FILE:LINE:COLUMN` */
@@ -35,6 +38,9 @@ export function notingThrow<T>(run: () => T): T {
   } catch (thrown) {
     if (typeof thrown === 'object' && thrown !== null) takePrefix(thrown);
     throw thrown;
+  } finally {
+    // The function would keep its whole run in memory.
+    pending = null;
   }
 }
 
