@@ -7,7 +7,10 @@ const MAX_LAG = 2000;
 export class FlowControl {
   readonly #members = new Map<string, { applied: number; limit: number; heardAt: number }>();
 
-  /** A member that returns from an outage gets two commands for each new one, so writes go on. */
+  /**
+   * A member that lags after an outage lets the leader propose one new command for every two that
+   * the member applies. So it catches up while writes continue.
+   */
   onProgress(from: string, applied: number, nextSlot: number, at: number): void {
     const last = this.#members.get(from);
     const isBack = last === undefined || at >= last.heardAt + LEASE_MS;

@@ -36,7 +36,9 @@ export class Learner {
     this.#apply();
   }
 
-  /** Only one request is open, so that a slow link carries each command once. */
+  /**
+   * Asks for missing commands, one request at a time, so that a slow link carries each only once.
+   */
   ask(to: string, at: number): void {
     if (this.#asked.slot === this.applied && at < this.#asked.at + RESEND_MS) return;
     this.#asked = { slot: this.applied, at };

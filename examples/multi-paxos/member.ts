@@ -15,10 +15,11 @@ export interface State {
 }
 
 /**
- * How far an acceptor runs ahead of its learner. A promise has at most `BATCH + AHEAD` commands.
+ * How many slots an acceptor may run ahead of its learner. This limits a Promise message to
+ * `BATCH + AHEAD` commands.
  */
 const AHEAD = 800;
-/** With this limit, such a promise fits into a message of 15 MiB. */
+/** Limits a command's text, so that the largest Promise message fits into 15 MiB. */
 const MAX_CHARACTERS = 4096;
 const USAGE = `use get { key }, put { key, value } or append { key, value }, with at most ${MAX_CHARACTERS} characters of text`;
 

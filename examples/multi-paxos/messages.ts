@@ -25,7 +25,7 @@ export type Message =
   /** Asks for a lease. `sentAt` is a time on the leader's clock, which the grant returns. */
   | { type: 'Heartbeat'; ballot: number; sentAt: number; applied: number }
   | { type: 'Grant'; ballot: number; sentAt: number; applied: number }
-  /** The commands that were chosen from `slot` on, and the request for them. */
+  /** `Chosen` carries the commands that were chosen from `slot` on. `Ask` requests them. */
   | { type: 'Chosen'; slot: number; commands: Command[] }
   | { type: 'Ask'; slot: number }
   /** The sender has promised this higher ballot. */

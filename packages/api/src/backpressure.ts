@@ -9,12 +9,13 @@ import type { ApiLimits } from './limits.ts';
 
 type StallLimits = Pick<ApiLimits, 'stall' | 'kernelBytes'>;
 
-/** How many bytes the kernel had taken of each socket, and until when it may take no more. */
+/** For each socket: the bytes that the kernel has accepted, and the deadline for accepting more. */
 const progress = new WeakMap<Socket, { readonly sent: number; readonly until: number }>();
 
 /**
- * Whether replies wait for a client that still counts as reading. The kernel takes bytes in large
- * steps, so the client gets `stall` ms and the time that the last step needs at MIN_BANDWIDTH.
+ * Whether replies are queued for a client that reads slowly but has not stalled. The kernel accepts
+ * bytes in large bursts, so the client gets `stall` ms plus the time that the last burst takes at
+ * MIN_BANDWIDTH.
  */
 export function isStillReading(socket: Socket, { stall, kernelBytes = 0 }: StallLimits): boolean {
   if (socket.writableLength === 0) return false;
@@ -23,7 +24,7 @@ export function isStillReading(socket: Socket, { stall, kernelBytes = 0 }: Stall
   let last = progress.get(socket);
   if (last?.sent !== sent) {
     const step = Math.min(sent - (last?.sent ?? 0), kernelBytes);
-    // A caller that the socket's timeout has woken has waited for that long already.
+    // If the socket has a timeout, that much time has passed before this check, so subtract it.
     last = { sent, until: now - (socket.timeout ?? 0) + stall + step / MIN_BANDWIDTH };
     progress.set(socket, last);
   }
@@ -62,7 +63,7 @@ export async function waitForDrain(
 interface Handle {
   readonly bytesWritten?: number;
   readonly writeQueueSize?: number;
-  /** The TCP handle under that of TLS. */
+  /** On a TLS socket, the underlying TCP handle. */
   readonly _parent?: Handle;
 }
 

@@ -62,8 +62,8 @@ export interface GatewayOptions extends Partial<GatewayLimits> {
 
 export interface GatewayLimits {
   /**
-   * Timeout of a request, in ms. Unless it is given, it begins again while a message moves on a
-   * slow link between members, for up to five minutes.
+   * Timeout of a request, in ms. The default timeout restarts while a message is crossing a slow
+   * link between members, for up to five minutes. An explicit timeout is never extended.
    */
   readonly within: number;
   /** How long a request waits while no leader is known, in ms. */

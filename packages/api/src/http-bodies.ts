@@ -6,7 +6,7 @@ import type { IncomingMessage } from 'node:http';
 import { ByteQueue } from './byte-queue.ts';
 import { UnfinishedRequest } from './unfinished-request.ts';
 
-/** A request gets these ms, and more for each byte of its body. */
+/** The base timeout of a request. Each byte of its body extends it. */
 export const REQUEST_TIMEOUT_MS = 30_000;
 const MAX_ALL_BYTES = 64 << 20;
 /** Bodies up to this size are never refused. The connection limit bounds their total size. */

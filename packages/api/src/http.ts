@@ -53,7 +53,10 @@ export interface HttpAnswer {
    * In place of the body: takes over the response after its headers, also if it is closed by then.
    */
   readonly stream?: (response: ServerResponse) => void;
-  /** The rest of the body. Until it is there, `body` is repeated every `heartbeat` ms. */
+  /**
+   * The rest of the body, if it comes later. Until then, the answer's own `body` is sent every
+   * `heartbeat` ms.
+   */
   readonly delayed?: { readonly body: Promise<string>; readonly heartbeat: number };
 }
 
@@ -350,7 +353,10 @@ function credentialsOf({ headers }: IncomingMessage): { token: string; isMalform
   return { token: token ?? '\n', isMalformed: token === undefined };
 }
 
-/** Repeats `filler` until the rest of the body is there. If that fails, the client sees a break. */
+/**
+ * Writes `filler` at intervals until the delayed body is ready. If the body's promise rejects, the
+ * connection is destroyed.
+ */
 async function endWhenReady(
   response: ServerResponse,
   filler: string,

@@ -14,8 +14,8 @@ export interface ApiLimits {
   /** A client that reads none of its replies for this long, in ms, is disconnected. */
   readonly stall: number;
   /**
-   * The kernel may send this many bytes before it takes more, so a client also gets their time at
-   * 128 kbit/s. It is 0 by default if `stall` is given.
+   * How many bytes the kernel may send from its buffer before it accepts more. The time that they
+   * take at 128 kbit/s is added to `stall`. The default is 0 if `stall` is given.
    */
   readonly kernelBytes?: number;
   /** While a client has more unread bytes than this, its next request waits. */

@@ -43,7 +43,7 @@ const BRIEF = { digest: false } as const;
 
 const MIN_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 100;
-/** The largest entry needs less than this at MIN_BANDWIDTH. */
+/** The limit for extending a timeout: long enough to send the largest entry at MIN_BANDWIDTH. */
 const LONGEST_WAIT_MS = 300_000;
 /** A transfer is over when nothing was heard of it for this long. */
 const TRANSFER_GAP_MS = 1500;
@@ -64,7 +64,7 @@ class Deadline {
     this.#until = this.#began + limits.within;
   }
 
-  /** The ms until the deadline, which may have moved by then. */
+  /** The ms until the deadline. Ask again after that time, since a slow transfer extends it. */
   left(): number {
     const now = performance.now();
     if (now >= this.#until) {
@@ -74,7 +74,10 @@ class Deadline {
     return this.#until - now;
   }
 
-  /** Waits while a transfer goes on. It may be an earlier attempt, which a repeat would slow. */
+  /**
+   * Waits until no slow transfer is in progress. The transfer may be an earlier attempt of this
+   * request, and a retry would compete with it for the link.
+   */
   async waitForTransfer(): Promise<void> {
     while (this.#sinceTransfer() < TRANSFER_GAP_MS && this.left() > 0)
       await new Promise((resolve) => setTimeout(resolve, MAX_BACKOFF_MS));

@@ -1,4 +1,7 @@
-/** Bounds the time of a request by its size, so that a slow link works and a trickle does not. */
+/**
+ * Gives a request a deadline that grows with the bytes received. A client on a slow link meets the
+ * deadline, but a client that sends only a few bytes now and then does not.
+ */
 import { MIN_BANDWIDTH } from 'seedraft/core';
 
 export class UnfinishedRequest {
@@ -10,14 +13,14 @@ export class UnfinishedRequest {
     this.#grace = grace;
   }
 
-  /** Notes that more bytes are there, and returns the ms that are left for the next ones. */
+  /** Extends the deadline for the bytes just received, and returns the ms that remain. */
   received(bytes: number): number {
     const now = performance.now();
     this.#deadline = (this.#deadline ?? now + this.#grace) + bytes / MIN_BANDWIDTH;
     return this.#deadline - now;
   }
 
-  /** The next bytes belong to another request. */
+  /** Clears the deadline, so that the next request gets a new one. */
   reset(): void {
     this.#deadline = null;
   }

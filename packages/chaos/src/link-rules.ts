@@ -30,7 +30,7 @@ export interface LinkRule {
   readonly queueBytes?: number;
 }
 
-/** The rule for the settings of a scenario's `network`, or of that fault. */
+/** Converts the settings of a scenario's `network` key, or of a `network` fault, to a link rule. */
 export function ruleOf({
   latency,
   drop,
@@ -82,8 +82,8 @@ export class LinkRules {
   }
 
   /**
-   * Combines the rules of a link. Losses are independent, the longest delay applies, and so do the
-   * latest bandwidth and queue.
+   * Combines the rules of a link. Losses are independent, and the longest delay applies. For the
+   * bandwidth and the queue size, the most recent rule wins.
    */
   stateOf(source: MemberId, target: MemberId): LinkState {
     let [lost, held, delay, arrives] = [false, false, 0, 1];

@@ -23,7 +23,7 @@ export class MemberProxy {
   readonly #random: () => number;
   readonly #target: number;
   readonly #server: Server;
-  /** By the member that dials. */
+  /** The state of each incoming link, keyed by the member that connects. */
   readonly #links = new Map<MemberId, ProxyConnectionOptions['link']>();
   readonly #sockets = new Set<Socket>();
 

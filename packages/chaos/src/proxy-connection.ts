@@ -24,7 +24,8 @@ export interface ProxyConnectionOptions {
   readonly state: () => LinkState;
   readonly watch: (listener: () => void) => () => void;
   /**
-   * When a limited link has sent its last slice, on `performance.now`. Its connections share it.
+   * Shared by all connections of a bandwidth-limited link. `freeAt` is the `performance.now()` at
+   * which the link will have sent everything so far.
    */
   readonly link: { freeAt: number };
 }
@@ -40,7 +41,7 @@ interface Chunk {
  * experiences back-pressure as on a real link.
  */
 const MAX_WAITING = 1 << 20;
-/** A link makes up for a timer that fires this many ms late. */
+/** If a timer fires up to this many ms late, the link catches up and loses no bandwidth. */
 const TIMER_SLACK = 5;
 
 export class ProxyConnection {

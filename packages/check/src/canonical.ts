@@ -48,7 +48,8 @@ export function equal(a: unknown, b: unknown): boolean {
 function structure(value: object): string {
   if (value instanceof ElementSet) return `#{${value.map(canonical).sort().join(',')}}`;
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
-  // `instanceof` would miss the values of another realm, and all their Maps would be equal.
+  // `instanceof` fails for values from another realm (`vm` context), which would make all Maps from
+  // there compare equal.
   switch (Object.prototype.toString.call(value)) {
     case '[object Uint8Array]':
       return `bytes(${(value as Uint8Array).join(' ')})`;

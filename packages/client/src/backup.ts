@@ -45,7 +45,8 @@ export interface BackupOptions {
   /** Time until the first byte, ms. Default 10 000. */
   readonly timeout?: number;
   /**
-   * The backup fails if a member sends nothing for this long, ms, or only trickles. Default 10 000.
+   * The backup fails if a member sends nothing, or almost nothing, for this many ms. Default 10
+   * 000.
    */
   readonly silence?: number;
   readonly signal?: AbortSignal;
@@ -72,7 +73,10 @@ class RetryElsewhere extends Error {}
 
 const SILENT = 'the member does not answer';
 const PAUSE_MS = 200;
-/** Time limit for a member's welcome. It doubles when all are silent, since they may be distant. */
+/**
+ * Time limit for a member's welcome frame. The limit doubles if no member answers in time, since
+ * the latency may be high.
+ */
 const DIAL_MS = 2000;
 
 /**

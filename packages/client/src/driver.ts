@@ -55,7 +55,7 @@ export class Driver {
   #timer: NodeJS.Timeout | undefined;
   /** The time for which the timer is set. */
   #timerAt = Infinity;
-  /** The date less the monotonic clock. It grows while the machine is suspended. */
+  /** Wall-clock time minus monotonic time. The difference grows while the host is suspended. */
   #dateOffset = Date.now() - now();
   #onEnded: (() => void)[] = [];
   readonly #beforeClose = new Set<() => void>();

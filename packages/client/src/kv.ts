@@ -378,9 +378,9 @@ export class Kv {
   }
 
   /**
-   * Reads all items in pages, each at its own index. `covers` tells whether a change is already
-   * included; `since` returns the items that were read at this index or later, and `release` frees
-   * them once the changes have passed the last page.
+   * Reads all items page by page; each page reflects its own log index. In the result, `covers`
+   * tells whether the pages already include a change, `since` returns the items read at a given
+   * index or later, and `release` frees the items once the watch has passed the last page's index.
    */
   async #readAll(prefix: string) {
     let items: KvItem[] = [];

@@ -34,7 +34,7 @@ export class Lock {
   /** Times on the holder's own clock: the expiry, and the next attempt to renew. */
   #heldUntil = -Infinity;
   #renewAt = -Infinity;
-  /** The expiry as a date. The monotonic clock stands still while the machine is suspended. */
+  /** The expiry in wall-clock time, since the monotonic clock stops while the host is suspended. */
   #heldUntilDate = -Infinity;
   #timer: NodeJS.Timeout | undefined;
 

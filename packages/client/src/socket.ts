@@ -132,7 +132,7 @@ export class Sockets implements DrivenPort {
     if (!discards) this.#write(link);
     if (socket.connecting) socket.destroy();
     else if (!discards) socket.destroySoon();
-    // Only a reset empties the kernel's buffer too, and Node cannot reset a TLS socket.
+    // A TCP reset also discards the kernel's send buffer. Node cannot reset a TLS socket.
     else if (this.#tls === null && socket.writable) socket.resetAndDestroy();
     else socket.destroy();
   }

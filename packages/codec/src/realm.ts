@@ -1,11 +1,10 @@
 /**
- * Tests of users' values that also hold for those of another realm. Each `vm` context has built-in
- * classes of its own: under Jest, what `structuredClone` or `assert` makes fails every
- * `instanceof`.
+ * Type checks that also work for values from another realm. Each `vm` context has its own built-in
+ * classes: under Jest, for example, objects from `structuredClone` or `assert` fail `instanceof`.
  */
 /* eslint-disable no-restricted-globals -- the classes are only compared with; nothing is called. */
 
-/** The values of this realm end at `instanceof Object`, and never pay for the tag. */
+/** Values from this realm are ruled out by `instanceof Object`, and skip the slower tag check. */
 const isForeign = (value: unknown, tag: string): boolean =>
   typeof value === 'object' &&
   !(value instanceof Object) &&
@@ -29,10 +28,12 @@ export const isPromise = (value: unknown): value is Promise<unknown> =>
 export const isSet = (value: unknown): value is Set<unknown> =>
   value instanceof Set || isForeign(value, '[object Set]');
 
-/** For each prototype of another realm that was met, the answer of `prototypeOf`. */
+/** Caches the result of `prototypeOf` for each prototype from another realm. */
 const counterparts = new WeakMap<object, object>();
 
-/** Returns the prototype, or this realm's counterpart if it is built into another realm. */
+/**
+ * Returns the value's prototype, mapping a built-in of another realm to this realm's equivalent.
+ */
 export function prototypeOf(value: object): object | null {
   const prototype = Object.getPrototypeOf(value) as object | null;
   if (prototype === Object.prototype || prototype === null || prototype instanceof Object)
@@ -50,6 +51,6 @@ function counterpartOf(prototype: object): object {
   return own?.prototype ?? prototype;
 }
 
-/** Whether the value is an object as `{}` makes it, in any realm. */
+/** Whether the value is a plain object, from any realm. */
 export const isRecord = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && prototypeOf(value) === Object.prototype;

@@ -215,8 +215,8 @@ export interface ForwardProposalReply extends Rpc {
 }
 
 /**
- * Tells the sender of a message that takes long that its bytes arrive. It acknowledges nothing.
- * `rate` is in bytes per millisecond.
+ * Tells the sender of a large message that its bytes are still arriving, at `rate` bytes per
+ * millisecond. It acknowledges no log entries.
  */
 export interface Receipt extends Rpc {
   readonly type: 'Receipt';
@@ -260,8 +260,8 @@ export interface Arriving extends Local {
   readonly from: MemberId;
   readonly rate: number;
   /**
-   * The current term when the message began, if `from` was the leader then. With it, a follower
-   * returns to that leader after a pause of the bytes.
+   * The term in which the message began to arrive, if `from` was the leader then. It lets a
+   * follower accept that leader again when a stalled transfer resumes.
    */
   readonly ledTerm?: Term;
 }

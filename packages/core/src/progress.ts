@@ -71,9 +71,9 @@ export class Progress {
   /** Bytes of it that the follower has stored, and that were sent. */
   snapshotOffset = 0;
   snapshotSent = 0;
-  /** The time at which a chunk of it, or entries from the disk, were last sent or seen to move. */
+  /** When a snapshot chunk, or entries read from disk, were last sent or reported as arriving. */
   sentAt = 0;
-  /** Absent until the first receipt, since the hashes of stored runs cover all fields. */
+  /** Not defined until the first receipt: an extra field would change the hashes of stored runs. */
   declare link?: MeasuredLink;
 
   /** Catch-up rounds of a learner (dissertation 4.2.1). */
@@ -105,7 +105,7 @@ export class Progress {
     this.clearInflight();
   }
 
-  /** Replicates from the end of the probe, whose entries stay in flight. */
+  /** Switches from probing to replicating, without resending the entries that the probe carries. */
   continueAfterProbe(): void {
     this.state = 'replicate';
     this.nextIndex = this.inflightEnds.at(-1)! + 1;

@@ -32,7 +32,9 @@ const EMPTY_ENTRY_SIZE = entrySize({
   configuration: null,
 } satisfies Entry);
 
-/** A smaller proposal passes the slowest link in a second, and costs little to repeat. */
+/**
+ * A proposal below this size crosses the slowest supported link in a second, so retries are cheap.
+ */
 const LARGE_PROPOSAL = 1000 * MIN_BANDWIDTH;
 
 /** F2 RS.L.2: a command from a client: append it to the log, respond after it is committed. */

@@ -1,8 +1,9 @@
 /**
- * Slow links. A large message holds up the heartbeats and answers behind it, so its bytes count as
- * a sign of life: the receiver notes them, and tells the sender by a Receipt. Invariant: bytes only
- * postpone timers that detect silence. They confirm no round, make no promise for a lease, and
- * acknowledge no entry.
+ * Handles slow links. A large message delays the heartbeats and replies behind it, so its arriving
+ * bytes count as a sign of life, and the receiver reports them to the sender in a Receipt.
+ *
+ * Invariant: arriving bytes only postpone the timers that detect silence. They never confirm a
+ * heartbeat round, extend a lease or acknowledge an entry.
  */
 import type { Arriving, Receipt } from './message.ts';
 import { MIN_BANDWIDTH, requestTimeout } from './options.ts';
@@ -16,7 +17,7 @@ export function handleArriving(raft: RaftState, { from, rate, ledTerm }: Arrivin
   if (from === raft.id || rate < MIN_BANDWIDTH) return;
   const isFromLeader = from === raft.leader || ledTerm === raft.currentTerm;
   if (raft.role === 'leader') {
-    // The answers of this follower wait behind a command that it forwards.
+    // The follower is alive: its replies are queued behind a large command that it is forwarding.
     const progress = findProgress(raft, from);
     if (progress !== null) progress.lastContact = raft.now;
   } else if (isFromLeader && !isLeaderReportedDown(raft)) {
@@ -26,7 +27,7 @@ export function handleArriving(raft: RaftState, { from, rate, ledTerm }: Arrivin
   send(raft, { type: 'Receipt', from: raft.id, to: from, term: raft.currentTerm, rate });
 }
 
-/** The network still delivers what a leader has sent before its process ended. */
+/** Bytes can still arrive after the leader's process has died, and are then no sign of life. */
 function isLeaderReportedDown(raft: RaftState): boolean {
   return raft.lastLeaderContact === -Infinity;
 }
@@ -45,7 +46,8 @@ export function handleReceipt(raft: RaftState, { from, rate }: Receipt): void {
 }
 
 /**
- * A large forwarded command is not given up while it travels to the leader, or back as an entry.
+ * Extends the timeout of large forwarded commands while they travel to the leader, or come back as
+ * log entries.
  */
 function postponeForwarded(raft: RaftState): void {
   const until = raft.now + requestTimeout(raft.config);
@@ -55,8 +57,8 @@ function postponeForwarded(raft: RaftState): void {
 }
 
 /**
- * The most bytes of entries in one message: what the link carries in a heartbeat interval, so that
- * heartbeats and reads wait no longer than that for each.
+ * The size limit for the entries in one message: what the link carries in one heartbeat interval.
+ * So no message delays heartbeats and reads for longer than that interval.
  */
 export function batchBytes({ config }: RaftState, { link }: Progress): number {
   if (link === undefined) return config.maxAppendBytes;
@@ -72,7 +74,10 @@ export function windowBytes({ config }: RaftState, { link }: Progress): number {
   return Math.min(config.maxInflightBytes, link.rate * config.electionTimeoutMax);
 }
 
-/** A link that has carried a whole window without a receipt may have become faster. */
+/**
+ * Raises the estimated rate once a whole window is acknowledged without a new receipt. Only slow
+ * transfers cause receipts, so the link may have become faster.
+ */
 export function noteAcknowledged(raft: RaftState, progress: Progress, bytes: number): void {
   const { link } = progress;
   if (link === undefined) return;

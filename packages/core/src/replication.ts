@@ -20,8 +20,8 @@ import { isVoterInForce } from './tracker.ts';
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 /**
- * A follower that is further behind gets only heartbeats. A quorum nearby can confirm thousands of
- * rounds a second, which would fill the link to a slow follower.
+ * A follower that lags by more confirmation rounds than this gets only the regular heartbeats. A
+ * nearby quorum can confirm thousands of rounds a second, which would saturate a slow link.
  */
 const MAX_ROUNDS_BEHIND = 1024;
 
@@ -215,7 +215,8 @@ function acceptAcknowledgement(raft: RaftState, progress: Progress, matchIndex: 
 
   if (progress.state === 'probe') {
     if (!isNews && progress.paused && raft.log.isStored(progress.nextIndex)) return;
-    // This may answer only a heartbeat. On a slow link, repeating the probe's entries costs much.
+    // The reply may be to a heartbeat, with the probe's entries still in transit. On a slow link,
+    // avoid sending them again.
     if (progress.link !== undefined && progress.inflightCount > 0) progress.continueAfterProbe();
     else progress.becomeReplicate(Math.max(progress.nextIndex, progress.matchIndex + 1));
   } else if (progress.state === 'snapshot' && progress.matchIndex >= raft.log.baseIndex) {

@@ -76,7 +76,7 @@ export interface ForwardedProposal {
   readonly id: number;
   readonly request: number;
   readonly expiresAt: number;
-  /** For a large one: the time up to which moving bytes can postpone `expiresAt`. */
+  /** Only for a large proposal: the latest time to which a slow transfer can extend `expiresAt`. */
   readonly limit?: number;
 }
 

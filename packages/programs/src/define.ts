@@ -363,7 +363,7 @@ export interface ProgramsConfig {
    * shipped scenarios. Default: `swarm`.
    */
   readonly scenarios?: readonly (string | Readonly<Record<string, unknown>>)[];
-  /** Findings that `fuzz` counts and goes on from, each with a reason. */
+  /** Known bugs, each with a reason. `fuzz` counts them but does not stop at them. */
   readonly known?: readonly KnownFinding[];
 }
 

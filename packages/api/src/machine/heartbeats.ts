@@ -1,10 +1,11 @@
 /**
- * A page cannot tell a member that waits for a slow link from one that is gone. So a client may ask
- * for heartbeats, which a late answer then sends in its body (docs/applications/http.md).
+ * A browser cannot tell a member that waits for a slow link from a member that is down. So a client
+ * may ask for heartbeats: while the answer is delayed, the member writes filler into the response
+ * body (docs/applications/http.md).
  */
 import type { HttpAnswer, HttpRequest } from '../http.ts';
 
-/** A page waits 7 s for the first one, of which a distant connection takes 3 s to open. */
+/** The browser client waits 7 s for the first heartbeat, and connecting can take 3 s of that. */
 const HEARTBEAT_MS = 3000;
 const WANTS_HEARTBEATS = /;\s*heartbeat=1\b/;
 const HEADERS = { 'cache-control': 'no-store', 'x-accel-buffering': 'no' };

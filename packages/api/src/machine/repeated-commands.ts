@@ -1,6 +1,6 @@
 /**
- * Lets a repeat of a large command wait for the answer of its original, if that is still open at
- * this member. Otherwise both would cross the slow link that has delayed the first.
+ * Lets the retry of a large command share the answer of the first attempt, if this member is still
+ * processing that attempt. Otherwise the command would cross a slow link twice.
  */
 import type { HttpAnswer, HttpRequest } from '../http.ts';
 

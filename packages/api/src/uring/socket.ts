@@ -45,7 +45,10 @@ export class UringSocket {
   #waiting: string[] = [];
   #isBusy = false;
   #isDraining = false;
-  /** The unanswered ping: its time, the bytes that may be ahead of it, and those read by then. */
+  /**
+   * The unanswered ping: when it was sent, how many bytes may be queued ahead of it, and how many
+   * bytes had been read from the client at that time.
+   */
   #ping: { readonly at: number; readonly ahead: number; readonly read: number } | null = null;
   #writtenAtPing = 0;
 
@@ -82,7 +85,7 @@ export class UringSocket {
       this.#socket.ping();
       return;
     }
-    // While too many commands wait, the answer is not read.
+    // The socket is paused while too many commands wait, so the pong could not have been read.
     if (this.#socket.isPaused) return;
     const explained = (ping.ahead + bytesRead - ping.read) / MIN_BANDWIDTH;
     if (now - ping.at > 2 * explained) this.#socket.terminate();

@@ -39,7 +39,7 @@ const holds =
     return typeof violation === 'string' ? violation : violation === null;
   };
 
-/** A rule of slow-links.ts, whose client exposes what is wrong under this name. */
+/** Makes a rule that fails if the client of slow-links.ts has exposed a problem named `finding`. */
 const lacks =
   (finding: string) =>
   ({ exposed }: Seen): boolean | string =>
@@ -167,7 +167,7 @@ export default defineConfig({
       workload: { clients: 3, rate: 10, for: '10500ms' },
       faults: [{ at: '500ms', crash: 'n2', disk: 'kept', restart: '500ms' }, ...HALF_OPEN],
     },
-    // The client sets the links. The run outlasts the sum of its timeouts.
+    // The client itself slows the links down. The run is longer than all its timeouts together.
     { name: SLOW_LINKS, workload: { clients: 1, rate: 5, for: '100s' }, liveness: false },
     { name: 'members', swarm: 'all', workload: { clients: 6, rate: 60, for: '20s' } },
   ],

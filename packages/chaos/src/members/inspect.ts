@@ -27,7 +27,10 @@ export function leaderAmong(all: readonly Inspection[]): Inspection['status'] {
   return leaders[0]!.status;
 }
 
-/** In ms. The pages of the whole cluster wait 4 s for a member that they cannot reach. */
+/**
+ * The timeout for a status page, in ms. Pages that show the whole cluster need more time, since
+ * they wait 4 s for an unreachable member.
+ */
 export const timeoutOfPage = (path: string): number =>
   ['/', '/cluster'].includes(path) ? 5500 : 3000;
 

@@ -1,6 +1,6 @@
 /** Where the members of `seedraft fuzz members` serve each protocol. */
 export const MEMBERS = ['store-1', 'store-2', 'store-3'];
-/** The scenario of slow-links.ts. Programs find the name of theirs in `process.env.SCENARIO`. */
+/** The name of the scenario in slow-links.ts. Programs compare it with `process.env.SCENARIO`. */
 export const SLOW_LINKS = 'slow-links';
 export const HTTP_PORT = 7002;
 export const PEER_PORTS = [7000, 7010];

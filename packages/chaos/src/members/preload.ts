@@ -41,7 +41,7 @@ export interface LinkLimit {
 
 export interface Observation {
   readonly term: number;
-  /** By all machines. */
+  /** The bytes written by all hosts together. */
   readonly writtenBytes: number;
 }
 
@@ -97,7 +97,10 @@ async function accompany(store: Node): Promise<void> {
     Object.assign(live, { results: live.results + 1, open });
 }
 
-/** Takes the place of `accompany`, so that only the store uses the links. */
+/**
+ * Runs instead of `accompany` in the slow-links scenario, so that the links carry only the
+ * key-value store's traffic.
+ */
 function serveSlowLinks(store: Node): void {
   serveCalls(CONTROL_PORT, {
     limitLinks: ({ hosts, roundTrip, ...limits }: LinkLimit) => {

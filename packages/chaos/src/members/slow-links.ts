@@ -11,7 +11,7 @@ import type { LinkLimit, Observation } from './preload.ts';
 
 const MEGABITS = [2, 8, 20];
 const ROUND_TRIPS_MS = [20, 100, 300, 600];
-/** The rest of an entry is for the key and the session. */
+/** The largest value. It leaves 1 KiB of the log entry for the key and the session. */
 const LARGEST = defaultConfig.maxEntryBytes - 1024;
 const SIZES = [LARGEST, LARGEST, 1_000_000, 200_000];
 /** A tunnel may accept several MB, which hides the link's speed from the sender. */
@@ -23,7 +23,7 @@ const SLACK = 1.5;
 const ROUND_TRIPS = 6;
 /** A value needs one copy to the leader, and one to each follower. */
 const MAX_COPIES = MEMBERS.length + 1;
-/** For heartbeats, receipts and the calls of this check. */
+/** An allowance for other traffic: heartbeats, receipts and this check's own calls. */
 const OTHER_BYTES = 100_000;
 
 const pick = <T>(list: readonly T[]): T => list[Math.floor(list.length * Math.random())]!;
@@ -39,7 +39,7 @@ async function open(): Promise<Client> {
   return client;
 }
 
-/** Exposes each broken guarantee under the name of its rule in config.ts. */
+/** Writes one large value over slow links, and exposes any problem to the rules in config.ts. */
 export async function storeLargeValue(): Promise<void> {
   const [ofMembers, ofClient] = [pick(MEGABITS), pick(MEGABITS)];
   const [roundTrip, size, queueBytes] = [pick(ROUND_TRIPS_MS), pick(SIZES), pick(QUEUE_BYTES)];
@@ -53,7 +53,8 @@ export async function storeLargeValue(): Promise<void> {
   let before: Observation[] = [];
   try {
     const first = await open();
-    // The short run without faults, with which a campaign begins, needs an early success.
+    // A campaign begins with a short fault-free run, in which some operation must succeed. This
+    // quick operation ensures that.
     await operation(
       'delete',
       { key: 'large' },
@@ -71,7 +72,7 @@ export async function storeLargeValue(): Promise<void> {
     await kv.put('small', '', { timeout: SMALL_TIMEOUT });
     expose('isLargeValueStored', true);
   } catch (error) {
-    // An election or a flood is the more telling finding, so those are checked first.
+    // An election or excess traffic would explain the failed write, so report those first.
     await checkMembers(before, size, report).catch(() => {});
     report('failedWrite', `${(error as Error).message}; the links need ${Math.round(needed)} ms`);
     return;

@@ -43,9 +43,12 @@ export type ParsedOperations =
        * checked.
        */
       readonly untimed: Place | null;
-      /** Why the time of that event cannot be compared. */
+      /** Why the first event without a usable timestamp has none. */
       readonly untimedCause: 'absent' | 'unreadable' | 'other kind' | null;
-      /** Whether the times that are given can all be read, and never fall from line to line. */
+      /**
+       * Whether all timestamps that are present can be parsed, and never decrease from line to
+       * line.
+       */
       readonly areTimesInOrder: boolean;
       readonly hasTimes: boolean;
     }

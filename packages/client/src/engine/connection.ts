@@ -29,8 +29,9 @@ export interface ConnectionTimeouts {
  */
 const WATCHING_FACTOR = 2;
 /**
- * One in this many credits is kept for renewals, and the last of those for probes. Otherwise
- * requests that wait behind a large one would cost locks, and make their member seem silent.
+ * One in this many flow-control credits is reserved for renewals of locks and sessions, and the
+ * last credit for probes. Otherwise requests queued behind a large one could use up all credits:
+ * locks would expire, and the member would seem unresponsive.
  */
 const RESERVE = 16;
 
@@ -38,7 +39,9 @@ export class Connection {
   readonly id: number;
   readonly address: string;
   readonly startedAt: number;
-  /** The ms that TCP and TLS took to connect. The welcome may take as long again. */
+  /**
+   * The ms that TCP and TLS took to connect. The member gets as much extra time for its welcome.
+   */
   openTime = 0;
   readonly meter: LinkMeter;
   /** The member's id, and the leader that it named last; 0 if unknown. */
@@ -112,7 +115,9 @@ export class Connection {
     this.meter.onHeard();
   }
 
-  /** Notes that bytes have arrived, here or at the member. */
+  /**
+   * Counts bytes that have reached this client or the member as a sign that the member is alive.
+   */
   moved(at: number, bytes: number): void {
     const until = aliveUntil(this.quietSince, bytes, at);
     if (until === at) {
@@ -123,7 +128,9 @@ export class Connection {
     if (this.#probedAt >= 0) this.#probedAt = aliveUntil(this.#probedAt, bytes, at);
   }
 
-  /** Whether its open requests are so large that copies of them could fill a slow link. */
+  /**
+   * Whether the unanswered requests are so large that resending them could saturate a slow link.
+   */
   get isLoaded(): boolean {
     let bytes = 0;
     for (const unit of this.open.values()) bytes += unit.bytes;
@@ -192,7 +199,8 @@ export class Connection {
     const reply = Math.max(short, meter.replyTime(silence));
     if (this.#probedAt < 0) {
       const isWatching = this.open.size === this.#watches;
-      // On a distant link, an early probe would be the reason for the next one, and so on.
+      // Probe later on a high-latency link. Otherwise the wait for one probe's reply would count as
+      // silence and trigger the next probe, endlessly.
       const quiet = reply > 3 * short ? Math.max(short, silence - short) : short;
       return this.quietSince + transfer + (isWatching ? WATCHING_FACTOR * silence : quiet);
     }

@@ -63,7 +63,7 @@ export class Engine {
   readonly #sessions: SessionKeeper;
   readonly #ledger = new Ledger();
   readonly #outbox: Outbox;
-  /** The time that `deadline` returned last. A much later tick shows a gap in time. */
+  /** The last result of `deadline`. A much later tick means that the process was paused. */
   #dueAt = Infinity;
   #aborted = 0;
   /** Whether a call was given up since the last tick. */
@@ -276,8 +276,9 @@ export class Engine {
   }
 
   /**
-   * Large requests to a distant member may still be on their way, and copies would compete with
-   * them. So they stay until the connection ends, or until another member names a new leader.
+   * Handles a member that has stopped responding. Large requests to a distant member may still be
+   * in transit, and resending them would compete for the link. So they are resent only when the
+   * connection ends, or when another member reports a new leader.
    */
   #onSilent(at: number, connection: Connection): void {
     this.#ledger.noteSilence(connection.address);
@@ -326,8 +327,8 @@ export class Engine {
   }
 
   /**
-   * Moves on from a member that responds but opens no session, which every write needs. A late
-   * reply still counts.
+   * Switches to another member if this one responds but does not answer OpenSession, since every
+   * write needs a session. A late reply is still accepted.
    */
   #onNoSession(at: number, opening: Unit): void {
     const { connection } = opening;
@@ -500,7 +501,9 @@ export class Engine {
 
   // --- ending calls
 
-  /** Closes a connection on which later calls would wait behind an upload that nobody wants. */
+  /**
+   * Closes connections that are still uploading an abandoned request, which would delay new calls.
+   */
   #stopUploads(at: number): void {
     this.#hasGivenUp = false;
     for (const connection of this.#links.all) {
@@ -510,7 +513,7 @@ export class Engine {
     }
   }
 
-  /** Names the link if the call has waited for it. */
+  /** Fails a call that has timed out. If a slow link has delayed the call, the error says so. */
   #onTimeout(at: number, call: Call): void {
     const connection = call.unit?.connection ?? this.#links.current;
     const unconfirmed = connection === null ? 0 : (this.#port.unconfirmed?.(connection.id) ?? 0);

@@ -24,7 +24,7 @@ const LOCAL_ROUND_TRIP = 10;
 export class Estimates {
   /** The shortest time from a dial to its welcome, in ms. */
   dial = Infinity;
-  /** Bytes per ms to a member that sends no receipts, as those of 0.6.0. */
+  /** The assumed bytes per ms to a member that sends no receipts, such as one of version 0.6.0. */
   bandwidth = FAST_BANDWIDTH;
 }
 
@@ -55,15 +55,18 @@ export class LinkMeter {
   readonly #estimates: Estimates;
   #hasReceipts = false;
   #sent = 0;
-  /** The bytes that have reached the member, by its receipts or else by its replies. */
+  /** The bytes known to have reached the member, from its receipts or else from its replies. */
   #arrived = 0;
   /** The bytes that were sent since the member last sent something. */
   #unheard = 0;
-  /** The lower of the last two probes, since one may have met a pause. Any reply can lower it. */
+  /**
+   * The shorter round trip of the last two probes, since a pause may have delayed one of them. A
+   * faster reply to any request lowers it.
+   */
   #roundTrip = 0;
   #lastProbe = 0;
   readonly #up = new Transfer();
-  /** Only the bytes of an unfinished frame count. */
+  /** The download in progress. Only the bytes of a partly received frame are counted. */
   readonly #down = new Transfer();
 
   constructor(estimates: Estimates) {
@@ -85,9 +88,9 @@ export class LinkMeter {
     unit.endOffset = this.#sent;
   }
 
-  /** Notes the reply to the latest submission of a unit. */
+  /** Updates the measurements when the latest attempt of a request is answered. */
   onReply(at: number, { kind, sentAt, bytes, endOffset, doubt }: Unit): void {
-    // The time and offset of a repeated unit may be those of another connection.
+    // If the request was resent, `sentAt` and `endOffset` may refer to another connection.
     if (doubt && bytes <= LARGE_BYTES) return;
     const elapsed = at - sentAt;
     if (kind === 'probe') {
@@ -124,7 +127,10 @@ export class LinkMeter {
     this.#unheard = 0;
   }
 
-  /** Returns why the connection is given up. A large request gets more time on the next one. */
+  /**
+   * Returns the reason for closing an unresponsive connection. If a large request was unanswered,
+   * also lowers the assumed bandwidth, so that the next connection waits longer.
+   */
   onDead(at: number, silence: number): string {
     const unanswered = this.#unanswered();
     if (unanswered > LARGE_BYTES) {
@@ -140,28 +146,31 @@ export class LinkMeter {
     return this.#roundTrip < LOCAL_ROUND_TRIP;
   }
 
-  /** The ms after which a welcome is late, or 0 before the first one. */
+  /** How many ms a handshake may take, judging by the fastest so far. 0 until one has completed. */
   dialTime(): number {
     const { dial } = this.#estimates;
     return dial === Infinity ? 0 : Math.ceil(1.5 * dial);
   }
 
-  /** The ms after which the reply to a probe is late, for a round trip of at most `longest`. */
+  /** How many ms to wait for a probe's reply. The measured round trip is capped at `longest`. */
   replyTime(longest: number): number {
     return Math.ceil(1.5 * Math.min(this.#roundTrip, longest));
   }
 
   /**
-   * The ms that the requests get by their size. With receipts, that is at most `short`. Without
-   * them, only the end of the connection waits for a link that was slow, so that other members are
-   * still asked early.
+   * The extra ms to wait because of the size of the requests in transit. If the member sends
+   * receipts, this is at most `short`. Otherwise a low bandwidth estimate applies only once the
+   * member is silent: it delays closing the connection, but not trying other members.
    */
   transferTime(short: number, isSilent: boolean): number {
     if (this.#hasReceipts) return Math.min(short, Math.floor(this.#unheard / FAST_BANDWIDTH));
     return Math.floor(this.#unanswered() / (isSilent ? this.#estimates.bandwidth : FAST_BANDWIDTH));
   }
 
-  /** Describes a transfer that is under way, or returns null. `unconfirmed` is the port's count. */
+  /**
+   * Describes a slow transfer in progress, for an error message, or returns null. `unconfirmed` is
+   * the number of sent bytes that the member has not acknowledged.
+   */
   slowness(at: number, unconfirmed: number): string | null {
     const up = this.#hasReceipts && unconfirmed > LARGE_BYTES / 8 ? this.#up.rate(at) : null;
     if (up !== null) return `is slow: it sends ${up}, and ${kilobytes(unconfirmed)} remain`;

@@ -42,7 +42,8 @@ export interface LinkOptions {
 const IMMEDIATE_SWITCHES = 3;
 const IDLE_MS = 30_000;
 /**
- * A client that a follower serves tries the leader after this time, which doubles up to the most.
+ * A client that is connected to a follower tries the leader again after this time. The interval
+ * doubles up to MAX_RETURN_MS.
  */
 const RETURN_MS = 10_000;
 const MAX_RETURN_MS = 40_000;
@@ -54,10 +55,10 @@ export class Links {
   readonly #connections = new Map<number, Connection>();
   readonly #byAddress = new Map<string, Connection>();
   readonly #estimates = new Estimates();
-  /** Since when a follower serves the client, and how long after that the leader is tried. */
+  /** When the client began to use a follower, and how long after that it tries the leader again. */
   #atFollowerSince = Infinity;
   #returnAfter = RETURN_MS;
-  /** The connection that was dialed for that. */
+  /** The connection that was opened in order to return to the leader. */
   #wayBack: Connection | null = null;
   #clusterId: string;
   #nextId = 1;
@@ -204,8 +205,8 @@ export class Links {
 
   /**
    * Notes an answer of the current member. A follower forwards the requests of a client that could
-   * not reach the leader, which is slower. So the leader is dialed now and then, and no request
-   * waits for that.
+   * not reach the leader, which is slower. So the client tries to reconnect to the leader now and
+   * then, in the background.
    */
   served(at: number, connection: Connection): void {
     if (connection !== this.current) return;
@@ -231,7 +232,7 @@ export class Links {
     this.epoch += 1;
   }
 
-  /** Whether a member that answers names another leader than this one did. */
+  /** Whether some responsive member reports a different leader than the given connection did. */
   hasNewLeader({ leader }: Connection): boolean {
     for (const other of this.#connections.values()) {
       if (other.fitness === 2 && other.leader !== 0 && other.leader !== leader) return true;

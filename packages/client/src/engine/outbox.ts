@@ -22,7 +22,10 @@ const OF_ONE_COMMAND: ReadonlySet<FailureCode> = new Set([
   'STATE_LIMIT',
 ]);
 
-/** With a shorter handshake, `connect` waits for the leader, so that the first call need not. */
+/**
+ * If handshakes are faster than this, `connect` also waits for the connection to the leader, which
+ * saves the first call that wait.
+ */
 const LONG_DIAL_MS = 1000;
 
 export class Outbox {
@@ -43,7 +46,7 @@ export class Outbox {
    * with it.
    */
   #searchRequest: Unit | null = null;
-  /** Whether an urgent unit may be among `#units`. */
+  /** Whether `#units` may contain an urgent request. */
   #hasUrgent = false;
 
   constructor(
@@ -226,14 +229,17 @@ export class Outbox {
     if (keepAlive !== null) this.#askLeader(at, connection, keepAlive);
   }
 
-  /** A second handshake, with a distant leader, may not fit into the timeout of `connect`. */
+  /**
+   * Whether a member has accepted this client after a slow handshake. A second handshake, with the
+   * leader, might then exceed the timeout of `connect`.
+   */
   #isWelcomedFromAfar(): boolean {
     return [...this.#links.all].some(
       ({ state, meter }) => state === 'ready' && meter.dialTime() > LONG_DIAL_MS,
     );
   }
 
-  /** Submits urgent units ahead of the others, with the credits that are kept for them. */
+  /** Sends urgent requests ahead of the others, using the credits that are reserved for them. */
   #resumeUrgent(at: number, connection: Connection): void {
     if (!this.#mayAsk(connection, true)) return;
     const urgent: Unit[] = [];
@@ -248,7 +254,10 @@ export class Outbox {
     }
   }
 
-  /** Searches the leader with a keep-alive, if the next write is too large to be sent in vain. */
+  /**
+   * If the next write is large, finds the leader with a small keep-alive first, so that the write
+   * is not uploaded to the wrong member.
+   */
   #searchCheaply(at: number, connection: Connection): void {
     if (!this.#mayAsk(connection)) return;
     const write = this.#writes.first();

@@ -19,7 +19,7 @@ export interface Port {
    * not encoded. An urgent frame may overtake earlier ones.
    */
   send(connection: number, frame: ClientFrame, isUrgent?: boolean): number | Unsendable;
-  /** The bytes for which a member that sends receipts has sent none yet. */
+  /** The sent bytes that the member has not acknowledged yet, if it supports receipts. */
   unconfirmed?(connection: number): number;
   /**
    * Closes the connection; later events of it are ignored. With `discards`, bytes that have not

@@ -27,7 +27,7 @@ export class SessionKeeper {
   #keepingAlive: Unit | null = null;
   /** After a failed keep-alive, the next one is not sent before this time. */
   #notBefore = 0;
-  /** A session that was last known to be alive before this time may have expired in a gap. */
+  /** A session last confirmed before this time may have expired while the client was suspended. */
   #trustedFrom = -Infinity;
 
   constructor(timeout: number | null, openTimeout: number, window?: number) {
@@ -45,7 +45,7 @@ export class SessionKeeper {
     return this.#opening;
   }
 
-  /** Takes the first session that is opened, even by a request that was given up meanwhile. */
+  /** Adopts the first session that the cluster opens, even if its request had been abandoned. */
   opened(at: number, unit: Unit, id: number): void {
     const session = unit.session!;
     const isRecent = unit === this.#opening || at - unit.firstSentAt < session.timeout / 2;
@@ -58,9 +58,10 @@ export class SessionKeeper {
   }
 
   /**
-   * Handles a gap of `length` ms in which the client did not run, and of which its clock has missed
-   * `missed`. The connections may be broken too, so the next write could be in doubt before it
-   * learns that its session has expired. So a session that has used half its time is replaced.
+   * Handles a pause of `length` ms in which the client did not run; its clock did not count
+   * `missed` ms of them. Replaces the session if half its timeout has passed. Otherwise, if the
+   * connections broke too, the next write could be retried on an expired session and end with an
+   * unknown outcome.
    */
   onGap(at: number, length: number, missed: number): void {
     const { timeout, session } = this;

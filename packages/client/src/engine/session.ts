@@ -18,10 +18,14 @@ export class Session {
   /** Whether it has ended, so that no command can be executed in it any more. */
   isExpired = false;
   /**
-   * Whether it may have expired during a gap in time, so that only writes in doubt still use it.
+   * Whether the session may have expired while the client was suspended. It is then used only to
+   * retry writes whose outcome is unknown.
    */
   isRetired = false;
-  /** When the latest request that it has answered was first sent. Its timeout runs from later. */
+  /**
+   * When the latest answered request was first sent. The cluster has renewed the session at or
+   * after this time.
+   */
   aliveAt = 0;
   /** The time when an answer last confirmed it, and when a user last wrote, ms. */
   touchedAt = 0;

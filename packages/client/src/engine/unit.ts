@@ -46,9 +46,9 @@ export class Unit {
    * attempt count once.
    */
   epoch = 0;
-  /** When it was first submitted, or -1. No member has seen it before that time. */
+  /** When the request was first sent, or -1. No member can have seen it earlier. */
   firstSentAt = -1;
-  /** The time and size of the latest submission, and the bytes of its connection up to its end. */
+  /** The latest attempt: its time, its size, and where it ends in the connection's byte stream. */
   sentAt = 0;
   bytes = 0;
   endOffset = 0;
@@ -71,7 +71,7 @@ export class Unit {
     return false;
   }
 
-  /** Whether it may overtake earlier requests that wait for a slow link. */
+  /** Whether this request may overtake earlier requests that wait for a slow link. */
   get isUrgent(): boolean {
     const ask = this.calls[0]?.ask;
     if (ask === undefined) return this.kind !== 'close session';

@@ -59,7 +59,7 @@ export class Keyspace {
 
   /** Deletes every key of the namespace, in constant time. Returns their number. */
   flush(namespace: string, index: number): number {
-    // The keys of a table on disk are not loaded, and may not fit into memory.
+    // List the entries only for an in-memory table: those on disk may not fit into memory.
     const isListed = this.watchers.ofAll !== null && this.#table instanceof MemoryTable;
     const entries = isListed ? [...this.#table.inOrder(namespace, '', null, Infinity)] : NONE;
     const count = this.#table.drop(namespace);

@@ -112,7 +112,7 @@ export function heapBytesOfChunk(chunk: unknown): number {
   return sum;
 }
 
-/** The rows of keys in a chunk after the first, without their pages. */
+/** Parses the key rows of a snapshot chunk other than the first, and skips the page rows. */
 export function keysInChunk(chunk: unknown): ParsedRow[] {
   return (chunk as unknown[][]).filter((row) => row.length > 1).map(parseRow);
 }

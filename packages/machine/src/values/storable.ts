@@ -40,7 +40,7 @@ export interface Traits {
   readonly hasNegativeZero: boolean;
   /** It holds a string or a key for which `needsEscape` or `needsEscapeAsKey` is true. */
   readonly needsEscapes: boolean;
-  /** It holds an object of another realm, which cbor-x would not recognise. */
+  /** Whether the value holds an object of another realm, which cbor-x would not recognise. */
   readonly needsCopy: boolean;
   /** The objects that it holds more than once. */
   readonly shared: ReadonlySet<object>;

@@ -62,7 +62,10 @@ export function overlapping(arrays: readonly ArrayBufferView[]): Views {
   return views;
 }
 
-/** A storable value with tags in it. Only the parts with tags or of another realm are copied. */
+/**
+ * Returns the value with CBOR tags added. Only the parts that need a tag, or that come from another
+ * realm, are copied.
+ */
 export function withTags(
   root: unknown,
   shared: ReadonlySet<object> = new Set(),

@@ -85,7 +85,10 @@ export class BackupStream implements Asker {
     this.#target.send({ type: 'event', requestId, index, value });
   }
 
-  /** On a slow link, the kernel may accept nothing for long while the client reads steadily. */
+  /**
+   * Disconnects a client that stops reading. This goes by the client's receipts, since on a slow
+   * link the kernel may accept no bytes for a long time although the client is reading.
+   */
   #awaitReader(delay: number): void {
     const target = this.#target;
     this.#cancelStall = target.clock.after(delay, () => {

@@ -63,12 +63,18 @@ export class ClientConnection implements SocketOwner, Asker {
   readonly #socket: FrameSocket;
   readonly #flow: Flow<Uint8Array>;
   #parts: PartDecoder | null = null;
-  /** Set while frames are held back, since a client that stops reading causes no further event. */
+  /**
+   * Cancels the timer that checks for a stalled client while frames are queued. A timer is needed
+   * because a client that stops reading triggers no event.
+   */
   #cancelCheck: Cancel | null = null;
   readonly #cancelHello: Cancel;
   readonly #open = new Map<number, RequestFrame['request']['type']>();
   readonly #watches: ClientWatches;
-  /** The watch that is being begun. Its first event returns a credit, and so must not wait. */
+  /**
+   * The id of the watch that is starting. Its first event returns a flow-control credit to the
+   * client, so that event must not be delayed.
+   */
   #beginning = 0;
   #backup: BackupStream | null = null;
   #role: ClientRole | 'none' = 'none';
@@ -420,15 +426,18 @@ export class ClientConnection implements SocketOwner, Asker {
   }
 
   /**
-   * Infinity without receipts. A client that confirms what the kernel has not taken is not
-   * believed.
+   * For how many ms the client has not read, or Infinity if it sends no receipts. Receipts for
+   * bytes that the kernel has not even accepted are ignored.
    */
   #stalledFor(): number {
     if (!this.#flow.isAgreed) return Infinity;
     return this.#flow.isOwedReceipt ? this.#flow.stalledFor : this.#socket.stalledFor;
   }
 
-  /** The kernel accepts bytes in bursts, so receipts are the better sign that a client reads. */
+  /**
+   * Disconnects a client that has stopped reading. The client's receipts show that more reliably
+   * than the socket does, since the kernel accepts bytes in bursts.
+   */
   #checkReader(): void {
     const backlog = this.#backlog();
     if (backlog === 0) return;

@@ -1,9 +1,9 @@
-/** Tells a leader's operator which links hold up its followers. */
+/** On a leader, reports to the operator which slow links keep followers from catching up. */
 import { type FollowerStatus, isVoterIn, MIN_BANDWIDTH, memberOf, type Raft } from 'seedraft/core';
 import type { LinkHealth } from '../peers/peer-link.ts';
 import type { HostClock } from '../runtime/clock.ts';
 
-/** A follower that lacks entries must store something within this time, in ms. */
+/** A lagging follower is reported as stalled if it stores nothing for this many ms. */
 const MIN_STALL_MS = 5000;
 const REMEDY = 'Check the network between these members, or store smaller values.';
 
@@ -14,7 +14,7 @@ interface Stall {
   readonly since: number;
   /** When its link was last found slow or silent. */
   seenAt: number;
-  /** It keeps its first rate, since a problem is logged again whenever its message changes. */
+  /** The text keeps the rate first measured, since every change of text would be logged again. */
   message: string | null;
 }
 
@@ -30,7 +30,9 @@ export class SlowLinks {
     this.#healthOf = healthOf;
   }
 
-  /** A check for `Problems.watch`. Other problems name a member that is down, or its disk. */
+  /**
+   * A check for `Problems.watch`. Members that are down and failing disks are reported elsewhere.
+   */
   check(): Map<string, string> {
     const now = this.#clock.now();
     const before = this.#stalls;

@@ -6,8 +6,8 @@ import type { SlowLinks } from './slow-links.ts';
 const MIN_STALL_MS = 5000;
 
 /**
- * Returns a check for `Problems.watch`. The leader's own disk has other problems, and so has a link
- * on which an entry still moves.
+ * Returns a check for `Problems.watch` that reports stalled commits. It ignores stalls caused by
+ * the leader's own disk or by a slow transfer in progress, which other checks report.
  */
 export function watchCommits(
   raft: Raft,

@@ -36,9 +36,9 @@ export interface AskOptions {
   readonly clusterId: string;
   readonly tls: TlsMaterial | null;
   readonly socketContext: SocketContext;
-  /** How long the member may be silent at each step, in ms. A reply also gets its round trips. */
+  /** How many ms the member may be silent at each step. For a reply, round-trip time is added. */
   readonly within: number;
-  /** The same for looking up its name and for connecting to its host. Default: `within`. */
+  /** The timeout for the DNS lookup and for connecting, in ms. Default: `within`. */
   readonly connectWithin?: number | undefined;
 }
 
@@ -95,7 +95,8 @@ export function askMember(options: AskOptions, request: RequestFrame['request'])
     const stream = dial(address, tls, () => {
       const version = WIRE_VERSION;
       socket.send(encodeClient({ type: 'hello', version, clusterId, client: 'joiner', token }));
-      // This saves a round trip. A member that refuses the hello reads no further.
+      // Sending the request right after the hello saves a round trip. It is safe, since a member
+      // that refuses the hello reads no further.
       socket.send(encodeClient({ type: 'request', requestId: 1, request }));
     });
     const onPartialFrame = (bytes: number): void => {

@@ -60,8 +60,8 @@ interface Leader {
 const FIRST_DELAY_MS = 200;
 const MAX_DELAY_MS = 1000;
 /**
- * How long a host may take to accept a connection, in the search for a cluster that may not exist
- * yet. Hosts that are down delay a start this much. One that accepts gets the time of any request.
+ * The connect timeout while looking for a cluster that may not exist yet. Hosts that are down delay
+ * startup by this much. Once a host accepts, the normal request timeout applies.
  */
 const DISCOVERY_TIMEOUT_MS = 1000;
 /** How many members are asked on the way from one endpoint to the leader. */

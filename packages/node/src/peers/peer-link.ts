@@ -50,18 +50,18 @@ const MAX_WAITING_MESSAGES = 64;
  */
 const SOCKET_BYTES = 1024 * 1024;
 
-/** A receipt describes its link for this long, in ms. */
+/** For how many ms the rate in a receipt counts as the link's current rate. */
 const RECEIPT_VALID_MS = 2000;
 /**
- * After a receipt in either direction, a peer may be silent for this many times as long. TCP pauses
- * for seconds when a full link loses packets, and a new connection would have to begin the message
- * again.
+ * During a slow transfer in either direction, the peer's timeout is multiplied by this factor. TCP
+ * pauses for seconds when a full link loses packets, and a new connection would have to begin the
+ * message again.
  */
 const TRANSFER_PATIENCE = 4;
 
 /**
- * The bytes per ms of a link on which a slow message is under way, `silent` for one that connects
- * but brings no answers, and null for any other.
+ * A link's rate in bytes per ms during a slow transfer; `silent` if the peer accepts connections
+ * but does not answer; otherwise null.
  */
 export type LinkHealth = number | 'silent' | null;
 
@@ -108,7 +108,7 @@ export class PeerLink implements SocketOwner, Flushable {
   /** When the peer last showed that it reads this connection. */
   #readAt = 0;
   #receipt = { at: -Infinity, rate: 0 };
-  /** When a slow message of the peer last moved. */
+  /** When bytes of a slowly arriving message from the peer were last received. */
   #bytesAt = -Infinity;
   #isUnreachable = false;
   /** True once the peer's operating system has accepted the connection. */
@@ -176,7 +176,7 @@ export class PeerLink implements SocketOwner, Flushable {
     if (isProofOfReading(message)) this.#readAt = this.#context.clock.now();
   }
 
-  /** The peer's answers wait behind a message of its own, which arrives fast enough. */
+  /** Counts part of a large message as a sign of life: the peer's replies are queued behind it. */
   #onBytes(): void {
     this.#silence.onMessage();
     this.#bytesAt = this.#context.clock.now();
@@ -191,12 +191,13 @@ export class PeerLink implements SocketOwner, Flushable {
     return (isInTransfer ? patient : silence) + this.handshakeTime;
   }
 
-  /** Valid while this member leads, since only then does the peer owe it answers all the time. */
+  /** Meaningful only on the leader, since only a leader expects regular replies from its peers. */
   get health(): LinkHealth {
     if (this.#isUnreachable) return null;
     const now = this.#context.clock.now();
     if (now - this.#receipt.at < RECEIPT_VALID_MS) return this.#receipt.rate;
-    // A follower that gets nothing campaigns, and its requests keep the connection open.
+    // An open connection proves little: a follower that receives nothing starts elections, and its
+    // vote requests keep the connection from timing out.
     const unanswered = Math.min(this.#age, now - this.#readAt);
     const isUnanswered = this.#isOpen && unanswered > this.#timeout();
     return isUnanswered || this.#silence.keepsTimingOut ? 'silent' : null;
@@ -223,7 +224,7 @@ export class PeerLink implements SocketOwner, Flushable {
     }
 
     const isElsewhere = this.#staleAddress === '' && this.#address !== this.#known[0];
-    // The peer's connection may be its reaction to ours, and takes as long to open.
+    // The peer may have connected in response to our connection, so allow for both handshakes.
     const isOld = this.#age >= SILENCE_MS + 2 * this.handshakeTime;
     const isDoubtful = this.#isOpen ? isElsewhere || isOld : !this.#isReached;
     if (this.#socket !== null && isDoubtful && this.#age >= FIRST_PAUSE_MS) {
@@ -494,7 +495,10 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#context.refused(this.id, this.#address, 'them', refusal, proven);
   }
 
-  /** A write to the socket ends only when the kernel has taken all of its frames. */
+  /**
+   * Whether the peer has stopped reading. A pending socket write alone does not show that, since it
+   * completes only when the kernel has accepted all its frames.
+   */
   #isStalled(): boolean {
     const { clock, limits } = this.#context;
     return (

@@ -26,7 +26,7 @@ export interface PeerContext {
   readonly own: OwnIdentity;
   readonly prover: Prover;
   readonly limits: NodeLimits;
-  /** For how many ms a peer may be silent, beside the round trips of its link. */
+  /** For how many ms a peer may be silent, in addition to the round-trip time of its link. */
   readonly silence: number;
   readonly clock: HostClock;
   readonly socketContext: SocketContext;
@@ -69,7 +69,7 @@ export interface PeerHost {
   /** The newest configuration in the log, and the newest committed one. */
   configuration(): { readonly latest: Configuration; readonly committed: Configuration };
   receive(incarnation: string, message: MemberMessage): void;
-  /** The first `bytes` of a peer's next message are there. */
+  /** Reports that the first `bytes` bytes of a peer's next message have arrived. */
   arriving(incarnation: string, from: MemberId, bytes: number): void;
   /** What this member announces to another one. */
   about(to: MemberId): About;
@@ -81,7 +81,7 @@ export interface PeerHost {
   onRefused(by: MemberId, refusal: PeerRefusal): void;
 }
 
-/** How long a process has to answer when another one claims its identity, beside round trips. */
+/** How long a process has to answer when another one claims its identity, plus round trips. */
 const PROBE_TIMEOUT_MS = 1000;
 /** An identical refusal of the same peer is logged again after this time. */
 const RELOG_AFTER_MS = 60_000;

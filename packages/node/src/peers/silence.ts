@@ -6,9 +6,7 @@
 import type { MemberMessage } from 'seedraft/replica';
 import type { Cancel, HostClock } from '../runtime/clock.ts';
 
-/**
- * An attempt to connect is given up after this long, in ms, and no connection is given up sooner.
- */
+/** The connect timeout in ms, and also the minimum timeout for an open connection. */
 export const SILENCE_MS = 2000;
 /**
  * If a peer accepts connections but never answers, the timeout grows up to this factor, so that it
@@ -49,8 +47,8 @@ export class Silence {
     const askedAt = this.#askedAt;
     this.#askedAt = Infinity;
     if (this.#timeoutFactor === 1) return;
-    // A new connection's first heartbeat is answered at once, also if the large message that
-    // follows will time out again.
+    // One quick reply does not end the back-off: the first heartbeat on a new connection is
+    // answered at once, even if the large message after it will time out again.
     const now = this.#clock.now();
     if (now - askedAt >= this.#timeout()) this.#lateAt = now;
     if (now - this.#lateAt < this.#timeout() * this.#timeoutFactor) return;

@@ -109,7 +109,7 @@ export interface NodeBackups {
   /** This is called at each start of the node. */
   attach(node: Pick<BackupSource, 'directory' | 'forkHistory'>): void;
   status(member: Pick<MemberStatus, 'history' | 'archive'>): BackupScheduleStatus;
-  /** Returns the messages by their subjects. */
+  /** Returns the current messages for this problem code, keyed by what each is about. */
   problems(code: BackupProblem): ReadonlyMap<string, string>;
 }
 

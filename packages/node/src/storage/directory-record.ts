@@ -1,6 +1,7 @@
 /**
- * Lets a data directory notice that it is a copy, without asking the object store. An empty file
- * `directory-ID-COPIES-INDEX` names the directory in which it was made, which a copy is not.
+ * Detects that a data directory is a copy, without asking the object store. The name of an empty
+ * file, `directory-ID-COPIES-INDEX`, holds the id of the directory in which the file was created. A
+ * copy of the directory has a different id.
  */
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -15,7 +16,7 @@ export function directoryIdOf(directory: string): string {
   return `${ino}-${birthtimeNs === ctimeNs ? 0 : birthtimeNs}`;
 }
 
-/** Reads the directory's record, and writes one if it has none of its own. */
+/** Reads the directory's marker file, or writes a new one if it is missing or was copied here. */
 export function recordDirectory(directory: string, { core }: RecoveredMember): DataDirectory {
   const id = directoryIdOf(directory);
   const records = readdirSync(directory).flatMap((name) => {
@@ -36,7 +37,8 @@ export function recordDirectory(directory: string, { core }: RecoveredMember): D
     files.syncDirectory(directory);
     for (const { name } of records) files.remove(path.join(directory, name));
   } catch {
-    // A member must start on a full disk, and its next start comes to the same result.
+    // Ignore the error: a member must start on a full disk, and the next start computes the same
+    // record again.
   }
   return { id, copies, recordedAt };
 }

@@ -5,7 +5,10 @@ export type TcpActivity =
   /** `closed` and `reset` are done by this end; with `ended` it learns of the other's close. */
   | { readonly type: 'dialed' | 'accepted' | 'closed' | 'reset' | 'ended' | 'cut' }
   | { readonly type: 'wrote' | 'read'; readonly bytes: Uint8Array }
-  /** `length` bytes enter the queue of a limited link, for `queueTime` µs. `unsent` ones follow. */
+  /**
+   * `length` bytes enter the queue of a bandwidth-limited link, where they wait `queueTime` µs.
+   * Another `unsent` bytes are still in the send buffer.
+   */
   | {
       readonly type: 'paced';
       readonly length: number;
@@ -20,7 +23,7 @@ export type TcpActivity =
 export type UdpActivity =
   /** `to` is 0 for an address that no machine has. */
   | { readonly type: 'sent'; readonly to: number }
-  /** No socket takes an `unwanted` one, and an `overflowed` one finds the buffer full. */
+  /** `unwanted`: no socket accepts the datagram. `overflowed`: the receive buffer is full. */
   | { readonly type: 'read' | 'unwanted' | 'overflowed' };
 
 export type FileActivity = { readonly path: string } & (

@@ -11,18 +11,18 @@ import type { Timers } from './timers.ts';
 export const BUFFER_BYTES = 256 * 1024;
 /** Linux lets a receive buffer grow to this size. */
 const MAX_RECEIVE_BYTES = 6 * 1024 * 1024;
-/** With two slices in its queue, a link is still busy when the next turns begin. */
+/** Queueing two slices keeps the link busy until the connections next get to send. */
 const QUEUED_SLICES = 2;
 
 export interface PacerHost {
   readonly id: number;
   readonly timers: Timers;
-  /** Undefined within a host, and for an unknown address. */
+  /** Returns undefined for loopback traffic and for an unknown address. */
   link(from: number, to: number): Link | undefined;
 }
 
 interface Sender {
-  /** Sends what the pacer now admits. */
+  /** Called when it is this connection's turn to send as many bytes as the pacer allows. */
   takeTurn(): void;
 }
 
@@ -33,7 +33,7 @@ export class Pacer {
   readonly #incoming: Link | undefined;
   /** The senders that wait for the link, in the order of their turns. */
   readonly #waiting = new Set<Sender>();
-  /** The bytes that are left of the current turn, or null between turns. */
+  /** How many more bytes the sender whose turn it is may send, or null between turns. */
   #turnBytes: number | null = null;
   #hasTimer = false;
 
@@ -81,7 +81,7 @@ export class Pacer {
     return Math.ceil((longestDelayOf(this.#outgoing!) + longestDelayOf(this.#incoming!)) / 1000);
   }
 
-  /** Returns how many of `length` bytes may be sent now. After 0, the sender gets a later turn. */
+  /** Returns how many of `length` bytes may be sent now. If none, queues the sender for a turn. */
   admit(sender: Sender, length: number): number {
     const { bandwidth } = this;
     if (bandwidth === undefined) return length;

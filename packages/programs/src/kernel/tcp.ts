@@ -118,7 +118,10 @@ export class Connection {
   #sent: Unacknowledged[] = [];
   readonly #unsent: Uint8Array[] = [];
   #unsentBytes = 0;
-  /** At most this many of them are not accepted yet, even if the buffer shrinks. */
+  /**
+   * An upper bound on the unsent bytes that the send buffer has not accepted yet. Accepted bytes
+   * stay accepted even if the buffer shrinks.
+   */
   #unacceptedBytes = 0;
   /** Writers that wait for space in the host's buffer. */
   readonly #writers: ((failure: CloseReason) => void)[] = [];
@@ -329,7 +332,9 @@ export class Connection {
     if (this.#unsent.length > 0 && this.#sent.length === 0 && !isHeld) this.#arm();
   }
 
-  /** Returns true if the rest waits for its turn on the link. */
+  /**
+   * Sends buffered bytes. Returns true if some must wait for this connection's turn on the link.
+   */
   #sendUnsent(): boolean {
     while (this.#unsent.length > 0) {
       const inFlight = this.#sequence - (this.#sent[0]?.sequence ?? this.#sequence);

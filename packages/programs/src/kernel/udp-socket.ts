@@ -14,16 +14,16 @@ export interface Datagram {
   readonly source: Endpoint;
   readonly destination: Endpoint;
   readonly bytes: Uint8Array;
-  /** Whether its socket is connected. Only such a socket learns that nobody listens. */
+  /** Whether the sending socket is connected. Only connected sockets are told of a closed port. */
   readonly isConnected: boolean;
-  /** True for ICMP's answer that the port `source` is closed. */
+  /** True for an ICMP "port unreachable" reply, which says that the port `source` is closed. */
   readonly isRefusal: boolean;
 }
 
 export interface Membership {
   readonly group: string;
   readonly device: Device;
-  /** Null for any source. */
+  /** The only sender to accept, or null to accept all. */
   readonly source: string | null;
 }
 
@@ -37,16 +37,16 @@ export interface UdpBinding extends Endpoint {
   readonly isIPv6Only: boolean;
   readonly reusesAddress: boolean;
   readonly reusesPort: boolean;
-  /** False if it was bound only in order to send. */
+  /** False if the socket was bound implicitly, by sending. */
   readonly isListener: boolean;
 }
 
 export class UdpSocket {
   readonly binding: UdpBinding;
   readonly owner: UdpOwner;
-  /** Set while it is connected. */
+  /** The remote endpoint, while the socket is connected. */
   remote: Endpoint | null = null;
-  /** Whether a refusal has arrived that the program has not been told of. */
+  /** Whether an ICMP "port unreachable" has arrived and is not yet reported to the program. */
   isRefused = false;
   mayBroadcast = false;
   multicastDevice: Device | null = null;
@@ -82,7 +82,8 @@ export class UdpSocket {
   }
 
   /**
-   * Whether it has joined the datagram's group for its source. Null if it has not joined at all.
+   * Whether this socket's membership of the datagram's multicast group accepts the sender. Null if
+   * the socket has not joined that group.
    */
   hasJoined({ source, destination }: Datagram, device: Device): boolean | null {
     const own = this.memberships.filter(

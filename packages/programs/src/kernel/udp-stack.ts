@@ -26,7 +26,7 @@ import {
 
 const MAX_BYTES = { ipv4: 65_507, ipv6: 65_527 } as const;
 const NOTHING = new Uint8Array(0);
-/** The group of which every machine is a member. */
+/** The multicast group to which every host belongs. */
 const ALL_HOSTS = '224.0.0.1';
 
 type RouteError = 'EACCES' | 'EINVAL' | 'ENETUNREACH';
@@ -38,7 +38,7 @@ export interface UdpCalls {
   bind(wanted: UdpBinding, owner: UdpOwner): UdpSocket | null;
   close(socket: UdpSocket): void;
   route(socket: UdpSocket, address: string): Route | RouteError;
-  /** Returns null once the datagram has left. */
+  /** Returns an error, or null if the datagram was sent. */
   send(socket: UdpSocket, to: Endpoint, bytes: Uint8Array): SendError | null;
 }
 
@@ -58,7 +58,7 @@ export interface UdpHost {
 interface Route {
   readonly source: string;
   readonly destination: string;
-  /** 0 stands for an address that no machine has. */
+  /** The ids of the receiving hosts. 0 stands for an address that no host has. */
   readonly machines: readonly number[];
 }
 
@@ -66,7 +66,7 @@ interface Route {
 export class UdpStack {
   readonly #host: UdpHost;
   readonly #ephemeral: EphemeralPorts;
-  /** In the order of binding. */
+  /** The open sockets, in the order in which they were bound. */
   readonly #sockets = new Set<UdpSocket>();
 
   constructor(host: UdpHost, boots: number) {
@@ -116,7 +116,7 @@ export class UdpStack {
     };
   }
 
-  /** Whether a program waits for datagrams on this port, or else on any. */
+  /** Whether a program listens for datagrams on `port`, or on any port if none is given. */
   listens(port?: number): boolean {
     for (const { binding } of this.#sockets)
       if (binding.isListener && (port ?? binding.port) === binding.port) return true;
@@ -176,7 +176,7 @@ export class UdpStack {
     const destination = { address: route.destination, port };
     const isConnected = socket.remote !== null;
     for (const to of route.machines) {
-      // Observers tell the receivers apart by the identity of the datagram.
+      // Each receiver gets its own object, since observers track a delivery by object identity.
       const datagram: Datagram = {
         type: 'Datagram',
         source,
@@ -201,7 +201,8 @@ export class UdpStack {
     if (isBroadcast(destination.address)) return matching;
 
     if (isMulticast(destination.address)) {
-      // Once any socket of the machine has joined, those that have not also get the group's data.
+      // As in Linux, once one socket of a host joins a multicast group, the host's other matching
+      // sockets receive the group's datagrams too.
       const device: Device = isLoopback(source.address) ? 'lo' : 'eth0';
       const isJoined =
         destination.address === ALL_HOSTS || all.some((one) => one.hasJoined(datagram, device));
@@ -227,7 +228,7 @@ export class UdpStack {
       return;
     }
 
-    // Only a program that hangs lets its buffer fill up, since code takes no time.
+    // Code takes no simulated time, so a receive buffer can overflow only while the program hangs.
     const takers = sockets.filter((socket) => !(backlog.isHanging && socket.isFull));
     if (takers.length === 0) this.#host.report(datagram, { type: 'overflowed' });
     let isReported = false;
@@ -241,7 +242,7 @@ export class UdpStack {
       });
 
     for (const socket of takers) socket.put(datagram);
-    // The promises of one callback settle before the next.
+    // Deliver to each socket in its own task, so that microtasks run between the callbacks.
     for (const socket of takers.slice(1))
       timers.setImmediate(() => this.#sockets.has(socket) && read(socket));
     if (takers.length > 0) read(takers[0]!);
@@ -260,7 +261,7 @@ export class UdpStack {
     });
   }
 
-  /** The program learns of it by an event, unless it sends before. */
+  /** Reports a closed remote port to the program by an event, unless a `send` reports it first. */
   #onRefused(socket: UdpSocket): void {
     socket.isRefused = true;
     this.#host.backlog.call(() => {

@@ -16,7 +16,7 @@ export const PROGRAM_WIRE: Wire = {
   // Headers are not counted, so a link's bandwidth is what programs get.
   sizeOf: (packet) => (packet as Packet).bytes?.length ?? 0,
   hasFlowControl: (packet) => (packet as Packet).type === 'Segment',
-  // Nothing repeats a datagram, so a burst must not lose one on a network without faults.
+  // UDP does not retransmit, so on a fault-free network a burst must not lose datagrams.
   isSpared: (packet, capacity) =>
     (packet as Packet).type === 'Datagram' && capacity >= CALM_NETWORK.capacity,
   encode: () => {

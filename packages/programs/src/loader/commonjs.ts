@@ -52,7 +52,10 @@ export interface CommonHost {
   resolve(specifier: string, folder: string): string | null;
   /** Returns the exports of a native addon. `loaders` are the files that led to it, last first. */
   addon(file: string, loaders: readonly string[]): unknown;
-  /** Returns the exports of a file that only loads an addon which is simulated, else undefined. */
+  /**
+   * If `file` only loads a native addon that is simulated, returns the simulated exports. Otherwise
+   * returns undefined.
+   */
   simulatedAddon(file: string): unknown;
   modulePaths(folder: string): string[];
   text(file: string): string;

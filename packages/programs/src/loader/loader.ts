@@ -33,7 +33,7 @@ export interface LoaderHost {
 
 /** The module that the simulator replaces. */
 const REPLACED = 'seedraft/programs';
-/** Names seedraft's classic-level, which serves a project that has installed none. */
+/** The specifier of seedraft's own classic-level, used if the project has not installed one. */
 const OWN_LEVEL = 'own:classic-level';
 const NOT_CODE = /\.(json|node|txt)$/;
 

@@ -44,7 +44,8 @@ export function watchRealWork(
   void [process.stdout, process.stderr];
   // Work of the code around the run, which may continue in Node's code alone.
   const foreign = new Set<number>();
-  // A real server that is older than the run may accept a connection, with no caller on the stack.
+  // Used to recognise resources created before the run. A real server among them may accept a
+  // connection during the run, which is not the program's doing.
   const firstId = new AsyncResource('WATCH').asyncId();
   const watch = {
     init: (id: number, type: string, trigger: number, resource: object): void => {

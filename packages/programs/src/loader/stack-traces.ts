@@ -60,7 +60,7 @@ function sourcePosition(script: string, line: number, column: number): string {
   return `${file}:${found.originalLine + 1}:${found.originalColumn + 1}`;
 }
 
-/** Like `sourcePosition`, but null for a file that is not of a program. */
+/** Like `sourcePosition`, but returns null for a file that is not part of a simulated program. */
 export const programPosition = (script: string, line: number, column: number): string | null =>
   scripts.has(script) || script.startsWith(`${PROJECT}/`)
     ? withProjectPaths(sourcePosition(script, line, column))

@@ -1,16 +1,16 @@
 /**
- * The line that has thrown an error, which its stack does not show if it was created elsewhere.
- * V8 tells that line only to an embedder, and `node:vm` puts it in front of the error's stack.
+ * Finds the line that threw an error. The stack shows only where the error was created. V8 gives
+ * the throwing line only to embedders, but `node:vm` prepends it to the error's stack.
  */
 import { Script } from 'node:vm';
 import { programPosition } from './stack-traces.ts';
 
 const MAX_SOURCE = 120;
-/** Node marks no column beyond this one, as in minified code. */
+/** Node prints no `^` marker beyond this column, which minified code can exceed. */
 const MAX_COLUMN = 1_020;
 const PREFIX = /^(.+):(\d+)\n(.*)\n(?:([ \t]*)\^*\n)?\n/;
 
-/** A script cannot reach this module, so it finds its function on the real global object. */
+/** A `vm` script cannot import this module, so the function to call is passed through a global. */
 const CALL = 'seedraft.call';
 const script = new Script(`this[Symbol.for('${CALL}')]()`, { filename: 'node:vm' });
 let pending: (() => unknown) | null = null;
@@ -39,7 +39,7 @@ export function notingThrow<T>(run: () => T): T {
     if (typeof thrown === 'object' && thrown !== null) takePrefix(thrown);
     throw thrown;
   } finally {
-    // The function would keep its whole run in memory.
+    // Drop the closure, which would otherwise keep the whole simulated run in memory.
     pending = null;
   }
 }

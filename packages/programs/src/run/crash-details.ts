@@ -4,7 +4,7 @@ import { withoutShimFrames, withProjectPaths } from '../loader/stack-traces.ts';
 import { throwSiteOf } from '../loader/throw-site.ts';
 import { emissionOf } from '../shims/realm/emitters.ts';
 
-/** Errors may wrap each other in a circle, or by the thousand. */
+/** Limits how many nested errors are shown, since causes can be cyclic or very numerous. */
 const MAX_WRAPPED = 8;
 const MAX_PROPERTIES = 400;
 /** The ids of promises and async resources differ between two runs of a seed. */
@@ -58,7 +58,7 @@ function propertiesOf(error: Error): string {
   return `\n    ${text.length > MAX_PROPERTIES ? `${text.slice(0, MAX_PROPERTIES)}…` : text}`;
 }
 
-/** Says nothing if the stack begins with the same line. */
+/** Describes where the error was thrown, or returns '' if the top stack frame is that line. */
 function siteOf(error: Error): string {
   const site = throwSiteOf(error);
   if (site === undefined) return '';

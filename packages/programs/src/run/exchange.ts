@@ -16,10 +16,14 @@ interface Write {
   readonly kind: 'UDP' | 'WebSocket' | 'TCP';
 }
 
-/** So many of the latest messages are kept, and the busiest link must have had `MIN_MESSAGES`. */
+/**
+ * `WINDOW` recent messages are kept. The busiest link needs `MIN_MESSAGES` of them to be reported.
+ */
 const WINDOW = 256;
 const MIN_MESSAGES = 8;
-/** In messages per simulated second. Heartbeats are rarer. */
+/**
+ * The lowest rate to report, in messages per simulated second. Ordinary heartbeats stay below it.
+ */
 const MIN_RATE = 20;
 const SWITCHING_PROTOCOLS = 101;
 

@@ -142,7 +142,7 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     const host = this.#world.member(id);
     const startup = this.#options.startups?.find((one) => one.host === host);
     const { disk } = host.files;
-    // What a program writes while it starts belongs to its recovery.
+    // Writes during startup are part of recovery, so count only those after the program is up.
     let up = { boot: host.boots, at: Infinity, writes: Infinity };
     return () => {
       if (!host.isAlive || (startup?.serves === true && !startup.isReady)) return false;

@@ -152,8 +152,9 @@ export function* awaitRecovery(world: ProgramWorld, startups: readonly Startup[]
 }
 
 /**
- * Performs the fault `rolling-restart`. The groups must work again before and after each restart.
- * Clients then go on for a while, so that they read what the member has recovered.
+ * Performs the fault `rolling-restart`. Before and after each restart, it waits until the servers
+ * have recovered and clients make progress. Clients then go on for a while, so that they read what
+ * the member has recovered.
  */
 export function* restartInTurn(
   { world, startups, nemesis, iterations }: Workload,

@@ -240,7 +240,7 @@ export class ProgramThread implements ThreadHost, TimerScope {
   }
 
   suspend(): void {
-    // A bundle is strict code, and is spared the search.
+    // A bundle runs in strict mode and cannot create implicit globals, so skip looking for them.
     if (!(this.#start.program instanceof Program)) adoptAssignedGlobals(this.globals);
     this.#settings.swap();
   }

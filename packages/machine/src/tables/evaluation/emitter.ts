@@ -27,7 +27,8 @@ export class Emitter {
     const methods = Array.from(effects, ([name, { input: schema }]) => {
       const emit = (given: unknown): void => {
         const first = parseInput(schema, given);
-        // Schemas recognise a Map, a Set or a Date by `instanceof`.
+        // Schemas recognise a Map, Set or Date by `instanceof`, which fails across realms. So if
+        // validation fails, try again with a copy made in this realm.
         const input = first.ok ? given : inThisRealm(given);
         const parsed = input === given ? first : parseInput(schema, input);
         if (!parsed.ok) throw new TypeError(`emit.${name} got an invalid ${parsed.message}`);

@@ -102,8 +102,8 @@ export class Disk {
   }
 
   /**
-   * Calls `crash` inside the next append that crosses the end of a sector, when the bytes before
-   * that end are durable. Returns a function that cancels this.
+   * Simulates a torn write: during the next append that crosses a sector boundary, makes the bytes
+   * before the boundary durable and calls `crash`. Returns a function that cancels the fault.
    */
   tear(crash: () => void): () => void {
     this.#tears.add(crash);

@@ -1,6 +1,6 @@
 /**
- * The datagrams that an explanation shows. None counts as a request, since nothing tells which of
- * them answers another.
+ * Selects the UDP datagrams that the explanation of a failure shows. They are treated as one-way
+ * messages, since UDP does not link a reply to its request.
  */
 import { linkWaitText, seconds } from '#simulator';
 import type { DatagramFacts, Entry, Journal, Message } from './journal.ts';

@@ -1,6 +1,6 @@
 /**
- * Adds datagrams to the journal, as one-way messages with their fates. A broadcast or multicast is
- * one message for each host that listens to it.
+ * Records UDP datagrams in the journal as one-way messages, noting whether each was read or lost. A
+ * broadcast or multicast becomes one message for each listening host.
  */
 import type { Flight } from 'seedraft/sim';
 import type { UdpActivity } from '../../kernel/activity.ts';
@@ -19,14 +19,14 @@ export class DatagramLog implements Trace {
   readonly #world: ProgramWorld;
   readonly #journal: Journal;
   readonly #packets: Trace;
-  /** The message of each datagram, and that of its copy if the network has made one. */
+  /** The journal's message for each datagram, and a second one if the network duplicated it. */
   readonly #messages = new WeakMap<Packet, Message[]>();
-  /** The hosts that have ever listened to a group, each with that group. */
+  /** All pairs of a host and a broadcast or multicast address on which that host has listened. */
   readonly #listeners = new Set<string>();
-  /** Messages to a group, for any other host. They count only if it reads them. */
+  /** Multicasts and broadcasts to hosts not in `#listeners`. They are recorded only if read. */
   readonly #unexpected = new WeakSet<Message>();
 
-  /** Passes all that the network tells on to `packets`. */
+  /** Every network event is also forwarded to `packets`. */
   constructor(world: ProgramWorld, journal: Journal, packets: Trace) {
     this.#world = world;
     this.#journal = journal;
@@ -72,7 +72,10 @@ export class DatagramLog implements Trace {
     if (to === undefined) this.#lose(datagram, 'dropped');
   }
 
-  /** A datagram and its copy are alike, so the first fate is taken for that of the original. */
+  /**
+   * Finds the packet's message that is neither read nor lost yet. A duplicate cannot be told from
+   * its original, so the first outcome is attributed to the original.
+   */
   #inTransit(packet: Packet): Message | undefined {
     return this.#messages
       .get(packet)
@@ -91,7 +94,7 @@ export class DatagramLog implements Trace {
     if (message !== undefined) message.datagram!.lost = { reason, at: this.#world.now };
   }
 
-  /** Returns the message of a flight, if that is a datagram. */
+  /** Returns the journal's message for a packet in flight, or undefined if it is not a datagram. */
   #messageOf({ message, copy }: Flight): Message | undefined {
     const known = this.#messages.get(message as Packet);
     if (known === undefined || !copy) return known?.[0];

@@ -1,6 +1,6 @@
 /**
- * Follows a value through one-way messages, as those of replication and publishing are, to the host
- * that a rule names. A value is found only where a message shows it as text.
+ * Traces a value through one-way messages (replication, pub/sub) towards the host that a failed
+ * rule names. The value is found only in messages that contain it as text.
  */
 import { mentions, seconds } from '#simulator';
 import { fateOf } from './datagram-steps.ts';
@@ -10,7 +10,7 @@ export interface Delivery {
   readonly value: string;
   /** The messages that carried the value as far as it got. */
   readonly messages: readonly Message[];
-  /** The last of them, if it was sent to the host and never read. */
+  /** The last of `messages`, if it was sent to the target host but never read. */
   readonly lost: Message | null;
   readonly sentence: string;
 }
@@ -22,11 +22,16 @@ const ONE_WAY: ReadonlySet<string> = new Set(['data', 'WebSocket', 'UDP']);
 
 export const isOneWay = ({ type }: Message): boolean => ONE_WAY.has(type);
 
-/** A database also sends what nobody has asked for, such as a published message. */
+/**
+ * Whether a message is unsolicited. That includes a database's pushes, such as pub/sub messages.
+ */
 const isPushed = (message: Message): boolean =>
   isOneWay(message) || (message.type === 'result' && message.request === undefined);
 
-/** The values of operations that a sentence mentions, then its words that look like an id. */
+/**
+ * Returns the values to trace for a failure message: first the operations' values that it mentions,
+ * then any of its words that look like ids.
+ */
 export function valuesIn(
   sentence: string,
   ofOperations: readonly string[],
@@ -40,7 +45,10 @@ export function valuesIn(
     .slice(0, MAX_VALUES);
 }
 
-/** Returns null if no one-way message has the value, or if the host has sent it first. */
+/**
+ * Traces `value` to `host`. Returns null if no one-way message contains the value, or if the value
+ * originated at `host`.
+ */
 export function deliveryOf(journal: Journal, value: string, host: string): Delivery | null {
   const carriers = journal.messages.filter(({ detail }) => mentions(detail, value));
   const [first] = carriers;
@@ -93,7 +101,9 @@ const firstRead = (messages: readonly Message[]): Message | undefined =>
     .filter(({ read }) => read !== null)
     .sort((one, other) => one.read!.order - other.read!.order)[0];
 
-/** Goes back from a message to those by which each sender first got the value. */
+/**
+ * Traces the value backwards from `last`, through the message that first brought it to each sender.
+ */
 function pathTo(last: Message, carriers: readonly Message[]): Message[] {
   const path = [last];
   while (path.length < MAX_HOPS) {
@@ -105,7 +115,7 @@ function pathTo(last: Message, carriers: readonly Message[]): Message[] {
   return path;
 }
 
-/** Returns the rest of a sentence, or '' if nothing is known. */
+/** Returns a clause that says why the message was never read, or '' if that is unknown. */
 export function whyUnread({ connection, datagram }: Message): string {
   if (datagram !== undefined) return `: ${fateOf(datagram)}`;
   const [, end] = connection.entries;

@@ -36,29 +36,30 @@ export interface Entry extends Instant {
 }
 
 export interface DatagramFacts {
-  /** Its port, with the address unless that is a host's own. */
+  /** The destination port, with the address too unless that is simply the receiving host's. */
   readonly destination: string;
   readonly isCopy: boolean;
   lost: RecordedMessage['lost'];
 }
 
 export interface Message {
-  /**
-   * A datagram has an empty one with the number 0, which is not among the journal's connections.
-   */
+  /** For a datagram, this is a placeholder with the number 0, which the journal does not list. */
   readonly connection: LoggedConnection;
   readonly from: string;
   readonly to: string;
   readonly type: string;
   detail: string;
-  /** Counts the messages of its type between these two hosts. A copy has its original's. */
+  /**
+   * The message's position among those of its type between these two hosts. A duplicate has the
+   * same number as its original.
+   */
   ordinal: number;
   /** Whether `detail` lacks the end of a long message. */
   isCut?: boolean;
   readonly sent: Instant;
   /** When the program at the other end got it. */
   read: Instant | null;
-  /** On a link with limited bandwidth: its bytes, and the µs until the first of them left. */
+  /** Only on a bandwidth-limited link: the message's size, and how many µs it was queued. */
   size?: number;
   waited?: number;
   /** Set for a datagram, which is never a request or an answer (datagrams.ts). */
@@ -78,7 +79,7 @@ export interface Message {
 interface Direction {
   written: number;
   read: number;
-  /** With the offsets at which they begin and end. */
+  /** The messages not yet read, with their start and end offsets in the byte stream. */
   readonly unread: { readonly message: Message; readonly start: number; end: number }[];
   /** The close or reset that was sent this way. */
   closing: Message | null;
@@ -118,7 +119,7 @@ export class Journal {
   readonly entries: Entry[] = [];
   /** In the order of sending, with a `connect`, `close` or `reset` for each such call. */
   readonly messages: Message[] = [];
-  /** In the order in which programs have read them. */
+  /** The messages in the order in which programs read them. */
   readonly arrivals: Message[] = [];
   readonly #counts = new Map<string, number>();
   readonly #moment: Moment;
@@ -261,7 +262,7 @@ export class Journal {
     direction.unread.push({ message, start, end: direction.written });
   }
 
-  /** Notes the wait of the messages whose first byte is in the segment. */
+  /** Records the size and queueing time of each message that begins in this segment. */
   #paced(
     { written, unread }: Direction,
     { length, unsent, queueTime }: Extract<TcpActivity, { type: 'paced' }>,
@@ -325,7 +326,7 @@ export class Journal {
     return message;
   }
 
-  /** A datagram may be added later than it was sent. */
+  /** Inserts the message in order of sending, since a datagram may be recorded after later ones. */
   addMessage(message: Message): void {
     const key = `${message.from} ${message.to} ${message.type}`;
     if (message.datagram?.isCopy !== true) {
