@@ -1,6 +1,6 @@
 /**
  * Tracks what is wrong with a member's disk right now. Rules are suspended for a member only while
- * the cause lasts (docs/reference/checks.md, Exceptions).
+ * the cause lasts (sim/CHECKS.md, Exceptions).
  */
 import type { MemberView } from '../plan/observer.ts';
 

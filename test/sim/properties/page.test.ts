@@ -10,7 +10,7 @@ import { keysOf } from '../../../sim/src/scenario/schema-walk.ts';
 
 const FAULTS_PAGE = 'docs/fuzzing/faults.md';
 const RULES_PAGE = 'docs/fuzzing/rules.md';
-const CHECKS_PAGE = 'docs/reference/checks.md';
+const CHECKS_PAGE = 'sim/CHECKS.md';
 
 const fileOf = (page: string): URL => new URL(`../../../${page}`, import.meta.url);
 const read = (page: string): string => fs.readFileSync(fileOf(page), 'utf8');

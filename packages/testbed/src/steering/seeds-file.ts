@@ -1,4 +1,4 @@
-/** The file of learned seeds (docs/reference/formats.md). */
+/** The file of learned seeds (packages/store/FORMAT.md). */
 import { appendFileSync, realpathSync } from 'node:fs';
 import { z } from 'zod';
 import { sanitizeLine } from '#support/escape';
