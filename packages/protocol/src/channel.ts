@@ -33,12 +33,14 @@ export class Channel {
     this.#target = target;
   }
 
-  /** In ms, or 0 if it is not measured yet. */
+  /** The connection's round-trip time in ms, or 0 if it is not measured yet. */
   get roundTrip(): number {
     return this.#connection?.roundTrip ?? 0;
   }
 
-  /** When a slow frame last moved on this connection or at its member, by `performance.now()`. */
+  /**
+   * The `performance.now()` of the last slow transfer on this connection or at the remote member.
+   */
   get busyAt(): number {
     return this.#connection?.busyAt ?? -Infinity;
   }

@@ -18,8 +18,8 @@ import { type ConnectProtocolOptions, checkTypes, clientSettings } from './optio
 import type { Packet } from './packets.ts';
 
 /**
- * The timeout of the first attempt, beyond its round trips. It doubles after each timeout, for
- * operations that are slow.
+ * The timeout of the first attempt, to which round-trip time is added. It doubles after each
+ * timeout, so that slow operations can finish.
  */
 const ATTEMPT_MS = 500;
 const OPERATION_TYPES = {

@@ -38,7 +38,7 @@ const PING_MS = 1000;
 const SILENT_PINGS = 5;
 /** Packets beyond this backlog are dropped, as a network would drop them. */
 export const MAX_BACKLOG = 2 * MAX_PAYLOAD_BYTES;
-/** A frame is slow if it is still unfinished after these ms. */
+/** A frame counts as slow if it takes longer than this to arrive. */
 const SLOW_FRAME_MS = 100;
 const LARGE_FRAME_BYTES = 64 * 1024;
 const PING = encodePacket({ type: 'ping' });
@@ -96,7 +96,7 @@ export interface Target {
 }
 
 export class Connection implements Transferring {
-  /** The ms from this end's hello to that of the other end, if this end has dialled. */
+  /** The round-trip time of the hello exchange, in ms. Only the end that dialled measures it. */
   roundTrip = 0;
   isReceiving = false;
   readonly #endpoint: Endpoint;
@@ -114,7 +114,10 @@ export class Connection implements Transferring {
   /** This timer exists while a frame is unfinished. */
   #slowFrame: NodeJS.Timeout | undefined;
   #isOtherBusy = false;
-  /** The other end's pings until then may have left before a large frame reached it. */
+  /**
+   * Until this time, assume that the other end is receiving our large frame. Pings that say
+   * otherwise may have been sent before the frame reached it.
+   */
   #presumedBusyUntil = 0;
   #busyAt = -Infinity;
   #hasReportedBusy = false;
@@ -166,7 +169,7 @@ export class Connection implements Transferring {
     return this.isReceiving || this.#isOtherBusy;
   }
 
-  /** When this connection was last busy, by `performance.now()`. */
+  /** The `performance.now()` at which this connection last carried a slow transfer. */
   get busyAt(): number {
     return this.isBusy ? performance.now() : this.#busyAt;
   }
@@ -178,7 +181,8 @@ export class Connection implements Transferring {
   send(frame: Uint8Array): void {
     if (!this.isOpen || this.#socket.backlog >= MAX_BACKLOG) return;
     this.#socket.send(frame);
-    // The report of a distant member would come too late for a client that is near.
+    // Assume at once that a large frame to a distant member is slow. That member's own report would
+    // arrive only after a nearby client has timed out.
     if (frame.length < LARGE_FRAME_BYTES || this.roundTrip < SLOW_FRAME_MS) return;
     this.#presumedBusyUntil = performance.now() + this.roundTrip + 2 * SLOW_FRAME_MS;
     this.#setBusy(this.isReceiving, true);

@@ -1,4 +1,4 @@
-/** Hands out the numbers of requests and operations, once their reservation is durable. */
+/** Allocates ids for requests and operations, from ranges that are first reserved on disk. */
 import { counterOfDate, ID_STEP, IdCounter } from '#simulator';
 
 const YEAR = 365 * 86_400_000;

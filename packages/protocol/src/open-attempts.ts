@@ -1,6 +1,7 @@
 /**
- * The attempts of one question that may still be answered. An overdue attempt stays open, so that
- * its late answer counts. Of those that wait for a connection, only the first to get one is sent.
+ * Tracks the attempts of one request that may still be answered. An attempt that has timed out
+ * stays open, so that a late answer is accepted. If several attempts are waiting for a connection,
+ * only the first to connect is sent.
  */
 import { timerDelay } from 'seedraft/codec';
 import type { Channel, Question, Unanswered } from './channel.ts';
@@ -18,7 +19,7 @@ export interface Outcome {
 interface Attempt {
   readonly member: string;
   readonly channel: Channel;
-  /** When it was sent, or else when it began. */
+  /** When the attempt was sent or, if it is not sent yet, when it was created. */
   since: number;
   wasSent: boolean;
   withdraw(): void;
@@ -79,8 +80,8 @@ export class OpenAttempts {
   }
 
   /**
-   * A repeat would compete with a slow frame that may belong to this question. After that frame,
-   * the wait is as long again, since the members may have to pass it on.
+   * When the current attempt times out. A slow transfer postpones that, since a retry would compete
+   * with it. Its duration counts twice, since the member may have to forward the data.
    */
   #dueAt(timeout: number): number {
     const { since, wasSent, channel } = this.#current!;
@@ -104,7 +105,7 @@ export class OpenAttempts {
     attempt.wasSent = true;
     attempt.since = performance.now();
     this.#current = attempt;
-    // The failure of an attempt that never left is outdated now.
+    // An attempt has now been sent, so discard the failure of an earlier one that never was.
     if (this.#outcome?.result.type === 'unanswered') this.#outcome = null;
     for (const other of this.#open) {
       if (other.wasSent) continue;

@@ -39,7 +39,9 @@ const FIELDS = {
 type Fields = typeof FIELDS;
 type Read<Reader> = Reader extends (value: unknown) => infer Value ? Value : never;
 
-/** A ping says if a slow frame is moving (transfers.ts). Versions before 0.7.0 ignore that. */
+/**
+ * The part of a ping that reports a slow transfer (transfers.ts). Versions before 0.7.0 ignore it.
+ */
 type Report = { readonly isBusy?: unknown };
 
 export type Packet<Type extends keyof Fields = keyof Fields> = Type extends unknown

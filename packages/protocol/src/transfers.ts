@@ -1,6 +1,6 @@
 /**
- * The slow frames of one member or client. A sender cannot see through the network's buffers, so a
- * receiver reports them in its pings, and a member passes that on to its clients.
+ * Tracks the slow transfers of one member or client. Network buffers hide a transfer's progress
+ * from its sender, so the receiver reports it in pings, and a member relays it to its clients.
  */
 
 /** What is known about the slow frames on one connection. */
@@ -17,7 +17,7 @@ export interface Transferring {
 
 export class Transfers {
   readonly #clients = new Set<Transferring>();
-  /** The connections to members that are busy. */
+  /** The connections to other members that currently carry a slow transfer. */
   readonly #busy = new Set<Transferring>();
 
   /** Whether a slow frame is moving to or from any member. */

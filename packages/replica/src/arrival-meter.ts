@@ -5,14 +5,15 @@ import { MIN_BANDWIDTH } from 'seedraft/core';
  * buffers of the network, so only the receiver can tell a slow link from a broken one.
  */
 export class ArrivalMeter {
-  /** The bytes of the message at the last measurement or at its beginning, and the time then. */
+  /** How many bytes of the message had arrived at the last measurement, and when that was. */
   #bytes = 0;
   #at = 0;
   #latestBytes = Infinity;
 
   /**
-   * Notes that `bytes` of the message are there. Returns the bytes per millisecond since the last
-   * measurement, if `interval` ms have passed and they reach MIN_BANDWIDTH. Otherwise it returns 0.
+   * Records that `bytes` bytes of the message have arrived. Returns the rate since the last
+   * measurement in bytes per ms, or 0 if less than `interval` ms have passed or the rate is below
+   * MIN_BANDWIDTH.
    */
   measure(at: number, bytes: number, interval: number): number {
     const isNewMessage = bytes <= this.#latestBytes;

@@ -12,7 +12,9 @@ interface Unfinished {
   readonly led: { readonly ledTerm: Term } | null;
 }
 
-/** Measures the unfinished message of each peer, and decides when the core hears of it. */
+/**
+ * Measures each peer's partly received message, and decides when to report progress to the core.
+ */
 export class Arrivals {
   readonly #messages = new Map<MemberId, Unfinished>();
   readonly #raft: Pick<Raft, 'leader' | 'currentTerm'>;

@@ -82,7 +82,8 @@ export class Member {
     const { hi, lo } = new Hash64().text(`${this.seed} ${parent}`).digest();
     const { log, currentTerm } = this.raft;
     let forkIndex = this.state.index;
-    // A copy may have taken commands since its election, and the original has others there.
+    // Fork before the current term: a copy may have accepted commands since its election, and the
+    // original has different entries at those indexes.
     while (parent !== '' && log.entryAt(forkIndex)?.term === currentTerm) forkIndex -= 1;
     return [hexOf(hi) + hexOf(lo), parent, forkIndex, currentTerm];
   }

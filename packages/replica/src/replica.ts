@@ -193,8 +193,8 @@ export class Replica {
   }
 
   /**
-   * Reports that the first `bytes` of a peer's next message are there, and that the rest is not.
-   * Without these calls, a message that takes longer than an election timeout causes an election.
+   * Reports that only the first `bytes` bytes of a peer's next message have arrived so far. Without
+   * these calls, a message that takes longer than an election timeout causes an election.
    */
   arriving(at: number, incarnation: string, from: MemberId, bytes: number): void {
     const { bootstrap, limits } = this.#components;
@@ -205,7 +205,7 @@ export class Replica {
     this.#loop.enter(input);
   }
 
-  /** No commit waits for a learner. */
+  /** Ignores transfers to and from learners, since commits do not wait for them. */
   #noteSlowTransfer(at: number, peer: MemberId): void {
     if (isVoterIn(this.raft.configuration, peer)) this.#slowTransferAt = at;
   }
@@ -296,7 +296,7 @@ export class Replica {
     return this.#components.archiver?.status(at) ?? null;
   }
 
-  /** @internal Makes a leader begin a new history. It moves the deadline. */
+  /** @internal Makes a leader begin a new history. Read `deadline` again afterwards. */
   forkHistory(): void {
     if (this.history !== undefined) this.#components.raiseLevel.requestFork();
   }

@@ -35,7 +35,7 @@ const PACKAGES = [
 
 /** `tsc` holds the input of the linker, which neither runs nor ships. */
 const LINKED_FILE = /^(?!tsc\/).*\.js$/;
-/** Only the files of a checkout end in the name of a source map. */
+/** Matches the source map comment, which built files have in a checkout but not in the package. */
 const MAP_COMMENT = /\/\/# source\w+=\S+\n$/;
 
 /** The hash is the same with the path separators and line endings of any platform. */

@@ -41,7 +41,7 @@ export interface LinkLimit {
 
 export interface Observation {
   readonly term: number;
-  /** The bytes written by all hosts together. */
+  /** The bytes that all hosts together have written to their connections. */
   readonly writtenBytes: number;
 }
 

@@ -33,10 +33,10 @@ export class Startup {
   lastExit = '';
   /** The number of starts that have failed. */
   failures = 0;
-  /** Whether another machine has ever connected to it, or sent it a datagram. */
+  /** Whether another host has ever connected to this program, or sent it a datagram. */
   hasAccepted = false;
   readonly #world: ProgramWorld;
-  /** The number of the boot that `thrown` has ended. */
+  /** The host's boot count at the time when `thrown` ended the program. */
   #threwIn = 0;
   #start = { boot: 0, at: 0, lines: 0, isReady: false, isHealthy: false };
   #answeredAt: Micros | null = null;
@@ -131,7 +131,10 @@ export class Startup {
     return (port === undefined || this.host.listens(port)) && this.#hasPrinted(log);
   }
 
-  /** A service may gossip over UDP some time before it accepts requests over TCP. */
+  /**
+   * Whether the program is listening. A UDP port alone may not count at once, since a service can
+   * gossip over UDP for a while before it accepts requests over TCP.
+   */
   #listens(): boolean {
     const { tcp, udp, main } = this.host;
     this.#servesTcp ||= tcp.listens();
@@ -157,7 +160,7 @@ export class Startup {
     this.#hasWorked = true;
   }
 
-  /** An exception is about to end the program. */
+  /** Records the uncaught exception that is about to end the program. */
   threw(thrown: unknown): void {
     this.#threwIn = this.host.boots;
     this.thrown = thrown;

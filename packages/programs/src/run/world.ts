@@ -238,7 +238,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     this.#bootLater(host, RESTART_DELAY);
   }
 
-  /** The run's hash does not cover `details`, which the simulator adds. */
+  /** Records a line of output. `details` comes from the simulator, and is not in the run's hash. */
   print(host: Host, line: string, details = ''): void {
     const printed = withSourceLines(line);
     this.choices.mix(hash64(printed).lo);

@@ -15,7 +15,7 @@ interface Receiver {
   readonly host: ThreadHost;
   readonly waiting: unknown[];
   readonly dispatch: (data: unknown) => void;
-  /** Makes its thread dispatch one more message. */
+  /** Schedules the dispatch of one more message on the receiver's thread. */
   readonly wake: () => void;
 }
 
@@ -25,7 +25,7 @@ const programs = new WeakMap<ProcessState, Set<Receiver>>();
 const missing = (name: string): Error =>
   codedError(TypeError, 'ERR_MISSING_ARGS', `The "${name}" argument must be specified`);
 
-/** `eventClass` is called late, since it loads the thread's `fetch`. */
+/** `eventClass` is called only when needed, since getting `MessageEvent` loads all of `fetch`. */
 export function broadcastChannelOf(host: ThreadHost, eventClass: () => unknown): object {
   const open = programs.get(host.state) ?? new Set();
   programs.set(host.state, open);
@@ -34,7 +34,7 @@ export function broadcastChannelOf(host: ThreadHost, eventClass: () => unknown):
     for (const one of own()) open.delete(one);
   });
 
-  // As in Node, the channels take turns, and each gets all that waits for it in its turn.
+  // As in Node, channels are served in turn, and each one's queue is drained before the next.
   let turns: Receiver[] = [];
   const dispatchNext = (): void => {
     const isDue = (one: Receiver): boolean => one.waiting.length > 0;
@@ -111,7 +111,7 @@ export function broadcastChannelOf(host: ThreadHost, eventClass: () => unknown):
       this.#setHandler('messageerror', handler);
     }
 
-    /** A new handler keeps the place of the first one among the listeners. */
+    /** Sets a handler such as `onmessage`. Replacing it keeps its position among the listeners. */
     #setHandler(type: string, handler: unknown): void {
       if (!this.#handlers.has(type)) {
         this.addEventListener(type, (event) => {

@@ -103,7 +103,7 @@ const SIMULATED_GLOBALS: Readonly<Record<string, Global>> = {
   ...Object.fromEntries(
     FETCH_NAMES.map((name) => [name, ({ undici }: Environment) => undici[name]]),
   ),
-  // Libraries that find no Web Storage do without it.
+  // Web Storage is left undefined, so that libraries which detect it use their fallback.
   ...Object.fromEntries(
     namesIn('localStorage sessionStorage Storage').map((name) => [name, () => undefined]),
   ),

@@ -1,4 +1,4 @@
-/** The blobs that a thread has given to `URL.createObjectURL`, under seeded names. */
+/** The registry behind a thread's `URL.createObjectURL`. Its URLs are derived from the seed. */
 import { invalidType } from '../kernel/errors.ts';
 import type { ThreadHost } from './thread-host.ts';
 

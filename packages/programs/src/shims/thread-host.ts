@@ -43,7 +43,7 @@ export interface ThreadHost extends ResolverHost, Scope {
   readonly state: ProcessState;
   /** Shims must not keep the file system, since this getter throws `Exit` once the thread ends. */
   readonly files: SimulatedFileSystem;
-  /** The same holds for these two. */
+  /** Sockets opened through `tcp` and `udp` are closed when the thread ends. */
   readonly tcp: Pick<TcpStack, 'dial' | 'listen' | 'isFree' | 'freePort'>;
   readonly udp: UdpCalls;
   readonly loader: Loader;

@@ -164,7 +164,7 @@ export function threadsOf(
   return {
     Worker,
     BroadcastChannel: broadcastChannelOf(host, () => environment.undici.MessageEvent),
-    // Libraries that find no Web Locks do without them.
+    // Web Locks are left undefined, so that libraries which detect them use their fallback.
     locks: undefined,
     MessageChannel,
     MessagePort,

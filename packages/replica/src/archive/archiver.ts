@@ -111,8 +111,8 @@ export class Archiver {
       return Infinity;
     const { claim, pending } = this.#upload;
     const { now, config, state, raft } = this.#member;
-    // A member that is catching up may be in a history that has ended, where a claim would look
-    // like a sign of life.
+    // Write no claim while catching up: this member may still be in a history that has ended, and a
+    // new claim would make that history look active.
     if (claim === 'missing' && state.term < raft.currentTerm) return Infinity;
     const hasGrown = pending.bytes - this.#knownBytes > config.maxLogBytes * EARLY_UPLOAD;
     if (hasGrown && this.#failure === '') return now;
@@ -148,8 +148,9 @@ export class Archiver {
   }
 
   /**
-   * An archive with segments and no claim at all has lost its claims, so a directory without a
-   * record may be a copy. Claims are written before segments, and so are listed after them.
+   * Checks whether the archive has segments but no claims. Its claims were then lost, and this
+   * directory must be treated as a possible copy. Members write a claim before any segment, so
+   * listing the claims last avoids a race.
    */
   #checkForLostClaims(upload: Upload): void {
     const { store } = this.#options;

@@ -9,7 +9,7 @@ export interface BaseBackup {
   readonly index: Index;
   /** In ms since 1970. */
   readonly takenAt: number;
-  /** When it was stored, by the store's clock. */
+  /** When the object was stored, by the store's clock. */
   readonly modified?: number;
 }
 
@@ -28,7 +28,7 @@ export interface RestorableRange<Backup> {
 
 /** What a store can restore of one history. */
 export interface Restorable<Backup> {
-  /** In ascending order. Each begins with the first backup that reaches further. */
+  /** The restorable ranges, ascending. Each starts at the first backup that gets past the last. */
   readonly ranges: readonly RestorableRange<Backup>[];
   /** Why the last archived entry cannot be restored, or null if it can. */
   readonly obstacle: 'no-backup' | RestorableRange<Backup>['endsAt'];
@@ -38,7 +38,7 @@ export class ArchiveCatalog<Backup extends BaseBackup> {
   /** Both are sorted by their first index. */
   readonly backups: readonly Backup[];
   readonly segments: readonly ListedSegment[];
-  /** Retention has given up the entries up to this one, but may have failed to delete them. */
+  /** Entries up to this index are marked as expired, although their segments may still exist. */
   readonly markedIndex: Index;
   /** Retention has deleted the entries up to this one. */
   readonly expiredIndex: Index;
@@ -94,8 +94,8 @@ export class ArchiveCatalog<Backup extends BaseBackup> {
   }
 
   /**
-   * Says from when to when the store can restore, if its objects are intact. Names cannot show that
-   * the last segments are lost, so a member gives the last index that it has seen `archived`.
+   * Returns the ranges that can be restored if all objects are intact. A listing cannot reveal that
+   * the newest segments are lost, so pass the last index known to be archived as `archived`.
    */
   restorable(archived: Index = 0): Restorable<Backup> {
     const ranges = this.ranges();

@@ -1,23 +1,32 @@
-/** Tells the data directory that has begun a history from a copy of it. README.md explains it. */
+/**
+ * Distinguishes the data directory that began a history from a copy of it, by the claims (marker
+ * objects) that members write to the store. See README.md.
+ */
 
 import type { History } from '../contract/cluster-state.ts';
 import type { DataDirectory } from '../contract/directory.ts';
 
 export const claimsFolder = (history: string): string => `${history}/members/`;
 
-/** Whether the directory's own record says that it got this history by a copy or a move. */
+/**
+ * Whether this history began before the data directory was copied or moved to its present place.
+ */
 export function isInherited({ copies, recordedAt }: DataDirectory, history: History): boolean {
   return copies > 0 && history.firstIndex <= recordedAt;
 }
 
-/** Whether the history is older than the record, which then cannot rule out an earlier copy. */
+/**
+ * Whether the history began before the directory first recorded its id. A copy made before then
+ * cannot be detected.
+ */
 export function isUnrecorded({ recordedAt }: DataDirectory, history: History): boolean {
   return history.firstIndex <= recordedAt;
 }
 
 /**
- * `claimed` are the ids of the directories that the store has for this member's incarnation. The
- * store may have lost them, so without any the directory's own record decides.
+ * Decides whether the history belongs to this data directory. `claimed` lists the directory ids
+ * that the store holds for this member. If there are none, the directory's own record decides,
+ * since the store may have lost them.
  */
 export function judgeClaim(
   claimed: readonly string[],

@@ -1,6 +1,7 @@
 /**
- * Finds the entry at which the archive stood at a date. Dates come from the clocks of several
- * hosts, so they are compared with each other, and with the store's own clock.
+ * Finds the last archived entry at or before a given time, for point-in-time recovery. Dates come
+ * from the clocks of several hosts, so they are compared with each other, and with the store's own
+ * clock.
  */
 import type { Index } from 'seedraft/core';
 import { decodeEnvelope, isSwitch, timestampOf } from '../contract/envelope.ts';
@@ -11,16 +12,19 @@ import type { ArchivedEntry } from './segment.ts';
 
 /** Clocks may contradict each other by this many ms. */
 const CLOCK_TOLERANCE = 5000;
-/** With tables, entries share a date for longer than this only if the clock is behind that date. */
+/**
+ * With tables, entries' dates never go back. If they stay equal for more than this many ms, the
+ * leader's clock was behind.
+ */
 const MAX_STANDSTILL = 250;
-/** An upload that follows its last entry by more than this is worth a warning. */
+/** Warn if a segment was uploaded more than this many ms after its last entry was written. */
 const USUAL_LAG = 60_000;
 
 /** A segment or a backup, which says that the entries up to `index` existed at `date`. */
 interface DatedObject {
   readonly index: Index;
   readonly date: number;
-  /** By how much the store's date of the object is later. NaN if that is unknown. */
+  /** The store's timestamp of the object minus `date`, or NaN if the store gave none. */
   readonly delay: number;
   readonly isSegment: boolean;
 }
@@ -29,14 +33,16 @@ interface DatedCommand {
   readonly entry: ArchivedEntry;
   /** The cluster time. */
   readonly time: number;
-  /** Whether handlers saw this date. Any other is an estimate, which may be too late. */
+  /**
+   * Whether `date` is the one that the handler saw. If not, it is an estimate and may be too late.
+   */
   readonly isExact: boolean;
   date: number;
 }
 
 interface FoundEntry {
   readonly index: Index;
-  /** Why the entry may be another one than the clocks say, or null. */
+  /** A warning if the entry may be the wrong one, for example because clocks disagree, or null. */
   readonly warning: string | null;
 }
 
@@ -50,7 +56,7 @@ export class MomentSearch {
   readonly #isContradicted: boolean;
   /** Whether the segment after the last of `names` has a doubtful date. */
   readonly #endsInDoubt: boolean;
-  /** The last object up to the date, and the index of the last such backup. */
+  /** The last trusted object dated up to the target time, and the index of the last such backup. */
   readonly #early: DatedObject | undefined;
   readonly #base: Index;
 
@@ -82,7 +88,7 @@ export class MomentSearch {
       : segments.filter(({ last }) => last > this.#base && first <= last && last <= end);
   }
 
-  /** Returns the last entry at the date. Throws ArchiveError if the archive cannot tell. */
+  /** Returns the last entry up to the target time. Throws ArchiveError if that is uncertain. */
   find(entries: readonly ArchivedEntry[]): FoundEntry {
     const date = this.#date;
     if (this.#isContradicted) throw datesDiffer();
@@ -91,7 +97,8 @@ export class MomentSearch {
       return { index: early.index, warning: null };
 
     const commands = datedCommands(entries, this.#base);
-    // An estimate may be too late, so an entry with an early date vouches for those before it.
+    // Estimated dates may be too late. So if an entry is dated before the target time, all entries
+    // before it are included, whatever their own dates.
     const limit = commands.find((one) => one.isExact && one.date > date)?.entry.index ?? Infinity;
     const count = commands.findLastIndex((one) => one.date <= date && one.entry.index < limit) + 1;
     const [included, excluded] = [commands.slice(0, count), commands.slice(count)];
@@ -106,7 +113,8 @@ export class MomentSearch {
       [...included, ...(early && last && early.index < last.entry.index ? [early] : [])].some(
         (one) => one.date > last!.date + CLOCK_TOLERANCE,
       ) || excluded.some((one) => one.entry.index <= end && one.date < next.date - CLOCK_TOLERANCE);
-    // Only a later date shows that an estimate is not too late, and with tables only an exact one.
+    // `next` may really precede the target time if its date is an estimate. Only a clearly later
+    // date rules that out, and with tables only an exact one.
     const mayBeLate = next.date <= date + CLOCK_TOLERANCE || commands.some((one) => one.isExact);
     const isUnconfirmed = this.#endsInDoubt && limit === Infinity && mayBeLate;
     if (isDisordered || isUnconfirmed || latestDateOf(included) > date + MAX_STANDSTILL)
@@ -117,7 +125,7 @@ export class MomentSearch {
     if (known === 0 || known < this.#catalog.expiredIndex)
       throw new ArchiveError('OUT_OF_RANGE', 'the archive begins after that moment');
     const reached = this.#catalog.chainFrom(known).at(-1)?.last ?? known;
-    // An estimate may be too late, so the moment may lie anywhere before the next exact date.
+    // Estimated dates may be too late, so the archive must have no gap up to the next exact date.
     if (reached < (limit < Infinity ? limit : next.entry.index)) throw gapAfter(reached);
     return { index: next.entry.index - 1, warning: this.#warning(last, next) };
   }
@@ -146,8 +154,8 @@ const datesDiffer = (): ArchiveError =>
   );
 
 /**
- * The first segment after the date may end with an estimate that is too late, and the next ones may
- * then begin before the date. So the search goes on until dates are certainly later.
+ * Returns the last index to read. The first segment dated after the target time is not enough: its
+ * date may be an estimate that is too late. So reading continues until dates are clearly later.
  */
 function endOfSearch(
   later: readonly DatedObject[],
@@ -163,7 +171,7 @@ function endOfSearch(
   return end;
 }
 
-/** Leaves out the segments that lie within another, so that the rest ascends by its last index. */
+/** Drops segments whose entries another segment covers, so that the rest ascend by last index. */
 function withNewEntries(sorted: readonly ListedSegment[]): ListedSegment[] {
   const kept: ListedSegment[] = [];
   for (const name of sorted) if (name.last > (kept.at(-1)?.last ?? 0)) kept.push(name);
@@ -189,8 +197,9 @@ function datedObjects(
 }
 
 /**
- * Where dates go back, a clock was ahead before or is behind afterwards, for an unknown time. For
- * a moment from there on, a date counts only if the store's clock confirms it.
+ * Returns the objects whose dates are suspect because dates jump backwards. Some clock was then
+ * wrong for an unknown period. If `moment` may lie in or after that period, only dates that the
+ * store's clock confirms are trusted.
  */
 function outOfOrder(all: readonly DatedObject[], moment: number): DatedObject[] {
   let [highest, lowest, smallestStep] = [0, Infinity, Infinity];
@@ -198,30 +207,31 @@ function outOfOrder(all: readonly DatedObject[], moment: number): DatedObject[] 
   for (const one of all) {
     const { date, isSegment } = one;
     const goesBack = date < highest - CLOCK_TOLERANCE;
-    // A manual backup is dated by another host, and a step this small hides in the segments'
-    // delays.
+    // If a backup's date is only slightly early, distrust just that backup: it may be a manual one
+    // from another host, and upload delays would mask so small an error in the segments.
     if (goesBack && !isSegment && highest - date <= 2 * USUAL_LAG) backups.push(one);
     else if (goesBack) {
       lowest = Math.min(lowest, date);
       smallestStep = Math.min(smallestStep, highest - date);
     }
-    // A backup of a member that lags may be younger than the entries that follow it.
+    // Ignore backups here: one taken from a lagging member can be dated after later entries.
     if (isSegment && (goesBack || date > highest)) highest = date;
   }
   if (moment < lowest - CLOCK_TOLERANCE) return backups;
-  // A large step may hide the smaller one of a second wrong clock.
+  // Cap the tolerance, since a large jump could mask the smaller error of a second wrong clock.
   const tolerance = Math.max(CLOCK_TOLERANCE, Math.min(smallestStep / 2, 2 * USUAL_LAG));
   return [...backups, ...all.filter(({ delay }) => !(Math.abs(delay) <= tolerance))];
 }
 
 /**
- * Finds the objects of a clock that has left the store's, even if no date goes back. The store's
- * clock may be wrong too, and a copy of the bucket has new dates, so only a change counts.
+ * Returns the objects dated by a clock that has diverged from the store's clock. Only a change in
+ * the offset counts, since the store's clock may be wrong too, and copying a bucket resets its
+ * dates.
  */
 function contradictedByStore(all: readonly DatedObject[]): DatedObject[] {
   const known = all.filter(({ delay }) => !Number.isNaN(delay));
   const storedAt = (at: number): number => known[at]!.date + known[at]!.delay;
-  // The delay of a backup includes its upload.
+  // Also consider the first segment, since a backup's delay is inflated by its long upload.
   let leastDelay = Math.min(
     0,
     known[0]?.delay ?? 0,
@@ -233,8 +243,8 @@ function contradictedByStore(all: readonly DatedObject[]): DatedObject[] {
     if (delay < leastDelay - CLOCK_TOLERANCE) return true;
     leastDelay = Math.min(leastDelay, delay);
     hasAgreed ||= Math.abs(delay) <= CLOCK_TOLERANCE;
-    // An entry that had waited when an earlier segment was stored would have been part of that one,
-    // unless it was full. Delays then shrink as the uploads catch up.
+    // A segment dated long before an earlier segment's upload is suspect, since that upload would
+    // have included its entries. The exception is a backlog, which shows as shrinking delays.
     const before = storedAt(at) - CLOCK_TOLERANCE;
     while (earlier + 1 < at && storedAt(earlier + 1) < before) earlier += 1;
     const isCatchingUp = delay < known[earlier]!.delay - CLOCK_TOLERANCE;
@@ -260,7 +270,8 @@ function datedCommands(entries: readonly ArchivedEntry[], base: Index): DatedCom
   let [exactDate, next] = [Infinity, undefined as DatedCommand | undefined];
   for (const command of commands.toReversed()) {
     if (command.isExact) exactDate = command.date;
-    // With tables, 0.6.0 has dated no other entry. Cluster time never runs faster than a clock.
+    // With tables, 0.6.0 dated only the entries that ran a handler. Estimate the others from the
+    // next entry. This gives an upper bound, since cluster time never outruns real time.
     if (command.date === 0) command.date = next ? next.date - (next.time - command.time) : Infinity;
     command.date = Math.min(command.date, exactDate);
     next = command;
@@ -268,7 +279,10 @@ function datedCommands(entries: readonly ArchivedEntry[], base: Index): DatedCom
   return commands.filter(({ date }) => date < Infinity);
 }
 
-/** With tables, dates stand still while the clock is behind. Cluster time tells for how long. */
+/**
+ * The latest time at which the last exactly dated command may have run. Dates freeze while the
+ * leader's clock is behind, so this adds the cluster time that has passed since they froze.
+ */
 function latestDateOf(commands: readonly DatedCommand[]): number {
   const last = commands.findLast(({ isExact }) => isExact);
   if (last === undefined) return 0;

@@ -16,8 +16,9 @@ export interface RetentionPlan<Backup> {
 const storedAt = ({ modified, takenAt }: BaseBackup): number => modified ?? takenAt;
 
 /**
- * Ages count from the newest backup, so nothing expires while backups fail. Either clock may be
- * wrong, so a backup is old only if both say so. Returns null without a backup.
+ * Decides which backups to keep and which segments to delete, or returns null without a backup.
+ * Ages are measured from the newest backup, so nothing expires while backups fail. A backup is old
+ * only if both the member's clock and the store's say so.
  */
 export function planRetention<Backup extends BaseBackup>(
   backups: readonly Backup[],
@@ -44,7 +45,8 @@ export function planRetention<Backup extends BaseBackup>(
       (backup, at) => afterBreaks.has(backup) || periodOf(backup) !== periodOf(kept[at - 1]),
     ),
     marker: { first: 0, last, date: 0, fingerprint: 0, code: 0, kind: 'expired' },
-    // The backup before a young one may only be missing for now, and would need these segments.
+    // Delete nothing unless the oldest kept backup is past the retention. An older backup may be
+    // missing only temporarily, and would need these segments.
     expired: isOld(kept[0]!) ? names.filter(isExpired) : [],
   };
 }

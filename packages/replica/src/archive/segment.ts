@@ -14,8 +14,8 @@ const KINDS = ['command', 'noop', 'configuration'] as const;
 
 export interface ArchivedEntry extends Entry {
   /**
-   * In ms since 1970. It is 0 for an entry that is no command. With tables, 0.6.0 has also left it
-   * 0 where no handler ran, as for a pause.
+   * The entry's date in ms since 1970, or 0 if it is not a command. With tables, 0.6.0 also wrote 0
+   * for commands that ran no handler, such as a pause.
    */
   readonly date: number;
   /** Whether the members passed over its commands, as `skipEntries` told them. */
@@ -33,9 +33,9 @@ export interface Segment {
 }
 
 /**
- * Converts an entry of the log. `estimate` dates a command that no handler of tables has dated.
- * With tables a replay needs no inputs, and they may hold passwords, so only the names of the
- * commands remain.
+ * Converts a log entry for the archive. `estimate` is the date for a command that carries none.
+ * With tables, commands' inputs are removed: a replay does not need them, and they may hold
+ * passwords.
  */
 export function toArchived(
   entry: Entry,

@@ -1,6 +1,7 @@
 /**
- * Deletes old segments and backups. The caller has just made a backup, and then found in a whole
- * listing that the history is its own and that the present can be restored.
+ * Deletes old segments and backups. Precondition: the caller has just made a backup, and a full
+ * listing has confirmed that this cluster owns the history and that its current state can be
+ * restored.
  */
 import { planRetention } from '../archive/retention.ts';
 import { formatSegmentName, logFolder } from '../archive/segment-name.ts';
@@ -28,13 +29,15 @@ export class Expiry {
     return { ...listing, segments, runs: joinSegments(segments), own };
   }
 
-  /** A missing object proves nothing, since a proxy or the store itself may be wrong about it. */
+  /**
+   * Stops the deletion if a listed backup was not found, since the store's answers are unreliable.
+   */
   #refuseIfMissing(): void {
     if (this.#inventory.hasMissingBackup)
       throw new ScheduleError('the store has listed a backup, and then could not find it');
   }
 
-  /** Also returns the backups that the remaining segments need. */
+  /** Deletes expired segments. Returns the remaining segments and the backups that they need. */
   *#deleteSegments(
     listing: Listing,
   ): Task<{ needed: readonly KnownBackup[]; segments: Listing['segments'] }> {
@@ -67,21 +70,21 @@ export class Expiry {
   /**
    * Keeps the newest `keep` backups that are not damaged, and deletes nothing while there are
    * fewer. A limit by age would delete everything once uploads stop working. A backup in cold
-   * storage cannot be read, and counts by its verification at the upload.
+   * storage cannot be read, so the verification after its upload is trusted.
    */
   *#deleteBackups(
     listing: Listing,
     needed: readonly KnownBackup[],
   ): Task<ReadonlySet<KnownBackup>> {
     const { keep } = this.#plan;
-    // Without metadata, an object may have been copied here by hand.
+    // Never delete a backup without metadata: someone may have copied it here by hand.
     const own = listing.own.filter(({ origin }) => origin.members.length > 0);
     if (keep === 0 || own.slice(keep).every((one) => needed.includes(one))) return new Set();
 
     const kept: KnownBackup[] = [];
     for (const backup of own) {
       if (kept.length === keep) break;
-      // The oldest one that stays takes the place of those that go, so it is read again.
+      // Verify the oldest kept backup afresh, since it has to stand in for the deleted ones.
       const isFresh = kept.length === keep - 1 && backup !== listing.newest;
       const { outcome } = yield* this.#inventory.verify(backup, isFresh);
       if (outcome !== 'damaged') kept.push(backup);

@@ -21,12 +21,14 @@ export interface KnownBackup extends ListedBackup {
 /** One listing of the store. Backups are sorted with the highest index first. */
 export interface Listing {
   readonly history: History | undefined;
-  /** Without `keep`, this omits the backups that are too old to matter. */
+  /** This cluster's backups. If `keep` is not set, those too old to matter are omitted. */
   readonly own: readonly KnownBackup[];
   readonly foreign: readonly KnownBackup[];
-  /** The first of `own` that is whole. */
+  /** The newest intact backup in `own`. */
   readonly newest: KnownBackup | undefined;
-  /** The segments that were listed this time, and all that are known, joined into runs. */
+  /**
+   * `segments` are from this listing. `runs` are all known segments, with consecutive ones merged.
+   */
   readonly segments: readonly StoredSegment[];
   readonly runs: readonly StoredSegment[];
   /** The last index that the member had seen in the archive before this listing. */
@@ -45,7 +47,9 @@ interface Sorted {
 }
 
 interface Examined {
-  /** This is undefined for a backup that was written after the last listing. */
+  /**
+   * Changes when the object is rewritten. Undefined for a backup written since the last listing.
+   */
   version: string | undefined;
   origin?: BackupOrigin;
   verification?: Verification;
@@ -83,7 +87,7 @@ export class Inventory {
     return undefined;
   }
 
-  /** With `before`, only the segments from the newest backup on are listed again. */
+  /** Lists the store. Given the previous listing, skips the segments before the newest backup. */
   *list(before?: Listing): Task<Listing> {
     const { history, lineage, archive } = this.#source.status();
     const listed = this.#track(yield* this.#store.listBackups());
@@ -137,7 +141,7 @@ export class Inventory {
       const isSame = examined && !isMissing(examined) && (examined.version ?? version) === version;
       this.#examined.set(key, isSame ? { ...examined, version } : { version });
     }
-    // Clocks may be wrong, so they only order the backups of one index.
+    // Sort by log index. Dates only break ties, since clocks may be wrong.
     const rank = ({ key }: ListedBackup): number => Number(key === this.#latest);
     return listed.toSorted(
       (a, b) =>
@@ -171,15 +175,15 @@ export class Inventory {
     return backup;
   }
 
-  /** Reads the backup, unless that was done before and `isFresh` is false. */
+  /** Verifies a backup by reading it. An earlier success is reused unless `isFresh` is set. */
   *verify(backup: ListedBackup, isFresh = false): Task<Verification> {
     if (backup.isCold) return { outcome: 'cold' };
     const examined = this.#examined.get(backup.key)!;
     const known = examined.verification;
-    // An object can come back from cold storage unchanged.
+    // The outcome `cold` is not reused, since the object may have left cold storage since.
     if (known?.outcome === 'damaged' || (known?.outcome === 'whole' && !isFresh)) return known;
     let verification = yield* this.#store.verify(backup.key);
-    // A damaged backup may be deleted, so one bad transfer must not decide that.
+    // Read a damaged backup twice, so that one corrupted download cannot get it deleted.
     if (verification.outcome === 'damaged') verification = yield* this.#store.verify(backup.key);
     examined.verification = verification;
     if (verification.outcome === 'damaged')
@@ -196,7 +200,7 @@ export class Inventory {
     return [...this.#examined.values()].some(isMissing);
   }
 
-  /** What is known of the backup without another request. One that was never read is trusted. */
+  /** The cached result of verifying the backup. A backup that was never read counts as intact. */
   outcomeOf({ key, isCold }: ListedBackup): Verification['outcome'] {
     return isCold ? 'cold' : (this.#examined.get(key)?.verification?.outcome ?? 'whole');
   }
@@ -220,7 +224,9 @@ export function firstBackupOf({ own }: Listing): FirstBackup | null {
   return known.filter(({ term }) => term > 0).sort((a, b) => a.modified - b.modified)[0] ?? null;
 }
 
-/** The cluster's name proves nothing, since two clusters may have the same one. */
+/**
+ * Whether this cluster made the backup. Names are not compared, since clusters may share a name.
+ */
 function isOwn(origin: BackupOrigin, lineage: ReadonlySet<string>, history?: History): boolean {
   // A copy of a cluster has its members, so after a fork they prove nothing.
   if (history && (origin.history !== '' || history.parent !== ''))

@@ -21,10 +21,13 @@ export function hasOwnHistory(source: BackupSource, index = Infinity): boolean {
 }
 
 /**
- * Does for a member without `--archive` what the archiver does for the others. A `copy` must fork
- * first. With `unattended` the history has an archive all the same, which may need any backup.
- * Throws if the member may be a copy of the one that has written that archive: if it forked,
- * `restore --latest` could take it for the moved original.
+ * For a member without `--archive`, checks who owns the history, as the archiver otherwise does.
+ *
+ * Returns `copy` if this data directory is a copy and must fork the history first, and `unattended`
+ * if the history has an archive, which may need any of the backups.
+ *
+ * Throws if this member may be a copy of the archive's writer. If it forked, `restore --latest`
+ * could mistake it for the original after a move.
  */
 export function* examineHistory(
   store: BackupStore,

@@ -12,7 +12,7 @@ import type {
 import { firstBackupOf, type KnownBackup, type Listing } from './inventory.ts';
 import { ScheduleError } from './ownership.ts';
 
-/** On the leader, `lastSuccess`, `url` and `bytes` also cover the backups that others made. */
+/** On the leader, `lastSuccess`, `url` and `bytes` also cover the backups made by other members. */
 export interface BackupMetrics {
   /** The time of the newest complete backup in ms since 1970, or 0 if none is known. */
   readonly lastSuccess: number;
@@ -29,7 +29,10 @@ export interface BackupMetrics {
 
 type Position = Pick<ReturnType<BackupSource['status']>, 'history' | 'archive'>;
 
-/** This changes with the history, and when the archiver sees a gap, a deployment or a copy. */
+/**
+ * Returns a key that changes whenever an earlier listing of the store becomes outdated: with a new
+ * history, or when the archiver detects a gap, a deployment or a copied directory.
+ */
 export function positionOf({ history, archive }: Position): string {
   return `${history?.id} ${archive?.breakIndex} ${archive?.mayWrite}`;
 }
@@ -43,7 +46,7 @@ export class BackupReport {
   readonly #source: BackupSource;
   readonly #plan: BackupPlan;
   #restorable: BackupScheduleStatus['restorable'] = null;
-  /** The member's position when the listing for `#restorable` began. */
+  /** The value of `positionOf` at the start of the listing that produced `#restorable`. */
   #position = '';
   readonly #defects = new Map<StoreDefect, string>();
   readonly #warnedOf = new Set<string>();
@@ -56,12 +59,12 @@ export class BackupReport {
     this.metrics = { ...none, interval: plan.every };
   }
 
-  /** A result is void once the archiver has seen something that the listing may have missed. */
+  /** What the last listing found restorable, or null if that listing is outdated. */
   restorable(member: Position): BackupScheduleStatus['restorable'] {
     return positionOf(member) === this.#position ? this.#restorable : null;
   }
 
-  /** The messages of this problem, by their subjects. */
+  /** The current messages for this problem code, keyed by what each is about. */
   problems(code: BackupProblem): ReadonlyMap<string, string> {
     if (code === 'BACKUP_STORE') return this.#defects;
     const message = code === 'BACKUP_FAILED' ? this.#failure() : this.#need();
@@ -98,12 +101,16 @@ export class BackupReport {
     };
   }
 
-  /** The store could not be listed, or holds another cluster's entries. */
+  /**
+   * Call this when the store could not be listed, or turns out to hold another cluster's entries.
+   */
   forgetListing(): void {
     this.#restorable = null;
   }
 
-  /** Only the leader reports what it has found. */
+  /**
+   * Clears the report when the member's role changes, since only the leader reports on the store.
+   */
   changeRole(): void {
     this.forgetListing();
     this.#defects.clear();
@@ -178,7 +185,9 @@ export class BackupReport {
     );
   }
 
-  /** `url` is that of an object that the archive needs, and that is in cold storage. */
+  /**
+   * Reports that the archive needs the object at `url`, which is in cold storage, if there is one.
+   */
   noteCold(url: string | undefined): void {
     this.#setDefect(
       'cold',
@@ -189,11 +198,13 @@ export class BackupReport {
 
   #setDefect(subject: StoreDefect, message: string | false): void {
     if (message === false) this.#defects.delete(subject);
-    // A problem is logged again whenever its message changes.
+    // Keep the first message, since every change of the text would be logged again.
     else if (!this.#defects.has(subject)) this.#defects.set(subject, message);
   }
 
-  /** A backup without metadata is not reported, since it may be this cluster's. */
+  /**
+   * Warns of other clusters' backups. Skips those without metadata, which may be this cluster's.
+   */
   noteForeign(listing: Listing): void {
     const { foreign, history } = listing;
     const rival = this.#rivalIn(listing);
@@ -227,7 +238,8 @@ export class BackupReport {
     return listing.foreign.find(({ origin, modified }) => {
       if (first === null || modified <= first.modified) return false;
       if (origin.history !== '') return origin.history !== listing.history?.id;
-      // Below level 5, an earlier leader of this cluster may have had a moved directory.
+      // Below feature level 5, a backup that looks foreign may come from an earlier leader of this
+      // cluster whose data directory was moved.
       return origin.first !== undefined && !(first.term < origin.term && origin.term < term);
     });
   }
@@ -239,7 +251,9 @@ export class BackupReport {
   }
 }
 
-/** Either clock may be wrong, and the earlier date only makes the next backup come sooner. */
+/**
+ * The earlier of the member's and the store's date. If it is wrong, the next backup is just early.
+ */
 export function dateOf({ takenAt, modified }: ListedBackup): number {
   return modified > 0 ? Math.min(takenAt, modified) : takenAt;
 }
@@ -255,6 +269,6 @@ export function isUpToDate(
   restorable: BackupScheduleStatus['restorable'],
 ): boolean {
   if (restorable?.obstacle !== null || archive.pendingEntries > 0) return false;
-  // A member that has caught up by a snapshot has no pending entries for it.
+  // Compare indexes too: entries received in a snapshot never count as pending.
   return Math.max(archive.index, restorable.ranges.at(-1)!.to.index) >= appliedIndex;
 }

@@ -17,7 +17,7 @@ const MAX_WAIT_FOR_HISTORY = 300_000;
 const MAX_BACKOFF = 900_000;
 /** A store that is too slow leaves gap after gap, and a backup for each would slow it further. */
 const INTERVALS_BETWEEN_BACKUPS = 10;
-/** A check of more objects is repeated proportionally later, but at least once an hour. */
+/** The interval between checks grows in proportion to the objects beyond this, up to an hour. */
 const OBJECTS_PER_CHECK = 10_000;
 const MAX_CHECK_INTERVAL = 3_600_000;
 
@@ -29,9 +29,9 @@ export class BackupScheduler {
   readonly #inventory: Inventory;
   /** The newest complete backup, and when the next one is due on the monotonic clock. */
   #newest: { readonly key: string; readonly due: number } | null = null;
-  /** The backups ahead of schedule: how many have followed each other closely, and the last one. */
+  /** How many unscheduled backups were made in quick succession, and when the last one ended. */
   #early = { count: 0, endedAt: -Infinity };
-  /** The other clusters in the folder to which this one has shown that it is alive. */
+  /** The other clusters in this folder whose backups have already triggered one (`#unanswered`). */
   readonly #answered = new Set<string>();
 
   constructor(store: BackupStore, source: BackupSource, plan: BackupPlan) {
@@ -42,11 +42,14 @@ export class BackupScheduler {
     this.report = new BackupReport(store, source, plan);
   }
 
-  /** A follower lists the store until that works, so that a problem shows before it leads. */
+  /**
+   * A follower lists the store once, with retries, so that access problems show before it leads.
+   */
   *follow(): Task<void> {
     for (let failures = 0; ; failures += 1) {
       try {
-        // Without a leader, the alert on old backups relies on what the followers know.
+        // Followers report the newest backup too, so that the alert on its age works without a
+        // leader.
         this.report.found(yield* this.#inventory.findNewest());
         return this.report.succeeded();
       } catch (error) {
@@ -55,7 +58,10 @@ export class BackupScheduler {
     }
   }
 
-  /** This runs until the driver stops it. The driver calls `report.changeRole` before each task. */
+  /**
+   * The leader's loop, which runs until the driver stops it. The driver calls `report.changeRole`
+   * before each task.
+   */
   *lead(): Task<never> {
     const { lastIndex } = this.#source.status();
     let listing: Listing | undefined;
@@ -98,7 +104,7 @@ export class BackupScheduler {
     return Math.min(Math.max(this.#plan.every / 100, 100), 10_000);
   }
 
-  /** This doubles up to a quarter of the interval, or to 15 minutes. */
+  /** The delay doubles with each repeat, up to a quarter of the backup interval or 15 minutes. */
   #backoff(first: number, repeats: number): number {
     const max = Math.max(Math.min(this.#plan.every / 4, MAX_BACKOFF), first);
     return Math.min(first * (1 << Math.min(repeats, 30)), max);
@@ -142,7 +148,9 @@ export class BackupScheduler {
     return listing;
   }
 
-  /** With `--archive`, the archiver does this. */
+  /**
+   * Begins a new history if the data directory is a copy. With `--archive`, the archiver does that.
+   */
   *#forkIfCopy(): Task<boolean> {
     const { history } = this.#source.status();
     if (this.#plan.archive || !history || !isInherited(this.#source.directory, history))
@@ -193,12 +201,14 @@ export class BackupScheduler {
     return archive ? INTERVALS_BETWEEN_BACKUPS * archive.interval : this.#firstRetry;
   }
 
-  /** Without a backup this is Infinity, since one is needed anyway. */
+  /**
+   * The ms until the next scheduled backup. Infinity if none exists yet, which `#isNeeded` covers.
+   */
   #untilScheduled(newest: KnownBackup | undefined): number {
     const [now, { every }] = [this.#source.now(), this.#plan];
     if (newest !== undefined && newest.key !== this.#newest?.key) {
       const left = Math.min(every - (this.#source.date() - dateOf(newest)), every);
-      // The schedule of this member's last backup holds, whatever the dates in the store say.
+      // Never move the due time earlier, since the dates in the store may be wrong.
       const due = Math.max(now + left, this.#newest?.due ?? -Infinity);
       this.#newest = { key: newest.key, due };
     }
@@ -216,8 +226,9 @@ export class BackupScheduler {
   }
 
   /**
-   * A restore takes a copy for the moved cluster as long as the original is silent. So the first
-   * newer backup of another cluster calls for one of this cluster.
+   * Returns the other clusters that have a newer backup than this one. Each triggers one extra
+   * backup, which shows that this cluster is still running. Otherwise a restore could mistake a
+   * test copy for this cluster after a move.
    */
   #unanswered({ foreign, newest }: Listing): string[] {
     return foreign
@@ -283,7 +294,10 @@ export class BackupScheduler {
       );
   }
 
-  /** Deletes only if this listing has the new backup, and shows that the present is restorable. */
+  /**
+   * Deletes old objects, but only if the listing includes the new backup and shows that the current
+   * state can be restored.
+   */
   *#expire(listing: Listing, key: string, position: string): Task<Listing> {
     const made = listing.own.find((one) => one.key === key);
     if (made === undefined) return listing;
@@ -298,7 +312,7 @@ export class BackupScheduler {
       const kept = new Set(left.own);
       this.report.deleted(listing.own.filter((one) => !kept.has(one)));
     } catch (error) {
-      // The backup itself has succeeded.
+      // Only report the failed deletion, since the backup itself has succeeded.
       this.report.couldNotDelete(error);
     }
     this.#publish(left, position);

@@ -35,7 +35,7 @@ export function* listSegments(
   return segments;
 }
 
-/** Joins consecutive segments of the same code into one, which restores the same entries. */
+/** Merges consecutive segments written by the same application code into one equivalent range. */
 export function joinSegments(segments: readonly StoredSegment[]): StoredSegment[] {
   const joined: { -readonly [Key in keyof StoredSegment]: StoredSegment[Key] }[] = [];
   for (const segment of segments) {

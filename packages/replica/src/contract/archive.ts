@@ -26,7 +26,9 @@ export interface ArchiveOptions {
   /** The leader uploads an entry this many ms after applying it, at the latest. */
   readonly interval: number;
   readonly directory?: DataDirectory;
-  /** Without `directory`, this is the id of a directory that was never copied. */
+  /**
+   * Used only if `directory` is absent. The directory is then assumed never to have been copied.
+   */
   readonly directoryId?: string;
 }
 

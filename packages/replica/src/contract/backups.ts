@@ -14,7 +14,7 @@ export interface BackupScheduleStatus {
   readonly keep: number;
   /** The value of `--archive` in ms, or 0. */
   readonly retention: number;
-  /** This is null on a follower, and while the leader does not know what the store holds. */
+  /** What can be restored. Null on a follower, and while the leader has no current listing. */
   readonly restorable: {
     /** When the store was last listed. Like the other times, it is in ms since 1970. */
     readonly checkedAt: number;
@@ -38,7 +38,7 @@ export type Task<T> = Generator<unknown, T, unknown>;
 /** @internal */
 export interface ListedBackup {
   readonly key: string;
-  /** These two come from its name. The date is by the clock of the member that made it. */
+  /** `index` and `takenAt` come from the backup's name. `takenAt` is by its writer's clock. */
   readonly index: Index;
   readonly takenAt: number;
   /** The date by the store's clock. */
@@ -51,14 +51,17 @@ export interface ListedBackup {
 
 /** @internal */
 export interface BackupOrigin {
-  /** The lineage of the member that made it. It is empty if the object has no metadata. */
+  /** The `lineage` of the member that made the backup. Empty if the object has no metadata. */
   readonly members: readonly string[];
-  /** This is '' below feature level 5. */
+  /** The id of the backup's history, or '' below feature level 5. */
   readonly history: string;
-  /** Those of its last entry, or NaN if the object has no metadata. */
+  /** The index and term of the backup's last entry, or NaN if the object has no metadata. */
   readonly index: Index;
   readonly term: Term;
-  /** This is null for the first scheduled backup, and absent for manual ones and before 0.7.0. */
+  /**
+   * The cluster's first scheduled backup, or null if this is that backup. Absent in manual backups
+   * and in those from before 0.7.0.
+   */
   readonly first?: FirstBackup | null;
   /** Whether the store says that there is no such object. */
   readonly isMissing?: boolean;
@@ -85,7 +88,7 @@ export interface BackupStore {
   archiveUrl(folder: string): string;
   listBackups(): Task<readonly ListedBackup[]>;
   originOf(key: string): Task<BackupOrigin>;
-  /** Reads every byte. */
+  /** Verifies a backup by reading all of it. */
   verify(key: string): Task<Verification>;
   removeBackup(key: string): Task<void>;
   listArchive(folder: string, after: string): Task<readonly { name: string; isCold: boolean }[]>;
@@ -104,7 +107,10 @@ export interface BackupSource {
     readonly incarnation: string;
     /** These are the incarnations of all members. */
     readonly members: readonly string[];
-    /** Backups from below feature level 5 are this cluster's if they share one of these. */
+    /**
+     * Member incarnations that identify this cluster below feature level 5: a backup belongs to the
+     * cluster if its metadata lists one of them.
+     */
     readonly lineage: readonly string[];
     readonly archive?: ArchiveStatus | null | undefined;
   };
@@ -124,7 +130,7 @@ export interface BackupSource {
   date(): number;
   sleep(ms: number): Task<void>;
   log(level: 'info' | 'warn' | 'error', fields: object, message: string): void;
-  /** Describes an error of a port. */
+  /** Describes an error thrown by the store or by this source. */
   explain(error: unknown): { readonly code: string; readonly message: string };
 }
 

@@ -14,7 +14,10 @@ export interface History {
   readonly id: string;
   /** The history from which this one was forked, or ''. */
   readonly parent: string;
-  /** The last entry before the fork, and for a copy before the term of the leader that forked. */
+  /**
+   * The last entry before the fork. For a copied cluster: the last before the forking leader's
+   * term.
+   */
   readonly forkIndex: Index;
   /** The first index at which the state has this id. */
   readonly firstIndex: Index;

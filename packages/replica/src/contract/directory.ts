@@ -2,13 +2,13 @@ import type { Index } from 'seedraft/core';
 
 /** @internal What a data directory has recorded about itself. */
 export interface DataDirectory {
-  /** This stays the same across restarts, and differs for a copy. */
+  /** The directory's id, which survives restarts but differs in a copy. */
   readonly id: string;
   /** How often the data has been copied or moved to get here. */
   readonly copies: number;
   /**
-   * The last index of the log when the record was written. A history that began later has begun in
-   * this directory. An earlier one came with the last copy, or without one is from before 0.7.0.
+   * The last log index when this record was written. A history that began after it began in this
+   * directory. An older history was copied here or, if `copies` is 0, predates 0.7.0.
    */
   readonly recordedAt: Index;
 }

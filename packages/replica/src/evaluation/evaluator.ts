@@ -69,7 +69,10 @@ export class Evaluator {
   #term = 0;
   /** After much work, proposals wait until this time of the local clock. */
   #notBefore = 0;
-  /** Where the switches that this leader has passed to the core are, unless it has refused them. */
+  /**
+   * The log indexes at which this leader has proposed a pause or resume. The core may have refused
+   * the proposal, so the entry at such an index must be checked.
+   */
   readonly #switchIndexes = new Set<Index>();
 
   constructor(member: Member, machine: Evaluation, budget: Budget, conditions: Conditions) {

@@ -31,7 +31,7 @@ export class RaiseLevel {
   #hasCaughtUp = false;
   /** The archive needs a history, and this entry is the one that begins it. */
   readonly #archiver: { readonly needsFork: boolean } | null;
-  /** A request to fork holds for this history and term, since a later leader may see no reason. */
+  /** The history and term for which a fork was requested. A later leader decides for itself. */
   #forkRequest = '';
 
   constructor(

@@ -30,7 +30,7 @@ export interface ChangeFilter {
   readonly table: string | undefined;
   /** A key as text or as JSON. */
   readonly key: string | undefined;
-  /** This collects all namespaces that change, wanted or not. */
+  /** Collects every namespace that changes, including those that the filter excludes. */
   readonly namespaces: Set<string>;
 }
 
@@ -133,7 +133,7 @@ function ofKeys(machine: KvMachine, filter: ChangeFilter): Collector {
     if ((filter.table ?? namespace) !== namespace) return;
     // The ports for other protocols keep their own data there.
     if (filter.table === undefined && namespace === '$api') return;
-    // A flush is followed by the keys that it has deleted.
+    // A flush is reported once for the namespace, and then once for each key that it deleted.
     const isOfKey = kind !== 'flush' || previous !== undefined;
     if (isOfKey && (filter.key ?? key) !== key) return;
     changes.push({

@@ -8,11 +8,14 @@ import { type Flaw, isFlaw, type StoredHistory } from './stored-history.ts';
 export interface CheckedArchive {
   /** The last backup that is intact. */
   readonly newest: (CheckedBackup & { readonly key: string }) | undefined;
-  /** What is damaged or missing. A declared gap is not, nor is an object that is cold or gone. */
+  /**
+   * Damaged or missing objects. Excludes declared gaps, objects in cold storage, and objects that
+   * were deleted during the check.
+   */
   readonly faults: readonly Flaw[];
 }
 
-/** Afterwards, the history's catalog has only the objects that can be read. */
+/** Reads the whole archive, and removes unreadable objects from the history's catalog. */
 export async function checkArchive(history: StoredHistory): Promise<CheckedArchive> {
   const faults = new Set<Flaw>();
   const noteFault = (error: unknown): undefined => {
@@ -23,7 +26,7 @@ export async function checkArchive(history: StoredHistory): Promise<CheckedArchi
 
   const listed = history.catalog;
   const intact: (CheckedBackup & ArchiveBackup)[] = [];
-  // The newest matters most, and retention or a lifecycle rule may take objects meanwhile.
+  // Check the newest backup first: it matters most, and objects may expire during the check.
   for (const [at, backup] of [...listed.backups.entries()].reverse()) {
     const checked = await history
       .open(backup, (key) => history.archive.backups.check(key))

@@ -3,7 +3,7 @@ import { type ArchiveStatus, type BackupScheduleStatus, isUpToDate } from 'seedr
 import type { MemberStatus } from 'seedraft/wire';
 import type { ClusterView } from '../cluster-view.ts';
 
-/** `backup --check` lists all of them. */
+/** How many restorable ranges `status` shows. `backup --check` lists them all. */
 const SHOWN_RANGES = 3;
 
 export function archiveLines({ leader, rows }: ClusterView): string[] {
@@ -71,7 +71,10 @@ const SETTINGS = [
   ['keep', '--backup-keep'],
 ] as const;
 
-/** Each member applies its own settings when it leads. The first one with backups is the model. */
+/**
+ * Warns of members whose backup settings differ from those of the first member that has any. Each
+ * member applies its own settings when it leads.
+ */
 function differingSettings(members: readonly MemberStatus[]): string[] {
   const model = members.find((one) => one.backupSchedule);
   const isArchived = members.some((one) => one.archive);

@@ -1,6 +1,7 @@
 /**
  * The backups and the archive of each history, as one listing of a store has found them. An object
- * that turns out to be damaged, cold or gone leaves the catalog, so that a reader can go around it.
+ * that turns out to be damaged, cold or gone is removed from the catalog, so that a restore can use
+ * other objects instead.
  */
 import {
   ArchiveCatalog,
@@ -28,26 +29,28 @@ export const isFlaw = (error: unknown): error is Flaw =>
 interface Listing {
   readonly backups: ArchiveBackup[];
   names: readonly ListedSegment[];
-  /** When each claim was stored. */
+  /** When each member's ownership claim was written to the store. */
   claims: readonly number[];
 }
 
 export class StoredHistory {
   readonly archive: S3Archive;
-  /** These are sorted by their index, and include those that the archive does not continue. */
+  /** All backups of this history, sorted by index, including those that no segment follows. */
   readonly backups: readonly ArchiveBackup[];
   readonly names: readonly ListedSegment[];
   readonly claims: readonly number[];
-  /** What the names promise. */
+  /** The catalog according to the listing, assuming that every object is readable. */
   readonly listed: ArchiveCatalog<ArchiveBackup>;
-  /** The same without the flawed objects. */
+  /** Like `listed`, but without the objects that have turned out to be unreadable. */
   catalog: ArchiveCatalog<ArchiveBackup>;
-  /** By the key of a backup, or the name of a segment. */
+  /** The errors of unreadable objects, keyed by the backup's key or the segment's name. */
   readonly flaws = new Map<string | SegmentName, Flaw>();
   /** `linkHistories` sets these where a folder has several histories. */
   origin: History | undefined;
   parent: StoredHistory | undefined;
-  /** Its only child, if this history has written nothing after that child's fork. */
+  /**
+   * The history that replaced this one: its only child, if this one wrote nothing after the fork.
+   */
   successor: StoredHistory | undefined;
   #onlyBase: string | undefined;
 
@@ -74,16 +77,14 @@ export class StoredHistory {
     return this.names.length > 0 || this.claims.length > 0;
   }
 
-  /**
-   * When its objects were stored, in ascending order. Its first backup counts even if it is gone.
-   */
+  /** The upload times of this history's objects, ascending. Includes a deleted first backup. */
   get storedAt(): number[] {
     const dates = [...this.backups, ...this.names].map(({ modified }) => modified ?? 0);
     const first = this.backups.flatMap(({ firstStored }) => firstStored ?? []);
     return [...first, ...dates, ...this.claims].sort((a, b) => a - b);
   }
 
-  /** The histories that have taken each other's place, in order. This is one of them. */
+  /** The chain of predecessors and successors that includes this history, oldest first. */
   get line(): StoredHistory[] {
     if (this.parent?.successor === this) return this.parent.line;
     const line: StoredHistory[] = [this];
@@ -91,7 +92,7 @@ export class StoredHistory {
     return line;
   }
 
-  /** Leaves all other backups out of the catalog. */
+  /** Makes restores start from the backup `key`, by removing all other backups from the catalog. */
   beginWith(key: string): void {
     this.#onlyBase = key;
     this.#update();
@@ -113,7 +114,7 @@ export class StoredHistory {
     return error;
   }
 
-  /** Runs the action again whenever it has failed at an object that was not known to be flawed. */
+  /** Retries the action for as long as each failure reveals a new unreadable object. */
   async aroundFlaws<T>(action: () => Promise<T>): Promise<T> {
     for (;;) {
       const known = this.flaws.size;
@@ -155,7 +156,7 @@ export class StoredHistory {
 }
 
 export interface StoreListing {
-  /** These include the backups from below feature level 5, which have no history. */
+  /** All backups, including those from below feature level 5, which belong to no history. */
   readonly backups: readonly StoredBackup[];
   readonly histories: readonly StoredHistory[];
 }
@@ -199,7 +200,8 @@ async function listOnce(store: S3Backups, only?: string): Promise<StoreListing> 
     if (history === '') withoutHistory.push(backup);
     else listingOf(folderOfKey(backup.key), history).backups.push(backup);
   }
-  // A backup that cannot tell its history still shows how far the one before it has come.
+  // Attribute a backup with an unreadable header to the history before it. Its index still shows
+  // how far that history has got.
   for (const backup of withoutHistory) {
     const earlier = [...found.values()].filter(
       (one) =>

@@ -1,11 +1,11 @@
 /**
- * Tells a cluster that has moved from a copy that was made for a test. Both fork the history within
- * its folder, but only after a copy does the parent go on.
+ * Distinguishes a cluster that has moved from a test copy. Both fork the history in the same
+ * folder, but only with a copy does the parent history keep growing.
  */
 import { type ArchivedEntry, type History, MIN_JUMP } from 'seedraft/replica';
 import { headerOf, ignoreFlaw, type StoredHistory } from './stored-history.ts';
 
-/** A member that has not applied the fork may upload the entries before it for this many ms. */
+/** For how many ms after a fork a lagging member may still upload entries to the parent history. */
 const LATEST_UPLOAD = 300_000;
 
 /** Finds the parent and the successor of each history. */
@@ -17,8 +17,8 @@ export async function linkHistories(all: readonly StoredHistory[]): Promise<void
     for (const [at, { child, parent: id, forkIndex, firstIndex }] of forks.entries()) {
       // A new cluster has no parent, and a restored one has left the folder of its parent.
       if (id === '' || firstIndex - forkIndex >= MIN_JUMP) continue;
-      // A history in between may have ended before its first backup, or may have been deleted.
-      // One with the same parent is not in between.
+      // The direct parent may have no backup, or may have been deleted. Then use the closest
+      // earlier history that is not a sibling.
       const earlier = forks.slice(0, at);
       const between = earlier.findLast((fork) => id === null || fork.parent !== id);
       child.parent = (earlier.find((fork) => fork.child.id === id) ?? between)?.child;
@@ -32,16 +32,21 @@ export async function linkHistories(all: readonly StoredHistory[]): Promise<void
   }
 }
 
-/** No archive has the fork's entry, nor the no-op and the raise with which its leader may begin. */
+/**
+ * Up to three entries at a fork are in no archive: the leader's no-op, a raise of the feature
+ * level, and the fork entry itself.
+ */
 const FORK_ENTRIES = 3;
 
-/** The index up to which the successor has the state with which the history ends, or 0. */
+/**
+ * The successor's first index, if the state there equals this history's final state. Otherwise 0.
+ */
 export function unchangedUntil({ successor, listed }: StoredHistory): number {
   const firstIndex = successor?.origin?.firstIndex ?? Infinity;
   return firstIndex <= listed.lastIndex + FORK_ENTRIES ? firstIndex : 0;
 }
 
-/** Whether the successor shows that no command has followed the history's last up to this date. */
+/** Whether the successor proves that no command ran between this history's last one and `date`. */
 export async function isIdleUntil(history: StoredHistory, date: number): Promise<boolean> {
   const firstIndex = unchangedUntil(history);
   if (firstIndex === 0) return false;
@@ -55,11 +60,11 @@ export async function isIdleUntil(history: StoredHistory, date: number): Promise
 
 interface Fork extends Pick<History, 'forkIndex' | 'firstIndex'> {
   readonly child: StoredHistory;
-  /** Null if no backup says it. */
+  /** The id of the parent history, or null if no backup records it. */
   readonly parent: string | null;
 }
 
-/** Where the histories begin, in ascending order. One that nothing tells of is left out. */
+/** The fork point of each history, ascending. Histories whose start is unknown are omitted. */
 async function forksOf(histories: readonly StoredHistory[]): Promise<Fork[]> {
   for (const history of histories)
     for (const { key } of history.backups)
@@ -79,7 +84,10 @@ async function forksOf(histories: readonly StoredHistory[]): Promise<Fork[]> {
   return forks.sort((a, b) => a.firstIndex - b.firstIndex);
 }
 
-/** The store's clock decides. It may show whole seconds, and then the dates of backups do. */
+/**
+ * Whether the parent wrote anything after the child began, by the store's clock. That clock may
+ * have only whole seconds, so the backups' own dates break ties.
+ */
 function wroteLater(parent: StoredHistory, child: StoredHistory): boolean {
   const began = child.storedAt[0]!;
   const firstTaken = child.backups[0]?.takenAt ?? Infinity;
@@ -93,8 +101,8 @@ function wroteLater(parent: StoredHistory, child: StoredHistory): boolean {
 }
 
 /**
- * Whether the child has all entries of the parent. A copy is elected before it forks, so the entry
- * before the fork is its own, although the `forkIndex` of 0.6.0 includes it.
+ * Whether the child has all of the parent's entries. The entry just before the fork is not shared,
+ * since a copy elects its own leader first, although 0.6.0 counted it in `forkIndex`.
  */
 async function endsAt(
   parent: StoredHistory,

@@ -1,8 +1,9 @@
 /**
- * Finds free TCP ports, and keeps them from every other search while this process lives. A port is
- * not in use before its member listens, or while that is stopped. So the process claims it by
- * binding the UDP port of the same number, which hinders no member and ends with the process. A
- * program other than seedraft may still take the port; the member then reports that.
+ * Finds free TCP ports, and reserves them against other seedraft processes until this one exits.
+ *
+ * A member's TCP port looks free before the member listens and while it is stopped. So this process
+ * reserves it by binding the UDP port of the same number. Other programs may still take the TCP
+ * port, which the member then reports.
  *
  * The ports are below the range that systems use for outgoing connections (from 32,768 on Linux,
  * 49,152 elsewhere).
@@ -20,14 +21,14 @@ const TRIES = 100;
 /** The ports that this process has tried to claim. */
 const tried = new Set<number>();
 
-/** Returns `count` free ports, which no other search returns. */
+/** Finds and reserves `count` free ports. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) ports.push(await freePort());
   return ports;
 }
 
-/** Keeps ports that a user or a saved cluster has chosen from later searches. */
+/** Reserves ports that a user or a saved cluster has chosen, so that `freePorts` skips them. */
 export async function claimPorts(ports: readonly number[]): Promise<void> {
   await Promise.all(ports.filter((port) => port >= MIN_PORT && port <= MAX_PORT).map(claim));
 }
@@ -36,7 +37,7 @@ async function freePort(): Promise<number> {
   for (let tries = 0; tries < TRIES; tries += 1) {
     const port = randomInt(MIN_PORT, MAX_PORT + 1);
     try {
-      // The claim comes first, since even a brief listener could fail the start of a member.
+      // Reserve the port before probing it, or the probe could block another process's member.
       if (await claim(port)) return await listenBriefly(port);
     } catch (error) {
       if (!isTaken(error)) throw error;
@@ -46,7 +47,8 @@ async function freePort(): Promise<number> {
 }
 
 /**
- * Returns false if the port is claimed already. Without UDP, only this process knows its claims.
+ * Reserves a port, or returns false if it is reserved already. If UDP is unavailable, the
+ * reservation holds only within this process.
  */
 async function claim(port: number): Promise<boolean> {
   if (tried.has(port)) return false;

@@ -180,7 +180,7 @@ export class LocalCluster {
 
 type Ports = Pick<LocalClusterOptions, 'apis' | 'ports'>;
 
-/** Claims the given ports of these members, and then finds the others. */
+/** Reserves the ports configured for these members, and then finds free ports for the rest. */
 async function reservePorts(
   { ports, apis = [] }: Ports,
   positions: readonly number[],

@@ -1,6 +1,6 @@
-/** Tells an answer of a store from what a proxy or a broken connection has made of it. */
+/** Detects S3 responses that a proxy has replaced or a broken connection has truncated. */
 
-/** The answer is not what a store sends. The same request may get a better one. */
+/** The response is not valid for S3. A retry may succeed. */
 export class GarbledAnswer extends Error {
   override readonly name = 'GarbledAnswer';
 }

@@ -17,7 +17,9 @@ import { ARCHIVE, type ArchivePlace, folderOf } from './location.ts';
 
 /** This is one page of S3. */
 const MAX_NAMES = 1000;
-/** A store that is slow, but never silent, must be reported too. Uploads get more time by size. */
+/**
+ * Limits a whole request, to catch a store that is slow but never silent. Large uploads get more.
+ */
 const REQUEST_TIMEOUT_MS = 120_000;
 /** A day has up to 21,600 small segments, so the latency of requests decides. */
 const CONCURRENT_REQUESTS = 16;
@@ -25,7 +27,7 @@ const CONCURRENT_REQUESTS = 16;
 export interface ArchiveBackup extends StoredBackup {
   readonly index: number;
   readonly takenAt: number;
-  /** When the first backup of its cluster was stored, if it says so. */
+  /** When the cluster's first backup was stored, if this backup's metadata records that. */
   readonly firstStored?: number;
 }
 
@@ -34,7 +36,7 @@ export function memberArchive(
   { bucket: patient, prefix }: S3Backups,
   interval: number,
 ): NodeOptions['archive'] {
-  // The archiver tries again by itself, and reports the failure meanwhile.
+  // Fail fast: the archiver has its own retries, and reports the failure between them.
   const bucket = patient.with({ patience: 0 });
   const timeout = (bytes = 0): AbortSignal =>
     AbortSignal.timeout(REQUEST_TIMEOUT_MS + Math.ceil(bytes / MIN_BANDWIDTH));
@@ -95,7 +97,7 @@ export class S3Archive implements ArchivePlace {
     return names;
   }
 
-  /** When each claim of a member was stored. There is none without an archive. */
+  /** The upload times of the members' ownership claims. Empty if the history has no archive. */
   async claims(): Promise<number[]> {
     const within = this.folder + ARCHIVE + claimsFolder(this.history);
     const dates: number[] = [];

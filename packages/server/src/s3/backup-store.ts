@@ -1,11 +1,11 @@
-/** A cluster's folder in a bucket, as the port of the scheduled backups. */
+/** Implements the backup scheduler's `BackupStore` on a cluster's folder in an S3 bucket. */
 import type { BackupStore, Task } from 'seedraft/replica';
 import { concurrently } from './archive.ts';
 import { isInvalidBackup, type S3Backups } from './backups.ts';
 import { S3Failure } from './failure.ts';
 import { ARCHIVE, folderOf, nameOf, readName } from './location.ts';
 
-/** Starts the action when the task is run. The action must end soon after `signal` is aborted. */
+/** Wraps an async action as a Task. The action must end soon after `signal` is aborted. */
 export function* awaited<T>(action: (signal: AbortSignal) => Promise<T>): Task<T> {
   return (yield action) as T;
 }

@@ -32,8 +32,8 @@ export function lineageOf(configuration: Configuration, own = ''): readonly stri
 }
 
 /**
- * A member on a copied directory has the incarnations of the original and of any other copy, so its
- * backups name only that directory.
+ * The lineage for backups from a copied data directory. A copy shares its member incarnations with
+ * the original, so the directory's id is added to tell their backups apart.
  */
 export function lineageOfCopy(incarnation: string, directoryId: string): readonly string[] {
   return [`${incarnation.slice(0, LINEAGE_DIGITS)}+${hexOf(hash64(directoryId).lo)}`];
@@ -112,7 +112,9 @@ export class S3Backups {
     }
   }
 
-  /** What the store has of a cluster of this name, from before or after a recovery. */
+  /**
+   * Whether the store has a backup or an archive of this cluster, from before or after a recovery.
+   */
   async traceOf(clusterId: string, signal?: AbortSignal): Promise<'backup' | 'archive' | null> {
     const original = originalName(clusterId);
     const isOwnFolder = (folder: string): boolean => {
@@ -145,7 +147,10 @@ export class S3Backups {
     return (await this.originOf(key, signal)).history;
   }
 
-  /** An object that was copied without its metadata is read for its history. */
+  /**
+   * Reads a backup's origin from its metadata. Without metadata, reads the history from its
+   * content.
+   */
   async originOf(key: string, signal?: AbortSignal): Promise<BackupOrigin> {
     const metadata = await this.bucket.metadata(key, signal);
     const members = metadata?.['seedraft-members']?.split(',');

@@ -1,5 +1,5 @@
 /**
- * The operations on a bucket that backups need. Each outlasts a bad network for a while, and then
+ * The operations on a bucket that backups need. Each retries network failures for a while, and then
  * throws S3Failure with an explanation. Memory is limited, whatever the size of an object: two
  * parts when writing, one piece when reading.
  */

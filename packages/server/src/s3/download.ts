@@ -1,6 +1,7 @@
 /**
- * Downloads an object, and resumes where a connection broke. All bytes are of one version of the
- * object: its ETag proves that, or else a second download of the bytes so far.
+ * Downloads an object, and resumes after a broken connection. The ETag ensures that all bytes
+ * belong to one version of the object. Without an ETag, the earlier bytes are downloaded again and
+ * compared.
  */
 import { createHash, type Hash } from 'node:crypto';
 import type { Readable } from 'node:stream';
@@ -20,7 +21,7 @@ export class Download {
   readonly #object: ObjectName;
   /** How many bytes the reader has been given. */
   #offset = 0;
-  /** The ETag of these bytes, or their hash if the store gave no strong one. */
+  /** The object's ETag or, if the store gave no strong ETag, a hash of the bytes read so far. */
   #version: string | Hash = '';
   #size: number | undefined;
 
@@ -68,7 +69,7 @@ export class Download {
     if (this.#offset === this.#size) return;
     const { bodyError } = transfer;
 
-    // An answer without a length may end with its connection, whether it is whole or not.
+    // Without Content-Length, a truncated response looks complete, so ask for the object's size.
     const head = new sdk.HeadObjectCommand(this.#object);
     this.#size ??= (await transfer.request((options) => client.send(head, options))).ContentLength;
     const isWhole = this.#size === undefined ? !bodyError : this.#offset === this.#size;

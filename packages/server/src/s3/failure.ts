@@ -33,9 +33,9 @@ const BAD_TLS = /^(.*CERT|UNABLE_TO_VERIFY|ERR_TLS|ERR_SSL|EPROTO$)/;
 const DENIED =
   /^(AccessDenied|InvalidAccessKeyId|SignatureDoesNotMatch|ExpiredToken|InvalidToken|AllAccessDisabled|Forbidden|AccountProblem|RequestTimeTooSkewed|403)/;
 const WRONG_REGION = /^(PermanentRedirect|AuthorizationHeaderMalformed|301)$/;
-/** These are final, even if they come in an answer with the status 200 or 5xx. */
+/** Errors that are never retried, even if the response has the status 200 or 5xx. */
 const REFUSED = /^(NoSuch|InvalidObjectState|InvalidPart|EntityToo|NotImplemented|501$)/;
-/** A wrong digest means that the body was damaged on its way. */
+/** Errors that are retried. A wrong digest is among them, since it means damage in transit. */
 const PASSING =
   /^(5\d\d|408|429|SlowDown|Throttl.*|RequestTimeout|OperationAborted|IncompleteBody|BadDigest|XAmzContentSHA256Mismatch|GarbledAnswer)$/;
 
@@ -56,11 +56,11 @@ function matcherOf(thrown: unknown, status?: number): (pattern: RegExp) => boole
 /** Whether the same request may succeed later. `status` is that of the answer, if there was one. */
 export function isTransient(thrown: unknown, status: number | undefined): boolean {
   if (thrown instanceof S3Failure) return false;
-  // The SDK signs the next request with the store's time.
+  // The SDK has corrected for clock skew, so a retry will have a valid signature.
   if ((thrown as SdkError).$metadata?.clockSkewCorrected) return true;
   const is = matcherOf(thrown, status);
   if (is(DENIED) || is(REFUSED)) return false;
-  // After the status 2xx, only a body that cannot be read is an error.
+  // An error despite a 2xx status means that the body was unreadable, so a retry may help.
   return is(BROKEN_CONNECTION) || is(PASSING) || is(/^2\d\d$/);
 }
 
@@ -79,7 +79,7 @@ export function s3Failure(
   if (thrown instanceof S3Failure) return thrown;
   const error = thrown as SdkError;
   const is = matcherOf(thrown, status);
-  // For an error page that is no XML, the SDK has only the error of its parser.
+  // If the error page is not XML, the SDK reports only a parse error, so show the HTTP status.
   const isUnnamed = status !== undefined && status >= 300 && error.Code === undefined;
   const detail = isUnnamed
     ? `HTTP status ${status}`
@@ -102,7 +102,7 @@ export function s3Failure(
   if (is(/^(NoSuchKey|NotFound|404)$/) && !is(/^NoSuchUpload$/)) {
     return new S3Failure('S3_NO_OBJECT', `there is no ${what} at ${where}`);
   }
-  // S3 answers this with 403, which would otherwise blame the credentials.
+  // Check for cold storage first: S3 reports it as 403, which looks like bad credentials.
   if (is(/^InvalidObjectState$/)) {
     const message = `${what} is in cold storage at ${where}, and cannot be read: restore it there first, as with aws s3api restore-object, and keep lifecycle rules from moving backups that you still need`;
     return new S3Failure('S3_COLD', message);

@@ -1,25 +1,25 @@
 /**
  * Sends the SDK's requests. The SDK's own handlers differ by version in what they time out, and
- * none of them sees whether an upload moves, or whether an answer in XML is whole.
+ * none of them detects a stalled upload or a truncated XML response.
  */
 import http, { type ClientRequest, type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { Readable } from 'node:stream';
 import { GarbledAnswer, rootOf } from './answer.ts';
 
-/** Fewer bytes than these are no sign of life, so that a trickle counts as silence. */
+/** The idle timer restarts only after this many bytes, so that a mere trickle still times out. */
 export const PROGRESS_BYTES = 4096;
 
 const SLICE_BYTES = 64 << 10;
-/** A store may refuse a body from this size on before it is sent (`Expect: 100-continue`). */
+/** Bodies of this size are sent with `Expect: 100-continue`, so that the store can refuse early. */
 const LARGE_BODY_BYTES = 1 << 20;
 const CONTINUE_MS = 1000;
-/** A page of 1,000 keys of the greatest length has a tenth of this. */
+/** The limit for a buffered response: about ten times a listing of 1,000 keys of maximum length. */
 const MAX_ANSWER_BYTES = 16 << 20;
-/** These are for the requests of the SDK itself, which fetch credentials. */
+/** Timeouts for the requests that the SDK makes on its own, to fetch credentials. */
 const DEFAULT_TIMEOUTS = { connect: 5000, silence: 30_000 };
 
-/** One request to the store. The handler reads its settings, and fills in the rest. */
+/** One request to the store. The caller sets the options; the handler sets `status` and `error`. */
 export interface Exchange {
   readonly connect: number;
   readonly silence: number;
@@ -49,7 +49,7 @@ interface SdkResponse {
 
 export class HttpHandler {
   readonly metadata = { handlerProtocol: 'http/1.1' };
-  /** The signal is the key, since it is the only option that every SDK passes on to a handler. */
+  /** Keyed by abort signal, the only request option that every SDK version passes to a handler. */
   readonly exchanges = new WeakMap<AbortSignal, Exchange>();
   readonly #agents = new Map<string, http.Agent>();
 
@@ -100,7 +100,7 @@ export class HttpHandler {
     const search = Object.entries(query)
       .map(([name, value]) => (value === null ? encode(name) : `${encode(name)}=${encode(value)}`))
       .join('&');
-    // This header is never signed, and the versions of the SDK differ in when they add it.
+    // Set `Expect` here, since SDK versions differ in when they add it. It is never signed.
     const { Expect: _, ...headers } = request.headers;
     return open({
       agent: this.#agents.get(protocol),
@@ -113,7 +113,7 @@ export class HttpHandler {
   }
 }
 
-/** Encodes as the signature does. */
+/** Percent-encodes text in the same way as AWS request signing. */
 function encode(text: string): string {
   const hex = (mark: string): string => `%${mark.charCodeAt(0).toString(16).toUpperCase()}`;
   return encodeURIComponent(text).replace(/[!'()*]/g, hex);
@@ -121,7 +121,7 @@ function encode(text: string): string {
 
 /** Ends a request that does not connect, makes no progress or is aborted. */
 class Watchdog {
-  /** Why this has ended the request. */
+  /** Why the watchdog has ended the request, if it has. */
   reason: Error | undefined;
   readonly #request: ClientRequest;
   readonly silence: number;
@@ -177,7 +177,7 @@ class Watchdog {
   }
 }
 
-/** Sends the body in slices, since only a finished write shows that bytes move. */
+/** Sends the body in slices, since progress is visible only when a write completes. */
 function sendBody(request: ClientRequest, body: Uint8Array | undefined, watchdog: Watchdog): void {
   const sendFrom = (from: number): void => {
     const to = from + SLICE_BYTES;
@@ -203,12 +203,12 @@ function sendBody(request: ClientRequest, body: Uint8Array | undefined, watchdog
     stopWaiting();
     sendFrom(0);
   };
-  // Not every proxy answers the expectation.
+  // Some proxies never send `100 Continue`, so send the body anyway after a short wait.
   const timer = setTimeout(begin, Math.min(CONTINUE_MS, watchdog.silence / 2));
   request.once('continue', begin).once('response', stopWaiting).once('close', stopWaiting);
 }
 
-/** The time for which the reader does not read is no silence of the store. */
+/** Streams the response body. The idle timer is paused while the reader applies back-pressure. */
 function bodyOf(
   request: ClientRequest,
   response: IncomingMessage,

@@ -85,9 +85,9 @@ async function latestInFolder(
 }
 
 /**
- * Below feature level 5 a copy has no history of its own. Given the origin of its last backup, this
- * finds a scheduled backup of another cluster. One by another directory is of the same cluster only
- * if leadership has moved between the two, which terms and indexes show.
+ * Looks for a scheduled backup by a different cluster than the one with the given origin. Below
+ * feature level 5 there are no history ids to compare. So a backup from another data directory
+ * counts as the same cluster's only if its term and index fit a change of leader.
  */
 async function rivalOf(
   backups: S3Backups,

@@ -1,4 +1,4 @@
-/** Pages through a listing, which is complete or ends with an error, and has each key once. */
+/** Pages through an S3 listing. It yields every key exactly once, or throws. */
 import type { _Object, ListObjectsV2CommandInput } from '@aws-sdk/client-s3';
 import { GarbledAnswer } from './answer.ts';
 import { S3Failure } from './failure.ts';
@@ -11,7 +11,7 @@ export interface ListedObject {
   readonly modified: number;
   /** Changes when the object is written again; '' if the store provides none. */
   readonly tag: string;
-  /** Whether its storage class forbids reading it, and it is not known to be restored. */
+  /** Whether the object is in cold storage, such as Glacier, and not known to be restored. */
   readonly isCold: boolean;
 }
 
@@ -21,12 +21,12 @@ interface Page {
   readonly objects: readonly ListedObject[];
   readonly folders: readonly ListedObject[];
   readonly token: string;
-  /** Whether the store says that there is more, or at least does not deny it. */
+  /** Whether more pages follow. `maybe` means that the store did not say. */
   readonly hasMore: 'yes' | 'maybe' | 'no';
 }
 
 const COLD_CLASSES = ['GLACIER', 'DEEP_ARCHIVE'];
-/** With this after its name, a folder sorts after its keys. */
+/** Appended to a folder's name, this gives a string that sorts after all keys in the folder. */
 const LAST_CHARACTER = '\u{10ffff}';
 
 const isBefore = (a: string, b: string): boolean => Buffer.from(a).compare(Buffer.from(b)) < 0;
@@ -38,7 +38,9 @@ export async function* listing(
   const { Prefix: prefix, StartAfter: after = '' } = query;
   const seen = new Set<string>();
   const positions = new Set<string>();
-  /** The folders in which the listing went on after a key, without their last slash. */
+  /**
+   * The folders (without trailing slash) inside which paging resumed by key rather than by token.
+   */
   const resumedIn = new Set<string>();
   let last = after;
   let emptyPages = 0;
@@ -73,14 +75,14 @@ export async function* listing(
 
 function pageOf(transfer: Transfer, query: Query): Promise<Page> {
   const { client, sdk, isAws } = transfer.connection;
-  // Other stores may refuse a header that they do not know.
+  // Ask only AWS for the restore status, since other stores may reject the unknown header.
   const input: Query = isAws ? { ...query, OptionalObjectAttributes: ['RestoreStatus'] } : query;
   return transfer.request(async (options) => {
     const output = await client.send(new sdk.ListObjectsV2Command(input), options);
     const { IsTruncated, KeyCount, Name, NextContinuationToken: token = '' } = output;
     const objects = (output.Contents ?? []).map(listedObject);
     const folders = (output.CommonPrefixes ?? []).map((one) => listedObject({ Key: one.Prefix }));
-    // Without IsTruncated, only an empty page shows the end, since any page may be a full one.
+    // If the store omits IsTruncated, only an empty page proves that the listing has ended.
     const mayHaveMore = token !== '' || objects.length + folders.length > 0;
     if (!mayHaveMore && (IsTruncated ?? KeyCount ?? Name) === undefined)
       throw new GarbledAnswer('it is no listing');
@@ -108,8 +110,8 @@ function isSorted(objects: readonly ListedObject[]): boolean {
 }
 
 /**
- * A store that sorts by folder lists `a/x` before `a-b`, and may then skip `a-b` as not being after
- * `a/x`. So the neighbours of `a/` must have been listed.
+ * Throws if paging may have skipped a key next to the folder `name`. A store that sorts by folder
+ * lists `a/x` before `a-b`, but may omit `a-b` when asked for the keys after `a/x`.
  */
 async function assertNoneSkipped(
   transfer: Transfer,

@@ -1,4 +1,4 @@
-/** Cuts the bytes of an upload into parts, of which two are in memory. */
+/** Splits an upload into parts, keeping at most two of them in memory. */
 import { commandLine } from '#support/shell';
 import { S3Failure } from './failure.ts';
 
@@ -7,7 +7,7 @@ const MIN_PART_BYTES = 8 * MIB;
 const MAX_PART_BYTES = 128 * MIB;
 /** This is a limit of S3. */
 const MAX_PARTS = 10_000;
-/** The parts beyond these have the greatest size, since the estimate was too low. */
+/** Parts after this number get the maximum size, since the size estimate was evidently too low. */
 const EQUAL_PARTS = 9000;
 const MAX_EXPECTED_BYTES = 2 ** 40;
 
@@ -15,8 +15,8 @@ const MAX_EXPECTED_BYTES = 2 ** 40;
 export type PartSizes = (number: number) => number;
 
 /**
- * R2 demands one size of all parts but the last, so that size leaves room for twice the estimate.
- * Throws S3Failure if the estimate is too large.
+ * Chooses a part size that fits twice the estimate, since Cloudflare R2 requires all parts but the
+ * last to be equal. Throws S3Failure if the estimate is too large.
  */
 export function partSizes(expectedBytes: number): PartSizes {
   if (expectedBytes > MAX_EXPECTED_BYTES) throw tooLarge('about', expectedBytes);

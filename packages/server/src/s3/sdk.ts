@@ -71,7 +71,8 @@ export async function openClient(sdk: Sdk, given: string): Promise<S3Connection>
     // Other stores do not support trailing checksums; S3Bucket sends one as a header.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
-    // Transfer repeats requests, whatever the AWS settings say.
+    // Turn the SDK's retries off, whatever the AWS settings say, since `Transfer` does the
+    // retrying.
     maxAttempts: 1,
     retryMode: 'standard',
     requestHandler: handler as unknown as RequestHandler,

@@ -1,6 +1,6 @@
 /**
- * Repeats the requests of one listing, download or upload until they succeed, are refused, or have
- * failed for too long. The SDK repeats nothing.
+ * Retries the requests of one listing, download or upload until they succeed, are refused, or have
+ * failed for too long. The SDK's own retries are off.
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -10,18 +10,18 @@ import type { S3Connection } from './sdk.ts';
 
 /** All times are in ms. */
 export interface Limits {
-  /** For how long a failing request is repeated beyond its first attempts. */
+  /** For how long a failing request is retried, beyond a minimum number of attempts. */
   readonly patience: number;
   readonly connect: number;
-  /** For how long a request may make no progress. A repetition may take twice as long. */
+  /** For how long a request may make no progress. The limit doubles after a timeout. */
   readonly silence: number;
-  /** The pause before the first repetition, which doubles with each further one. */
+  /** The delay before the first retry. It doubles with each further retry. */
   readonly pause: number;
   /** After this many pages in a row without a new key, a listing counts as endless. */
   readonly emptyPages: number;
 }
 
-/** These suit a member, which reports a failure and tries again by itself. */
+/** The default limits. They are short, since a member reports a failure and tries again later. */
 export const LIMITS: Limits = {
   patience: 5000,
   connect: 5000,
@@ -30,7 +30,10 @@ export const LIMITS: Limits = {
   emptyPages: 5000,
 };
 
-/** A command has no later try, and neither has the work that a long transfer has done. */
+/**
+ * The retry time for CLI commands, which nobody reruns automatically, and for long transfers, which
+ * would lose much work.
+ */
 export const LONG_PATIENCE = 45_000;
 
 const MIN_ATTEMPTS = 3;
@@ -39,7 +42,7 @@ const MAX_SILENCE_DOUBLINGS = 2;
 
 export type Send<T> = (options: { readonly abortSignal: AbortSignal }) => Promise<T>;
 
-/** Sends one request at a time. Every transfer must be ended. */
+/** Sends one request at a time, with retries. The caller must call `end` when it is done. */
 export class Transfer {
   readonly connection: S3Connection;
   readonly limits: Limits;
@@ -60,7 +63,7 @@ export class Transfer {
     this.url = url;
     this.#signal = signal;
     connection.transfers.add(this);
-    // Many downloads share one signal, of which Node would warn.
+    // Many downloads share one signal, which would trigger Node's MaxListeners warning.
     if (signal) setMaxListeners(0, signal);
     signal?.addEventListener('abort', this.end);
     if (signal?.aborted) this.end();
@@ -73,7 +76,7 @@ export class Transfer {
     this.connection.transfers.delete(this);
   };
 
-  /** Throws S3Failure. The request may be silent for `slowness` times as long as others. */
+  /** Sends a request with retries, or throws S3Failure. `slowness` multiplies its idle timeout. */
   async request<T>(send: Send<T>, slowness = 1): Promise<T> {
     for (;;) {
       try {
@@ -86,7 +89,7 @@ export class Transfer {
     }
   }
 
-  /** Sends a request once, and throws its own error. */
+  /** Sends a request once. Errors are thrown as they are, not as S3Failure. */
   async attempt<T>(send: Send<T>, slowness = 1, isDownload = false): Promise<T> {
     const abortSignal = this.#ended.signal;
     abortSignal.throwIfAborted();
@@ -127,7 +130,7 @@ export class Transfer {
     this.#timeouts = 0;
   }
 
-  /** Makes the next pause short, but gives the transfer no more time. */
+  /** Resets the back-off delay, but does not extend the total time for retries. */
   hurry(): void {
     this.#pauses = 0;
   }

@@ -12,17 +12,17 @@ import { Transfer } from './transfer.ts';
 
 type NewObject = ObjectName & Encryption & Pick<CreateMultipartUploadCommandInput, 'Metadata'>;
 
-/** A member does nothing else while it hashes, so it hashes this much at a time. */
+/** Hashing blocks the member's event loop, so it is done in slices of this size. */
 const HASHED_BYTES = 1 << 20;
 /** If an upload cannot be aborted in this time, its parts stay until a lifecycle rule ends it. */
 const ABORT_MS = 3000;
 
 /**
- * A request seems silent while the network's buffers drain, which hold up to some MiB. The first
- * attempt allows for 1 Mbit/s, and repetitions for less.
+ * Scales the idle timeout by the body's size, since an upload shows no progress while several MiB
+ * drain from network buffers. The first attempt allows for 1 Mbit/s, and retries for less.
  */
 const slownessOfBody = ({ length }: Uint8Array): number => 1 + Math.min(length / 2 ** 20, 5);
-/** Some stores copy all parts before they answer. */
+/** Scales the timeout for completing an upload, since some stores first copy all its parts. */
 const slownessOfCompletion = (bytes: number): number => 1 + Math.min(bytes / 2 ** 28, 100);
 
 export async function put(transfer: Transfer, object: NewObject, Body: Uint8Array): Promise<void> {
@@ -138,14 +138,18 @@ class UploadInParts {
           throw new GarbledAnswer('it names no object');
       }, slownessOfCompletion(size));
     } catch (error) {
-      // If only the answer to an attempt was lost, the store no longer knows the upload.
+      // An earlier attempt may have succeeded and lost its response. The store then rejects the
+      // retry as an unknown upload, so check whether the object is there.
       const { status = 0 } = this.#transfer;
       const isRefusedRepetition = attempts > 1 && [400, 404].includes(status);
       if (!isRefusedRepetition || !(await this.#isStored())) throw error;
     }
   }
 
-  /** Compares the bytes, since an older object may have the same key, size and metadata. */
+  /**
+   * Whether the upload has succeeded. Compares the content, since an older object may have the same
+   * key, size and metadata.
+   */
   async #isStored(): Promise<boolean> {
     this.#transfer.progressed();
     const pieces = new Download(this.#transfer, this.#name).pieces();
@@ -162,7 +166,7 @@ class UploadInParts {
 
   async #abort(): Promise<void> {
     const { connection, limits, url } = this.#transfer;
-    // This stops the part that may be under way.
+    // Cancel any part that is still being uploaded.
     this.#transfer.end();
     const last = new Transfer(connection, limits, url, AbortSignal.timeout(ABORT_MS));
     const input = { ...this.#name, UploadId: this.#id };

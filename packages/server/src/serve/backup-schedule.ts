@@ -33,9 +33,7 @@ const STOP_MS = 3500;
 const NO_PROBLEMS: ReadonlyMap<string, string> = new Map();
 
 export class BackupSchedule {
-  /**
-   * The member's options for the archive of the log, if that is on, and for status and problems.
-   */
+  /** The node options that enable log archiving, if configured, and the reporting of backups. */
   readonly options: Pick<NodeOptions, 'archive' | 'scheduledBackups'>;
   readonly #backups: S3Backups;
   readonly #settings: BackupSettings;
@@ -97,7 +95,7 @@ export class BackupSchedule {
     if (this.#running !== null && this.#running.asLeader !== this.#isLeader) this.#run();
   }
 
-  /** This is called again if the node is restarted. */
+  /** Starts the schedule. It is called again whenever the node restarts. */
   begin(node: RunningNode): void {
     const { archive } = this.#settings;
     const checkEvery = Math.min(CHECK_MS, INTERVALS_PER_CHECK * (archive?.interval ?? Infinity));
@@ -124,7 +122,7 @@ export class BackupSchedule {
     const [scheduler, asLeader, abort] = [this.#scheduler!, this.#isLeader, new AbortController()];
     this.#running = { asLeader, abort };
     scheduler.report.changeRole();
-    // A change of role is reported in the middle of a step, so this waits for the step to end.
+    // The node reports a role change in the middle of a Raft step, so start after that step.
     this.#work = nextTurn().then(async () => {
       if (abort.signal.aborted) return;
       await runTask(asLeader ? scheduler.lead() : scheduler.follow(), abort.signal);

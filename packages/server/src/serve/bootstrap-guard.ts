@@ -28,7 +28,7 @@ export function bootstrapGuard(
   logger: Logger,
   signal = new AbortController().signal,
 ): NonNullable<Bootstrap['guard']> {
-  // The guard tries again by itself, and logs the failure meanwhile.
+  // Fail fast: the guard has its own retries, and logs the failure between them.
   const backups = new S3Backups(bucket.with({ patience: 0 }), prefix);
   let attempts = 0;
   let logged = { code: '', at: 0 };

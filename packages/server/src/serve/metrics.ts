@@ -335,7 +335,8 @@ function archiveMetrics(page: Page, archive: NonNullable<MemberStatus['archive']
 
 function restorableMetrics(page: Page, status: MemberStatus, failure: string): void {
   const { restorable = null } = status.backupSchedule ?? {};
-  // A new leader first reads the newest backup, which may take longer than an alert waits.
+  // Omit these metrics until there is a result. A new leader first verifies the newest backup, and
+  // reporting 0 for that long could fire an alert.
   if (restorable === null && failure === '') return;
   const { obstacle, ranges = [], checkedAt = 0 } = restorable ?? {};
   page.add({

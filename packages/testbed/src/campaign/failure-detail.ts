@@ -40,7 +40,7 @@ export interface DetailedFailure {
   readonly shrunk?: string | null;
   /** A test file that fails in the same way. */
   readonly test?: string | null;
-  /** Only the first failure of each finding has one. */
+  /** The diagnosed cause. Only the first failure of each finding is diagnosed. */
   readonly diagnosis?: Cause | undefined;
 }
 
@@ -72,7 +72,7 @@ export class FailureSaver {
   readonly #out: string;
   readonly #activeConfig: ActiveConfig;
   readonly #saved = new Map<number, Saved>();
-  /** The config's own thread for programs is busy with the campaign, so this one saves them. */
+  /** A second thread for saving failed runs of programs, since the campaign occupies the first. */
   readonly #spare: RemotePrograms | undefined;
 
   constructor(sourceOf: (unit: number) => ScenarioSource, out: string, activeConfig: ActiveConfig) {

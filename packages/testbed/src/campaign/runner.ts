@@ -126,7 +126,7 @@ export class UnitRunner {
   /** The search for a divergence is rare, and blocks this thread. */
   *#again(first: UnitResult): Steps<UnitResult> {
     const second = yield* this.#once(first.unit, first.seed, first);
-    // Only the first run has the search, which may have met a known finding.
+    // Only the first run includes the search, so only its verdict may be `known` for that reason.
     const isAlike =
       second.verdict === first.verdict || (first.verdict === 'known' && second.verdict === 'pass');
     if (second.hash === first.hash && isAlike) {

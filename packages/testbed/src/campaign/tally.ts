@@ -21,7 +21,7 @@ export interface Undecided {
 
 /** Totals for one scenario. */
 export type ScenarioCounts = Record<'runs' | 'inconclusive' | 'simulatedMicros', number> & {
-  /** The runs that have met only known findings. It is absent if there are none. */
+  /** The number of runs that hit only known findings. Absent if there are none. */
   known?: number;
 };
 
@@ -165,7 +165,7 @@ export class CampaignTally {
     this.#hash = BigInt.asUintN(64, this.#hash + BigInt(`0x${other.hash}`));
   }
 
-  /** @internal Adds the known findings of a run before the first seed, which is no unit. */
+  /** @internal Counts the known findings of a preliminary run, which is not one of the seeds. */
   tolerate(result: UnitResult): void {
     for (const one of toleratedIn(result)) this.#tolerated.add(one);
   }

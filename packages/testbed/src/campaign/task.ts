@@ -12,7 +12,7 @@ export interface ScenarioSource {
   readonly origin?: string;
   /** The member names that the scenario may use, if the config fixes them. */
   readonly members?: readonly string[];
-  /** The names that its `mix` may use, if there is a config. */
+  /** The operation names that the scenario's `mix` may use, if there is a config. */
   readonly operations?: OwnOperations;
 }
 
@@ -27,7 +27,7 @@ export interface CampaignWork {
 export interface ParsedWork extends CampaignWork {
   /** The scenarios once more, so that workers need no parser. */
   readonly parsed: readonly Scenario[];
-  /** The findings that the config sets aside. */
+  /** The config's known findings, which do not fail the campaign. */
   readonly known?: readonly KnownFinding[] | undefined;
 }
 

@@ -12,7 +12,7 @@ export interface TaskThread {
   readonly id: number | undefined;
   /** The user's function that is running, or in which the thread has died. */
   readonly running?: RunningHandler;
-  /** For programs: names the hosts that keep its run busy. */
+  /** For programs: describes which hosts keep the run busy by exchanging messages. */
   readonly exchange?: string | null;
   /** Resolves once the thread has loaded its code. */
   load(): Promise<unknown>;

@@ -1,6 +1,6 @@
 /**
  * Counts the violations that do not fail a campaign: findings that the config lists as known, and
- * those that a scenario expects. The sums do not depend on the order of their parts.
+ * those that a scenario expects. The totals do not depend on the order in which results arrive.
  */
 import type { FindingIdentity, KnownFinding, RunResult } from 'seedraft/sim';
 import { identityText, knownEntryOf } from '#simulator';
@@ -8,14 +8,14 @@ import { isFinding, type UnitResult } from './unit.ts';
 
 export interface Tolerated {
   readonly identity: FindingIdentity;
-  /** Whether its scenario expects it. Otherwise the config lists it as known. */
+  /** True if the scenario expects the violation, false if the config lists it as known. */
   readonly isExpected: boolean;
   readonly runs: number;
-  /** The first run that has ended at it. It is absent if only searches have met it. */
+  /** The first run that ended with this violation. Absent if only searches have hit it. */
   readonly example?: Pick<UnitResult, 'unit' | 'seed'>;
 }
 
-/** Gives a unit the verdict `known`, unless something else is wrong with it. */
+/** Gives a run the verdict `known` if it hit known findings and nothing else is wrong with it. */
 export function withKnown<Unit extends Pick<UnitResult, 'verdict' | 'rule' | 'identity'>>(
   unit: Unit,
   searched: Pick<RunResult, 'known'> | null,
@@ -52,7 +52,7 @@ export class ToleratedSums {
     this.#sums.set(key, { ...one, runs: runs + one.runs, ...(first && { example: first }) });
   }
 
-  /** Sorted by their text. */
+  /** Returns the counts, sorted by the description of each violation. */
   list(): Tolerated[] {
     return [...this.#sums.keys()].sort().map((key) => this.#sums.get(key)!);
   }

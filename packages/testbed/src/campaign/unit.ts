@@ -52,7 +52,9 @@ export const isFailure = ({ verdict }: Pick<UnitResult, 'verdict'>): boolean =>
 export const isFinding = ({ verdict, rule }: { verdict: string; rule: string | null }): boolean =>
   (verdict === 'violation' || verdict === 'liveness') && rule !== 'EXPECT';
 
-/** Names a failure. Failures with the same name are one finding, which is told and counted once. */
+/**
+ * Names a failure. Failures with the same name are one finding, which is reported and counted once.
+ */
 export function kindOf({ verdict, rule, check, identity, culprit, sentence }: UnitResult): string {
   if (identity !== undefined && isFinding({ verdict, rule })) return identityText(identity);
   // Without a rule the message is all that tells failures apart, and its numbers vary.
@@ -61,7 +63,7 @@ export function kindOf({ verdict, rule, check, identity, culprit, sentence }: Un
   return [check ?? rule, culprit ?? []].flat().join(' ');
 }
 
-/** A rule whose name holds a drawn value could otherwise fill the disk with run folders. */
+/** Limits the run folders: a rule whose name includes a random value yields countless findings. */
 export const MAX_SAVED_FINDINGS = 50;
 
 /** Groups failures by their finding, in the order of each group's first one. */

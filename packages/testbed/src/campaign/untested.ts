@@ -36,7 +36,7 @@ export interface Untested {
   readonly sentence: string;
 }
 
-/** The counts of one run. */
+/** Counts the handlers and faults that one run has exercised. */
 export function exercisedBy(scenario: Scenario, plan: Plan, result: RunResult): Exercised {
   const { handlers, search, missedFaults = [] } = result;
   const written = writtenFaultsOf(scenario, plan);

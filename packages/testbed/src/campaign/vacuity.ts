@@ -46,7 +46,7 @@ const EXPECTED_OF_USER_MACHINE = {
  * in one run of a hundred, so fewer runs often miss it by chance.
  */
 export const RARE_RUNS = 1024;
-/** The same for a protocol's faults, the rarest of which occurs in one timed run of twenty. */
+/** Like RARE_RUNS, for protocols. Their rarest fault occurs in one of twenty timed runs. */
 const RARE_PROTOCOL_RUNS = 512;
 
 /** Everything that runs of this system must exercise. */

@@ -33,7 +33,7 @@ interface CampaignKeys {
    * shipped scenarios. Default: `swarm`.
    */
   readonly scenarios?: readonly (string | ScenarioInput)[];
-  /** Findings that `fuzz` counts and goes on from, each with a reason. */
+  /** Known bugs, each with a reason. `fuzz` counts them but does not stop at them. */
   readonly known?: readonly KnownFinding[];
 }
 

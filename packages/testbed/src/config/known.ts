@@ -1,4 +1,4 @@
-/** Validates the `known` list of a config: the findings that campaigns set aside. */
+/** Validates the `known` list of a config: the findings that do not fail a campaign. */
 import { IDENTITY_FIELDS, isRecord } from '#simulator';
 
 const EXAMPLE =

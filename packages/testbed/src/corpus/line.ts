@@ -232,7 +232,7 @@ const campaign = z
     }),
     /** Path of the config, if any, for printed commands. It may differ between machines. */
     configFile: z.string().nullable(),
-    /** The config's known findings, which its hash covers. */
+    /** The config's known findings. They are stored because they affect the hash. */
     known: z
       .array(z.strictObject({ ...findingFields, reason: z.string() }))
       .readonly()

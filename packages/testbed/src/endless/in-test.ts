@@ -18,22 +18,29 @@ export interface TestLimit {
 
 export type Limited<T> = { readonly value: T } | { readonly problem: string };
 
-/** A slow run may meet its endless handler only after the first look. */
+/**
+ * When to check a second time, since a slow run may reach its endless loop after the first check.
+ */
 const SECOND_LOOK_MS = 300_000;
-/** Further seeds, and fast-check's shrinking, must not wait as long again for the same handler. */
+/**
+ * Shorter limits, in ms, once a handler is known to hang, so that further seeds and fast-check's
+ * shrinking fail quickly.
+ */
 const LIMITS_OF_KNOWN = [250, 2_000];
 /** At the time limit, a call that has lasted this long is taken to be the cause. */
 const SUSPECT_MS = 1_000;
 
-/** Holds the message about the endless handler of a config. */
+/** For each config in which a handler has hung: that handler and the error message. */
 const known = new WeakMap<object, { readonly handler: string; readonly problem: string }>();
 
-/** Traps and fake timers replace `performance.now`, perhaps before this module is loaded. */
+/**
+ * The real clock. Determinism checks and fake timers may already have replaced `performance.now`.
+ */
 const now = (Object.getPrototypeOf(performance) as typeof performance).now.bind(performance);
 
 /**
- * Returns the value of `action`, or says why it did not end. An action that is stopped before
- * `timeout`, and has no endless handler, begins again.
+ * Returns the value of `action`, or says why it did not end. The action is interrupted at intervals
+ * to check for a hanging handler, and restarted if there is none.
  */
 export function withTestLimit<T>(
   { subject, timeout: given, lookAfter }: TestLimit,

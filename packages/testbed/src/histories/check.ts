@@ -71,7 +71,7 @@ const UNTIMED = {
   'other kind': 'has another form of time than the first event',
 };
 
-/** Without their times, the lines of joined logs would pass for the order of the events. */
+/** Requires a timestamp on every event, since line order is misleading in concatenated logs. */
 function expectTimes({ untimed, untimedCause }: ReadHistory): void {
   if (untimed === null) return;
   throw new UsageError(

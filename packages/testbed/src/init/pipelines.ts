@@ -4,8 +4,8 @@ import type { Layout } from './layout.ts';
 const FUZZ = 'seedraft fuzz --for 2m';
 
 /**
- * In minutes. Only the steps that can hang get a limit; the job's is the sum, so that it still
- * uploads.
+ * Timeouts of the CI steps, in minutes. The job's timeout is their sum, so that results are still
+ * uploaded after a step has hung.
  */
 const LIMITS = { install: 10, fuzz: 10, tests: 15, nightly: 70, upload: 15 };
 const { install, fuzz, tests, nightly, upload } = LIMITS;

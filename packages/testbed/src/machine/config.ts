@@ -179,6 +179,6 @@ export interface DefinitionConfig<
   settled?(machine: { readonly state: NoInfer<State> }): void;
   /** The scenarios that `fuzz` runs by default: objects, files or names. Default: `machine`. */
   readonly scenarios?: readonly (string | ScenarioInput)[];
-  /** Findings that `fuzz` counts and goes on from, each with a reason. */
+  /** Known bugs, each with a reason. `fuzz` counts them but does not stop at them. */
   readonly known?: readonly KnownFinding[];
 }

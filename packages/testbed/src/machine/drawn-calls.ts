@@ -77,7 +77,7 @@ export class DrawnCalls {
 
   #choose({ commands, queries, isFixed }: Menu, draw: UserDraw): Item | undefined {
     if (draw.mix !== undefined && !isFixed) {
-      // An earlier version may lack the operation.
+      // This may find nothing, since an earlier version of the machine may lack the operation.
       const name = draw.weighted(draw.mix);
       return [...commands, ...queries].find(([f]) => f === name);
     }

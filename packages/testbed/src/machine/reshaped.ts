@@ -1,13 +1,14 @@
 /**
- * Tells an input whose schema has another shape now from one whose value is excluded. A fix
- * excludes values. With another shape, a kept call would pass without testing anything.
+ * Finds out why a schema rejects the input of a saved regression test. If a fix has excluded the
+ * value, the call can be skipped. If the schema's shape has changed, the call must be updated, or
+ * the test would pass without testing anything.
  */
 import { parseInput, type Schema, type Spec } from '#machine';
 import { isRecord } from '#simulator';
 import { candidatesOf } from './callers.ts';
 import { callerFromJson } from './view.ts';
 
-/** zod and valibot word a value of another type like this. A fix may well exclude null or NaN. */
+/** Matches zod's and valibot's wrong-type messages, except for values that a fix may exclude. */
 const OTHER_TYPE =
   /expected (?:string|number|boolean|bigint|object|array|date)\b.* received (?!null|NaN|-?Infinity)/i;
 const UNKNOWN_KEY = /^Unrecognized key|^Invalid key|must be removed$/;
@@ -27,7 +28,9 @@ function hasOtherShape(issues: readonly Issue[], input: unknown): boolean {
   });
 }
 
-/** Whether a value that its schema refuses lacks a field, or has an unknown one or another type. */
+/**
+ * Whether the schema rejects the input for its shape: a missing or unknown field, or a wrong type.
+ */
 export function isReshaped(schema: Schema, input: unknown): boolean {
   try {
     const { issues = [] } = schema['~standard'].validate(input) as { issues?: readonly Issue[] };
@@ -39,7 +42,7 @@ export function isReshaped(schema: Schema, input: unknown): boolean {
 
 /**
  * Returns the path of a field that the schema strips, as it does after a rename. A transform may
- * drop a field too, so this only counts one in which the schema would accept anything.
+ * drop a field too, so a field counts only if the schema accepts any value in it.
  */
 export function strippedField(schema: Schema, input: unknown, parsed: unknown): string | null {
   function search(given: unknown, kept: unknown, whole: (part: unknown) => unknown): string | null {
@@ -60,7 +63,8 @@ export function strippedField(schema: Schema, input: unknown, parsed: unknown): 
 }
 
 /**
- * A caller is an output of its schema, so this can only tell if the schema takes its own outputs.
+ * Like `isReshaped`, for a saved caller. A caller is the schema's output, not its input, so this
+ * works only for schemas that accept their own output.
  */
 export function isReshapedCaller(spec: Spec, caller: unknown): boolean {
   const schema = spec.caller?.schema;

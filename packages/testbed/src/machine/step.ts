@@ -22,10 +22,10 @@ export type MachineStep = { readonly index: number; readonly time: number } & (
   | { readonly kind: 'timers' }
 );
 
-/** The step that no machine has taken yet. Checks may take earlier steps again before it. */
+/** The newest step, until a machine executes it. Checks may replay older steps in the meantime. */
 let untaken: MachineStep | null = null;
 
-/** Lets the first machine that takes this step print its log lines. */
+/** Marks a step as new, so that its log lines are printed only the first time it is executed. */
 export function markNew(step: MachineStep): void {
   untaken = step;
 }

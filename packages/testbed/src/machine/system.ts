@@ -135,7 +135,7 @@ function replayedSystem(config: DefinitionConfig, common: Common, workload: Work
   };
 }
 
-/** The model's functions have the names of the machine's, so messages must tell them apart. */
+/** Prefixes "in the model" in messages, since the model and the machine share function names. */
 class ModelWatch extends Watch {
   override during<T>(handler: string, action: () => T): T {
     return super.during(`in the model, ${handler}`, action);

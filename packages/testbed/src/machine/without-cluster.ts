@@ -50,7 +50,7 @@ interface Played {
 const NOT_REPEATED =
   'The same calls passed when they ran again. Likely cause: module state, such as a cache outside of the state. Move it into state().';
 
-/** Only the calls of a finding print their log lines. */
+/** Silences the handlers' logs. They are printed only when a finding's calls are replayed. */
 const quietly = <T>(action: () => T): T => withHandlerLogs(undefined, action);
 
 /** The operations that a search for a given finding may spend, which takes a few seconds. */
@@ -109,7 +109,9 @@ export class RunsWithoutCluster implements WithoutCluster {
     }
   }
 
-  /** The search goes on from the findings that `isSetAside` accepts, by default the known ones. */
+  /**
+   * Runs the search. It continues past findings that `isSetAside` accepts, by default known ones.
+   */
   #search(
     plan: Plan,
     asked: Asked,
@@ -124,7 +126,7 @@ export class RunsWithoutCluster implements WithoutCluster {
     let found!: MachineFailure;
     const goesOn = (thrown: MachineFailure): boolean => {
       const { steps } = search;
-      // A search defers some checks, so with all of them its steps may fail in another way.
+      // The search defers some checks, so a replay with all checks may fail differently.
       found = (isSetAside(thrown.identity()) ? null : this.#replay(plan, steps).failure) ?? thrown;
       // If the initial state fails, there is no other state to go on from.
       if (steps.length === 0 || !isSetAside(found.identity())) return false;
@@ -181,8 +183,9 @@ function stepsOf(calls: readonly PlannedCall[]): RunnerStep[] {
 }
 
 /**
- * Throws UserMistake for a step that does not fit, so that a scenario for other code cannot pass by
- * doing nothing. A step that a fix may have made impossible only gets a note.
+ * Whether a saved step can be run. Throws UserMistake if it does not fit the definition, so that an
+ * outdated scenario cannot pass by doing nothing. A step that a fix may have ruled out is skipped
+ * with a note.
  */
 function isTakable(
   { version: { spec, isEarlier }, waiting, session }: Runner,

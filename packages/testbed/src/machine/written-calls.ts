@@ -13,7 +13,7 @@ import type { CallStep } from './runner/steps.ts';
 import { callerFromJson, operationNamed } from './view.ts';
 import { EMPTY_READ, operationNames, operationOf, understands } from './workload.ts';
 
-/** The note of a run that has not tested all of its calls ends like this. */
+/** The ending of the note for a run that did not send all of its scripted calls. */
 export const UNSENT = 'of workload.calls were sent';
 
 export const goneText = (spec: Spec, f: string): string =>
@@ -34,7 +34,8 @@ export function refusalOf(spec: Spec, { f, input }: CallStep, place: string): st
 }
 
 /**
- * Like `refusalOf`, for a kept call. It also throws if the handler would not get the whole call.
+ * Like `refusalOf`, for a call in a saved test. Also throws if the caller's shape has changed, or
+ * if the schema would strip a field of the input.
  */
 export function refusalOfKept(spec: Spec, call: CallStep, place: string): string | null {
   const { f, input, caller } = call;
@@ -82,7 +83,7 @@ export function withWrittenCalls(
         if (sent === own.length) return EMPTY_READ;
         const { sending, mode } = own[sent]!;
         const version = earlier !== undefined && !isUpgraded() ? earlier : spec;
-        // A call that the running version lacks waits, for the upgrade or until the run ends.
+        // If the running version lacks this operation, hold the call back until the upgrade.
         if (
           earlier !== undefined &&
           !understands(operationNamed(version, sending.f), sending.input)

@@ -31,7 +31,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly sometimes: readonly string[];
   /** It is set in the thread that has bundled the config. */
   location: Location | null = null;
-  /** Names the hosts that keep the latest run of `playLater` busy. */
+  /** Describes which hosts keep the latest `playLater` run busy by exchanging messages. */
   exchange: string | null = null;
   readonly #config: ProgramsConfig;
   readonly #bundle: Work['bundle'];
@@ -55,7 +55,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   }
 
   /**
-   * Returns the same programs, which can run while these are busy. Their thread starts when used.
+   * Returns a copy with its own worker thread, started on first use, so that both can run at once.
    */
   withOwnThread(): RemotePrograms {
     return new RemotePrograms(this.#config, this.#bundle);

@@ -52,7 +52,7 @@ const OWN_MODULES = {
 /** Real servers are checked in the first runs, in one of so many, and in each that may be saved. */
 const VERIFIED_FIRST = 2;
 const VERIFIED_EVERY = 16;
-/** In real ms: how often the caller is told what a long run does. */
+/** How often a long run reports its activity to the calling thread, in real ms. */
 const EXCHANGE_EVERY = 1_000;
 
 async function load() {

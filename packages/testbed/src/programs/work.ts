@@ -36,7 +36,7 @@ export interface Progress {
   readonly progress:
     | { readonly races: string | RaceFinding }
     | { readonly trace: readonly string[] }
-    /** Names the hosts that keep the run busy. */
+    /** A progress report: which hosts keep the run busy by exchanging messages. */
     | { readonly exchange: string | null };
 }
 

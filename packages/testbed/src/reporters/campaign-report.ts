@@ -17,7 +17,7 @@ export interface CampaignReport {
   >;
   /** All failures, including those after the counted seeds. */
   readonly failures: readonly DetailedFailure[];
-  /** The findings that the config sets aside. It is absent if the campaign has no config. */
+  /** The config's known findings. Absent if the campaign has no config. */
   readonly known?: readonly KnownFinding[];
   readonly vacuity: Vacuity;
   readonly verdict: CampaignVerdict;

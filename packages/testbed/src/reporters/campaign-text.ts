@@ -111,7 +111,8 @@ function briefCounts(report: CampaignReport): string {
 }
 
 /**
- * One mistake may break several rules. A finding with the cause of an earlier one gets one line.
+ * Formats the findings. One bug may break several rules, so a finding with the same cause as an
+ * earlier one is reduced to a single line.
  */
 function findingBlocks({ failures, known }: CampaignReport): string[] {
   const byCause = new Map<string, string[]>();

@@ -42,7 +42,7 @@ export interface FailureReport {
   readonly diagnosis?: Cause | undefined;
   /** A test file that fails in the same way. */
   readonly test?: string | null;
-  /** The line that says how to set it aside, if the user has a config. */
+  /** The line that says how to list this finding as known, if the user has a config. */
   readonly setAside?: string | undefined;
   /** How many other runs have the same finding. */
   readonly others?: number;

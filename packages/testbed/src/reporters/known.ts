@@ -1,4 +1,4 @@
-/** What is printed about known findings: how to set one aside, and which have occurred. */
+/** Output about known findings: how to list a finding as known, and which have occurred. */
 import pc from 'picocolors';
 import type { FindingIdentity, KnownFinding, RunResult } from 'seedraft/sim';
 import { identityText, knownEntryOf } from '#simulator';
@@ -21,7 +21,10 @@ export function knownCounts({ known, result }: Report): KnownCount[] {
   );
 }
 
-/** The entries that no run has met. A failure ends a run early, so none is named after one. */
+/**
+ * The entries of `known` that no run has hit. Empty if any run failed, since that run ended early
+ * and might have hit them later.
+ */
 export function unusedEntries({ known = [], result, failures }: Report): KnownFinding[] {
   if (failures.length > 0 || result.tally.units === 0) return [];
   const met = result.tally.tolerated.filter(({ isExpected }) => !isExpected);
@@ -44,7 +47,10 @@ export function knownLines(report: Report): string[] {
   ];
 }
 
-/** The line with which a config sets this finding aside. A second key would replace the first. */
+/**
+ * Tells the user what to add to the config to mark this finding as known. If the config has a
+ * `known` list, shows only the entry, since a second `known` key would replace the first.
+ */
 export function setAsideLine(identity: FindingIdentity, hasList: boolean): string {
   const entry = sourceOf({ ...identity, reason: 'not fixed yet' }, () => undefined);
   return unwrapped(
@@ -52,7 +58,7 @@ export function setAsideLine(identity: FindingIdentity, hasList: boolean): strin
   );
 }
 
-/** Notes about the known findings of one run: those that its search has met, and its failure. */
+/** Notes for the known findings that one run has hit, in its search or as its failure. */
 export function knownNotes(
   known: readonly KnownFinding[] | undefined,
   result: Pick<RunResult, 'verdict' | 'rule' | 'identity' | 'known'>,

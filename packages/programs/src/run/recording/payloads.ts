@@ -98,7 +98,7 @@ export function decoderFor(bytes: Buffer): Decoder | null {
   return REQUEST.test(leadingText(bytes)) ? httpDecoder() : null;
 }
 
-/** Describes a write without knowing those before it. */
+/** Decodes one socket write for display, without the context of earlier writes. */
 export function describeWrite(bytes: Buffer, isWebSocket: boolean): Payload | null {
   if (isWebSocket) return webSocketFrame(bytes);
   if (RESPONSE.test(leadingText(bytes))) return httpDecoder()(bytes, false);

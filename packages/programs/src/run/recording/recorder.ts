@@ -105,7 +105,7 @@ export class ProgramRecorder {
   readonly #choices: Choice[] = [];
   readonly #events: RecordedEvent[] = [];
   readonly #recordEvent: ReturnType<typeof eventRecorder>;
-  /** How much of the journal belongs to events that are complete. */
+  /** How many of the journal's entries and arrivals have been assigned to a recorded event. */
   #completed = { entries: 0, arrivals: 0 };
 
   constructor(plan: Plan, system: ProgramsSystem) {
@@ -241,7 +241,7 @@ export class ProgramRecorder {
     this.onEvent?.(this.#events[number]!);
   }
 
-  /** Call it when the run has ended. */
+  /** Records the last event. Call this when the run has ended. */
   finish(): void {
     this.#completeEvent();
   }
@@ -277,7 +277,9 @@ export class ProgramRecorder {
       : this.#traced(withSubject(recording, result), result, transactions);
   }
 
-  /** Without `transactions`, the facts lack those of databases. */
+  /**
+   * Converts a message for the recording. Database details are included only with `transactions`.
+   */
   #recorded(message: Message, id: number, transactions?: Transactions): RecordedMessage {
     const { connection, from, to, type, ordinal, detail, sent, read, statement, size, waited } =
       message;
@@ -316,8 +318,8 @@ export class ProgramRecorder {
     );
     const trace = new RequestTrace(this.#journal, transactions, deliveries);
 
-    // A user's rule for the end looks at the result of the last operation, unless it is about a
-    // value that was to reach a host.
+    // A user's end-of-run rule is assumed to concern the last operation, unless its message names a
+    // value that should have reached a host.
     const last = operations.findLast(({ outcome }) => outcome !== 'open');
     const isAboutLast = isJudgedAtEnd && !subject && deliveries.length === 0;
     const followed = operations

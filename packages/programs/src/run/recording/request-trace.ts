@@ -20,7 +20,9 @@ interface Span {
   readonly values: readonly string[];
   /** The number of hosts that have passed the request on. */
   readonly depth: number;
-  /** Whether the operation has failed or never ended, so that it may have lacked an answer. */
+  /**
+   * Whether the operation failed or never ended, in which case a missing reply may be the cause.
+   */
   readonly hasFailed: boolean;
 }
 
@@ -47,7 +49,7 @@ export class RequestTrace {
   /** By request that got no answer: a sentence that says so, and why for its first attempt. */
   readonly #unanswered = new Map<string, string>();
 
-  /** What became of the values that the rule names. */
+  /** How far each value that the failed rule mentions has travelled between hosts. */
   readonly #deliveries: readonly Delivery[];
 
   readonly #transactions: Transactions;
@@ -86,7 +88,10 @@ export class RequestTrace {
     for (const message of ends) this.#addMessage(message);
   }
 
-  /** Adds the messages of the deliveries. It comes last, since no message is followed twice. */
+  /**
+   * Adds the messages that carried the traced values. Call this last: a message that is already
+   * added would not be followed again as part of a request.
+   */
   addDeliveries(): void {
     for (const { messages, lost } of this.#deliveries) {
       for (const message of messages) this.#addMessage(message);
@@ -94,7 +99,7 @@ export class RequestTrace {
     }
   }
 
-  /** For a rule that is about this host. */
+  /** Adds the last actions and the lost or duplicated datagrams of a host that the rule names. */
   addHost(host: string): void {
     this.#addDoings(host);
     for (const message of mishapsOf(this.#journal, host)) this.#addMessage(message);
@@ -107,7 +112,7 @@ export class RequestTrace {
     for (const kind of ['expose', 'print', 'file', 'close', 'raft']) {
       this.#add(own.filter((entry) => entry.kind === kind).slice(1 - MAX_ENTRIES));
     }
-    // A value that often changes must not hide the last change of another.
+    // Keep the last change of each exposed value, so that a busy value does not crowd out others.
     const exposed = own.filter(({ kind }) => kind === 'expose');
     const latest = new Map(exposed.map((entry) => [entry.line.split(': ', 1)[0], entry]));
     this.#add([...latest.values()].slice(-MAX_ENTRIES));
@@ -178,12 +183,13 @@ export class RequestTrace {
     // A statement's own reply may have come, and that of its COMMIT not.
     const last = this.#transactions.of(request)?.statements.at(-1) ?? request;
     if (last !== request) this.#followRequest(last, span);
-    // Only a failed operation shows that a message of an unknown protocol needed an answer.
+    // In an unknown protocol, assume that a message needed a reply only if it was never read or its
+    // operation failed.
     const isAwaited = !isOneWay(request) || (span.depth === 0 && (span.hasFailed || read === null));
     if (answer?.read || !isAwaited) return;
 
     this.#addConnection(connection);
-    // The message may have been sent again, and a delivery tells what became of all attempts.
+    // The message may have been resent, and `#deliveries` already describes all attempts.
     if (isOneWay(request) && this.#deliveries.length > 0) return;
     const outcome = read === null ? `${to} never reads` : `${from} gets no answer to`;
     const what = `${outcome} ${contentOf(request)}`;
@@ -288,7 +294,7 @@ function answerTo({ connection, read, statement, answer }: Message): Message | u
   return connection.messages.find((one) => !isRequest(one) && one.sent.order > read.order);
 }
 
-/** A long message is shortened so that the first of `values` in it still shows. */
+/** Describes a message. A long one is cut to an excerpt that shows the first match of `values`. */
 function contentOf({ type, detail, statement }: Message, values: readonly string[] = []): string {
   if (statement) return shortSql(statement.text, PREVIEW);
   const whole = `${type} ${detail}`.trimEnd();

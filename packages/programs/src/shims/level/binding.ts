@@ -1,6 +1,6 @@
 /**
- * The native addon of classic-level, on the simulated LevelDB. The package's JavaScript runs as it
- * is, so each version has its own interface. The functions are those of its binding.cc.
+ * Implements classic-level's native addon (the functions of its binding.cc) on the simulated
+ * LevelDB. The package's JavaScript runs unchanged, so each major version needs its own variant.
  */
 import { refusal } from '../../loader/refusal.ts';
 import type { ThreadHost } from '../thread-host.ts';
@@ -32,7 +32,7 @@ interface Operation {
 interface NativeIterator {
   readonly cursor: Cursor;
   readonly options: IteratorOptions;
-  /** Its byte tells the package's JavaScript that the end is reached. */
+  /** A shared byte that tells classic-level's JavaScript when the iterator has reached its end. */
   readonly state: Uint8Array;
   isAborted: boolean;
 }
@@ -186,7 +186,7 @@ export function version3(host: ThreadHost, user: string) {
 
 type Version3 = ReturnType<typeof version3>;
 
-/** Version 2 numbers its encodings, and this is UTF-8. */
+/** The number by which classic-level 2 identifies the UTF-8 encoding. */
 const TEXT_ENCODING = 1;
 
 function version2(newest: Version3): object {
@@ -199,13 +199,13 @@ function version2(newest: Version3): object {
 
 type Callback = (error: unknown, ...results: unknown[]) => void;
 
-/** Returns a function that takes a callback as its last argument. `call` gives its results. */
+/** Converts the async function `call` to a function that takes a Node-style callback. */
 function withCallback<Given extends unknown[]>(
   call: (...given: Given) => Promise<readonly unknown[]>,
 ): (...given: [...Given, Callback]) => void {
   return (...given) => {
     const callback = given.pop() as Callback;
-    // What the callback throws must be an uncaught exception, and no rejection.
+    // Use nextTick, so that a throwing callback causes an uncaught exception, not a rejection.
     call(...(given as unknown as Given)).then(
       (results) => process.nextTick(callback, null, ...results),
       (error: unknown) => process.nextTick(callback, error),
@@ -261,7 +261,7 @@ export function bindingOf(host: ThreadHost, version: string): object {
   const adapt = BY_MAJOR[Number.parseInt(version, 10)];
   if (adapt === undefined) throw refusal(`loads ${user}`, REMEDY);
 
-  // A later release may have more functions.
+  // A later classic-level may call addon functions that are not simulated. Refuse those by name.
   const missing = new Proxy(
     {},
     {

@@ -18,7 +18,7 @@ interface Bound {
   readonly isIncluded: boolean;
 }
 
-/** An included bound takes precedence. */
+/** An inclusive bound (`gte`, `lte`) takes precedence over an exclusive one (`gt`, `lt`). */
 function boundOf(included: Encoded | undefined, excluded: Encoded | undefined): Bound | null {
   const key = included ?? excluded;
   return key === undefined ? null : { key: keyOf(key), isIncluded: included !== undefined };

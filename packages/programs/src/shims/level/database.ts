@@ -8,11 +8,11 @@ import { Exit } from '../../kernel/context.ts';
 import { type Directory, isCompression, type OpenOptions } from './directory.ts';
 
 export interface Snapshot {
-  /** The number of writes that it sees. */
+  /** How many writes the database had applied when the snapshot was taken. */
   readonly writes: number;
 }
 
-/** What a key held before a write, or the error of reading that. */
+/** The value of a key before a write, or the error that occurred when reading that value. */
 interface Overwritten {
   readonly write: number;
   readonly value: Uint8Array | null | Error;
@@ -38,9 +38,9 @@ export class Database {
   #writes = 0;
   readonly #snapshots = new Set<Snapshot>();
   #newestSnapshot = 0;
-  /** By key, oldest first. It is kept while any snapshot is open. */
+  /** The former values of each key, oldest first. They are kept while any snapshot is open. */
   readonly #overwritten = new Map<string, Overwritten[]>();
-  /** All keys that a snapshot may see, in order. The first iterator lists them. */
+  /** The sorted keys that any snapshot may see. Null until the first iterator needs them. */
   #keys: string[] | null = null;
   /** Those of `#keys` that have no value any more. */
   readonly #deleted = new Set<string>();
@@ -107,7 +107,7 @@ export class Database {
     return [...present, ...this.#deleted].sort();
   }
 
-  /** The index of the first key that is not before this one. */
+  /** The index of the first key that is greater than or equal to `key`. */
   #indexOf(key: string): number {
     const keys = this.#keys!;
     let [low, high] = [0, keys.length];
@@ -167,7 +167,7 @@ export class Database {
     return !this.#isClosed && this.#failure === null;
   }
 
-  /** Takes a step of background work, or plans some. Only later writes report its failure. */
+  /** Runs or schedules a step of compaction. If it fails, the next write reports the error. */
   inBackground(step: 'work' | 'switchLog' | 'mergeAll'): void {
     if (this.#isWorking()) resultOf(() => this.#orFail(() => this.level[step]()));
   }

@@ -17,8 +17,9 @@ export interface OpenOptions {
   readonly multithreading?: boolean;
   readonly writeBufferSize?: number;
   /**
-   * LevelDB relies on the file system to sync the name of a new file with its bytes, as ext4 does.
-   * A program cannot change that, so the names are synced for it, unless this is set.
+   * Turns off syncing the directory entry of each new file. The simulator normally does that,
+   * because LevelDB relies on the file system for it (ext4 does it) and a program cannot change
+   * LevelDB.
    */
   readonly leavesNamesUnsynced?: boolean;
 }
@@ -66,11 +67,11 @@ function attempt(run: () => void): void {
 }
 
 export class Directory {
-  /** As the program has named it. */
+  /** The database's path as the program gave it, for error messages. */
   readonly location: string;
   readonly path: string;
   readonly #host: ThreadHost;
-  /** The package and its version. */
+  /** The name and version of the package that opened the database, for error messages. */
   readonly #user: string;
 
   constructor(host: ThreadHost, user: string, location: string) {
@@ -120,7 +121,7 @@ export class Directory {
       this.#verify(files);
       level = SimulatedLevel.open(files, size, BINARY_KEYS);
     } else if (!exists && createIfMissing) {
-      // A new database takes over the logs of one that has lost its CURRENT file.
+      // If CURRENT is missing, LevelDB creates a new database but replays the old log files.
       const logs = files.list().filter((name) => LOG.test(name) && files.size(name) > 0);
       level =
         logs.length === 0
@@ -150,7 +151,7 @@ export class Directory {
     throw corruption(`${missing.length} missing files; e.g.: ${this.location}/${missing[0]}`);
   }
 
-  /** Returns the error for a defect of a table. */
+  /** Returns the error to throw for an unreadable table file. */
   errorOf(defect: string): Error {
     if (!isCompression(defect)) return corruption(defect);
     return refusal(
@@ -159,7 +160,7 @@ export class Directory {
     );
   }
 
-  /** Deletes LevelDB's files, and the directory unless it has others. */
+  /** Deletes LevelDB's files, and then the directory if it is empty. */
   destroy(): void {
     const { paths } = this.#system;
     if (paths.find(this.path)?.kind !== 'folder') return;
@@ -196,7 +197,7 @@ export class Directory {
     SimulatedLevel.salvage({ ...files, remove: archive }, WRITE_BUFFER_BYTES, sources, BINARY_KEYS);
   }
 
-  /** The files, whose failures are thrown as LevelDB's errors. */
+  /** Returns file operations that throw their failures as LevelDB errors. */
   #files({ leavesNamesUnsynced = false }: OpenOptions = {}): LevelFiles {
     const files = this.#system.folder(this.path);
     const named =
@@ -233,7 +234,7 @@ export class Directory {
   }
 }
 
-/** Only the real LevelDB compresses, so such a table has come with the project. */
+/** The simulated LevelDB never compresses, so a compressed table came with the project's files. */
 export function isCompression(defect: string): boolean {
   return defect.endsWith('is compressed');
 }

@@ -1,4 +1,6 @@
-/** One thread's use of a database: when its calls take effect, and when they end. */
+/**
+ * One thread's handle on a database. It decides when each call takes effect and when it returns.
+ */
 import type { Batch } from 'seedraft/store';
 import type { Wait } from '../../kernel/files/disk.ts';
 import { afterDisk } from '../fs/steps.ts';
@@ -46,16 +48,16 @@ export class Handle {
   #release = (): void => {};
   /** The calls that `close` waits for. */
   readonly #pending = new Set<Promise<unknown>>();
-  /** In the order of their calls. */
+  /** The pending writes, in the order in which they were called. */
   readonly #writes = new Set<Write>();
 
   constructor(host: ThreadHost) {
     this.#host = host;
-    // The lock of a main thread ends with its process.
+    // Only a worker must release the database lock: the main thread's goes when the process exits.
     if (host.worker !== null) host.onEnd(() => this.#end());
   }
 
-  /** The package's JavaScript calls nothing but `open` while the database is closed. */
+  /** Never null when used, since classic-level calls only `open` on a closed database. */
   get database(): Database {
     return this.#database!;
   }
@@ -86,7 +88,7 @@ export class Handle {
   async close(): Promise<void> {
     if (this.#pending.size > 0) {
       await Promise.allSettled(this.#pending);
-      // The program hears of those calls first.
+      // Wait once more, so that the program sees the pending calls finish before `close` does.
       await onDisk(this.#host, 'read', () => {});
     }
     this.#end();
@@ -104,7 +106,7 @@ export class Handle {
     return call;
   }
 
-  /** A read sees the database as it is at the call, and ends later. */
+  /** Reads the database at once, but delivers the result only after a simulated disk delay. */
   read<T>(run: (database: Database) => T): Promise<T> {
     const result = resultOf(() => run(this.database));
     return this.#track(
@@ -128,7 +130,7 @@ export class Handle {
     );
   }
 
-  /** Deletes the keys that the range has at the call. It is not atomic. */
+  /** Deletes the keys that are in the range at the time of the call. The deletion is not atomic. */
   clear(range: Range, snapshot: Snapshot | undefined): Promise<void> {
     const cursor = new Cursor(this.database, range, snapshot);
     return this.#inTurn('write', () => {
@@ -149,7 +151,7 @@ export class Handle {
       deletes.push(row[0]);
       bytes += row[0].length;
     }
-    // The addon counts bytes too, so it does not delete the empty key by itself.
+    // Like the real addon, skip a batch of zero bytes, even if it holds the empty key.
     if (bytes > 0) this.database.write({ deletes, puts: [] }, false);
     return bytes > 0;
   }
@@ -190,7 +192,7 @@ export class Handle {
     const run = async (): Promise<void> => {
       for (const step of ['switchLog', 'mergeAll'] as const) {
         await onDisk(this.#host, 'write', () => {
-          // Writes could keep LevelDB busy for ever, so its earlier work ends at once.
+          // Finish pending background work in one go, since new writes could prolong it for ever.
           while (database.hasWork) database.inBackground('work');
           database.inBackground(step);
         });

@@ -1,5 +1,5 @@
 /**
- * The classic-level that seedraft's own store gets. It is seedraft's dependency, not a project's.
+ * Loads classic-level for seedraft's own store, from seedraft's dependencies and not the project's.
  */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -35,17 +35,19 @@ export function ownClassicLevel(host: ThreadHost): object {
   const binding = version3(host, 'classic-level 3');
   const forStore: typeof binding = {
     ...binding,
-    // The store has to sync these names itself, on any file system.
+    // seedraft's store must work on any file system, so it has to sync directory entries itself.
     db_open: (handle, location, options) =>
       binding.db_open(handle, location, { ...options, leavesNamesUnsynced: true }),
-    // The store compacts after every snapshot, only to save space, which would slow every run.
+    // Skip compaction: the store requests it only to save space, and it would slow every run.
     db_compact_range: async () => {},
     db_approximate_size: async () => 0,
-    // In the members' saved plans, the end of a range takes a read of its own.
+    // Hide the end-of-range flag, so that finding the end takes one more read. Saved plans of
+    // `fuzz members` depend on that read.
     iterator_init: (handle, _state, options, snapshot) =>
       binding.iterator_init(handle, new Uint8Array(1), options, snapshot),
   };
-  // An asynchronous `mkdir` would add an event to those plans. Opening creates the folder itself.
+  // Create the parent synchronously, since an extra event would change the runs of saved plans.
+  // Opening the database creates its own folder.
   const mkdir = async (location: string): Promise<void> => {
     const { mkdirSync } = host.builtin('fs') as typeof import('node:fs');
     const parent = posix.dirname(posix.resolve(host.state.cwd, location));

@@ -18,7 +18,7 @@ export const BINARY_KEYS = {
 
 const isAscii = (text: string): boolean => Buffer.byteLength(text) === text.length;
 
-/** Returns a copy. Like the addon, it takes anything else than text or bytes for empty. */
+/** Copies a key or value to bytes. Like the real addon, treats any other type as empty. */
 export function bytesOf(given: Encoded): Uint8Array {
   if (typeof given === 'string') return Buffer.from(given);
   return ArrayBuffer.isView(given) ? new Uint8Array(given) : new Uint8Array(0);

@@ -1,6 +1,6 @@
 /**
  * `node:dgram` for one thread. The methods of a socket are Node's own, and act on a simulated
- * handle. Only the constructor is replaced, since Node's creates a real one.
+ * handle. Only the constructor is replaced, since Node's creates a real handle.
  */
 import type realDgram from 'node:dgram';
 import { addAbortListener, EventEmitter } from 'node:events';
@@ -23,13 +23,15 @@ type Values = Record<PropertyKey, unknown>;
 type Socket = realDgram.Socket & Values;
 type Methods = Record<'bind' | 'ref', (...args: unknown[]) => unknown>;
 
-/** Node's private keys: of a socket's state, and of the socket of a handle. */
+/** Node's private symbols: `socket[state]` is a socket's state, and `handle[owner]` its socket. */
 interface Keys {
   readonly state: symbol;
   readonly owner: symbol;
 }
 
-/** Finds the keys by letting Node's methods work on stand-ins. */
+/**
+ * Discovers the private symbols by calling Node's methods on a Proxy that records what they read.
+ */
 function keysOf(real: Methods): Keys {
   const keyReadBy = (read: (spy: object) => void): symbol => {
     let found: symbol | undefined;
@@ -121,7 +123,7 @@ export function dgramOf(host: ThreadHost): object {
     const isImplicit = second === null && options.port === 0 && options.exclusive === true;
     const handle = handleOf(this);
     if (isImplicit && handle !== null) handle.isListener = false;
-    // Without `exclusive`, a simulator in a worker of `cluster` would get a real socket.
+    // Set `exclusive`, or Node would bind a real socket if the simulator ran in a cluster worker.
     const exclusive = { port: options.port, address: options.address, exclusive: true };
     return real.bind.call(this, exclusive, args.at(-1));
   }

@@ -21,10 +21,10 @@ export type Lookup = (address: string, family: number, done: unknown) => void;
 
 /** The flags of libuv's `bind`. */
 const FLAGS = { ipv6Only: 1, reuseAddr: 4, reusePort: 64 } as const;
-/** The smallest buffers of Linux. */
+/** Linux's minimum sizes for socket buffers. */
 const MIN_BYTES = { receive: 2304, send: 4608 } as const;
 
-/** Node translates the numbers of the platform on which it runs. */
+/** Use the real platform's errno values, since Node translates them back to error codes. */
 const ERRORS = new Map(
   [...getSystemErrorMap()].map(([errno, [code, message]]) => [code, { errno, code, message }]),
 );
@@ -33,13 +33,13 @@ const errnoOf = (code: string): number => ERRORS.get(code)!.errno;
 export class UdpHandle implements UdpOwner {
   /** Set by Node once the socket is bound. */
   onmessage?: (length: number, handle: this, bytes?: Buffer, sender?: object) => void;
-  /** False while Node binds the socket only in order to send. */
+  /** False if Node binds the socket implicitly, in order to send. */
   isListener = true;
   readonly #host: ThreadHost;
   readonly #family: 4 | 6;
   readonly #lookup: Lookup;
   readonly #context: Context;
-  /** Null until it is bound. Most options need it, as they need a descriptor in libuv. */
+  /** Null until the handle is bound. As in libuv, setting most options fails before that. */
   #socket: UdpSocket | null = null;
   #hasRef = true;
   #isReceiving = false;
@@ -147,7 +147,9 @@ export class UdpHandle implements UdpOwner {
 
   // --- datagrams
 
-  /** A result above 0 tells Node that one byte fewer than that has been sent. */
+  /**
+   * Returns a negative errno or, as Node expects of a synchronous send, the bytes sent plus one.
+   */
   send(
     _request: object,
     list: ArrayBufferView[],
@@ -169,7 +171,7 @@ export class UdpHandle implements UdpOwner {
     return failure === null ? bytes.length + 1 : errnoOf(failure);
   }
 
-  /** The kernel takes every datagram at once. */
+  /** Always 0, since the simulated kernel accepts every datagram at once. */
   getSendQueueSize(): number {
     return 0;
   }
@@ -200,7 +202,7 @@ export class UdpHandle implements UdpOwner {
     return this.#set({ mayBroadcast: flag !== 0 });
   }
 
-  /** No router lies between two machines, so any value reaches them all. */
+  /** Only validates the TTL. It has no effect, since there is no router between simulated hosts. */
   setTTL(ttl: number): number {
     return (ttl | 0) < 1 || (ttl | 0) > 255 ? errnoOf('EINVAL') : this.#set({});
   }
@@ -228,7 +230,8 @@ export class UdpHandle implements UdpOwner {
   }
 
   /**
-   * A size of 0 asks for the present one. Returns undefined after an error, which `context` gets.
+   * Sets a buffer's size, or returns the current size if `size` is 0. On an error, writes the
+   * details to `context` and returns undefined.
    */
   bufferSize(size: number, isReceive: boolean, context: object): number | undefined {
     const socket = this.#socket;
@@ -267,7 +270,7 @@ export class UdpHandle implements UdpOwner {
     const address = String(at ?? (family === 4 ? '0.0.0.0' : '::'));
     if (family === 0 || isIP(source ?? group) !== family) return errnoOf('EINVAL');
     if (this.#socket === null) {
-      // libuv binds the socket for this, so that a later `bind` fails.
+      // Like libuv, bind the socket implicitly. A later explicit `bind` then fails.
       this.isListener = false;
       this.bind(this.#family === 4 ? '0.0.0.0' : '::', 0, FLAGS.reuseAddr);
     }
@@ -296,6 +299,6 @@ function withMembership(
     return ofGroup.length === 0 && wanted.source !== null ? 'EINVAL' : 'EADDRNOTAVAIL';
   }
   if (same.length > 0) return wanted.source === null ? 'EADDRINUSE' : 'EADDRNOTAVAIL';
-  // A source narrows a membership for any source.
+  // A source-specific membership replaces an any-source membership of the same group.
   return [...all.filter((one) => one.source !== null || !ofGroup.includes(one)), wanted];
 }

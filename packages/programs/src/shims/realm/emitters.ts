@@ -48,7 +48,8 @@ export function installEmitterTraces(): void {
         const hasListener = emitter._events?.error !== undefined;
         const error = Object(args[1]) as object;
         if (hasListener && !emissions.has(error)) emissions.set(error, { emitter, emitted: null });
-        // The frames of `notingThrow` would push those of a calling program out of stack traces.
+        // Use `notingThrow` only if no program code is on the stack, since its extra frames could
+        // push the program's frames out of a stack trace.
         if (hasListener && runningThread() !== null && callerLocation() === '')
           return notingThrow(() => Reflect.apply(emit, this, args));
         if (hasListener) return Reflect.apply(emit, this, args);

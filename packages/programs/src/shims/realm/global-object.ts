@@ -12,7 +12,7 @@ const real = globalThis as unknown as Record<PropertyKey, unknown>;
 const redirected = new Set<PropertyKey>();
 /** Names that only programs define. Their accessors are removed after the run. */
 const added = new Set<string>();
-/** Those that a program has created by assigning to a bare name. */
+/** The globals that a program has created by assigning to an undeclared variable. */
 const assigned = new Set<string>();
 /** The original descriptors of Node's globals that a program of this run has replaced. */
 const replaced = new Map<string, PropertyDescriptor>();
@@ -55,9 +55,9 @@ function redirectForRun(name: PropertyKey): void {
   redirectGlobal(name);
 }
 
-/** The enumerable globals that the run began with. An assignment adds one that is enumerable. */
+/** The enumerable globals at the start of the run. Any further one comes from an assignment. */
 let listed: ReadonlySet<string> = new Set();
-/** The descriptors and values of the globals that programs use as they are. */
+/** The original descriptor and value of each real global that programs use without a shim. */
 const pure = new Map<string, readonly [PropertyDescriptor, unknown]>();
 let isPureIntact = (): boolean => true;
 
@@ -71,7 +71,8 @@ export function watchAssignments(names: readonly string[]): void {
     pure.set(name, [Object.getOwnPropertyDescriptor(real, name)!, value]);
   }
 
-  // This runs after each event, and V8 reads a bare name many times faster than a computed one.
+  // Generate the check as code: it runs after every event, and V8 reads a global by its literal
+  // name many times faster than by a computed key.
   const writable = known.filter((name) => pure.get(name)![0].configurable);
   const comparisons = writable.map((name, at) => `${name} === values[${at}]`).join(' && ');
   const source = `return () => { try { return ${comparisons}; } catch { return false; } };`;
@@ -95,7 +96,7 @@ export function adoptAssignedGlobals(globals: Record<PropertyKey, unknown>): voi
     globals[name] = value;
   }
 
-  // `delete name` has removed the accessor, which the other threads still need.
+  // If the program has deleted a global, restore its accessor, which other threads still need.
   for (const name of added) {
     if (name in real) continue;
     delete globals[name];
@@ -106,7 +107,7 @@ export function adoptAssignedGlobals(globals: Record<PropertyKey, unknown>): voi
   for (const [name, [descriptor, original]] of pure) {
     const value = real[name];
     if (redirected.has(name) || Object.is(value, original)) continue;
-    // Some of Node's globals are accessors, which keep the value that was set.
+    // Restore the value as well as the descriptor, since some of Node's globals are accessors.
     Object.defineProperty(real, name, descriptor);
     real[name] = original;
     redirectForRun(name);
@@ -114,7 +115,7 @@ export function adoptAssignedGlobals(globals: Record<PropertyKey, unknown>): voi
   }
 }
 
-/** Hides the undeclared variables that a thread lacks, so that reading them throws as in Node. */
+/** Shows only the implicit globals of this thread, so that reading another thread's throws. */
 export function showAssignedGlobals(globals: Record<PropertyKey, unknown>): void {
   for (const name of assigned) {
     if (name in globals) redirectForRun(name);
@@ -144,7 +145,7 @@ export function globalThisOf(globals: Record<PropertyKey, unknown>, hidden: symb
     key === Symbol.toStringTag || (typeof key === 'string' && !added.has(key) && key in real);
 
   const redirect = (key: PropertyKey): void => {
-    // The real value may be one that this thread has just assigned.
+    // This thread may just have assigned the real global, so move that value to the thread first.
     if (!redirected.has(key) && key in real) adoptAssignedGlobals(globals);
     redirectForRun(key);
   };

@@ -81,7 +81,7 @@ async function checkOnce(location: OpenedLocation, flags: ArchiveFlags): Promise
   const unread = [...history.flaws.values()].filter((flaw) => !faults.includes(flaw));
   const { lastIndex } = history.listed;
   const { ranges, obstacle } = history.catalog.restorable(lastIndex);
-  // Without --latest, a named backup need not reach the present.
+  // Without --latest, it is no error if the archive after a named backup ends early.
   const isShort = obstacle !== null && (flags.latest === true || history.flaws.size > 0);
   const gone = unread.find(({ code }) => code === 'S3_NO_OBJECT');
   if (isShort && gone) throw new S3Failure('S3_NO_OBJECT', describeFlaws([gone]));

@@ -140,7 +140,7 @@ async function write(
 ): Promise<Written> {
   const about = { ...opened.about, takenAt: Date.now() };
   if (isS3(file)) {
-    // Without an estimate, the upload only has a lower limit.
+    // The status only estimates the size. Without it the upload works, but its size limit is lower.
     const status = await askStatus(
       opened.address,
       about.clusterId,

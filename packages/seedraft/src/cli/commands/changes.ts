@@ -96,7 +96,7 @@ async function changes(source: string, flags: ChangesFlags): Promise<number> {
   }
 }
 
-/** A time outside the archive stands for its beginning or its end, which the summary names. */
+/** Converts a moment to a log index. A time outside the archive is clamped to its start or end. */
 async function indexWithin(history: StoredHistory, moment: Moment): Promise<number> {
   const { listed } = history;
   const first = listed.backups[0]!;
@@ -106,7 +106,8 @@ async function indexWithin(history: StoredHistory, moment: Moment): Promise<numb
 }
 
 /**
- * An entry outside the archive was probably meant as a time. It is refused if it leaves nothing.
+ * Reports an index outside the archive, which the user probably meant as a time. It is an error
+ * only if the selected range would be empty.
  */
 function checkEntry(
   flag: '--from' | '--to',
@@ -128,7 +129,7 @@ class Listing {
   isComplete = true;
   readonly #flags: ChangesFlags;
   readonly #folder: string;
-  /** The changes up to this entry are printed or left out. */
+  /** The last entry whose changes have been printed or skipped. */
   #reached = 0;
   #tables: readonly string[] | undefined;
   /** The namespaces in which a key has changed. */
@@ -140,7 +141,9 @@ class Listing {
     this.#folder = path.join(folder, 'replay');
   }
 
-  /** Each history continues the one before it. */
+  /**
+   * Prints the changes between two moments. Each of `histories` must continue the one before it.
+   */
   async print(histories: readonly StoredHistory[], from?: Moment, to?: Moment): Promise<void> {
     const [first, last] = [histories[0]!, histories.at(-1)!];
     const { backups } = first.listed;
@@ -257,7 +260,10 @@ class Listing {
     [this.#reached, this.isComplete] = [end, false];
   }
 
-  /** A namespace exists only while it has keys, so an unknown one is no error. */
+  /**
+   * Rejects an unknown `--table`. An unknown namespace only gets a warning, since a namespace
+   * exists only while it has keys.
+   */
   #checkTable(): void {
     const { table } = this.#flags;
     if (table === undefined || isBuiltInName(table) || table === '$fields') return;

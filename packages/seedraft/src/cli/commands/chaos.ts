@@ -284,7 +284,7 @@ function scenarioRuns(
     throw new UsageError(`--${given}: the scenario file sets this itself; give one or the other.`);
   }
 
-  // A scenario's mix may name the operations of the machine.
+  // Pass the machine's config along, since a scenario's `mix` may refer to its operations.
   const exported = loaded && configOf(loaded.exported);
   const config = 'machine' in Object(exported) ? (exported as Config) : null;
   const sources = findScenarios(names, { ...NO_CONFIG, config });

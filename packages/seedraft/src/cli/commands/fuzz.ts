@@ -293,7 +293,7 @@ function execute(
           onProgress: (now) => status.update(() => campaignProgress(now, runs, scenarios.length)),
           onSeed,
           onFirstFailure: (result) => {
-            // The job may be killed at any time, so a failure is saved before it is named.
+            // Save a failure before printing it, since a CI job may be killed at any time.
             const replay = saver.saveNow(result);
             const isLast = runs === 1 || (isFoundBySearch(result) && flags.results === undefined);
             if (quiet || isLast) return;

@@ -71,7 +71,9 @@ function setSwitches(
   });
 }
 
-/** Asks on a terminal, and throws UsageError unless the answer is yes. A script is only warned. */
+/**
+ * Asks for confirmation, and throws UsageError unless it is given. Without a terminal, only warns.
+ */
 async function confirmRaise(level: number, { yes }: SwitchFlags): Promise<void> {
   warn(
     `a pause raises the feature level from ${level} to ${HISTORY_LEVEL} for good. After that, no member can return to 0.5.0.`,

@@ -10,7 +10,7 @@ export interface FileRow {
   /** Of its line. */
   readonly length: number;
   readonly entry: readonly [key: Key, row: unknown];
-  /** Whether it sets a key of the key-value store, and the ms after which that expires. */
+  /** Whether the line is for the key-value store rather than a table, and if so its TTL in ms. */
   readonly isValue: boolean;
   readonly ttl: number | undefined;
   /** The first number in it that has lost digits, as it was written. */
@@ -21,8 +21,8 @@ export interface FileRow {
 const FORM = 'Write each row on one line, as {"key": "ada", "row": {"balance": 5}}';
 
 /**
- * Yields the row on each line of a file. An invalid line throws UsageError with its number. Unless
- * `hasValues` says whether the lines are for the key-value store, the first one does.
+ * Yields the row on each line of a file. An invalid line throws UsageError with its number.
+ * `hasValues` says whether the lines are key-value pairs; if it is omitted, the first line decides.
  */
 export async function* rowsIn(
   file: string,

@@ -150,7 +150,7 @@ class Import {
     );
   }
 
-  /** The status does not tell the key-value store from a class, and a query changes nothing. */
+  /** Detects the key-value store by a harmless query, since its status looks like any class's. */
   async #answersAsKeys(): Promise<boolean> {
     const answer = await this.#client.query(['count', this.#table]).catch(() => null);
     return (answer as KvResult | null)?.status === 'counted';

@@ -6,7 +6,7 @@ import { SnapshotError, toJson } from '#machine';
 const MAX_NAMED = 20;
 
 export class KeyReader {
-  /** The rings and sketches, which no line can set again. */
+  /** The keys of rings, HyperLogLogs and Bloom filters, which `rows import` could not recreate. */
   readonly leftOut: string[] = [];
   readonly #namespace: string;
   readonly #clusterTime: number;
@@ -17,7 +17,9 @@ export class KeyReader {
     this.#clusterTime = clusterTime;
   }
 
-  /** Returns a line for each of its keys in a chunk. `ttl` is the time that a key had left. */
+  /**
+   * Returns an output line for each of the namespace's keys in a chunk, with its remaining `ttl`.
+   */
   take(chunk: unknown): object[] {
     return keysInChunk(chunk).flatMap(({ namespace, key, bytes, expires, type }) => {
       this.#namespaces.add(namespace);

@@ -1,4 +1,6 @@
-/** Says what the histories in a store have, and what to do if that is not what was asked for. */
+/**
+ * Builds the messages that say what an archive can restore, and what to do when a restore fails.
+ */
 import { ArchiveError, type RestorableRange } from 'seedraft/replica';
 import type { Flaw, StoredHistory } from '#server/exports/backups';
 import type { ArchiveBackup } from '#server/exports/s3';
@@ -47,7 +49,7 @@ export function rangesOf({ hasArchive, catalog }: StoredHistory): string[] {
   return hasArchive ? catalog.restorable().ranges.map(showRange) : [];
 }
 
-/** Lifecycle rules make many objects cold at once, so only the first flaws are named. */
+/** How many unreadable objects a message lists. A lifecycle rule can affect very many at once. */
 const MAX_NAMED = 3;
 
 export function describeFlaws(flaws: readonly Flaw[]): string {
@@ -59,7 +61,7 @@ export function describeFlaws(flaws: readonly Flaw[]): string {
   return [...named, ...more].join('; ');
 }
 
-/** Names the objects that a command has gone around. */
+/** Warns about the unreadable objects that the command has worked around. */
 export function noteFlaws(history: StoredHistory): void {
   const flaws = [...history.flaws.values()];
   if (flaws.length > 0)
@@ -91,7 +93,9 @@ const REMEDIES = {
     'Replay with the code, the packages and the version of Node that the members ran, or name a backup in place of a moment',
 } as const;
 
-/** These say that no backup and segments lead to an entry, of which a flaw may be the cause. */
+/**
+ * The error codes for an entry that cannot be reached, possibly because an object is unreadable.
+ */
 const UNREACHABLE = ['OUT_OF_RANGE', 'ARCHIVE_GAP', 'CODE_CHANGED'];
 
 /**

@@ -8,7 +8,7 @@ import { logLines } from './debugging.ts';
 
 const SLOW_SECONDS = 20;
 
-/** The trace of the result lacks the lines that have been printed. */
+/** Runs the plan. Trace lines that were printed during the run are omitted from the result. */
 export function followRun(
   plan: Plan,
   own: RunOptions['own'],
@@ -38,7 +38,9 @@ export function followRun(
   return { result: flags.json ? result : { ...result, trace: [] }, story };
 }
 
-/** No listener of a signal runs while `action` blocks this thread, but `node:vm` can end it. */
+/**
+ * Lets Ctrl-C interrupt a synchronous action. Signal listeners cannot do that, but `node:vm` can.
+ */
 function untilInterrupted<T>(action: () => T, onInterrupt: () => unknown): T {
   try {
     return runInNewContext(
@@ -49,7 +51,7 @@ function untilInterrupted<T>(action: () => T, onInterrupt: () => unknown): T {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_INTERRUPTED') throw error;
     onInterrupt();
-    // A shell stops its script only if the command has died of the signal.
+    // Re-raise SIGINT, since a shell aborts its script only if the command was killed by it.
     process.removeAllListeners('SIGINT').kill(process.pid, 'SIGINT');
     throw error;
   }

@@ -12,7 +12,7 @@ const COMPACT = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)?/;
 const BACKUP_NAME = /^\d{8}T[\d.]+Z-entry-(\d+)(?:\.backup)?$/;
 const DAY_MS = 86_400_000;
 
-/** Splits a time into its zone, as `Date.parse` takes it, and the rest, with separators. */
+/** Splits a time into its local part and its zone, both normalised for `Date.parse`. */
 function split(text: string): { readonly local: string; readonly zone: string } {
   const whole = text
     .trim()
@@ -26,7 +26,7 @@ function split(text: string): { readonly local: string; readonly zone: string } 
   return { local: whole.replace(ZONE, ''), zone };
 }
 
-/** A time without a zone is local, one without a day is today's, and a day alone begins at 0:00. */
+/** Parses a log index or a time. The zone defaults to local, the day to today, the time to 0:00. */
 export function parseMoment(flag: string, text: string, now = new Date()): Moment {
   const digits = BACKUP_NAME.exec(text)?.[1] ?? text;
   if (/^(0|[1-9]\d*)$/.test(digits) && Number.isSafeInteger(Number(digits)))
@@ -70,7 +70,7 @@ export function givenMoment(flag: string, text: string): Moment {
   return moment;
 }
 
-/** Says that a number is an entry, and how to write the time that it may have been meant as. */
+/** Explains that a bare number is a log index, and suggests a spelling if it looks like a time. */
 export function numberIsEntry(index: number): string {
   const text = `${index}`;
   const [, hours, minutes] = /^([01]?\d|2[0-3])([0-5]\d)$/.exec(text) ?? [];

@@ -1,4 +1,4 @@
-/** Selects the history that a command means, and refuses if that is not certain. */
+/** Selects the archived history that a CLI command should use, and refuses if that is ambiguous. */
 import { MomentSearch } from 'seedraft/replica';
 import {
   isIdleUntil,
@@ -36,7 +36,9 @@ export function addMomentOptions(command: CliCommand): CliCommand {
 
 const MAX_LISTINGS = 3;
 
-/** Retention may delete a listed object. The action is then repeated, and must list again. */
+/**
+ * Retries the action if retention deletes an object under it. The action must list the store anew.
+ */
 export async function whileObjectsVanish<T>(
   action: () => Promise<T>,
   mayRepeat = (): boolean => true,
@@ -75,9 +77,9 @@ function namedHistory(
 }
 
 /**
- * The archives that hold the entries between two moments, in order. There are several only if the
- * cluster has moved in between. Without `to` they go on to the end, and without `from` there is
- * one. Throws UsageError unless exactly one cluster can be meant.
+ * Returns the archives that hold the entries between two moments, in order. There are several only
+ * if the cluster moved in between. `to` defaults to the end; without `from`, only one archive is
+ * returned. Throws UsageError if it is unclear which cluster is meant.
  */
 export async function archivesFor(
   location: OpenedLocation,
@@ -171,7 +173,7 @@ export async function backupWithHistory(
   const key = await selectBackup(location, flags, backups).catch((error: unknown) => {
     if (!(error instanceof UsageError) || histories.length === 0) throw error;
     const hasArchive = histories.some((one) => one.hasArchive);
-    // The error advises naming a backup, which would lack the archived writes that followed it.
+    // Replace the error: it advises naming a backup, which would lose later archived writes.
     const isAmbiguous = hasArchive && backups.length > 0;
     throw chooseHistory(
       isAmbiguous ? '--latest: several clusters have backups there' : error.message,

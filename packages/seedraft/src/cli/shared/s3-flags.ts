@@ -65,8 +65,8 @@ export async function openLocation(
 }
 
 /**
- * The key of the selected backup. Throws UsageError if several are possible. `listed` spares a
- * second listing, which could differ from the first.
+ * The key of the selected backup. Throws UsageError if several are possible. Pass `listed` to reuse
+ * an earlier listing, since a new one could differ.
  */
 export async function selectBackup(
   { backups, bucket, key, isObject }: OpenedLocation,

@@ -48,7 +48,8 @@ export const trailingUpgrade = ({ taken, startsEarlier }: Replayed): { upgrade: 
   startsEarlier && !hasUpgrade(taken.map(({ step }) => step)) ? [{ upgrade: true }] : [];
 
 /**
- * The code does not change while it is shrunk, so the line tells two bugs of one function apart.
+ * Includes the source line, to tell two bugs in one function apart. That is safe here, since the
+ * code does not change during shrinking.
  */
 export const kindOfFailure = (failure: MachineFailure): string =>
   `${identityText(failure.identity())} ${failure.finding.location}`;

@@ -112,7 +112,8 @@ export class Mutator {
       }
       afterStep();
     } finally {
-      // Otherwise a handler that leads to a known finding would be picked for ever.
+      // Charge the cost even after a failure, or a handler that hits a known finding would be
+      // picked for ever.
       entry.spent += (session.cost - cost) / 4;
       this.#spent.set(handler, this.#spent.get(handler)! + session.cost - cost);
     }

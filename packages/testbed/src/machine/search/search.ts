@@ -108,7 +108,7 @@ export class Search {
     }
   }
 
-  /** Returns false if a failure that is set aside has ended these steps. */
+  /** Runs the steps. Returns false if they end in a failure that `isSetAside` accepts. */
   #attempt(steps: () => void): boolean {
     try {
       steps();
