@@ -55,7 +55,7 @@ test.each([WRITE, READ])('a $type with a timeout waits that long for a leader', 
   expect(reply).toMatchObject({ code: 'NO_LEADER', after: 45_000 });
 });
 
-/** A member on whose links a slow message moves for the first 20 s. */
+/** Sends a write through a member that reports a slow transfer for the first 20 s. */
 async function behindTransfer(reply, { leader = 1, limits = {}, timeout = undefined } = {}) {
   const began = performance.now();
   const elapsed = () => performance.now() - began;
@@ -83,7 +83,7 @@ test('a write waits while a slow transfer goes on, and is not repeated during it
 });
 
 test.each([{ leader: 0 }, { limits: { within: 5000 } }, { timeout: 5000 }])(
-  'with %j, a slow transfer gives a write no more time',
+  'a slow transfer does not extend the timeout of a write with the options %j',
   async (options) => {
     const outcome = await behindTransfer(() => after(22_000, 'Ok'), options);
     expect(outcome).toMatchObject({ type: 'Unknown', after: 5000 });

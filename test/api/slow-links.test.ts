@@ -1,4 +1,4 @@
-/** Proves, in virtual time, that the ports serve a slow link and cut off a trickle. */
+/** Proves, in virtual time, that the APIs serve slow clients but cut off those that barely send. */
 import { Duplex } from 'node:stream';
 import { defineMachine, table } from 'seedraft';
 import { defaultApiLimits } from 'seedraft/api';
@@ -42,7 +42,7 @@ test.each([
   expect(connection.status).toBe(status);
 });
 
-test('a late answer sends heartbeats if asked, and a large repeat waits for its original', async () => {
+test('a delayed response sends heartbeats on request, and a large retry shares it', async () => {
   const server = new MachineServer(definition, 1 << 20);
   server.replies.push(new Promise((resolve) => setTimeout(resolve, 20_000, { type: 'Unknown' })));
   const send = (accept) =>
@@ -60,7 +60,7 @@ test('a late answer sends heartbeats if asked, and a large repeat waits for its 
   expect(server.gateway.asked).toHaveLength(1);
 });
 
-test('a reader gets the time for what the kernel has taken, and no more', async () => {
+test('a slow reader gets time to read what the kernel has buffered, and no longer', async () => {
   useVirtualTime();
   const _handle = { bytesWritten: 4_000_000, writeQueueSize: 3_200_000 };
   const socket = stuckSocket({ _handle });
@@ -77,7 +77,7 @@ test('a reader gets the time for what the kernel has taken, and no more', async 
 test.each([
   [16_000, false],
   [10, true],
-])('at %i bytes a second, Redis and WebSocket cut a request off: %s', async (rate, isCut) => {
+])('a Redis or WebSocket request at %i bytes a second is cut off: %s', async (rate, isCut) => {
   useVirtualTime();
   const context = { limits: defaultApiLimits, access: () => 'admin' };
   const tcp = stuckSocket({ bytesRead: 0, bytesWritten: 0 });

@@ -10,10 +10,12 @@ import { percentile } from './rounds.ts';
 
 const SCENARIOS = ['steps', 'swarm'] as const;
 const LIMIT_SECONDS = 10;
-/** More than a hunt gets through. Each bug has its own seeds, so no lucky seed counts twice. */
+/**
+ * More seeds than fit into the time limit. Each bug gets its own, so no lucky seed counts twice.
+ */
 const SEEDS = 1_000;
 
-/** S13 and the rules after S21 are about disruption and wasted work. */
+/** Excludes S13 and the rules after S21, which concern disruption and wasted work, not safety. */
 const breaksSafety = ({ expectedRule }: Mutant): boolean =>
   /^S([1-9]|1[0-24-9]|2[01])$/.test(expectedRule);
 

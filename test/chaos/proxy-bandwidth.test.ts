@@ -30,6 +30,6 @@ test('connections share the bandwidth of their link', async () => {
     transfers.push(socket.toArray().then((chunks) => Buffer.concat(chunks).equals(received)));
   }
   expect(await Promise.all(transfers)).toEqual([true, true]);
-  // The last slice of 20 ms is forwarded when it begins.
+  // The bound allows for the last 20 ms slice, which the proxy forwards without waiting.
   expect(performance.now() - began).toBeGreaterThan(270);
 });

@@ -111,7 +111,7 @@ describe('order', () => {
     '04/Mar/2026:10:00:02 +0000',
     'Wed, 04 Mar 2026 10:00:02 GMT',
     'Wed Mar 04 2026 11:00:02 GMT+0100 (Central European Standard Time)',
-  ])('the time %s is read', async (time) => {
+  ])('the timestamp %s is parsed correctly', async (time) => {
     const [before, after] = ['2026-03-04T10:00:01.9Z', '2026-03-04T10:00:02.1Z'];
     const text = operations(
       [0, 'write', 1, 1, [before, before]],
@@ -121,7 +121,7 @@ describe('order', () => {
     expect(await check(text, 'register')).toMatchObject({ verdict: 'ok', explanation: '' });
   });
 
-  test('events may lack a time only if the other times agree with the lines', async () => {
+  test('events may lack timestamps only if the other timestamps follow line order', async () => {
     const withTimes = (first, second) =>
       operations([0, 'write', 1, 1, [first, undefined]], [0, 'read', null, 1, [second, null]]);
     expect(await check(withTimes(1, 2), 'register')).toMatchObject({ verdict: 'ok' });

@@ -28,7 +28,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-test('a lock does not count as held after a suspension, which only the date shows', async () => {
+test('a lock is no longer held once the wall clock shows that the host has slept', async () => {
   const lock = await (await client()).lock('suspended');
   const date = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 15_000);
   const { isHeld } = lock;

@@ -30,7 +30,7 @@ export class Script {
   readonly silent = new Set<number>();
   /** What members answer to a probe. */
   status: unknown = null;
-  /** The bytes that each connection has on their way. */
+  /** The number of unacknowledged bytes that the port reports for every connection. */
   unconfirmed = 0;
   onProbe: (probe: Sent) => void = () => {};
   readonly #probes: Sent[] = [];

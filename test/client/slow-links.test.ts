@@ -1,6 +1,6 @@
 /**
- * Proves, with scripted members, how the client treats slow and distant links, gaps in time, and a
- * follower that forwards its writes.
+ * Proves, with scripted members, how the client treats slow and distant links, pauses of its own
+ * process, and a follower that forwards its writes.
  */
 import { describe, expect, test } from 'vitest';
 import { Script } from './script.ts';
@@ -40,7 +40,7 @@ describe.each(Object.entries(MOVES))('a slow %s', (_, move) => {
     return begun;
   }
 
-  test('is awaited without a copy, until the deadline of its call', () => {
+  test('is not resent, and may last until the deadline of its call', () => {
     const { s, asked } = runFor(59_900, 17);
     const copies = s.news().filter(({ request }) => request.type === 'Command');
     expect([s.dialed.size, s.hungUp.size, copies, asked.outcome]).toEqual([1, 0, [], null]);
@@ -48,13 +48,13 @@ describe.each(Object.entries(MOVES))('a slow %s', (_, move) => {
     expect(asked.outcome).toMatchObject({ code: 'TIMEOUT', outcome: 'unknown' });
   });
 
-  test('is given up if it only trickles', () => {
+  test('is abandoned if it is below the minimum bandwidth', () => {
     const { s, connection } = runFor(8000, 8);
     expect(s.hungUp).toContain(connection);
   });
 });
 
-test('a timeout names the link while an answer is still arriving', () => {
+test('a timeout error blames the slow link if the answer is still arriving', () => {
   const s = new Script({ timeouts });
   const connection = s.withSession();
   const asked = s.ask({ type: 'query', mode: 'linearizable', query: 'q' }, 3000);
@@ -76,8 +76,8 @@ test('an upload that nobody waits for any more is stopped', () => {
   expect(s.hungUp).toContain(connection);
 });
 
-describe('a large write at a silent member', () => {
-  test('goes elsewhere at once if that member is near', () => {
+describe('a large write to a member that has stopped responding', () => {
+  test('is resent to another member at once if the latency is low', () => {
     const { s } = uploading({ hasReceipts: true, roundTrip: 9 });
     s.wait(1500);
     s.welcome();
@@ -85,7 +85,7 @@ describe('a large write at a silent member', () => {
     expect(s.next().request.type).toBe('Command');
   });
 
-  test('otherwise goes elsewhere only when another leader is named, after a keep-alive has found it', () => {
+  test('is resent at high latency only once a new leader is named and confirmed', () => {
     const { s } = uploading({ hasReceipts: true, roundTrip: 10 });
     s.wait(1500);
     const other = s.welcome();
@@ -112,7 +112,7 @@ describe('a large write at a silent member', () => {
   });
 });
 
-test('a distant member is not taken for silent, and a near one soon is again', () => {
+test('the timeout for an unresponsive member rises and falls with its latency', () => {
   const s = new Script({ timeouts });
   const connection = s.withSession();
   const probes = [];
@@ -139,7 +139,7 @@ test('a distant member is not taken for silent, and a near one soon is again', (
   ]);
 });
 
-describe('after a gap in time', () => {
+describe('after the client process was paused', () => {
   const GAPS = {
     freeze: (s) => {
       s.engine.deadline(s.now);
@@ -148,25 +148,28 @@ describe('after a gap in time', () => {
     suspension: (s) => s.engine.suspended(s.now, 64_000),
   };
 
-  test.each(Object.entries(GAPS))('by a %s, only a write in doubt keeps the session', (_, gap) => {
-    const s = new Script({ timeouts });
-    const connection = s.withSession();
-    s.command('before', null, Infinity);
-    s.next();
-    s.cut(connection);
-    s.now += 1;
-    gap(s);
-    s.command('after');
-    s.wait(100);
-    while (s.isDialing) s.welcome();
-    const repeated = s.next();
-    expect(repeated.request).toMatchObject({ command: 'before', sessionId: 7 });
-    s.ok(repeated, null);
-    s.ok(s.next(), 8);
-    expect(s.next().request).toMatchObject({ command: 'after', sessionId: 8 });
-  });
+  test.each(Object.entries(GAPS))(
+    'a long %s leaves the old session only to writes that were sent',
+    (_, gap) => {
+      const s = new Script({ timeouts });
+      const connection = s.withSession();
+      s.command('before', null, Infinity);
+      s.next();
+      s.cut(connection);
+      s.now += 1;
+      gap(s);
+      s.command('after');
+      s.wait(100);
+      while (s.isDialing) s.welcome();
+      const repeated = s.next();
+      expect(repeated.request).toMatchObject({ command: 'before', sessionId: 7 });
+      s.ok(repeated, null);
+      s.ok(s.next(), 8);
+      expect(s.next().request).toMatchObject({ command: 'after', sessionId: 8 });
+    },
+  );
 
-  test('that is short, the session stays', () => {
+  test('the session is kept if the pause was short', () => {
     const s = new Script({ timeouts });
     s.withSession();
     s.engine.suspended(s.now, 10_000);
@@ -175,7 +178,7 @@ describe('after a gap in time', () => {
   });
 });
 
-test('a client at a follower dials the leader, and moves only once it is welcomed', () => {
+test('a client moves from a follower to the leader only once the leader has accepted it', () => {
   const s = new Script({ timeouts });
   const follower = s.withSession();
   s.tell(follower, { type: 'cluster', leader: 2, leaderAddress: 'b:1', addresses: [] });
@@ -192,7 +195,7 @@ test('a client at a follower dials the leader, and moves only once it is welcome
   expect(write()).toBe(leader);
 });
 
-test('renewals and a probe pass when ordinary requests have used their credits', () => {
+test('renewals and probes are still sent when ordinary requests have run out of credits', () => {
   const s = new Script({ timeouts });
   const connection = s.withSession(48);
   for (let n = 0; n < 60; n += 1) s.ask({ type: 'query', mode: 'linearizable', query: n }, 60_000);
@@ -207,7 +210,7 @@ test('renewals and a probe pass when ordinary requests have used their credits',
   expect(s.next().request.command).toBe('c');
 });
 
-test("a distant follower's welcome connects the client, also after a long handshake of TLS", () => {
+test('connecting succeeds at a distant follower, even after a slow TLS handshake', () => {
   const s = new Script({ timeouts, endpoints: ['a:1'] });
   const greeted = s.ask({ type: 'greeting' }, 5000);
   const [connection] = s.dialed.keys();

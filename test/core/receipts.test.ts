@@ -1,6 +1,6 @@
 /**
- * Proves that the bytes of an unfinished message keep a leader and its followers together, that
- * receipts size batches and windows, and that neither counts as an answer.
+ * Proves that a partly received message prevents election timeouts, that receipts determine the
+ * size of batches and windows, and that neither acknowledges entries or confirms a read.
  */
 import { forPeerVersion } from 'seedraft/wire';
 import { describe, expect, it } from 'vitest';
@@ -79,7 +79,7 @@ describe('a follower', () => {
     [3, 'follower', 2],
     [2, 'pre-candidate', 0],
   ])(
-    'after a pause in a message that a leader of term %i began is a %s',
+    'when a stalled message from the leader of term %i resumes, becomes a %s',
     (ledTerm, role, leader) => {
       const subject = follower();
       subject.wait(100);
@@ -139,7 +139,7 @@ describe('a leader', () => {
   it.each([
     ['receipts', receipt],
     ['the receipts of version 2', oldReceipt],
-  ])('commits nothing and serves no read because of %s', (_, receipt) => {
+  ])('does not commit entries or serve reads on the strength of %s', (_, receipt) => {
     const subject = leader({ leaseReads: true });
     const { commitIndex } = subject.raft;
     subject.propose(1);
@@ -153,7 +153,7 @@ describe('a leader', () => {
     expect(subject.raft.commitIndex).toBe(commitIndex);
   });
 
-  it('repeats a chunk of a snapshot only once its receipts have ended', () => {
+  it('resends a snapshot chunk only after receipts for it have stopped arriving', () => {
     const subject = new Subject({ voters: [1, 2, 3], term: 1, snapshot: snapshotAt(5, 1) });
     subject.elect(3);
     const refusal = {
@@ -174,7 +174,7 @@ describe('a leader', () => {
     expect(only(subject.wait(100), 'InstallSnapshot')).toHaveLength(1);
   });
 
-  it('sends a follower that does not keep up with the rounds of reads only its heartbeats', () => {
+  it('sends only heartbeats to a follower that lags far behind in confirming reads', () => {
     const subject = new Subject();
     subject.elect(2);
     const answer = (from, round) =>
@@ -215,7 +215,7 @@ describe('a leader', () => {
   };
   const batchesOf = (seen) => only(seen, 'AppendEntries').map(({ entries }) => entries.length);
 
-  it('fits batches to a heartbeat and the window to an election timeout, and lets both grow again', () => {
+  it('shrinks batches and the window to fit a slow link, and lets both grow again', () => {
     expect(batchesOf(proposeMany(leader(), 100))).toEqual([100]);
     const subject = leader();
     receipt(subject);

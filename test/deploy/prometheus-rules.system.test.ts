@@ -214,7 +214,7 @@ describe.skipIf(!hasProgram('promtool', 'prometheus'))('promtool', () => {
     ).toBe('right');
   });
 
-  test('SeedraftNotRestorable fires if it lasts, and not during a first backup', () => {
+  test('SeedraftNotRestorable fires for a lasting problem, but not during a first backup', () => {
     const reports = [
       ...member('blue1', ALWAYS, { leads: true }),
       metric('restorable', 'blue1', '0x40 1x40 0x200'),

@@ -1,6 +1,6 @@
 /**
- * Proves that the manual promises no code or alert that cannot occur, and that a test provokes each
- * one of backups, restores and the archive.
+ * Proves that every error code and alert in the manual can occur, and that tests trigger all those
+ * about backups, restores and the archive.
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -51,7 +51,7 @@ const sources = ['sim', ...readdirSync(path.join(TOP, 'packages')).map((one) => 
   .flatMap((folder) => filesIn(`${folder}/src`))
   .filter((file) => /\.tsx?$/.test(file));
 
-test('a source raises every code of the manual, and a rule every alert', () => {
+test('every error code in the manual is raised in the source, and every alert has a rule', () => {
   const found = search(sources, codes, raised);
   expect(codes).toEqual(expect.arrayContaining(['ARCHIVE_GAP', 'TIMEOUT']));
   expect(codes.filter((code) => !found.has(code))).toEqual([]);
@@ -59,7 +59,7 @@ test('a source raises every code of the manual, and a rule every alert', () => {
   expect(alerts.filter((alert) => !rules.includes(`- alert: ${alert}\n`))).toEqual([]);
 });
 
-test('the words that are set aside as no codes are in the manual', () => {
+test('every word on the list of non-codes still occurs in the manual', () => {
   expect([...OTHERS].filter((word) => !words.includes(word))).toEqual([]);
 });
 

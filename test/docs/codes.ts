@@ -3,9 +3,9 @@ import ts from 'typescript';
 
 const CODE = /\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b|\b[A-Z]{4,}\b/g;
 const ALERT = /^Seedraft(?!Error$)[A-Z]\w+$/;
-/** These look at a code, or take it back. */
+/** Functions that test for an error code or clear it, and so do not raise it. */
 const READERS = /^(includes|has|get|startsWith|endsWith|indexOf|clear|delete|is[A-Z]\w*)$/;
-/** The helpers that fail unless they see what they are given. */
+/** The names of test helpers that assert their arguments. */
 const ASSERTIONS = /^(to[A-Z]\w*|refuses|said|until\w*|expect[A-Z]\w*|assert\w*)$/;
 
 export function documented(page: string): { codes: string[]; alerts: string[] } {
@@ -19,7 +19,9 @@ export function documented(page: string): { codes: string[]; alerts: string[] } 
 const isLiteral = (node: ts.Node): boolean =>
   ts.isLiteralExpression(node) || ts.isTemplateLiteralToken(node);
 
-/** The key of a function in a table, such as the one that polls for a problem. */
+/**
+ * Whether the node is a property name whose value is a function, as in a table of health checks.
+ */
 function isKeyOfFunction(node: ts.Node): boolean {
   const { parent } = node;
   if (!ts.isIdentifier(node) || !ts.isPropertyAssignment(parent) || parent.name !== node)
@@ -45,8 +47,8 @@ function calleeOf(node: ts.Node): string {
 }
 
 /**
- * A code is raised where it is a value, begins a message, or is the key of a function. It is not
- * raised by a type, another key, a comparison, or a list of codes outside a loop.
+ * Returns the error codes that a source raises: as a value, at the start of a message, or as the
+ * key of a function. Codes in types, other keys, comparisons and lists outside loops do not count.
  */
 export function raised(source: string): string[] {
   return literalsOf(source, (node) => isLiteral(node) || isKeyOfFunction(node)).flatMap(

@@ -31,7 +31,8 @@ export const SECURITY = 'docs/operating/security.md';
 export const POINT_IN_TIME = 'docs/operating/point-in-time.md';
 
 /**
- * These pages install packages that the repository lacks, so `replica-bugs` of the soak runs them.
+ * These pages install packages that the repository lacks, so only the `replica-bugs` soak runs
+ * them.
  */
 export const GUIDE_TO_LIBRARIES = 'docs/services/libraries.md';
 export const YJS_EXAMPLE = 'examples/yjs/README.md';

@@ -131,7 +131,9 @@ const SHORT_MACHINE = path.join(TOP, 'test/docs/short-machine.yaml');
 const PASSING_CAMPAIGN =
   /(?<=^npx seedraft fuzz)( machine)?(?=( --config \S+)? --seeds 1\n```\n(?!\n```text output))/gm;
 
-/** One such seed takes half a minute, so only the soak's run of the tests takes it as written. */
+/**
+ * Shortens those campaigns, since one seed takes half a minute. Only the soak runs them in full.
+ */
 const withShortCampaigns = (page: string): string =>
   process.env.SEEDRAFT_PROPERTIES === undefined
     ? page.replaceAll(PASSING_CAMPAIGN, ` '${SHORT_MACHINE}'`)

@@ -1,4 +1,4 @@
-/** Proves that no lag and no message of examples/multi-paxos grows with its load. */
+/** Proves that follower lag and message sizes in examples/multi-paxos stay bounded under load. */
 import { expect, test } from 'vitest';
 import config from '../../examples/multi-paxos/seedraft.config.ts';
 import { play, watching } from '../sim/protocols/play.ts';
@@ -68,7 +68,7 @@ test('a follower that answers but does not learn slows the leader', () => {
   expect(lag).toBeLessThanOrEqual(2000);
 });
 
-test('a promise stays small even if no follower has learned anything', () => {
+test('a Promise message stays small even if no follower has learned any command', () => {
   const { commands, leaders } = underLoad('3s', {
     faults: [{ at: '900ms', crash: 'leader' }],
     edit: deaf((_, { from }) => from),

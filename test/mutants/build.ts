@@ -19,8 +19,8 @@ function patchedFiles(mutants: readonly Planted[]): Map<string, string> {
 }
 
 /**
- * Where `change/sandbox.ts` puts a source file with the switches of its mutants. The source itself
- * must stay as it is, or planted bugs would no longer apply.
+ * The path at which `change/sandbox.ts` stores a source file's instrumented copy. The original must
+ * stay unchanged, or the patches of planted bugs would no longer apply.
  */
 export const switchedFile = (file: string): string => `${file}.switched`;
 

@@ -1,4 +1,4 @@
-/** Proves that a member finds its cluster, and that `status` does, at a round trip of 600 ms. */
+/** Proves that a starting member and `status` both reach a cluster at a round trip of 600 ms. */
 import { readFileSync } from 'node:fs';
 import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
@@ -12,7 +12,7 @@ import { SlowLink, slowProxy } from './slow-proxy.ts';
 const pem = (name) => readFileSync(new URL(`./certificates/${name}`, import.meta.url), 'utf8');
 const tls = { cert: pem('member.pem'), key: pem('member.key'), ca: pem('ca.pem') };
 
-test('a distant cluster with TLS is found by a start and by a status', async () => {
+test('a starting member and status both reach a high-latency cluster over TLS', async () => {
   const cluster = await NodeCluster.start(1, {
     security: { peers: { kind: 'tls', ...tls }, clients: { tls } },
   });

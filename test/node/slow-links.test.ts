@@ -1,4 +1,4 @@
-/** Proves that a leader names the link of a follower that stores nothing, and blames no other. */
+/** Proves that a leader reports the slow link of a stalled follower, and no other link. */
 import { expect, test } from 'vitest';
 import { SlowLinks } from '../../packages/node/src/health/slow-links.ts';
 
@@ -27,7 +27,7 @@ test.each([
   [250, 'carries only 2.0 Mbit/s'],
   [40, 'carries only 320 kbit/s'],
   ['silent', SILENT],
-])('a link whose health is %s is named after 5 s', (health, does) => {
+])('a link whose health is %s is reported after 5 s', (health, does) => {
   const { checkAfter } = leaderWith(health);
   expect([checkAfter(0), checkAfter(4999)]).toEqual([null, null]);
   expect(checkAfter(1)).toContain(`Member 2 has stored nothing for over 5 s: ${linkThat(does)}`);
@@ -42,14 +42,17 @@ test('the message stays the same while the rate varies, and changes when the lin
   expect(checkAfter(5000)).toContain(SILENT);
 });
 
-test.each([{ matchIndex: 5 }, { snapshotOffset: 100 }])('progress such as %o ends it', (change) => {
-  const { checkAfter } = leaderWith(250);
-  checkAfter(0);
-  expect(checkAfter(5000)).not.toBeNull();
-  expect([checkAfter(1, change), checkAfter(4999)]).toEqual([null, null]);
-});
+test.each([{ matchIndex: 5 }, { snapshotOffset: 100 }])(
+  'progress such as %o clears the slow-link problem',
+  (change) => {
+    const { checkAfter } = leaderWith(250);
+    checkAfter(0);
+    expect(checkAfter(5000)).not.toBeNull();
+    expect([checkAfter(1, change), checkAfter(4999)]).toEqual([null, null]);
+  },
+);
 
-test('the time for which the follower was down does not count', () => {
+test('the time for which a follower was down does not count as a stall', () => {
   const { checkAfter } = leaderWith(null);
   checkAfter(0);
   expect([checkAfter(60_000, { health: 250 }), checkAfter(4999)]).toEqual([null, null]);
@@ -60,7 +63,7 @@ test.each([
   ['a healthy link', null, {}, 'leader'],
   ['a follower that lacks nothing', 250, { matchIndex: 9 }, 'leader'],
   ['a member that does not lead', 250, {}, 'follower'],
-])('%s has no problem', (_, health, change, role) => {
+])('no slow link is reported for %s', (_, health, change, role) => {
   const { links, raft, checkAfter } = leaderWith(health);
   raft.role = role;
   expect([checkAfter(0, change), checkAfter(60_000), links.describe()]).toEqual([null, null, null]);
@@ -75,7 +78,7 @@ test('only the links to voters explain why commits wait', () => {
   expect(leaderWith('silent', 'learner').links.describe()).toBeNull();
 });
 
-test('a silent link stays a problem across a new connection, but not for long without one', () => {
+test('a silent link stays reported during a reconnect, and clears after 5 s of health', () => {
   const { checkAfter } = leaderWith('silent');
   checkAfter(0);
   expect(checkAfter(3000, { health: null })).toBeNull();

@@ -11,7 +11,7 @@ const MEGABITS = 2;
 const SILENCE = 3000;
 const VALUE_BYTES = 1.3 * SILENCE * bytesPerMs(MEGABITS);
 
-test('a forwarded value passes to the leader and back, once, on slow links', async () => {
+test('a forwarded value crosses slow links to the leader and back only once', async () => {
   const cluster = await NodeCluster.start(0);
   onTestFinished(() => cluster.stop());
   const inbound = [1, 2].map(() => new SlowLink(MEGABITS, 0));

@@ -14,7 +14,7 @@ test('only a leader whose stored entries have waited for 5 s without progress is
   expect(stalled).toEqual([false, false, false, false, true, false]);
 });
 
-test('commits are not stalled while bytes move, and a link that carries none is the cause', () => {
+test('stalled commits are reported, with their link, only when no bytes are moving', () => {
   let now = 0;
   const links = { areBytesMoving: true, describe: () => 'the link is too slow.' };
   const raft = { role: 'leader', commitIndex: 1, durableIndex: 2 };

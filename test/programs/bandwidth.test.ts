@@ -10,7 +10,9 @@ const constant = (ms) => ({ distribution: 'uniform', minimum: ms * 1000, mean: m
 const clockOf = (load) => () => load('perf_hooks').performance.now();
 const sleep = (load, ms) => load('timers/promises').setTimeout(ms);
 
-/** Resolves with the bytes of so many connections and the times of their reads, as they ended. */
+/**
+ * Accepts `count` connections. Resolves with each one's bytes and read times, in order of closing.
+ */
 const receiver = (count) => (load) =>
   new Promise((resolve) => {
     const ended = [];
@@ -85,17 +87,20 @@ test.each([
   [10_000, 900, 1000],
   [500_000, 400, 500],
   [5_000_000, 0, 20],
-])('a writer waits until its rest fits into a queue of %i bytes', async (queueBytes, from, to) => {
-  const { drained } = await transfer([1_000_000], { bandwidth: MEGABYTE, queueBytes });
-  expect(drained[0]).toBeGreaterThan(from);
-  expect(drained[0]).toBeLessThan(to);
-});
+])(
+  'a write blocks until its remaining bytes fit into a queue of %i bytes',
+  async (queueBytes, from, to) => {
+    const { drained } = await transfer([1_000_000], { bandwidth: MEGABYTE, queueBytes });
+    expect(drained[0]).toBeGreaterThan(from);
+    expect(drained[0]).toBeLessThan(to);
+  },
+);
 
 test.each([
   ['a lower rate', (network) => network.tune(2, 1, { bandwidth: MEGABYTE / 2 }), 3500],
   ['a smaller queue', (network) => network.tune(2, 1, { queueBytes: 1 }), 2000],
   ['healing', (network) => network.heal([1, 2], 1000), 540],
-])('%s applies to the bytes that wait, and loses none', async (_, change, end) => {
+])('%s affects bytes that are already queued, and loses none', async (_, change, end) => {
   const network = { bandwidth: MEGABYTE, queueBytes: 5_000_000 };
   const { received } = await transfer([2_000_000], network, change);
   expect(Math.abs(received[0].at - end)).toBeLessThan(40);

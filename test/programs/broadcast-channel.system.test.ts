@@ -53,7 +53,7 @@ test('channels, and the other globals that libraries look for, work as on Node',
   expect(lines).toContain('from the worker');
 });
 
-test('a message stays on its host', async () => {
+test('a BroadcastChannel message does not reach other hosts', async () => {
   const { lines } = await inSimulator(
     {
       'main.mjs': `const [one, other] = [new BroadcastChannel('room').unref(), new BroadcastChannel('room').unref()];

@@ -237,7 +237,7 @@ test('a torn append and a rolling restart find a driver that appends behind a to
   });
 });
 
-test('recovery is tested twice only by seeds that may crash, and never on a spared host', async () => {
+test('extra crashes are drawn only if crashes are enabled, and skip spared hosts', async () => {
   const programs = { machines: ['a', 'b', 'c'], hasCores: true };
   const drawn = (swarm) =>
     Array.from({ length: 30 }, (_, seed) =>

@@ -226,7 +226,7 @@ describe('machines and runs do not share', () => {
     expect('mine' in globalThis).toBe(false);
   });
 
-  test('variables that sloppy code assigns without a declaration', async () => {
+  test('implicit globals of sloppy-mode code work, and stay on their own host', async () => {
     const text = `const name = require('os').hostname();
       console.log(typeof plain, typeof URL, typeof Buffer, typeof onThis, typeof declared);
       try { plain; } catch (error) { console.log(error.message); }

@@ -9,7 +9,7 @@ import { TempProject } from '../tools/temp-project.ts';
 import { inSimulator } from './project.ts';
 import { recorderOf } from './recorded.ts';
 
-describe('a value in one-way messages is followed to the host that the rule names', async () => {
+describe('an explanation traces a value through one-way messages to the host in question', async () => {
   const { play } = await recorderOf('replicas/seedraft.config.ts');
   const workload = { for: '3s', clients: 2, rate: 20 };
 
@@ -50,7 +50,7 @@ test('a value is not said to be missing if a message was too long to search', as
   expect(diagnosis.details[0]).toMatch(/^client-2 may have received note-7 .* too long/);
 });
 
-describe('an endless exchange', () => {
+describe('an endless exchange of messages between two hosts', () => {
   const NAMED =
     /echo-1 and echo-2 keep exchanging messages, \d+ in a simulated second, most often: data my state \d+ differs/;
   const project = () => {
@@ -59,7 +59,7 @@ describe('an endless exchange', () => {
     return made;
   };
 
-  test('fails no run, and is named at the limit of events', async () => {
+  test('does not fail a run, but is reported when the event limit is reached', async () => {
     const { planOf, system: own } = await recorderOf('replicas/echo.config.ts');
     const plan = planOf({ workload: { for: '1s' } });
     expect(run(plan, { own }).verdict).toBe('pass');
@@ -70,7 +70,7 @@ describe('an endless exchange', () => {
     ]);
   });
 
-  test('shows in the trace while it goes on, and is named at Ctrl-C', async () => {
+  test('appears in the live trace, and is reported at Ctrl-C', async () => {
     const bin = path.join(ROOT, 'packages/seedraft/bin/seedraft.js');
     const args = 'run long --seed 1 --trace --config echo.config.ts'.split(' ');
     const child = spawn(process.execPath, [bin, ...args], { cwd: project().path });
@@ -79,7 +79,7 @@ describe('an endless exchange', () => {
     child.stderr.on('data', (text) => {
       stderr += text;
     });
-    // The run tells what it does once a second.
+    // Wait a few seconds before Ctrl-C, since the run reports its activity only once a second.
     child.stdout.on('data', (text) => {
       if (String(text).includes('echo-2->echo-1 data')) first = Math.min(first, Date.now());
       if (Date.now() > first + 3000 && !child.killed) child.kill('SIGINT');
@@ -89,19 +89,19 @@ describe('an endless exchange', () => {
   });
 });
 
-describe('a crash is described', () => {
+describe('the report of a crash', () => {
   const crashOf = (text) =>
     inSimulator({ 'main.cjs': text }).then(
       () => 'no crash',
       ({ message }) => message,
     );
 
-  test('with the line that throws an error of Node, and its properties', async () => {
+  test("shows the line that threw a Node error, and the error's properties", async () => {
     const text = "require('fs').readFile('/none', (error) => {\n  if (error) throw error;\n});";
     expect(await crashOf(text)).toMatch(/code: 'ENOENT'.*Thrown at main.cjs:2:\d+: if \(error\)/s);
   });
 
-  test('with its causes, also if they form a circle', async () => {
+  test("shows the error's causes, even if they form a cycle", async () => {
     const text = `const inner = new AggregateError([new RangeError('first')], 'inner');
       const outer = new Error('outer', { cause: inner });
       inner.cause = outer;
@@ -111,25 +111,25 @@ describe('a crash is described', () => {
     );
   });
 
-  test('with the socket whose error a listener has thrown again', async () => {
+  test('shows where a socket was created if a listener rethrew its error', async () => {
     const text =
       "const socket = require('net').connect(1, 'localhost');\nsocket.on('error', (error) => { throw error; });";
     expect(await crashOf(text)).toMatch(/Thrown at main.cjs:2.*was created\s+at .*main.cjs:1/s);
   });
 
-  test('with the frames of the program that has emitted the error', async () => {
+  test('shows the stack frames of the code that emitted the error', async () => {
     const text = `const source = new (require('events'))().on('error', () => { throw new Error('in'); });
       const [a, b, c] = [() => source.emit('error', 1), () => a(), () => b()];
       setTimeout(function replicate() { c(); });`;
     expect(await crashOf(text)).toContain('replicate');
   });
 
-  test('in the same words each time, although its error holds a promise', async () => {
+  test('is the same in every run, even if the error holds a promise', async () => {
     const text = "throw Object.assign(new Error('held'), { promise: Promise.resolve(1) });";
     expect(await crashOf(text)).toBe(await crashOf(text));
   });
 
-  test('without a change to the stack that the program sees', async () => {
+  test('leaves error.stack unchanged for the program', async () => {
     const { lines } = await inSimulator({
       'main.cjs': `const error = new Error('mine');
         const { stack } = error;

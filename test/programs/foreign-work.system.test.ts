@@ -1,4 +1,4 @@
-/** Proves that a real server which was there before a run is not taken for a program's work. */
+/** Proves that I/O of a real server started before a run is not blamed on a simulated program. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { running } from '../../packages/programs/src/kernel/context.ts';
 import { watchRealWork } from '../../packages/programs/src/loader/real-work.ts';
 
-test('a connection that it accepts between two steps of a program fails no run', async () => {
+test('a real server may accept a connection during a run without failing it', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');

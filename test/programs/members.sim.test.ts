@@ -76,7 +76,7 @@ test('calls that wait for a leader do not keep the process of a stopped member a
   expect(await isForgotten(world)).toBe(true);
 });
 
-test('a large value crosses slow links, unless members ignore its parts', async () => {
+test('a large write over slow links passes only if members notice partial messages', async () => {
   const slow = members.scenarios.find(({ name }) => name === 'slow-links');
   const { result } = await play(slow, 1);
   expect(result).toMatchObject({ verdict: 'pass', sentence: null });

@@ -25,15 +25,21 @@ const inNamespace = (...command: string[]) =>
     timeout: 30_000,
   });
 
-test.runIf(process.platform === 'linux')('on loopback', async () => {
-  const { lines, code } = await inSimulator(files, { args: ['loopback'] });
-  expect({ lines, code }).toEqual(onNode(files, { args: ['loopback'] }));
-  expect(lines.at(-1)).toBe('done');
-});
+test.runIf(process.platform === 'linux')(
+  'simulated UDP behaves like real UDP on loopback',
+  async () => {
+    const { lines, code } = await inSimulator(files, { args: ['loopback'] });
+    expect({ lines, code }).toEqual(onNode(files, { args: ['loopback'] }));
+    expect(lines.at(-1)).toBe('done');
+  },
+);
 
-test.runIf(inNamespace('true').status === 0)('with broadcast, multicast and IPv6', async () => {
-  const { lines } = await inSimulator(files, { args: ['subnet'] });
-  const { stdout, stderr } = inNamespace(process.execPath, STORIES, 'subnet');
-  expect(lines).toEqual((stdout + stderr).trimEnd().split('\n'));
-  expect(lines.at(-1)).toBe('done');
-});
+test.runIf(inNamespace('true').status === 0)(
+  'UDP broadcast, multicast and IPv6 behave as on Node',
+  async () => {
+    const { lines } = await inSimulator(files, { args: ['subnet'] });
+    const { stdout, stderr } = inNamespace(process.execPath, STORIES, 'subnet');
+    expect(lines).toEqual((stdout + stderr).trimEnd().split('\n'));
+    expect(lines.at(-1)).toBe('done');
+  },
+);

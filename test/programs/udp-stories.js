@@ -46,7 +46,7 @@ async function next(socket) {
   return [bytes.length > 20 ? bytes.length : String(bytes), sender];
 }
 
-/** Returns the names of the sockets that get a datagram. A second, local one marks the end. */
+/** Returns the names of the sockets that receive a datagram. A marker datagram ends the wait. */
 async function receivers(sender, address, sockets) {
   const got = [];
   const entries = Object.entries(sockets);
@@ -269,6 +269,6 @@ for (const [name, story] of Object.entries({ loopback, subnet }[process.argv[2]]
   for (const socket of open) socket.close();
   await turn();
 }
-// The program ends although this is open.
+// An unref'd socket must not keep the program running.
 (await bound()).unref();
 log('done');

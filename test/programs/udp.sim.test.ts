@@ -7,7 +7,7 @@ import { recorderOf } from './recorded.ts';
 const { play } = await recorderOf('gossip/seedraft.config.ts');
 const workload = { for: '2s', clients: 1, rate: 1 };
 
-test('a program that only listens on UDP is ready, and its datagrams are messages', () => {
+test('a program that listens only on UDP counts as ready, and its datagrams are recorded', () => {
   const { result, recording } = play({ workload });
   expect([result.verdict, result.warnings]).toEqual(['pass', undefined]);
   expect(recording.messages).toHaveLength(20);
@@ -19,7 +19,7 @@ test('a program that only listens on UDP is ready, and its datagrams are message
   });
 });
 
-test('the recording has copies and losses, and a restarted program gets its port again', () => {
+test('duplicated and lost datagrams are recorded, and a restart can rebind its port', () => {
   const { result, recording } = play({
     workload,
     network: { drop: '20%', duplicate: '20%' },

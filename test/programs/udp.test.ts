@@ -1,5 +1,5 @@
 /**
- * Proves: datagrams between hosts meet the network's faults and rates, and are lost only to them.
+ * Proves that network faults and bandwidth limits apply to UDP, and that nothing else loses data.
  */
 import type dgram from 'node:dgram';
 import { expect, test } from 'vitest';
@@ -44,7 +44,7 @@ test('without faults, a burst above the capacity of a link arrives whole and in 
 });
 
 test.each([{ drop: 300_000 }, { corrupt: 300_000 }, { capacity: 8 }])(
-  'some are lost with %o',
+  'some datagrams are lost with %o',
   async (network) => {
     const { got } = await burst(50, 10, { network });
     expect(got.length).toBeLessThan(50);
@@ -53,14 +53,14 @@ test.each([{ drop: 300_000 }, { corrupt: 300_000 }, { capacity: 8 }])(
   },
 );
 
-test('they are duplicated and reordered', async () => {
+test('datagrams can be duplicated and reordered', async () => {
   expect((await burst(50, 10, { network: { duplicate: 1e6 } })).got).toHaveLength(100);
   const { got } = await burst(50, 10, { network: { reorder: 300_000, reorderWindow: 50_000 } });
   expect(got).not.toEqual(upTo(50));
   expect(got.sort((one, other) => one - other)).toEqual(upTo(50));
 });
 
-test('a cut stops them in its direction only', async () => {
+test('a one-way partition blocks datagrams in that direction only', async () => {
   const cut = (from: number, to: number) => ({
     during: ({ network }: ProgramWorld) => void network.block(from, to, undefined),
   });
@@ -68,14 +68,14 @@ test('a cut stops them in its direction only', async () => {
   expect((await burst(3, 10, cut(2, 1))).got).toEqual([0, 1, 2]);
 });
 
-test('they leave at the rate of the link, and a full queue drops them', async () => {
+test('datagrams leave at the rate of the link, and a full queue drops them', async () => {
   const { got, lastAt } = await burst(20, 1000, { network: { bandwidth: 80_000 } });
   expect([got.length, Math.floor(lastAt / 100)]).toEqual([20, 20]);
   const network = { bandwidth: 80_000, queueBytes: 5000 };
   expect((await burst(20, 1000, { network })).got).toEqual(upTo(5));
 });
 
-test('a program that hangs gets what has fitted into its buffer', async () => {
+test('after a hang, a program gets only the datagrams that fitted into its buffer', async () => {
   const during = (world: ProgramWorld): void => {
     const host = world.member(2);
     let end = (): void => {};
@@ -88,7 +88,7 @@ test('a program that hangs gets what has fitted into its buffer', async () => {
   expect((await burst(5, 60_000, { during })).got).toEqual(upTo(4));
 });
 
-test('broadcasts reach all hosts, and multicasts their members, by source and TTL', async () => {
+test('broadcasts reach all hosts, and multicasts obey membership, source and TTL', async () => {
   const GROUP = '232.1.1.1';
   const listener = (join: (socket: dgram.Socket) => void) => async (load: Load) => {
     const got: string[] = [];

@@ -51,7 +51,7 @@ const answer = (request, output = null) => ({ replies: [{ request, output }] });
 const note = (to, fields = {}) => ({ to, message: { type: 'Note', ...fields } });
 
 describe.each(Object.entries(DRIVERS))('%s', (_name, drive) => {
-  test('what waits for a write leaves after it, and ahead of what its Persisted sends', async () => {
+  test('messages held for a write go out after it, before those of Persisted', async () => {
     const member = memberOf(({ name }) => {
       const seen = [];
       let request;
@@ -81,7 +81,7 @@ describe.each(Object.entries(DRIVERS))('%s', (_name, drive) => {
     ]);
   });
 
-  test('clocks show a date, and numbers are large, distinct and 32 apart', async () => {
+  test('clocks show a real date, and ids are large, distinct and 32 apart', async () => {
     const member = memberOf(() => ({
       show: ({ id, operation, client }, at) => answer(id, { id, operation, client, at }),
     }));
@@ -160,7 +160,7 @@ describe.each(Object.entries(DRIVERS))('%s', (_name, drive) => {
     expect((await drive({ member, sendsToSelf: true }, [{ f: 'send' }])).outputs).toEqual([[0]]);
   });
 
-  test('a message, output or input over the limit never arrives, and is named', async () => {
+  test('an oversized message, output or input is dropped and reported', async () => {
     const large = new Uint8Array(15 << 20);
     const member = memberOf(({ name }) => ({
       send: ({ id }) => ({ send: [note('n2', { id, large }), note('n2', { id })] }),

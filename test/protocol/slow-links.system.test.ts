@@ -13,7 +13,7 @@ async function proxied(port, megabits, delay) {
 test.each([
   ['a large request and its answer at 2 Mbit/s', 10, 400_000],
   ['a small request at a round trip of 600 ms', 300, 1],
-])('the member is asked once for %s', async (_, delay, length) => {
+])('the client sends its request only once, despite %s', async (_, delay, length) => {
   const cluster = await clusterOf(1);
   await cluster.serve('n1');
   const { address } = await proxied(cluster.port, 2, delay);
@@ -49,7 +49,7 @@ test('a request is not repeated while its member passes it on over a slow link',
   expect([requests, Math.round(links[0].bytes / 400_000)]).toEqual([1, 1]);
 });
 
-test('the late answer to an attempt that was repeated counts', async () => {
+test('a late answer to the first attempt is accepted after a retry', async () => {
   const cluster = await clusterOf(1, () => {
     const [first, second] = cluster.seen('Request');
     return second && { replies: [{ request: first.request.id, output: 'late' }] };

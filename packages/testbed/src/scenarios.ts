@@ -96,7 +96,8 @@ export function findScenarios(
   const builtIn = config !== null && 'programs' in config ? [RACES] : [];
   const found = asked.flatMap((name): ScenarioSource[] => {
     const own = [...inline, ...builtIn].find(({ file }) => file === name);
-    // The mix of a shipped scenario is the store's, even if a user's system has the same names.
+    // A shipped scenario's `mix` always means the built-in store's operations, even if the user's
+    // system has operations with the same names.
     const sources = own
       ? [{ ...own, ...operations }]
       : filesOf(name).map((file) => ({ ...sourceAt(file), ...(!shippedName(file) && operations) }));
@@ -114,7 +115,9 @@ export function findScenarios(
   return [...sources.values()];
 }
 
-/** A class or a protocol names its operations only in its model, if that is from `defineModel`. */
+/**
+ * The config's operation names. For a class or a protocol, only a `defineModel` model lists them.
+ */
 function operationsOf(config: Config): OwnOperations | undefined {
   if ('programs' in config)
     return { names: [], whyNone: 'the client of programs chooses its operations itself' };
@@ -122,7 +125,7 @@ function operationsOf(config: Config): OwnOperations | undefined {
   if ('protocol' in config && config.protocol?.workload === undefined)
     return { names: [], whyNone: 'this protocol has no workload' };
   const names = ('protocol' in config ? config.protocol : config).model?.operations;
-  // The stub that holds an inline scenario has no system.
+  // A placeholder config, which only carries an inline scenario, has no operations.
   return 'protocol' in config || 'machine' in config ? { names } : undefined;
 }
 

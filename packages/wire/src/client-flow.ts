@@ -11,7 +11,9 @@ import { encodeClient, type Lane, type Part } from './client.ts';
 import { FRAME_KIND, type Frame, FrameDecoder } from './frame.ts';
 import { type FrameError, frameError } from './validation.ts';
 
-/** A client does not load the core, so the type keeps this value equal to the core's. */
+/**
+ * A copy of the core's MIN_BANDWIDTH, since clients do not load the core. The type keeps it equal.
+ */
 export const LEAST_BANDWIDTH: typeof MIN_BANDWIDTH = 16;
 
 /** A receipt is due after this many bytes, or after a few bytes and this many ms. */
@@ -19,17 +21,17 @@ const RECEIPT_BYTES = 32 * 1024;
 const FEW_BYTES = 512;
 const RECEIPT_INTERVAL = 50;
 
-/** The least window leaves room for a part beside the bytes that are too few for a receipt. */
+/** The minimum window must fit a new part even while up to RECEIPT_BYTES remain unacknowledged. */
 const MIN_WINDOW = 2 * RECEIPT_BYTES;
 const FIRST_WINDOW = 256 * 1024;
 const MIN_PART = 8 * 1024;
 const MAX_PART = 256 * 1024;
-/** The window holds what the link carries in a round trip and this many ms. */
+/** The send window covers one round trip plus this many ms of the link's throughput. */
 const QUEUE_TIME = 300;
 
 /**
- * Returns the time up to which the other end counts as alive after `bytes` more have moved. Bytes
- * below the least bandwidth fall behind the clock, so a trickle still meets every time limit.
+ * Advances the time at which the other end was last known to be alive, by the time that `bytes`
+ * take at the minimum bandwidth. A slower peer falls behind the clock, and so eventually times out.
  */
 export function aliveUntil(before: number, bytes: number, now: number): number {
   return Math.min(now, before + Math.floor(bytes / LEAST_BANDWIDTH));
@@ -106,19 +108,19 @@ export class Flow<T> {
     return this.#sent - this.#confirmed >= RECEIPT_BYTES;
   }
 
-  /** The ms for which the other end has owed a receipt, less the time that its receipts earned. */
+  /** For how many ms a receipt is overdue, after crediting the time for the bytes acknowledged. */
   get stalledFor(): number {
     return this.isOwedReceipt ? this.#port.now() - this.#aliveAt : 0;
   }
 
-  /** Begins to send receipts. The first one tells the other end so. */
+  /** Starts sending receipts. The first one tells the other end that they are supported. */
   agree(): void {
     if (this.isAgreed) return;
     this.isAgreed = true;
     this.#report(this.#port.now());
   }
 
-  /** Sends a frame after the others of its lane, or at once if it has none. */
+  /** Queues a frame behind the others in its lane. With `lane` null, sends it at once. */
   send(frame: T, size: number, lane: Lane | null): void {
     if (this.#sent === 0) this.#startedAt = this.#port.now();
     const hasRoom = this.unconfirmed + size <= MIN_WINDOW && this.backlog === 0;
@@ -176,8 +178,9 @@ export class Flow<T> {
   }
 
   /**
-   * Receipts may arrive in bursts, so a rate counts over a whole interval. A low one says little
-   * about the link unless frames wait, and so only counts gradually.
+   * Adapts the window to the measured rate, averaged over an interval since receipts come in
+   * bursts. Unless frames are queued, a low rate may only mean little traffic, so the window
+   * shrinks slowly.
    */
   #resize(now: number): void {
     const elapsed = now - this.#sampledAt;
@@ -227,7 +230,7 @@ export class Flow<T> {
   }
 }
 
-/** Joins the parts of each lane to frames. */
+/** Reassembles frames from their parts, separately for each lane. */
 export class PartDecoder {
   readonly #lanes: readonly FrameDecoder[];
 
@@ -251,8 +254,8 @@ export class PartDecoder {
 const SMALL_REPLY = 1024;
 
 /**
- * The lane of a member's frame, given whether it belongs to a watch that has begun. The reply that
- * ends a watch must follow its events.
+ * Chooses the lane for a frame to a client, or null to send it at once. All frames of a running
+ * watch share a lane, so that its final reply cannot overtake its events.
  */
 export function laneOf(size: number, isOfWatch: boolean): Lane | null {
   if (isOfWatch) return 1;

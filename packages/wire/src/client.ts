@@ -141,8 +141,8 @@ export interface ClusterNews {
 }
 
 /**
- * Client to member, directly after the hello: offers receipts and parts. It is a cancel for an id
- * that no request has, since members of 0.6.0 and older ignore that, and refuse any new frame.
+ * Sent by a client right after its hello, to offer flow control. It is encoded as a cancel of an
+ * unused request id, since members up to 0.6.0 ignore that but reject unknown frame types.
  */
 export const FLOW_OFFER: Cancel = { type: 'cancel', requestId: Number.MAX_SAFE_INTEGER };
 

@@ -75,8 +75,8 @@ function isInPeerVersion({ type }: MemberMessage, version: number): boolean {
 }
 
 /**
- * Returns what a peer with this version is sent for the message, or null. An older leader takes an
- * answer about no snapshot and no round as a sign of life and nothing else, as it would a Receipt.
+ * Translates a message for a peer of this version, or returns null if that is impossible. For an
+ * older leader, a Receipt becomes an empty snapshot reply, which it treats only as a sign of life.
  */
 export function forPeerVersion(message: MemberMessage, version: number): MemberMessage | null {
   if (isInPeerVersion(message, version)) return message;

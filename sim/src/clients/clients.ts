@@ -214,7 +214,7 @@ export class Clients extends Invocations implements ClientHandlers {
       return;
     }
     if (token !== client.token || this.#retired) return;
-    // A fault that changes the rate wakes the clients, but written calls keep their times.
+    // A fault that changes the request rate wakes clients early. Scripted calls must still wait.
     if ((client.workload.nextAt?.() ?? 0) > this.#world.now) {
       this.#awaitNext(client);
       return;
@@ -284,10 +284,7 @@ export class Clients extends Invocations implements ClientHandlers {
     if (!isFrozen && this.#isActive(client)) client.driver.arriving(message as Submitted, bytes);
   }
 
-  /**
-   * Stops the clients of the workload. Returns the function that thaws them, unless they are
-   * frozen.
-   */
+  /** Freezes the clients. Returns a function that resumes them, or undefined if already frozen. */
   freeze(forgetsConnections: boolean): (() => void) | undefined {
     if (this.#frozen !== null || this.#retired) return undefined;
     const frozenAt = this.#world.now;

@@ -42,11 +42,11 @@ export interface Connection {
   open: number;
   /** When the client last probed the member. */
   probedAt: Micros;
-  /** Null in a run whose links have no bandwidth. */
+  /** The flow control of both ends. Null if the run's links have no bandwidth limit. */
   flows: Flows | null;
 }
 
-/** The frames of flow control. A part stands for bytes of a later message. */
+/** Flow-control frames. A `part` is a placeholder for some bytes of a message that follows. */
 export type FlowFrame = Receipt | { readonly type: 'part' };
 
 /** A client's request; the reply refers to it. */
@@ -69,7 +69,7 @@ export interface Submission {
   readonly isDuplicated: boolean;
   /** True for a request that was made invalid on purpose. */
   readonly isMalformed?: boolean;
-  /** Its bytes on the link, once they are known. */
+  /** The message's size in bytes, once it has been computed. */
   size?: number;
 }
 
@@ -107,7 +107,9 @@ interface ConnectedMember {
  */
 const CREDITS = [1, 2, 64, 64, 64, 64, 64, 64];
 
-/** On slow links, answers take so long that a client needs room for its probes. */
+/**
+ * Request credits on slow links: enough that a client can still probe while replies are delayed.
+ */
 const SLOW_LINK_CREDITS = 16;
 
 /** The watches that one connection may have, chosen likewise. Some clients are refused more. */
@@ -152,7 +154,7 @@ export class MemberConnections {
     return true;
   }
 
-  /** Counts the first bytes of a message, if it is a client's. */
+  /** Reports a partly received message to flow control, if the message is from a client. */
   onPart({ message, bytes }: Part): void {
     const { connection } = message as Partial<Submission>;
     if (connection?.epoch === this.#member.epoch) connection.flows?.member.onPart(bytes);

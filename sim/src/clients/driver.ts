@@ -58,7 +58,7 @@ const IN_DOUBT: ClientReply = { type: 'Unknown', index: 0, term: 0 };
 /** The back-off that the engine is configured with, in ms. */
 const BACKOFF = { initial: 10, max: 100 };
 
-/** The bytes of unwanted requests for which a client may close its connection. */
+/** A client may close its connection to cancel an abandoned upload of at least this many bytes. */
 const LARGE_UPLOAD = 64 * 1024;
 
 /** Share (ppm) of requests that are followed by a malformed one, in clients that send those. */
@@ -281,7 +281,7 @@ export class ClientDriver implements Port {
     this.#engine.received(this.#now(), id, receipt);
   }
 
-  /** Continues after the client did not run since `frozenAt`. A turn must follow. */
+  /** Resumes a client that was frozen at `frozenAt`. The caller must then run the client's turn. */
   thaw(frozenAt: Micros): void {
     const { now } = this.#world;
     this.#timerAt = Infinity;
@@ -310,7 +310,7 @@ export class ClientDriver implements Port {
     } else if (reply.type === 'welcome') {
       this.#limitRules.onWelcome(this.#world.now);
       this.#receive(id, reply);
-      // Without a bandwidth, the first receipt is the only one that matters.
+      // Without a bandwidth limit, simulate only the first receipt, which announces flow control.
       if (connection.flows === null)
         this.#engine.received(this.#now(), id, { type: 'receipt', bytes: 0 });
     } else if (reply.type === 'cluster' || reply.type === 'goodbye') this.#receive(id, reply);
@@ -552,7 +552,8 @@ export class ClientDriver implements Port {
       isDuplicated,
       isMalformed: false,
     };
-    // The copies must not get the size of a part.
+    // Send a separate object, since flow control changes its `size` and duplicates must not share
+    // it.
     const original = connection.flows === null ? submission : { ...submission };
     if (request.type === 'Watch') this.#starting.add(original);
     if (connection.flows === null) network.sendRequest(client, connection.member, original);

@@ -1,7 +1,7 @@
 /**
- * Runs the production flow control at both ends of a simulated connection, in runs whose links have
- * a bandwidth. Messages are objects with the size of their frame. One that is sent in parts travels
- * with its last part, and the earlier parts are empty messages of their size.
+ * Runs the production flow control at both ends of a simulated connection, in runs with limited
+ * bandwidth. Messages stay objects, tagged with their encoded size. If a message is split, its last
+ * part carries the object, and the earlier parts are placeholders with only a size.
  */
 
 import { CodecError } from 'seedraft/codec';
@@ -14,7 +14,7 @@ import { replyFrame } from './frame-codec.ts';
 
 type Message = Submission | Submitted;
 
-/** What a part adds to its bytes. */
+/** The header bytes of a `part` frame. */
 const PART_HEADER =
   encodeClient({ type: 'part', lane: 0, bytes: new Uint8Array(256) }).length - 256;
 /** The size of a message that has no frame: a reset, or a malformed request. */
@@ -54,7 +54,7 @@ function frameOf(message: Message): ClientFrame | null {
 /** One end of a connection. */
 class End<M extends Message> {
   readonly flow: Flow<M>;
-  /** The bytes that were counted of the message that is arriving. */
+  /** How many bytes of the partly received message have been counted so far. */
   #counted = 0;
 
   constructor(now: () => number, send: (message: M) => void, wrap: (frame: FlowFrame) => M) {

@@ -319,9 +319,7 @@ export class SimulatedLevel {
 
   // --- switching logs
 
-  /**
-   * Starts a new log, and plans a table for the memtable. It does nothing while steps are pending.
-   */
+  /** Starts a new log, and schedules a flush of the memtable, unless background work is pending. */
   switchLog(): void {
     if (this.hasWork) return;
     const old = this.#logName;
@@ -365,7 +363,7 @@ export class SimulatedLevel {
     );
   }
 
-  /** Plans a merge of all tables. It does nothing while steps are pending. */
+  /** Schedules a compaction of all tables, unless background work is pending. */
   mergeAll(): void {
     if (!this.hasWork) this.#merge(Math.max(1, ...this.#tables.map(({ level }) => level)));
   }

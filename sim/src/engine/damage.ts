@@ -1,4 +1,6 @@
-/** Changes frames in transit, and checks that the production decoder refuses exactly those. */
+/**
+ * Corrupts frames in transit, and checks that the production decoder rejects those and no others.
+ */
 
 import { scale } from '../time/random.ts';
 import { msg, type Text } from '../violations/text.ts';

@@ -160,7 +160,9 @@ export interface RaftFaultWorld extends FaultWorld {
   backUp(id: MemberId, pause: Micros): void;
   /** @internal Returns a function that resumes them. */
   pauseSwitches?(switches: readonly Switch[], onPaused: () => void): () => void;
-  /** @internal Returns a function that thaws them, or undefined if they cannot be frozen now. */
+  /**
+   * @internal Freezes the clients. Returns a function that resumes them, or undefined on failure.
+   */
   freezeClients?(forgetsConnections: boolean): (() => void) | undefined;
   campaign(id: MemberId): void;
   /** Notifies member `id` that `gone` is down, whether that is true or not. */

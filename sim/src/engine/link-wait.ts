@@ -2,7 +2,7 @@
 
 import type { Micros } from '../time/clock.ts';
 
-/** Both are absent, or `size` is 0, if its link had no limit. */
+/** A message's size and queueing time. Both are absent or 0 on a link without a bandwidth limit. */
 interface Transmission {
   readonly size?: number;
   readonly waited?: Micros;

@@ -86,19 +86,17 @@ export class Flight {
   evicted = false;
   /** Position in its link's list of flights. */
   position = 0;
-  /** Its bytes on a link with limited bandwidth, and 0 on any other. */
+  /** The message's size in bytes on a bandwidth-limited link, and 0 on any other. */
   size = 0;
-  /** On such a link: when it was sent, and how long it then waited behind earlier messages. */
+  /** On a bandwidth-limited link: when the message was queued, and how long it waited there. */
   queuedAt: Micros = 0;
   waited: Micros = 0;
-  /**
-   * Its latency, and the further delay that lets others overtake it, or -1 if it keeps its place.
-   */
+  /** The message's latency, and its extra delay if it is reordered (otherwise -1). */
   latency: Micros = 0;
   reorderedBy: Micros = -1;
   /**
-   * 0 for a message. Above 0, only this many bytes of `message` arrive. `SLICE_END` marks the timer
-   * of the link's transmitter.
+   * 0 for a whole message. A positive number means that only so many bytes of `message` arrive.
+   * `SLICE_END` means that this is no message, but a timer of the link's transmitter.
    */
   part = 0;
 

@@ -33,7 +33,7 @@ export interface NetworkHost {
 export interface NetworkTrace {
   onSend(flight: Flight, arrival: Micros): void;
   onLost(flight: Flight, loss: Loss): void;
-  /** A message has left a limited link's queue, so its times are no longer estimates. */
+  /** Called when a message leaves a bandwidth-limited link's queue, with its final arrival time. */
   onTransmitted?(flight: Flight, arrival: Micros): void;
 }
 
@@ -51,7 +51,7 @@ interface Override {
   readonly knobs: Partial<NetworkKnobs>;
 }
 
-/** The size of a client's message, unless the system knows better. */
+/** The default size of a client's message. A system can override it with `sizeOfClientMessage`. */
 const CLIENT_MESSAGE_BYTES = 100;
 
 /** All links and all messages in transit. */
@@ -328,7 +328,10 @@ export class Network {
     return arrival;
   }
 
-  /** Measures the message. A connection loses nothing, and an empty queue takes any message. */
+  /**
+   * Computes the message's size, and returns whether it fits into the link's queue. It always fits
+   * if the queue is empty or the sender has flow control.
+   */
   #hasRoom(flight: Flight, { queueBytes = Infinity }: NetworkKnobs): boolean {
     const { isClient, transmitter } = flight.link!;
     const size = isClient
@@ -341,7 +344,7 @@ export class Network {
     return backlog === 0 || backlog + flight.size <= queueBytes;
   }
 
-  /** The trace gets the times that hold unless the bandwidth changes meanwhile. */
+  /** Queues a message. The times in the trace are estimates, based on the current bandwidth. */
   #enqueue(flight: Flight): void {
     const link = flight.link!;
     const { now } = this.#host;
@@ -423,12 +426,15 @@ export class Network {
     return true;
   }
 
-  /** Counts a message that has arrived without a link. */
+  /** Counts a delivery that bypassed the network, such as a member's message to itself. */
   countDelivered(type: string): void {
     this.delivered[this.#wire.numberOf(type)]! += 1;
   }
 
-  /** A part that cannot pass is not lost: it arrives with the next one, or with its message. */
+  /**
+   * Returns whether to deliver a part. A blocked part's bytes arrive later, with the message's
+   * rest.
+   */
   #arrivePart(flight: Flight, link: Link): boolean {
     if (flight.part === SLICE_END) link.transmitter!.onSliceEnd(flight, this.#host.now);
     else if (!link.isClogged(flight.type) && !link.blocked(flight.type)) return true;

@@ -13,13 +13,13 @@ import type { OperationOutcomes } from './outcomes.ts';
 import type { RaceFinding, RaceReport } from './races.ts';
 import type { OperationCounts } from './tally.ts';
 
-/** For a person who follows a run. */
+/** Options for watching or debugging a run. */
 export interface Debugging {
   /** Gets each log line, with its event, time and member. */
   readonly onLog?: ((line: string) => void) | undefined;
   /** Gets the lines of the trace of programs while they run. The result has them too. */
   readonly onTrace?: ((lines: readonly string[]) => void) | undefined;
-  /** Gets about once a second what keeps a run of programs busy, or null. */
+  /** Called about once a second with a description of what keeps the programs busy, or null. */
   readonly onExchange?: ((sentence: string | null) => void) | undefined;
   /** A debugger stops at this event. */
   readonly breakAt?: number | undefined;
@@ -73,9 +73,9 @@ export interface RunResult {
   readonly conflict?: LogConflict;
   /** The fields of a mistake in the user's machine. */
   readonly finding?: MachineFinding;
-  /** Tells this violation from others. A run that passed has it if its scenario expected one. */
+  /** Identifies the violation. A passing run has it too if its scenario expected a violation. */
   readonly identity?: FindingIdentity;
-  /** For a search without a cluster: the known findings that it has met, and gone on from. */
+  /** For a search without a cluster: the known findings that it hit and continued past. */
   readonly known?: readonly FindingIdentity[];
   /** Describes the violation. */
   readonly sentence: string | null;
@@ -98,7 +98,9 @@ export interface RunResult {
   readonly calls?: readonly PlannedCall[];
   /** For a search by steps: the steps of its last run, which the other fields describe. */
   readonly schedule?: readonly string[];
-  /** If no run of that search has failed: their totals. The counts below then cover them all. */
+  /**
+   * If a search by steps found nothing: the totals of its runs. The counts below cover them all.
+   */
   readonly searched?: Readonly<Record<'runs' | 'events' | 'simulatedMicros', number>>;
   /** For a search for races. */
   readonly races?: RaceReport;

@@ -33,14 +33,14 @@ export interface Medium {
 export class Transmitter {
   /** The bytes that have not left the sender yet. */
   backlog = 0;
-  /** Totals of all that it was given. */
+  /** The total bytes and messages ever queued on this link. */
   bytes = 0;
   messages = 0;
   readonly #link: Link;
   readonly #medium: Medium;
   #queue: Flight[] = [];
   #head = 0;
-  /** The bytes of the first message that have left, and those that leave in the current slice. */
+  /** Of the message at the head of the queue: the bytes already sent, and those in this slice. */
   #sent = 0;
   #slice = 0;
   #token: Flight | null = null;
@@ -59,7 +59,7 @@ export class Transmitter {
     if (this.#token === null) this.#beginSlice(now);
   }
 
-  /** Ignores the token of a slice that `flush` has ended. */
+  /** Completes the current slice. Ignores the stale timer of a slice that `flush` has ended. */
   onSliceEnd(token: Flight, now: Micros): void {
     if (token !== this.#token) return;
     this.#token = null;

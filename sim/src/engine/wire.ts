@@ -24,9 +24,9 @@ export interface Wire {
   encode(message: unknown): Uint8Array;
   /** The bytes of a message on a link with limited bandwidth. Default: those of its frame. */
   sizeOf?(message: unknown): number;
-  /** Whether the sender of this message waits for a full queue, which therefore never loses it. */
+  /** Whether the sender blocks when the queue is full, so that this message is never dropped. */
   hasFlowControl?(message: unknown): boolean;
-  /** Whether this message stays on a link that holds more than its capacity. */
+  /** Whether this message is exempt from being dropped when the link is over capacity. */
   isSpared?(message: unknown, capacity: number): boolean;
   /** Must refuse every frame that was changed. */
   decode(bytes: Uint8Array): Decoded;

@@ -74,7 +74,7 @@ class CheckedClass implements SampledMachine {
   readonly disk?: MachineOnDisk;
   readonly #sampling: Sampling | undefined;
   readonly #watched: Watched;
-  /** The last step that any member has taken, and that this one has. */
+  /** The latest step that any member has executed, and the latest that this member has. */
   readonly #latest: Position;
   readonly #own: Position = { index: 0, ordinal: 0 };
   #index = 0;

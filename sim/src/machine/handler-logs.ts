@@ -11,7 +11,7 @@ const OPERATION = /^(the (command|query|timer) |(apply|query|onTime)$)/;
 
 interface Execution {
   readonly member: string | undefined;
-  /** For each handler, the call that has printed first. */
+  /** For each handler, the number of the first call that logged. Its repeats are not printed. */
   readonly calls: Map<string, number>;
 }
 
@@ -19,7 +19,7 @@ let isPrinting = false;
 let execution: Execution | null = null;
 let [calls, call] = [0, 0];
 
-/** Runs a function of the user's, which messages call `handler`. */
+/** Runs the user's code under the name `handler`, which appears in logs and error messages. */
 export function asHandler<T>(handler: string, action: () => T): T {
   const outer = current.handler;
   const outerCall = call;
@@ -61,7 +61,8 @@ export function withHandlerLogs<T>(
     execution?.calls.set(handler, call);
 
     const where = isOperation && execution?.member ? ` on ${execution.member}` : '';
-    // Printing is no part of the handler, and an outer call of this function must let it pass.
+    // Clear the current handler, so that an enclosing `withHandlerLogs` does not capture this
+    // output.
     Object.assign(current, { handler: null, listener: null });
     try {
       const line = `${handler}${where} logs: ${logLine(values)}`;

@@ -6,8 +6,9 @@ import type { UserClient, UserDraw } from './system.ts';
 const MAX_TRIES = 200;
 
 /**
- * A workload cannot be told what to return, so it is asked until it returns the drawn operation. If
- * it does not, as a client with a state may, another operation of the mix takes its place.
+ * Picks an operation by the mix's weights, and calls the user's workload until it returns that
+ * operation. If it never does, as can happen with a stateful client, another operation of the mix
+ * is used.
  */
 export function askInMix<Asked extends { readonly f: string }>(
   draw: UserDraw,
@@ -20,7 +21,7 @@ export function askInMix<Asked extends { readonly f: string }>(
   let other: Asked | undefined;
   for (let tries = 0; tries < MAX_TRIES; tries += 1) {
     const asked = ask();
-    // The caller reports a result that is no operation.
+    // Return an invalid result as it is, since the caller reports it.
     if (typeof asked?.f !== 'string' || asked.f === wanted) return asked;
     if (!Object.hasOwn(mix, asked.f)) unlisted.add(asked.f);
     else if (mix[asked.f]! > 0) other = asked;

@@ -66,7 +66,7 @@ export interface UserClient {
   next(draw: UserDraw): UserOperation;
   /** Called when an operation of this client was acknowledged with this output. */
   learn?(operation: { readonly f: string; readonly input: unknown }, output: unknown): void;
-  /** @internal With written calls: the time of the next one in µs, or Infinity after the last. */
+  /** @internal For scripted calls: when the next one is due in µs, or Infinity after the last. */
   nextAt?(): number;
 }
 
@@ -147,7 +147,7 @@ export interface WithoutCluster {
   record(plan: Plan, asked?: PlayOptions['record']): unknown;
   /** The fewest calls that fail as this plan does. */
   shrink(plan: Plan): { readonly calls: readonly PlannedCall[]; readonly finished: boolean };
-  /** Searches for calls that have this finding, and goes on from all others. */
+  /** Searches for calls that reproduce the finding `wanted`, and ignores all other findings. */
   searchFor(plan: Plan, wanted: FindingIdentity): readonly PlannedCall[] | undefined;
 }
 

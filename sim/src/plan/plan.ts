@@ -56,9 +56,9 @@ export const WORKLOAD_KINDS = [
 
 /** A call of a definition, with its values in their JSON forms. */
 export interface WrittenCall {
-  /** Its client sends it at this time, or once its previous call has ended. */
+  /** The client sends the call at this time, or later if its previous call has not ended. */
   readonly at: number;
-  /** Default: 0. With fewer clients, the numbers wrap around. */
+  /** The index of the sending client, modulo the number of clients. Default: 0. */
   readonly client?: number | undefined;
   readonly f: string;
   readonly input?: unknown;
@@ -140,7 +140,7 @@ export interface WorkloadPlan {
   readonly backoff?: boolean;
   /** For a protocol: the share of the operations, in ppm, that begin at a random member. */
   readonly roaming?: number;
-  /** For a machine of `defineMachine`: its clients send these calls, and draw none. */
+  /** For a `defineMachine` machine: a fixed list of calls to send instead of random ones. */
   readonly calls?: readonly WrittenCall[];
 }
 
@@ -243,7 +243,9 @@ export interface ArchivePlan {
   readonly refuses?: readonly ('all' | 'writes' | 'reads' | 'deletions')[];
   /** A lifecycle rule removes objects of this age, in any order. Default: 0, for no such rule. */
   readonly expireAfter?: number;
-  /** The store's clock gains this much at a time, in runs whose members have right clocks. */
+  /**
+   * The size of each forward jump of the store's clock. Applies only if members' clocks are exact.
+   */
   readonly clockJump?: number;
   /** This is `--backup-keep`. Default: 1. */
   readonly keep?: number;
@@ -326,8 +328,9 @@ export interface Plan {
    */
   readonly schedule?: readonly string[];
   /**
-   * A search chooses the steps of many short runs. The faults and conditions apply only to a
-   * protocol that schedules cannot express. Beside `schedule`, it says where that came from.
+   * Replaces the timed run by a search that chooses the steps of many short runs. The plan's faults
+   * and conditions then apply only if the protocol cannot be searched. Together with `schedule`,
+   * this only records that a search found the schedule.
    */
   readonly search?: 'steps';
   /**

@@ -587,8 +587,8 @@ function isFound(shadow: MemberShadow, recovered: RecoveredMember): boolean {
 }
 
 /**
- * Whether a log under repair was replaced by a whole copy from before its damage. The member has
- * acknowledged nothing since, so that copy holds all that it has to keep.
+ * Whether a damaged log was replaced by an intact copy from before the damage. The member has
+ * acknowledged nothing during its repair, so that copy holds every entry that it must keep.
  */
 function isDamageUndone(shadow: MemberShadow, recovered: RecoveredMember): boolean {
   const { former, repairUntil, durableTerm: term, durableVote: votedFor } = shadow;

@@ -115,7 +115,7 @@ export class NoDisruption extends Rule implements Hooks {
     );
   }
 
-  /** Only bytes of the current leader postpone the timer, and not those of one that trickles. */
+  /** Arriving bytes may postpone an election only if they come from the leader, and fast enough. */
   #onArriving(step: CoreStep, { from, rate, at }: Arriving): void {
     const isFastEnough = rate >= BOUNDS.leastBandwidth;
     if (step.role === 'leader') {

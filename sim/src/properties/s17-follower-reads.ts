@@ -25,9 +25,9 @@ export class FollowerReads extends Rule implements Hooks {
     catches: ['FOLLOWER-READ', 'READ-RETRIED', 'SHARED-READ-INDEX'],
   };
   readonly steps = ['Read', 'replies'] as const;
-  /** By boot: what was committed when each open request to the core arrived. */
+  /** For each boot of a member: the commit index at the arrival of each open read request. */
   readonly #floors = new WeakMap<Raft, Map<number, Index>>();
-  /** The same for each query, since several queries may share one request to the core. */
+  /** The commit index at each query's arrival, since several queries may share one read request. */
   readonly #queryFloors = new Map<number, Index>();
 
   onStep({ shadow, raft, role, message, effects }: CoreStep): void {

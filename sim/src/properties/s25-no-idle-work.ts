@@ -22,7 +22,7 @@ import type { MemberShadow } from './shadow.ts';
 interface Sending {
   readonly index: Index;
   readonly since: Micros;
-  /** The same moment on the leader's clock, in a schedule. */
+  /** `since` as the leader's own clock showed it. Used only when running a schedule. */
   readonly shown: Micros;
   /** How often it repeated what it had already sent. */
   times: number;

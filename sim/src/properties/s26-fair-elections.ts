@@ -146,7 +146,7 @@ export class FairElections extends Rule implements Hooks {
     }
   }
 
-  /** Bytes count like a heartbeat, unless their sender is known to be gone. */
+  /** Arriving bytes from the leader count as a heartbeat, unless the leader is reported down. */
   #onArriving(step: CoreStep, elector: Elector, { from, rate }: Arriving): void {
     if (from !== step.raft.leader || rate < BOUNDS.leastBandwidth) return;
     if (!elector.isAlarmed) this.#checkTimer(step, elector);

@@ -28,7 +28,7 @@ export function restoreCopy(
 }
 
 export class Backup {
-  /** This gets null if the backup has failed. */
+  /** Called with the copied state, or with null if the backup has failed. */
   onEnd: ((copy: CopiedState | null) => void) | undefined;
   outcome: 'complete' | 'failed' | 'cut off' | null = null;
   readonly #world: World;

@@ -1,7 +1,8 @@
 /**
- * What a cluster owes its users when its links are slow or long, and nothing else is wrong: it
- * keeps its leader (S26.link), completes what the links can carry (S25.link-wait), and sends the
- * payload only a few times (S25.link-bytes). The checks begin once all members know one leader.
+ * Checks a cluster's guarantees when its links have low bandwidth or high latency, and nothing else
+ * is wrong: it keeps its leader (S26.link), completes what the links can carry (S25.link-wait), and
+ * sends the payload only a few times (S25.link-bytes). The checks begin once all members know one
+ * leader.
  */
 
 import { tryEncode } from 'seedraft/codec';
@@ -19,7 +20,7 @@ import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { World } from './world.ts';
 
-/** The bytes of a message beside its payload. Heartbeats and answers have no more. */
+/** An upper bound on a message's bytes without payload, and so on a whole heartbeat or reply. */
 const OVERHEAD = 256;
 /**
  * A write may pass from its client to a follower, from there to the leader, and on to the others.
@@ -28,7 +29,7 @@ const HOPS = 3;
 /** Round trips in which a client connects, finds the leader, opens a session and is answered. */
 const ROUND_TRIPS = 20;
 
-/** The state of the links' work when an operation began. */
+/** An operation, with the links' backlog and total transfer time at the moment when it began. */
 interface Begun {
   readonly operation: ClientOperation;
   readonly backlog: Micros;
@@ -44,11 +45,15 @@ export class SlowLinkRules implements Observer {
   readonly #sizes = new Map<unknown, number>();
   #phase: 'electing' | 'checking' | 'ended' = 'electing';
   #payload = 0;
-  /** The time that all operations so far may take on the links, and when that time is over. */
+  /**
+   * The total transfer time allowed for all operations so far, and when the links should be idle.
+   */
   #work: Micros = 0;
   #busyUntil: Micros = 0;
 
-  /** Returns null unless the plan limits the bandwidth, and gives no other excuse. */
+  /**
+   * Returns null unless the plan limits the bandwidth and has no other source of delay or failure.
+   */
   static of(world: World): SlowLinkRules | null {
     return isOnlySlow(world.plan) ? new SlowLinkRules(world) : null;
   }
@@ -152,20 +157,20 @@ function payloadOn({ transmitter }: Link): number {
     : Math.max(0, transmitter.bytes - OVERHEAD * transmitter.messages);
 }
 
-/** Only a uniform latency has a bound that most runs come near. */
+/**
+ * The maximum latency. Infinity unless the distribution is uniform, since others have long tails.
+ */
 function longest({ distribution, minimum, mean }: LatencyKnobs): Micros {
   return distribution === 'uniform' || mean <= minimum ? 2 * mean - minimum : Infinity;
 }
 
-/** Includes a write and the turns on its way. */
+/** The longest round trip, including one disk write and the members' processing delays. */
 function longestRoundTrip({ network, disk, turn }: Plan): Micros {
   const latency = Math.ceil((longest(network.latency) * network.asymmetry) / 1_000_000);
   return 2 * latency + longest(disk.write) + longest(disk.fsync) + 3 * turn;
 }
 
-/**
- * Whether the plan keeps the limits that the manual states, and its clients ask nothing invalid.
- */
+/** Whether slow links are the plan's only difficulty, within the limits that the manual states. */
 function isOnlySlow(plan: Plan): boolean {
   const { network, raft, workload } = plan;
   const { bandwidth = 0, drop, duplicate, reorder, corrupt, truncate } = network;

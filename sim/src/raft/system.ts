@@ -186,7 +186,7 @@ export class RaftSystem implements System {
 
   outcomeOfError(thrown: unknown): RunOutcome {
     const outcome = outcomeOfError(thrown, (rule) => rule.startsWith('L') && rule !== 'LIN');
-    // A class has one method for all commands, so only the workload knows their names.
+    // Ask the clients for the failed operation's name: a class has one method for all commands.
     const { cause } = Object(thrown) as Error;
     const operation = cause instanceof BrokenMachine ? this.clients.nameOf(cause.request) : null;
     if (operation === null || outcome.identity === undefined) return outcome;

@@ -24,7 +24,7 @@ import { type Micros, seconds } from '../time/clock.ts';
 import { clipped } from '../values/show.ts';
 import type { World } from './world.ts';
 
-/** A large value would fill pages. */
+/** Trace lines are cut at this length, since a large value would fill pages. */
 const MAX_LINE = 10_000;
 
 export class Trace implements Observer, NetworkTrace {

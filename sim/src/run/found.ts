@@ -1,4 +1,4 @@
-/** Turns the plan of a search into that of its result. */
+/** Converts the plan of a search into a plan that replays what the search found. */
 
 import type { RunResult } from '../engine/result.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -9,7 +9,7 @@ import { withSchedule } from '../scenario/plan-schedule.ts';
 export function withFound(plan: Plan, result: RunResult): Plan {
   if (result.schedule !== undefined) return withSchedule(plan, result.schedule);
   if (plan.search === undefined || plan.schedule !== undefined) return withCalls(plan, result);
-  // Schedules cannot express this protocol, so it has run in time.
+  // This protocol cannot be searched by steps, so the run was an ordinary timed one.
   const { search: _, ...timed } = plan;
   return timed;
 }

@@ -50,7 +50,8 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
     case 'cluster':
       return execute(plan, options);
     case 'sampled cluster': {
-      // A failure runs again with the same events, whose log lines would be repeated.
+      // Debug only the first execution. A failed run is executed again, and would log everything
+      // twice.
       let { debugging = {} } = options;
       return runSampled(plan, options, (one, given) => {
         const result = execute(one, { ...given, debugging });

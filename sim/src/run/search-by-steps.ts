@@ -1,8 +1,8 @@
 /**
- * The search by steps of one seed: short runs of a protocol or of a Raft cluster, until one fails
- * or the seed has had about as many events as a timed run has. The result is that of its last run,
- * played again as a schedule with the caller's options. If none has failed, it has the counts of
- * all runs.
+ * Runs one seed as a search by steps: many short runs of a protocol or a Raft cluster, until one
+ * fails or the seed's budget of events is spent. The last run is replayed as a schedule with the
+ * caller's options, which gives the result. If no run failed, the result has the totals of all
+ * runs.
  */
 
 import { NO_SUCCESS } from '../engine/outcomes.ts';
@@ -24,16 +24,21 @@ import { StepsSystem } from '../steps/system.ts';
 import { expandSeed, Randomness, type Stream } from '../time/random.ts';
 import { StreamDraw } from '../workloads/user-workload.ts';
 
-/** The events of all runs of a seed. They take about as long as one timed run does. */
+/** The budget of events for one seed, chosen to take about as long as one timed run. */
 const EVENTS = { withClients: 9_000, without: 2_500 };
 /** The lengths of runs vary, since some errors need a fresh cluster and others a long history. */
 const STEPS = { withClients: [100, 300, 800, 1600], without: [50, 100, 200, 400] };
-/** The share of the runs that end healed, unless the protocol checks their end. */
+/**
+ * The share of runs that end by healing all faults. All do if the protocol has an end-of-run check.
+ */
 const HEALED = 0.25;
-/** No timed run has a longer outage, in µs. A protocol's backoff may grow with the outage. */
+/**
+ * Recovery is required only after outages of up to this many µs, as in timed runs, since a
+ * protocol's backoff may grow with the outage.
+ */
 const MAX_OUTAGE = 30_000_000;
 
-/** A Raft cluster has short seeds, since all runs of a seed have the same settings. */
+/** A Raft cluster gets a small budget per seed, since only a new seed varies its settings. */
 const CLUSTER = { events: 4_000, steps: [200, 400, 800, 1600] };
 
 /** Executes one run, on the system that `create` returns if it is given. */
@@ -41,7 +46,10 @@ type Play = (plan: Plan, options: PlayOptions, create?: () => System) => RunResu
 
 const NOT_SEARCHED = 'seeds run in time and do not search by steps, since';
 
-/** Returns a note if schedules cannot express the protocol. The caller sets the traps. */
+/**
+ * Returns the result, or a note that says why the protocol cannot be searched. The caller must have
+ * installed the determinism traps.
+ */
 export function searchBySteps(
   plan: Plan,
   own: Protocol | undefined,
@@ -52,7 +60,7 @@ export function searchBySteps(
     return `${NOT_SEARCHED} any schedule loses, delays or partitions, and \`without\` excludes that`;
   const idle = withSchedule(plan, []);
   const may = own && permissionsOf(own);
-  // A variation of a seed has the same root, and must still search differently.
+  // Use the full seed text, so that variations of one seed (`17+vary402`) search differently.
   const stream = new Randomness(expandSeed(plan.seed)).stream('search');
   const passed: RunResult[] = [];
   let last: ShortRun | null;
@@ -81,13 +89,14 @@ export function searchBySteps(
     plan.expect === 'pass'
   )
     return `${NOT_SEARCHED} a schedule does not call the workload, on which a rule depends`;
-  // A schedule does not call the workload, and code that keeps state may fail only once.
+  // The replay may not reproduce the failure, since it skips the workload and the user's code may
+  // keep global state. The original result is then reported.
   const isRepeated = replayed.hash === hash && (replayed.verdict === verdict || replayed.identity);
   const isLost = verdict !== 'pass' && !isRepeated && options.stopAt === undefined;
   return { ...(isLost ? last.result : replayed), schedule };
 }
 
-/** A scenario may have written faults beside its search, and a pass must not claim them. */
+/** Reports the scenario's explicit faults as not injected, since a search ignores them. */
 const missedIn = ({ faults }: Plan): MissedFault[] =>
   faults.map(({ id, fault, at }) => ({ id, fault, at, reason: 'not due' }));
 
@@ -134,7 +143,8 @@ function shortRun(
       throw thrown;
     }
     const checksEnd = system!.world.rules.hasEnd || own.history !== undefined;
-    // The clients after `heal` are new, and cannot release what an earlier one holds.
+    // Do not require recovery if an old client may hold a lock or the like: `heal` replaces
+    // clients.
     mustRecover = system!.clients.areReplaceable && system!.world.now <= MAX_OUTAGE;
     if (checksEnd || draw.chance(HEALED)) target.heal();
   };

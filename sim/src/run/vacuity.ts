@@ -42,7 +42,7 @@ export const EVERYTHING: Expected = {
   rules: [...RULES.map(({ definition }) => definition.id), LINEARIZABILITY.id].concat(
     LIVENESS_RULES.map(({ id }) => id),
   ),
-  // Only the few seeds with slow links have receipts.
+  // Receipts are not required, since they occur only in the few seeds with slow links.
   messages: MESSAGE_TYPES.filter((type) => type !== 'Receipt'),
   sometimes: SOMETIMES,
 };

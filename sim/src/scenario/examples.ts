@@ -23,7 +23,9 @@ export function flow(value: unknown): string {
 
 export const WHOLE_EXAMPLE = flow({ name: 'failover', workload: { for: '3s' }, faults: [CRASH] });
 
-/** Values for the paths at which a plain one would not do. Deeper paths get the same value. */
+/**
+ * Example values for the keys at which a generic sample would be invalid, and for keys below them.
+ */
 const VALUES: Readonly<Fields> = {
   name: 'failover',
   story: 'The leader crashes.',
@@ -87,7 +89,10 @@ function sampleOf(field: ZodType): unknown {
   );
 }
 
-/** `members` are those of a user's system, which has no leader of ours. */
+/**
+ * Builds the example. `members` is given for a user's system, where `leader` may be no valid
+ * target.
+ */
 export function exampleFor(
   { path, suggestion }: Problem,
   scenario: unknown,
@@ -109,7 +114,9 @@ export function exampleFor(
 /** A queue is valid only together with a bandwidth. */
 const QUEUE = { bandwidth: '8Mbit/s', queueBytes: 65_536 };
 
-/** Returns a value for the field at `path`, with the keys `below` if it has them. */
+/**
+ * Returns an example value for the field at `path`, including the given nested keys if it has them.
+ */
 function valueAt(field: ZodType, path: string, [next = '', ...below]: readonly string[]): unknown {
   if (Object.hasOwn(VALUES, path)) return VALUES[path];
   const { shape } = unwrap(field).def as { readonly shape?: Record<string, ZodType> };
@@ -120,7 +127,7 @@ function valueAt(field: ZodType, path: string, [next = '', ...below]: readonly s
   return { [key]: valueAt(shape[key]!, `${path}.${key}`, below) };
 }
 
-/** Parameters for the faults that need more than their subject. */
+/** Example parameters for the faults that need more than a target. */
 const NEEDED: Readonly<Record<string, Fields>> = {
   network: { drop: '20%' },
   partition: { partition: 'leader' },
@@ -133,7 +140,7 @@ const NEEDED: Readonly<Record<string, Fields>> = {
   own: { own: 'lying' },
 };
 
-/** Returns lines with the fault of `line`, which show the key at `path`. */
+/** Returns example lines that use the same fault as `line`, and show the key at `path`. */
 function faultExample(line: Fields, path: readonly string[], suggestion: string | null): Fields[] {
   const [name = kindNamed(suggestion ?? '') ? suggestion! : 'crash'] = keysOfFaults(line);
   if (isStep(name))

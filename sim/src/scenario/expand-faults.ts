@@ -20,7 +20,9 @@ export const MAX_ADDED = 1_000;
 /** A member is down for this long if `restart` names one that no line has crashed. */
 const DOWNTIME = 100_000;
 
-/** Chooses a value of a range in the line at this position. */
+/**
+ * Picks a value from a range such as `1s..3s`. `position` is the index of its line in `faults:`.
+ */
 type Choose = (range: Range, position: number, purpose: string) => number;
 
 export interface Expansion {
@@ -47,8 +49,9 @@ export const takesDuration = (fault: string): boolean =>
 const isCrash = (fault: string): boolean => fault === 'crash' || fault === 'crash-all';
 
 /**
- * Returns the expansions that are most likely to be invalid: the earliest, which has the most
- * faults; the latest; and that with late faults and early steps.
+ * Expands the ranges in the three ways most likely to be invalid, for validation: everything
+ * earliest (the most faults), everything latest, and late faults with early `heal` and `restart`
+ * steps.
  */
 export function extremesOf(lines: readonly WrittenLine[], end: number): Expansion[] {
   const earliest = expand(lines, end, ([least]) => least);
@@ -71,8 +74,8 @@ export function withDrawnTimes(given: Scenario, seed: string): Scenario {
       return unit * draw.between(purpose, least / unit, most / unit);
     },
   );
-  // A seed may repeat a line less often than the earliest expansion does. The faults after it keep
-  // their ids, by which a campaign counts them.
+  // Number the faults as in the expansion with the most repeats. A fault then has the same id under
+  // every seed, which a campaign needs in order to count it.
   const earliest = expand(ranged, scenario.workload.for ?? DEFAULTS.duration, ([least]) => least);
   const numbered = faults.map((fault, index) => {
     const position = positions[index]!;
@@ -82,7 +85,9 @@ export function withDrawnTimes(given: Scenario, seed: string): Scenario {
   return { ...scenario, faults: numbered };
 }
 
-/** Returns the faults of a plan that its scenario has written, each with its earliest time. */
+/**
+ * Returns the plan's faults that the scenario lists explicitly, each at its earliest possible time.
+ */
 export function writtenFaultsOf(scenario: Scenario, { seed, faults }: Plan): readonly FaultPlan[] {
   if (isSoloSeed(seed)) return [];
   const written = faults.slice(0, withDrawnTimes(scenario, seed).faults.length);
@@ -135,8 +140,8 @@ const problem = (position: number, key: string, message: string): Problem => ({
 });
 
 /**
- * The first occurrence is always there, so that a time after the end is reported. So are those that
- * `times` asks for.
+ * Yields each occurrence of a line. The first, and any that `times` asks for, are yielded even
+ * after the end of the run, so that validation can report them.
  */
 function* occurrencesOf(
   line: WrittenLine,
@@ -176,7 +181,7 @@ function latestEnd(line: WrittenLine, { restart = Infinity }: FaultLine['paramet
   return Math.min(until ?? Infinity, at[1] + (times - 1) * every[1]) + lasts;
 }
 
-/** `restart` of members that no earlier line can have left down is a short crash. */
+/** Turns a `restart` into a short crash if no earlier line can have left its target down. */
 function asCrash(line: WrittenLine, lines: readonly WrittenLine[]): WrittenLine {
   if (line.fault !== 'restart') return line;
   const down = lines
@@ -198,7 +203,7 @@ function asCrash(line: WrittenLine, lines: readonly WrittenLine[]): WrittenLine 
 }
 
 /**
- * Ends the faults that are in force at a step, and that it names. Returns false if there is none.
+ * Ends the active faults that a `heal` or `restart` step names. Returns false if there are none.
  */
 function endFaults(step: Expanded, faults: readonly Expanded[]): boolean {
   const { target: named } = step.parameters;

@@ -55,7 +55,9 @@ export interface WrittenLine extends Pick<FaultLine, 'id' | 'trigger'> {
   readonly times?: number | undefined;
   /** The name of a fault or of a step. */
   readonly fault: string;
-  /** The parameters for each target of a list. Those in `ranges` have their least value. */
+  /**
+   * One set of parameters for each target. A parameter given as a range has its lower bound here.
+   */
   readonly each: readonly FaultLine['parameters'][];
   readonly ranges: Readonly<Record<string, Range>>;
 }
@@ -137,13 +139,13 @@ function readTiming(
   for (const issue of error?.issues ?? []) report(context, issue, pathOf(issue.path));
   if (data === undefined) return null;
 
-  // At the start nobody leads yet, so a repetition begins after its first period.
+  // A repeated fault first strikes after one period by default, since there is no leader at time 0.
   const { every, at = every ?? [0, 0], until, times, id, trigger } = data;
   const refuse = (key: string, message: string): void =>
     context.addIssue({ code: 'custom', path: [key], message });
   if (times !== undefined && !every) refuse('times', 'times needs a period; add every');
   if (until !== undefined && until <= at[1])
-    refuse('until', `it must be after the beginning, at ${at[1] / 1e6} s`);
+    refuse('until', `until must be after the beginning, at ${at[1] / 1e6} s`);
   if (until !== undefined && !every && data.for)
     refuse('until', 'until and for both give the end; remove one, or add every');
   for (const key of isStep(name) ? ['for', 'trigger', ...(every ? [] : ['until'])] : [])
@@ -171,13 +173,13 @@ function takeRanges(
   return ranges;
 }
 
-/** Whether a parameter names one member or target, so that a list stands for a fault of each. */
+/** Whether the parameter accepts a list of targets, which expands to one fault for each. */
 export function takesList({ schema }: Kind, key: string): boolean {
   const field = keysOf(schema).includes(key) ? fieldOf(schema, key) : null;
   return field !== null && ['target', 'newcomer', 'list'].some((mark) => metaOf(field, mark));
 }
 
-/** Only the first list is spread, and the schema of the fault refuses a second one. */
+/** Expands the first list of targets. A second list is left for the fault's schema to reject. */
 function forEachTarget(parameters: Record<string, unknown>, kind: Kind): Record<string, unknown>[] {
   for (const [key, value] of Object.entries(parameters))
     if (Array.isArray(value) && value.length > 0 && takesList(kind, key))
@@ -281,7 +283,7 @@ function gather(line: Record<string, unknown>, name: string, kind: Kind) {
 
   const pathOf: PathOf = ([first, ...rest]) => {
     const path = first === undefined ? [name] : (paths.get(String(first)) ?? [name]);
-    // A short form has no place for the rest.
+    // The short form of `partition` has no nested keys for an error to point at.
     return path.length === 1 && path[0] === 'partition' ? path : [...path, ...rest];
   };
   return { shared, parameters, pathOf };

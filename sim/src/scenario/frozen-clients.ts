@@ -5,7 +5,7 @@ import type { Plan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Randomness } from '../time/random.ts';
 
-/** The share of the seeds with faults, in ppm. */
+/** The share of the seeds with faults in which clients are also frozen, in parts per million. */
 const SHARE = 30_000;
 const SESSION_TIMEOUT: Micros = 2_000_000;
 /** Clients need this long to open their sessions before the fault, and to write after it. */

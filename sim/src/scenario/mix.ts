@@ -8,7 +8,7 @@ import { type Scenario, storeMixSchema } from './schema.ts';
 
 /** What is known about the operations of a user's system. */
 export interface OwnOperations {
-  /** Absent if only its runs show them. */
+  /** The operations' names. Absent if they become known only by running the workload. */
   readonly names?: readonly string[] | undefined;
   /** Says why `names` is empty. */
   readonly whyNone?: string;
@@ -20,8 +20,8 @@ const STORE = Object.keys(storeMixSchema.shape);
 
 /**
  * Moves the weights of a user's operations from `mix` to `operations`. `written` are the keys of
- * `mix`. One with the store's names stays as it is unless the user's system has them all, since
- * a scenario for the store also runs on other machines.
+ * `mix`. A mix that uses only the built-in store's names is moved only if the user's system has all
+ * of them, since scenarios for the store also run on other machines.
  */
 export function withOwnOperations(
   given: Workload,

@@ -1,19 +1,21 @@
 /**
  * Gives a few seeds of protocols and programs slow links: for the whole run, or as a fault. These
- * draws have their own purpose, so the other parts of a plan do not depend on them.
+ * draws use their own random stream, so the other parts of a plan do not depend on them.
  */
 import type { FaultPlan, NetworkKnobs, Plan } from '../plan/plan.ts';
 import type { Draw } from '../time/random.ts';
 import type { Scenario } from './schema.ts';
 
 export interface Bandwidths {
-  /** In bits per second. Those of a whole run leave room for a usual load. */
+  /**
+   * Bandwidths in bits per second. Those that apply to a whole run are enough for a typical load.
+   */
   readonly ofRun: readonly number[];
   readonly ofFault: readonly number[];
   readonly queueBytes: readonly number[];
 }
 
-/** The share of the seeds, in ppm, for each of the two. */
+/** The share of the seeds, in ppm, with slow links for the whole run, and likewise as a fault. */
 const SHARE = 30_000;
 /** The largest `capacity`, which keeps a long queue from losing messages. */
 const MAX_CAPACITY = 10_000;
@@ -25,7 +27,7 @@ interface SlowLinkOptions {
   readonly classes: ReadonlySet<string>;
 }
 
-/** A slow link is a delay, and a full queue is a loss, so each needs that class to be allowed. */
+/** Adds slow links if the system allows delays, and a bounded queue only if it also allows loss. */
 export function withSlowLinks(
   plan: Plan,
   { swarm, network: written }: Scenario,

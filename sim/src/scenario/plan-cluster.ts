@@ -38,7 +38,7 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
 
   const onDisk = !own && isDrawn('cluster') && switches.has('state-on-disk');
   const state = scenario.cluster.state ?? (onDisk ? 'mixed' : 'memory');
-  // Members that must first meet each other would use up the few steps of a search.
+  // Skip member discovery in a search by steps, since it would use up the few steps of a run.
   const mayBeUnbound = isDrawn('cluster') && scenario.search !== 'steps';
   const unbound = scenario.cluster.unbound ?? (mayBeUnbound && switches.has('unbound'));
   const turn = scenario.cluster.turn ?? (isDrawn('raft') ? drawTurn(draw, switches) : 0);
@@ -110,7 +110,7 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
     expect: scenario.expect,
   };
 
-  // Situations and drills happen in time.
+  // A search by steps gets no timed fault situations and no final drill.
   if (scenario.search === 'steps') return plan;
 
   const { drill: isNeeded, ...whole } = leavesAllToSeed(scenario)

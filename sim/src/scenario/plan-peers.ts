@@ -29,7 +29,7 @@ interface PeerOptions {
   /** Scales down the drawn client load and duration. */
   readonly divisor?: number;
   readonly drawer?: typeof drawFaults;
-  /** Without them, no slow links are drawn. */
+  /** The bandwidths to choose from. If this is absent, no seed gets slow links. */
   readonly bandwidths?: Bandwidths | undefined;
 }
 

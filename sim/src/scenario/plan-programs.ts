@@ -16,7 +16,9 @@ const MAX_DROPPED = 30_000;
  * take many more events than those of a state machine.
  */
 const PROGRAM_LOAD_DIVISOR = 4;
-/** Programs may rely on a kernel that accepts some kB at once, so no queue is smaller. */
+/**
+ * No queue is below 64 KiB, since programs may rely on the kernel accepting small writes at once.
+ */
 const BANDWIDTHS = {
   ofRun: [8e6, 20e6, 100e6],
   ofFault: [128e3, 512e3, 2e6],

@@ -27,7 +27,7 @@ const SCALES = [200_000, 400_000, 400_000, 400_000, 800_000, 800_000, 2_000_000]
 const SHORT_SCALES = [20_000, 50_000, 100_000];
 /** The seconds of a run without aimed faults. */
 const DURATIONS = { calm: [3, 3, 3, 3, 3, 20], swarm: [10, 12, 14, 26], everything: [16] };
-/** The messages of a protocol seldom have more than some hundred bytes. */
+/** These limits are low, since a protocol's messages seldom exceed a few hundred bytes. */
 const BANDWIDTHS = {
   ofRun: [512e3, 2e6, 8e6],
   ofFault: [16e3, 64e3, 256e3],
@@ -37,7 +37,7 @@ const BANDWIDTHS = {
 /** The share of the default swarm's seeds that search by steps, in ppm. */
 const SEARCHING = 500_000;
 
-/** In ms, this date is negative when it is cut to 32 bits. */
+/** Chosen to expose overflow bugs: as a timestamp in ms, this date is negative in 32 bits. */
 const SWARM_DATE = '2027-01-01';
 
 export function planProtocol(scenario: Scenario, seed: string, protocol: Protocol): Plan {

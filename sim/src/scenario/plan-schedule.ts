@@ -1,10 +1,10 @@
-/** The plan of a schedule. */
+/** Builds the plan for a schedule, which is an explicit list of steps. */
 
 import type { Plan } from '../plan/plan.ts';
 import { CALM_DISK, CALM_NETWORK, CALM_WORKLOAD, DEFAULTS } from './defaults.ts';
 import { derived } from './plan-common.ts';
 
-/** Keeps a plan's members and seed, and replaces all that happens in time by the steps. */
+/** Keeps a plan's members and seed, and replaces its timed workload and faults by `schedule`. */
 export function withSchedule({ drill: _, ...plan }: Plan, schedule: readonly string[]): Plan {
   const isProtocol = plan.workload.kind === 'protocol';
   const workload = { ...CALM_WORKLOAD, kind: 'protocol', clients: 0, rate: 0 } as const;

@@ -51,7 +51,7 @@ function readParts(
   const written = Object.keys((value as ScenarioInput).workload?.mix ?? {});
   const { workload, problems } = withOwnOperations(given, written, operations);
   if (problems.length > 0) return { ok: false, problems };
-  // A repetition needs an end that does not depend on the seed or the system.
+  // Fix the run's duration, so that a repeating fault has the same end for every seed and system.
   if (lines.some(isEndless)) workload.for ??= DEFAULTS.duration;
 
   const expansions = extremesOf(lines, workload.for ?? DEFAULTS.duration);

@@ -184,7 +184,9 @@ const workloadSchema = z.strictObject({
   keys: z.int().min(1).max(1_000_000).optional(),
   /** Share of the operations that use one key. */
   skew: ratio().optional(),
-  /** It may also name the operations of a user's system, which mix.ts moves to `operations`. */
+  /**
+   * The mix may also name the operations of a user's system, which mix.ts moves to `operations`.
+   */
   mix: storeMixSchema.catchall(weight).optional(),
   /** The weights of a user's operations, even if the built-in store has the same names. */
   operations: z.record(z.string(), weight).optional(),
@@ -214,7 +216,7 @@ const workloadSchema = z.strictObject({
   /** For a protocol: share of the operations that begin at a random member. */
   roaming: ratio().optional(),
   sessionTimeout: duration().optional(),
-  /** For a machine of `defineMachine`: its clients send these calls, and draw none. */
+  /** For a `defineMachine` machine: a fixed list of calls to send instead of random ones. */
   calls: z
     .array(
       z.strictObject({
@@ -268,7 +270,7 @@ const callSchema = z.union(
   { error: 'expected { f, input, caller }, { effect, result }, { wait: ms } or { upgrade: true }' },
 );
 
-/** The numbers of a deployment begin in 2026, and follow the date for 69 years. */
+/** A deployment derives its ids from the time since 2026, which works for 69 years. */
 const EXPECTED_DATE = 'expected a day from 2026 to 2089, such as 2027-01-01';
 
 export const scenarioSchema = z.strictObject({
@@ -296,8 +298,8 @@ export const scenarioSchema = z.strictObject({
   /** Replaces time, faults and workload by single steps. */
   schedule: z.array(z.string()).max(100_000).optional(),
   /**
-   * Whether a seed searches by steps, or runs in time. Default: `time`, but for a protocol the
-   * seed chooses if the scenario has `swarm: all` and nothing else.
+   * Whether a seed is a search by steps or a timed run. Default: `time`. For a protocol whose
+   * scenario has only `swarm: all`, each seed chooses.
    */
   search: z.enum(['steps', 'time']).optional(),
   /** See Plan.date. A scenario with a `swarm` has one by default. */
@@ -388,7 +390,7 @@ export type Scenario = Omit<z.output<typeof scenarioSchema>, 'faults' | 'workloa
   readonly workload: Omit<z.output<typeof workloadSchema>, 'mix'> & {
     mix?: z.output<typeof storeMixSchema> | undefined;
   };
-  /** Single faults. A range has its least value here. */
+  /** The faults after expanding repeats and lists, with every range at its lower bound. */
   readonly faults: readonly FaultLine[];
   /** @internal The written lines, if they have ranges from which a seed draws. */
   readonly ranged?: readonly WrittenLine[];

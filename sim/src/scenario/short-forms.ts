@@ -10,7 +10,7 @@ const isTarget = (value: unknown): boolean =>
   typeof value === 'string' &&
   (MEMBER_NAME.test(value) || [...TARGET_WORDS, 'self', 'peer'].includes(value));
 
-/** Returns the parameters for which the direct value of `partition` stands. */
+/** Expands a short form, such as `partition: n1` or a list of members, into parameters. */
 export function partitionOf(value: unknown): Record<string, unknown> {
   if (!Array.isArray(value)) return isTarget(value) ? { around: value } : { shape: value };
   if (value.length > 1 && value.some(Array.isArray))
@@ -19,7 +19,7 @@ export function partitionOf(value: unknown): Record<string, unknown> {
   return side.length === 1 ? { around: side[0] } : { groups: [side, [OTHERS]] };
 }
 
-/** Only a plan knows all members. With a trigger, the run knows who the others are. */
+/** Replaces `others` in partitions by member names. With a trigger, that happens during the run. */
 export function withOthersNamed(plan: Plan): Plan {
   const groupsOf = ({ fault, trigger, parameters }: FaultPlan): string[][] =>
     (fault === 'partition' && trigger === undefined && (parameters.groups as string[][])) || [];

@@ -56,9 +56,7 @@ const EXCLUSIVE: readonly Situation[] = [
  */
 const EXCLUSIVE_SHARE = 700_000;
 
-/**
- * The shares of the seeds without faults, and of those with faults, that have slow links, in ppm.
- */
+/** How many seeds get slow links, in ppm: among fault-free seeds, and among those with faults. */
 const SLOW_CALM_SHARE = 300_000;
 const SLOW_SHARE = 50_000;
 

@@ -12,10 +12,10 @@ import { CALM_DISK, CALM_NETWORK, CALM_SNAPSHOT, CALM_WORKLOAD } from './default
 
 const SECOND: Micros = 1_000_000;
 const MBIT = 1_000_000;
-/** The largest value that fits into an entry of the shipped size. */
+/** The largest value that fits into a log entry with the default size limit. */
 const LARGEST_VALUE = defaultConfig.maxEntryBytes - 1_024;
 
-/** A cluster with the shipped settings and no faults, for which raft/slow-link-rules.ts holds. */
+/** Plans a fault-free run with default settings on slow links, for raft/slow-link-rules.ts. */
 export function atADistance(plan: Plan, draw: Draw): Plan {
   const roundTrip = draw.pick('round trip', [2_000, 20_000, 100_000, 280_000, 600_000]);
   const bandwidth = draw.pick('bandwidth', [0.3, 0.5, 0.5, 1, 2, 2, 8, 20]) * MBIT;
@@ -58,14 +58,14 @@ export function withSlowLinks(given: Plan, draw: Draw): Plan {
   };
   const timeout = given.raft.electionTimeoutMin * 1_000;
   const largeValues = drawValues(draw, bandwidth, timeout, given.raft.maxEntryBytes - 1_024);
-  // In chunks of a few bytes, the snapshots of these values would take most of a campaign's time.
+  // Enlarge the snapshot chunks: with tiny chunks, large values would make the run very slow.
   const snapshotChunkBytes = Math.max(
     given.raft.snapshotChunkBytes,
     ...largeValues.map((bytes) => bytes >> 4),
   );
   const plan = { ...given, raft: { ...given.raft, snapshotChunkBytes } };
   const workload = { ...plan.workload, ...(largeValues.length > 0 && { largeValues }) };
-  // A link below the least bandwidth carries too little for a whole run.
+  // A bandwidth below the supported minimum is used only as a temporary fault.
   if (bandwidth > 0.1 * MBIT && draw.chance('whole run', 500_000))
     return { ...plan, workload, network: { ...plan.network, bandwidth, ...queue } };
 
@@ -85,7 +85,7 @@ export function withSlowLinks(given: Plan, draw: Draw): Plan {
   return { ...plan, workload, faults: [...plan.faults, fault] };
 }
 
-/** Draws up to three sizes, of which each takes a link from half a timeout to several. */
+/** Draws up to three value sizes, each taking between half a timeout and six timeouts to send. */
 function drawValues(draw: Draw, bandwidth: number, timeout: Micros, most: number): number[] {
   if (most <= 0) return [];
   return Array.from({ length: draw.pick('values', [1, 1, 2, 3]) }, (_, n) => {

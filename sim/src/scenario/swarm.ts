@@ -216,9 +216,9 @@ export function drawElectionCuts(
 const CRASHES: ReadonlySet<string> = new Set(['crash', 'crash-all', 'crash-in-write']);
 
 /**
- * Draws the faults that test a recovery twice: a second crash after the first and the last of the
- * `drawn` crashes. Drivers of the core all restart at the end. Before that, some get a torn append,
- * which a crash at a random moment seldom leaves, since most records fit into their sector.
+ * Draws faults that check what a program writes after recovering: a second crash after the first
+ * and the last of the `drawn` crashes. Programs that embed the Raft core also get a final rolling
+ * restart, and sometimes a torn append, which a randomly timed crash seldom produces.
  */
 export function drawSecondRecoveries(
   randomness: Randomness,

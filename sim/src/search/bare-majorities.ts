@@ -1,8 +1,10 @@
 /**
- * Bare majorities. Each move starts an exchange in a group that is just large enough to decide, by
- * a tick, requests, a reboot or old messages. A broadcast may go to another such group, so
- * successive quorums share as little as they can. An exchange may be suspended at any step. A few
- * others then take place, mostly without its member, before it goes on.
+ * A search strategy that makes successive quorums overlap as little as possible.
+ *
+ * Each move triggers one member (by a tick, requests, a reboot or old messages), and delivers the
+ * resulting messages only within a bare majority. That is an *exchange*. A later broadcast in it
+ * may go to a different majority. An exchange may be suspended at any step, and resumed after a few
+ * other exchanges, which mostly exclude the member that began it.
  */
 
 import { EVERYONE, has, type MemberSet, type Moves, type Strategy } from './moves.ts';
@@ -17,13 +19,13 @@ interface Suspended {
   readonly messages: readonly SentMessage[];
   /** The members that the other exchanges leave out if they can. */
   readonly avoided: MemberSet;
-  /** The number of other exchanges that come first. */
+  /** How many other exchanges must run before this one resumes. */
   waitsFor: number;
 }
 
 const MAX_STEPS_OF_EXCHANGE = 60;
 const MAX_SUSPENDED = 2;
-/** The messages that so many of the latest exchanges have not delivered may still arrive. */
+/** Undelivered messages are kept from this many recent exchanges, to be delivered late. */
 const MAX_MISSED = 4;
 /** A member may count several ticks before it acts. */
 const MAX_SILENT_TICKS = 8;
@@ -48,7 +50,7 @@ function drawSettings({ draw, target }: Moves) {
     /** The probability of a suspension after a step that sends something, and after any other. */
     suspensions: draw.pick([0.2, 0.35, 0.5]),
     silentSuspensions: draw.pick([0, 0, 0.1]),
-    /** The factor for both while an exchange is suspended, and right after it. */
+    /** Multiplies both probabilities while another exchange is suspended, and just afterwards. */
     nesting: draw.pick([0, 0, 0, 0.2, 1]),
     /** The probability that a suspension reboots a member. */
     crashes,
@@ -56,19 +58,19 @@ function drawSettings({ draw, target }: Moves) {
     lostWrites: crashes > 0 ? draw.pick([0, 0.03, 0.1]) : 0,
     /** The probability that a suspended exchange goes on. */
     resumptions: draw.pick([0.3, 0.9, 1, 1]),
-    /** The most exchanges that it waits for. */
+    /** The maximum number of other exchanges that run while one is suspended. */
     maxWait: draw.pick([1, 2, 4]),
     /** The probability that a broadcast goes to another group than the exchange had so far. */
     regroups: draw.pick([0.1, 0.5, 0.7, 0.7]),
-    /** The probability that a group is one member short, which a change of members may allow. */
+    /** The probability that a group is one short of a majority, to test membership changes. */
     shortGroups: draw.pick([0, 0.1, 0.5]),
-    /** The probability that the next cause is at the member that took the last step. */
+    /** The probability that the next exchange begins at the member that took the last step. */
     stays: draw.pick([0, 0, 0.5]),
     /** The probability that an exchange has the same cause as the one that it interrupts. */
     rivals: draw.pick([0, 0.5, 0.8]),
     /** The probability that a member times out next, after a late exchange or a lost write. */
     followUps: draw.pick([0, 0.5, 0.9]),
-    /** The probability that a member gets a request right after it has reached a moment. */
+    /** The probability of a request right after a notable event, such as winning an election. */
     requestsAtMoment: draw.pick([0, 0.3, 0.8]),
     /** The most requests at once. */
     burst: draw.pick([1, 1, 1, 4]),
@@ -83,9 +85,9 @@ class BareMajorities {
   readonly #missed: (readonly SentMessage[])[] = [];
   #group: MemberSet = 0;
   #latestCause: Cause = 'tick';
-  /** The member whose state an interruption has most likely spoilt. */
+  /** The member most likely to be in a bad state after a suspended exchange or a lost write. */
   #affected: number | undefined;
-  /** Counts down the exchanges that show what a suspension has brought about. */
+  /** How many more exchanges run mostly undisturbed, so that a suspension's effects can show. */
   #calmExchanges = 0;
 
   constructor(moves: Moves) {
@@ -121,7 +123,7 @@ class BareMajorities {
     const cause = isRival ? latest.cause : draw.pick(this.#settings.causes);
     if (cause === 'missed messages') this.#resumeMissed();
     else this.#begin(cause, latest !== undefined && draw.chance(0.8) ? latest.avoided : 0);
-    // A refused request does not count, but a cluster that sends nothing must not wait for ever.
+    // An exchange that sent nothing counts a quarter, so that even an idle cluster ends the wait.
     if (latest !== undefined) latest.waitsFor -= moves.lastSentAt > before ? 1 : 0.25;
   }
 
@@ -178,7 +180,7 @@ class BareMajorities {
     this.#runExchange(member);
   }
 
-  /** Returns true if the group has come to rest, and no member has reached a moment. */
+  /** Runs one exchange. Returns true if it ran to its end without a notable event (`isMoment`). */
   #runExchange(first: number, isRequest = false): boolean {
     const moves = this.#moves;
     const { target, draw } = moves;
@@ -213,7 +215,7 @@ class BareMajorities {
     return isFruitless && !isSuspended;
   }
 
-  /** A new leader gets a request before anybody has heard of it. */
+  /** Sends a request to a new leader before any other member has heard of its election. */
   #askAtOnce(member: number): void {
     const moves = this.#moves;
     this.#miss(moves.inTransit.splice(0));
@@ -221,7 +223,7 @@ class BareMajorities {
     moves.request(member);
   }
 
-  /** Returns false if the group has come to rest. */
+  /** Completes one write or delivers one message in the group. Returns false if there is none. */
   #nextStep(isDiskSlow: boolean, missed: SentMessage[]): boolean {
     const moves = this.#moves;
     const { inTransit } = moves;
@@ -233,7 +235,10 @@ class BareMajorities {
     return true;
   }
 
-  /** A write with several records is rare, and a crash inside it leaves a state of its own. */
+  /**
+   * Completes a write, or crashes the writer. Writes that can tear are rare, so they crash more
+   * often.
+   */
   #write(writer: number): void {
     const moves = this.#moves;
     const { lostWrites } = this.#settings;
@@ -242,7 +247,7 @@ class BareMajorities {
       moves.reboot(writer);
       this.#affected = writer;
     }
-    // The assumptions may have ruled the crash out.
+    // Persist in either case, since the protocol's fault assumptions may have prevented the reboot.
     moves.persist(writer);
   }
 
@@ -253,7 +258,7 @@ class BareMajorities {
     const victim = moves.draw.chance(crashes)
       ? (this.#anyWriter(EVERYONE) ?? moves.draw.pick([member, moves.target.last.member]))
       : undefined;
-    // A member that has forgotten its exchange may well begin the next one.
+    // Later exchanges usually avoid this member, but may include it if it is being rebooted.
     const avoided = victim === member && moves.draw.chance(0.5) ? 0 : 1 << member;
     if (this.#suspended.length === MAX_SUSPENDED) this.#miss(messages);
     else
@@ -271,7 +276,10 @@ class BareMajorities {
     if (messages.length > 0 && this.#missed.push(messages) > MAX_MISSED) this.#missed.shift();
   }
 
-  /** The group gets `given`, and a majority of each role with as few of `avoided` as it can. */
+  /**
+   * Picks a new group: `given`, filled up to a majority of each role, preferably not from
+   * `avoided`.
+   */
   #regroup(given: MemberSet, avoided: MemberSet = 0): void {
     const { draw } = this.#moves;
     const isShort = draw.chance(this.#settings.shortGroups);

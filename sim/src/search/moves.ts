@@ -1,4 +1,4 @@
-/** The moves that all strategies make on a target, and the messages that they may still deliver. */
+/** The actions that all search strategies take on the system under test, and its message pool. */
 
 import type { StreamDraw } from '../workloads/user-workload.ts';
 import type { SearchTarget, SentMessage } from './target.ts';
@@ -26,12 +26,16 @@ export class Moves {
   lastSentAt = 0;
   /** By receiver and type: all messages so far. */
   readonly #history: Map<number, SentMessage[]>[];
-  /** Older messages are dropped, or a few members' timers would bury the rare messages. */
+  /**
+   * Beyond this, the oldest messages are dropped, or timer traffic would crowd out rare messages.
+   */
   readonly #maxInTransit: number;
   /** The probabilities that a message arrives twice, and that an old one takes its place. */
   readonly #duplicates: number;
   readonly #mixUps: number;
-  /** The probability that a request goes to a member that accepts them. */
+  /**
+   * The probability that a request is aimed at a member that accepts requests, such as a leader.
+   */
   readonly #preference: number;
 
   constructor(target: SearchTarget, draw: StreamDraw) {
@@ -95,7 +99,7 @@ export class Moves {
     return message;
   }
 
-  /** If links keep their order, this delivers the oldest message of the same link. */
+  /** Delivers the message at `position` or, if links are FIFO, the oldest one on the same link. */
   deliverAt(position: number): void {
     const { from, to } = this.inTransit[position]!;
     const message = this.take(
@@ -103,7 +107,7 @@ export class Moves {
         ? position
         : this.inTransit.findIndex((one) => one.from === from && one.to === to),
     );
-    // A member that waits for an answer may take one to an earlier question for it.
+    // Sometimes deliver an older message of the same type, to test how stale replies are handled.
     const { draw } = this;
     const isMixedUp = this.#mixUps > 0 && draw.chance(this.#mixUps);
     const similar = this.#history[to]!.get(message.type)!;
@@ -112,7 +116,7 @@ export class Moves {
     if (this.#duplicates > 0 && draw.chance(this.#duplicates)) this.#deliver(arriving);
   }
 
-  /** Half of the time it is one of the last few. */
+  /** Picks a random index into the messages. Half of the time it picks among the most recent. */
   #anyPosition({ length }: readonly SentMessage[]): number {
     const range = this.draw.chance(0.5) ? length : Math.min(length, 2 * this.target.size);
     return length - 1 - this.below(range);

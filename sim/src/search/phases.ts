@@ -1,7 +1,8 @@
 /**
- * Phases. In each, some links, disks and timers stand still, and everything else comes to rest
- * before the next tick or request. A phase may end after each kind of step that is new in it. So
- * faults strike in the middle of rare exchanges, and steady replication takes few steps.
+ * A search strategy that runs in phases. Each phase blocks some links, disks and timers, and lets
+ * everything else settle before the next tick or request. A phase may end whenever a kind of step
+ * occurs for the first time in it. So faults strike in the middle of rare exchanges, and few steps
+ * are spent on steady replication.
  */
 
 import { combine } from '../time/random.ts';
@@ -19,7 +20,7 @@ const CUTS = [
   'pair',
 ] as const;
 
-/** The blocked types of a link are bits, which several types share if there are more than 30. */
+/** A link's blocked message types form a bit mask. With more than 30 types, some share a bit. */
 const ALL_TYPES = -1;
 const TYPE_BITS = 30;
 const WORDS = 1 << TYPE_BITS;
@@ -42,7 +43,7 @@ function drawSettings({ draw, target }: Moves) {
     patience: draw.pick([6, 12, 30]),
     crashes: draw.pick([0, 0, 0.2, 0.5, 0.8]),
     staysDown: draw.pick([0, 0, 0.4]),
-    /** The share of the kinds of steps after which their member may reboot. */
+    /** The share of step kinds after which the member that took the step may reboot. */
     reboots: draw.pick([0, 0, 0.08, 0.2]),
     stalls: draw.pick([0, 0, 0.15, 0.4]),
     /** The probability that a phase delays its blocked messages, and does not drop them. */
@@ -62,10 +63,10 @@ function drawSettings({ draw, target }: Moves) {
 class Phases {
   readonly #moves: Moves;
   readonly #settings: ReturnType<typeof drawSettings>;
-  /** By link: the types that it blocks. */
+  /** For each link, the bit mask of the message types that it blocks. */
   readonly #blocked: number[];
   readonly #kindsSeen = new Set<number>();
-  /** The possible steps: positions of messages, and the complements of members with a write. */
+  /** The possible steps: an index into `inTransit`, or `~member` for a member's pending write. */
   readonly #enabled: number[] = [];
   #ticking: MemberSet = EVERYONE;
   #stalled: MemberSet = 0;

@@ -5,7 +5,7 @@
 
 import type { Moves, Strategy } from './moves.ts';
 
-/** Weights, where one message has `MESSAGE`. */
+/** The relative weights of delivering one message, completing a write, and restarting. */
 const MESSAGE = 100;
 const WRITE = 200;
 const RESTART = 10;

@@ -29,7 +29,7 @@ export const rounds: Strategy = (moves) => {
     if (round % period === 0) minority = draw.chance(0.2) ? 0 : moves.anySet(target.size >> 1);
     round += 1;
     for (let member = 0; member < target.size; member += 1) {
-      // A member may answer each durable write with another one.
+      // Bound the loop, since a member may start a new write whenever one completes.
       for (let left = 8; left > 0 && target.isWriting(member); left -= 1) moves.persist(member);
     }
     const isQuiet = inTransit.length === 0;

@@ -23,7 +23,7 @@ const STRATEGIES: readonly Strategy[] = [
   bareMajorities,
 ];
 
-/** A system may come to rest, and then no move is a step. */
+/** Bounds the attempts, since on an idle system a move may cause no step at all. */
 const MAX_MOVES_PER_STEP = 4;
 
 /** Without clients, a system that sends nothing for so many steps has probably decided. */

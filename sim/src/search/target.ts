@@ -1,13 +1,13 @@
 /**
- * What the search by steps needs from a system. Members are numbered from 0. The target keeps the
- * system's assumptions, so the search may ask for any step: one that is impossible does nothing. A
- * step that breaks a rule throws.
+ * What the search by steps needs from a system. Members are numbered from 0. The search may ask for
+ * any step, since the target ignores those that the system's fault assumptions rule out. A step
+ * that breaks a rule throws.
  */
 
 export interface SentMessage {
   readonly from: number;
   readonly to: number;
-  /** The position of its type among all types. */
+  /** The message's type, as an index into the list of all types. */
   readonly type: number;
 }
 
@@ -42,7 +42,7 @@ export interface SearchTarget<Message extends SentMessage = SentMessage> {
   /** The members that probably accept requests, such as an old and a new leader. */
   servers(): readonly number[];
 
-  /** May be called again for a duplicate. */
+  /** Delivers a message. Calling this again with the same message delivers a duplicate. */
   deliver(message: Message): void;
   /** Makes the member's oldest pending write durable. */
   persist(member: number): void;

@@ -44,7 +44,8 @@ export function renumbered(steps: Steps): Steps {
     return new Map(used.sort((one, other) => one - other).map((value, rank) => [value, rank]));
   };
   const [operations, clients] = [ranksOf('operation'), ranksOf('client')];
-  // An input may contain the number of its client, which a client after `heal` must not get.
+  // Keep client numbers if the run ends with `heal`. Inputs may contain the old numbers, which must
+  // not collide with those of the clients that `heal` adds.
   const keepsClients = steps.at(-1)?.step === 'heal';
   return steps.map((step) =>
     'operation' in step

@@ -25,8 +25,9 @@ import { Clock } from '../time/clock.ts';
 const FROZEN = -999_999;
 
 /**
- * With `keepsHeal`, that step takes the place of the healed end. Otherwise the end is recorded like
- * the rest. The steps of a plan's own schedule stay as they are.
+ * Returns the steps of a plan's run. With `keepsHeal`, a single `heal` step stands for the final
+ * fault-free phase; otherwise that phase is recorded step by step. An existing schedule's steps are
+ * kept.
  */
 export function protocolStepsOf(
   plan: Plan,

@@ -16,7 +16,9 @@ export interface Failure {
   readonly rule: string;
   /** The sub-id, such as `S22.frame`. Null matches only a check without one; absent matches any. */
   readonly check?: string | null;
-  /** The invariant, exception and operation as well. If it is absent, any of them match. */
+  /**
+   * The invariant, exception and operation that must match too. If absent, they are not compared.
+   */
   readonly identity?: FindingIdentity;
   /** The line at which a machine threw. It tells two bugs of one function apart. */
   readonly location?: string;

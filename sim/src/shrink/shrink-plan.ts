@@ -71,7 +71,7 @@ const FEW_EVENTS = 40;
  */
 const LONG_RUN = 400;
 const MORE_SEEDS = 60;
-/** How many seeds a failure of the store gets to occur in a short plan with slow disks. */
+/** How many seeds to try when reproducing a storage failure in a short plan with slow disks. */
 const SLOW_DISK_SEEDS = 40;
 
 /** Shrinks a plan that fails as `sameFailure` demands. The result fails in the same way. */
@@ -172,7 +172,7 @@ export function shrinkPlan(
 
   const soonerSeeds = (): boolean => otherSeeds(SEEDS, FEW_EVENTS) && cut();
 
-  // A smaller run may end before the next audit, or hide its failure between two audits.
+  // Audit after every change, since periodic audits could miss the failure in a smaller run.
   if (SAMPLED_AUDITS.includes(first.check ?? '')) {
     const audited: Plan = { ...best, audits: 'all' };
     const found = sameFailure(audited, first.events);

@@ -50,7 +50,7 @@ export function shrinkProtocol(
       if (!recorded.every(hasText)) return null;
       return new Search(protocol, failure, budget, idle, recorded).shrink();
     };
-    // `heal` hides the steps after it, so it stays only if the failure needs it.
+    // Prefer explicit steps. `heal` hides many steps, so keep it only if the failure needs it.
     return shrink(false) ?? shrink(true);
   } finally {
     removeTraps();
@@ -147,7 +147,8 @@ class Search {
 
   /** Most failures need neither a real date nor the large numbers of a deployment. */
   #simplifyIds(): void {
-    // The operations stay the same, and only `#isPossible` knows them by their numbers.
+    // Renumbering changes no operation, so turn off `#isPossible`'s check, which uses the old
+    // numbers.
     this.#operations = null;
     this.#take(renumbered(this.#steps), this.#plan, 0);
     const { date, ...undated } = this.#plan;

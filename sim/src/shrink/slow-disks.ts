@@ -1,6 +1,6 @@
 /**
- * A short plan for a failure of the store. Such a failure often needs a fault to meet writes that
- * overlap. On fast disks that is so rare that no smaller plan fails, and on slow ones it is common.
+ * Builds a short plan with slow disks, for shrinking a storage failure. Such a failure often needs
+ * a fault during overlapping writes, which are rare on fast disks but common on slow ones.
  */
 import type { FaultPlan, Plan } from '../plan/plan.ts';
 import { withoutLiveness, withoutMember } from './edits.ts';

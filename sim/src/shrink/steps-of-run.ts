@@ -24,7 +24,7 @@ export interface RecordedSchedule {
   readonly timed: readonly ScheduleStep[];
 }
 
-/** Runs the plan once, unless it has a schedule. */
+/** Returns the plan's schedule. If it has none, runs the plan once to record one. */
 export function recordSchedule(plan: Plan): RecordedSchedule {
   const written = plan.schedule?.flatMap((text) => parseStep(text) ?? []);
   return written ? { steps: written, timed: written } : recordRun(plan);

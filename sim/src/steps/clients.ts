@@ -65,7 +65,7 @@ export class ScheduleClients extends Invocations {
 
   /**
    * Whether a client would send the operation at this position of the history again. A write
-   * outside a session would then be applied twice.
+   * without a session is never resent, since it would be applied twice.
    */
   mayRepeat(position: number): boolean {
     const operation = this.operations[position];

@@ -1,7 +1,7 @@
 /**
  * Draws what clients and operators ask of a Raft cluster in a search by steps. Each run has its own
- * mix, since kinds of requests hide each other: a change of members refuses the next one, and a
- * write confirms the leader for a read.
+ * mix, since one kind of request can mask bugs in another: a membership change blocks the next one,
+ * and a write confirms the leadership on which a read depends.
  */
 
 import type { SimMember } from '../raft/member.ts';
@@ -13,7 +13,7 @@ type Kind = 'put' | 'get' | 'lease-get' | 'session' | 'retry' | 'change' | 'tran
 type Operation = Extract<ScheduleStep, { readonly step: 'put' | 'get' | 'lease-get' }>;
 
 const CLIENTS = 3;
-/** A retry repeats one of so many latest operations. */
+/** A retry picks one of this many most recent operations. */
 const RECENT = 4;
 
 export class SearchRequests {
@@ -21,9 +21,9 @@ export class SearchRequests {
   readonly newMembers: number;
   readonly #system: StepsSystem;
   readonly #draw: StreamDraw;
-  /** Each kind occurs as often as its weight says. */
+  /** The kinds of requests to pick from, each repeated according to its weight. */
   readonly #kinds: readonly Kind[];
-  /** In the order of the history. */
+  /** The operations so far, in the same order as in the clients' history. */
   readonly #operations: Operation[] = [];
 
   constructor(system: StepsSystem, draw: StreamDraw) {
@@ -44,7 +44,7 @@ export class SearchRequests {
     this.newMembers = this.#kinds.includes('change') ? draw.pick([0, 1, 2]) : 0;
   }
 
-  /** The member must be running, and the caller must take the step. */
+  /** Draws a request to the running member `at`. The caller must execute the returned step. */
   next(at: SimMember): ScheduleStep {
     const draw = this.#draw;
     const step = draw.pick(this.#kinds);

@@ -17,7 +17,9 @@ import type { StepsSystem } from './system.ts';
 interface Message extends SentMessage {
   readonly name: MemberMessage['type'];
   readonly ordinal: number;
-  /** Its latest delivery, which becomes a duplicate if another one follows. */
+  /**
+   * The step that last delivered this message. It becomes `duplicate` if another delivery follows.
+   */
   delivery: { step: 'deliver' | 'duplicate' } | null;
 }
 
@@ -34,8 +36,8 @@ export class ClusterTarget implements SearchTarget<Message> {
   readonly #requests: SearchRequests;
   readonly #schedule: ScheduleStep[];
   /**
-   * A schedule may move each clock freely, which no lease survives. So the search keeps a true
-   * time, and sets a member's clock from it before each of the member's steps.
+   * The true time, from which a member's clock is set before each of its steps. A schedule could
+   * move each clock freely, but that would break the assumptions behind leases.
    */
   #now: Micros = 0;
   readonly #clocks: readonly Clock[];

@@ -136,7 +136,7 @@ export function bandwidth() {
     .meta({ unit: 'bandwidth' satisfies Unit });
 }
 
-/** The shortest exact way to write it: 8000000 -> 8Mbit/s, 1500000 -> 1500kbit/s. */
+/** The shortest exact way to write a bandwidth: 8000000 -> 8Mbit/s, 1500000 -> 1500kbit/s. */
 export function formatBandwidth(bits: number): string {
   const [prefix, size] = Object.entries(BITS).find(([, unit]) => bits % unit === 0) ?? ['', 1];
   return `${bits / size}${prefix}bit/s`;

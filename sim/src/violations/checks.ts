@@ -51,7 +51,9 @@ export const BOUNDS = {
   idleSessionTimeouts: 7,
   /** Longest election timeouts for which a member may wait if other voters have priority. */
   outrankedTimeouts: 10,
-  /** The bytes per ms from which an unfinished message is a sign of life. */
+  /**
+   * The minimum rate, in bytes per ms, at which a partly received message counts as a sign of life.
+   */
   leastBandwidth: 16,
 } as const;
 

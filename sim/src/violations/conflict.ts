@@ -9,13 +9,13 @@ export interface SeenEntry {
   readonly member: string;
   /** The number of steps that the member had taken in the run. */
   readonly steps: number;
-  /** Its position in the member's list, or its key. */
+  /** The entry's index in the member's list, or its key in a map. */
   readonly place: unknown;
   readonly value: unknown;
 }
 
 export interface LogConflict {
-  /** Such as `index 3`. */
+  /** The position of the conflict as text, such as `index 3`. */
   readonly index: string;
   readonly entries: readonly [first: SeenEntry, later: SeenEntry];
 }

@@ -21,7 +21,7 @@ export interface FindingIdentity {
 
 export type ExceptionIdentity = Pick<FindingIdentity, 'error' | 'code' | 'function'>;
 
-/** An entry of `known` in a config. It sets aside the findings that have all of its fields. */
+/** An entry of `known` in a config. Findings that match all its fields do not fail a campaign. */
 export interface KnownFinding extends Partial<FindingIdentity> {
   /** Why the bug is not fixed yet. The verdict prints it. */
   readonly reason: string;
@@ -66,8 +66,9 @@ const isRenamed = (one: string | undefined, other: string | undefined): boolean 
   one !== undefined && other !== undefined && one.replace(/(?<=\D)[2-9]$/, '') === other;
 
 /**
- * Returns the first entry that sets this finding aside. An entry with a rule covers no exception
- * but the one that it names, so that one which `fuzz` has printed hides no later crash.
+ * Returns the first `known` entry that matches this finding. An entry with a rule matches an
+ * exception only if it names that exception, so that an entry copied from `fuzz` cannot hide a
+ * different crash.
  */
 export function knownEntryOf(
   known: readonly KnownFinding[] | undefined,
@@ -85,7 +86,7 @@ export function knownEntryOf(
   return known?.find((entry) => IDENTITY_FIELDS.every((key) => fits(entry, key)));
 }
 
-/** Compares a finding with one that was written down, perhaps by a run of bundled code. */
+/** Compares a finding with a saved one, allowing for names that a bundler has changed. */
 export const isSameFinding = (kept: FindingIdentity, found: FindingIdentity | undefined): boolean =>
   kept.operation === found?.operation &&
   knownEntryOf([{ ...kept, reason: '' }], found) !== undefined;
@@ -97,7 +98,7 @@ export function exceptionOf(thrown: unknown): ExceptionIdentity {
   const coded = hasCode && { code: String(code) };
   if (typeof stack !== 'string') return { error: typeof thrown, ...coded };
 
-  // A subclass need not set its name. A bundler may prefix that of its class with an underscore.
+  // Fall back on the class name if `name` was not set, and strip a bundler's leading underscore.
   const own = name === 'Error' ? (type as { name?: string } | undefined)?.name : name;
   const thrower = throwerIn(stack);
   return {

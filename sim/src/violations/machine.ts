@@ -32,12 +32,16 @@ export interface MachineFinding {
   readonly exception?: ExceptionIdentity;
 }
 
-/** These find the names in `MachineFinding.operation`, which also has arguments, keys and times. */
+/**
+ * These patterns extract names from `MachineFinding.operation`, without arguments, keys or times.
+ */
 const CHECKED_BY = /^the (invariant|rule) "(.*?)" (?:after|for) /s;
 const HANDLER = /^(?:(?:at\(\) of )?the timer )?(.*?)(?:\.get\(|\(| of the earlier version$|$)/s;
 const TIME_PASSES = /^the time \d/;
 
-/** `check` is the sub-id of the failed check. A rule of the config takes its place. */
+/**
+ * `check` is the sub-id of the failed check. For a user's rule, the rule's name is used instead.
+ */
 export function identityOfFinding(check: string, finding: MachineFinding): FindingIdentity {
   const [checker = '', kind, name] = CHECKED_BY.exec(finding.operation) ?? [];
   const running = finding.operation.slice(checker.length);
@@ -46,7 +50,7 @@ export function identityOfFinding(check: string, finding: MachineFinding): Findi
     rule: finding.rule ?? (kind === 'rule' ? name! : check),
     invariant: finding.invariant ?? (kind === 'invariant' ? name : undefined),
     ...finding.exception,
-    // The function of an invariant or a rule has the same name.
+    // Omit the function's name if it only repeats that of the invariant or rule.
     ...(finding.exception?.function === name && { function: undefined }),
     operation: finding.effect ?? handler,
   });

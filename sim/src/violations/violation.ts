@@ -29,7 +29,9 @@ export class Violation extends Error {
     this.summary = String(message);
   }
 
-  /** @internal If an exception has broken the rule, it is the `cause`. */
+  /**
+   * @internal Returns the finding's identity, including the exception in `cause` if there is one.
+   */
   identity(): FindingIdentity {
     const { check, rule, cause, operation } = this;
     return identityOf({

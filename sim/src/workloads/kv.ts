@@ -59,7 +59,9 @@ export interface ClientTraits {
 export interface ClientWorkload {
   /** Returns the operation with the number `id`, or null if the mix is empty. */
   next(id: number): Intent | null;
-  /** With written calls: the time of the next one, or Infinity. Otherwise times are drawn. */
+  /**
+   * For scripted calls: when the next is due, or Infinity. Otherwise undefined: times are random.
+   */
   nextAt?(): number | undefined;
   /** Called with the result of an operation. */
   learn(f: string, input: unknown, output: unknown): void;
@@ -164,7 +166,7 @@ function write(f: string, input: unknown): Intent {
 
 type OperationName = Exclude<keyof WorkloadPlan['mix'], 'touch' | 'add' | 'remove' | 'merge'>;
 
-/** After these operations a client has a leader and a session. */
+/** A client first does this many small operations, so that it has a leader and a session. */
 const OPERATIONS_BEFORE_LARGE = 3;
 
 /** Draws the operations of one client of the key-value store. */
@@ -186,7 +188,9 @@ class KvWorkload implements ClientWorkload {
   /** The last known value of each key, which a cas expects. */
   readonly #known = new Map<string, unknown>();
   #written: Written | undefined;
-  /** The positions in `largeValues` that it has still to write, and the key that it has to read. */
+  /**
+   * The indexes in `largeValues` that this client has yet to write, and the key to read back next.
+   */
   readonly #large: number[];
   #largeKey: string | null = null;
   #operations = 0;

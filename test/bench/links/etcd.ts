@@ -1,4 +1,4 @@
-/** Members of etcd. The numbers of the fields are those of its rpc.proto. */
+/** Runs etcd for the benchmark. The protobuf field numbers come from etcd's rpc.proto. */
 import type { ClientHttp2Session } from 'node:http2';
 import { connect } from 'node:net';
 import path from 'node:path';
@@ -27,9 +27,9 @@ export function etcd({ folder, portsOf }: Site): System {
         'advertise-client-urls': url(dialledClient),
         'initial-cluster': all.map((one) => `n${one}=${peerOf(one)}`).join(','),
         'initial-cluster-state': id === JOINER ? 'existing' : 'new',
-        // Its default is 1.5 MiB.
+        // etcd's default of 1.5 MiB is too small for the largest value.
         'max-request-bytes': `${8 << 20}`,
-        // Otherwise it refuses a new member for five seconds after any member has connected.
+        // Otherwise etcd refuses a new member for five seconds after any member has connected.
         'strict-reconfig-check': 'false',
       };
       const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
@@ -62,7 +62,7 @@ export function etcd({ folder, portsOf }: Site): System {
       joiner = decode(added[2] as Uint8Array)[1] as bigint;
     },
     async promoteJoiner() {
-      // It is refused until the learner has caught up.
+      // etcd refuses the promotion until the learner has caught up.
       await ask('Cluster/MemberPromote', { 1: joiner }).catch(() => {});
     },
     async removeJoiner() {

@@ -1,8 +1,8 @@
-/** As much of gRPC and Protocol Buffers as etcd's client needs here. Its JSON would be larger. */
+/** A minimal gRPC and protobuf client for etcd, whose JSON API would send more bytes. */
 import { type ClientHttp2Session, connect } from 'node:http2';
 import type { Socket } from 'node:net';
 
-/** Node's default of 64 KiB would limit a download at a distance. */
+/** Node's default HTTP/2 window of 64 KiB would throttle downloads at high latency. */
 const WINDOW_BYTES = 16 << 20;
 const PREFIX_BYTES = 5;
 

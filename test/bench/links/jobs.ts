@@ -15,7 +15,7 @@ export interface Result {
   /** Why the job has failed, or null. */
   readonly failure: string | null;
   readonly milliseconds: number;
-  /** What the links need for all copies and round trips. */
+  /** The ideal time and bytes: what the links need for the job's data and round trips. */
   readonly neededMilliseconds: number;
   readonly neededBytes: number;
   readonly bytes: number;
@@ -27,15 +27,15 @@ export interface Result {
 /** An entry has at most 4 MiB, with its key and session. */
 const LARGEST_BYTES = (4 << 20) - 1024;
 const SMALL_BYTES = 2000;
-/** A status costs CPU time, so a long wait is measured only to this share of it. */
+/** Polling costs CPU time, so the interval grows to this share of the time waited so far. */
 const POLL = { milliseconds: 50, share: 0.02 };
 const PREPARE_MS = 60_000;
-/** A job fails after this many times what it needs, and these ms more. */
+/** A job times out after `factor` times its ideal duration plus `extra` ms. */
 const BOUND = { factor: 2.5, extra: 30_000 };
 /**
- * A connection takes one round trip and a greeting another. To catch up, a follower must also be
- * asked where its log ends. A joiner is added before that and promoted after it, which are two
- * requests with two commits.
+ * The round trips that each job needs. Connecting takes one and the handshake another. To catch up,
+ * a follower must also be asked where its log ends. A joining member is also added and promoted,
+ * which takes two requests and two commits.
  */
 const ROUND_TRIPS = { largest: 2, backup: 3, 'catch-up': 3.5, join: 9.5 };
 
@@ -141,7 +141,7 @@ export class Jobs {
     return untimed;
   }
 
-  /** Returns the ms until the process listens, which say nothing about the links. */
+  /** Starts a member. Returns its startup time in ms, which is excluded from the measurement. */
   async #start(id: number, signal: AbortSignal): Promise<number> {
     const began = performance.now();
     this.#members.set(id, this.#system.process(id).start());
@@ -184,7 +184,7 @@ export class Jobs {
   }
 }
 
-/** Resolves with the ms that do not count. */
+/** Does a job, and resolves with the ms to exclude from its time, such as process startup. */
 type Work = (signal: AbortSignal) => Promise<number>;
 
 async function within<T>(bound: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {

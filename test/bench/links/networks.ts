@@ -30,7 +30,7 @@ export async function proxies(
   const uplinks = [CLIENT, ...ids].map(() => new SlowLink(Infinity, roundTrip / 2, bufferBytes));
   for (const id of ids) {
     const { peer, client, dialledPeer, dialledClient } = portsOf(id);
-    // In both systems, a member's first message to another one has its own address.
+    // Identify the connecting member by its first message, which has its address in both systems.
     const diallerOf = (first: Buffer): number =>
       ids.find((one) => one !== id && first.includes(`${HOST}:${portsOf(one).dialledPeer}`)) ??
       CLIENT;

@@ -8,7 +8,7 @@ import { BIN } from '../../tools/command.ts';
 import { MemberProcess } from '../../tools/members/process.ts';
 import { FOUNDERS, HOST, JOINER, OBSERVER, type Site, type System } from './system.ts';
 
-/** The benchmark bounds each job itself. */
+/** Effectively no timeout, since the benchmark has its own limit for each job. */
 const CALL_TIMEOUT_MS = 3_600_000;
 
 export function ours({ folder, portsOf }: Site): System {
@@ -58,7 +58,7 @@ export function ours({ folder, portsOf }: Site): System {
       const { chunks } = await openBackup({ endpoints: [clientOf(leader)] });
       for await (const _ of chunks);
     },
-    // A member that joins does both by itself.
+    // A joining seedraft member needs no operator to add or promote it.
     async announceJoiner() {},
     async promoteJoiner() {},
     removeJoiner: () => client!.members.remove(JOINER),

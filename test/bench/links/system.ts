@@ -32,7 +32,7 @@ export interface Site {
 
 /** All members have default settings. Requests cross the links, except for `progress`. */
 export interface System {
-  /** The process of a founder, or of the joiner once it is announced. */
+  /** Creates the process of an initial member, or of the joining one after `announceJoiner`. */
   process(id: number): MemberProcess;
   /** Null if the member does not answer. */
   progress(id: number): Promise<Progress | null>;
@@ -40,7 +40,7 @@ export interface System {
   connect(leader: number): Promise<void>;
   put(key: string, value: Uint8Array): Promise<void>;
   backup(): Promise<void>;
-  /** What an operator must do before the joiner starts, and while it is not a voter. */
+  /** The operator's steps: add the joining member before it starts, then promote it to a voter. */
   announceJoiner(): Promise<void>;
   promoteJoiner(): Promise<void>;
   removeJoiner(): Promise<void>;

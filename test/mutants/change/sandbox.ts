@@ -24,7 +24,9 @@ const compilerOptions: ts.CompilerOptions = {
   rewriteRelativeImportExtensions: true,
 };
 
-/** Links the copy once. Several tests may then run in it at a time, each with its own mutant. */
+/**
+ * Builds the copy once. Several tests can then run in it concurrently, each with its own mutant.
+ */
 export async function createSandbox(
   folder: string,
   mutants: readonly FileMutation[],

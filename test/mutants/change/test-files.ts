@@ -31,7 +31,7 @@ export function testFiles(root: string): TestFile[] {
     .map((name) => ({ name, seconds: costs[name] ?? (/\.(sim|system)\./.test(name) ? 8 : 1) }));
 }
 
-/** What each sign adds to the relevance of a test. Only the proportions matter. */
+/** How much each signal adds to a test's relevance to a source file. Only the ratios matter. */
 const WEIGHTS = {
   /** The test imports the source file. Each module between them divides this by 4. */
   imported: 16,
@@ -40,10 +40,12 @@ const WEIGHTS = {
   changed: 1,
   /** The names of the test and of the source file have a word in common. */
   sameWord: 4,
-  /** The map lists the test for the package. A longer key adds four times as much. */
+  /**
+   * TEST_MAP lists the test for the file's package. A more specific key adds four times as much.
+   */
   mapped: 1,
 };
-/** Further imports lead from most tests to most of the source. */
+/** How many imports deep to look. Beyond that, most tests reach most of the source. */
 const MAX_DISTANCE = 3;
 
 const wordsOf = (file: string): string[] =>

@@ -1,4 +1,4 @@
-/** Proves that a verdict claims no more than the runs of the tests have shown. */
+/** Proves that a mutant's verdict, such as killed or survived, follows from the test runs. */
 import { expect, test } from 'vitest';
 import { Trials } from './trials.ts';
 
@@ -52,7 +52,7 @@ test.each([
   expect((await trials(files)).verdicts).toEqual([expect.stringContaining(verdict)]);
 });
 
-test('cheap and relevant tests run first, until the time of an executed mutant is used', async () => {
+test('cheap and relevant tests run first, until the time for a mutant is used up', async () => {
   const files = {
     costly: { reaches: [0], seconds: 50 },
     cheap: { reaches: [0] },
@@ -62,7 +62,7 @@ test('cheap and relevant tests run first, until the time of an executed mutant i
 });
 
 test.each([1, 2])(
-  'with %i workers, no test runs against a mutant that it is known to miss',
+  'with %i workers, no test runs against a mutant whose code it does not reach',
   async (workers) => {
     const files = { a: {}, b: { reaches: [0, 1], kills: [0, 1] } };
     const { verdicts, runs } = await trials(files, { mutants: 2, workers });

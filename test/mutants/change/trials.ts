@@ -1,6 +1,6 @@
 /**
  * Decides which test runs next against which mutant, and what the results prove. Each run records
- * the switches of all mutants that it reaches, so the mutants share the search for their tests.
+ * which mutants' code it reaches, which helps to choose tests for the other mutants too.
  */
 import type { TestFile } from './test-files.ts';
 
@@ -29,7 +29,7 @@ export interface TrialOptions {
   readonly candidates: readonly (readonly Candidate[])[];
   readonly run: RunTest;
   readonly workers: number;
-  /** Once a test has executed a mutant, further tests start for this long. */
+  /** For how many seconds to keep trying tests on a mutant after one has first executed it. */
   readonly secondsEach: number;
   /** No test starts that would take longer than this. */
   readonly secondsLeft: () => number;
@@ -59,9 +59,12 @@ export class Trials {
   readonly broken = new Set<string>();
   readonly #options: TrialOptions;
   readonly #open: Set<Trial>;
-  /** By test, a run that passed. A later failure of that test is therefore a mutant's doing. */
+  /** A passing run of each test. It shows that a later failure of that test is due to a mutant. */
   readonly #passes = new Map<string, TestRun>();
-  /** The tests whose passing run executed no mutant. A mutant may skip the code of another. */
+  /**
+   * The tests that have passed without executing any active mutant. Only their coverage is
+   * reliable, since an active mutant may skip the code of another.
+   */
   readonly #unchanged = new Set<string>();
   /** The runs in progress, and their tests. */
   readonly #running = new Map<Promise<void>, string>();
@@ -80,13 +83,13 @@ export class Trials {
     );
   }
 
-  /** Mutants take turns by the time that they have used, so that none can use it all. */
+  /** Always continues with the mutant that has used the least time, so that none is starved. */
   async run(): Promise<void> {
     while (this.#open.size > 0) {
       const waiting = [...this.#open].filter(({ isRunning }) => !isRunning);
       for (const trial of waiting.sort((one, other) => one.seconds - other.seconds)) {
         const tests = this.#nextTests(trial);
-        // The first run of a test may show that it does not reach this mutant either.
+        // Wait for a test's first run to end, since it may show that the test misses this mutant.
         const running = [...this.#running.values()];
         const test = tests.find(({ name }) => this.#passes.has(name) || !running.includes(name));
         if (tests.length === 0) this.#close(trial, this.#verdictWithoutKill(trial));
@@ -127,7 +130,7 @@ export class Trials {
   #nextTests(trial: Trial): Candidate[] {
     if (trial.secondsExecuted >= this.#options.secondsEach) return [];
     const secondsLeft = this.#options.secondsLeft();
-    // The square keeps the many quick tests of a package from all coming before the right one.
+    // Square the relevance, so that the most relevant test comes before many quick unrelated ones.
     const promise = (test: Candidate): number =>
       (Math.max(MIN_RELEVANCE, test.relevance) ** 2 *
         (this.#passes.get(test.name)?.reached.has(trial.mutant) ? KNOWN_TO_REACH : 1)) /
@@ -155,7 +158,7 @@ export class Trials {
     }
     if (run.outcome === 'failed' && !isExecuted) return void this.broken.add(name);
 
-    // A timeout may be the fault of a busy host, so the file must show again how long it takes.
+    // Rerun the test without the mutant, since a busy host may have caused the timeout.
     if (run.outcome === 'timed out' || !this.#passes.has(name)) {
       const clean = await this.#options.run(name, null, 3 * limit);
       if (clean.outcome !== 'passed') return void this.broken.add(name);

@@ -1,4 +1,7 @@
-/** Proves that a switch does what its mutation's patch does, and records when it is reached. */
+/**
+ * Proves that enabling a mutant at run time equals patching it in, and that reaching it is
+ * recorded.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -29,20 +32,17 @@ function run(code, mutant) {
   }
 }
 
-test.each([1, 3])(
-  'with a switch for one in %i mutations, each acts like its patch',
-  async (step) => {
-    writeFileSync(path.join(root, 'size.ts'), SOURCE);
-    const mutations = (await mutationsInFile('size.ts', root)).filter((_, at) => at % step === 0);
-    const [{ replace: code }] = await withSwitches(mutations, root);
-    const { result, context } = run(code, null);
-    expect(result).toBe(run(SOURCE).result);
-    expect(mutations.length).toBeGreaterThan(5);
+test.each([1, 3])('with 1 in %i mutants compiled in, each behaves like its patch', async (step) => {
+  writeFileSync(path.join(root, 'size.ts'), SOURCE);
+  const mutations = (await mutationsInFile('size.ts', root)).filter((_, at) => at % step === 0);
+  const [{ replace: code }] = await withSwitches(mutations, root);
+  const { result, context } = run(code, null);
+  expect(result).toBe(run(SOURCE).result);
+  expect(mutations.length).toBeGreaterThan(5);
 
-    for (const [number, mutation] of mutations.entries()) {
-      const patched = applyMutant(mutation, 'size.ts', SOURCE);
-      expect(run(code, number).result, mutation.title).toBe(run(patched).result);
-      expect(context.$probes.reached[number], mutation.title).toBe(mutation.line === 8 ? 0 : 1);
-    }
-  },
-);
+  for (const [number, mutation] of mutations.entries()) {
+    const patched = applyMutant(mutation, 'size.ts', SOURCE);
+    expect(run(code, number).result, mutation.title).toBe(run(patched).result);
+    expect(context.$probes.reached[number], mutation.title).toBe(mutation.line === 8 ? 0 : 1);
+  }
+});

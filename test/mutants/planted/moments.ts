@@ -1,4 +1,4 @@
-/** Bugs in finding the entry of a time. Each breaks S34.time in a run with tables. */
+/** Bugs in mapping a restore's target time to a log entry. Each breaks S34.time with tables. */
 import type { ProgramMutant } from '../mutant.ts';
 
 const file = 'packages/replica/src/archive/moment.ts';

@@ -1,4 +1,4 @@
-/** Bugs in what the bytes of an unfinished message, and their receipts, may and may not do. */
+/** Planted bugs in the handling of partly received messages and their receipts. */
 
 import type { Mutant } from '../mutant.ts';
 

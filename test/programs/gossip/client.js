@@ -1,4 +1,4 @@
-/** Has no UDP socket, so no multicast is meant for its host. */
+/** A client without a UDP socket, so its host should receive no multicast. */
 import { operation } from 'seedraft/programs';
 
 export default () => operation('idle', async () => null);

@@ -1,4 +1,6 @@
-/** Tells each value to its peers once, by multicast, and counts what it hears. So it trusts UDP. */
+/**
+ * Multicasts each value once and counts those it hears. It wrongly assumes that UDP is reliable.
+ */
 import { createSocket } from 'node:dgram';
 import { hostname } from 'node:os';
 import { expose } from 'seedraft/programs';

@@ -6,7 +6,7 @@ import { SimulatedFileSystem } from '../../../packages/programs/src/kernel/file-
 import { Database } from '../../../packages/programs/src/shims/level/database.ts';
 import { Directory } from '../../../packages/programs/src/shims/level/directory.ts';
 
-/** Each of these fills the smallest write buffer. */
+/** One LARGE value fills LevelDB's smallest write buffer. */
 const LARGE = new Uint8Array(66_000);
 const SMALL = new Uint8Array(1);
 
@@ -79,14 +79,17 @@ test('a power loss drops a write that was not synced', () => {
   expect([...open().keysFrom('', false)]).toEqual(['synced']);
 });
 
-test.each([false, true])('a new log is durable unless its name is left unsynced (%s)', (leaves) => {
-  const { files, open } = machine();
-  const database = open({ leavesNamesUnsynced: leaves });
-  database.write(put('fills', LARGE), true);
-  database.write(put('key'), true);
-  files.crash('dropped');
-  expect(open().read('key')).toEqual(leaves ? null : SMALL);
-});
+test.each([false, true])(
+  'a new log survives a crash only if its name is synced (unsynced: %s)',
+  (leaves) => {
+    const { files, open } = machine();
+    const database = open({ leavesNamesUnsynced: leaves });
+    database.write(put('fills', LARGE), true);
+    database.write(put('key'), true);
+    files.crash('dropped');
+    expect(open().read('key')).toEqual(leaves ? null : SMALL);
+  },
+);
 
 test('after a failed sync or compaction, writes fail until the database is opened again', () => {
   const { open, inject } = machine();

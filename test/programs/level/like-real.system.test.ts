@@ -14,13 +14,13 @@ const textOf = (name) => readFileSync(new URL(name, import.meta.url), 'utf8');
 const IMPORTS = `import fs from 'node:fs'; import { ClassicLevel } from 'classic-level';
   const codeOf = (call) => call.then(() => 'ok', ({ code, cause }) => cause?.code ?? code);`;
 
-/** `npm run soak -- level` names projects with other versions. */
+/** `npm run soak -- level` sets LEVEL_PROJECTS to projects with other versions of classic-level. */
 const projects = process.env.LEVEL_PROJECTS?.split(path.delimiter) ?? [ROOT];
 
 describe.each(projects)('with the packages of %s', (project) => {
   const installed = packagesOf(project);
 
-  test('any calls give the same results', async () => {
+  test('random calls give the same results on simulated and real LevelDB', async () => {
     const property = fc.asyncProperty(runs, async (steps) => {
       const files = {
         'main.cjs': textOf('observe.cjs'),
@@ -40,7 +40,7 @@ describe.each(projects)('with the packages of %s', (project) => {
   });
 });
 
-test('damaged files, sizes, threads and aborts give the same results', async () => {
+test('damaged files, sizes, threads and aborts behave as on real LevelDB', async () => {
   const main = `${IMPORTS} import { Worker } from 'node:worker_threads'; import { once } from 'node:events';
     const filled = async (name) => {
       const db = new ClassicLevel(name, { compression: false });

@@ -12,7 +12,7 @@ const rangeOf = ({ reverse, limit, highWaterMarkBytes, ...bounds }) => ({
 const describe = (error) =>
   error && [error.name, error.code, error.message.replace(/\d{6}/, 'N'), describe(error.cause)];
 
-/** Each makes its first call at once, so that calls can overlap. */
+/** Each function calls the database before its first await, so that steps can overlap. */
 const CALLS = {
   put: ({ db }, { key, value, sync }) =>
     typeof key === 'string'

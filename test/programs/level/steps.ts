@@ -20,7 +20,7 @@ const range = fc.record(
   },
   { requiredKeys: [] },
 );
-/** Most ranges with several bounds are empty. */
+/** Favours ranges with few bounds, since most random ranges with several bounds are empty. */
 const wide = fc.oneof(range, fc.record({ reverse: fc.boolean() }), fc.record({ gt: key }));
 
 const step = (name: string, fields: object = {}) => fc.record({ do: fc.constant(name), ...fields });
@@ -71,7 +71,7 @@ const any = fc.oneof(
   rare,
 );
 
-/** The steps for each of several databases, since one start of a program costs more than all. */
+/** Steps for 25 databases in one program, since starting the program costs more than the steps. */
 export const runs = fc.array(
   fc
     .tuple(step('batch', { changes }), fc.array(any, { minLength: 15, maxLength: 40 }))

@@ -132,7 +132,7 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
     expect(calm).not.toSatisfy(isSeen);
   });
 
-  test('a low bandwidth is seen', () => {
+  test('a low bandwidth makes pings slower', () => {
     const network = NAMED_FAULTS.find(({ name }) => name === 'network');
     const { ping } = watch(faultsOf(network, { bandwidth: '1kbit/s' }));
     expect(slowest(ping)).toBeGreaterThan(Math.max(80, slowest(calm.ping)));

@@ -43,7 +43,7 @@ export interface ThreadHost extends ResolverHost, Scope {
   readonly state: ProcessState;
   /** Shims must not keep the file system, since this getter throws `Exit` once the thread ends. */
   readonly files: SimulatedFileSystem;
-  /** Sockets opened through `tcp` and `udp` are closed when the thread ends. */
+  /** Shims must not keep `tcp` or `udp` either, since their getters also throw `Exit`. */
   readonly tcp: Pick<TcpStack, 'dial' | 'listen' | 'isFree' | 'freePort'>;
   readonly udp: UdpCalls;
   readonly loader: Loader;

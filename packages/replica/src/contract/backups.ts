@@ -29,9 +29,9 @@ export interface BackupScheduleStatus {
 }
 
 /**
- * @internal The simulator cannot run async functions, so the schedule is written with generators,
- * and `yield*` stands for `await`. Only a port and its driver know what is yielded. A driver throws
- * a port's error into the generator, and ends a leadership by not resuming it.
+ * @internal A generator in place of an async function, which the simulator cannot run: `yield*`
+ * stands for `await`. The yielded values are private to the driver and its I/O ports. The driver
+ * throws I/O errors into the generator, and stops resuming it when the member loses leadership.
  */
 export type Task<T> = Generator<unknown, T, unknown>;
 
@@ -68,8 +68,9 @@ export interface BackupOrigin {
 }
 
 /**
- * @internal Each scheduled backup names the first one of its cluster, which retention may have
- * deleted. A restore needs it to see whether the original has written since a copy began.
+ * @internal Identifies a cluster's first scheduled backup. Every later backup carries this, since
+ * retention may delete the first. A restore uses it to tell whether the original cluster kept
+ * writing after a copy of it started.
  */
 export interface FirstBackup {
   readonly modified: number;

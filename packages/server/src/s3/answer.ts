@@ -16,12 +16,14 @@ export function rootOf(xml: string): string {
   const open: string[] = [];
   const roots: string[] = [];
   for (const [, slash, name, rest, end] of xml.replace(NO_ELEMENT, '').matchAll(TAG)) {
-    if (/^(html|!doctype)$/i.test(name!)) throw new GarbledAnswer('it is a web page');
-    if (end === '' || (slash && open.pop() !== name)) throw new GarbledAnswer('its XML is broken');
+    if (/^(html|!doctype)$/i.test(name!)) throw new GarbledAnswer('the response is a web page');
+    if (end === '' || (slash && open.pop() !== name))
+      throw new GarbledAnswer('the response has malformed XML');
     if (slash) continue;
     if (open.length === 0) roots.push(name!);
     if (!rest!.endsWith('/')) open.push(name!);
   }
-  if (open.length > 0 || roots.length !== 1) throw new GarbledAnswer('it is no whole XML document');
+  if (open.length > 0 || roots.length !== 1)
+    throw new GarbledAnswer('the response is not a complete XML document');
   return roots[0]!;
 }

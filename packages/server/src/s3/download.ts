@@ -73,7 +73,7 @@ export class Download {
     const head = new sdk.HeadObjectCommand(this.#object);
     this.#size ??= (await transfer.request((options) => client.send(head, options))).ContentLength;
     const isWhole = this.#size === undefined ? !bodyError : this.#offset === this.#size;
-    if (!isWhole) throw bodyError ?? new GarbledAnswer('it is cut short');
+    if (!isWhole) throw bodyError ?? new GarbledAnswer('the response is cut short');
   }
 
   /** The position of the answer's first byte, which is 0 at a store that ignores Range. */
@@ -82,14 +82,14 @@ export class Download {
     const start = Number(range?.[1] ?? 0);
     const isPartial = ContentRange !== undefined || this.#transfer.status === 206;
     if ((isPartial && range === null) || start > this.#offset)
-      throw new GarbledAnswer('it has another range than was asked for');
+      throw new GarbledAnswer('the response has a different byte range than was requested');
     const size = range === null ? ContentLength : Number(range[2]) || undefined;
 
     if (this.#offset === 0) {
       this.#version = ETag === '' || ETag.startsWith('W/') ? createHash('sha256') : ETag;
       this.#size = size;
     } else if (typeof this.#version === 'string' && ETag !== this.#version) {
-      throw ETag === '' ? new GarbledAnswer('it has no ETag') : this.#replaced();
+      throw ETag === '' ? new GarbledAnswer('the response has no ETag') : this.#replaced();
     } else if ((size ?? this.#size) !== (this.#size ?? size)) throw this.#replaced();
     return start;
   }
@@ -113,7 +113,7 @@ export class Download {
       }
       if (skipped < piece.length) yield piece.subarray(skipped);
     }
-    if (left > 0) throw this.#transfer.bodyError ?? new GarbledAnswer('it is cut short');
+    if (left > 0) throw this.#transfer.bodyError ?? new GarbledAnswer('the response is cut short');
   }
 
   #replaced(): S3Failure {

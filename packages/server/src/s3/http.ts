@@ -78,7 +78,7 @@ export class HttpHandler {
     if (isSuccess && (exchange.isDownload || request.method === 'HEAD')) {
       if (!isPage) return { response };
       response.body.destroy();
-      throw new GarbledAnswer('it is a web page');
+      throw new GarbledAnswer('the response is a web page');
     }
 
     const bytes = await collect(response.body);
@@ -239,7 +239,7 @@ function bodyOf(
     outcome.error = error;
   });
   response.on('close', () => {
-    if (!response.readableEnded) outcome.error ??= new GarbledAnswer('it is cut short');
+    if (!response.readableEnded) outcome.error ??= new GarbledAnswer('the response is cut short');
     if (watchdog.reason) outcome.error = watchdog.reason;
     body.push(null);
   });
@@ -251,7 +251,7 @@ async function collect(body: Readable): Promise<Buffer> {
   let bytes = 0;
   for await (const piece of body as AsyncIterable<Buffer>) {
     bytes += piece.length;
-    if (bytes > MAX_ANSWER_BYTES) throw new GarbledAnswer('it does not end');
+    if (bytes > MAX_ANSWER_BYTES) throw new GarbledAnswer('the response is too large');
     pieces.push(piece);
   }
   return Buffer.concat(pieces);

@@ -85,7 +85,7 @@ function pageOf(transfer: Transfer, query: Query): Promise<Page> {
     // If the store omits IsTruncated, only an empty page proves that the listing has ended.
     const mayHaveMore = token !== '' || objects.length + folders.length > 0;
     if (!mayHaveMore && (IsTruncated ?? KeyCount ?? Name) === undefined)
-      throw new GarbledAnswer('it is no listing');
+      throw new GarbledAnswer('the response is not a listing');
     const hasMore = IsTruncated ? 'yes' : (IsTruncated ?? mayHaveMore) ? 'maybe' : 'no';
     return { objects, folders, token, hasMore };
   });
@@ -93,7 +93,7 @@ function pageOf(transfer: Transfer, query: Query): Promise<Page> {
 
 function listedObject(object: _Object): ListedObject {
   const { Key: key, Size: bytes = 0, ETag: tag = '', StorageClass = '', RestoreStatus } = object;
-  if (!key) throw new GarbledAnswer('it lists an object without a key');
+  if (!key) throw new GarbledAnswer('the response lists an object without a key');
   const isCold = COLD_CLASSES.includes(StorageClass) && !RestoreStatus?.RestoreExpiryDate;
   return { key, bytes, modified: object.LastModified?.getTime() ?? 0, tag, isCold };
 }

@@ -98,7 +98,7 @@ class UploadInParts {
     const input = { ...this.#object, ...(isFips() && { ChecksumAlgorithm: 'CRC32' as const }) };
     return this.#transfer.request(async (options) => {
       const { UploadId } = await client.send(new sdk.CreateMultipartUploadCommand(input), options);
-      if (!UploadId) throw new GarbledAnswer('it has no UploadId');
+      if (!UploadId) throw new GarbledAnswer('the response has no UploadId');
       return UploadId;
     });
   }
@@ -119,7 +119,7 @@ class UploadInParts {
         { step: 'build' },
       );
       const output = await client.send(command, options);
-      if (!output.ETag) throw new GarbledAnswer('it has no ETag');
+      if (!output.ETag) throw new GarbledAnswer('the response has no ETag');
       return output.ETag;
     }, slownessOfBody(Body));
     this.#sent.push({ PartNumber, ETag, ...('ChecksumCRC32' in checksum && checksum) });
@@ -135,7 +135,7 @@ class UploadInParts {
         attempts += 1;
         const output = await client.send(new sdk.CompleteMultipartUploadCommand(input), options);
         if (!(output.ETag ?? output.Key ?? output.Location))
-          throw new GarbledAnswer('it names no object');
+          throw new GarbledAnswer('the response names no object');
       }, slownessOfCompletion(size));
     } catch (error) {
       // An earlier attempt may have succeeded and lost its response. The store then rejects the

@@ -12,7 +12,7 @@ export function frameworkOfProject(): string {
     const manifest = textOf(path.join(folder, 'package.json'));
     if (VITEST_USERS.some((file) => /['"/]vitest['"]/.test(textOf(path.join(folder, file)))))
       return 'vitest';
-    // A dependency comes first, and then a script that starts the runner.
+    // Prefer a runner that is a dependency, and otherwise one that a script starts.
     const [, name] =
       /"(vitest|jest)"\s*:/.exec(manifest) ?? /[" ](vitest|jest)[" ]/.exec(manifest) ?? [];
     if (name !== undefined) return name === 'jest' ? '@jest/globals' : name;

@@ -226,11 +226,11 @@ function versionMismatch(folder: string, record: RecordFields, config: ConfigHer
   );
 }
 
-/** A test that defines its config itself leaves such a folder. */
+/** Whether the run folder lacks its config, as happens when a test defines the config inline. */
 export const lacksConfig = ({ record, plan }: Pick<RunFolder, 'record' | 'plan'>): boolean =>
   record.config === null && isUsersSystem(plan.workload.kind);
 
-/** `other` is a config that has given another run. */
+/** The error that asks for `--config`. `other` is a config that failed to reproduce the run. */
 export function configNeeded(folder: string, command: string, other?: string): UsageError {
   const tried = other === undefined ? '' : `, and ${other} gives another run`;
   return new UsageError(

@@ -1,6 +1,7 @@
 /**
- * Writes out the calls of a definition's failure in a cluster. A seed draws other calls as soon as
- * the definition gains an operation or a field, but written calls stay what they are.
+ * Turns the random workload of a failed cluster run into an explicit list of calls. A seed
+ * generates different calls once the definition gains an operation or a field, whereas a list stays
+ * the same.
  */
 import {
   type ClientOperation,
@@ -28,7 +29,7 @@ export function operationsOf(plan: Plan, own: UserSystem): ClientOperation[] {
 
 function callOf({ f, input: sent }: ClientOperation, own: UserSystem): Omit<WrittenCall, 'at'> {
   const { input, caller, key } = sentFromJson(sent);
-  // A history has null for the input of an operation that takes none.
+  // The history records null for "no input", so check whether the operation takes an input.
   const hasInput = input !== null || own.view!.call(f, input) !== `${f}()`;
   return {
     f,
@@ -57,7 +58,7 @@ export function withoutCluster(
   const failing = (calls: readonly PlannedCall[] | undefined): Plan | null =>
     calls !== undefined && isFailure(failure, run(planOf(calls), { own })) ? planOf(calls) : null;
 
-  // Commands took effect in the order of their answers, and those without one came last.
+  // Sort by the log index in each answer, and put unanswered commands last.
   const inOrder = operations
     .filter(({ outcome }) => outcome !== 'fail')
     .toSorted((one, other) => (one.index || Infinity) - (other.index || Infinity) || 0);
@@ -107,7 +108,7 @@ export function withSentCalls(plan: Plan, own: UserSystem): Plan {
   );
 }
 
-/** Other calls may shift an election, so a smaller plan may need this many more events. */
+/** How many more events a smaller plan may take, since changing the calls can delay an election. */
 const SLACK = { factor: 2, events: 500 };
 
 /**

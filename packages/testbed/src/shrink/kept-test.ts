@@ -1,4 +1,4 @@
-/** The text of the vitest test that keeps a shrunk failure. testing/assert-fixed.ts runs it. */
+/** Generates the regression test for a shrunk failure. The test calls testing/assert-fixed.ts. */
 import { isUsersSystem, type Plan, type RunResult, type ScenarioInput } from 'seedraft/sim';
 import { identityText } from '#simulator';
 import { type SeedSample, seedsFor, WANTED_FAILURES } from './seeds.ts';
@@ -6,17 +6,20 @@ import { type SeedSample, seedsFor, WANTED_FAILURES } from './seeds.ts';
 export interface Kept {
   readonly plan: Plan;
   readonly result: RunResult;
-  /** It repeats `plan` under its seed. */
+  /** The scenario that reproduces `plan` when it is run with the plan's seed. */
   readonly scenario: ScenarioInput;
   readonly sample: SeedSample | undefined;
   /** The path from which the test imports the user's config. */
   readonly config: string;
 }
 
-/** In ms. The runs are synchronous, so a shorter limit could only fail a test that has passed. */
+/**
+ * The generated test's timeout in ms. It is long because vitest cannot interrupt synchronous runs:
+ * a shorter limit would only fail a slow test after it had passed.
+ */
 const TIMEOUT = '3_600_000';
 const WIDTH = 96;
-/** The original scenario is long, and only backs the kept runs up, so it gets few seeds. */
+/** The unshrunk scenario is slow and serves only as a fallback check, so it gets few seeds. */
 const ORIGINAL_SEEDS = 5;
 
 const isWrittenOut = ({ calls, schedule, workload }: Plan): boolean =>
@@ -62,11 +65,14 @@ test(${JSON.stringify(title)}, { timeout: ${TIMEOUT} }, () => {
 `;
 }
 
-/** A limit or a timeout may move the bug out of reach of the shrunk run, which has no slack. */
+/**
+ * The unshrunk scenario, if the test should run it too. The shrunk run is minimal, so a changed
+ * limit or timeout could make it miss a bug that still exists.
+ */
 const originalOf = ({ plan, sample }: Kept): SeedSample['original'] | undefined =>
   isUsersSystem(plan.workload.kind) && !sample?.isOriginal ? sample?.original : undefined;
 
-/** The test that follows the unit test of a definition with tables. */
+/** Generates a second test for a definition with tables, which searches for the finding anew. */
 export const searchTest = ({ identity }: RunResult): string => `
 // An edit may move the bug out of reach of those calls, so this searches for the same finding.
 test(${JSON.stringify(`no search finds ${identityText(identity!)}`)}, { timeout: ${TIMEOUT} }, () => {
@@ -94,7 +100,9 @@ function methodText(kept: Kept): string {
   return [first, second, third, weaknessOf(plan, sample) ?? []].flat().join(' ');
 }
 
-/** Warns of a test whose seeds seldom fail. Only calls without a cluster need no seeds. */
+/**
+ * Returns a warning if few of the test's seeds hit the bug. Tests without a cluster use no seeds.
+ */
 export function weaknessOf(plan: Plan, sample: SeedSample | undefined): string | null {
   if (plan.calls !== undefined || (sample?.failed ?? 0) >= WANTED_FAILURES / 2) return null;
   if (sample === undefined)

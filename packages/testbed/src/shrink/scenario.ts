@@ -19,7 +19,9 @@ export function planOptionsFor({ workload }: Plan, own: RunOptions['own']): Plan
 export const membersOf = (own: RunOptions['own']): readonly string[] | undefined =>
   own !== undefined && isPrograms(own) ? own.machines : undefined;
 
-/** A plan numbers the hosts of programs, and a further program would shift those numbers. */
+/**
+ * Converts the plan, using host names: the plan's host numbers would shift if a program is added.
+ */
 export function scenarioOf(plan: Plan, own: RunOptions['own'], story?: string): ScenarioInput {
   const scenario = planToBriefScenario(plan, story, planOptionsFor(plan, own));
   const hosts = plan.workload.kind === 'programs' ? membersOf(own) : undefined;

@@ -1,6 +1,6 @@
 /**
  * Measures how often a shrunk scenario fails under other seeds. An edit of the code changes what a
- * seed does, so a kept test needs enough of them to meet its bug again.
+ * seed does, so the regression test needs enough seeds to hit the bug again.
  */
 import {
   type Failure,
@@ -25,25 +25,26 @@ export interface SeedSample {
   readonly failed: number;
   /** The other findings at which seeds have ended. */
   readonly others: readonly FindingIdentity[];
-  /** Whether it fails under the seed of the shrunk run. */
+  /** Whether the scenario fails under the seed of the shrunk run. */
   readonly failsAsShrunk: boolean;
   /**
-   * The run before shrinking. Its scenario is the one above if it fails more often for its cost.
+   * The run before shrinking. Its scenario is used as `scenario` if it hits the bug more cheaply.
    */
   readonly original: { readonly scenario: ScenarioInput; readonly seed: string };
   readonly isOriginal: boolean;
 }
 
-/** If this many seeds fail, all of them pass after an unrelated edit in about one case of 1,000. */
+/** With this many failing seeds, an unrelated edit hides the bug only about once in 1,000 times. */
 export const WANTED_FAILURES = 10;
 const MAX_RUNS = 600;
 const MAX_SEEDS = 1_000;
-/** A scenario may last an hour, in µs. */
+/** The maximum duration of a scenario: one hour, in µs. */
 const LONGEST_RUN = 3_600_000_000;
 /** Starting a run costs about this many events. */
 const COST_OF_START = 200;
 /**
- * The original is harder to read and may meet other bugs, so it gets a smaller share of the runs.
+ * Weights the cost of the unshrunk scenario, so that it gets fewer runs. It is harder to read, and
+ * may hit other bugs.
  */
 const COST_OF_ORIGINAL = 4;
 
@@ -51,13 +52,14 @@ const COST_OF_ORIGINAL = 4;
 export const seedsFor = ({ tried, failed }: SeedSample): number =>
   failed === 0 ? tried : Math.min(MAX_SEEDS, Math.ceil((tried * WANTED_FAILURES) / failed));
 
-/** A shrunk plan ends at its failure, which under another seed may come later. */
+/** Extends a shrunk plan, which ends right at its failure. Another seed may fail later. */
 const longer = (plan: Plan, factor: number): Plan =>
   derived({ ...plan, duration: Math.min(LONGEST_RUN, factor * (plan.duration + 250_000)) });
 
 /**
- * Tries the shrunk plan in two lengths, and the original, always the one that has cost least so
- * far. It yields the one with the most failures after each run, and ends when that has enough.
+ * Runs seeds of three candidates: the shrunk plan in two lengths, and the original. Each run goes
+ * to the candidate that has cost least so far. Yields the candidate with the most failures after
+ * each run, and ends when it has enough.
  */
 export function* sampleSeeds(
   { shrunk, original }: { readonly shrunk: Plan; readonly original: Plan },
@@ -75,7 +77,7 @@ export function* sampleSeeds(
   yield* sampleAll(candidates, { original: whole, seed: shrunk.seed }, failure);
 }
 
-/** The finding of a search by steps has no faults in time, so its test searches again. */
+/** Samples seeds of the step search, since a bug found that way has no timed faults to replay. */
 export function sampleSearches(
   { scenario: name, seed }: Plan,
   failure: Failure,
@@ -115,7 +117,7 @@ function* sampleAll(
     const result = next.play(String(sample.tried));
     if (isFailure(failure, result)) sample.failed += 1;
     else if (result.identity) others.set(identityText(result.identity), result.identity);
-    // The same finding at another line is no other bug to the test, which knows no lines.
+    // Do not list the same finding at another source line as another bug: the test ignores lines.
     others.delete(identityText(failure.identity!));
     next.cost += (COST_OF_START + result.events) * (sample.isOriginal ? COST_OF_ORIGINAL : 1);
 

@@ -48,7 +48,7 @@ export interface ShrunkRun {
   readonly finished: boolean;
   readonly story: readonly string[];
   readonly artifacts: Artifacts;
-  /** @internal How the seeds of the test have ended. Calls without a cluster need no seeds. */
+  /** @internal How many seeds reproduce the failure. Absent for a failure without a cluster. */
   readonly sample?: SeedSample | undefined;
 }
 
@@ -62,7 +62,7 @@ export interface ShrinkRunOptions {
 /** The smallest failing plan so far. */
 export interface Smallest
   extends Pick<ShrunkRun, 'plan' | 'planEvents' | 'runs' | 'finished' | 'sample'> {
-  /** If `plan` has become a schedule: the smallest plan that runs in time. */
+  /** If `plan` was converted to a schedule of steps: the smallest timed plan before that. */
   readonly timed?: Plan | undefined;
 }
 
@@ -135,7 +135,10 @@ export function findSmallest(
   );
 }
 
-/** Fewer calls make all further runs cheaper, and fewer faults may make more calls needless. */
+/**
+ * Shrinks calls and faults in turn: fewer calls make each run cheaper, and fewer faults may allow
+ * more calls to be removed.
+ */
 function smallestWithCalls(
   first: Pick<Smallest, 'plan' | 'planEvents'>,
   failure: Failure,
@@ -227,8 +230,7 @@ function smallestInTime(
 
 const PLAN_RUNS = 1_500;
 /**
- * The steps of a protocol or a schedule repeat its run exactly, so its plan need not be small
- * first.
+ * Few runs are spent on shrinking a plan whose steps replay exactly, since those are shrunk next.
  */
 const EXACT_PLAN_RUNS = 40;
 

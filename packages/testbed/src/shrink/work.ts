@@ -7,9 +7,7 @@ export interface ShrinkWork {
   /** The plan of a run that broke a rule. */
   readonly plan: Plan;
   readonly failure: Failure;
-  /**
-   * If this is set, the plan has been shrunk to it, and the thread samples the seeds of its test.
-   */
+  /** The result of shrinking. If it is set, the thread samples seeds for the test instead. */
   readonly shrunk?: Pick<Smallest, 'plan' | 'timed'>;
   /** Maximum number of runs. */
   readonly runs: number;

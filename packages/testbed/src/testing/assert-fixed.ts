@@ -1,4 +1,4 @@
-/** Runs the failure that a test of `shrink` has kept, and tells whether its bug is gone. */
+/** Runs a regression test that `seedraft shrink` has generated, and checks that the bug is gone. */
 import {
   defineScenario,
   type FindingIdentity,
@@ -31,10 +31,11 @@ interface KeptRuns {
 }
 
 /**
- * Throws SimulationFailure if one of the runs has this finding, if they name something that is
- * gone, or if too few of them pass to tell. An edit may give the same bug another identity, so any
- * new finding fails too. A definition with tables is also searched for the finding. `shrink` writes
- * the tests that call this.
+ * Asserts that a bug is fixed. `seedraft shrink` generates the tests that call this.
+ *
+ * Throws SimulationFailure if a run still has the finding, if a run refers to something that no
+ * longer exists, or if too few runs pass to decide. Any new finding fails too, since an edit can
+ * change a bug's identity. A definition with tables is also searched for the finding.
  */
 export function assertFixed(kept: {
   /** A config, or a machine of `defineMachine`. Default: the built-in key-value store. */
@@ -48,7 +49,7 @@ export function assertFixed(kept: {
 }): void {
   const { finding, others = [], runs = [], original } = kept;
   const config = configOf(kept.config);
-  // An entry that also covers the kept finding cannot tell another bug from it.
+  // Ignore entries that also match the finding under test, since they would hide it.
   const tolerated = [
     ...others.map((one) => ({ ...one, reason: '' })),
     ...(config?.known ?? []),
@@ -87,7 +88,7 @@ function seedRuns({ scenario, seed, seeds = 0 }: KeptRuns, config?: Config): rea
   return scenarioRuns({ ...scenario, seeds: all }, { ...(config && { config }) }, true)[0]!.seeds;
 }
 
-/** With tables: returns the calls with which a search has met this finding, if it has. */
+/** With tables: searches for the finding, and returns the calls that reproduce it, if any. */
 function searched(config: Config | undefined, finding: FindingIdentity): KeptRuns | undefined {
   if (config === undefined || !hasDefinition(config)) return undefined;
   const { withoutCluster } = machineSystemOf(config);
@@ -115,7 +116,10 @@ const notesOf = (result: RunResult): readonly string[] => [
     : []),
 ];
 
-/** A protocol does not declare its operations, so those that its workload draws count. */
+/**
+ * Throws if a saved step uses an operation that no longer exists. A protocol does not declare its
+ * operations, so this goes by those that its workload has generated.
+ */
 function assertStillDrawn(runs: readonly KeptRuns[], drawn: ReadonlySet<string>): void {
   if (drawn.size === 0) return;
   for (const text of runs.flatMap(({ scenario }) => scenario.schedule ?? [])) {

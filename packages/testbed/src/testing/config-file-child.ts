@@ -1,4 +1,4 @@
-/** The process of config-file.ts. It tries the files that a test imports, the nearest first. */
+/** The child process of config-file.ts. It looks for the config among a test's imports. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';

@@ -1,6 +1,6 @@
 /**
- * Finds the file of a config that a test has passed as an object. A file counts only if it gives
- * the same run, so that no printed command tests another machine.
+ * Finds the file of a config that a test has passed as an object. A file counts only if it
+ * reproduces the same run, so that the printed replay command is right.
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +10,7 @@ import type { SavedBundle } from '../run-folder/write.ts';
 
 export interface ConfigFile {
   readonly bundle: SavedBundle | null;
-  /** The CLI arguments that select it. */
+  /** The CLI arguments that select this config file. */
   readonly words: readonly string[];
 }
 
@@ -20,7 +20,7 @@ export interface Wanted extends Pick<RunResult, 'hash' | 'verdict' | 'rule'> {
 }
 
 const MAX_FRAMES = 50;
-/** Another machine may never end this plan. */
+/** The child's time limit in ms, since the plan may never end with the wrong config. */
 const TIMEOUT = 120_000;
 
 /** Returns the user's files on the stack. */
@@ -32,7 +32,10 @@ export function callingFiles(): string[] {
   return userFilesOf(error);
 }
 
-/** A test is synchronous and bundling is not, so a child process does it. Null if it finds none. */
+/**
+ * Returns the config file, or null. Uses a child process, since bundling is async and tests are
+ * not.
+ */
 export function findConfigFile(
   testFiles: readonly string[],
   plan: Plan,

@@ -12,14 +12,16 @@ import { type ConfigFile, callingFiles, findConfigFile } from './config-file.ts'
 
 export interface FailedRun {
   readonly plan: Plan;
-  /** It has the recorded choices. */
+  /** The run's result, including its recorded choices. */
   readonly result: RunResult;
 }
 
 const NO_FILE =
   'No file that this test imports has its config as the default export. The command line needs such a file';
 
-/** The evidence of one scenario. It must be created while the test file declares its tests. */
+/**
+ * Saves one scenario's failures. Create it while the test file is on the stack, declaring tests.
+ */
 export class Evidence {
   readonly #source: ScenarioSource;
   readonly #config: Config | undefined;
@@ -48,7 +50,7 @@ export class Evidence {
     }
   }
 
-  /** A run that was stopped has no folder. */
+  /** Like `keep`, for a run that was aborted for hanging, and so has no run folder. */
   ofEndless(again?: string): string[] {
     return command('Replay it', again);
   }
@@ -81,8 +83,8 @@ export class Evidence {
     lines.push(...(folder ? own('Replay it', 'replay', folder) : command('Replay it', again)));
     if (plan.races === 'all')
       return [...lines, ...own('Save each race', 'races', '--seed', plan.seed)];
-    // The calls of a search are shrunk already. The command line also knows the constants of the
-    // module, so its search would differ.
+    // Suggest no further commands for a search. Its calls are already shrunk, and the CLI would
+    // search differently, since it also uses the constants in the module's source.
     if (result.search !== undefined) return lines;
     if (folder && result.rule !== null) lines.push(...own('Explain it', 'explain', folder));
     const seed = [source, '--seed', plan.seed];
@@ -103,7 +105,7 @@ export class Evidence {
 const line = (label: string, text: string): string =>
   `${`${label}:`.padEnd(17)} ${sanitizeLine(text)}`;
 
-/** A package manager runs a script in its package's folder, and not where the user has typed it. */
+/** Formats a command, with `cd` if a package manager has changed the working directory. */
 function command(label: string, text: string | undefined): string[] {
   if (text === undefined) return [];
   const [here, typedIn = here] = [process.cwd(), process.env.INIT_CWD];

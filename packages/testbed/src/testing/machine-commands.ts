@@ -62,7 +62,7 @@ function readable(commands: readonly MachineCommand[]): readonly MachineCommand[
 
 /** Milliseconds between two steps of a definition, so that its timers fall due. A class gets 1. */
 const STEP_TIME = 100;
-/** The test's own timeout is not known here, so an endless handler is looked for after these ms. */
+/** After how many ms to check for a hanging handler. The test's own timeout is not known here. */
 const LOOK_AFTER = 10_000;
 
 /**

@@ -1,4 +1,4 @@
-/** Makes the calls of a kept unit test, which were written for code that may have changed since. */
+/** Replays the calls of a generated regression test, against code that may have changed since. */
 import { RejectedError, type Spec } from '#machine';
 import { withTestLimit } from '../endless/in-test.ts';
 import { goneText, refusalOfKept } from '../machine/written-calls.ts';
@@ -11,10 +11,10 @@ interface Calls {
   readonly queries: Methods;
 }
 
-/** In ms. No test runner can interrupt a handler that never returns. */
+/** The replay's time limit in ms, since no test runner can interrupt a handler that hangs. */
 const TIMEOUT = 120_000;
 
-/** `running` returns the version that takes the next call. */
+/** `running` returns the version of the definition that will handle the next call. */
 export function replayCalls<
   App extends Calls & { as(caller: never): Calls; effects(name: string): readonly unknown[] },
 >(app: App, running: () => Spec, calls: (app: App) => unknown): void {
@@ -23,7 +23,7 @@ export function replayCalls<
       get: (_, f: string) => (input: unknown) => {
         const method = Object.hasOwn(methods, f) ? methods[f] : undefined;
         if (method === undefined) throw new SimulationFailure(goneText(running(), f));
-        // The method itself rejects an input that has the right shape.
+        // This throws if the input's shape is outdated. The method rejects other invalid input.
         refusalOfKept(running(), { f, input, caller }, 'the kept call');
         return method(input);
       },
@@ -32,7 +32,7 @@ export function replayCalls<
     commands: checked(commands, caller),
     queries: checked(queries, caller),
   });
-  // A kept test ends an effect with `effects(name)[0]?.resolve()`, which may do nothing.
+  // Warn if the effect is missing, since `effects(name)[0]?.resolve()` would silently do nothing.
   const effects = (name: string): readonly unknown[] =>
     new Proxy(app.effects(name), {
       get(waiting, key) {
@@ -43,7 +43,7 @@ export function replayCalls<
     });
 
   const as = (caller: never): Calls => both(app.as(caller), caller);
-  // A kept test has a further `replay` around each call that was rejected in the failed run too.
+  // Generated tests wrap a call in a nested `replay` if the failed run rejected it too.
   const replay = (some: typeof calls): void => void rejectionOf(some);
   const kept = Object.assign(Object.create(app) as App, both(app), { as, effects, replay });
   function rejectionOf(some: typeof calls): RejectedError | null {

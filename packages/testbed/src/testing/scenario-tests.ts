@@ -125,7 +125,7 @@ export interface SeedRun {
 }
 
 const DEFAULT_SEEDS = 10;
-/** Without a `timeout`, an endless handler is looked for after these ms. */
+/** Without a `timeout`: after how many ms to check for a hanging handler. */
 export const LOOK_AFTER = 30_000;
 
 export function scenarioRuns(
@@ -153,7 +153,7 @@ export function scenarioRuns(
           throw new SimulationFailure([...lines, ...evidence.ofEndless(again)].join('\n'));
         }
         const { plan, story, searched } = ended.value;
-        // A test runner would print the recorded events with the error.
+        // Drop the recorded events, or the test runner would print them all with the error.
         const { choices: _, history: __, ...result } = ended.value.result;
         const { verdict, races } = result;
         const known = [searched, result].flatMap((one) =>
@@ -191,7 +191,8 @@ export function scenarioRuns(
 }
 
 /**
- * The built-in store has no code of the user's, and programs run in a thread with its own limit.
+ * Limits the time of the user's code. The built-in store has none, and programs have their own
+ * limit.
  */
 function limited<T>(
   config: Config | undefined,

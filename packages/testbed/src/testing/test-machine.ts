@@ -77,8 +77,8 @@ export interface TestMachine<State = Any, Commands = Any, Queries = Any>
   /** With the option `before`: migrates the rows, and goes on with the current version. */
   upgrade(): void;
   /**
-   * Makes the calls of a kept failure. A fix may reject one of them, which ends them with a note. A
-   * call whose operation is gone, or whose input has another shape now, throws.
+   * Replays the calls of a saved failure. If fixed code rejects a call, the replay ends with a
+   * note. Throws if a call's operation no longer exists, or if the shape of its input has changed.
    */
   replay(calls: (app: TestMachine) => unknown): void;
 }

@@ -52,7 +52,8 @@ function declareTests(runs: readonly SeedRun[], timeout: number): void {
   for (const { seed, execute } of runs) {
     test(`seed ${seed}`, { timeout }, ({ annotate, skip, task }) => {
       const { result, details, known } = execute(commandOf(task));
-      // Vitest awaits this itself. After an await here, a timeout could hide the failure.
+      // Not awaited: Vitest does that itself, and an await here could let a timeout hide the
+      // failure.
       void annotate(`seed ${seed}, hash ${result.hash}`, 'seedraft');
       completed += 1;
       if (result.verdict === 'inconclusive') {

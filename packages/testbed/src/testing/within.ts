@@ -2,12 +2,13 @@
 import { withHandlerLogs, withoutAmbient, withSubstitutes } from '#simulator';
 import { timeLimit } from '#support/time-limit';
 
-/** Node's `vm` takes no longer limit. */
+/** The longest timeout to pass to Node's `vm`. */
 const MAX_TIMEOUT = 2 ** 31 - 1;
 
 /**
- * Runs code that may never return, with the traps set and without the output of handlers. Returns
- * null if it takes too long. `onStop` still sees `current` as the stopped code has left it.
+ * Runs code that may never return, with determinism checks on and handlers' logs off. Returns null
+ * after `timeout` ms. `onStop` is called first, while `current` still names the interrupted
+ * handler.
  */
 export function within<T>(timeout: number, action: () => T, onStop?: () => void): T | null {
   const { inTime } = timeLimit(Math.min(Math.ceil(timeout), MAX_TIMEOUT));
@@ -20,7 +21,7 @@ export function within<T>(timeout: number, action: () => T, onStop?: () => void)
     result = null;
     onStop?.();
   };
-  // A stopped action skips its `finally` blocks, so what it may replace is restored out here.
+  // An interrupted action skips its `finally` blocks, so these wrappers restore the global state.
   withHandlerLogs(undefined, () => withSubstitutes(null, () => withoutAmbient(run, true)));
   return result;
 }

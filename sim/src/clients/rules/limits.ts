@@ -144,8 +144,8 @@ export class ClientLimitRules {
   }
 
   /**
-   * Records the end of a freeze, after which the client may replace its session. It can notice the
-   * freeze only by how `late` its timer is.
+   * Records the end of a freeze, after which the client may replace its session. `late` is how
+   * overdue the client's timer is, which is its only way to notice the freeze.
    */
   onThaw(now: Micros, length: Micros, late: Micros): void {
     this.#mayReplace = true;

@@ -129,7 +129,7 @@ export class ClientProgressRules {
     connection.confirmed = Math.max(confirmed, bytes);
   }
 
-  /** A client cannot act while it is frozen. */
+  /** Restarts the progress deadlines, since the client could not act while it was frozen. */
   onThaw(at: number): void {
     this.#thawedAt = at;
     this.#waitsSince = Infinity;

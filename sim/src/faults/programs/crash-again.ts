@@ -23,7 +23,7 @@ export const crashAgain = defineFault({
   schema: z.strictObject({
     /** Of several machines, the first to get there crashes. */
     target: target().default('all'),
-    /** The time from its first write to the crash, in which it acknowledges that write. */
+    /** The delay from the first write after recovery to the crash, so that it is acknowledged. */
     after: duration().default(200_000),
     disk: z.enum(['kept', 'dropped', 'torn', 'drawn']).default('drawn'),
     within: duration().default(20_000_000),
@@ -49,7 +49,7 @@ export const crashAgain = defineFault({
       return victim !== undefined;
     };
     const crash = (member: MemberView): void => {
-      // Another fault may have crashed it meanwhile.
+      // Another fault may have crashed this program in the meantime.
       if (!watches[chosen.indexOf(member)]!()) return;
       world.crash(member.id, disk);
       world.after(restart, () => restartIfDown(world, member));

@@ -25,7 +25,7 @@ export const crashInWrite = defineFault({
     target: target().default('all'),
     /** The number of calls that still change or sync a file. */
     changes: z.number().int().min(1).default(1),
-    /** Waits for an append that crosses the end of a sector instead, and keeps its first part. */
+    /** Crashes during an append that crosses a sector boundary, and keeps only its first part. */
     tear: z.literal(true).optional(),
     disk: z.enum([...DISKS, 'drawn']).default('drawn'),
     within: duration().default(2_000_000),

@@ -1,6 +1,6 @@
 /**
- * After all other faults, each driver of the core restarts in turn. What a driver has stored shows
- * only when it boots, so without this the writes since its last crash would never be checked.
+ * After all other faults, restarts each program that embeds the Raft core, one at a time. Stored
+ * data is checked only at startup, so the writes since the last crash would otherwise go unchecked.
  */
 import { z } from 'zod';
 import { described } from '../../engine/fault.ts';

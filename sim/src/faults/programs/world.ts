@@ -59,13 +59,15 @@ export interface ProgramFaultWorld extends FaultWorld {
    * may be partial. Returns a function that cancels this.
    */
   interruptWrites(id: MemberId, changes: number, crash: () => void): () => void;
-  /** The same inside its next append that a power loss can tear, which is then torn. */
+  /** Like `interruptWrites`, but crashes during the next append that can be torn, and tears it. */
   tearAppend(id: MemberId, crash: () => void): () => void;
   /** See `DrivenMember.hasStored`. It is false for a program without a core. */
   hasStored(id: MemberId, write: 'truncation' | 'vote'): boolean;
   /** Returns a function that tells whether the program has since restarted, come up and written. */
   watchRecovery(id: MemberId): () => boolean;
-  /** Calls `restart` once the faults are healed and the group works, if the program has a core. */
+  /**
+   * If the program embeds the Raft core, calls `restart` once the cluster is healed and working.
+   */
   restartAfterHealing(id: MemberId, restart: () => void): void;
   wallClockStep(id: MemberId, by: Micros): void;
   /** The working connections between this machine and others. */

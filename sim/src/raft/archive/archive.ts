@@ -104,7 +104,9 @@ export class Archive implements Observer {
     return this.#held[member.id]!;
   }
 
-  /** With `withLost`, this is the archive as it would be without the lifecycle rule. */
+  /**
+   * Returns the stored archive. `withLost` includes objects that the lifecycle rule has removed.
+   */
   #stored(withLost = false): StoredArchive {
     const { id } = this.#history!;
     const folder = logFolder(id);
@@ -148,12 +150,12 @@ export class Archive implements Observer {
     }
   }
 
-  /** Whether the schedule's last check began after the store had lost its last object. */
+  /** Whether the backup scheduler's last check began after the store last lost an object. */
   #isInformed({ checkedSince }: ScheduledBackups): boolean {
     return checkedSince > this.#store.lostAt;
   }
 
-  /** This does not ask the catalog, whose answer it checks. */
+  /** Verifies a member's claim that the archive is up to date, independently of `restorable()`. */
   #checkUpToDate(member: SimMember): void {
     const { backups, segments } = this.#stored().catalog;
     let reached = backups.at(-1)?.index ?? -1;
@@ -179,7 +181,8 @@ export class Archive implements Observer {
       this.#world.note('archive:expiry');
     }
 
-    // The lifecycle rule may have removed a backup on which the leader has just relied.
+    // Do not blame retention for what the lifecycle rule removed: the index must be lost both with
+    // and without that rule.
     const [actual, undisturbed] = before.map((one, at) => this.#missedBy(after[at]!, one));
     const index = actual!.find((one) => undisturbed!.includes(one));
     if (index === undefined) return;
@@ -246,7 +249,7 @@ export class Archive implements Observer {
     this.#checkGaps(members(), last);
   }
 
-  /** Waits until the leader finds the present restorable. `onEnd` then replays it. */
+  /** Waits until the leader reports that the current state is restorable. `onEnd` verifies that. */
   *#finishBackups(): Phase<void> {
     const world = this.#world;
     // The leader may have to end a back-off, which lasts up to a quarter of the interval.

@@ -1,4 +1,4 @@
-/** Finds the entries of moments with the production code, and checks S34.time. */
+/** Checks S34.time: the production code must map a restore's target time to the right log entry. */
 import type { Index } from 'seedraft/core';
 import {
   ArchiveCatalog,
@@ -103,27 +103,29 @@ export class Moments {
     return FIRST_DATE + Math.floor(this.#ledger.canonical[index]!.at / 1000);
   }
 
-  /** An estimate is too late if all members have restarted before the upload. */
+  /**
+   * Whether an entry's estimated date is too late, as when all members restart before its upload.
+   */
   #hasLateDate(): boolean {
     return this.#segments.some(({ entries }) =>
       entries.some(({ index, date }) => date > this.#appendedAt(index) + TOLERANCE),
     );
   }
 
-  /** A clock is ten minutes behind or ahead for some entries, or from one of them on. */
+  /** Searches as if a clock had been ten minutes off during a random range of entries. */
   #withWrongClock(): Search {
     const [first, last] = [this.#segments[0]!.name.first, this.#archive.catalog.lastIndex];
     const from = this.#draw.between('wrong from', first, last);
     const to = this.#draw.between('wrong to', from, 2 * last - from);
     const offset = this.#draw.pick('wrong by', [-WRONG_BY, WRONG_BY]);
-    // Nothing can show that a clock was wrong from the start.
+    // Keep the first segment's dates, since a clock that was always wrong cannot be detected.
     const known = this.#segments.find(({ name }) => name.date > 0)?.name.last ?? last;
     return this.#searchIn(({ index, date }) =>
       date > 0 && index > known && from <= index && index <= to ? date + offset : date,
     );
   }
 
-  /** With tables, 0.6.0 has dated only the entries in which a handler ran. */
+  /** Searches as if 0.6.0 had written the archive: it dated only entries that ran a handler. */
   #asOfVersion6(): Search {
     return this.#searchIn((entry) => (isEvaluated(entry) ? entry.date : 0));
   }

@@ -21,7 +21,7 @@ export const FAILURE = 'the simulated store has failed';
 
 export type RequestKind = 'listing' | 'read' | 'write' | 'deletion';
 
-/** The keys of the archive are those below its root, and those of backups have no slash. */
+/** A stored object. Archive keys are relative to the archive's root; backup keys have no slash. */
 export interface StoredObject {
   readonly bytes: Uint8Array;
   readonly backup?: StoredBackup;
@@ -50,7 +50,9 @@ export class ObjectStore {
     this.#world.note('archive:write');
   }
 
-  /** Retention needs one right clock, so this one jumps only if those of the members are right. */
+  /**
+   * The store's clock. It jumps only if members' clocks are exact: retention needs one good clock.
+   */
   #date(): number {
     const { randomness, roster, now } = this.#world;
     const error = randomness
@@ -136,7 +138,7 @@ export class ObjectStore {
       const fails = outage !== null || (!this.isHealed && random.chance(this.#plan.failures));
       if (outage === 'all') world.note('archive:outage');
       else if (fails) world.note(outage ? `archive:${outage} refused` : 'archive:failure');
-      // A store that refuses one kind of request has answered, and has done nothing.
+      // An outage of one kind of request is an explicit refusal, so that request has no effect.
       const isInDoubt = fails && (outage ?? 'all') === 'all';
       if (isInDoubt && (kind === 'write' || kind === 'deletion') && random.chance(600_000)) {
         world.note('archive:lost answer');

@@ -19,10 +19,10 @@ import { FAILURE, type ObjectStore, type RequestKind } from './object-store.ts';
 
 export const CHECK_INTERVAL: Micros = 1_000_000;
 const EMPTY = new Uint8Array(0);
-/** The schedule of a paused member is resumed this soon after the member. */
+/** How soon the backup scheduler resumes after its paused member does. */
 const THAW: Micros = 50_000;
 
-/** A task yields one of these. It calls `done` once, with null if it has failed. */
+/** What a Task yields to this driver: a function that calls `done` once, with null on failure. */
 type Action = (done: (result: { readonly value: unknown } | null) => void) => void;
 class PortError extends Error {}
 
@@ -50,13 +50,13 @@ export interface ScheduleSetting {
 
 export class ScheduledBackups {
   readonly replica: Replica;
-  /** When the listing began on which the schedule's present result is based, at the earliest. */
+  /** A lower bound on when the listing behind the scheduler's current result began. */
   checkedSince: Micros = -1;
   readonly #member: SimMember;
   readonly #setting: ScheduleSetting;
   readonly #source: BackupSource;
   readonly #scheduler: BackupScheduler;
-  /** The task of the leadership in this term. */
+  /** The scheduler's leader loop, and the term for which it was started. */
   #leading: { readonly term: number; readonly task: Task<never> } | null = null;
   #listingSince: Micros = -1;
   #result: unknown = null;
@@ -77,12 +77,12 @@ export class ScheduledBackups {
     });
   }
 
-  /** Whether the member's last check found the present restorable. */
+  /** Whether the member's last check found that the current state can be restored. */
   get isRestorable(): boolean {
     return this.#restorable()?.obstacle === null;
   }
 
-  /** Whether `status` would say so. */
+  /** Whether `seedraft status` would report the archive as up to date. */
   get isUpToDate(): boolean {
     const archive = this.replica.archiveStatus(0);
     return archive !== null && isUpToDate(this.replica.appliedIndex, archive, this.#restorable());
@@ -101,7 +101,7 @@ export class ScheduledBackups {
     );
   }
 
-  /** Begins to lead if the member has become the leader. */
+  /** Starts the scheduler's leader loop if the member has just become the leader. */
   poll(): void {
     const { role, currentTerm: term } = this.replica.raft;
     if (role !== 'leader' || this.#leading?.term === term || this.#member.status !== 'up') return;
@@ -114,7 +114,7 @@ export class ScheduledBackups {
     this.#leading = null;
   }
 
-  /** The end of the faults cancels an operator's requests without an answer. */
+  /** Fails a pending backup, since healing the faults cancels its request without an answer. */
   failOpenCopy(): void {
     this.#onCopy?.(null);
   }

@@ -16,7 +16,7 @@ export interface StoredBackup extends CopiedState {
   /** The date by the leader's clock, and the true time. */
   readonly takenAt: number;
   readonly copiedAt: Micros;
-  /** This is '' below feature level 5. */
+  /** The id of the backup's history, or '' below feature level 5. */
   readonly history: string;
 }
 

@@ -45,7 +45,7 @@ function historyOf(entry: SeenEntry, steps: readonly ProtocolStep[]): DiagnosisS
   return changes.slice(-STEPS_PER_MEMBER).map((step) => stepOf(step, path));
 }
 
-/** The rule may have been given only one field of each item. */
+/** Finds the entry in the member's state. `logsAgree` may have seen only one field of each item. */
 function pathOf({ place, value }: SeenEntry, steps: readonly ProtocolStep[]): Path | undefined {
   const ends = [`[${shown(place)}]`, `.get(${shown(place)})`, pathStepOf(String(place))];
   const holdsEntry = (item: unknown): boolean =>

@@ -1,7 +1,7 @@
 /**
  * Finds the part of the state that the message of a user's rule is about. A number in the message
- * may be an index that counts from 0 or from 1, or no index at all. So it leads only to a part in
- * which the named members differ.
+ * may be an index that counts from 0 or from 1, or no index at all. So a number counts as an index
+ * only if the members named in the message differ there.
  */
 import { isSame, type Part, type Path, valueAt } from '../../values/compare.ts';
 import type { RecordingHeader } from '../format/recording.ts';
@@ -68,8 +68,8 @@ class Search {
     const fields = this.#mentionedFields([...values, before], path);
     if (keys.every((one) => this.#names(one))) return { step, path, score: score + fields };
 
-    // A rule names the first index at which logs differ. So if they also differ in the item before,
-    // it counts from 1. For one member, only the values tell that.
+    // Guess whether the message counts from 1. It names the first index at which logs differ, so it
+    // does if they already differ one item earlier. With one member, only matching values can tell.
     if (!isCompared && fields === 0) return null;
     const bias = isCompared && this.#indexes.length > 0 ? 0.5 : -0.5;
     return { step, path, score: score + fields + bias };
@@ -94,7 +94,10 @@ class Search {
     return indexes.length > 0 ? indexes.includes(index) : mentions(this.#sentence, String(index));
   }
 
-  /** Members that all lack a part still differ if it was removed by different inputs. */
+  /**
+   * Whether the members differ at `path`. If all lack the value, compares the inputs that removed
+   * it.
+   */
   #differ(path: Path, values: readonly unknown[]): boolean {
     if (values.some((one) => one !== undefined))
       return values.some((one) => !isSame(one, values[0]));
@@ -106,7 +109,9 @@ class Search {
     return new Set(causes).size > 1;
   }
 
-  /** How many of the numbers and strings in the values the sentence has, apart from the index. */
+  /**
+   * Counts the numbers and strings in `values` that the rule's message mentions, except the index.
+   */
   #mentionedFields(values: readonly unknown[], path: Path): number {
     const fields = values.flatMap((value) => fieldsIn(value, keyIn(path.at(-1)!), MAX_FIELDS));
     const isMentioned = (field: string): boolean =>

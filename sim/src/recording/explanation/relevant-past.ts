@@ -77,10 +77,10 @@ function causesOf(recording: Recording, violation: EventNumber): Map<EventNumber
   return new Map([...contextOf(recording, [...steps.keys()]), ...steps]);
 }
 
-/** Returns the events that may be relevant, and what decides it. */
+/** Returns the candidate events for an explanation, and the object that judges their relevance. */
 function candidatesOf(recording: Recording): [readonly RecordedEvent[], EventReasons] {
   const { protocol, about } = recording.header;
-  // A store depends only on what its own member has given it.
+  // For a storage violation, only that member's own disk events matter.
   if (about.store !== undefined)
     return [recording.events, new StoreReasons(recording, about.store)];
 

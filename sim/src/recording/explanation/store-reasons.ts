@@ -1,4 +1,6 @@
-/** Why an event is relevant to a rule of the store: it is a write of that member, or ends one. */
+/**
+ * Selects the events that explain a storage violation: those that begin or end the member's writes.
+ */
 import { formatRuns } from '../format/log-runs.ts';
 import type { Action, RecordedEvent, Recording } from '../format/recording.ts';
 import { EventReasons } from './event-reasons.ts';
@@ -16,7 +18,7 @@ const REPORTS: Partial<Record<RecordedEvent['kind'], string>> = {
 };
 
 /**
- * Writes have the least weight, so that the latest ones are shown beside all failures and faults.
+ * Writes rank lowest, so that an explanation shows all failures and faults, then the latest writes.
  */
 export class StoreReasons extends EventReasons {
   readonly #member: string;
@@ -30,7 +32,7 @@ export class StoreReasons extends EventReasons {
     const actions = event.did.map((action) => this.#ofAction(action));
     const reason = combined([this.#ofReport(event), ...actions]);
     if (reason === null || isFailure(event)) return reason;
-    // Every boot numbers its writes anew, so equal words are no repetition.
+    // Keep events with the same text distinct, since write numbers restart at every boot.
     return { ...reason, content: String(event.number) };
   }
 
@@ -58,7 +60,7 @@ const isFailure = ({ kind }: RecordedEvent): boolean => kind.endsWith('Failed');
 
 function reportOf({ kind, what }: RecordedEvent): string | undefined {
   if (kind !== 'Persisted' && kind !== 'PersistFailed') return REPORTS[kind];
-  // A recording has the number and the error of a write only in the line of its input.
+  // Parse the write's number and error code from the text, since the recording has no such fields.
   const [, seq, code] = /seq=(\d+) ?(\w*)/.exec(what) ?? [];
   if (seq === undefined) return kind === 'Persisted' ? 'a write is durable' : 'a write has failed';
   return code ? `write ${seq} has failed with ${code}` : `write ${seq} is durable`;

@@ -303,7 +303,7 @@ export interface MessageFacts {
   readonly attempt?: number;
   /** Why a member refused a client's request. */
   readonly refused?: string;
-  /** On a link with limited bandwidth: its bytes, and how long it waited behind earlier ones. */
+  /** Only on a bandwidth-limited link: the message's size, and how long it was queued. */
   readonly size?: number;
   readonly waited?: Micros;
 }
@@ -427,6 +427,6 @@ export interface About {
    * none.
    */
   readonly values?: readonly string[];
-  /** For a rule of the store: the member that it belongs to. */
+  /** For a storage violation: the member whose store broke the rule. */
   readonly store?: string;
 }

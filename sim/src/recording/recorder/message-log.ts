@@ -92,7 +92,7 @@ export class MessageLog implements NetworkTrace, Mail {
   ): RecordedMessage | null {
     const row = this.#byKey.get(keyOf(from, to, key));
     if (row === undefined) return null;
-    // A copy that a fault has held back has the key of its original, and either may be lost.
+    // A delayed duplicate has the same key as its original, and either of the two may be lost.
     const lostAt = row.lost?.at ?? at;
     if (row.deliveredAt !== null || lostAt < at) {
       return this.#addCopy(row, { arrivesAt: at, deliveredAt: event, lost: null });

@@ -51,7 +51,7 @@ export function record(
   plan: Plan,
   options: Omit<RunOptions, 'earlyObservers' | 'witnesses'> = {},
 ): Recorded {
-  // A diagnosis runs the machine again.
+  // Silence the handlers' logs, since the diagnosis runs the user's machine again.
   if (plan.workload.kind !== 'own') return recorded(plan, options);
   return withHandlerLogs(undefined, () => recorded(plan, options));
 }

@@ -277,7 +277,7 @@ class Listing {
     const changed = [...this.#namespaces].sort();
     const others =
       changed.length === 0
-        ? 'no other has either'
+        ? 'no other namespace has changed either'
         : `these have: ${changed.slice(0, 20).join(', ')}`;
     note(
       sanitizeLine(

@@ -107,7 +107,9 @@ export function withRemedy(error: unknown, history: StoredHistory, to = 0): unkn
   const { id, backups, archive } = history;
   const ranges = rangesOf(history).map((range) => `\n  ${range}`);
   const contents =
-    ranges.length > 0 ? `The archive has:${ranges.join('')}` : 'No backup begins the archive';
+    ranges.length > 0
+      ? `The archive has:${ranges.join('')}`
+      : 'The archive has no backup to start from';
   const isUnreachable = UNREACHABLE.includes(error.code);
   const nearest = isUnreachable ? nearestRestore(history, to) : '';
 
