@@ -16,7 +16,9 @@ import { until } from '../tools/until.ts';
 import { releasedBuild } from './build.ts';
 
 const build = await releasedBuild('0.6.0');
-/** The release has no AWS SDK. Through a link it finds that of the folder in which it runs. */
+/**
+ * The old release has no AWS SDK. Run through a symlink, it finds the one in the working folder.
+ */
 const OLD = [
   '--preserve-symlinks',
   '--preserve-symlinks-main',
@@ -55,7 +57,7 @@ test.skipIf(build === null)('an archive outlasts an upgrade and a rollback', asy
   const model = {};
   let writes = 0;
 
-  /** Writes until one term of this member has both taken and archived writes. */
+  /** Writes until this member has both accepted and archived writes within one term as leader. */
   const writeUnder = (member) =>
     until(`writes under n${member.id}`, async () => {
       await seedraft(`leader transfer ${member.id}`);

@@ -112,7 +112,7 @@ test('a time gives its own entry or a refusal, and never an entry beside a gap',
   );
 });
 
-test('retention keeps every state within it, and no segment before the last backup that precedes it', () => {
+test('retention keeps its whole period restorable, and drops segments that are older', () => {
   fc.assert(
     fc.property(archives, fc.integer({ min: 1, max: 400 }), (archive, retention) => {
       const { needed, marker, expired } = planRetention(archive.backups, archive.names, retention);

@@ -1,4 +1,4 @@
-/** Proves that a time gives its own entry or a refusal, whatever a member's clock did. */
+/** Proves that a restore by time finds the right entry or refuses, even if a clock was wrong. */
 import fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
@@ -16,7 +16,7 @@ const START = Date.UTC(2030, 0);
 const MINUTE = 60_000;
 const SESSION = { kind: COMMAND, sessionId: 0, sequence: 0, firstIncomplete: 0 };
 
-/** Each is an entry's data, from the cluster time. */
+/** Each of these builds a log entry's data for a given cluster time. */
 const put = (time) => encodeEnvelope(COMMAND, time, 0, 0, 0, 'put');
 const call = (time) => encodeEvaluated(SESSION, time, [['call']], [0, 0, [0], null]);
 const pause = (time) => encodeSwitch({ timers: true }, time);
@@ -63,7 +63,7 @@ function archiveOf(...description) {
   };
 }
 
-describe('a clock that is ten minutes wrong from some entry on, for a while or to the end', () => {
+describe('a restore by time, when a clock was ten minutes wrong for some entries', () => {
   const runs = fc.record({
     sizes: fc.array(fc.integer({ min: 1, max: 3 }), { minLength: 4, maxLength: 30, size: 'max' }),
     step: fc.constantFrom(1000, 40_000),
@@ -72,7 +72,7 @@ describe('a clock that is ten minutes wrong from some entry on, for a while or t
     wrongBy: fc.constantFrom(-10 * MINUTE, 10 * MINUTE),
   });
 
-  test('gives the right entry or a refusal, and spoils no moment that is an hour away', () => {
+  test('finds the right entry or refuses, and is unaffected an hour away', () => {
     fc.assert(
       fc.property(runs, ({ sizes, step, from, length, wrongBy }) => {
         let n = 0;
@@ -94,7 +94,7 @@ describe('a clock that is ten minutes wrong from some entry on, for a while or t
 
 const singles = (...entries) => entries.map((entry) => [entry]);
 
-test('dates that go back are refused also if the store has no dates of its own', () => {
+test('dates that jump backwards cause a refusal, even without timestamps from the store', () => {
   const entries = singles(
     { at: 20 * MINUTE },
     { at: 21 * MINUTE, wrongBy: -10 * MINUTE },
@@ -104,7 +104,7 @@ test('dates that go back are refused also if the store has no dates of its own',
   expect([indexAt(MINUTE), indexAt(20.5 * MINUTE)]).toEqual([1, 'DATES_DIFFER']);
 });
 
-test('a clock that went back in an idle hour is shown by the store, or at least warned of', () => {
+test('a clock set back during an idle hour causes a refusal or a warning', () => {
   const wrong = (minutes) => ({ at: minutes * MINUTE, wrongBy: -10 * MINUTE });
   const indexAt = archiveOf(singles({ at: 1000 }, wrong(60), wrong(61), { at: 90 * MINUTE }));
   expect(indexAt(55 * MINUTE)).toBe('DATES_DIFFER');
@@ -132,7 +132,7 @@ test('a clock that is a year ahead does not hide one that is ten minutes behind'
   expect(find(2000)).toBe('DATES_DIFFER');
 });
 
-describe('while the clocks of the members are right, a time is found despite', () => {
+describe("if the members' clocks are right, a restore by time works despite", () => {
   const everyMinute = Array.from({ length: 30 }, (_, n) => [{ at: (n + 1) * MINUTE }]);
 
   test('a slow first backup, in a store whose clock is behind', () => {
@@ -152,20 +152,20 @@ describe('while the clocks of the members are right, a time is found despite', (
   });
 });
 
-test('the methods of 0.6.0 find a time with one segment', () => {
+test('the deprecated segmentAfter and indexAt still find the entry for a time', () => {
   const { catalog, entriesOf } = catalogOf([[{ at: 1000 }], [{ at: 2000 }, { at: 4000 }]]);
   const date = START + 3000;
   expect(catalog.indexAt(date, entriesOf.get(catalog.segmentAfter(date)))).toBe(3);
 });
 
-describe('with tables', () => {
-  test('a pause gets a date', () => {
+describe('a restore by time, with tables', () => {
+  test('a pause entry is archived with an estimated date', () => {
     const data = pause(5);
     const entry = { index: 2, term: 1, kind: 'command', data, checksum: crc32c(data) };
     expect(toArchived(entry, { dateOf: () => 1 }, START, false).date).toBe(START);
   });
 
-  test('a pause without a date lies where its cluster time says', () => {
+  test('an undated pause entry is placed by its cluster time', () => {
     const undated = (at) => ({ at, data: pause, date: 0 });
     const indexAt = archiveOf([
       [{ at: 1000, data: call }, undated(2000)],
@@ -176,7 +176,7 @@ describe('with tables', () => {
     expect(indexAt(4000)).toMatch(/entry 4 pauses or resumes, and has no date/);
   });
 
-  test('an estimate that is a little early does not take a later command along', () => {
+  test('an estimated date that is too early does not pull in a later command', () => {
     const entries = singles(
       { at: 1000, data: call },
       { at: 2000, data: call },
@@ -186,7 +186,7 @@ describe('with tables', () => {
     expect(archiveOf(entries)(1500)).toBe(2);
   });
 
-  test('an estimate that is too late does not hide the commands in the next segment', () => {
+  test("an estimated date that is too late does not hide the next segment's commands", () => {
     const indexAt = archiveOf([
       [{ at: 1000, data: pause, wrongBy: 900 }],
       [
@@ -197,7 +197,7 @@ describe('with tables', () => {
     expect(indexAt(1500)).toBe(3);
   });
 
-  test('an estimate that is too late does not hide a gap', () => {
+  test('an estimated date that is too late does not hide a gap in the archive', () => {
     const find = archiveOf([
       [
         { at: 1000, data: call },
@@ -209,7 +209,7 @@ describe('with tables', () => {
     expect(find(3000)).toBe('ARCHIVE_GAP');
   });
 
-  test('an estimate that may be too late is refused if a wrong clock has dated the next segment', () => {
+  test('an estimated date is not trusted if a wrong clock dated the next segment', () => {
     const find = archiveOf([
       [
         { at: 1000, data: call },
@@ -224,7 +224,7 @@ describe('with tables', () => {
     expect(find(3000)).toBe('DATES_DIFFER');
   });
 
-  test('such an estimate is also refused if no exact date precedes it', () => {
+  test('an estimated date before a wrong clock is not trusted as the first date either', () => {
     const find = archiveOf([
       [{ at: 2000, wrongBy: 2000, data: pause }],
       [{ at: 2500, wrongBy: -10 * MINUTE, data: call }],
@@ -233,7 +233,7 @@ describe('with tables', () => {
     expect(find(3000)).toBe('DATES_DIFFER');
   });
 
-  test('a time is refused while the dates stand still behind a clock that went back', () => {
+  test('a time is refused if dates were frozen then because a clock went back', () => {
     const still = (at) => ({ at, data: call, date: START + 1000 });
     const indexAt = archiveOf(singles(still(1000), still(3000), { at: 5000, data: call }));
     expect([indexAt(2000), indexAt(4000)]).toEqual(['DATES_DIFFER', 3]);

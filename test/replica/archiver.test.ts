@@ -56,7 +56,7 @@ function archiving({
       archive: {
         store: portOf(id),
         interval: INTERVAL,
-        // A moved member is described as in 0.6.0.
+        // A moved member uses the `directoryId` option of 0.6.0, which must keep working.
         ...(store.moved.includes(id)
           ? { directoryId: 'moved' }
           : { directory: { id: 'first', copies: store.copies, recordedAt: store.recordedAt } }),
@@ -170,7 +170,7 @@ test.each([
   ['says that it is a copy', 1, true],
   ['is younger than the history', 0, true],
 ])(
-  'after all claims have expired, only a known original keeps its history: the record %s',
+  'without claims, only a provably original directory avoids a fork: its record %s',
   (_, copies, forks) => {
     const { store, rest, restart, write, leader } = archiving();
     const { id } = leader().history;
@@ -198,7 +198,7 @@ test('entries stay pending while the store refuses only writes', () => {
   expect(missing()).toEqual([]);
 });
 
-test('a leader forks once on request, and a follower not at all', () => {
+test('forkHistory begins one new history on a leader, and does nothing on a follower', () => {
   const { cluster, rest, lead, leader } = archiving();
   const { id } = leader().history;
   const follower = cluster.follower();

@@ -1,17 +1,19 @@
-/** Proves when the bytes of an unfinished message count, and at which rate. */
+/** Proves when a partly received message is reported to the core, and with which rate. */
 import { expect, test } from 'vitest';
 import { Arrivals } from '../../packages/replica/src/arrivals.ts';
 
-/** Returns the rates that `[time, bytes]` of member 2 lead to, with 0 for no input. */
+/**
+ * Feeds `[time, bytes]` pairs from member 2. Returns each reported rate, or 0 if there was none.
+ */
 const ratesOf = (arrivals, parts) =>
   parts.map(([at, bytes]) => arrivals.note(at, 2, bytes)?.rate ?? 0);
 
-test('a message is measured twice per heartbeat, from its first part on', () => {
+test('the rate of an arriving message is measured twice per heartbeat interval', () => {
   const parts = [0, 50, 100, 150, 200].map((at) => [1000 + at, 90_000 + 20 * at]);
   expect(ratesOf(new Arrivals({ leader: 0 }, 200), parts)).toEqual([0, 0, 20, 0, 20]);
 });
 
-test('with long heartbeats it is still measured four times a second', () => {
+test('with a long heartbeat interval, the rate is still measured four times a second', () => {
   expect(
     ratesOf(new Arrivals({ leader: 0 }, 5000), [
       [0, 1],
@@ -21,7 +23,7 @@ test('with long heartbeats it is still measured four times a second', () => {
   ).toEqual([0, 0, 20]);
 });
 
-test('a trickle does not count until its average reaches the least bandwidth', () => {
+test('a slow message is not reported until its average rate reaches MIN_BANDWIDTH', () => {
   const parts = [
     [0, 1],
     [1000, 15_001],
@@ -31,7 +33,7 @@ test('a trickle does not count until its average reaches the least bandwidth', (
   expect(ratesOf(new Arrivals({ leader: 0 }, 200), parts)).toEqual([0, 0, 0, 16]);
 });
 
-test('the time before a message is not part of it', () => {
+test('idle time before a message does not lower its measured rate', () => {
   const arrivals = new Arrivals({ leader: 0 }, 200);
   arrivals.note(0, 2, 100);
   arrivals.end(2);
@@ -43,7 +45,7 @@ test('the time before a message is not part of it', () => {
   ).toEqual([0, 100]);
 });
 
-test('each peer has its own message', () => {
+test('the messages of different peers are measured separately', () => {
   const arrivals = new Arrivals({ leader: 0 }, 200);
   arrivals.note(0, 2, 100);
   expect(arrivals.note(100, 3, 50_000)).toBeNull();
@@ -51,7 +53,7 @@ test('each peer has its own message', () => {
   expect(arrivals.note(100, 2, 5100)).toEqual({ type: 'Arriving', at: 100, from: 2, rate: 50 });
 });
 
-test('a message keeps the term in which its sender led when it began', () => {
+test("a leader's message is reported with the term in which it began to arrive", () => {
   const raft = { leader: 2, currentTerm: 3 };
   const arrivals = new Arrivals(raft, 200);
   arrivals.note(0, 2, 100);

@@ -32,7 +32,7 @@ function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL
     requests: [],
     log: [],
     refuses: () => undefined,
-    /** This may return a wrong result for a read. */
+    /** A test can replace this to make a read return a wrong result. */
     misreads: () => undefined,
     keepsMetadata: true,
   };
@@ -116,7 +116,7 @@ function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL
     date,
     *sleep(ms) {
       if (ms === 0) it.turns += 1;
-      // The schedule polls five times a second, which would make a day take long.
+      // Stretch the scheduler's 200 ms poll, or simulating a day would be slow.
       yield ms === 200 ? 10_000 : ms;
     },
     log: (_level, _fields, message) => it.log.push(message),
@@ -138,7 +138,7 @@ function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL
     }
     it.now = end;
   };
-  /** Each hour has one entry, and ends just after its backup. */
+  /** Simulates hours, each with one write and ending just after the hourly backup. */
   it.runHours = (hours) => {
     for (let n = 0; n < hours; n += 1) {
       it.write();
@@ -202,7 +202,7 @@ describe('what can be restored', () => {
     expect([it.indexes().at(-1), it.isUpToDate()]).toEqual([3, true]);
   });
 
-  test('the last result is void once the archiver declares a gap, or the store cannot be listed', () => {
+  test('a gap or a failed listing invalidates what the last check found restorable', () => {
     const it = leader({ archive: ARCHIVE });
     it.run();
     it.member.archive.breakIndex = 1;
@@ -214,7 +214,7 @@ describe('what can be restored', () => {
     expect([it.restorable(), it.problems()]).toEqual([null, expect.stringMatching(/UNREACHABLE/)]);
   });
 
-  test('a leader that has caught up by a snapshot is not up to date before the archive is', () => {
+  test('the archive is not up to date while it lacks entries received in a snapshot', () => {
     const it = leader({ archive: ARCHIVE });
     it.run();
     it.member.lastIndex = 50;
@@ -247,7 +247,7 @@ describe('what can be restored', () => {
     ]);
   });
 
-  test('a store that loses every backup at once gets them ever more seldom', () => {
+  test('backups back off if the store loses each one immediately', () => {
     const it = leader();
     it.refuses = (name) => void (name === 'list' && it.backups.clear());
     it.run(HOUR);
@@ -267,7 +267,7 @@ describe('what can be restored', () => {
 });
 
 describe('backup-keep', () => {
-  test('below level 5 it follows the members through changes, and spares a stranger', () => {
+  test('below level 5, deletes backups by former members, but not by another cluster', () => {
     const it = leader({ keep: 2, level: 4 });
     it.member.lastIndex = 9;
     for (const [index, ...members] of ['1yz', '2xy', '3uv', '4ax'])
@@ -277,14 +277,14 @@ describe('backup-keep', () => {
     expect(it.log.filter((line) => /@3.* belongs to another cluster/.test(line))).toHaveLength(1);
   });
 
-  test('a backup beyond the own log is not counted, and is not deleted', () => {
+  test("a backup ahead of the leader's log is neither counted nor deleted", () => {
     const it = leader({ keep: 1, level: 4 });
     it.addBackup(99);
     it.runHours(2);
     expect(it.indexes()).toEqual([99, 3]);
   });
 
-  test('of two backups of one entry the new one stays, although both clocks went back', () => {
+  test('the newer of two backups at one index is kept, even if both clocks went back', () => {
     const it = leader({ keep: 1 });
     it.run();
     it.skew = { member: -DAY, store: -DAY };
@@ -302,7 +302,7 @@ describe('backup-keep', () => {
     expect(it.log).toContainEqual(expect.stringMatching(/@2.* is damaged/));
   });
 
-  test('nothing is deleted while fewer than that are intact', () => {
+  test('nothing is deleted while fewer than backup-keep backups are intact', () => {
     const it = leader({ keep: 2 });
     it.run();
     it.runHours(1);
@@ -354,7 +354,7 @@ describe('retention of the archive', () => {
     return it;
   };
 
-  test('it deletes what precedes the last backup before its period', () => {
+  test('deletes everything before the last backup that is older than the retention', () => {
     const it = afterHours(5);
     expect([it.indexes(), it.segments()]).toEqual([
       [3, 4, 5, 6],
@@ -364,7 +364,7 @@ describe('retention of the archive', () => {
   });
 
   test.each(['member', 'store'])(
-    'a day that the clock of the %s gains expires nothing',
+    "nothing expires early if the %s's clock jumps ahead by a day",
     (clock) => {
       const it = afterHours(5, ({ skew }) => Object.assign(skew, { [clock]: DAY }));
       expect(it.segments()).toEqual([4, 5, 6]);
@@ -382,7 +382,7 @@ describe('retention of the archive', () => {
   test.each([
     ['is not found once', { outcome: 'missing' }, [2, 3, 4, 5, 6]],
     ['arrives damaged once', { outcome: 'damaged', reason: 'a proxy' }, [3, 4, 5, 6]],
-  ])('a backup that %s is not given up', (_, result, left) => {
+  ])('a backup that %s is not deleted', (_, result, left) => {
     const wrong = [result];
     const it = afterHours(5, (one) => {
       one.misreads = (key) => (key.startsWith('h@3/') ? wrong.pop() : undefined);
@@ -392,12 +392,12 @@ describe('retention of the archive', () => {
     expect([it.indexes(), it.problems()]).toEqual([[4, 5, 6, 7], '']);
   });
 
-  test('segments within it stay although the backup before them is gone', () => {
+  test('unexpired segments are kept even if the backup before them is missing', () => {
     const it = afterHours(3, ({ backups, at }) => backups.delete(at(1).key));
     expect(it.segments()).toEqual([2, 3, 4]);
   });
 
-  test('a long archive is read in turns, between which the member can serve', () => {
+  test('listing a long archive yields to the event loop, so that the member can serve', () => {
     const it = leader({ archive: ARCHIVE });
     it.run();
     for (let n = 0; n < 2500; n += 1) it.write();
@@ -406,7 +406,7 @@ describe('retention of the archive', () => {
     expect(it.turns).toBe(2);
   });
 
-  test('a backup in cold storage is a problem, and does not stop it', () => {
+  test('a backup in cold storage is reported, and old segments are still deleted', () => {
     const it = afterHours(5, ({ at }) => Object.assign(at(3), { isCold: true }));
     expect([it.segments(), it.restorable().ranges[0].from.index]).toEqual([[4, 5, 6], 4]);
     expect(it.problems()).toMatch(/^BACKUP_STORE .*cold storage, such as h@3/);
@@ -423,7 +423,7 @@ describe('retention of the archive', () => {
     expect([it.member.lastIndex, it.indexes()]).toEqual([8, [2, 3, 4, 5, 6]]);
   });
 
-  test('segments that cannot be deleted stay restorable behind their marker', () => {
+  test('expired segments that could not be deleted remain restorable', () => {
     const it = afterHours(5, (one) => {
       one.refuses = (name) => name === 'delete' && 'S3_DENIED';
     });
@@ -433,7 +433,7 @@ describe('retention of the archive', () => {
   });
 });
 
-describe('copies', () => {
+describe('copies of a cluster', () => {
   test('each backup renews the claims of the current members', () => {
     const it = leader({ archive: ARCHIVE });
     for (const claim of ['b/there', 'gone/there']) it.archive.set(`h/members/${claim}`, {});
@@ -469,7 +469,7 @@ describe('copies', () => {
     expect([it.member.history.id, it.indexes()]).toEqual(['h', [99, 2]]);
   });
 
-  test("the first backup of a copy is answered by one of the original's, and later ones are not", () => {
+  test('only the first backup by a copy makes the original take an extra backup', () => {
     const it = leader({ archive: ARCHIVE });
     for (let n = 0; n < 3; n += 1) {
       it.run(MINUTE);
@@ -480,7 +480,7 @@ describe('copies', () => {
     expect(it.problems()).toMatch(/^BACKUP_STORE .*a restore needs --history h\./);
   });
 
-  test('each backup names the first one, also after that was deleted', () => {
+  test("each backup records the cluster's first backup, even after that is deleted", () => {
     const it = leader({ keep: 1 });
     it.run();
     expect(it.at(1).origin.first).toBeNull();
@@ -515,7 +515,7 @@ describe('copies', () => {
     ['its own record', COPY, 'h/members/b/other', /is a copy/],
     ['segments without any claim', { ...ORIGINAL, recordedAt: 1 }, null, /has lost the claims/],
   ])(
-    'a member without --archive that is told by %s that it may be a copy writes nothing',
+    'a member without --archive writes nothing if %s shows that it may be a copy',
     (_, directory, claim, cause) => {
       const it = leader({ keep: 1, directory });
       it.addSegment(1, 1);

@@ -96,7 +96,7 @@ describe.each([
 
 test('with tables, a pause that the core has refused holds up no command', () => {
   const cluster = start(withTables);
-  // The core refuses proposals during a transfer, and this one times out.
+  // The core refuses proposals during a leadership transfer. This transfer will time out.
   cluster.crash(3);
   cluster.command('add');
   cluster.ask(1, { type: 'TransferLeadership', target: 3 });

@@ -15,7 +15,7 @@ export type Operation =
   | 'complete'
   | 'abort';
 
-/** With these, the store never sees the request. */
+/** Faults that strike before the store sees the request. */
 const EARLY_FAULTS = [
   'reset before',
   'reset in the request',
@@ -28,7 +28,7 @@ const EARLY_FAULTS = [
   'error in a 200',
 ] as const;
 
-/** With these, the store has done what was asked. */
+/** Faults that strike after the store has executed the request. */
 const LATE_FAULTS = [
   'reset after',
   'reset in the answer',
@@ -49,7 +49,7 @@ const TRICKLE_MS = 20;
 
 const errorXml = (code: string): string => `<Error><Code>${code}</Code></Error>`;
 
-/** Whether a client could tell the fault from a true answer to the operation. */
+/** Whether the fault applies: a client must be able to tell it from a valid response. */
 export function canStrike(fault: Fault, operation: Operation): boolean {
   const hasXml = ['list', 'create', 'complete'].includes(operation);
   if (/XML/.test(fault)) return hasXml;
@@ -117,7 +117,7 @@ export class FaultyProxy {
     if (fault === 'web page') return response.writeHead(200, HTML).end(PAGE);
     if (fault === 'error in a 200') return response.end(` \n${errorXml('InternalError')}`);
 
-    // The signature covers the header Host, which therefore stays that of the proxy.
+    // Forward the Host header unchanged, since the request's signature covers it.
     const { expect: _, ...headers } = incoming.headers;
     const options = { method: incoming.method, path: incoming.url, headers, agent: this.#agent };
     const [answer] = await once(request(this.#target, options).end(sent), 'response');

@@ -1,6 +1,6 @@
 /**
- * Proves that a free port is chosen once, also while nothing listens on it. Each search is so large
- * that random ports would collide about twenty times.
+ * Proves that no port is handed out twice, even while nothing listens on it. Each test asks for so
+ * many ports that random choices would collide about twenty times.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -24,7 +24,7 @@ async function inProcessOfItsOwn(expression: string) {
 
 const repeated = (all) => all.filter((one, at) => all.indexOf(one) !== at);
 
-test('two searches of one process find different ports', async () => {
+test('two calls of freePorts in one process return different ports', async () => {
   const ports = await inProcessOfItsOwn('[...await freePorts(450), ...await freePorts(450)]');
   expect(repeated(ports)).toEqual([]);
 });
@@ -38,7 +38,7 @@ test('two processes find different ports', async () => {
 test.each([
   ['the saved ports of its members', 'Array.from({ length: 750 }, (_, at) => 23_000 + at)', 0],
   ['the given ports of an API', 'undefined', 23_000],
-])('the search of a cluster avoids %s', async (_, ports, port) => {
+])('the ports chosen for a cluster avoid %s', async (_, ports, port) => {
   const apis = JSON.stringify([{ protocol: 'redis', listen: { host: '127.0.0.1', port } }]);
   const options = `{ cluster: 'a', folder: '.', size: 250, ports: ${ports}, apis: ${apis} }`;
   const addresses = await inProcessOfItsOwn(`(await LocalCluster.plan(${options})).members

@@ -70,7 +70,7 @@ test('a backup to a bucket is verified and restored; an altered one is refused a
   const byItself = ['--backup', 's3://auto/', '--backup-every', '1h', '--backup-keep', '3'];
   const listening = ['--peer-listen', peer!, '--client-listen', client!];
   const member = await serve(...first, ...listening, ...byItself);
-  // A member makes one backup at a time, so the manual one would make the scheduled one fail.
+  // Wait for the scheduled backup first, since a concurrent manual backup would make it fail.
   await scheduledOne(await member.ready);
   const old = await connect({ endpoints: [client!], timeouts: { connect: 15_000 } });
   await old.kv().put('k', 'v');

@@ -89,7 +89,7 @@ class Sha256 {
  */
 export type ListQuirk = 'empty token' | 'repeats' | 'endless' | 'by folder' | null;
 
-/** What other stores leave out or get wrong. */
+/** Deviations of S3-compatible stores that this server can imitate. */
 export const FLAWS = [
   'no token',
   'no IsTruncated',
@@ -321,7 +321,7 @@ export class S3Server {
     if (chosen.slice(0, -1).some((bytes) => bytes.length < MIN_PART_BYTES)) {
       throw new Refusal(400, 'EntityTooSmall');
     }
-    // R2 demands this.
+    // Like Cloudflare R2, require all parts but the last to have the same size.
     if (chosen.slice(1, -1).some(({ length }) => length !== chosen[0]!.length))
       throw new Refusal(400, 'InvalidPart');
     const bytes = Buffer.concat(chosen);

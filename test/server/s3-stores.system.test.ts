@@ -151,7 +151,7 @@ test('an object in cold storage is listed as such, and reading it does not blame
   bucket.close();
 });
 
-test('a store with an unknown certificate is asked once, and the message has the remedy', async () => {
+test('an untrusted certificate is not retried, and the error gives the remedy', async () => {
   const [cert, key] = ['pem', 'key'].map((kind) =>
     readFileSync(new URL(`../node/certificates/member.${kind}`, import.meta.url)),
   );

@@ -1,6 +1,6 @@
 /**
- * Proves for a bucket behind a bad network, at stores with flaws: every operation gives exactly the
- * right result or an error, and the right result if the faults end.
+ * Proves that with a faulty network and imperfect S3 stores, every operation returns exactly the
+ * right result or an error, and that it succeeds once the faults end.
  */
 import crypto, { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -21,7 +21,7 @@ const LARGE = Buffer.alloc(8 * MIB + 5, randomBytes(1021));
 
 let server: S3Server;
 let proxy: FaultyProxy;
-/** It never gives up, and no request times out because the host is busy. */
+/** A bucket that retries for ever, with timeouts too long for a busy host to trigger. */
 let bucket: S3Bucket;
 
 beforeEach(async () => {
@@ -47,7 +47,7 @@ function store(key: string, bytes = Buffer.from(key)): void {
 
 const stored = (key: string) => server.objects.get(`backups/${key}`)?.bytes;
 
-/** The next requests of each operation, or of one, get those of the faults that fit them. */
+/** Applies one fault to each following request (only of kind `only`, if given), where it fits. */
 function inject(faults: readonly (Fault | undefined)[], only?: Operation): void {
   const left = [...faults];
   proxy.choose = (operation) => {
@@ -67,7 +67,7 @@ async function* source(...pieces: Uint8Array[]) {
   yield* pieces;
 }
 
-/** Of an operation that may fail, with one of our own errors. */
+/** Resolves with null if the operation fails, after asserting that the error is an S3Failure. */
 const orFailure = <T>(result: Promise<T>) =>
   result.catch((error) => {
     expect(error).toMatchObject({
@@ -77,7 +77,7 @@ const orFailure = <T>(result: Promise<T>) =>
     return null;
   });
 
-/** These sort differently by bytes and by folder. */
+/** Keys whose order differs between stores that sort by bytes and stores that sort by folder. */
 const KEYS = ['a-1', 'a-2/x', 'a.3', 'a/1', 'a/2', 'a/b-1', 'a/b/1', 'a/b/2', 'ab', 'c d/é', 'e&f'];
 const network = fc.record({
   faults: fc.array(fc.option(fc.constantFrom(...FAULTS), { nil: undefined }), { maxLength: 5 }),
@@ -94,7 +94,7 @@ function expectAllStruck(operation: Operation): void {
   );
 }
 
-/** With these first, every fault strikes under every seed. */
+/** Fixed examples that run first, so that every fault is tested whatever the seed. */
 const EACH_FAULT = FAULTS.map((fault) => ({ faults: [fault], isPatient: true }));
 
 test('a listing has every key once, or fails; it fails only if the store cannot page', async () => {
@@ -126,7 +126,7 @@ test('a listing has every key once, or fails; it fails only if the store cannot 
     outcomes.add(`${hasToken ? 'with' : 'without'} tokens, ${listed ? 'complete' : 'failed'}`);
     const grouped = (key) => (isFolder && key.slice(0, key.indexOf('/', prefix.length) + 1)) || key;
     const expected = new Set(keys.filter((key) => key.startsWith(prefix)).map(grouped));
-    // Without tokens, small pages may leave it open how the store sorts.
+    // Without continuation tokens, small pages may not reveal the store's sort order.
     const sortsVisibly =
       !isByFolder && given.emptyPages === 0 && given.pageKeys > (prefix === 'a/' ? 2 : 4);
     const showsEnd = !given.flaws.has('no IsTruncated') || !given.flaws.has('repeats a key');
@@ -143,7 +143,7 @@ test('a listing has every key once, or fails; it fails only if the store cannot 
   );
 });
 
-test('a download has exactly the bytes of the object, or fails only for lack of patience', async () => {
+test('a download returns the exact bytes, and fails only if retries run out', async () => {
   const sizes = fc.constantFrom(0, 1, 300, 200_000);
   const property = fc.asyncProperty(network, sizes, flaws, async (given, size, some) => {
     const bytes = LARGE.subarray(0, size);
@@ -158,7 +158,7 @@ test('a download has exactly the bytes of the object, or fails only for lack of 
   expectAllStruck('get');
 });
 
-test('an object is written, inspected and deleted, or that fails only for lack of patience', async () => {
+test('writing, inspecting and deleting an object fail only if retries run out', async () => {
   let count = 0;
   const property = fc.asyncProperty(network, async ({ faults, isPatient }) => {
     const [key, bytes, client] = [`object ${++count}`, randomBytes(100), hasty(isPatient)];
@@ -179,7 +179,7 @@ test('an object is written, inspected and deleted, or that fails only for lack o
   for (const operation of ['put', 'head', 'delete'] as const) expectAllStruck(operation);
 });
 
-test('an upload in parts outlasts every fault of every request, also a lost answer to its completion', async () => {
+test('a multipart upload survives every fault, even a lost reply to its completion', async () => {
   const operations = ['create', 'part', 'complete'] as const;
   const left = new Map(
     operations.map((one) => [one as Operation, FAULTS.filter((fault) => canStrike(fault, one))]),
@@ -187,10 +187,10 @@ test('an upload in parts outlasts every fault of every request, also a lost answ
   const begun = new Map();
   proxy.choose = (operation) => {
     for (const [id, upload] of server.uploads) begun.set(id, upload);
-    // The faults of parts strike the second one, which is small.
+    // Inject faults only into the second part, which is small and quick to resend.
     if (operation === 'part' && [...begun.values()].every(({ parts }) => parts.size === 0)) return;
     const fault = left.get(operation)?.shift();
-    // Only the last completion finds that the upload has ended.
+    // Revive the upload while faults remain, so that only the last attempt finds it completed.
     if (fault) for (const [id, upload] of begun) server.uploads.set(id, upload);
     return fault;
   };
@@ -200,7 +200,7 @@ test('an upload in parts outlasts every fault of every request, also a lost answ
   expect(server.asked.at(-1)!.method).toBe('GET');
 });
 
-test('an upload that the store has dropped is not taken for the older object of the same size', async () => {
+test('a lost upload fails even if an older object has the same key and size', async () => {
   store('large', Buffer.alloc(LARGE.length));
   proxy.choose = (operation) => {
     if (operation !== 'complete' || server.uploads.size === 0) return undefined;
@@ -225,7 +225,7 @@ test.each([[[]], [['ignores If-Match']], [['ignores If-Match', 'ignores Range']]
   },
 );
 
-test('a download that advances outlasts more failures than one that does not', async () => {
+test('a download that makes progress is retried more often than one that does not', async () => {
   store('object', LARGE.subarray(0, MIB));
   const impatient = bucket.with({ patience: 0 });
   inject(Array(6).fill('reset in the answer'));
@@ -238,7 +238,7 @@ test('a download that advances outlasts more failures than one that does not', a
   }
 });
 
-test('a slow line and a slow reader are no silence', async () => {
+test('a slow link or a slow reader does not trigger the idle timeout', async () => {
   const silence = 1000;
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
@@ -246,7 +246,7 @@ test('a slow line and a slow reader are no silence', async () => {
   const slow = createServer((request, response) => {
     requests += 1;
     if (request.method === 'GET') return void response.end(LARGE);
-    // The upload takes five times as long as a silence may.
+    // Make the upload last five times as long as the idle timeout.
     request.on('data', ({ length }) => vi.advanceTimersByTime((silence * length) / (8 * MIB)));
     request.on('end', () => response.end());
   });
@@ -267,7 +267,7 @@ test('a slow line and a slow reader are no silence', async () => {
   expect([size, requests]).toEqual([LARGE.length, 2]);
 });
 
-test('a refusal is not repeated, and a failure only as long as the patience lasts', async () => {
+test('permanent errors are not retried, and transient ones only for a limited time', async () => {
   store('cold');
   server.makeCold('backups/cold');
   server.meanwhile = ({ path }) => (path.endsWith('denied') ? 'AccessDenied' : undefined);
@@ -288,7 +288,7 @@ test('a refusal is not repeated, and a failure only as long as the patience last
   });
 });
 
-test('an endpoint without a server is waited for only if it has answered before', async () => {
+test('a refused connection is retried only if the endpoint has answered before', async () => {
   const opened = await S3Bucket.open('backups', server.endpoint);
   onTestFinished(() => opened.close());
   const patient = opened.with({ patience: FOR_EVER, pause: 1 });
@@ -298,13 +298,13 @@ test('an endpoint without a server is waited for only if it has answered before'
   await patient.metadata('a');
   await server.stop();
   const waiting = patient.metadata('a');
-  // This fails after the same requests that ended the first call.
+  // By the time this call fails, `waiting` has outlasted the attempts that ended the first call.
   await expect(opened.with({ patience: 0 }).metadata('a')).rejects.toThrow(/cannot be reached/);
   await server.start();
   expect(await waiting).toBeNull();
 });
 
-test('a signal and `close` end a pause, a silence and the abort of an upload', async () => {
+test('an abort signal or close() interrupts back-offs and hanging requests', async () => {
   const sleepy = bucket.with({ pause: FOR_EVER, silence: FOR_EVER / 10 });
   const controller = new AbortController();
   proxy.choose = (operation) =>
@@ -336,7 +336,7 @@ test('a listing outlasts many empty pages', async () => {
   expect(await keysOf(bucket.list(''))).toEqual(['a']);
 });
 
-test('parts have one size for up to twice the estimate, and grow beyond it within their bound', () => {
+test('upload parts are equal up to twice the estimated size, and larger beyond it', () => {
   fc.assert(
     fc.property(fc.nat(1024), (gibibytes) => {
       const sizeOf = partSizes(gibibytes * GIB);
@@ -351,7 +351,7 @@ test('parts have one size for up to twice the estimate, and grow beyond it withi
   );
 });
 
-test('parts of any sizes have all bytes, and each lasts while the next one is collected', async () => {
+test('splitting loses no bytes, and a part stays valid while the next is filled', async () => {
   const pieces = fc.array(fc.uint8Array({ maxLength: 9 }));
   const property = fc.asyncProperty(pieces, async (all) => {
     const copies: Buffer[] = [];
@@ -365,7 +365,7 @@ test('parts of any sizes have all bytes, and each lasts while the next one is co
   await fc.assert(property);
 });
 
-test('the estimate decides the size of parts, and one that is too large is refused before any request', async () => {
+test('the size estimate sets the part size, and is refused at once if too large', async () => {
   await expect(bucket.write('large', {}, source(LARGE), undefined, 1025 * GIB)).rejects.toThrow(
     /about 1025 GiB does not fit .* backup FILE/,
   );

@@ -99,7 +99,7 @@ test.each([
   ['a higher rate', (network) => network.tune(1, 2, { bandwidth: MEGABYTE * 2 }), 70_000, 120_000],
   ['the end of the fault', (_, undo) => undo(), 40_000, 40_000],
   ['healing', (network) => network.heal([1, 2], 2), 30_000, 30_000],
-])('%s affects the messages that wait', (_, change, first, second) => {
+])('%s affects messages that are already queued', (_, change, first, second) => {
   const { network, runTo, send } = bench({});
   const undo = network.tune(null, null, { bandwidth: MEGABYTE });
   send(100_000);

@@ -1,7 +1,7 @@
 /**
- * Proves for the search by steps of a Raft cluster: it finds planted bugs, a find is a schedule
- * that replays and shrinks, it reaches what it is meant to test, and it refuses what it cannot
- * test.
+ * Proves for the search by steps of a Raft cluster: it finds planted bugs, each failure is a
+ * schedule that replays and shrinks, it reaches what it is meant to test, and it refuses what it
+ * cannot test.
  */
 import { parseScenario } from 'seedraft';
 import { defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
@@ -42,7 +42,7 @@ describe('with a planted bug', () => {
     expect(run(found).verdict).toBe('pass');
   });
 
-  test('a find shrinks to a scenario of few steps, with the requests that it needs', () => {
+  test('a failure found by the search shrinks to few steps, and keeps its requests', () => {
     const { plan, result } = find(BUGS.find(({ id }) => id === 'M20'));
     const shrunk = lab.shrinkRun(plan, result, {
       own: undefined,
@@ -72,7 +72,7 @@ test('a few seeds pass, and reach changes of members, reads and snapshots', () =
   });
 });
 
-test("a user's machine is refused", () => {
+test("the search by steps refuses a user's state machine", () => {
   const own = counters();
   expect(run(planOf('1', planOptionsOf(own)), { own })).toMatchObject({
     verdict: 'mistake',

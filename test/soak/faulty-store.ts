@@ -48,10 +48,10 @@ await proxy.start();
 process.env.AWS_ENDPOINT_URL_S3 = proxy.endpoint;
 
 const drawFault = drawFrom(Number(values.seed));
-// Each silence lasts for seconds.
+// A short run omits the faults that stall a request, since each costs seconds.
 const faults = FAULTS.filter((fault) => !values.short || !/silence|trickle/.test(fault));
 let nextFault = 0;
-// Each twenty requests have one fault, so that a short run has some too.
+// Break one request in every block of twenty, so that even a short run has faults.
 proxy.choose = (operation) => {
   if (proxy.requests < nextFault) return undefined;
   nextFault = 20 * (Math.floor(proxy.requests / 20) + 1) + drawFault(20);
@@ -61,7 +61,7 @@ proxy.choose = (operation) => {
   );
 };
 
-/** Asks the store itself, and with the SDK's own paging. */
+/** Counts segments independently of our code: without the proxy, and with the SDK's paging. */
 async function countSegments(): Promise<number> {
   const client = new S3Client({ endpoint: store.endpoint, forcePathStyle: true });
   let count = 0;

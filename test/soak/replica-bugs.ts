@@ -34,7 +34,9 @@ interface Finding {
 
 interface Report {
   readonly issue: string;
-  /** Up to its first output it finds the bug, and the rest passes. */
+  /**
+   * The manual page. Its commands up to the first output block find the bug; the later ones pass.
+   */
   readonly page: string;
   readonly assertSymptom: (finding: Finding) => void;
 }
@@ -45,7 +47,7 @@ const REPORTS: readonly Report[] = [
     page: GUIDE_TO_LIBRARIES,
     assertSymptom({ sentence, explanation }) {
       const [, note, author] = /^client-\d lacks (note-(\d)-\d+),/.exec(sentence) ?? [];
-      // A client names the `src` of an edit only if it has sent it on an earlier connection.
+      // A ShareDB client includes `src` only when it resends an edit after reconnecting.
       const resent = `server-1 receives WebSocket \\S*"src":\\S*${note}\\b\\S* from client-${author}`;
       assert.match(explanation, new RegExp(resent));
       assert.match(explanation, new RegExp(`${note} reaches server-1 by \\S+ s\\. No message to`));
@@ -77,7 +79,7 @@ function installFor(part: string, folder: string): void {
   const library = path.join(folder, 'node_modules/seedraft');
   const command = path.join(folder, 'node_modules/.bin/seedraft');
 
-  // npm would take the links for packages that it has to remove.
+  // Remove the symlinks first, since npm would treat them as extraneous packages.
   for (const link of [library, command]) rmSync(link, { force: true });
   execFileSync('npm', ['install', ...flags, ...packages], {
     cwd: folder,
@@ -88,7 +90,7 @@ function installFor(part: string, folder: string): void {
   symlinkSync(BIN, command);
 }
 
-/** Returns the part with what its commands have printed. */
+/** Runs a part of a page, and returns its text with the output blocks updated. */
 async function runPart(part: string, folder: string): Promise<string> {
   installFor(part, folder);
   const { code, output, updated } = await runBlocks(part, folder);

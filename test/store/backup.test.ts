@@ -1,8 +1,8 @@
 /**
  * Proves: any changed, missing or added byte of a backup file is detected; the file is written
  * atomically and never replaces another; a restored directory opens as a member whose snapshot is
- * the backup; and a crash during a restore leaves that member, or remains that are no empty
- * directory.
+ * the backup; and a crash during a restore leaves either that member or a directory that is marked
+ * as an unfinished restore.
  */
 import {
   existsSync,
@@ -220,7 +220,7 @@ test('existing files in the target directory are never touched', async () => {
   expect(readdirSync(directory)).toEqual(['precious']);
 });
 
-test('a crash at any step leaves the member, or remains on which only a restore can be repeated', async () => {
+test('a crash at any step leaves a full member, or a restore that can be rerun', async () => {
   const backup = await whole();
   const directory = scratch.fresh();
   const points: string[] = [];

@@ -36,8 +36,8 @@ export const soundProtocol: Protocol = sound;
 export const hastyProtocol: Protocol = { ...sound, member: hastyMember };
 
 /**
- * One fault, and a message lost beside it. n2 is told to Abort transaction 2,
- * and n3 was told to Commit it.
+ * A plan with one fault and one lost message, in which n2 is told to Abort transaction 2 after n3
+ * was told to Commit it.
  */
 export function hastyPlan(): Plan {
   const attempt = (seed: string): Plan | false => {

@@ -1,4 +1,6 @@
-/** Proves that an identity holds names only, and that a known entry matches no other finding. */
+/**
+ * Proves that a finding's identity has no run-specific values, and that `known` matches precisely.
+ */
 import { describe, expect, test } from 'vitest';
 import { validateKnown } from '../../packages/testbed/src/config/known.ts';
 import { exceptionOf, identityText, knownEntryOf } from '../../sim/src/violations/identity.ts';
@@ -13,7 +15,7 @@ test.each([
   ['the migration of state.seats.get(7)', 'X in the migration of state.seats'],
   ['the invariant "few (or none)" after book(1)', 'X "few (or none)" in book'],
   ['the rule "owners only" for drop(1)', 'owners only in drop'],
-])('a finding after %s is named without its values', (operation, name) => {
+])('the identity of a finding after %s omits the values', (operation, name) => {
   expect(identityText(identityOfFinding('X', { problem: '', operation }))).toBe(name);
 });
 
@@ -40,7 +42,7 @@ describe('an exception', () => {
     expect(exceptionOf(thrownAt(...frames))).toEqual({ error: 'TypeError', function: name });
   });
 
-  test('is named by its class and its code, also if it is no error', () => {
+  test('is identified by its class and code, even if it is not an Error', () => {
     class SoldOut extends Error {
       code = 409;
     }
@@ -69,7 +71,7 @@ test('a known entry matches a finding only if all of its fields do', () => {
   expect(others.filter(matches)).toEqual([]);
 });
 
-test('an entry that fuzz prints covers no other exception', () => {
+test('a known entry printed by fuzz does not match a different exception', () => {
   const inHandler = { rule: 'MACHINE.exception', error: 'TypeError', operation: 'pay' };
   const findings = [
     inHandler,
@@ -102,7 +104,7 @@ test.each([
   expect(validateKnown(new Function(`return ${/known: (\[.*\])$/.exec(refusal)[1]}`)())).toBeNull();
 });
 
-test('each field is part of the name by which runs are counted', () => {
+test("the text of a finding's identity includes every field", () => {
   const fields = {
     invariant: 'paid',
     error: 'Error',

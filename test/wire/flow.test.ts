@@ -97,7 +97,7 @@ test.each([
   [1000, 100],
   [2500, 300],
 ])(
-  'at %d bytes per ms and a delay of %d ms, bulk fills the link, and is overtaken',
+  'at %d bytes/ms and %d ms delay, bulk data fills the link but urgent frames overtake it',
   (rate, delay) => {
     const { link, send, runUntil, events } = linked(rate, delay);
     const size = Math.min(3_900_000, 16_000 * rate);
@@ -113,7 +113,7 @@ test.each([
   },
 );
 
-test('a steady reader never seems stalled, and one that trickles does', () => {
+test('a reader counts as stalled only if it is below the minimum bandwidth', () => {
   const { link, send, runUntil, flow } = linked(20, 10);
   send(1, 2_000_000, 1);
   runUntil(() => link.now > 20_000);

@@ -42,7 +42,7 @@ describe('peer messages', () => {
     expect([...seen].sort()).toEqual([...PEER_TYPES].sort());
   });
 
-  test('version 2 is the same, except that it has no Receipt', () => {
+  test('peer protocol version 2 encodes all messages identically, but has no Receipt', () => {
     fc.assert(
       fc.property(peerMessage, (message) => {
         const bytes = encodePeer(message);

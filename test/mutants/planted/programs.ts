@@ -32,7 +32,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'a slow link causes no election',
     test: {
       file: 'test/programs/members.sim.test.ts',
-      name: 'a large value crosses slow links, unless members ignore its parts',
+      name: 'a large write over slow links passes only if members notice partial messages',
     },
   },
   {

@@ -10,7 +10,7 @@ import { deployment, PREFIX } from './deployment.ts';
 const NO_ARCHIVE = { SEEDRAFT_ARCHIVE: undefined, SEEDRAFT_ARCHIVE_EVERY: undefined };
 const backupsIn = (store) => store.keys('bucket').filter((key) => key.endsWith('.backup'));
 
-test('failing and lost backups are problems, and an archive alone keeps a new cluster from being created', async () => {
+test('failed or lost backups are reported, and an archive alone blocks bootstrap', async () => {
   const cluster = await deployment(1, '--backup-every 1s --backup-keep 1 --archive-every 20ms');
   const { store, members, start, leader, text } = cluster;
   const [member] = members;
@@ -62,7 +62,7 @@ test.each([
   ['below feature level 5', ''],
   ['with a history', 'level raise'],
 ])(
-  "without an archive, %s, a copied directory deletes none of the original's backups, and is followed only while that is silent",
+  "without an archive, %s, a copy spares the original's backups, and --latest refuses if both run",
   async (_, raise) => {
     const { store, members, list, start, file, text, seedraft, refuses } = await deployment(
       1,
@@ -86,7 +86,7 @@ test.each([
       code: 0,
       stderr: expect.stringMatching(/following.*copy for a test/s),
     });
-    // The original goes on. The copy then deletes its only backup from before that.
+    // Run the original again, and then the copy, which deletes its own earlier backup.
     for (const data of ['original', 'copy']) {
       await start(member, `--data ${data}`, NO_ARCHIVE);
       await member.process.said(/deleted \d old backup/);

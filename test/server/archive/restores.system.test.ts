@@ -1,6 +1,6 @@
 /**
- * Proves that a restore is whole or refused, and that `backup --check` agrees with it. A real
- * member writes the objects, and each case then changes a copy of them.
+ * Proves that a restore either succeeds completely or is refused, and that `backup --check` agrees
+ * with it. A real member writes the objects, and each case then changes a copy of them.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -31,7 +31,7 @@ function toolsOf({ store, seedraft }) {
     change,
     damage: (path) => change(path, { bytes: store.objects.get(path).bytes.subarray(0, -1) }),
     remove: (...some) => some.map((path) => store.objects.delete(path)),
-    /** Returns a function that puts the present objects back. */
+    /** Snapshots the store's objects, and returns a function that restores them. */
     save() {
       const saved = new Map(store.objects);
       return () => {
@@ -51,7 +51,7 @@ function toolsOf({ store, seedraft }) {
 
 const saying = (pattern, code) => ({ code, stderr: expect.stringMatching(pattern) });
 
-test('a flawed object is gone around or named, and the check passes only if the present is whole', async () => {
+test('restore avoids or reports an unreadable object, and backup --check agrees', async () => {
   const cluster = await deployment(1, '--archive-every 20ms');
   const { store, archived, text, seedraft, segments } = cluster;
   const { paths, change, damage, remove, save, restore } = toolsOf(cluster);
@@ -113,7 +113,7 @@ test('a flawed object is gone around or named, and the check passes only if the 
   }
   expect(await restore(`s3://${earlier} --latest`)).toMatchObject(whole);
 
-  // The remedy of each refusal is run as it is written.
+  // Each refusal suggests a command, which must work exactly as printed.
   for (const [strike, pattern, code] of [
     [() => [damage(newest), remove(second)], /BACKUP_DAMAGED/, 64],
     [() => store.makeCold(third), /S3_COLD: (?!.*credentials)/, 69],
@@ -203,7 +203,7 @@ test('a flawed object is gone around or named, and the check passes only if the 
   expect([(await ended)[1], during.length, downloads()]).toEqual(['SIGHUP', 1, []]);
 });
 
-test('a moved cluster is followed only while its parent has written nothing after the fork', async () => {
+test('restore follows a moved cluster only if the original stopped at the fork', async () => {
   const cluster = await deployment(1, '--archive-every 20ms');
   const { store, members, start, archived, text, lines, seedraft, file } = cluster;
   const { paths, change, remove, save, restore } = toolsOf(cluster);
@@ -219,7 +219,7 @@ test('a moved cluster is followed only while its parent has written nothing afte
     const time = await moment();
     await text(`kv put end ${n}`);
     const { history, stateDigest, lastIndex } = await archived();
-    // The entries with which the copy's leader has begun are not the parent's.
+    // The fork index must exclude the entries that the copy's new leader wrote first.
     if (n > 1) expect(history.forkIndex).toBe(lives.at(-1).lastIndex);
     await members[0].process.end('SIGTERM');
     lives.push({ ...history, time, stopped: await moment(), stateDigest, lastIndex });
@@ -266,7 +266,7 @@ test('a moved cluster is followed only while its parent has written nothing afte
     reset();
   }
 
-  /** The original has gone on to this entry, and was stopped before the copy started. */
+  /** Pretends that the original had continued up to `index` before the copy started. */
   const extend = (index) => {
     const path = archiveOf(middle).findLast((one) => one.endsWith('.segment'));
     const name = { ...nameOf(path), first: nameOf(path).last + 1, last: index };

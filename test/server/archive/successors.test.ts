@@ -1,4 +1,4 @@
-/** Proves which history takes the place of another after the operator has deleted one. */
+/** Proves that successors are linked correctly when an intermediate history has been deleted. */
 import { ArchiveCatalog } from 'seedraft/replica';
 import { expect, test } from 'vitest';
 import { linkHistories } from '../../../packages/server/src/archive/successors.ts';

@@ -42,7 +42,7 @@ test.each([
     }
     admit.call(this, [first]);
   });
-  // If the lost disks had the only copies of a write, a rule of safety fails first.
+  // Skip seeds in which the lost disks held a write's only copies: they break a safety rule first.
   const result = withSomeSeed('a run that loses no write', 1, (seed) => {
     const tried = play({ drill: true, workload: { for: '600ms' } }, seed);
     return tried.verdict !== 'violation' && tried;

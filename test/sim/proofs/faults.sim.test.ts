@@ -15,7 +15,7 @@ import { watch } from './seen.ts';
 
 /** Their proofs need programs (programs/proofs) or tables (testbed/machine). */
 const OTHERS = [...PROGRAM_FAULTS, slowHandlers, switches];
-/** Seeds draw slow links apart from the variants of `network`. */
+/** Slow links are added by hand, since they are not among the variants of the `network` fault. */
 const CLASSES = NAMED_FAULTS.filter((one) => !OTHERS.includes(one))
   .flatMap(classesOf)
   .concat('network:bandwidth', 'network:queueBytes');

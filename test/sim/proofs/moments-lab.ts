@@ -1,4 +1,6 @@
-/** The entry of the build with the bugs of moments. A system must come from the same build. */
+/**
+ * The entry point of the build with planted restore-by-time bugs. Its machine must be built in too.
+ */
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import boxOffice from '../../machine/box-office.ts';
 import { play } from './kinds.ts';

@@ -11,7 +11,7 @@ import { temporaryFolder } from '../../tools/members.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { playPauses } from './moments-lab.ts';
 
-test('times hold through pauses', () => {
+test('restores by time are correct in a run with pauses', () => {
   const result = playPauses(6);
   expect(result).toMatchObject({ verdict: 'pass', sentence: null });
   expect(Object.keys(result.notes)).toContain('archive:restore by time');
@@ -19,7 +19,7 @@ test('times hold through pauses', () => {
 
 test('a seed catches each planted bug', async () => {
   const folder = temporaryFolder();
-  // Tables load their parser at run time.
+  // The bundle needs node_modules, since machines with tables load a parser at run time.
   symlinkSync(path.join(ROOT, 'node_modules'), path.join(folder, 'node_modules'), 'junction');
   const file = path.join(folder, 'lab.mjs');
   await buildWith([switchable(MOMENTS)], 'test/sim/proofs/moments-lab.ts', file);

@@ -407,7 +407,7 @@ describe('S11 acknowledged appends are durable', () => {
     });
   });
 
-  it('accepts an old copy in place of a log under repair only if it is whole', () => {
+  it('accepts an old copy of a damaged log only if the copy has all its entries', () => {
     const restoreWith = (count) => {
       const cluster = follower();
       const member = cluster.member(2);

@@ -1,4 +1,4 @@
-/** Proves that a recording tells a message from a copy that has the same key. */
+/** Proves that a recording distinguishes a message from its duplicate, which has the same key. */
 import { expect, test } from 'vitest';
 import { MessageLog } from '../../../sim/src/recording/recorder/message-log.ts';
 

@@ -47,7 +47,7 @@ function shrunk(runs) {
   return sim.shrinkPlan(plan, sim.sameFailureAs(sim.failureOf(result)), { runs });
 }
 
-test('shrinking audits every batch, and so does the scenario that it writes', () => {
+test('shrinking audits the store after every batch, as does the shrunk scenario', () => {
   const { plan: small, events } = shrunk(2);
   expect(events).toBeLessThan(result.events);
   const replayed = sim.run(

@@ -38,8 +38,8 @@ describe('regressions', () => {
   const regressions = FILES.filter((file) => file.startsWith('regressions/'));
   const isSoak = process.env.SEEDRAFT_PROPERTIES !== undefined;
 
-  // test/mutants/regressions proves that each fails without its fix. If that takes another seed
-  // than the first, it also proves that this seed passes with the fix.
+  // test/mutants/regressions proves that each scenario fails without its fix. If it needs a seed
+  // other than the first for that, it also proves that this seed passes with the fix.
   test.each(regressions)('%s stays fixed', (file) => {
     const scenario = load(file);
     for (const seed of isSoak ? scenario.seeds : [scenario.seeds[0]]) {

@@ -1,6 +1,6 @@
 /**
- * Proves that what people write first means what it seems to mean, and that every refusal shows an
- * example that is valid.
+ * Proves that the intuitive shorthands in scenario files work as expected, and that every error
+ * message shows a valid example.
  */
 import fc from 'fast-check';
 import { parseScenario } from 'seedraft';
@@ -94,10 +94,10 @@ describe('a short form gives the plan of its long form', () => {
   });
 });
 
-describe('a range', () => {
+describe('a time range such as 1s..3s', () => {
   const seeds = Array.from({ length: 40 }, (_, seed) => seed);
 
-  test('is drawn by the seed, within its ends', () => {
+  test('gives each seed its own value within the bounds', () => {
     const line = '{ at: 1..3s, crash: n1, for: 1s .. 2s, restart: 100ms..200ms }';
     const faults = seeds.map((seed) => planOf(line, seed).faults[0]!);
     for (const [values, least, most] of [
@@ -112,14 +112,14 @@ describe('a range', () => {
     expect(readPlan(planOf(line, 7))).toMatchObject({ ok: true });
   });
 
-  test('still ends at a later step', () => {
+  test('may start a fault that a later heal step ends', () => {
     for (const seed of seeds) {
       const [fault] = planOf('{ at: 1s..2s, isolate: n1 }, { at: 3s, heal: all }', seed).faults;
       expect(fault!.at + fault!.duration).toBe(3e6);
     }
   });
 
-  test('of periods fills the run, and a campaign counts each fault once', () => {
+  test('works as a repeat interval, and a campaign counts each fault once', () => {
     const scenario = scenarioOf(
       fileOf('{ every: 1s..2s, campaign: n1 }, { at: 1s..2s, slow: n2 }'),
     );
@@ -147,7 +147,7 @@ function refusalOf(text: string): string {
   return parsed.problems.map(({ message, example }) => `${message} | ${example}`).join('\n');
 }
 
-describe('a refusal shows a valid example', () => {
+describe('a scenario error shows a valid example', () => {
   test.each([
     ['{ every: 1us, crash: n1 }', /at most 1000 faults.*every: 1s, times: 3/],
     ['{ every: 1us, times: 9007199254740991, heal: all }', /at most 1000 faults/],
@@ -184,7 +184,7 @@ describe('a refusal shows a valid example', () => {
     ['{ every: 10s, until: 60s, crash: n1 }', /raise workload.for/],
     ['{ at: 1s, restart: n7 }', /no member n7/],
     ['crash leader', /expected object.*crash: leader/],
-  ])('of the fault %s', (lines, expected) => {
+  ])('for the invalid fault %s', (lines, expected) => {
     expect(refusalOf(fileOf(lines))).toMatch(expected);
   });
 
@@ -203,17 +203,17 @@ describe('a refusal shows a valid example', () => {
     ['seeds: 10', /seeds: \[3, 17\]/],
     ['faults: { crash: leader }', /expected a list.*faults: \[/],
     ['faults: [', /name: failover/],
-  ])('of %s', (text, expected) => {
+  ])('for the invalid setting %s', (text, expected) => {
     expect(refusalOf(`name: x\n${text}`)).toMatch(expected);
   });
 
-  test('of every parameter of every fault', () => {
+  test('for a wrong value in any parameter of any fault', () => {
     for (const { name, schema } of NAMED_FAULTS)
       for (const key of [...keysOf(schema), 'nonsense'])
         expect(refusalOf(fileOf(`{ ${name}: { ${key}: { a: 1 } } }`))).toContain(`${name}: `);
   });
 
-  test('of every setting', () => {
+  test('for a wrong value in any setting', () => {
     const visit = ({ properties = {} }, wrap: (inner: string) => string): void => {
       for (const [key, field] of Object.entries(properties)) {
         const text = (inner: string): string => wrap(`{ ${key}: ${inner} }`);

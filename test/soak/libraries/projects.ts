@@ -7,7 +7,7 @@ export interface Project {
   readonly server: string | null;
   /** Default: 1. */
   readonly instances?: number;
-  /** If true, it must also replay under random faults. */
+  /** If true, the project must also replay deterministically under random faults. */
   readonly usesUdp?: boolean;
   /** The module's first lines, and an expression for the answer. */
   readonly client: readonly [setup: string, answer: string];

@@ -23,7 +23,7 @@ export interface FileCoverage {
 const PLACE = new RegExp(`(?:^|/)((?:${PACKAGES.join('|')})/src/.+\\.ts):(\\d+:\\d+)$`);
 const COMPILED = new RegExp(`^file:.*/packages/(${PACKAGES.join('|')})/dist/.+\\.js$`);
 
-/** By URL, since every thread loads the same files. */
+/** Caches each file's tokens by URL, since every thread loads the same files. */
 const TOKENS = new Map<string, readonly Token[]>();
 
 const read = (file: string): string => readFileSync(file, 'utf8');

@@ -1,6 +1,5 @@
 /**
- * Proves that a kept failure passes only if its calls were made as they were kept, and broke
- * nothing.
+ * Proves that a generated regression test passes only if its calls ran unchanged and broke no rule.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -81,13 +80,16 @@ test.each(
   expect(() => FORMS[form](shop(change))).toThrow(message);
 });
 
-test.each(Object.keys(FORMS))('%s takes no transform for a field that is gone', (form) => {
-  const printed = notes();
-  const input = ORDER.transform(({ price, discount = 0 }) => ({ net: price - discount }));
-  const caller = z.object({ sub: z.string().min(1) }).transform(({ sub }) => ({ id: sub }));
-  FORMS[form](shop({ input, caller }));
-  expect(printed).toEqual([]);
-});
+test.each(Object.keys(FORMS))(
+  '%s does not mistake a schema transform for a removed field',
+  (form) => {
+    const printed = notes();
+    const input = ORDER.transform(({ price, discount = 0 }) => ({ net: price - discount }));
+    const caller = z.object({ sub: z.string().min(1) }).transform(({ sub }) => ({ id: sub }));
+    FORMS[form](shop({ input, caller }));
+    expect(printed).toEqual([]);
+  },
+);
 
 test('a call that was rejected in the failed run too gets no note', () => {
   const printed = notes();
@@ -97,7 +99,7 @@ test('a call that was rejected in the failed run too gets no note', () => {
   expect(printed).toEqual([]);
 });
 
-test('another finding fails the test, unless it is known or was there already and some run passes', () => {
+test('a different finding fails the test, unless it is tolerated and some run passes', () => {
   const printed = notes();
   const machine = shop({ invariants: { closed: ({ total }) => total === 0 } });
   const failing = { scenario: scenario([CALL]), seed: 'a' };
@@ -123,7 +125,7 @@ test('another finding fails the test, unless it is known or was there already an
   );
 });
 
-test('runs that end before their calls are sent prove nothing', () => {
+test('assertFixed fails if most runs end before their calls are sent', () => {
   const late = { scenario: scenario([{ ...CALL, at: '2s' }]), seeds: 2 };
   const whole = { scenario: scenario([CALL]), seeds: 1 };
   expect(() => assertFixed({ config: shop(), finding: KEPT, runs: [late, whole] })).toThrow(

@@ -13,14 +13,14 @@ import { edited, SUBJECTS } from './subjects.ts';
 const project = new Project();
 afterAll(() => project.remove());
 
-/** For an imported config, each failure starts a process that looks for the config's file. */
+/** Rewrites a test to use `loadConfig`, which avoids a slow search for the config's file. */
 const withLoadedConfig = (text: string): string =>
   text.replace(
     /^import config from (.*);$/m,
     "import { loadConfig } from 'seedraft';\nconst config = await loadConfig(new URL($1, import.meta.url));",
   );
 
-describe.each(Object.entries(SUBJECTS))('the kept test of %s', (name, subject) => {
+describe.each(Object.entries(SUBJECTS))('the generated regression test of %s', (name, subject) => {
   const { files, unrelated, shifts, fixes, removals } = subject;
   let kept;
   let ran;
@@ -59,7 +59,7 @@ describe.each(Object.entries(SUBJECTS))('the kept test of %s', (name, subject) =
     return { status: statuses.find((one) => one !== 'passed') ?? statuses[0], message };
   }
 
-  test('holds its calls, steps or faults', () => {
+  test('contains the calls, steps or faults that caused the failure', () => {
     expect(kept).toMatch(subject.holds);
   });
 
@@ -69,7 +69,7 @@ describe.each(Object.entries(SUBJECTS))('the kept test of %s', (name, subject) =
     );
   });
 
-  test('fails with its bug after an edit that makes the shrunk run miss it', () => {
+  test('still finds the bug after an edit that makes the shrunk run miss it', () => {
     for (const at of shifts.keys())
       expect(resultOf('shift', at)).toEqual({
         status: 'failed',
@@ -77,14 +77,14 @@ describe.each(Object.entries(SUBJECTS))('the kept test of %s', (name, subject) =
       });
   });
 
-  test('passes after a fix, with a note about what has become impossible', () => {
+  test('passes after a fix, and notes any step that the fix has made impossible', () => {
     for (const [at, [, note = '']] of fixes.entries()) {
       expect(resultOf('fix', at)).toEqual({ status: 'passed', message: '' });
       expect(ran.output).toMatch(note);
     }
   });
 
-  test('fails and says so if it names something that is gone', () => {
+  test('fails with an explanation if it refers to something that was removed', () => {
     for (const [at, [, message]] of removals.entries())
       expect(resultOf('removal', at)).toEqual({
         status: 'failed',

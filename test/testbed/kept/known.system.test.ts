@@ -1,6 +1,6 @@
 /**
  * Proves that a campaign tells three bugs of one machine apart, also when it is sharded, that it
- * goes on from those that are known, and that it saves each of them at once.
+ * continues past those that are known, and that it saves each of them at once.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -45,7 +45,7 @@ async function json(cwd: string, line: string) {
 const counts = (all) =>
   Object.fromEntries(all.map(({ identity, runs }) => [identity.operation, runs]));
 
-describe('three bugs', () => {
+describe('three bugs in one machine', () => {
   const SEEDS = 20;
   const cwd = withKnown('three', []);
   let whole;
@@ -56,7 +56,7 @@ describe('three bugs', () => {
     );
   });
 
-  test('are three findings, each with the number of runs whose message names it', () => {
+  test('are reported as three findings, each with the right number of runs', () => {
     expect(whole.findings.map(({ identity }) => identity)).toEqual(
       expect.arrayContaining([MOVE, CLOSE, AUDIT]),
     );
@@ -91,7 +91,7 @@ describe('three bugs', () => {
     }
   });
 
-  test('can all be set aside, and the verdict then counts their runs', async () => {
+  test('can all be listed as known, and the verdict then counts their runs', async () => {
     const cwd = withKnown('all', [MOVE, CLOSE, AUDIT, { invariant: 'no debt' }]);
     await json(cwd, `fuzz short.yaml --seeds ${SEEDS} --results all.ndjson --workers 1`);
     const merged = await json(cwd, 'corpus merge all.ndjson --junit all.xml');
@@ -124,7 +124,7 @@ test.each([
   ['a search', 'table()', 'search.yaml --seeds 1'],
   ['a machine without tables', 'new Map()', 'short.yaml --seeds 40'],
 ])(
-  '%s goes on from two known findings to the third, with the entries that it prints',
+  '%s finds the third bug once the first two are listed as known',
   async (name, accounts, words) => {
     const known = [];
     const fuzz = () =>
@@ -149,7 +149,7 @@ test.each([
   },
 );
 
-test('an expected violation is not called none', async () => {
+test('the verdict mentions expected violations instead of claiming none occurred', async () => {
   const cwd = withKnown('expected', []);
   project.write('expected', { 'expected.yaml': `${CRASHES}expect: violation MACHINE\n` });
   expect(await json(cwd, 'fuzz expected.yaml --seeds 2 --workers 1')).toMatchObject({

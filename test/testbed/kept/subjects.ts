@@ -1,22 +1,20 @@
 /** Four systems with a bug each, and edits of their code. */
 import type { Files } from './project.ts';
 
-/** Replaces each text by the next, in the file that has it. */
+/** Pairs of a text to find and its replacement, applied to whichever file contains the text. */
 export type Edit = readonly string[];
 
 export interface Subject {
   readonly files: Files;
-  /** What the message of the bug matches, and what the test's header or body does. */
+  /** `bug` must match the failure's message, and `holds` the source of the generated test. */
   readonly bug: RegExp;
   readonly holds: RegExp;
   readonly unrelated: readonly Edit[];
-  /** After each of these, the bug needs other calls or times than those of the shrunk run. */
+  /** Edits that keep the bug, but make it need other calls or timing than in the shrunk run. */
   readonly shifts: readonly Edit[];
-  /**
-   * Each of these fixes the bug. Some make a kept call or step impossible, which gets this note.
-   */
+  /** Edits that fix the bug, each with the note to expect if it makes a saved step impossible. */
   readonly fixes: readonly (readonly [Edit, note?: RegExp])[];
-  /** Each of these removes something that the test names. */
+  /** Edits that remove something that the test refers to, each with the error to expect. */
   readonly removals: readonly (readonly [Edit, message: RegExp])[];
 }
 
@@ -181,7 +179,7 @@ const protocol: Subject = {
       STEP,
       `${STEP} if (input.type === 'Start') return { send: [{ to: name === 'n1' ? 'n2' : 'n1', message: { type: 'Hello' } }] };`,
     ],
-    // An earlier message of the same type takes the place of the one that the steps deliver.
+    // This edit adds an earlier message of the same type, which the saved steps deliver instead.
     [
       STEP,
       `${STEP} if (input.type === 'Start' && name === 'n1') return { send: copies(version) };`,

@@ -28,7 +28,7 @@ test.each([
     { at: '1500ms', client: 3, f: 'count' },
     { at: '1600ms', f: 'note', input: 3 },
   ];
-  // The storm raises the rate of drawn calls, and must not bring written ones forward.
+  // The storm raises the rate of random calls, but must not make scripted calls come early.
   const result = run(machine, calls, [{ at: '1s', 'client-storm': '300%', for: '200ms' }]);
   expect(result).toMatchObject({ verdict: 'pass', faults: { 'client-storm': 1 } });
   expect(callsOf(result).note).toBe(3);
@@ -62,7 +62,7 @@ test.each([
   [{ f: 'note', input: '1' }, 'Give the input the shape'],
   [{ f: 'count', input: 1 }, 'it takes no input'],
   [{ f: 'note', input: { $no: 1 } }, 'workload.calls[0]: '],
-])('%j is a mistake', (call, reason) => {
+])("the scripted call %j is reported as a user's mistake", (call, reason) => {
   expect(run(version(), [call])).toMatchObject({
     verdict: 'mistake',
     reason: expect.stringContaining(reason),

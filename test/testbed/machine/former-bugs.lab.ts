@@ -1,4 +1,4 @@
-/** The entry of the build with the former bugs. Machines must come from the same build. */
+/** The entry point of the build with reintroduced bugs. Its machines must be built in too. */
 export { parseScenario } from 'seedraft';
 export { defineScenario } from 'seedraft/sim';
 export { systemOf } from '../../../packages/testbed/src/config/define.ts';

@@ -55,7 +55,7 @@ let swarm;
 
 beforeAll(async () => {
   const file = path.join(folder, 'lab.mjs');
-  // The bundle loads its parser only when a machine needs it.
+  // The bundle needs node_modules, since it loads a parser at run time.
   symlinkSync(path.join(ROOT, 'node_modules'), path.join(folder, 'node_modules'));
   await buildWith([switchable(BUGS)], 'test/testbed/machine/former-bugs.lab.ts', file);
   lab = createRequire(import.meta.url)(file);

@@ -57,13 +57,13 @@ test.each([tables, { machine: tables, workload }])('the search keeps to the mix 
   expect(search({ add: 1, fail: 1 })).toBe('violation');
 });
 
-test('a misspelt name gets the list, the nearest name and an example', () => {
+test('a misspelt operation is refused with the valid names, a suggestion and an example', () => {
   expect(() => simulate(tables, scenario({ rest: 1 }), 1)).toThrow(
     /no operation rest; your config has add, reset, fail, get\. Did you mean reset\? For example: .*mix: \{ add: 2, reset: 1 \}/,
   );
 });
 
-test('a mix that a workload never follows is a mistake', () => {
+test('a mix is reported as a mistake if the workload never returns its operations', () => {
   const config = { machine: replayed, workload: () => ({ next: () => ({ f: 'add' }) }) };
   expect(simulate(config, scenario({ reset: 1 }), 1)).toMatchObject({
     verdict: 'mistake',
@@ -71,7 +71,7 @@ test('a mix that a workload never follows is a mistake', () => {
   });
 });
 
-test("the store's mix changes nothing for a machine that lacks one of its names", () => {
+test('a mix for the built-in store is ignored if a machine lacks one of its operations', () => {
   const config = { machine: machineOf(() => ({ count: 0 })) };
   const planOf = (mix: object) => {
     const active = { config: { ...config, scenarios: [scenario(mix)] }, bundle: null, words: [] };
@@ -81,7 +81,7 @@ test("the store's mix changes nothing for a machine that lacks one of its names"
   expect(readPlan(planOf({ get: 5, reset: 4 }))).toMatchObject({ ok: true });
 });
 
-test("the mix of a shipped scenario is always the store's", () => {
+test('the mix of a shipped scenario always refers to the built-in store', () => {
   const sources = findScenarios(['calm'], { config: paxos, bundle: null, words: [] });
   for (const source of sources) expect(source).not.toHaveProperty('operations');
 });

@@ -54,7 +54,7 @@ test('timers and migrations pass with the limits that seeds draw', () => {
   for (const seed of [3, 4]) expect(simulate(upgraded, 'swarm', seed)).toMatchObject(PASS);
 });
 
-// In 69, sessions expire under a leader of the earlier version.
+// With seed 69, sessions expire while the leader still runs the earlier version.
 test('swarm seed 69 passes', () => {
   expect(simulate(upgraded, 'swarm', 69)).toMatchObject(PASS);
 });
@@ -449,7 +449,7 @@ test('a DUPLICATE_KEY that the member misses is not blamed on module state', () 
     });
   }
   onTestFinished(() => vi.restoreAllMocks());
-  // The bookkeeping of tables has index entries too, so another rule may fail first.
+  // Try several seeds: internal tables have indexes too, so another rule may fail first.
   const { finding } = withSomeSeed('MACHINE.transaction', 1, (seed) => {
     const result = simulate({ machine }, CUT_OFF, seed);
     return result.check === 'MACHINE.transaction' && result;

@@ -91,7 +91,7 @@ test('an order with a voucher is handed back in two parts', () => {
   );
   expect(found.sentence).toContain('"counted"');
   expect(found.calls.length).toBeLessThanOrEqual(11);
-  // A caller may keep the constant id that shrinking gives it.
+  // No random UUID may remain. The all-zero id that shrinking gives a caller is allowed.
   expect(found.source).not.toMatch(/(?!0{8})[\da-f]{8}-/);
   expect(() => found.test(theatre(true))).toThrow('counted');
   found.test(theatre(false));

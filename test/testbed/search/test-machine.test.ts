@@ -190,7 +190,7 @@ test.each([
   expect(action).toThrow(message);
 });
 
-test('kept calls note a step that a fix has made impossible, and go on', () => {
+test('replay skips a step that a fix has made impossible, with a note', () => {
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   testMachine(blog()).replay((app) => {

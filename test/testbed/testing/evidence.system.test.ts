@@ -95,7 +95,7 @@ describe('a failure under vitest', () => {
     ['loaded', 'Replay it', '--config other/machine.ts'],
     ['machine', 'Replay it', '--config other/second.ts'],
     ['wrong.yaml', 'Run it again', '--no-config'],
-  ])('of %s fails again by the command after "%s"', async (name, label, words) => {
+  ])('of %s is reproduced by the command printed after "%s"', async (name, label, words) => {
     const command = printed(name, label);
     expect(command).toContain(words);
     expect(await paste(command)).toMatchObject({ code: 10 });
@@ -105,13 +105,13 @@ describe('a failure under vitest', () => {
     expect(messages.get('unwritable seed 1')).toMatch(/invariant "few".*No run folder: /s);
   });
 
-  test('with a config in the test gives the command of vitest, and says what is missing', async () => {
+  test('with an inline config prints a vitest command, and explains --config', async () => {
     expect(messages.get('inline (1) seed 1')).toMatch(/default export.*--config YOUR_CONFIG/);
     const { code, stdout } = await paste(printed('inline (1)', 'Replay it'));
     expect([code, stdout]).toEqual([1, expect.stringContaining('1 failed')]);
   });
 
-  test('with a config in the test leaves a folder that refuses any other machine', async () => {
+  test('with an inline config cannot be replayed against a different machine', async () => {
     const folder = printed('inline (1)', 'Run folder');
     for (const words of [['replay'], ['explain'], ['replay', '--no-config']]) {
       const { code, stderr } = await runSeedraft({ cwd }, ...words, folder);
@@ -121,7 +121,7 @@ describe('a failure under vitest', () => {
     expect((await runSeedraft({ cwd }, 'replay', folder, '--config', 'moved.ts')).code).toBe(10);
   });
 
-  test('is the only run that leaves a folder', () => {
+  test('leaves a run folder, whereas a passing run does not', () => {
     expect(messages.get('correct seed 1')).toBe('');
     expect(readdirSync(path.join(cwd, 'runs'))).not.toContain('correct-seed-1');
   });
@@ -134,7 +134,7 @@ describe('an endless loop under vitest', () => {
     ['invariant seed 1', 'invariant, seed 1: the invariant "spins" has not returned'],
     ['protocol seed 1', 'protocol, seed 1: step() of n1 has not returned'],
     ['commands', 'Counterexample'],
-  ])('ends the test "%s", and is named', (name, text) => {
+  ])('fails the test "%s" with a message about the cause', (name, text) => {
     expect(messages.get(name)).toContain(text);
   });
 
@@ -143,7 +143,7 @@ describe('an endless loop under vitest', () => {
   });
 });
 
-test('the time limit of a test works if a config has set the traps before it is imported', async () => {
+test("a test's time limit works even if determinism traps were installed first", async () => {
   const program = `(await import('seedraft/sim')).setTraps();
 const { defineMachine, scenarioTests } = await import('seedraft');
 const config = defineMachine({ state: () => ({ n: 0 }), commands: { add: (state) => ++state.n } });

@@ -138,7 +138,7 @@ test.each(['memory', 'disk'])(
   },
 );
 
-test('a terminal is asked before the feature level rises, and a script is warned', async () => {
+test('pause asks on a terminal before raising the feature level, or else warns', async () => {
   const typed = (...lines) => ({ stdin: Object.assign(Readable.from(lines), { isTTY: true }) });
   const warning = expect.stringMatching(/no member can\s+return to 0.5.0/);
   const { node, seedraft } = await terminalWithMember();
