@@ -79,20 +79,28 @@ export function interleaveSteady(
   return { warmUp, speeds: Object.fromEntries(speeds) };
 }
 
+/** Runs each contestant once a round, and returns its results without that of a warm-up round. */
+export async function takeTurns<T>(
+  rounds: number,
+  contestants: Readonly<Record<string, () => Promise<T>>>,
+): Promise<[name: string, results: T[]][]> {
+  const seen = Object.keys(contestants).map((name): [string, T[]] => [name, []]);
+  for (let round = 0; round <= rounds; round += 1) {
+    for (const [name, results] of seen) {
+      const value = await contestants[name]!();
+      if (round > 0) results.push(value);
+    }
+  }
+  return seen;
+}
+
 /** As `interleave`, for contestants that wait for a disk. */
 export async function interleaveAsync(
   rounds: number,
   contestants: Readonly<Record<string, () => Promise<number>>>,
 ): Promise<Record<string, number>> {
-  const names = Object.keys(contestants);
-  const seen = new Map<string, number[]>(names.map((name) => [name, []]));
-  for (let round = 0; round <= rounds; round += 1) {
-    for (const name of names) {
-      const value = await contestants[name]!();
-      if (round > 0) seen.get(name)!.push(value);
-    }
-  }
-  return Object.fromEntries(names.map((name) => [name, median(seen.get(name)!)]));
+  const seen = await takeTurns(rounds, contestants);
+  return Object.fromEntries(seen.map(([name, results]) => [name, median(results)]));
 }
 
 /**

@@ -16,11 +16,13 @@ export const ETCD_PER_SECOND: Readonly<Record<'puts' | 'gets', Readonly<Record<L
 };
 export const NOISE = 0.25;
 
-/** The minimum ratio to etcd's throughput. Zero sets no target. */
-const RATIO: Readonly<Record<Operation, Readonly<Record<Level, number>>>> = {
+/** The minimum ratio to etcd's throughput. A missing level has no target. */
+const RATIO: Readonly<Record<Operation, Partial<Record<Level, number>>>> = {
   puts: { 1: 1.1, 16: 2, 64: 2.5, 256: 4, 1000: 4 },
-  'lone puts': { 1: 0, 16: 0, 64: 0, 256: 0, 1000: 0 },
-  gets: { 1: 1.5, 16: 0, 64: 4, 256: 4, 1000: 4 },
+  'lone puts': {},
+  gets: { 1: 1.5, 64: 4, 256: 4, 1000: 4 },
+  mixed95: { 64: 3 },
+  mixed50: { 64: 3 },
 };
 /** From this many clients up, p99 must be no worse than etcd's. */
 const P99_FROM = 16;
@@ -72,7 +74,7 @@ export function barsOf(
   if (theirs !== null) {
     const wanted = RATIO[operation][level];
     const ratio = ours.perSecond / theirs.perSecond;
-    if (wanted > 0) {
+    if (wanted !== undefined) {
       const what = `${where}: ${ratio.toFixed(2)}x etcd's, wanted ${wanted}x`;
       bars.push({ what, met: ratio >= wanted });
     }

@@ -4,6 +4,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from '../../tools/members/process.ts';
+import { isMixed, READ_SHARES } from '../mixed-load.ts';
 import {
   type FailureSignal,
   Load,
@@ -140,6 +141,7 @@ export class Cluster {
       ...(toLeader && { endpoints: [leader.client] }),
       clients,
       connections: this.contestant.connections(clients),
+      ...(isMixed(operation) && { connections: clients, readShare: READ_SHARES[operation] }),
       warmMs,
       measureMs,
     };

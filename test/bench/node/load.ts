@@ -10,7 +10,8 @@ import { createInterface } from 'node:readline';
  * `lone puts` applies only to seedraft's client, which otherwise batches concurrent puts into one
  * request and one entry.
  */
-export type Operation = 'puts' | 'lone puts' | 'gets';
+export const OPERATIONS = ['puts', 'lone puts', 'gets', 'mixed95', 'mixed50'] as const;
+export type Operation = (typeof OPERATIONS)[number];
 
 /**
  * How the leader fails. After SIGKILL its host refuses connections, which tells the others at once.
@@ -34,6 +35,8 @@ export type Order = {
       readonly clients: number;
       /** The number of connections that the loops share. */
       readonly connections: number;
+      /** A mixed load has this share of gets, and skewed keys. */
+      readonly readShare?: number;
       readonly warmMs: number;
       readonly measureMs: number;
     }

@@ -13,11 +13,12 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { folderOf } from '../campaigns/report.ts';
+import { isMixed } from '../mixed-load.ts';
 import { LEVELS, type Level } from './bars.ts';
 import { type Cell, Cluster, type Contestant, type Measure } from './cluster.ts';
 import { APT, etcd, ON_DISK, ours } from './contestants.ts';
 import { GROWTH, growth, growthMinutes, writeGrowth } from './growth.ts';
-import type { FailureSignal, Operation } from './load.ts';
+import { type FailureSignal, OPERATIONS, type Operation } from './load.ts';
 import { oneClient } from './one-client.ts';
 import { spin } from './processes.ts';
 import { type Failover, type Measured, type Report, write } from './report.ts';
@@ -33,7 +34,7 @@ const { values, positionals } = parseArgs({
     leader: { type: 'boolean', default: false },
     beside: { type: 'string' },
     rounds: { type: 'string' },
-    only: { type: 'string', default: 'puts,lone puts,gets,failover,silence' },
+    only: { type: 'string', default: [...OPERATIONS, 'failover', 'silence'].join() },
     timeouts: { type: 'string', default: '1000,200' },
     trials: { type: 'string' },
     levels: { type: 'string', default: LEVELS.join(',') },
@@ -90,8 +91,15 @@ const say = (line: string): void => {
   process.stderr.write(`${line}\n`);
 };
 
+function isMeasuredAt(operation: Operation, level: number): boolean {
+  // A lone caller mixes nothing, and a thousand clients may exceed the limit of open files.
+  if (isMixed(operation)) return level > 1 && level < 1000;
+  // With fewer clients, puts are rarely batched.
+  return operation !== 'lone puts' || level >= 64;
+}
+
 async function throughput(contestants: readonly Contestant[], folder: string): Promise<Measured[]> {
-  const operations = (['puts', 'lone puts', 'gets'] as const).filter((one) => wanted.includes(one));
+  const operations = OPERATIONS.filter((one) => wanted.includes(one));
   if (operations.length === 0) return [];
   const clusters: Cluster[] = [];
   for (const contestant of contestants) {
@@ -100,7 +108,7 @@ async function throughput(contestants: readonly Contestant[], folder: string): P
     say(`warming up: ${contestant.name}`);
     for (const operation of operations) {
       for (const { level, ms } of WARM_UP) {
-        if (operation === 'lone puts' && level === 1) continue;
+        if (!isMeasuredAt(operation, level)) continue;
         await cluster.measure(operation, level, { warmMs: 0, measureMs: ms, toLeader });
       }
     }
@@ -108,8 +116,7 @@ async function throughput(contestants: readonly Contestant[], folder: string): P
   }
   const measured: Measured[] = operations.flatMap((operation) =>
     levels
-      // With fewer clients, puts are rarely batched.
-      .filter((level) => operation !== 'lone puts' || level >= 64)
+      .filter((level) => isMeasuredAt(operation, level))
       .map((level) => ({ operation, level, cells: { ours: [], etcd: [], earlier: [] } })),
   );
   for (let round = 0; round < rounds; round += 1) {

@@ -13,7 +13,7 @@ import {
 } from './bars.ts';
 import type { Cell, Contestant, Measure } from './cluster.ts';
 import { APT, etcdVersion } from './contestants.ts';
-import type { FailureSignal, Operation } from './load.ts';
+import { type FailureSignal, OPERATIONS, type Operation } from './load.ts';
 
 export interface Measured {
   readonly operation: Operation;
@@ -72,7 +72,7 @@ export function write(report: Report, contestants: readonly Contestant[], asJson
     return;
   }
   heading(report, contestants);
-  for (const operation of ['puts', 'lone puts', 'gets'] as const) {
+  for (const operation of OPERATIONS) {
     table(
       operation,
       rows.filter((row) => row.operation === operation),
@@ -107,7 +107,7 @@ function rowOf({ operation, level, cells }: Measured): Row {
 }
 
 function noiseOf(operation: Operation, level: Level, cells: readonly Cell[]): string | null {
-  if (operation === 'lone puts') return null;
+  if (operation !== 'puts' && operation !== 'gets') return null;
   const usual = ETCD_PER_SECOND[operation][level];
   const off = cells
     .map(({ perSecond }) => perSecond / usual - 1)
@@ -143,6 +143,8 @@ const TITLES: Readonly<Record<Operation, string>> = {
   puts: 'puts; our client lets those of different keys that wait together travel as one request and one entry, as it does for everybody',
   'lone puts': 'puts of ours, each a request and an entry of its own (maxBatch: 1)',
   gets: 'gets, linearizable',
+  mixed95: '95 % linearizable gets and 5 % puts, with Zipfian keys and a client for each caller',
+  mixed50: '50 % linearizable gets and 50 % puts, with Zipfian keys and a client for each caller',
 };
 
 const COLUMNS = [8, 9, 9, 7, 15, 15, 19, 19, 13, 13] as const;

@@ -4,6 +4,7 @@
  */
 import { createInterface } from 'node:readline';
 import type { Client, connect as Connect } from 'seedraft/client';
+import { zipfian } from '../mixed-load.ts';
 import { measure, respond } from './closed-loop.ts';
 import type { Operation, Order, Outage, Throughput } from './load.ts';
 
@@ -89,18 +90,23 @@ async function throughput(order: Extract<Order, { do: Operation }>): Promise<Thr
   );
   const clients = await Promise.all(dialling);
   const value = new Uint8Array(order.bytes);
+  const { readShare } = order;
+  const skewed = readShare === undefined ? null : zipfian(order.keys);
   const operations = Array.from({ length: order.clients }, (_, n) => {
     const kv = clients[n % clients.length]!.kv();
     let state = loopsBegun++;
     const nextKey = (): string => {
+      if (skewed !== null) return keyOf(skewed());
       state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
       return keyOf(Math.floor((state / 2 ** 32) * order.keys));
     };
-    if (order.do !== 'gets') return () => kv.put(nextKey(), value);
-    return async () => {
+    const put = () => kv.put(nextKey(), value);
+    const get = async () => {
       const key = nextKey();
       if ((await kv.get(key)) === null) throw new Error(`${key} is not there`);
     };
+    if (readShare !== undefined) return () => (Math.random() < readShare ? get() : put());
+    return order.do === 'gets' ? get : put;
   });
   const measured = await measure(order, operations);
   await Promise.all(clients.map((client) => client.close()));

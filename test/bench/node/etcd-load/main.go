@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"math/rand"
 	"os"
 	"sort"
@@ -27,6 +28,7 @@ type order struct {
 	Keys        int      `json:"keys"`
 	Bytes       int      `json:"bytes"`
 	From        int      `json:"from"`
+	ReadShare   float64  `json:"readShare"`
 	WarmMs      int      `json:"warmMs"`
 	MeasureMs   int      `json:"measureMs"`
 	Pid         int      `json:"pid"`
@@ -56,7 +58,7 @@ func main() {
 		case "fill":
 			fill(o)
 			answer(map[string]interface{}{})
-		case "puts", "lone puts", "gets":
+		case "puts", "lone puts", "gets", "mixed95", "mixed50":
 			answer(throughput(o))
 		case "failover":
 			answer(failover(o))
@@ -114,12 +116,33 @@ func fill(o order) {
 // Each loop draws other keys, also in a later measurement: otherwise a cache would have them all.
 var loopsBegun atomic.Int64
 
+// Returns a function that draws an operation and the number of its key. A mixed load has the Zipfian keys of mixed-load.ts.
+func operations(o order) func(*rand.Rand) (string, int) {
+	if o.ReadShare == 0 {
+		return func(draw *rand.Rand) (string, int) { return o.Do, draw.Intn(o.Keys) }
+	}
+	const exponent, scatter = 0.99, 15485863
+	sums, total := make([]float64, o.Keys), 0.0
+	for rank := range sums {
+		total += math.Pow(float64(rank+1), -exponent)
+		sums[rank] = total
+	}
+	return func(draw *rand.Rand) (string, int) {
+		drawn := sort.SearchFloat64s(sums, draw.Float64()*total) * scatter % o.Keys
+		if draw.Float64() < o.ReadShare {
+			return "gets", drawn
+		}
+		return "puts", drawn
+	}
+}
+
 func throughput(o order) interface{} {
 	clients := make([]*clientv3.Client, o.Connections)
 	for n := range clients {
 		clients[n] = dial(o)
 		defer clients[n].Close()
 	}
+	next := operations(o)
 	var isMeasured, isOver atomic.Bool
 	var failed atomic.Int64
 	latencies := make([][]float64, o.Clients)
@@ -131,7 +154,8 @@ func throughput(o order) interface{} {
 			draw := rand.New(rand.NewSource(loopsBegun.Add(1)))
 			for !isOver.Load() {
 				began := time.Now()
-				if err := call(client, o.Do, key(draw.Intn(o.Keys))); err != nil {
+				what, drawn := next(draw)
+				if err := call(client, what, key(drawn)); err != nil {
 					failed.Add(1)
 				} else if isMeasured.Load() && !isOver.Load() {
 					latencies[n] = append(latencies[n], time.Since(began).Seconds()*1000)
