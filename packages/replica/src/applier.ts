@@ -55,7 +55,7 @@ export class Applier {
     tasks.onStateChanged();
     archiver?.onStateChanged();
     timestamps.onStateChanged();
-    this.#clients.serveReads();
+    this.#clients.queries.serveReads();
     limits.onStateChanged();
 
     const index = member.isAheadOfLog ? member.raft.deliveredIndex : member.state.index;
@@ -93,7 +93,8 @@ export class Applier {
     if (disk === null || !disk.written(token)) return;
 
     this.#snapshots.saved();
-    if (disk.saved !== null) this.#clients.serveCaptures(disk.saved.snapshot.lastIncludedIndex);
+    if (disk.saved !== null)
+      this.#clients.queries.serveCaptures(disk.saved.snapshot.lastIncludedIndex);
     this.#resume();
   }
 
@@ -108,7 +109,7 @@ export class Applier {
     disk.failed(id, token, code, at);
     if (!disk.isRefused) return;
     this.#clients.onRowsRefused();
-    this.#clients.onSnapshotFailed('NO_SPACE');
+    this.#clients.admin.onSnapshotFailed('NO_SPACE');
   }
 
   /**
@@ -157,9 +158,10 @@ export class Applier {
 
   /** Continues with the read or the entries that waited for the disk. */
   #resume(): void {
-    this.#clients.serveHeld();
+    this.#clients.queries.serveHeld();
     const isLoading = this.#member.state.disk?.rows.isLoading === true;
-    if (this.#backlog.isEmpty || isLoading || !this.#snapshots.isReady) this.#clients.serveReads();
+    if (this.#backlog.isEmpty || isLoading || !this.#snapshots.isReady)
+      this.#clients.queries.serveReads();
     else this.#apply(this.#backlog);
   }
 }

@@ -27,7 +27,7 @@ export class Loop {
     this.#applier = applier;
     components.tables?.connect(
       { step: (message) => this.#step(message), reply: (reply) => this.#onReply(reply) },
-      components.clients.tableReads!,
+      components.clients.queries.tableReads!,
     );
   }
 
@@ -175,7 +175,7 @@ export class Loop {
     const { member, timestamps, snapshots, clients, tasks } = this.#components;
     if (!member.isLeader) timestamps.onReplicated(write, at);
     if (write.snapshot !== null && snapshots.install(write.seq, write.snapshot)) {
-      clients.onSnapshotFailed('NOT_READY');
+      clients.admin.onSnapshotFailed('NOT_READY');
     }
     tasks.writes.issue(write);
   }

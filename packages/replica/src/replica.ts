@@ -333,7 +333,7 @@ export class Replica {
     const { snapshots, clients } = this.#components;
     this.#loop.run(at, () => {
       const snapshot = snapshots.sealed(id);
-      if (snapshot !== null) clients.onSnapshotTaken(snapshot);
+      if (snapshot !== null) clients.admin.onSnapshotTaken(snapshot);
     });
   }
 
@@ -351,7 +351,7 @@ export class Replica {
     const { snapshots, clients } = this.#components;
     this.#loop.run(at, () => {
       if (!snapshots.failed(id, code)) return;
-      clients.onSnapshotFailed(code === 'NO_SPACE' ? 'NO_SPACE' : 'NOT_READY');
+      clients.admin.onSnapshotFailed(code === 'NO_SPACE' ? 'NO_SPACE' : 'NOT_READY');
     });
   }
 

@@ -181,7 +181,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'LIMIT-WITHOUT-A-WAY-OUT',
     title: 'at the state limit nothing can be deleted',
-    file: 'packages/replica/src/clients/clients.ts',
+    file: 'packages/replica/src/clients/commands.ts',
     find: 'if (full !== 0 && limits.mayGrow(commandsOf(request)))',
     replace: 'if (full !== 0)',
     rule: 'at the limit of the state there is room again after a deletion',

@@ -154,7 +154,7 @@ export const reads: readonly Mutant[] = [
   {
     id: 'SHARED-READ-INDEX',
     title: 'of the reads that share a request to the core, only the first gets its index',
-    file: 'packages/replica/src/clients/clients.ts',
+    file: 'packages/replica/src/clients/queries.ts',
     find: '        this.#reads.wait(read);\n        this.serveReads();\n',
     replace:
       '        this.#reads.wait(read);\n        this.serveReads();\n' +

@@ -5,7 +5,7 @@ export const unobserved: readonly Mutant[] = [
   {
     id: 'ONE-READ-WOKEN',
     title: 'an applied entry wakes only the first of the reads that wait for it',
-    file: 'packages/replica/src/clients/clients.ts',
+    file: 'packages/replica/src/clients/queries.ts',
     find: '      if (this.#held !== null) return;',
     replace: '      if (this.#held !== undefined) return;',
     expectedRule: 'S23',

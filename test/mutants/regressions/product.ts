@@ -128,18 +128,18 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace: '',
   },
   'promised-and-removed': {
-    file: 'packages/replica/src/clients/clients.ts',
+    file: 'packages/replica/src/clients/queries.ts',
     find: 'this.#reads.beyond(isArriving ? -1 : commitIndex)',
     replace: '[]',
   },
   'reads-beside-half-a-snapshot': [
     {
-      file: 'packages/replica/src/clients/clients.ts',
+      file: 'packages/replica/src/clients/queries.ts',
       find: 'const { isArriving } = this.#snapshots;',
       replace: 'const isArriving = false;',
     },
     {
-      file: 'packages/replica/src/clients/clients.ts',
+      file: 'packages/replica/src/clients/queries.ts',
       find: 'if (!this.#hasState()) return {',
       replace: 'if (!this.#hasState() && !this.#snapshots.isArriving) return {',
     },

@@ -170,7 +170,7 @@ export const RULE_PROOFS = {
   L6: { bug: 'M34', in: scenario({ liveness: true, workload: { for: '300ms' } }) },
   L7: {
     bug: patch(
-      'replica/src/clients/clients.ts',
+      'replica/src/clients/admin-requests.ts',
       'for (const requestId of requests) this.#answer(requestId, takenReply(snapshot));',
       '',
     ),
@@ -360,8 +360,8 @@ export const RULE_PROOFS = {
   },
   'S23.level': {
     bug: patch(
-      'replica/src/clients/clients.ts',
-      "return this.#refusal('LEVEL_HELD_BACK');",
+      'replica/src/clients/admin-requests.ts',
+      "return refusal(this.#member, 'LEVEL_HELD_BACK');",
       "return { type: 'Ok', index: 0, value: 1 };",
     ),
     in: scenario({
@@ -374,7 +374,7 @@ export const RULE_PROOFS = {
   },
   'S23.malformed': {
     bug: patch(
-      'replica/src/clients/clients.ts',
+      'replica/src/clients/admin-requests.ts',
       "return { type: 'Refused', code: 'BAD_REQUEST', leader: 0, reason };",
       "return { type: 'Ok', index: 0, value: null };",
     ),

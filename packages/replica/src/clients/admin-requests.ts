@@ -1,0 +1,160 @@
+/**
+ * Handles an operator's requests: changes of members, transfers of leadership, snapshots, pauses
+ * and feature levels. A method that begins one returns its reply, or null if that is sent later.
+ */
+import { crc32c } from 'seedraft/codec';
+import type {
+  MemberChange,
+  MemberId,
+  Proposal,
+  RefusalCode,
+  SnapshotMetadata,
+  TransferOutcome,
+} from 'seedraft/core';
+import type { AskedRequest, ClientReply, SwitchRequest } from '../contract/request.ts';
+import type { Member } from '../member.ts';
+import type { KnownPeers } from '../membership/known-peers.ts';
+import type { RaiseLevel } from '../membership/raise-level.ts';
+import type { Snapshots } from '../snapshots/snapshots.ts';
+import { whyInvalid } from './invalid-change.ts';
+import { whyMalformed } from './malformed-change.ts';
+import type { Proposals } from './proposals.ts';
+import { refusal, type SendReply } from './reply.ts';
+import { entryForSwitch } from './switch-request.ts';
+
+type ChangeRequest = Extract<AskedRequest['request'], { type: 'ChangeMembership' }>;
+
+const UNSTORABLE = {
+  reason: "The state holds a value that cannot be stored; the member's log names it.",
+};
+
+export class AdminRequests {
+  readonly #member: Member;
+  readonly #proposals: Proposals;
+  readonly #snapshots: Snapshots;
+  readonly #raiseLevel: RaiseLevel;
+  readonly #peers: KnownPeers;
+  readonly #checksReplay: boolean;
+  readonly #answer: SendReply;
+  /** Requested membership changes, by proposal id. */
+  readonly #changes = new Map<number, readonly MemberChange[]>();
+  /** Requests to transfer leadership, by their id in the core. */
+  readonly #transfers = new Map<number, number>();
+  /** Requests that wait for the snapshot being taken. */
+  #snapshotRequests: number[] = [];
+
+  constructor(
+    member: Member,
+    proposals: Proposals,
+    snapshots: Snapshots,
+    raiseLevel: RaiseLevel,
+    peers: KnownPeers,
+    checksReplay: boolean,
+    answer: SendReply,
+  ) {
+    this.#member = member;
+    this.#proposals = proposals;
+    this.#snapshots = snapshots;
+    this.#raiseLevel = raiseLevel;
+    this.#peers = peers;
+    this.#checksReplay = checksReplay;
+    this.#answer = answer;
+  }
+
+  changeMembership(at: number, requestId: number, request: ChangeRequest): ClientReply | null {
+    const { mode } = request;
+    const reason = whyMalformed(request.changes, mode);
+    if (reason !== null) return { type: 'Refused', code: 'BAD_REQUEST', leader: 0, reason };
+    const lasting = this.#member.state.level >= 2;
+    const changes = request.changes.map((change) =>
+      change.type === 'demote' ? { ...change, lasting } : change,
+    );
+    const id = this.#member.nextId();
+    this.#proposals.open(id, requestId, -1);
+    this.#changes.set(id, changes);
+    this.#member.put({ type: 'ChangeMembership', at, id, changes, mode });
+    return null;
+  }
+
+  /** Forgets a decided proposal. Returns a more exact refusal than `reply`, if there is one. */
+  onDecided(id: number, reply: ClientReply | undefined): ClientReply | null {
+    const changes = this.#changes.get(id);
+    this.#changes.delete(id);
+    if (reply?.type !== 'Refused' || reply.code !== 'INVALID_CHANGE') return null;
+    return { ...reply, ...whyInvalid(this.#member.raft.configuration, changes!) };
+  }
+
+  transfer(at: number, requestId: number, target: MemberId): null {
+    const id = this.#member.nextId();
+    this.#transfers.set(id, requestId);
+    this.#member.put({ type: 'TransferLeadership', at, id, target });
+    return null;
+  }
+
+  onTransferReply(id: number, result: TransferOutcome): void {
+    const requestId = this.#transfers.get(id)!;
+    this.#transfers.delete(id);
+    const { commitIndex } = this.#member.raft;
+    this.#answer(
+      requestId,
+      result.outcome === 'rejected'
+        ? refusal(this.#member, result.code, result.leader)
+        : { type: 'Ok', index: commitIndex, value: result.to },
+    );
+  }
+
+  takeSnapshot(requestId: number): ClientReply | null {
+    const snapshots = this.#snapshots;
+    if (!snapshots.isTaking) {
+      const { index, isComplete } = this.#member.state;
+      if (!snapshots.isReady || !isComplete) return refusal(this.#member, 'NOT_READY');
+      if (snapshots.base?.lastIncludedIndex === index) return takenReply(snapshots.base);
+      // The code of a user's machine may change after this, and must not meet the entries again.
+      if (this.#checksReplay) snapshots.dropApplied();
+      snapshots.take();
+      if (!snapshots.isTaking) return { ...refusal(this.#member, 'MACHINE_ERROR'), ...UNSTORABLE };
+    }
+    this.#snapshotRequests.push(requestId);
+    return null;
+  }
+
+  onSnapshotTaken(snapshot: SnapshotMetadata): void {
+    const requests = this.#snapshotRequests;
+    this.#snapshotRequests = [];
+    for (const requestId of requests) this.#answer(requestId, takenReply(snapshot));
+  }
+
+  /** Refuses the requests that waited for a snapshot that has failed. */
+  onSnapshotFailed(code: RefusalCode): void {
+    const requests = this.#snapshotRequests;
+    this.#snapshotRequests = [];
+    for (const requestId of requests) this.#answer(requestId, refusal(this.#member, code));
+  }
+
+  /** A switch is proposed alone, so that it does not wait for the evaluation of commands. */
+  switch(at: number, requestId: number, request: SwitchRequest): ClientReply | null {
+    const data = entryForSwitch(this.#member, this.#peers, request);
+    if ('type' in data) return data;
+    const id = this.#member.nextId();
+    this.#proposals.open(id, requestId, -1);
+    this.#member.put({ type: 'Propose', at, proposals: [{ id, data, checksum: crc32c(data) }] });
+    return null;
+  }
+
+  raise(at: number, requestId: number, proposals: Proposal[]): ClientReply | null {
+    const { state, isLeader } = this.#member;
+    if (!isLeader) return refusal(this.#member, 'NOT_LEADER');
+    if (this.#raiseLevel.isPossible) {
+      const id = this.#member.nextId();
+      this.#proposals.open(id, requestId, -1);
+      proposals.push(this.#raiseLevel.proposal(at, id));
+      return null;
+    }
+    if (this.#raiseLevel.heldBackBy.length > 0) return refusal(this.#member, 'LEVEL_HELD_BACK');
+    return { type: 'Ok', index: state.index, value: state.level };
+  }
+}
+
+function takenReply(snapshot: SnapshotMetadata): ClientReply {
+  return { type: 'Ok', index: snapshot.lastIncludedIndex, value: snapshot.id };
+}

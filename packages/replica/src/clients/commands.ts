@@ -1,0 +1,108 @@
+/** Turns commands and requests for sessions into proposals, unless a limit forbids them. */
+import { crc32c } from 'seedraft/codec';
+import type { MemberId, Proposal } from 'seedraft/core';
+import { type CommandRequest, encodeRequest } from '../contract/envelope.ts';
+import { type ClientReply, refusalMessage } from '../contract/request.ts';
+import type { Member } from '../member.ts';
+import type { KnownPeers } from '../membership/known-peers.ts';
+import type { RaiseLevel } from '../membership/raise-level.ts';
+import type { Proposals } from './proposals.ts';
+import { refusal } from './reply.ts';
+import type { StateLimits } from './state-limits.ts';
+import type { Timestamps } from './timestamps.ts';
+
+export class Commands {
+  readonly #member: Member;
+  readonly #proposals: Proposals;
+  readonly #raiseLevel: RaiseLevel;
+  readonly #timestamps: Timestamps;
+  readonly #stateLimits: StateLimits;
+  readonly #peers: KnownPeers;
+  /** Maps the id of a forwarded proposal to the voter whose limit may make the leader refuse it. */
+  readonly #beyondLimitOf = new Map<number, MemberId>();
+
+  constructor(
+    member: Member,
+    proposals: Proposals,
+    raiseLevel: RaiseLevel,
+    timestamps: Timestamps,
+    stateLimits: StateLimits,
+    peers: KnownPeers,
+  ) {
+    this.#member = member;
+    this.#proposals = proposals;
+    this.#raiseLevel = raiseLevel;
+    this.#timestamps = timestamps;
+    this.#stateLimits = stateLimits;
+    this.#peers = peers;
+  }
+
+  /** Adds the request to `proposals` and returns null, or returns its refusal. */
+  propose(
+    at: number,
+    requestId: number,
+    request: CommandRequest,
+    proposals: Proposal[],
+  ): ClientReply | null {
+    const { state, raft, config, isLeader } = this.#member;
+    const time = this.#timestamps.forRequest(at);
+    const validations = state.definition && this.#validate(request);
+    const data = encodeRequest(request, time ?? 0, validations ?? undefined);
+    if (data === null) return refusal(this.#member, 'BAD_REQUEST');
+    if (validations === null)
+      return refusal(this.#member, raft.leader === 0 ? 'NO_LEADER' : 'NOT_READY');
+    if (data.length > config.maxEntryBytes) return this.#tooLarge(data.length);
+
+    const limits = this.#stateLimits;
+    const full = limits.fullMember;
+    if (full !== 0 && limits.mayGrow(commandsOf(request))) return this.#atLimit(full);
+    if (time === null) return refusal(this.#member, 'NOT_READY');
+
+    const id = this.#member.nextId();
+    this.#proposals.open(id, requestId, config.forwardProposals && !isLeader ? state.index : -1);
+    proposals.push({ id, data, checksum: crc32c(data) });
+    const voter = isLeader ? 0 : limits.fullVoter();
+    if (voter !== 0 && limits.mayGrow(commandsOf(request))) this.#beyondLimitOf.set(id, voter);
+    return null;
+  }
+
+  /** Forgets a decided proposal. Returns a more exact refusal than `reply`, if there is one. */
+  onDecided(id: number, reply: ClientReply | undefined): ClientReply | null {
+    const full = this.#beyondLimitOf.get(id);
+    this.#beyondLimitOf.delete(id);
+    // The peer protocol has no STATE_LIMIT, so the leader sends LOG_LIMIT instead.
+    const isLimit = reply?.type === 'Refused' && reply.code === 'LOG_LIMIT';
+    return full !== undefined && isLimit ? this.#atLimit(full) : null;
+  }
+
+  /** Returns undefined if the entry records no validations, and null if that is not known yet. */
+  #validate(request: CommandRequest): readonly unknown[] | undefined | null {
+    const { state } = this.#member;
+    const commands = commandsOf(request);
+    if (!Array.isArray(commands) || commands.length === 0) return undefined;
+    const validates = this.#raiseLevel.validates();
+    if (validates !== true) return validates === null ? null : undefined;
+    const whoLacks = (name: string): string | null => this.#peers.whoLacks(name);
+    return commands.map((command) => state.calls.validate(command, whoLacks));
+  }
+
+  #atLimit(full: MemberId): ClientReply {
+    const { id, raft } = this.#member;
+    if (full === id) return refusal(this.#member, 'STATE_LIMIT');
+    const reason = `Member ${full} is at its limit. ${refusalMessage('STATE_LIMIT')}`;
+    return { type: 'Refused', code: 'STATE_LIMIT', leader: raft.leader, reason };
+  }
+
+  #tooLarge(bytes: number): ClientReply {
+    const { maxEntryBytes } = this.#member.config;
+    const reason =
+      `The command has ${bytes} bytes, and one may have ${maxEntryBytes}. Split the value over several keys, or keep it ` +
+      'elsewhere and store where it is.';
+    return { type: 'Refused', code: 'ENTRY_TOO_LARGE', leader: this.#member.raft.leader, reason };
+  }
+}
+
+function commandsOf(request: CommandRequest): readonly unknown[] {
+  if (request.type === 'Command') return [request.command];
+  return request.type === 'Batch' ? request.commands : [];
+}

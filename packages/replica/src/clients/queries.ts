@@ -1,0 +1,248 @@
+/**
+ * Serves queries, and requests for the whole state. Each may have to wait for its index, for rows
+ * from the disk, and for cluster time.
+ */
+import type { Index, ProposalOutcome, ReadOutcome, RefusalCode } from 'seedraft/core';
+import type { ReadMode } from '../contract/ports.ts';
+import type { ClientReply } from '../contract/request.ts';
+import { MachineError, MemberStopped } from '../contract/stopped.ts';
+import type { Tables } from '../evaluation/tables.ts';
+import type { Member } from '../member.ts';
+import type { IndexJump } from '../membership/index-jump.ts';
+import type { Snapshots } from '../snapshots/snapshots.ts';
+import { Capture } from '../state/capture.ts';
+import { describe } from '../state/machine-calls.ts';
+import { QueryTime } from './query-time.ts';
+import { type OpenRead, Reads, WHOLE_STATE } from './reads.ts';
+import { refusal, type SendReply } from './reply.ts';
+import { TableReads } from './table-reads.ts';
+
+/** A placeholder reply, meaning that the rows for a read are loaded. */
+const READY: ClientReply = { type: 'Ok', index: 0, value: null };
+
+/** A placeholder reply, meaning that a read waits for cluster time to advance. */
+const LATER: ClientReply = { type: 'Ok', index: 0, value: null };
+/** Reads go on while nothing can be written, at the time of the last entry. */
+const NO_ROOM: readonly RefusalCode[] = ['NO_SPACE', 'LOG_LIMIT', 'UNCOMMITTED_LIMIT'];
+const MAX_REASON_LENGTH = 1000;
+
+const NO_STATE = {
+  reason: 'This member has no state until a leader has brought it up to date; ask another member.',
+};
+
+const DISK_FULL =
+  'The disk of this member is full, so its state cannot catch up; free space, or ask another member.';
+
+export class Queries {
+  readonly tableReads: TableReads | null;
+  readonly #member: Member;
+  readonly #snapshots: Snapshots;
+  readonly #jump: IndexJump;
+  readonly #answer: SendReply;
+  readonly #queryTime: QueryTime;
+  readonly #reads = new Reads();
+  /** The read whose rows are being loaded (state on disk only). */
+  #held: OpenRead | null = null;
+  /** Requests for the whole state, which wait until it is saved (state on disk only). */
+  #captures: OpenRead[] = [];
+
+  constructor(
+    member: Member,
+    snapshots: Snapshots,
+    jump: IndexJump,
+    answer: SendReply,
+    tables: Tables | null,
+  ) {
+    this.#member = member;
+    this.#snapshots = snapshots;
+    this.#jump = jump;
+    this.#answer = answer;
+    this.tableReads =
+      tables &&
+      new TableReads(member, tables, this.#reads, {
+        defers: (read) => !jump.isPending && this.#queryTime.defers(read),
+        capture: (read) => this.#serveDue(read),
+        answer,
+      });
+    this.#queryTime = new QueryTime(member, tables);
+  }
+
+  /** Returns the reply if that is immediate, and null if it is sent later. */
+  begin(at: number, requestId: number, mode: ReadMode, query: unknown): ClientReply | null {
+    const read = { requestId, mode, query, readIndex: 0 };
+    if (mode === 'stale') {
+      if (!this.#snapshots.hasLoaded) return refusal(this.#member, 'NOT_READY');
+      if (!this.#hasState()) return { ...refusal(this.#member, 'NOT_READY'), ...NO_STATE };
+      if (this.#member.state.disk === null && this.tableReads === null) return this.#serve(read);
+      this.#reads.wait(read);
+      this.serveReads();
+      return null;
+    }
+    if (this.#reads.joinBatch(read)) return null;
+    const id = this.#member.nextId();
+    this.#reads.ask(id, read);
+    this.#member.put({ type: 'Read', at, id, mode: mode === 'lease' ? 'lease' : 'readIndex' });
+    return null;
+  }
+
+  /** See `Reads.endBatch`. */
+  endBatch(): void {
+    this.#reads.endBatch();
+  }
+
+  onReadReply(id: number, result: ReadOutcome): void {
+    for (const read of this.#reads.take(id)) {
+      if (result.outcome === 'rejected') {
+        this.#answer(read.requestId, refusal(this.#member, result.code, result.leader));
+      } else {
+        read.readIndex = result.index;
+        this.#reads.wait(read);
+        this.serveReads();
+      }
+    }
+  }
+
+  /** Continues the reads that waited for a tick. Returns false if the proposal was no tick. */
+  onProposalReply(id: number, result: ProposalOutcome): boolean {
+    const reads = this.#queryTime.ended(id);
+    if (reads === null) return false;
+    const code = result.outcome === 'rejected' ? result.code : null;
+    for (const read of reads) {
+      if (result.outcome === 'committed') {
+        read.readIndex = result.index;
+        this.#reads.wait(read);
+      } else if (code !== null && NO_ROOM.includes(code)) this.#reads.wait(read);
+      else this.#answer(read.requestId, refusal(this.#member, code ?? 'NOT_READY'));
+    }
+    this.serveReads();
+    return true;
+  }
+
+  /**
+   * Answers the reads whose index has been applied, in order. With the state on disk, a read that
+   * needs rows blocks the others until they are loaded.
+   */
+  serveReads(): void {
+    const { state } = this.#member;
+    if (state.disk !== null) this.serveHeld();
+    if (this.#held !== null || state.isHeld || this.tableReads !== null) return;
+
+    for (let read = this.#reads.next(state.index); read; read = this.#reads.next(state.index)) {
+      this.#serveDue(read);
+      if (this.#held !== null) return;
+    }
+  }
+
+  /** Answers the held read if its rows are loaded. */
+  serveHeld(): void {
+    const held = this.#held;
+    if (held === null || this.#member.state.isHeld) return;
+    const reply = this.#serve(held);
+    if (reply === null) return;
+    this.#held = null;
+    if (reply !== LATER) this.#answer(held.requestId, reply);
+  }
+
+  /** Answers requests for the whole state, which has now been saved up to `index`. */
+  serveCaptures(index: Index): void {
+    const captures = this.#captures;
+    if (captures.length === 0) return;
+    this.#captures = captures.filter((read) => read.readIndex > index);
+    if (this.#captures.length > 0) this.#member.state.disk!.hurry();
+    for (const read of captures) {
+      if (read.readIndex <= index) this.#answer(read.requestId, this.#serve(read)!);
+    }
+  }
+
+  /** Refuses the reads that wait for later entries, or for the rest of a snapshot. */
+  refuseUncommitted(commitIndex: Index): void {
+    const { isArriving } = this.#snapshots;
+    if (isArriving && this.#held !== null) {
+      this.#reads.wait(this.#held);
+      this.#held = null;
+    }
+    for (const { requestId } of this.#reads.beyond(isArriving ? -1 : commitIndex)) {
+      this.#answer(requestId, refusal(this.#member, 'NO_LEADER'));
+    }
+  }
+
+  /** Refuses the reads that wait for entries after `index`, which a full disk keeps back. */
+  refuseBeyond(index: Index): void {
+    this.#refuseForFullDisk(this.#reads.beyond(index));
+  }
+
+  /** Refuses all waiting reads, since a full disk keeps the state from being loaded. */
+  refuseAll(): void {
+    this.#refuseForFullDisk([...this.#reads.beyond(-1), ...this.#captures.splice(0)]);
+  }
+
+  /** Answers requests for the whole state although it could not be saved. */
+  serveUnsavedCaptures(): void {
+    for (const read of this.#captures.splice(0)) this.#answer(read.requestId, this.#serve(read)!);
+  }
+
+  #refuseForFullDisk(reads: readonly OpenRead[]): void {
+    const { leader } = this.#member.raft;
+    for (const { requestId } of reads) {
+      this.#answer(requestId, { type: 'Refused', code: 'NOT_READY', leader, reason: DISK_FULL });
+    }
+  }
+
+  /**
+   * A new member replays the log from its beginning, and has a state once it reaches its addition.
+   */
+  #hasState(): boolean {
+    const { id, state } = this.#member;
+    return state.isComplete && id <= state.configuration.highestId;
+  }
+
+  #serveDue(read: OpenRead): void {
+    const { state } = this.#member;
+    if (read.query === WHOLE_STATE && state.disk !== null && state.isComplete) {
+      this.#captures.push(read);
+      state.disk.hurry();
+      return;
+    }
+    const reply = this.#serve(read);
+    this.#held = reply === null ? read : null;
+    if (reply !== null && reply !== LATER) this.#answer(read.requestId, reply);
+  }
+
+  /** Computes the reply to a read. Returns null while its rows are being loaded. */
+  #serve(read: OpenRead): ClientReply | null {
+    const { requestId, mode, readIndex, query } = read;
+    const { state, tracer, config } = this.#member;
+    const isWhole = query === WHOLE_STATE;
+    // There is no state that could be restored.
+    if (isWhole && !state.isComplete) return refusal(this.#member, 'NOT_READY');
+    if (!isWhole && state.disk !== null) {
+      const waits = this.#catchQueryError(() => (state.calls.hasRowsFor(query) ? READY : null));
+      if (waits !== READY) return waits;
+    }
+
+    const reply = this.#catchQueryError(() => {
+      const value = isWhole ? new Capture(state, config.snapshotChunkBytes) : state.query(query);
+      return { type: 'Ok', index: state.index, value };
+    });
+    const mayTick = !isWhole && state.calls.hasReadTime && !this.#jump.isPending;
+    if (mayTick && this.#queryTime.defers(read)) return LATER;
+    tracer?.onRead?.(requestId, mode, readIndex, state.index);
+    return reply;
+  }
+
+  #catchQueryError(answer: () => ClientReply | null): ClientReply | null {
+    try {
+      return answer();
+    } catch (thrown) {
+      // A returned promise is an error of the state machine, and stops the member. Any other throw
+      // may be the fault of the query, which changed nothing.
+      if (thrown instanceof MachineError || thrown instanceof MemberStopped) throw thrown;
+      this.#member.tracer?.onQueryError?.(thrown);
+      const cause = describe(thrown)
+        .slice(0, MAX_REASON_LENGTH)
+        .replace(/\p{Cs}/gu, '?');
+      const reason = `The state machine failed on this query, and nothing was changed: ${cause}`;
+      return { type: 'Refused', code: 'MACHINE_ERROR', leader: this.#member.raft.leader, reason };
+    }
+  }
+}
