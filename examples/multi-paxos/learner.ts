@@ -3,7 +3,7 @@ import type { MemberPorts } from 'seedraft';
 import { type Command, RESEND_MS } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 
-/** The most commands in one `Chosen`. */
+/** The maximum number of commands in one `Chosen` message. */
 export const BATCH = 200;
 
 export class Learner {

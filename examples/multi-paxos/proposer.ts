@@ -8,7 +8,7 @@ import type { Outbox } from './outbox.ts';
 
 /** The leader's clock may be slow while an acceptor's is fast, and both round to milliseconds. */
 const OWN_LEASE_MS = LEASE_MS * (1 - 2 * DRIFT) - 2;
-/** The most commands that are proposed and not applied, or applied and not announced. */
+/** Limits the commands that are proposed but not yet applied, or applied but not yet announced. */
 const WINDOW = 64;
 
 export class Proposer {

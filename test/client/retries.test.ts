@@ -267,7 +267,7 @@ describe('connections', () => {
     expect(second).not.toBe(first);
     const again = s.next();
     expect([opening.request.type, again.request.type]).toEqual(['OpenSession', 'OpenSession']);
-    // The late answer counts, and the write goes to the member that was asked last.
+    // The late reply's session is used, but the write goes to the member that was asked last.
     s.ok(opening, 5);
     s.ok(again, 7);
     const write = s.next();

@@ -65,7 +65,7 @@ test('a timeout error blames the slow link if the answer is still arriving', () 
   expect(asked.outcome.reason).toMatch(/link to a:1 is slow: .* about 20\d\d kbit.*`timeout`/);
 });
 
-test('an upload that nobody waits for any more is stopped', () => {
+test('the client closes a connection that is only uploading an aborted request', () => {
   const { s, connection, asked } = uploading({ hasReceipts: true });
   s.unconfirmed = 800_000;
   s.command('small', null, 100);

@@ -68,7 +68,7 @@ describe('a follower', () => {
   it.each([
     ['come from another member', 3, RATE, 5],
     ['only trickle', 2, 15, 0],
-  ])('campaigns on time if the bytes %s', (_, from, rate, receipts) => {
+  ])('starts an election on time if the arriving bytes %s', (_, from, rate, receipts) => {
     const subject = follower();
     const seen = during(subject, 100, () => arriving(subject, from, rate));
     expect(subject.raft.role).toBe('pre-candidate');
@@ -112,7 +112,7 @@ describe('a follower', () => {
     expect(ended(20)).toEqual([2]);
   });
 
-  it('gives up a large forwarded command on time if no bytes move', () => {
+  it('times out a large forwarded command as usual if its transfer makes no progress', () => {
     const subject = follower({ forwardProposals: true });
     subject.propose(1, 'x'.repeat(16_000));
     const { replies } = during(subject, 200, () => {
@@ -224,7 +224,7 @@ describe('a leader', () => {
     expect(batchesOf(subject.acknowledge(2, 1 + 18))).toEqual([6, 6, 6, 6]);
   });
 
-  it('does not repeat the entries of a probe when a heartbeat behind them is answered first', () => {
+  it("does not resend a probe's entries if a later heartbeat is answered first", () => {
     const subject = new Subject({ voters: [1, 2], log: [1] });
     expect(batchesOf(subject.elect(2))).toEqual([1]);
     receipt(subject);

@@ -9,7 +9,7 @@ import { asserted, documented, fired, raised } from './codes.ts';
 import { MANUAL, read } from './manual.ts';
 import { TOP } from './run-page.ts';
 
-/** These words of the manual look like codes, but are none of ours. */
+/** Upper-case words in the manual that are not seedraft's error codes. */
 const VARIABLES = /^(SEEDRAFT|AWS|DISTRAFT|VITE)_/;
 const OTHERS = new Set(
   `JWT_SECRET ENDPOINTS PORT COLUMNS HTTPS_PROXY XDG_CACHE_HOME PATH NODE_OPTIONS LANG ENTRY

@@ -29,7 +29,9 @@ function isKeyOfFunction(node: ts.Node): boolean {
   return ts.isArrowFunction(parent.initializer) || ts.isCallExpression(parent.initializer);
 }
 
-/** By default, the strings, parts of templates and regular expressions of a file. */
+/**
+ * Returns a file's matching nodes: by default its strings, template parts and regular expressions.
+ */
 function literalsOf(source: string, isWanted = isLiteral): ts.LiteralLikeNode[] {
   const found: ts.LiteralLikeNode[] = [];
   const visit = (node: ts.Node): void => {
@@ -122,7 +124,7 @@ export function asserted(test: string): string[] {
   });
 }
 
-/** The alerts for which a test gives promtool a time and a summary, and so expects them to fire. */
+/** The alerts that a promtool test expects to fire, which are those given with a summary. */
 export function fired(test: string): string[] {
   return literalsOf(test).flatMap((literal) => {
     const { parent, text } = literal;

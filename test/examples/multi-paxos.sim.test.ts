@@ -52,7 +52,7 @@ test('followers learn as fast as the leader commits, also one that was down for 
   expect(Math.max(...applied) - Math.min(...applied)).toBeLessThan(200);
 });
 
-/** Drops each `Chosen` that has the same `keyOf` as the first. */
+/** Drops the first `Chosen` message, and all later ones for which `keyOf` gives the same key. */
 function deaf(keyOf) {
   let first;
   return (name, input) => {

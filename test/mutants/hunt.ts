@@ -76,7 +76,7 @@ export interface HuntResult {
 }
 
 export interface Probed {
-  /** By the number of each probe, the seeds that triggered it. */
+  /** For each coverage probe, by number, the seeds that reached it. */
   readonly met: Readonly<Record<string, readonly string[]>>;
   /** For each seed, the CPU time of its run. */
   readonly seconds: Readonly<Record<string, number>>;

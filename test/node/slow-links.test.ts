@@ -70,7 +70,7 @@ test.each([
   expect(links.areBytesMoving).toBe(false);
 });
 
-test('only the links to voters explain why commits wait', () => {
+test('only slow links to voters, not to learners, are blamed for stalled commits', () => {
   const moving = (role) => leaderWith(250, role).links.areBytesMoving;
   expect([moving('voter'), moving('learner')]).toEqual([true, false]);
   expect(leaderWith('silent').links.describe()).toContain(linkThat(SILENT));

@@ -1,6 +1,6 @@
 /**
- * Proves that members keep their connections while one message takes longer than a peer may be
- * silent, in either direction. The simulator's swarm does not run this code.
+ * Proves that members stay connected while a single message, in either direction, takes longer than
+ * the peer timeout. The simulator's swarm does not run this code.
  */
 import { expect, onTestFinished, test } from 'vitest';
 import { NodeCluster } from '../tools/members.ts';

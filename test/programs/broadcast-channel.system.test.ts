@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { inSimulator, onNode } from './project.ts';
 
-test('channels, and the other globals that libraries look for, work as on Node', async () => {
+test('BroadcastChannel and other globals that libraries detect behave as on Node', async () => {
   const files = {
     'main.mjs': `import { AsyncLocalStorage } from 'node:async_hooks';
       import { once } from 'node:events';

@@ -195,7 +195,7 @@ test('a pass names the rare writes that no restart has followed', async () => {
   expect(untested('truncation')).toEqual(['a restart after a vote without a new term']);
 });
 
-test('a rolling restart checks what each member has stored, and passes a correct driver', async () => {
+test('a rolling restart catches a driver that never syncs, and passes a correct one', async () => {
   const scenario = { ...CALM, faults: [{ at: '0ms', 'rolling-restart': 'all', disk: 'dropped' }] };
   expect(simulate(await configOf(), scenario, 1)).toMatchObject({
     verdict: 'pass',

@@ -226,7 +226,7 @@ describe('machines and runs do not share', () => {
     expect('mine' in globalThis).toBe(false);
   });
 
-  test('implicit globals of sloppy-mode code work, and stay on their own host', async () => {
+  test('the implicit globals that sloppy-mode code creates by assignment', async () => {
     const text = `const name = require('os').hostname();
       console.log(typeof plain, typeof URL, typeof Buffer, typeof onThis, typeof declared);
       try { plain; } catch (error) { console.log(error.message); }

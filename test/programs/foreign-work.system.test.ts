@@ -19,7 +19,7 @@ test('a real server may accept a connection during a run without failing it', as
     (message) => found.push(message),
     () => {},
   );
-  // A program stays the running one until the next step begins.
+  // Mark a program as running, as it still is between two steps of a real simulation.
   running.scope = { suspend() {}, resume() {} };
   const [socket] = await once(server, 'connection');
   running.scope = null;

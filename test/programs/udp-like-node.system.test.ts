@@ -8,7 +8,9 @@ import { inSimulator, onNode } from './project.ts';
 const STORIES = path.join(import.meta.dirname, 'udp-stories.js');
 const files = { 'main.mjs': readFileSync(STORIES, 'utf8') };
 
-/** The interfaces of the first simulated host. Both ends of its link are in the namespace. */
+/**
+ * Sets up the first simulated host's interfaces, on a veth pair that stays inside the namespace.
+ */
 const INTERFACES = [
   'ip link set lo up',
   'ip link add eth0 type veth peer name void',

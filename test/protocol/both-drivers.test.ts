@@ -4,8 +4,8 @@ import { play } from '../sim/protocols/play.ts';
 import { clusterOf } from './cluster.ts';
 
 /**
- * A driver lets one client call n1 with each of `calls` in turn. It returns the outputs, with
- * undefined where none came, and the text of all warnings and failures.
+ * Each driver makes one client send `calls` to n1 in order. It returns the outputs (undefined for
+ * an unanswered call), and the text of all warnings and failures.
  */
 const DRIVERS = {
   simulated(options, calls) {
@@ -107,7 +107,7 @@ describe.each(Object.entries(DRIVERS))('%s', (_name, drive) => {
     expect(told).toContain('sendsToSelf: true');
   });
 
-  test('an endless exchange with oneself breaks the contract', async () => {
+  test('a member that sends itself messages endlessly breaks the contract', async () => {
     const member = memberOf(({ name }) => {
       const send = () => ({ send: [note(name), note(name)] });
       return { send, Receive: send };

@@ -117,7 +117,7 @@ test.each([
   ['is an hour behind', (at) => START + at - 60 * MINUTE],
   ['has dated a copy of the bucket', (at) => START + 600 * MINUTE + at / 10],
   ['was down', (at) => START + (at > 0 ? 30 * MINUTE + at / 10_000 : 0)],
-])('a store that %s causes no refusal', (_, stored) => {
+])('a restore by time only warns if the store %s', (_, stored) => {
   const entries = singles(...[1, 5, 9, 13].map((minutes) => ({ at: minutes * MINUTE })));
   expect(archiveOf(entries, stored)(10 * MINUTE)).toMatch(/^4: by the store's clock/);
 });
@@ -159,7 +159,7 @@ test('the deprecated segmentAfter and indexAt still find the entry for a time', 
 });
 
 describe('a restore by time, with tables', () => {
-  test('a pause entry is archived with an estimated date', () => {
+  test('a pause is archived with an estimated date', () => {
     const data = pause(5);
     const entry = { index: 2, term: 1, kind: 'command', data, checksum: crc32c(data) };
     expect(toArchived(entry, { dateOf: () => 1 }, START, false).date).toBe(START);

@@ -1,6 +1,6 @@
 /**
  * Proves, on a store in memory and a virtual clock, when a leader makes backups, what it reports,
- * and that it deletes only its own objects, and only in favour of intact ones.
+ * and that it deletes only its own objects, and only if intact ones replace them.
  */
 import { BackupScheduler, formatSegmentName, isUpToDate } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
@@ -292,7 +292,7 @@ describe('backup-keep', () => {
     expect([...it.backups.keys()]).toEqual([`h@1/${HOUR}`]);
   });
 
-  test('the oldest backup that stays is read again, and a damaged one is not counted', () => {
+  test('the oldest kept backup is verified again, and does not count if it is damaged', () => {
     const it = leader({ keep: 2 });
     it.run();
     it.runHours(1);
@@ -371,7 +371,7 @@ describe('retention of the archive', () => {
     },
   );
 
-  test('no segment is deleted in favour of a backup that has been damaged since it was read', () => {
+  test('segments are kept if the backup that would replace them has become damaged', () => {
     const it = afterHours(5, ({ at }) => Object.assign(at(3), { isDamaged: true }));
     expect([it.indexes(), it.segments()]).toEqual([
       [2, 4, 5, 6],
@@ -448,7 +448,7 @@ describe('copies of a cluster', () => {
     ['a segment', ARCHIVE, (it) => it.addSegment(2, 3)],
     ['a backup', undefined, (it) => it.addBackup(3)],
   ])(
-    "a quiet cluster forks at its next check after a clone's %s, and deletes nothing",
+    "an idle cluster forks when it finds a clone's %s, and deletes nothing",
     (_, archive, strike) => {
       const it = leader({ keep: 1, archive });
       it.run();

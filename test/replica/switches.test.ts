@@ -94,7 +94,7 @@ describe.each([
   });
 });
 
-test('with tables, a pause that the core has refused holds up no command', () => {
+test('with tables, a refused pause does not delay later commands', () => {
   const cluster = start(withTables);
   // The core refuses proposals during a leadership transfer. This transfer will time out.
   cluster.crash(3);

@@ -30,7 +30,7 @@ function storeOf(written) {
 
 const latest = (written) => selectBackup({ backups: storeOf(written) }, { latest: true });
 
-test('names and flags hold every index', () => {
+test('backup names and --from accept any safe integer as a log index', () => {
   fc.assert(
     fc.property(fc.maxSafeNat(), (index) => {
       expect(readName(`shop/${nameOf({ takenAt: 0, index })}`).index).toBe(index);

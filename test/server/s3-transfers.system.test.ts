@@ -110,7 +110,7 @@ test('a listing has every key once, or fails; it fails only if the store cannot 
   const outcomes = new Set<string>();
   const property = fc.asyncProperty(network, listing, async ({ faults, isPatient }, given) => {
     const { keys, isFolder, isByFolder, prefix, ...settings } = given;
-    // Such a store could hide keys from any client that does not know the size of its pages.
+    // Skip this combination of flaws: no client could detect the keys that such a store omits.
     const hides =
       given.flaws.has('no IsTruncated') && given.flaws.has('compares start-after by bytes');
     fc.pre(!(isByFolder && hides));
@@ -330,7 +330,7 @@ test('an abort signal or close() interrupts back-offs and hanging requests', asy
   expect(await calls[3]).toBe('ABORTED');
 });
 
-test('a listing outlasts many empty pages', async () => {
+test('a listing continues past many empty pages', async () => {
   store('a');
   server.emptyPages = 60;
   expect(await keysOf(bucket.list(''))).toEqual(['a']);

@@ -6,7 +6,7 @@ import { CALM_NETWORK } from '../../sim/src/scenario/defaults.ts';
 import { property } from '../tools/property.ts';
 
 const LATENCY = 1000;
-/** One byte takes one microsecond. */
+/** A bandwidth of 1 MB/s in bits per second, at which one byte takes one microsecond. */
 const MEGABYTE = 8_000_000;
 const TYPES = ['Note', 'ClientRequest', 'ClientReply'];
 const WIRE = { types: TYPES, numberOf: (type) => TYPES.indexOf(type), sizeOf: ({ size }) => size };

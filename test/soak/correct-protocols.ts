@@ -1,6 +1,6 @@
 /**
- * Runs the default swarm on correct protocols, also under narrower assumptions, and fails at any
- * alarm. Each short run of a search counts as a run.
+ * Looks for false alarms: runs the default swarm on correct protocols, also with some faults
+ * excluded, and fails if any run does. Each short run of a search counts as a run.
  */
 import { randomUUID } from 'node:crypto';
 import { parseArgs } from 'node:util';
@@ -16,7 +16,7 @@ const { values: flags } = parseArgs({
 });
 const SWARM = defineScenario({ name: 'swarm', swarm: 'all' });
 
-/** A correct protocol stays correct with fewer faults. */
+/** The sets of faults to exclude. A correct protocol must still pass with fewer faults. */
 const EXCLUSIONS = [[], [], [], ['duplicate'], ['reorder', 'clock'], ['disk-stall', 'crash:torn']];
 
 const subjects = (await loadProtocols()).filter(({ name }) => new RegExp(flags.only).test(name));

@@ -48,7 +48,7 @@ export interface GatewayHost extends Pick<Gateway, 'watch' | 'status' | 'onChang
   /** Resolves when the member has stopped. No request is retried after that. */
   readonly stopped?: Promise<unknown>;
   request(request: ClientRequest): Promise<ClientReply>;
-  /** The ms since a message between members was last seen moving on a slow link, or Infinity. */
+  /** The ms since a slow transfer between members last made progress, or Infinity. */
   sinceSlowTransfer?(): number;
 }
 

@@ -144,7 +144,8 @@ export class HttpDialect implements Dialect {
       {
         IncomingMessage: Request,
         headersTimeout: HEADERS_TIMEOUT_MS,
-        // HttpBodies ends a request sooner if its body only trickles.
+        // This is only an upper bound: HttpBodies ends a request sooner if its body arrives too
+        // slowly.
         requestTimeout: HEADERS_TIMEOUT_MS + REQUEST_TIMEOUT_MS + longestBody,
         connectionsCheckingInterval: CHECK_EVERY_MS,
         keepAliveTimeout: idle,

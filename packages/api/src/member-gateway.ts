@@ -57,7 +57,7 @@ class Deadline {
   #leaderlessSince = Infinity;
   #pause = MIN_BACKOFF_MS;
 
-  /** The timeout counts from the last slow transfer, since the request may wait behind it. */
+  /** The timeout restarts with each slow transfer, since the request may be queued behind it. */
   constructor(limits: GatewayLimits, sinceTransfer = (): number => Infinity) {
     this.#limits = limits;
     this.#sinceTransfer = sinceTransfer;

@@ -127,7 +127,7 @@ async function begin(
     heardAt = performance.now();
     waitsSince = aliveUntil(waitsSince, bytes, heardAt);
   });
-  /** Waits for a frame. With `isStream`, bytes that arrive extend the time. */
+  /** Waits up to `limit` ms for a frame. With `isStream`, arriving bytes extend the limit. */
   const next = async (limit: number, isStream = false): Promise<ClientFrame> => {
     waitsSince = performance.now();
     const giveUp = (): void => {

@@ -133,8 +133,9 @@ export const defaultConfig: RaftConfig = Object.freeze({
 });
 
 /**
- * The least bandwidth, in bytes per millisecond (128 kbit/s), at which an unfinished message counts
- * as a sign of life. It bounds how long a sender that only trickles can keep anybody waiting.
+ * The minimum supported bandwidth, in bytes per millisecond (128 kbit/s). A partly received message
+ * counts as a sign of life only at this rate or more, so a slower sender cannot keep others
+ * waiting.
  */
 export const MIN_BANDWIDTH = 16;
 

@@ -66,8 +66,8 @@ export function batchBytes({ config }: RaftState, { link }: Progress): number {
 }
 
 /**
- * The most bytes of entries in flight. A round trip is shorter than an election timeout, so more
- * would only wait in the buffers of the network.
+ * The limit for unacknowledged entry bytes: what the link carries in one election timeout. A round
+ * trip is shorter than that, so further bytes would only queue up in the network.
  */
 export function windowBytes({ config }: RaftState, { link }: Progress): number {
   if (link === undefined) return config.maxInflightBytes;

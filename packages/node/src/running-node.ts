@@ -42,7 +42,7 @@ export interface RunningNode {
    * work, and must not throw.
    */
   onChange(notify: (role: MemberStatus['role']) => void): () => void;
-  /** The ms since a message to or from this member was last seen on a slow link, or Infinity. */
+  /** The ms since a slow transfer to or from this member last made progress, or Infinity. */
   sinceSlowTransfer?(): number;
   metrics(): Promise<NodeMetrics>;
   /**

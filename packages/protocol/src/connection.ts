@@ -111,7 +111,7 @@ export class Connection implements Transferring {
   readonly #arrival = new ArrivalMeter();
   #silentPings = 0;
   #greetedAt = 0;
-  /** This timer exists while a frame is unfinished. */
+  /** Fires when a frame has been arriving for SLOW_FRAME_MS. It is set only during a frame. */
   #slowFrame: NodeJS.Timeout | undefined;
   #isOtherBusy = false;
   /**

@@ -29,7 +29,7 @@ export class OpenAttempts {
   readonly #question: Question;
   readonly #mayRepeat: boolean;
   readonly #open = new Set<Attempt>();
-  /** The attempt whose outcome the caller has not had yet. */
+  /** The latest attempt, until its outcome has been returned to the caller. */
   #current: Attempt | null = null;
   #outcome: Outcome | null = null;
   #wake = (): void => {};

@@ -11,7 +11,7 @@ export interface Transferring {
   readonly isReceiving: boolean;
   /** Whether a slow frame is moving in either direction. */
   readonly isBusy: boolean;
-  /** Tells the other end if there is something new to report. */
+  /** Sends a ping to the other end if the busy state has changed. */
   report(): void;
 }
 

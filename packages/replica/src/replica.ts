@@ -210,7 +210,7 @@ export class Replica {
     if (isVoterIn(this.raft.configuration, peer)) this.#slowTransferAt = at;
   }
 
-  /** @internal When a slow message to or from a voter was last seen moving, or -Infinity. */
+  /** @internal When a slow transfer to or from a voter last made progress, or -Infinity. */
   get slowTransferAt(): number {
     return this.#slowTransferAt;
   }

@@ -16,7 +16,9 @@ import { type FrameError, frameError } from './validation.ts';
  */
 export const LEAST_BANDWIDTH: typeof MIN_BANDWIDTH = 16;
 
-/** A receipt is due after this many bytes, or after a few bytes and this many ms. */
+/**
+ * A receipt is sent after RECEIPT_BYTES, or after FEW_BYTES once RECEIPT_INTERVAL ms have passed.
+ */
 const RECEIPT_BYTES = 32 * 1024;
 const FEW_BYTES = 512;
 const RECEIPT_INTERVAL = 50;
@@ -48,7 +50,7 @@ export interface FlowPort<T> {
   writeReceipt(bytes: number): number;
 }
 
-/** The port of a connection that carries encoded frames. */
+/** Creates a FlowPort for a connection whose frames are already encoded as bytes. */
 export function bytePort(
   now: () => number,
   write: (frame: Uint8Array) => void,
@@ -250,7 +252,9 @@ export class PartDecoder {
   }
 }
 
-/** Replies up to this size are not held back, since a client's credits limit their number. */
+/**
+ * Replies up to this size skip the queue. That is safe, since a client's open requests are limited.
+ */
 const SMALL_REPLY = 1024;
 
 /**

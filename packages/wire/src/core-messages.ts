@@ -37,7 +37,7 @@ export class MessageDecoder {
 }
 
 const notAMessage = (reason: string): TypeError =>
-  new TypeError(`These bytes are no result of encodeMessage: ${reason}.`);
+  new TypeError(`These bytes were not produced by encodeMessage: ${reason}.`);
 
 /** A WebSocket delivers an ArrayBuffer. */
 function viewOf(bytes: Uint8Array | ArrayBuffer): Uint8Array {

@@ -473,7 +473,7 @@ export class ClientDriver implements Port {
     this.#progressRules.onLost(id);
   }
 
-  /** Whether a connection has a large request on its way, and no call that waits for it. */
+  /** Whether a connection is still uploading a large request although no call is waiting on it. */
   #isUploadUnwanted(id: number): boolean {
     if (this.unconfirmed(id) < LARGE_UPLOAD) return false;
     const calls = [...this.#watches, ...[...this.#asked].map(({ call }) => call)];

@@ -67,8 +67,8 @@ export class LogReadBack {
   }
 
   onPersist(write: Persist): void {
-    // After a full disk, a member repeats every write whose end it has not seen. Some of them are
-    // durable already, and the store ignores those.
+    // After a full disk, a member repeats all unconfirmed writes. Like the store, ignore those that
+    // are already durable.
     if (write.seq > this.#durableSeq) this.#writes.set(write.seq, write);
   }
 

@@ -371,7 +371,7 @@ export class Network {
       part.latency = flight.latency;
       part.reorderedBy = -1;
       const arrival = this.#arrivalOf(part);
-      // A message that may overtake others must still not overtake its own parts.
+      // A reordered or duplicated message must still arrive after its own partial deliveries.
       if (flight.copy || flight.reorderedBy >= 0) flight.latency = arrival - this.#host.now;
       this.#host.launch(part, arrival);
     },

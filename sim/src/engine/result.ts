@@ -17,7 +17,7 @@ import type { OperationCounts } from './tally.ts';
 export interface Debugging {
   /** Gets each log line, with its event, time and member. */
   readonly onLog?: ((line: string) => void) | undefined;
-  /** Gets the lines of the trace of programs while they run. The result has them too. */
+  /** Called with new trace lines while programs run. The result also contains all of them. */
   readonly onTrace?: ((lines: readonly string[]) => void) | undefined;
   /** Called about once a second with a description of what keeps the programs busy, or null. */
   readonly onExchange?: ((sentence: string | null) => void) | undefined;

@@ -7,7 +7,9 @@
 import type { Micros } from '../time/clock.ts';
 import type { Flight, Link } from './link.ts';
 
-/** The longest duration of a slice, which is also how often a receiver sees a message grow. */
+/**
+ * Messages are sent in time slices of at most this length. The receiver sees progress after each.
+ */
 export const SLICE: Micros = 20_000;
 
 /** The most bytes that leave in one slice at `bandwidth` bits per second. */
@@ -22,7 +24,7 @@ export function transmissionTime(bytes: number, bandwidth: number | undefined): 
 
 /** What a transmitter needs from its network. */
 export interface Medium {
-  /** Calls `Transmitter.onSliceEnd` with the returned token at that time. */
+  /** Schedules `Transmitter.onSliceEnd` for time `at`, and returns the token that it will get. */
   wakeAt(link: Link, at: Micros): Flight;
   /** The first `bytes` of the message have left the sender, and the others have not. */
   onPartSent(flight: Flight, bytes: number): void;

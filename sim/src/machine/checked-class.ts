@@ -23,7 +23,7 @@ type Digest = { readonly hi: number; readonly lo: number };
 
 type Watched = <T>(method: string, action: () => T) => T;
 
-/** An entry can hold several steps, which `ordinal` counts. */
+/** The position of a step: its log index, and its ordinal among the steps of that entry. */
 interface Position {
   index: number;
   ordinal: number;

@@ -237,7 +237,7 @@ export class LinearizableReads extends Rule implements Hooks {
     if (floor === undefined) return;
     const { now, leaderChangedAt } = this.ledger;
     if (floor > 0 && now - leaderChangedAt <= this.#recent) this.checks += 1;
-    // S17 checks the read index, except that of a lease read, which depends on clocks.
+    // Check the read index only for lease reads, which depend on clocks. S17 covers other reads.
     if (appliedIndex >= floor && (mode !== 'lease' || readIndex >= floor)) return;
     const at =
       appliedIndex < floor

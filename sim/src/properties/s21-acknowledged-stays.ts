@@ -27,7 +27,7 @@ export class AcknowledgedStays extends Rule implements Hooks {
   };
   /** The acknowledged write with the highest index. */
   #last: { readonly index: Index; readonly operation: ClientOperation } | null = null;
-  /** A leader commits in its latest configuration, which may itself be uncommitted at the end. */
+  /** The configuration of the last commit. It may itself be uncommitted when the run ends. */
   #committedIn: Configuration | undefined;
 
   onCommit(): void {

@@ -408,7 +408,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.replica!.request(this.clock(), requestId, request);
   }
 
-  /** Members of the oldest version neither notice unfinished messages nor get receipts. */
+  /** Reports a partly received message, unless this member simulates the oldest version. */
   #onPart(replica: Replica, at: number, { message, incarnation, bytes }: Part): void {
     if ('client' in (message as object) || this.level === OLDEST_LEVEL) return;
     replica.arriving(at, incarnation, (message as MemberMessage).from, bytes);

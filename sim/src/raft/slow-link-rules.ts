@@ -113,7 +113,10 @@ export class SlowLinkRules implements Observer {
     if (begun !== undefined && outcome !== 'ok') this.#checkWait(begun);
   }
 
-  /** Operations that began later may be served first, so their time counts too. */
+  /**
+   * Checks how long an operation has waited. Later operations may overtake it, so it is also
+   * allowed their transfer time.
+   */
   #checkWait({ operation, backlog, work }: Begun): void {
     const waited = this.#world.now - operation.invokedAt;
     const allowed = backlog + (this.#work - work) + this.#slack;

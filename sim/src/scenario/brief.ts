@@ -84,7 +84,7 @@ function deepCopy(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(deepCopy);
   if (!isBranch(value)) return value;
   const branch: Branch = {};
-  // Calls are never pruned, and their inputs may have any key, even `__proto__`.
+  // Do not copy `calls`: they are never pruned, and copying would mishandle a `__proto__` key.
   for (const [key, one] of Object.entries(value))
     if (one !== undefined) branch[key] = key === 'calls' ? one : deepCopy(one);
   return branch;

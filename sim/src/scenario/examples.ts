@@ -55,7 +55,7 @@ const VALUES: Readonly<Fields> = {
   'workload.calls': [{ at: '1s', f: 'deposit', input: 5 }],
 };
 
-/** The first of these that a field accepts is its example. */
+/** Candidate example values. The first one that a field's schema accepts is used. */
 const SAMPLES: readonly unknown[] = [
   true,
   '5%',

@@ -17,7 +17,7 @@ import { lineageOf } from './variation.ts';
 
 /** Repetition and lists may add this many faults to the written ones. */
 export const MAX_ADDED = 1_000;
-/** A member is down for this long if `restart` names one that no line has crashed. */
+/** The downtime in µs when a `restart` line names a member that no earlier line has crashed. */
 const DOWNTIME = 100_000;
 
 /**
@@ -173,7 +173,7 @@ const targetOf = (fault: string, { target }: FaultLine['parameters']): unknown =
 
 const isName = (target: unknown): boolean => MEMBER_NAME.test(String(target));
 
-/** The latest time at which a crash of this line ends by itself. */
+/** The latest time by which the members that this line crashes have restarted automatically. */
 function latestEnd(line: WrittenLine, { restart = Infinity }: FaultLine['parameters']): number {
   const { at, duration, every, until, times = Infinity, ranges } = line;
   const lasts = Math.min(duration[1] || Infinity, ranges.restart?.[1] ?? Number(restart));

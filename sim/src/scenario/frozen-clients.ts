@@ -1,4 +1,4 @@
-/** Seeds whose clients are frozen for longer than their sessions last. */
+/** In some seeds, freezes the clients for longer than their session timeout. */
 
 import { clientsFrozen } from '../faults/clients-frozen.ts';
 import type { Plan } from '../plan/plan.ts';

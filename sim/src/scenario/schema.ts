@@ -302,7 +302,7 @@ export const scenarioSchema = z.strictObject({
    * scenario has only `swarm: all`, each seed chooses.
    */
   search: z.enum(['steps', 'time']).optional(),
-  /** See Plan.date. A scenario with a `swarm` has one by default. */
+  /** The day on which clocks start (see Plan.date). Scenarios with `swarm` get a default. */
   date: z.iso
     .date({ error: EXPECTED_DATE, abort: true })
     .refine((date) => date >= '2026' && date < '2090', { error: EXPECTED_DATE })

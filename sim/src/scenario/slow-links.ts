@@ -1,6 +1,6 @@
 /**
- * Seeds with slow and distant links. Other seeds fit their timeouts to their latency, and send
- * small values over links of unlimited bandwidth, so none of their messages outlasts a timeout.
+ * Gives some seeds low bandwidth, high latency and large values. In all other seeds, timeouts are
+ * scaled to the latency and values are small, so no message takes longer than a timeout.
  */
 
 import { defaultConfig } from 'seedraft/core';

@@ -17,7 +17,7 @@ interface Suspended {
   readonly member: number;
   readonly cause: Cause;
   readonly messages: readonly SentMessage[];
-  /** The members that the other exchanges leave out if they can. */
+  /** The members that other exchanges should exclude while this one is suspended. */
   readonly avoided: MemberSet;
   /** How many other exchanges must run before this one resumes. */
   waitsFor: number;
@@ -27,7 +27,7 @@ const MAX_STEPS_OF_EXCHANGE = 60;
 const MAX_SUSPENDED = 2;
 /** Undelivered messages are kept from this many recent exchanges, to be delivered late. */
 const MAX_MISSED = 4;
-/** A member may count several ticks before it acts. */
+/** How many ticks to give a member before it must have acted, since some protocols count ticks. */
 const MAX_SILENT_TICKS = 8;
 
 export const bareMajorities: Strategy = (moves) => {
@@ -60,15 +60,18 @@ function drawSettings({ draw, target }: Moves) {
     resumptions: draw.pick([0.3, 0.9, 1, 1]),
     /** The maximum number of other exchanges that run while one is suspended. */
     maxWait: draw.pick([1, 2, 4]),
-    /** The probability that a broadcast goes to another group than the exchange had so far. */
+    /** The probability that a broadcast goes to a new majority in the middle of an exchange. */
     regroups: draw.pick([0.1, 0.5, 0.7, 0.7]),
     /** The probability that a group is one short of a majority, to test membership changes. */
     shortGroups: draw.pick([0, 0.1, 0.5]),
     /** The probability that the next exchange begins at the member that took the last step. */
     stays: draw.pick([0, 0, 0.5]),
-    /** The probability that an exchange has the same cause as the one that it interrupts. */
+    /** The probability that an exchange has the same kind of trigger as the suspended one. */
     rivals: draw.pick([0, 0.5, 0.8]),
-    /** The probability that a member times out next, after a late exchange or a lost write. */
+    /**
+     * The probability that a member times out right after its exchange resumed or its write was
+     * lost.
+     */
     followUps: draw.pick([0, 0.5, 0.9]),
     /** The probability of a request right after a notable event, such as winning an election. */
     requestsAtMoment: draw.pick([0, 0.3, 0.8]),
@@ -138,7 +141,7 @@ class BareMajorities {
     const fits = has(this.#group, member) && (this.#group & avoided) === 0;
     if (!fits || draw.chance(0.6)) this.#regroup(1 << member, avoided);
 
-    // An election may need a second timeout, for instance after its member has learnt the term.
+    // Allow several timeouts, since a candidate's first attempt may only teach it the current term.
     for (let left = cause === 'tick' ? draw.pick([1, 3]) : 1; left > 0; left -= 1) {
       this.#cause(cause, member);
       const isFruitless = this.#runExchange(member, cause === 'request');

@@ -24,7 +24,7 @@ export class Moves {
   lastSent = 0;
   /** The number of steps that had been taken when the latest message was sent. */
   lastSentAt = 0;
-  /** By receiver and type: all messages so far. */
+  /** All messages sent so far, grouped by receiver and type. */
   readonly #history: Map<number, SentMessage[]>[];
   /**
    * Beyond this, the oldest messages are dropped, or timer traffic would crowd out rare messages.
@@ -177,7 +177,9 @@ export class Moves {
     this.#collect();
   }
 
-  /** Strategies hold positions in `inTransit` during a move, so this runs only between moves. */
+  /**
+   * Trims `inTransit`. Call it only between moves, since strategies keep indexes into that list.
+   */
   dropOldest(): void {
     const surplus = this.inTransit.length - this.#maxInTransit;
     if (surplus > 0) this.inTransit.splice(0, surplus);

@@ -26,7 +26,7 @@ const STRATEGIES: readonly Strategy[] = [
 /** Bounds the attempts, since on an idle system a move may cause no step at all. */
 const MAX_MOVES_PER_STEP = 4;
 
-/** Without clients, a system that sends nothing for so many steps has probably decided. */
+/** Without clients, end the run after this many steps with no message: it has probably decided. */
 const MAX_SILENT_STEPS = 40;
 
 /** Takes about `length` steps on a target whose members have started. */

@@ -1,6 +1,7 @@
 /**
- * The identity of a finding, by which runs are counted, shrunk and set aside. It has to survive
- * unrelated edits, so it holds only names: no line number, member or drawn value.
+ * The identity of a finding, used to group failures, to guide shrinking and to match `known`
+ * entries. It has to survive unrelated edits, so it holds only names: no line number, member or
+ * drawn value.
  */
 
 /** Tells one bug from another. Runs with equal identities count as one finding. */
@@ -91,7 +92,9 @@ export const isSameFinding = (kept: FindingIdentity, found: FindingIdentity | un
   kept.operation === found?.operation &&
   knownEntryOf([{ ...kept, reason: '' }], found) !== undefined;
 
-/** The exception may come from another realm, so it is recognised by its stack. */
+/**
+ * Identifies an exception. Errors are recognised by `stack`, since they may be from another realm.
+ */
 export function exceptionOf(thrown: unknown): ExceptionIdentity {
   const { name, code, stack, constructor: type } = Object(thrown) as Record<string, unknown>;
   const hasCode = typeof code === 'string' || typeof code === 'number';

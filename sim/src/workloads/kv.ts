@@ -279,7 +279,9 @@ class KvWorkload implements ClientWorkload {
     }
   }
 
-  /** A large value has a key of its own, or every read of the run would carry it. */
+  /**
+   * Writes or reads back a large value. Each has its own key, so that ordinary reads stay small.
+   */
   #nextLarge(id: number): Intent | null {
     const key = this.#largeKey;
     this.#largeKey = null;

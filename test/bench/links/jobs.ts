@@ -1,4 +1,4 @@
-/** The jobs, on one cluster. Links are fast while a job is prepared, and slow while it is timed. */
+/** Runs the benchmark's jobs on one cluster. Links are throttled only during the timed part. */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';

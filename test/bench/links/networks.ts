@@ -48,8 +48,8 @@ export async function proxies(
 }
 
 /**
- * All hosts share one `tbf` on the loopback device, behind `netem` if the kernel has it. This
- * process must have a network namespace of its own, which ends with it.
+ * Throttles all hosts with one `tbf` qdisc on loopback, plus `netem` for delay if the kernel has
+ * it. This process must run in its own network namespace, so that the settings end with it.
  */
 export function kernel({ megabits, roundTrip, bufferBytes }: Setting): Network {
   const run = (line: string): string => {

@@ -35,7 +35,7 @@ export function testFiles(root: string): TestFile[] {
 const WEIGHTS = {
   /** The test imports the source file. Each module between them divides this by 4. */
   imported: 16,
-  /** This is shared among the tests that a commit has changed together with the source file. */
+  /** Divided among the tests that were changed in the same commit as the source file. */
   sameCommit: 24,
   changed: 1,
   /** The names of the test and of the source file have a word in common. */

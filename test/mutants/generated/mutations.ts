@@ -182,7 +182,7 @@ export async function withSwitches(
       if (same === undefined) throw new Error(`${file} has changed since ${one.id} was made`);
       numbers.set(same.id, mutations.indexOf(one));
     }
-    // Stryker also makes switches for the mutants inside those that were asked for. They stay off.
+    // Stryker also instruments mutants nested inside the requested ones. Those are disabled here.
     const switched = code
       .replace(/stryCov_\w+\([^)]*\)/g, 'void 0')
       .replace(/stryMutAct_\w+\("(\d+)"\)/g, (_, id: string) => {

@@ -2,7 +2,10 @@
 import type { ProgramMutant } from '../mutant.ts';
 
 const file = 'packages/replica/src/archive/moment.ts';
-const test = { file: 'test/sim/proofs/moments.sim.test.ts', name: 'times hold through pauses' };
+const test = {
+  file: 'test/sim/proofs/moments.sim.test.ts',
+  name: 'restores by time are correct in a run with pauses',
+};
 
 export const MOMENTS: readonly ProgramMutant[] = [
   {

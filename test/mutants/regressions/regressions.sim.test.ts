@@ -1,6 +1,7 @@
 /**
- * Proves that each regression scenario fails with its bug switched on, under one of its seeds or of
- * a range. test/sim/scenarios/files.sim.test.ts proves that its first seed passes without the bug.
+ * Proves that each regression scenario fails with its bug switched on, under one of its pinned
+ * seeds or a fallback seed. test/sim/scenarios/files.sim.test.ts proves that its first seed passes
+ * without the bug.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** Gossips at once, and accepts requests only later. */
+/** A service that binds its UDP port at once, but starts its HTTP server only later. */
 import { createServer } from 'node:http';
 import './peer.js';
 

@@ -1,4 +1,7 @@
-/** Proves that S34.time judges pauses, entries without a date and wrong clocks. */
+/**
+ * Proves that the check of restores by time (S34.time) covers pauses, undated entries and bad
+ * clocks.
+ */
 import { symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
@@ -17,7 +20,7 @@ test('restores by time are correct in a run with pauses', () => {
   expect(Object.keys(result.notes)).toContain('archive:restore by time');
 });
 
-test('a seed catches each planted bug', async () => {
+test('each planted restore-by-time bug is caught by some seed', async () => {
   const folder = temporaryFolder();
   // The bundle needs node_modules, since machines with tables load a parser at run time.
   symlinkSync(path.join(ROOT, 'node_modules'), path.join(folder, 'node_modules'), 'junction');

@@ -27,7 +27,8 @@ test('it behaves as a Map through restarts, with the order of its keys', async (
   expect((await filled(15)).model.size).toBeGreaterThan(9);
 });
 
-// LevelDB may have begun a new log file, which a power loss takes away unless its name is synced.
+// LevelDB may have started a new log file, which survives a power loss only if the directory is
+// synced.
 test('a write fails if the directory cannot be synced after it', async () => {
   const { store } = await openRecords(temporaryFolder(), true);
   const sync = vi.spyOn(DirectoryNames.prototype, 'sync').mockRejectedValue(new Error('EIO'));

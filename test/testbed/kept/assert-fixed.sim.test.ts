@@ -91,7 +91,7 @@ test.each(Object.keys(FORMS))(
   },
 );
 
-test('a call that was rejected in the failed run too gets no note', () => {
+test('replay prints no note for a call that the original run also rejected', () => {
   const printed = notes();
   const calls = (app) => [app.replay((app) => app.commands.deny()), app.commands.buy(CALL.input)];
   const config = shop({ invariants: { closed: ({ total }) => total === 0 } });

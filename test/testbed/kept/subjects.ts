@@ -28,7 +28,7 @@ export function edited(files: Files, edit: Edit): Files {
   return result;
 }
 
-/** `move` doubles what an account sends to itself. `more` has further commands. */
+/** A bank whose bug is that a `move` to the same account creates money. `more` adds commands. */
 export const bank = (
   accounts = 'table()',
   more = '',

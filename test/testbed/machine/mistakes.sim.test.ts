@@ -381,7 +381,7 @@ test.each(MISTAKES)('%s', (_, create, name, finding, sentence) => {
   const { check, hook } = HOOKS.get(name);
   const spy = vi.spyOn(check, hook);
   onTestFinished(() => spy.mockRestore());
-  // Which hook sees a mistake first depends on the order of the calls.
+  // Try several seeds, since the order of the calls decides which check sees the mistake first.
   const failed = withSomeSeed(`a finding of ${name}`, 1, (seed) => {
     spy.mockClear();
     const result = runOf(create(), seed);

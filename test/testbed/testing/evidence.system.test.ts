@@ -70,7 +70,7 @@ test('commands', async () => {
 testScenario(short('afterwards'), { config: ${machine('Infinity')}, seeds: 1, timeout: 0 });`,
 };
 
-/** The message of each test's failure, by the test's full name. That of a pass is empty. */
+/** Each test's failure message by the test's full name, or '' if the test passed. */
 const messages = new Map<string, string>();
 
 beforeAll(async () => {

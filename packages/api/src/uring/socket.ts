@@ -70,8 +70,8 @@ export class UringSocket {
   }
 
   /**
-   * Called at intervals: disconnects a client that has not answered the last ping, unless the bytes
-   * ahead of the ping or of its answer explain the delay.
+   * Called at intervals. Disconnects a client that has not answered the last ping, unless data
+   * queued ahead of the ping or the pong explains the delay.
    */
   probe(): void {
     const { bytesRead, bytesWritten } = this.#tcp;

@@ -66,7 +66,7 @@ export class Engine {
   /** The last result of `deadline`. A much later tick means that the process was paused. */
   #dueAt = Infinity;
   #aborted = 0;
-  /** Whether a call was given up since the last tick. */
+  /** Whether a call has timed out or been aborted since the last tick. */
   #hasGivenUp = false;
   #isClosing = false;
   #isEnded = false;

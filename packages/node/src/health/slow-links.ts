@@ -7,12 +7,12 @@ import type { HostClock } from '../runtime/clock.ts';
 const MIN_STALL_MS = 5000;
 const REMEDY = 'Check the network between these members, or store smaller values.';
 
-/** A follower that has stored nothing since its link became slow or silent. */
+/** Tracks a follower that has stored nothing since its link became slow or unresponsive. */
 interface Stall {
   readonly stored: number;
   readonly isSilent: boolean;
   readonly since: number;
-  /** When its link was last found slow or silent. */
+  /** When the follower's link was last found to be slow or unresponsive. */
   seenAt: number;
   /** The text keeps the rate first measured, since every change of text would be logged again. */
   message: string | null;
@@ -64,7 +64,7 @@ export class SlowLinks {
     return stall;
   }
 
-  /** Whether the bytes of entries are on their way to a voter. */
+  /** Whether a slow transfer of entries to some lagging voter is making progress. */
   get areBytesMoving(): boolean {
     return this.#laggingVoters().some((id) => typeof this.#healthOf(id) === 'number');
   }

@@ -138,7 +138,7 @@ export class SimulatedFileSystem {
     const { disk, paths, descriptors } = this;
     const folder = paths.get(path, 'open');
     const at = (name: string): string => folder.pathOf(name);
-    // The database holds its files open, so it can use them after others have deleted them.
+    // LevelDB keeps its files open, so it can still use a file that has been unlinked.
     const created = new Map<string, Inode>();
     const file = (name: string): Inode =>
       created.get(name) ?? folder.entries.get(name) ?? paths.get(at(name), 'open');

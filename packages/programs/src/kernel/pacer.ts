@@ -64,7 +64,9 @@ export class Pacer {
     return this.#outgoing!.knobs.queueBytes ?? BUFFER_BYTES;
   }
 
-  /** The buffer grows with the bytes in flight, so that the window does not limit the rate. */
+  /**
+   * The receive buffer grows with the bandwidth-delay product, so that it never limits the rate.
+   */
   get receiveBufferBytes(): number {
     const bandwidth = this.#incoming?.knobs.bandwidth;
     if (bandwidth === undefined) return BUFFER_BYTES;
@@ -73,8 +75,8 @@ export class Pacer {
   }
 
   /**
-   * A generous estimate of the round trip, which a real TCP would measure. It is 0 without a limit,
-   * since a needless retransmission then costs nothing.
+   * A generous estimate of the round trip, which a real TCP would measure. It is 0 without a
+   * bandwidth limit, since a needless retransmission then costs nothing.
    */
   get roundTripMs(): number {
     if (!this.isLimited) return 0;

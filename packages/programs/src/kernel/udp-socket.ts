@@ -1,7 +1,7 @@
 /** One UDP socket of a machine: its address and options, and which datagrams it accepts. */
 import { covers, type Endpoint } from './ports.ts';
 
-/** The default size of a socket's buffers in Linux, which is also the most that one may ask for. */
+/** Linux's default size for a socket's buffers, which is also the maximum that can be requested. */
 export const UDP_BUFFER_BYTES = 212_992;
 /** Linux counts about this much for each datagram in a buffer, besides its payload. */
 const OVERHEAD_BYTES = 832;

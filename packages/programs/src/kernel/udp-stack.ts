@@ -32,7 +32,7 @@ const ALL_HOSTS = '224.0.0.1';
 type RouteError = 'EACCES' | 'EINVAL' | 'ENETUNREACH';
 type SendError = RouteError | 'ECONNREFUSED' | 'EMSGSIZE';
 
-/** The system calls of a thread. */
+/** The UDP system calls that are available to a simulated thread. */
 export interface UdpCalls {
   /** Port 0 stands for any free one. Returns null if the address is in use. */
   bind(wanted: UdpBinding, owner: UdpOwner): UdpSocket | null;

@@ -7,7 +7,9 @@ import { emissionOf } from '../shims/realm/emitters.ts';
 /** Limits how many nested errors are shown, since causes can be cyclic or very numerous. */
 const MAX_WRAPPED = 8;
 const MAX_PROPERTIES = 400;
-/** The ids of promises and async resources differ between two runs of a seed. */
+/**
+ * Matches async ids in inspected values. They are hidden, since they differ between runs of a seed.
+ */
 const ASYNC_ID = /(?<=async_id_symbol\)\]?: )\d+/g;
 const SHOWN_ELSEWHERE: ReadonlySet<string> = new Set(['name', 'message', 'stack', 'cause']);
 

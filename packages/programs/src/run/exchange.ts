@@ -86,7 +86,7 @@ function textOf({ bytes, kind }: Write): string {
   return shortened(`${kind === 'UDP' ? kind : payload.type} ${payload.detail}`, 80);
 }
 
-/** The largest group comes first. */
+/** Groups the items by key, with the largest group first. */
 function groupsOf<T>(all: readonly T[], keyOf: (one: T) => string): T[][] {
   const groups = new Map<string, T[]>();
   for (const one of all) groups.set(keyOf(one), [...(groups.get(keyOf(one)) ?? []), one]);

@@ -500,7 +500,7 @@ export class Host extends Process implements MemberView {
     return found;
   }
 
-  /** Whether its program listens on this port of TCP or UDP. */
+  /** Whether this host's program listens on the port, with TCP or UDP. */
   listens(port: number): boolean {
     return this.tcp.listens(port) || this.udp.listens(port);
   }

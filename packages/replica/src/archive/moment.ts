@@ -10,7 +10,7 @@ import type { ArchiveCatalog, BaseBackup, ListedSegment } from './catalog.ts';
 import { ArchiveError, gapAfter } from './errors.ts';
 import type { ArchivedEntry } from './segment.ts';
 
-/** Clocks may contradict each other by this many ms. */
+/** The largest disagreement between clocks that is tolerated, in ms. */
 const CLOCK_TOLERANCE = 5000;
 /**
  * With tables, entries' dates never go back. If they stay equal for more than this many ms, the

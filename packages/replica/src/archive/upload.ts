@@ -127,7 +127,8 @@ export class Upload {
 
     if (own?.kind === 'command') {
       const time = this.pending.timeAt(last);
-      // With tables, a segment of 0.6.0 has the date of the last entry in which a handler ran.
+      // With tables, 0.6.0 dated a segment by its last entry that ran a handler, so skip other
+      // entries.
       const isDated = !this.#machine.evaluation || decodeEnvelope(own).evaluated;
       // Cluster time stands still while a leader's timestamps are behind it.
       if (isDated && time === timestampOf(own.data)) this.#dated = { term: own.term, time, date };

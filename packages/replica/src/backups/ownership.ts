@@ -5,7 +5,7 @@ import type { BackupSource, BackupStore, Task } from '../contract/backups.ts';
 import type { History } from '../contract/cluster-state.ts';
 import { HISTORY_LEVEL } from '../contract/levels.ts';
 
-/** An error of the schedule itself. Its message has the remedy. */
+/** A failure of the backup scheduler rather than of the store. Its message includes the remedy. */
 export class ScheduleError extends Error {}
 
 /**

@@ -215,7 +215,7 @@ export class BackupScheduler {
     return (this.#newest?.due ?? Infinity) - now;
   }
 
-  /** Whether a backup should be made ahead of its time. */
+  /** Whether a backup is needed now, before the next scheduled one. */
   #isNeeded(listing: Listing): boolean {
     return (
       listing.newest === undefined ||

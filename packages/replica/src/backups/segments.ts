@@ -1,6 +1,6 @@
 /**
- * Lists an archive's segments for the leader. A week has 150,000 of them, and the member must go on
- * serving meanwhile.
+ * Lists an archive's segments in batches, yielding in between. A week produces 150,000 segments,
+ * and the leader must keep serving requests meanwhile.
  */
 import type { Index } from 'seedraft/core';
 import {

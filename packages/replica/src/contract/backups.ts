@@ -1,4 +1,4 @@
-/** The ports and the status of scheduled backups (backups/README.md). */
+/** The I/O interfaces of the backup scheduler, and its status (backups/README.md). */
 import type { Index, Term } from 'seedraft/core';
 import type { ArchiveStatus } from './archive.ts';
 import type { History } from './cluster-state.ts';
@@ -44,7 +44,7 @@ export interface ListedBackup {
   /** The date by the store's clock. */
   readonly modified: number;
   readonly bytes: number;
-  /** This changes when the object is written again. */
+  /** The object's ETag, which changes when the object is rewritten. */
   readonly tag: string;
   readonly isCold: boolean;
 }

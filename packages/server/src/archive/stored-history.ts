@@ -45,7 +45,9 @@ export class StoredHistory {
   catalog: ArchiveCatalog<ArchiveBackup>;
   /** The errors of unreadable objects, keyed by the backup's key or the segment's name. */
   readonly flaws = new Map<string | SegmentName, Flaw>();
-  /** `linkHistories` sets these where a folder has several histories. */
+  /**
+   * Where this history forked, and from which. Set by `linkHistories` if the folder has several.
+   */
   origin: History | undefined;
   parent: StoredHistory | undefined;
   /**
@@ -164,7 +166,7 @@ export interface StoreListing {
 /** Lists what is below the prefix. With `only`, all other backups are left out. */
 export async function listStore(store: S3Backups, only?: string): Promise<StoreListing> {
   const listing = await listOnce(store, only);
-  // Retention may have run between the listings of the backups and of the segments.
+  // List again if the result is inconsistent: retention may have run in the middle of the listing.
   const isOutdated = listing.histories.some(
     ({ backups, listed }) => backups.length > 0 && listed.backups.length === 0,
   );
@@ -221,7 +223,7 @@ export function ignoreFlaw(error: unknown): undefined {
   if (!isFlaw(error)) throw error;
 }
 
-/** The header of the state in a backup, or undefined if that is flawed. */
+/** Reads the snapshot header from a backup, or returns undefined if the backup is unreadable. */
 export async function headerOf(
   store: S3Backups,
   key: string,

@@ -118,7 +118,7 @@ async function endsAt(
     const { value: next } = await child.archive.read(child.listed.segments.slice(0, 1)).next();
     let at = 0;
     for await (const { entries } of parent.archive.read(names)) {
-      // A follower that has not applied the fork may still upload what its leader wrote before it.
+      // A lagging follower may upload entries to the parent history even after the fork.
       const isLate = (names[at++]!.modified ?? 0) >= child.storedAt[0]!;
       const isKnown = ({ index, kind, term }: ArchivedEntry): boolean =>
         index <= shared || kind === 'noop' || (isLate && term === next?.entries[0]?.term);

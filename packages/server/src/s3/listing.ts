@@ -124,7 +124,7 @@ async function assertNoneSkipped(
   const folder = `${name}/`;
   const isSkipped = (key: string): boolean =>
     isBefore(after, key) && isBefore(key, folder) && ![...seen].some((one) => one.startsWith(key));
-  // A page that goes beyond the folder, or ends before it, shows that the store sorts by bytes.
+  // The store evidently sorts by bytes if the page has a key after the folder, or ends before it.
   const showsOrder = keys.some((key) => isBefore(folder, key) || !keys.includes(folder));
   const mayHideOne = page.hasMore === 'yes' && !showsOrder;
   if (mayHideOne || keys.some(isSkipped)) throw unsorted(transfer);

@@ -163,7 +163,7 @@ export class Transfer {
 
   #patience(error: unknown, failingSince: number): number {
     const { patience } = this.limits;
-    // An endpoint that has never answered is more likely wrong than down.
+    // Give up sooner if the endpoint has never answered, since it is probably misconfigured.
     if (!this.connection.hasAnswered)
       return isAbsent(error) ? 0 : Math.min(patience, LIMITS.patience);
     return patience && Math.max(patience, Math.min(failingSince - this.#began, LONG_PATIENCE));

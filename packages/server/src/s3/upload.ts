@@ -184,7 +184,7 @@ const isFips = (): boolean => getFips() === 1;
 
 interface Digests {
   /**
-   * Buckets with Object Lock require this. Every store supports MD5, but Node under FIPS does not.
+   * Buckets with Object Lock require a checksum. MD5 works everywhere except in Node's FIPS mode.
    */
   readonly checksum: { readonly ContentMD5: string } | { readonly ChecksumCRC32: string };
   readonly sha256: string;

@@ -97,8 +97,8 @@ export class FailureSaver {
   }
 
   /**
-   * Saves and explains the first failure of each finding, and then saves the earliest of the
-   * others, as long as `hasTime` allows.
+   * Saves and explains the first failure of each finding. Then saves further failures, earliest
+   * first, as long as `hasTime` allows.
    */
   detail(units: readonly UnitResult[], hasTime: () => boolean): DetailedFailure[] {
     const firsts = byFinding(units, (unit) => unit)

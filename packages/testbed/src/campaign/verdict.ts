@@ -78,7 +78,7 @@ function passMessage({ known, tolerated }: CampaignResult['tally']): string {
     ...(expected > 0 ? [`expected violations, in ${runsText(expected)}`] : []),
   ];
   if (parts.length > 0) return `only ${parts.join(', and ')}`;
-  // A search may have met a known finding, although no run has ended at one.
+  // A search may have hit a known finding and continued, so that no run ended with it.
   return tolerated.length > 0 ? 'only known findings' : 'no rule was violated';
 }
 

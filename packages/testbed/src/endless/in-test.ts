@@ -27,7 +27,7 @@ const SECOND_LOOK_MS = 300_000;
  * shrinking fail quickly.
  */
 const LIMITS_OF_KNOWN = [250, 2_000];
-/** At the time limit, a call that has lasted this long is taken to be the cause. */
+/** When a test times out, a handler call that has run for this long is reported as the cause. */
 const SUSPECT_MS = 1_000;
 
 /** For each config in which a handler has hung: that handler and the error message. */

@@ -128,7 +128,7 @@ export class RunsWithoutCluster implements WithoutCluster {
       const { steps } = search;
       // The search defers some checks, so a replay with all checks may fail differently.
       found = (isSetAside(thrown.identity()) ? null : this.#replay(plan, steps).failure) ?? thrown;
-      // If the initial state fails, there is no other state to go on from.
+      // A failure of the initial state cannot be skipped, since the search has no other state.
       if (steps.length === 0 || !isSetAside(found.identity())) return false;
       met.set(identityText(found.identity()), found.identity());
       return true;

@@ -1,6 +1,6 @@
 /**
- * The calls of a scenario or a kept test, which were written for code that may have changed since.
- * A call that a fix has made impossible is skipped with a note. One that no longer fits the
+ * Runs the scripted calls of a scenario or a regression test, although the code may have changed
+ * since. A call that a fix has made impossible is skipped with a note. One that no longer fits the
  * definition fails the run, since it would pass without testing anything.
  */
 import type { UserClient } from 'seedraft/sim';

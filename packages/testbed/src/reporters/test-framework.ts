@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { foldersUp } from '#support/package-manager';
 
-/** `init` writes these files, which need vitest even before it is installed. */
+/** The test files that `seedraft init` writes. They imply vitest even before it is installed. */
 const VITEST_USERS = ['seedraft.test.ts', 'seedraft.test.mts'];
 
 /** Returns the module that exports `test`: that of the project's runner, or else Node's own. */

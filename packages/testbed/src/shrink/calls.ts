@@ -39,7 +39,7 @@ function callOf({ f, input: sent }: ClientOperation, own: UserSystem): Omit<Writ
   };
 }
 
-/** With tables: returns calls that have the same finding without a cluster, or null. */
+/** With tables: returns a plan that reproduces the finding without a cluster, or null. */
 export function withoutCluster(
   plan: Plan,
   operations: readonly ClientOperation[],
@@ -96,7 +96,7 @@ export function withOperations(
   return withWritten(plan, calls);
 }
 
-/** Removes the written calls that come after the failure, which a test could not send in time. */
+/** Drops the scripted calls that were not sent before the failure ended the run. */
 export function withSentCalls(plan: Plan, own: UserSystem): Plan {
   const { calls, clients } = plan.workload;
   if (calls === undefined) return plan;

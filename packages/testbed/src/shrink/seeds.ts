@@ -18,12 +18,12 @@ import {
 import { derived, identityText, isFailure } from '#simulator';
 import { membersOf, planOptionsFor, scenarioOf } from './scenario.ts';
 
-/** A scenario, and how its seeds 1 to `tried` have ended. */
+/** A scenario, and how many of its seeds from 1 to `tried` reproduced the failure. */
 export interface SeedSample {
   readonly scenario: ScenarioInput;
   readonly tried: number;
   readonly failed: number;
-  /** The other findings at which seeds have ended. */
+  /** The other bugs that some of these seeds hit instead. */
   readonly others: readonly FindingIdentity[];
   /** Whether the scenario fails under the seed of the shrunk run. */
   readonly failsAsShrunk: boolean;
@@ -48,7 +48,7 @@ const COST_OF_START = 200;
  */
 const COST_OF_ORIGINAL = 4;
 
-/** The number of seeds of which `WANTED_FAILURES` are likely to fail. */
+/** How many seeds the test must run for about `WANTED_FAILURES` of them to hit the bug. */
 export const seedsFor = ({ tried, failed }: SeedSample): number =>
   failed === 0 ? tried : Math.min(MAX_SEEDS, Math.ceil((tried * WANTED_FAILURES) / failed));
 

@@ -85,7 +85,7 @@ export function shrinkRun(
   return shrunkRunOf({ ...smallest, sample }, raw, options);
 }
 
-/** Yields ever better samples of the seeds for the test, or none if it needs no seeds. */
+/** Yields increasingly reliable seed samples for the regression test, or none if it needs none. */
 export function samplesFor(
   { plan, timed: shrunk = plan }: Pick<Smallest, 'plan' | 'timed'>,
   original: Plan,

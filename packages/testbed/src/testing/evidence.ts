@@ -36,8 +36,8 @@ export class Evidence {
   }
 
   /**
-   * Returns the last lines of a failure's message. `again` is the runner's command for this test.
-   * Never throws, since an error here must not hide the failure.
+   * Saves a failed run, and returns the replay instructions for its error message. `again` is the
+   * command that reruns this test. Never throws, since an error here must not hide the failure.
    */
   keep(run: FailedRun, again?: string): string[] {
     try {

@@ -119,7 +119,7 @@ export interface SeedRun {
     readonly result: RunResult;
     /** Saves and diagnoses a run that did not pass. */
     readonly details: () => FailureDetails;
-    /** If the run has ended at a known finding, this names it with its reason. */
+    /** The name and reason of the known finding that ended the run, or null. */
     readonly known: string | null;
   };
 }

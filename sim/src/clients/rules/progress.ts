@@ -37,7 +37,7 @@ interface KnownConnection {
   quietSince: number;
   /** When bytes or a receipt last arrived, or the client was thawed. */
   movedAt: number;
-  /** The time up to which bytes have moved at well above the least bandwidth. */
+  /** The time up to which this connection has kept up twice the minimum bandwidth. */
   flowedUntil: number;
   /** The bytes in the member's latest receipt, or -1 before the first. */
   confirmed: number;

@@ -106,7 +106,7 @@ export function chooseServer(
   );
 }
 
-/** For a fault that strikes later, `all` includes the machines that are down now. */
+/** Like `resolve`, but `all` includes hosts that are down now. For faults that strike later. */
 export const resolveWithDown = (
   world: FaultWorld,
   word: string,

@@ -194,7 +194,7 @@ export class Archive implements Observer {
 
   /** The indexes within the retention that `before` can restore, and `after` cannot. */
   #missedBy(after: StoredArchive, { catalog }: StoredArchive): Index[] {
-    // Clocks are read in whole ms.
+    // Add a margin of 2 ms, since clocks are read in whole milliseconds.
     const since = this.#world.now - this.#plan.retention + 2000;
     const first = catalog.backups.findLast(({ copiedAt }) => copiedAt <= since)?.index ?? 0;
     const left = after.catalog.ranges();

@@ -1,4 +1,4 @@
-/** `logsAgree` was broken. The diagnosis is how each of the two entries came into its log. */
+/** Diagnoses a violation of `logsAgree`, by showing how each conflicting entry got into its log. */
 import { isSame, type Path, stepOf as pathStepOf } from '../../values/compare.ts';
 import { isRecord } from '../../values/copy.ts';
 import { shown } from '../../values/show.ts';
@@ -22,7 +22,7 @@ export function logConflict(
     return { commit: { event: last.event, why }, history: historyOf(entry, steps) };
   });
   const commits = sides.map(({ commit }) => commit);
-  // A later step takes the place of an earlier one of the same event.
+  // If two steps belong to the same event, the later one in this list is shown.
   const steps = [...sides.flatMap(({ history }) => history), ...commits];
   const labels: StateComparison['labels'] =
     first.member === later.member ? ['before', 'after'] : [first.member, later.member];

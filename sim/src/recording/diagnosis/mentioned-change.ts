@@ -16,10 +16,10 @@ interface Candidate {
   readonly score: number;
 }
 
-/** If numbers follow these words, the other numbers of the message are not positions in a list. */
+/** If a message has a number after one of these words, only such numbers count as list indexes. */
 const INDEX_WORDS = ['index', 'slot', 'position', 'entry', 'instance'];
 const MAX_FIELDS = 20;
-/** The score of a mentioned key. Mentioned fields score 1 each, so they only break a tie. */
+/** The score for a key that the message mentions. A mentioned field scores 1, to break ties. */
 const KEY = 100;
 
 const isNumbered = (step: string): boolean => /^(\[|\.\w+\()"?\d+"?[\])]$/.test(step);

@@ -6,7 +6,7 @@ import type { Action, RecordedEvent, Recording } from '../format/recording.ts';
 import { EventReasons } from './event-reasons.ts';
 import { combined, major, minor, type Reason } from './reason.ts';
 
-/** What the store reports with each kind of event, except for the writes of the log. */
+/** The description of each kind of disk event, other than log writes. */
 const REPORTS: Partial<Record<RecordedEvent['kind'], string>> = {
   SnapshotWritten: 'a part of a snapshot is written',
   SnapshotSealed: 'a snapshot is sealed',

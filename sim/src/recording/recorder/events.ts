@@ -41,7 +41,10 @@ export const recordEvents = (
   endpointLabel = endpointName,
 ): RecordedEvent[] => choices.map(eventRecorder(choices, messages, actions, endpointLabel));
 
-/** Returns a function that must get each choice once, in order. `choices` may grow meanwhile. */
+/**
+ * Returns a function that turns each scheduler choice into a recorded event. Call it once for each
+ * choice, in order. `choices` may grow between calls.
+ */
 export function eventRecorder(
   choices: readonly Choice[],
   messages: Messages,

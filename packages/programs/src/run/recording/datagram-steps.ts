@@ -27,7 +27,7 @@ export function datagramsDuring({ messages }: Journal, began: Entry, ended?: Ent
   return messages.filter(isOwn).slice(0, MAX_OF_OPERATION);
 }
 
-/** The last datagrams for a host that were lost, and the last that it read twice. */
+/** The most recent datagrams to a host that were lost or delivered twice. */
 export function mishapsOf({ messages }: Journal, host: string): Message[] {
   const own = messages.filter(({ to }) => to === host);
   return [
@@ -36,7 +36,7 @@ export function mishapsOf({ messages }: Journal, host: string): Message[] {
   ];
 }
 
-/** What became of a datagram that nobody has read. */
+/** Describes why a datagram was never read. */
 export const fateOf = ({ lost }: DatagramFacts): string =>
   lost === null ? 'it is not read by the end' : LOSSES[lost.reason];
 

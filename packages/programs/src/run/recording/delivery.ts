@@ -8,7 +8,7 @@ import type { Journal, Message } from './journal.ts';
 
 export interface Delivery {
   readonly value: string;
-  /** The messages that carried the value as far as it got. */
+  /** The chain of messages that carried the value, up to the last host that it reached. */
   readonly messages: readonly Message[];
   /** The last of `messages`, if it was sent to the target host but never read. */
   readonly lost: Message | null;
@@ -17,7 +17,7 @@ export interface Delivery {
 
 const MAX_HOPS = 6;
 const MAX_VALUES = 3;
-/** The types of protocols in which a message need not have an answer. */
+/** The message types for which no reply is expected. */
 const ONE_WAY: ReadonlySet<string> = new Set(['data', 'WebSocket', 'UDP']);
 
 export const isOneWay = ({ type }: Message): boolean => ONE_WAY.has(type);

@@ -31,7 +31,7 @@ export class Cursor {
   readonly #lower: Bound | null;
   readonly #upper: Bound | null;
   readonly #isReverse: boolean;
-  /** How many rows the limit still allows. A seek does not change that. */
+  /** How many more rows the iterator's `limit` allows. Seeking does not reset it. */
   #left: number;
   #from: Bound | null | 'end';
 

@@ -157,8 +157,8 @@ export class Handle {
   }
 
   /**
-   * Real writes run in several threads. They nearly always keep the order of their calls, but one
-   * can overtake another. Here that happens only while the disk is slow.
+   * Applies writes in the order of their calls. Real writes run on a thread pool and can
+   * occasionally overtake each other, which is simulated only while the disk is slow.
    */
   #inTurn(wait: Wait, apply: () => void): Promise<void> {
     const host = this.#host;

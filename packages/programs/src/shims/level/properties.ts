@@ -4,7 +4,7 @@ import type { SimulatedLevel } from '#simulator';
 import { BINARY_KEYS } from './values.ts';
 
 const LEVELS = [0, 1, 2, 3, 4, 5, 6];
-/** An empty memtable has one block of memory. */
+/** The memory usage that LevelDB reports for an empty memtable: one block. */
 const BLOCK_BYTES = 4104;
 
 const STATS_HEAD = `                               Compactions

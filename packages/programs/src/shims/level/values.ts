@@ -28,7 +28,7 @@ export function keyOf(given: Encoded): string {
   return typeof given === 'string' && isAscii(given) ? given : BINARY_KEYS.decode(bytesOf(given));
 }
 
-/** Returns text, or a Buffer with memory of its own. */
+/** Converts bytes to a string, or to a Buffer that is a copy. */
 export function encoded(bytes: Uint8Array, isText: boolean): Encoded {
   return isText ? viewOf(bytes).toString() : viewOf(new Uint8Array(bytes));
 }

@@ -78,7 +78,7 @@ function assertOptions(options: Values): void {
 
 export function dgramOf(host: ThreadHost): object {
   const real = (realModule('dgram').Socket as { prototype: Methods }).prototype;
-  // Node's `bind` would otherwise load this while a program runs.
+  // Preload `cluster`, which Node's `bind` would otherwise load during a simulated run.
   realModule('cluster');
   keys ??= keysOf(real);
   const { state, owner } = keys;

@@ -6,7 +6,7 @@ import { runningThread } from '../thread-host.ts';
 import { wrapMethod } from './methods.ts';
 
 const created = new WeakMap<object, Trace>();
-/** `emitted` is null if the event had a listener. */
+/** The emitter of each error and, if the event had no listener, the stack of the `emit` call. */
 const emissions = new WeakMap<
   object,
   { readonly emitter: object; readonly emitted: Trace | null }

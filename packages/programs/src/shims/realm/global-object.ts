@@ -61,7 +61,7 @@ let listed: ReadonlySet<string> = new Set();
 const pure = new Map<string, readonly [PropertyDescriptor, unknown]>();
 let isPureIntact = (): boolean => true;
 
-/** Call before a run, with the names of the globals that have no accessor. */
+/** Records the real globals before a run. `names` are those not redirected to each thread. */
 export function watchAssignments(names: readonly string[]): void {
   listed = new Set(Object.keys(real));
   const known = names.filter((name) => name in real);

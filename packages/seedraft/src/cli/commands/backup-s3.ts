@@ -51,7 +51,7 @@ export type S3CheckResult =
       readonly outcome: 'ok';
       readonly file: string;
       readonly fileBytes: number;
-      /** Present if an archive continues the backup. */
+      /** The backup's history, if archived log entries follow the backup. */
       readonly history?: StoredHistory;
     } & Pick<CheckedBackup, 'about' | 'chunks'>)
   | { readonly outcome: 'refused'; readonly code: string; readonly sentence: string };

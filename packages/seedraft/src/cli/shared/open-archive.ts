@@ -151,7 +151,9 @@ function noteSuccession(line: readonly StoredHistory[], chosen: StoredHistory): 
 
 export interface SelectedBackup {
   readonly key: string;
-  /** The backup's history, if it has one and it was looked for. */
+  /**
+   * The history to which the backup belongs. Undefined if it has none, or if it was not looked up.
+   */
   readonly history: StoredHistory | undefined;
 }
 
@@ -205,7 +207,7 @@ export async function backupWithHistory(
   return chosen === owner && !chosen.hasArchive ? { key, history: chosen } : newestOf(chosen);
 }
 
-/** With `--latest`, a named backup stands for itself and the whole archive after it. */
+/** Selects a backup given by name. With `--latest`, all archived entries after it are included. */
 async function namedBackup(location: OpenedLocation, flags: ArchiveFlags): Promise<SelectedBackup> {
   const { backups, key } = location;
   const mayHaveArchive = flags.history !== undefined || (await backups.historyOf(key)) !== '';

@@ -41,8 +41,8 @@ const weightIn = (given: WorkloadPlan['operations'], f: string): number =>
   given === undefined ? 1 : Object.hasOwn(given, f) ? given[f]! : 0;
 
 /**
- * As in a cluster, a query that the `current` version has removed is never called. `given` are
- * the scenario's weights, which multiply the drawn ones.
+ * Draws weights for the operations, and multiplies them by the scenario's weights `given`. As in a
+ * cluster, queries that the `current` version has removed are left out.
  */
 export function drawMix(
   random: Random,

@@ -75,7 +75,8 @@ export class Search {
 
   /**
    * `budget` is in operations. If this throws MachineFailure, `steps` reproduces the failure. A
-   * failure that `isSetAside` accepts only ends its sequence, and the search goes on from another.
+   * failure that `isSetAside` accepts ends only the current sequence of steps, and the search
+   * continues.
    */
   run(budget: number, isSetAside: (failure: MachineFailure) => boolean): void {
     this.#budget = budget;

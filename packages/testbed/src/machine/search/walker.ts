@@ -127,7 +127,7 @@ export class Walker implements Situation {
     this.known = new Known(from?.known ?? guide.sources);
     [this.#path, this.accepted, this.#listed] = [from?.path, [], undefined];
     this.last = from?.last;
-    // A failure may have ended a step or a burst halfway.
+    // Reset these, since a failure may have interrupted a step or a burst of calls.
     [this.#running, this.#burst] = [undefined, undefined];
     session.overhead += 0.1 + this.runner.rows.size / COPIED_ROWS;
     this.#clients =
