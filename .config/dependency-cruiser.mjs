@@ -261,7 +261,7 @@ export default {
       name: 'not-to-tests',
       severity: 'error',
       from: { path: '^(sim|packages)/' },
-      to: { path: '^test/' },
+      to: { path: '^(test|scripts)/' },
     },
     { name: 'resolves', severity: 'error', from: {}, to: { couldNotResolve: true } },
   ],

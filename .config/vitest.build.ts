@@ -11,7 +11,7 @@ const IS_BUILT = Symbol.for('seedraft.isBuilt');
 export default function build({ vitest }: TestProject): void {
   if (IS_BUILT in vitest) return;
   const options = { cwd: root, stdio: 'inherit' } as const;
-  const { status } = spawnSync(process.execPath, ['test/tools/build.mjs'], options);
+  const { status } = spawnSync(process.execPath, ['scripts/build.mjs'], options);
   if (status !== 0) throw new Error('The build failed (above): no test was run.');
   Object.assign(vitest, { [IS_BUILT]: true });
 }

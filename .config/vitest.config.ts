@@ -17,7 +17,7 @@ import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { SIMULATOR_FLAGS } from '../packages/support/src/simulator-flags.ts';
 import { flagsFor } from '../packages/support/src/v8-flags.ts';
-import { RECORDED, readCosts } from '../test/tools/costs.mjs';
+import { RECORDED, readCosts } from '../scripts/costs.mjs';
 import { CostReporter } from './vitest.costs.ts';
 import { replaceableForks } from './vitest.pool.ts';
 

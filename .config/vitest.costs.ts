@@ -1,6 +1,6 @@
 /** Ends a run with its costliest test files, and those that grew. vitest.setup.ts measures them. */
 import type { Reporter, TestModule, Vitest } from 'vitest/node';
-import { compareCosts, MEASURED, RECORDED, readCosts, updateCosts } from '../test/tools/costs.mjs';
+import { compareCosts, MEASURED, RECORDED, readCosts, updateCosts } from '../scripts/costs.mjs';
 
 const SHOWN = 20;
 

@@ -6,8 +6,8 @@ COPY packages packages
 COPY sim sim
 COPY scenarios scenarios
 COPY examples examples
-COPY test test
-RUN npm ci --ignore-scripts && npm run build
+COPY scripts scripts
+RUN npm ci --ignore-scripts && npm run build -- packages/seedraft
 # Backups to S3 need the SDK. As a dependency it survives the pruning, in its locked version.
 RUN npm pkg set 'dependencies.@aws-sdk/client-s3=*' \
   && npm pkg delete 'devDependencies.@aws-sdk/client-s3' 'peerDependencies.@aws-sdk/client-s3' \

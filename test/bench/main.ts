@@ -1,5 +1,5 @@
 /**
- * `npm run bench [-- --json] [core|simulator|programs|servers|check|store|client|machine]` measures
+ * `npm run bench [-- --json] [simulator|programs|servers|check|store|client|machine]` measures
  * each speed beside another implementation or a baseline in the same run. It only prints, and never
  * fails for being slow. `campaigns`, `services`, `search`, `steps`, `protocols`, `tables`,
  * `archive`, `live`, `start` and `failover` take minutes, and run only if they are named.
@@ -10,7 +10,6 @@ import { benchArchive } from './archive.ts';
 import { benchCampaigns, reportServices } from './campaigns/report.ts';
 import { benchSearch } from './campaigns/search.ts';
 import { benchClient } from './client.ts';
-import { benchCore } from './core.ts';
 import { benchFailover } from './failover.ts';
 import { benchCheck } from './linearizability.ts';
 import { benchCounters, benchPauses } from './machine.ts';
@@ -72,17 +71,6 @@ if (positionals.includes('failover')) {
     all[how] = outages;
   }
   report.failover = all;
-}
-if (wants('core')) {
-  say('\ncore, 3 members in memory, 64-byte proposals, against @coaty/consensus.raft 1.0.0');
-  report.core = [1, 64].map((batch) => {
-    const results = benchCore(batch, rounds);
-    say(
-      `  batch ${String(batch).padStart(2)}: ${whole(results.ours)} committed entries/s, peer ${whole(results.peer)}: ${results.ratio.toFixed(1)}x; ` +
-        `${results.ourMessagesPerEntry.toFixed(3)} messages an entry, peer ${results.peerMessagesPerEntry.toFixed(3)}`,
-    );
-    return results;
-  });
 }
 if (wants('simulator')) {
   say('\nsimulator, by CPU time of one core, every rule on');

@@ -104,20 +104,6 @@ export async function interleaveAsync(
 }
 
 /**
- * Calls `work` (which returns how much it did) for about `milliseconds`; returns how much a second.
- */
-export function perSecond(milliseconds: number, work: () => number): number {
-  const began = performance.now();
-  let done = 0;
-  let elapsed = 0;
-  do {
-    done += work();
-    elapsed = performance.now() - began;
-  } while (elapsed < milliseconds);
-  return (done * 1000) / elapsed;
-}
-
-/**
  * How much `work` (which returns how much it did) does in a second of CPU time, its share of
  * compiling and collecting included.
  */

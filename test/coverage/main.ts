@@ -1,4 +1,4 @@
-/** `npm run coverage` shows what the tests reach. See docs/project/development.md. */
+/** `npm run coverage` shows what the tests reach. See test/README.md. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';

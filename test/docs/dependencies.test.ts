@@ -1,4 +1,4 @@
-/** Proves: package.json follows the policy on versions that docs/project/development.md states. */
+/** Proves: package.json follows the policy on versions that CONTRIBUTING.md states. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
@@ -14,7 +14,7 @@ function kindOf(version) {
 }
 
 test('every runtime dependency has the kind of version that the table gives it', () => {
-  const rows = read('docs/project/development.md').matchAll(/^\| (.+) \| (exact|caret) \|/gm);
+  const rows = read('CONTRIBUTING.md').matchAll(/^\| (.+) \| (exact|caret) \|/gm);
   const stated = [...rows].flatMap(([, names, kind]) =>
     names.split(', ').map((name) => [name.replaceAll('`', ''), kind]),
   );

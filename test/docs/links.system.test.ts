@@ -12,10 +12,12 @@ const everything = entriesBelow('');
 const pages = everything.filter((entry) => entry.endsWith('.md'));
 const { scripts } = JSON.parse(read('package.json'));
 const PACKAGES = readdirSync(path.join(ROOT, 'packages')).join('|');
-const PATH = new RegExp(`^(packages|sim|test|examples|docs|deploy|(${PACKAGES})/src)/[\\w./-]+$`);
+const PATH = new RegExp(
+  `^(packages|sim|test|examples|docs|deploy|scripts|(${PACKAGES})/src)/[\\w./-]+$`,
+);
 
-/** test/tools/packing.mjs checks the links in the real package, which takes much longer. */
-const NOT_PACKED = /^(test|(packages\/\w+|sim)\/src)\b/;
+/** scripts/packing.mjs checks the links in the real package, which takes much longer. */
+const NOT_PACKED = /^(test|scripts|(packages\/\w+|sim)\/src)\b/;
 
 const FILE = /^[\w./-]+(\.(tsx?|mjs|css|html)|\/)$/;
 

@@ -3,7 +3,7 @@
  *
  * - `sh`: each line must succeed, or end in a comment such as `# exit 10`.
  * - `sh terminal`: runs in the background until the page ends.
- * - `sh clone`: needs a clone of the repository, and is left to test/tools/readme.mjs.
+ * - `sh clone`: needs a clone of the repository, and is left to scripts/readme.mjs.
  * - `ts file.ts` (any language, with a name): writes the file.
  * - `diff file.ts`: changes the file.
  * - `text output`: must equal the stdout of the command before it. `text output head` is only its
@@ -43,7 +43,7 @@ test('no page shows output that is not compared', () => {
   expect(uncompared).toEqual([]);
 });
 
-test('getting started installs by the lines of the README, which test/tools/readme.mjs runs', () => {
+test('getting started installs by the lines of the README, which scripts/readme.mjs runs', () => {
   const [install] = /^```sh clone\n[^`]*```$/m.exec(read('docs/getting-started.md'));
   expect(read('README.md')).toContain(install);
 });

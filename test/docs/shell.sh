@@ -36,7 +36,7 @@ apply() {
   printf '%s\n' "${text%%"$old"*}$new${text#*"$old"}" >"$1"
 }
 
-# clone <COMMANDS: they need a clone of the repository, and test/tools/readme.mjs runs them.
+# clone <COMMANDS: they need a clone of the repository, and scripts/readme.mjs runs them.
 clone() { :; }
 
 # terminal <COMMANDS: runs them in the background, and returns at their first output on stdout.

@@ -71,7 +71,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   },
   newest: {
     title: 'the packed package with the newest test tools',
-    command: 'test/tools/packing.mjs --with vitest@latest fast-check@latest typescript@latest',
+    command: 'scripts/packing.mjs --with vitest@latest fast-check@latest typescript@latest',
     smoke: INSTALLS,
   },
   tables: {

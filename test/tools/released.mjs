@@ -17,7 +17,7 @@ import { homedir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { link } from './link/link.mjs';
+import { link } from '../../scripts/link/link.mjs';
 
 const RELEASES = {
   '0.1.0': 'cd545c33b1da1215e9a00adf64385cf3db92e858',
@@ -100,7 +100,6 @@ async function build() {
     execFileSync('tar', ['-x'], { cwd: partial, input: archive() });
     const quietly = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
     run(partial, 'npm', 'ci', '--omit=dev', ...quietly);
-    //
     // This checkout's compiler and types will do, because a release needs no second type check.
     const types = path.join(partial, 'node_modules/@types');
     rmSync(types, { recursive: true, force: true });

@@ -23,6 +23,6 @@ export function copyRepository(copy: string): void {
 
 /** Makes the changes to the modules in a copy's `dist/tsc` take effect. */
 export async function linkCopy(copy: string): Promise<void> {
-  const linker = pathToFileURL(path.join(ROOT, 'test/tools/link/link.mjs')).href;
+  const linker = pathToFileURL(path.join(ROOT, 'scripts/link/link.mjs')).href;
   await ((await import(linker)) as { link(root: string): Promise<void> }).link(copy);
 }

@@ -2,7 +2,7 @@
  * Type checks that also work for values from another realm. Each `vm` context has its own built-in
  * classes: under Jest, for example, objects from `structuredClone` or `assert` fail `instanceof`.
  */
-/* eslint-disable no-restricted-globals -- the classes are only compared with; nothing is called. */
+// biome-ignore-all lint/style/noRestrictedGlobals: the classes are compared, never called.
 
 /** Values from this realm are ruled out by `instanceof Object`, and skip the slower tag check. */
 const isForeign = (value: unknown, tag: string): boolean =>

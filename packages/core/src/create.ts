@@ -65,7 +65,7 @@ export function completeOptions(options: CreateOptions): RaftOptions {
 }
 
 function randomSeed(): number {
-  // eslint-disable-next-line no-restricted-properties -- the driver chose not to give a seed.
+  // biome-ignore lint/nursery/noJsRestrictedProperties: the driver chose not to give a seed.
   return Math.floor(Math.random() * 0x1_0000_0000);
 }
 

@@ -66,7 +66,7 @@ export function seal(value: unknown, mayFreeze = true, depth = 0): number {
     for (let n = 0; n < value.length && bytes < Infinity; n += 1)
       bytes += seal(value[n], isOpen, depth + 1);
   } else if (Object.getPrototypeOf(value) === Object.prototype) {
-    // eslint-disable-next-line no-restricted-syntax -- a sum does not depend on the order.
+    // biome-ignore lint/suspicious/noForIn: a sum does not depend on the order.
     for (const key in value) {
       bytes += seal(key) + seal(value[key as keyof object], isOpen, depth + 1);
       if (bytes === Infinity) break;

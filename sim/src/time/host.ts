@@ -3,7 +3,7 @@
  * environment, and functions whose results the engine may choose. Unlike those of ambient.ts they
  * do not throw. They give a run the same zone and locale everywhere, and tell who uses them.
  */
-/* eslint-disable no-restricted-globals -- these are the traps. */
+// biome-ignore-all lint/style/noRestrictedGlobals: these are the traps.
 
 export interface Host {
   /** For messages. */

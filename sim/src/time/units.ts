@@ -32,7 +32,7 @@ export function parseRatio(text: string): number | null {
 /** The start of a day such as 2027-01-31, in ms since 1970 in UTC. */
 export function millisOfDate(date: string): number {
   const [year, month, day] = date.split('-').map(Number);
-  // eslint-disable-next-line no-restricted-globals -- no clock is read.
+  // biome-ignore lint/style/noRestrictedGlobals: no clock is read.
   return Date.UTC(year!, month! - 1, day);
 }
 

@@ -22,6 +22,7 @@ export function isSame(one: unknown, other: unknown): boolean {
   if (Object.is(one, other)) return true;
   if (typeof one !== 'object' || typeof other !== 'object' || !one || !other) return false;
   if (!isSameClass(one, other)) return false;
+  // biome-ignore lint/style/noRestrictedGlobals: no clock is read.
   if (isDate(one)) return one.getTime() === (other as Date).getTime();
   if (isMap(one) || isSet(one)) return isSame([...one], [...(other as Set<0>)]);
   if (Array.isArray(one)) {

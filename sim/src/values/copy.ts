@@ -1,5 +1,5 @@
 /** Copies, encodes and freezes the values of users. */
-/* eslint-disable no-restricted-globals -- states hold users' Dates; no clock is read. */
+// biome-ignore-all lint/style/noRestrictedGlobals: states hold users' Dates; no clock is read.
 import { isDate, isMap, isRecord, isSet, tryEncode } from 'seedraft/codec';
 import { asTable, isTable, shown } from './show.ts';
 

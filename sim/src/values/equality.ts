@@ -36,9 +36,9 @@ export function hasSameBytes(one: Uint8Array, other: Uint8Array): boolean {
   return true;
 }
 
-/* eslint-disable no-restricted-syntax -- The result does not depend on the order of fields. */
 function compareFields(one: Fields, other: Fields, isStrict: boolean): boolean {
   let unmatched = 0;
+  // biome-ignore lint/suspicious/noForIn: the result does not depend on the order of fields.
   for (const name in one) {
     const value = one[name];
     if (value === undefined) {
@@ -48,6 +48,7 @@ function compareFields(one: Fields, other: Fields, isStrict: boolean): boolean {
     if (!compare(value, other[name], isStrict)) return false;
     unmatched += 1;
   }
+  // biome-ignore lint/suspicious/noForIn: the result does not depend on the order of fields.
   for (const name in other) if (isStrict || other[name] !== undefined) unmatched -= 1;
   return unmatched === 0;
 }

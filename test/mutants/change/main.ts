@@ -1,6 +1,6 @@
 /**
  * `npm run mutants -- --since COMMIT` mutates the lines of a change. See
- * docs/project/development.md.
+ * test/README.md.
  */
 import { parseArgs } from 'node:util';
 import { UsageError } from 'seedraft';

@@ -84,7 +84,7 @@ describe('shipped scenarios', () => {
     expect(new Set(names).size).toBe(names.length);
   });
 
-  test('schema.json is what the code says (node test/tools/write-scenario-schema.mjs)', () => {
+  test('schema.json is what the code says (node scripts/write-scenario-schema.mjs)', () => {
     const committed: unknown = JSON.parse(textOf('schema.json'));
     expect(committed).toEqual(JSON.parse(JSON.stringify(scenarioJsonSchema())));
   });

@@ -52,14 +52,15 @@ function hasValue(value: unknown, copy: unknown): boolean {
   return isSame(sorted(copyOf(value), 'everything'), sorted(copy, 'everything'));
 }
 
-/* eslint-disable no-restricted-syntax -- The result does not depend on the order of fields. */
 function hasFields(value: Fields, copy: Fields): boolean {
   let unmatched = 0;
+  // biome-ignore lint/suspicious/noForIn: the result does not depend on the order of fields.
   for (const key in value) {
     const field = value[key];
     if (field !== copy[key] && !hasValue(field, copy[key])) return false;
     if (copy[key] !== undefined) unmatched += 1;
   }
+  // biome-ignore lint/suspicious/noForIn: the result does not depend on the order of fields.
   for (const key in copy) if (copy[key] !== undefined) unmatched -= 1;
   return unmatched === 0;
 }

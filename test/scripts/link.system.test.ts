@@ -12,12 +12,12 @@ import path from 'node:path';
 import { build } from 'esbuild';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { instrument } from '../../coverage/probes.ts';
-import { ROOT } from '../../mutants/root.ts';
-import { runProgram } from '../command.ts';
-import { temporaryFolder } from '../members.ts';
-import { chunksOf } from './chunks.mjs';
-import { link } from './link.mjs';
+import { chunksOf } from '../../scripts/link/chunks.mjs';
+import { link } from '../../scripts/link/link.mjs';
+import { instrument } from '../coverage/probes.ts';
+import { ROOT } from '../mutants/root.ts';
+import { runProgram } from '../tools/command.ts';
+import { temporaryFolder } from '../tools/members.ts';
 
 const DIST = 'packages/seedraft/dist';
 

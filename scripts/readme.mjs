@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `node test/tools/readme.mjs [FOLDER]` follows the README as a newcomer does, with the Node and
+// `node scripts/readme.mjs [FOLDER]` follows the README as a newcomer does, with the Node and
 // npm in PATH. It clones HEAD, and runs the README's commands as written, up to the start of a
 // cluster. It also runs the line that `npm run fuzz` prints to replay a seed. Needs a registry, or
 // npm's cache. With FOLDER, the built clone is kept as FOLDER/seedraft.
@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = fileURLToPath(new URL('..', import.meta.url));
 const [kept] = process.argv.slice(2);
 const place = path.resolve(kept ?? mkdtempSync(path.join(tmpdir(), 'seedraft-readme-')));
 const clone = path.join(place, 'seedraft');

@@ -26,7 +26,7 @@ import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/co
 import { publint } from 'publint';
 import { writeOldNames } from './old-names.mjs';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = fileURLToPath(new URL('..', import.meta.url));
 const scratch = mkdtempSync(path.join(tmpdir(), 'seedraft-packing-'));
 const tarballs = path.join(scratch, 'tarballs');
 const project = path.join(scratch, 'project');
@@ -324,10 +324,21 @@ async function testOtherPackageManagers() {
   });
 }
 
+/** Clones HEAD and commits the removal of test/, so that a build which needs that folder fails. */
+function cloneWithoutTests() {
+  const clone = path.join(scratch, 'without-tests');
+  const git = (...args) => run(clone, 'git', '-c', 'user.name=test', '-c', 'user.email=', ...args);
+  run(root, 'git', 'clone', '--depth=1', `file://${root}`, clone);
+  git('checkout', '--orphan', 'without-tests');
+  git('rm', '-rfq', 'test');
+  git('commit', '--quiet', '--no-gpg-sign', '--message', 'Remove the tests');
+  return clone;
+}
+
 async function testFromGit(program, ...add) {
-  await step(`${program} ${add.join(' ')} builds it from its repository`, () => {
+  await step(`${program} ${add.join(' ')} builds it from a repository without test/`, () => {
     const folder = emptyProject(`${program}-from-git`);
-    run(folder, program, ...add, `git+file://${root}`);
+    run(folder, program, ...add, `git+file://${cloneWithoutTests()}`);
     expectText(run(folder, 'seedraft', 'run', 'calm', '--seed', '1'), /^PASS /);
   });
 }

@@ -3,9 +3,9 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CostReporter } from '../../.config/vitest.costs.ts';
-import { runProgram } from './command.ts';
-import { compareCosts, RECORDED, readCosts } from './costs.mjs';
-import { temporaryFolder } from './members.ts';
+import { compareCosts, RECORDED, readCosts } from '../../scripts/costs.mjs';
+import { runProgram } from '../tools/command.ts';
+import { temporaryFolder } from '../tools/members.ts';
 
 test.each([0.5, 1, 3])(
   'on a host that takes %s times as long, the same files have grown',
@@ -31,9 +31,13 @@ test('the record gets the whole files of several runs, and a later run is compar
     reporter.onTestRunEnd([{ relativeModuleId, meta: () => ({ cpuSeconds }), diagnostic }]);
   };
   const record = () =>
-    runProgram(process.execPath, [path.join(import.meta.dirname, 'record-costs.mjs')], {
-      cwd: root,
-    });
+    runProgram(
+      process.execPath,
+      [path.join(import.meta.dirname, '../../scripts/record-costs.mjs')],
+      {
+        cwd: root,
+      },
+    );
 
   expect((await record()).code).toBe(1);
   run('a', 10.04);

@@ -11,4 +11,4 @@ if (process.argv.length === 2) {
   process.argv.push(...SHORT);
 }
 process.argv.splice(2, 0, 'fuzz');
-await import('../../packages/seedraft/bin/seedraft.js');
+await import('../packages/seedraft/bin/seedraft.js');
