@@ -97,7 +97,7 @@ export interface CallerOptions<Caller> {
   readonly schema: Schema<unknown, Caller>;
   /**
    * May do I/O. For a token that is not valid, it throws or returns undefined. If it cannot tell,
-   * it returns `reject('TRY_AGAIN')`.
+   * it returns `reject('TRY_AGAIN', cause)`, and the member logs the cause.
    */
   readonly fromToken: (token: string) => unknown;
   /** Callers for the simulator, in place of those that it draws. */

@@ -1,7 +1,7 @@
 /**
  * Proves the less common methods of tables, and that misuse gets an error which names its place.
  */
-import { defineMachine, table } from 'seedraft';
+import { defineMachine, reject, table } from 'seedraft';
 import { expect, test, vi } from 'vitest';
 import {
   checkInvariants,
@@ -77,6 +77,16 @@ test.each([
   expect(await alone.machine.callers.of('hunter2')).toMatchObject({ code: 'UNAUTHORIZED' });
   expect(alone.failures).toEqual([expect.stringContaining(text)]);
   expect(JSON.stringify(alone.reports)).not.toContain('hunter2');
+});
+
+test('the cause of a TRY_AGAIN from fromToken is logged without the token, and not sent to the client', async () => {
+  const fromToken = (token) => reject('TRY_AGAIN', new Error(`no key for ${token}`));
+  const alone = started({ caller: { schema: anything, fromToken } });
+  expect(await alone.machine.callers.of('hunter2')).toEqual({
+    code: 'TOKEN_UNCHECKED',
+    reason: expect.not.stringContaining('no key'),
+  });
+  expect(alone.failures).toEqual([expect.stringContaining('no key for <token>')]);
 });
 
 test('an import into an unknown table lists the tables', () => {

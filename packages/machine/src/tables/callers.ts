@@ -115,23 +115,30 @@ export class Callers {
     try {
       const returned = await fromToken(token);
       if (returned === undefined || returned === null) return INVALID;
-      if (returned instanceof Rejection) return returned.code === 'TRY_AGAIN' ? UNCHECKED : INVALID;
+      if (returned instanceof Rejection) {
+        if (returned.code !== 'TRY_AGAIN') return INVALID;
+        if (returned.details !== undefined) this.#report(returned.details, token);
+        return UNCHECKED;
+      }
       const parsed = parseInput(schema, returned);
       if (parsed.ok) return callerOf(parsed.value);
       throw new TypeError(`what it returned does not fit caller.schema: ${parsed.message}`);
     } catch (thrown) {
-      const { message, frames } = errorOf(thrown);
-      const hidden = (text: string): string => text.replaceAll(token, '<token>');
-      const error = { message: hidden(message), frames: frames.map(hidden) };
-      this.#supervisor().onTransaction({
-        kind: 'caller',
-        name: '',
-        milliseconds: 0,
-        outcome: 'failed',
-        error,
-      });
+      this.#report(thrown, token);
       return INVALID;
     }
+  }
+
+  #report(cause: unknown, token: string): void {
+    const { message, frames } = errorOf(cause);
+    const hidden = (text: string): string => text.replaceAll(token, '<token>');
+    this.#supervisor().onTransaction({
+      kind: 'caller',
+      name: '',
+      milliseconds: 0,
+      outcome: 'failed',
+      error: { message: hidden(message), frames: frames.map(hidden) },
+    });
   }
 
   /** Calls `onCaller` once, and `onEnd` when the token no longer authenticates that caller. */

@@ -24,7 +24,7 @@ type Kind = TransactionReport['kind'];
 
 const CONSEQUENCES: Partial<Record<Kind, string>> = {
   effect: 'failed, and is tried again',
-  caller: 'threw, so a token was refused',
+  caller: 'failed, so a request was refused',
 };
 
 const RELOADS =
