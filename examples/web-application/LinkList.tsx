@@ -1,6 +1,6 @@
 import { useState } from 'react';
 import { useLive } from 'seedraft/react';
-import { client } from './client.ts';
+import { client, explain } from './client.ts';
 
 type Links = Awaited<ReturnType<typeof client.queries.tagged>>['links'];
 
@@ -16,7 +16,7 @@ export function LinkList({ tag, before, vote }: Props) {
   const [clicked, setClicked] = useState<Links>([]);
   const from = clicked.at(-1)?.id;
   const { data, error } = useLive(client.live.tagged, { tag, before, from });
-  if (error) return <p role="alert">{error.message}</p>;
+  if (error) return <p role="alert">{explain(error)}</p>;
 
   return (
     <>

@@ -1,6 +1,6 @@
 import { type SyntheticEvent, useEffect, useState } from 'react';
 import { useConnection, useLive } from 'seedraft/react';
-import { client, explain, forgetRefusedToken, logIn, logOut } from './client.ts';
+import { client, explain, logIn, logOut, skipRefusedToken, token } from './client.ts';
 import { LinkList } from './LinkList.tsx';
 
 export function Page({ tag }: { tag: string }) {
@@ -10,7 +10,11 @@ export function Page({ tag }: { tag: string }) {
   const [problem, setProblem] = useState('');
   const report = (call: Promise<unknown>) => call.then(() => '', explain).then(setProblem);
   const [url, setUrl] = useState('');
-  useEffect(() => forgetRefusedToken(error), [error]);
+  useEffect(() => {
+    if (error && skipRefusedToken(error)) setProblem(explain(error));
+  }, [error]);
+  // Until the server has answered, a stored token counts as a login.
+  const isLoggedIn = me === undefined ? token() !== undefined : me !== null;
 
   // A form's `action` would clear its fields when it ends, even after a rejection.
   function onShare(event: SyntheticEvent) {
@@ -30,7 +34,7 @@ export function Page({ tag }: { tag: string }) {
 
   return (
     <main>
-      {me ? (
+      {isLoggedIn ? (
         <form key="share" onSubmit={onShare}>
           <input
             name="url"

@@ -4,6 +4,8 @@ import { z } from 'zod';
 import { app, identity, loggedIn, testers, userId } from './app.ts';
 
 export const SESSION_DAYS = 30;
+/** A user's sessions are limited, so that one command can delete them all. */
+const MAX_SESSIONS = 100;
 
 export const commands = {
   register: app.command({
@@ -15,10 +17,13 @@ export const commands = {
   }),
   logIn: app.command({
     access: 'server',
-    input: identity,
+    input: identity.extend({ salt: z.string().default('') }),
     examples: testers,
-    run({ users, sessions }, { id, session }, { time }) {
-      if (!users.has(id)) return reject('NO_USER');
+    run({ users, sessions }, { id, session, salt }, { time }) {
+      // The password may have changed while the login server was checking the old one.
+      if (users.get(id)?.salt !== salt) return reject('PASSWORD_CHANGED');
+      const open = [...sessions.entries({ prefix: [id] })].sort(([, a], [, b]) => b.end - a.end);
+      for (const [key] of open.slice(MAX_SESSIONS - 1)) sessions.delete(key);
       sessions.set([id, session], { end: time + SESSION_DAYS * 86_400_000 });
     },
   }),
@@ -29,11 +34,7 @@ export const commands = {
 
 export const queries = {
   password: app.query({ access: 'server', input: userId, run: ({ users }, id) => users.get(id) }),
-  me: app.query({
-    access: 'public',
-    run: ({ sessions }, _, { caller }) =>
-      caller && sessions.has([caller.id, caller.session]) ? caller.id : null,
-  }),
+  me: app.query({ access: 'public', run: (_state, _, { caller }) => caller?.id ?? null }),
 };
 
 export const expire = app.timer({

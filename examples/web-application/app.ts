@@ -1,5 +1,5 @@
-/** The tables, who the caller is, and the guard that demands a login. */
-import { jwtVerify } from 'jose';
+/** The tables, who the caller is, and the guards that check the caller's session. */
+import { errors, jwtVerify } from 'jose';
 import { defineBase, reject, table } from 'seedraft';
 import { z } from 'zod';
 
@@ -9,9 +9,17 @@ export interface Link {
   owner: string;
 }
 
-export const secret = () =>
-  new TextEncoder().encode(z.string().min(32).parse(process.env.JWT_SECRET));
-export const userId = z.string().regex(/^[a-z0-9]{2,30}$/, 'Use 2 to 30 small letters or digits');
+export function secret() {
+  const { JWT_SECRET = '' } = process.env;
+  if (JWT_SECRET.length >= 32) return new TextEncoder().encode(JWT_SECRET);
+  throw new Error(
+    'Set JWT_SECRET to the same 32 or more characters on all members and login servers.',
+  );
+}
+
+export const userId = z
+  .string('Enter a name.')
+  .regex(/^[a-z0-9]{2,30}$/, 'A name has 2 to 30 small letters or digits.');
 export const identity = z.object({ id: userId, session: z.string().max(100) });
 export const testers = ['ada', 'bob'].map((id) => ({ id, session: 'test' }));
 
@@ -31,14 +39,45 @@ export const app = defineBase({
   }),
   caller: {
     schema: identity,
-    fromToken: async (token) =>
-      (await jwtVerify(token, secret(), { algorithms: ['HS256'] })).payload,
+    async fromToken(token) {
+      try {
+        return (await jwtVerify(token, secret(), { algorithms: ['HS256'] })).payload;
+      } catch (error) {
+        // Only a bad token gets 401. A mistake of the server is logged, and gets 503.
+        return error instanceof errors.JOSEError ? undefined : reject('TRY_AGAIN', error);
+      }
+    },
     examples: testers,
   },
 });
 
-export const loggedIn = app.guard(({ sessions }, { caller }) =>
-  caller && sessions.has([caller.id, caller.session])
-    ? { user: caller.id, session: caller.session }
-    : reject('LOG_IN'),
-);
+export type State = ReturnType<typeof app.state>;
+
+/** A token stays valid after a logout, so its caller counts only while the session exists. */
+const activeCaller = ({ sessions }: State, caller?: z.infer<typeof identity>) =>
+  caller && sessions.has([caller.id, caller.session]) ? caller : undefined;
+
+export const loggedIn = app.guard((state, context) => {
+  const caller = activeCaller(state, context.caller);
+  return caller ? { user: caller.id, session: caller.session } : reject('LOG_IN');
+});
+
+const anybody = app.guard((state, context) => ({
+  // This is a getter, since users share a live query only if it does not read the caller.
+  get caller() {
+    return activeCaller(state, context.caller);
+  },
+}));
+
+/**
+ * Makes each operation need a session, unless it has `access` or `internal`. A public operation
+ * sees a user who has logged out as a visitor.
+ */
+export function checkSessions<Operations extends object>(operations: Operations) {
+  const guarded = Object.entries(operations).map(([name, operation]) => {
+    const guard = operation.access || operation.internal ? anybody : loggedIn;
+    // `command` and `query` differ only in their types.
+    return [name, guard.command(operation)];
+  });
+  return Object.fromEntries(guarded) as Operations;
+}

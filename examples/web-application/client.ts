@@ -2,13 +2,16 @@
 import { decodeJwt } from 'jose';
 import { connect, RequestError } from 'seedraft/browser';
 import type machine from './machine.ts';
+import { MESSAGES } from './messages.ts';
 
 /** All projects on localhost:5173 share one storage. */
 const KEY = 'links-token';
+let refusedToken: string | undefined;
 
 /** An expired token is refused even by public operations, so none is sent then. */
-function token() {
+export function token() {
   const stored = localStorage.getItem(KEY) ?? '';
+  if (stored === refusedToken) return undefined;
   try {
     return decodeJwt(stored).exp! * 1000 > Date.now() + 600_000 ? stored : undefined;
   } catch {
@@ -29,39 +32,51 @@ addEventListener('beforeunload', (event) => {
   if (client.connection.pendingCommands > 0) event.preventDefault();
 });
 
-export async function logIn(id: string, password: string, isNew: boolean) {
-  const response = await fetch('/login', {
-    method: 'POST',
-    body: JSON.stringify({ id, password, isNew }),
-  });
+export async function askLoginServer(form: object) {
+  const request = { method: 'POST', body: JSON.stringify(form) };
+  const response = await fetch('/login', request).catch(() => undefined);
+  // Any other type is the error page of a proxy.
+  if (!response?.headers.get('content-type')?.startsWith('text/plain'))
+    throw new Error('The server cannot be reached. Try again later.');
   if (!response.ok) throw new Error(await response.text());
-  localStorage.setItem(KEY, await response.text());
-  client.userChanged();
+  return response.text();
 }
 
-function forgetToken() {
-  localStorage.removeItem(KEY);
+export async function logIn(id: string, password: string, isNew: boolean) {
+  localStorage.setItem(KEY, await askLoginServer({ id, password, isNew }));
   client.userChanged();
 }
 
 /** The token goes first, since the page may be offline, or be closed before the answer. */
 export async function logOut() {
   const last = token();
-  forgetToken();
+  localStorage.removeItem(KEY);
+  client.userChanged();
   if (last) await client.commands.logOut(undefined, { token: last });
 }
 
-/** A token is refused for good once the secret has changed. */
-export function forgetRefusedToken(error: Error | undefined) {
-  if (error instanceof RequestError && error.code === 'UNAUTHORIZED' && token()) forgetToken();
+/**
+ * Goes on as a visitor after a 401. The token stays stored for the next reload, since the cause may
+ * be one member with a wrong secret.
+ */
+export function skipRefusedToken(error: Error) {
+  if (!(error instanceof RequestError && error.code === 'UNAUTHORIZED' && token())) return false;
+  refusedToken = token();
+  client.userChanged();
+  return true;
 }
 
 export function explain(error: Error) {
-  if (!client.isRejection(error)) return error.message;
-  if (error.code === 'DUPLICATE_KEY' && error.index === 'url')
-    return 'url: Somebody has shared this already';
-  return (
-    error.issues?.map(({ path, message }) => `${path.join('.')}: ${message}`).join('\n') ??
-    error.code
-  );
+  if (client.isRejection(error)) {
+    if (error.code === 'DUPLICATE_KEY' && error.index === 'url')
+      return 'Somebody has shared this link already.';
+    const issues = error.issues?.map(({ message }) => message).join('\n');
+    return issues ?? MESSAGES[error.code] ?? `The server has refused this (${error.code}).`;
+  }
+  if (!(error instanceof RequestError)) return error.message;
+  if (error.outcome === 'unknown')
+    return 'This may not have been saved. Check before you repeat it.';
+  return error.code === 'UNAUTHORIZED'
+    ? 'The server did not accept your login. Reload the page, or log in again.'
+    : `That did not work (${error.code}). Try again later.`;
 }

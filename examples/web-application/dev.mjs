@@ -15,8 +15,8 @@ const site = `http://localhost:${port}`;
 
 /** This asks another process, since Node would remember that a package was missing. */
 function installIfNeeded() {
-  const check =
-    "for (const name of ['jose', 'react', 'react-dom', 'vite', 'zod']) require.resolve(name)";
+  const names = ['jose', 'rate-limiter-flexible', 'react', 'react-dom', 'vite', 'zod'];
+  const check = names.map((name) => `require.resolve('${name}')`).join();
   if (spawnSync(process.execPath, ['--eval', check]).status === 0) return;
   const manager = /^(pnpm|yarn)/.exec(process.env.npm_config_user_agent ?? '')?.[0] ?? 'npm';
   if (spawnSync(`${manager} install`, { shell: true, stdio: 'inherit' }).status !== 0)
@@ -90,7 +90,10 @@ const login = {
       await refreshed;
       if (hasLoaded) await loadLogin();
       if (lastLogin) await lastLogin.handleLogin(request, response);
-      else response.writeHead(503).end('No code is running. The terminal says why.');
+      else
+        response
+          .writeHead(503, { 'content-type': 'text/plain' })
+          .end('No code is running. The terminal says why.');
     });
   },
 };

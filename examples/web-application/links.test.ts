@@ -1,16 +1,5 @@
-import { testMachine } from 'seedraft';
 import { expect, test } from 'vitest';
-import machine from './machine.ts';
-
-function openSite() {
-  const site = testMachine(machine);
-  const join = (id: string) => {
-    site.commands.register({ id, salt: '', hash: '' });
-    site.commands.logIn({ id, session: 'test' });
-    return site.as({ id, session: 'test' });
-  };
-  return { site, join };
-}
+import { openSite } from './test-site.ts';
 
 test('only its owner removes a link, however many votes it has', () => {
   const { site, join } = openSite();

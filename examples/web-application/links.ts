@@ -10,8 +10,8 @@ export const commands = {
     input: z.object({
       url: z
         .string()
-        .max(500)
-        .regex(/^https:\/\/\S+$/, 'Begin with https://'),
+        .max(500, 'A link has at most 500 characters.')
+        .regex(/^https:\/\/\S+$/, 'A link begins with https:// and has no spaces.'),
       tags: z.array(tag).max(10),
     }),
     run(state, link, { user }) {

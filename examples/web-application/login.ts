@@ -1,13 +1,16 @@
 /** Hashes passwords and signs tokens, which would take too long for a handler. */
 import { randomUUID, scrypt, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { json } from 'node:stream/consumers';
 import { SignJWT } from 'jose';
+import { RateLimiterMemory, RateLimiterRes } from 'rate-limiter-flexible';
 import { connect } from 'seedraft/client';
 import { z } from 'zod';
 import { SESSION_DAYS } from './accounts.ts';
 import { secret, userId } from './app.ts';
 import machine from './machine.ts';
+import { MESSAGES } from './messages.ts';
+
+type Answer = [status: number, text: string];
 
 const { ENDPOINTS = '127.0.0.1:8082', SEEDRAFT_TOKEN = '' } = process.env;
 const key = secret();
@@ -16,7 +19,16 @@ export const db = await connect({
   token: SEEDRAFT_TOKEN,
   machine,
 });
-const form = z.object({ id: userId, password: z.string().min(8).max(200), isNew: z.boolean() });
+
+const MAX_BODY_LENGTH = 4096;
+/** Each login server counts by itself. The durations are in seconds. */
+const requestsByIp = new RateLimiterMemory({ points: 30, duration: 60 });
+const guessesByUser = new RateLimiterMemory({ points: 10, duration: 300 });
+
+const anyForm = z.looseObject({}, `Send a JSON object of at most ${MAX_BODY_LENGTH} characters.`);
+const password = z.string('A password has 8 to 200 characters.').min(8).max(200);
+const isNew = z.boolean('Send isNew as true or false.').default(false);
+const loginForm = z.object({ id: userId, password, isNew });
 
 const hashOf = (password: string, salt: string) =>
   new Promise<Buffer>((resolve, fail) =>
@@ -25,37 +37,55 @@ const hashOf = (password: string, salt: string) =>
     ),
   );
 
-export async function logIn(body: unknown): Promise<[status: number, text: string]> {
-  const parsed = form.safeParse(body);
-  if (!parsed.success) return [400, z.prettifyError(parsed.error)];
-  const { id, password, isNew } = parsed.data;
+export async function logIn(form: object): Promise<Answer> {
+  const { id, password, isNew } = loginForm.parse(form);
+  await guessesByUser.consume(id);
   const known = await db.queries.password(id);
   const salt = known?.salt ?? randomUUID();
   const hash = await hashOf(password, salt);
   if (isNew) await db.commands.register({ id, salt, hash: hash.toString('hex') });
   else if (!known || !timingSafeEqual(hash, Buffer.from(known.hash, 'hex')))
-    return [401, 'Wrong name or password'];
+    return [401, 'Wrong name or password.'];
+  await guessesByUser.delete(id);
 
   const caller = { id, session: randomUUID() };
-  await db.commands.logIn(caller);
-  return [
-    200,
-    await new SignJWT(caller)
-      .setProtectedHeader({ alg: 'HS256' })
-      .setExpirationTime(`${SESSION_DAYS}d`)
-      .sign(key),
-  ];
+  await db.commands.logIn({ ...caller, salt });
+  const token = new SignJWT(caller)
+    // Idempotency keys belong to the caller's id, and a client reads their owner from `sub`.
+    .setSubject(id)
+    .setProtectedHeader({ alg: 'HS256' })
+    .setExpirationTime(`${SESSION_DAYS}d`);
+  return [200, await token.sign(key)];
 }
 
-function failure(error: unknown): [status: number, text: string] {
-  if (machine.isRejection(error) && error.code === 'NAME_TAKEN') return [409, 'That name is taken'];
+async function readJson(request: IncomingMessage): Promise<unknown> {
+  let text = '';
+  // Leaving this loop early would close the connection before the answer.
+  for await (const chunk of request.setEncoding('utf8'))
+    if (text.length <= MAX_BODY_LENGTH) text += chunk;
+  return text.length <= MAX_BODY_LENGTH ? JSON.parse(text) : null;
+}
+
+async function answer(request: IncomingMessage): Promise<Answer> {
+  // Your proxy appends the last address. The client can forge the ones before it.
+  const addresses = `${request.headers['x-forwarded-for'] ?? request.socket.remoteAddress}`;
+  await requestsByIp.consume(addresses.split(',').at(-1)!.trim());
+  const form = anyForm.parse(await readJson(request).catch(() => null));
+  return logIn(form);
+}
+
+function failure(error: unknown): Answer {
+  if (error instanceof z.ZodError)
+    return [400, error.issues.map(({ message }) => message).join('\n')];
+  if (error instanceof RateLimiterRes)
+    return [429, `Too many attempts. Try again in ${Math.ceil(error.msBeforeNext / 1000)} s.`];
+  const message = machine.isRejection(error) && MESSAGES[error.code];
+  if (message) return [409, message];
   console.error(error);
-  return [503, 'Try again later'];
+  return [503, 'The server has a problem. Try again later.'];
 }
 
 export async function handleLogin(request: IncomingMessage, response: ServerResponse) {
-  const body =
-    Number(request.headers['content-length']) < 2000 ? await json(request).catch(() => null) : null;
-  const [status, text] = await logIn(body).catch(failure);
-  response.writeHead(status, { 'content-type': 'text/plain' }).end(text);
+  const [status, text] = await answer(request).catch(failure);
+  response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(text);
 }

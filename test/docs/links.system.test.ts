@@ -6,7 +6,16 @@ import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ROOT } from '../mutants/root.ts';
-import { MANUAL, POINT_IN_TIME, RECIPES, RUNNABLE, read, SECURITY, SOAKED } from './manual.ts';
+import {
+  MANUAL,
+  POINT_IN_TIME,
+  RECIPES,
+  RUNNABLE,
+  read,
+  SECURITY,
+  SOAKED,
+  TEMPLATE_RECIPES,
+} from './manual.ts';
 
 const everything = entriesBelow('');
 const pages = everything.filter((entry) => entry.endsWith('.md'));
@@ -89,7 +98,7 @@ test('the samples of a page are run, wherever the page is moved', () => {
   const withSamples = pages.filter((page) =>
     (page.startsWith('docs/') ? /^```sh/m : /^```(text output|\w+ \S+\.\w+$)/m).test(read(page)),
   );
-  const run = [...RUNNABLE, ...RECIPES, SECURITY, POINT_IN_TIME, ...SOAKED];
+  const run = [...RUNNABLE, ...RECIPES, ...TEMPLATE_RECIPES, SECURITY, POINT_IN_TIME, ...SOAKED];
   expect(new Set(run)).toEqual(new Set(withSamples));
   expect(pages.filter((page) => page.startsWith('docs/') && !MANUAL.includes(page))).toEqual([]);
 });

@@ -27,6 +27,11 @@ export const RECIPES = [
 /** The same test starts a member with the settings of this page. */
 export const SECURITY = 'docs/operating/security.md';
 
+/** These recipes edit the web template, so test/examples/web-application.system.test.ts runs them. */
+export const TEMPLATE_RECIPES = ['roles', 'uploads', 'password-reset'].map(
+  (name) => `docs/recipes/${name}.md`,
+);
+
 /** The tests in test/server/archive run this page, since it needs an object store. */
 export const POINT_IN_TIME = 'docs/operating/point-in-time.md';
 
@@ -41,7 +46,9 @@ export const SOAKED = [GUIDE_TO_LIBRARIES, YJS_EXAMPLE];
 /** pages.system.test.ts runs these. Examples without output start servers, in test/examples. */
 export const RUNNABLE = [
   ...MANUAL.filter(
-    (page) => ![...RECIPES, SECURITY, POINT_IN_TIME].includes(page) && /^```sh/m.test(read(page)),
+    (page) =>
+      ![...RECIPES, ...TEMPLATE_RECIPES, SECURITY, POINT_IN_TIME].includes(page) &&
+      /^```sh/m.test(read(page)),
   ),
   ...EXAMPLES.filter((page) => read(page).match(OUTPUT_BLOCK)),
 ].filter((page) => !SOAKED.includes(page));

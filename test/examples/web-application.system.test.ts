@@ -1,11 +1,14 @@
-/** Proves that the template of `init` starts with one command, and works in two windows. */
+/**
+ * Proves that the template of `init` starts with one command, works in two windows, and honours
+ * a logout, also with its recipes.
+ */
 import { execSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { jwtVerify, UnsecuredJWT } from 'jose';
 import { expect, onTestFinished, test } from 'vitest';
-import { read } from '../docs/manual.ts';
-import { TOP } from '../docs/run-page.ts';
+import { read, TEMPLATE_RECIPES } from '../docs/manual.ts';
+import { runPage, TOP } from '../docs/run-page.ts';
 import { freePorts } from '../node/free-ports.ts';
 import { runSeedraft } from '../tools/command.ts';
 import { MemberProcess, temporaryFolder } from '../tools/members.ts';
@@ -16,7 +19,15 @@ const chromium = findChromium();
 async function init(manifest) {
   const cwd = temporaryFolder();
   mkdirSync(`${cwd}/node_modules`);
-  for (const name of ['seedraft', 'jose', 'react', 'react-dom', 'vite', 'zod'])
+  for (const name of [
+    'seedraft',
+    'jose',
+    'rate-limiter-flexible',
+    'react',
+    'react-dom',
+    'vite',
+    'zod',
+  ])
     symlinkSync(path.join(TOP, 'node_modules', name), `${cwd}/node_modules/${name}`);
   writeFileSync(`${cwd}/package.json`, manifest);
   return { cwd, ...(await runSeedraft({ cwd }, ...'init --template web'.split(' '))) };
@@ -26,14 +37,41 @@ async function start(cwd) {
   const args = ['dev.mjs', '--port=0', '--no-fuzz', `--page-port=${await freePorts(1)}`];
   const dev = new MemberProcess({ file: process.execPath, args, cwd }).start();
   onTestFinished(async () => expect(await dev.end('SIGINT')).toBe(0));
-  return { dev, site: await dev.said(/(?<=Open )\S+/) };
+  const site = await dev.said(/(?<=Open )\S+/);
+  const [{ apis }] = JSON.parse(readFileSync(`${cwd}/.seedraft/cluster.json`, 'utf8')).members;
+  /** Resolves to the result, or to the status and the code of the error. */
+  async function call(token, route, input?) {
+    const headers = { authorization: `Bearer ${token}` };
+    const body = JSON.stringify(input) ?? null;
+    const response = await fetch(`http://${apis.http}/${route}`, { method: 'POST', headers, body });
+    const { result, error } = JSON.parse(await response.text());
+    return error ? `${response.status} ${error.code}` : result;
+  }
+  /** The body is a stream, so it is sent in chunks and without a length. */
+  async function post(form, headers = {}) {
+    const body = new Blob([JSON.stringify(form)]).stream();
+    const response = await fetch(`${site}/login`, {
+      method: 'POST',
+      headers,
+      body,
+      duplex: 'half',
+    });
+    return `${response.ok ? '' : `${response.status} `}${await response.text()}`;
+  }
+  return { dev, site, call, post };
 }
+
+const edit = (file, old, text) =>
+  writeFileSync(file, readFileSync(file, 'utf8').replace(old, text));
 
 test('init writes the whole example, and only adds to package.json', async () => {
   const own = { name: 'mine', scripts: { dev: 'mine' }, devDependencies: { react: '19.0.0' } };
   const { cwd, stdout } = await init(JSON.stringify(own));
   const { dependencies, ...rest } = JSON.parse(readFileSync(`${cwd}/package.json`, 'utf8'));
-  expect([rest, Object.keys(dependencies)]).toMatchObject([own, ['jose', 'react-dom', 'zod']]);
+  expect([rest, Object.keys(dependencies)]).toMatchObject([
+    own,
+    ['jose', 'rate-limiter-flexible', 'react-dom', 'zod'],
+  ]);
   expect(stdout).toContain('node dev.mjs');
   const example = readdirSync(path.join(TOP, 'examples/web-application'));
   expect(example.filter((name) => !readdirSync(cwd).includes(name))).toEqual(['README.md']);
@@ -53,21 +91,27 @@ test('the guide quotes the template', () => {
     expect(read(`examples/web-application/${file}`)).toContain(text);
 });
 
-test('the login and the samples outlast a failed start, a new secret and a syntax error', async () => {
+test('the login and the samples outlast a failed start, a lost secret and a syntax error', async () => {
   const { cwd } = await init('{}');
   const [file, secret] = [`${cwd}/links.ts`, 'b'.repeat(32)];
   const good = readFileSync(file);
   writeFileSync(file, '(');
   writeFileSync(`${cwd}/.env.local`, `# a\n  \n  # b\nJWT_SECRET=${'a'.repeat(32)}`);
   mkdirSync(`${cwd}/.env`);
-  const { dev, site } = await start(cwd);
+  const { dev, site, call } = await start(cwd);
   const body = JSON.stringify({ id: 'ada', password: 'analytical', isNew: false });
   const logIn = async () => (await fetch(`${site}/login`, { method: 'POST', body })).text();
-  const user = async () => (await jwtVerify(await logIn(), Buffer.from(secret))).payload.id;
+  const user = async () => (await jwtVerify(await logIn(), Buffer.from(secret))).payload.sub;
   expect(await logIn()).toContain('No code is running');
 
   writeFileSync(file, good);
   await dev.said(/log in as ada/);
+  const token = await logIn();
+  expect(await call(`${token}x`, 'queries/me')).toBe('401 UNAUTHORIZED');
+  writeFileSync(`${cwd}/.env.local`, '');
+  await expect.poll(() => call(token, 'queries/me')).toBe('503 TOKEN_UNCHECKED');
+  await dev.said(/fromToken.*Set JWT_SECRET/);
+
   writeFileSync(`${cwd}/.env.local`, `\ufeffJWT_SECRET=${secret}\r\n`, 'utf16le');
   await expect.poll(user).toBe('ada');
   writeFileSync(file, '(');
@@ -98,6 +142,8 @@ test.skipIf(chromium === null)(
       await visitor.reload();
       await textOf('h1').toBe('2 links about raft');
     }
+    await textOf('main').toContain('The server did not accept your login.');
+    expect(await visitor.evaluate(() => localStorage.length)).toBe(1);
 
     await user.fill('[name=id]', 'Ada');
     await user.fill('[name=password]', 'analytical');
@@ -107,20 +153,28 @@ test.skipIf(chromium === null)(
     await user.click('text=Log in');
     await user.fill('[name=url]', 'example.com');
     await user.click('text=Share');
-    await user.waitForSelector('text=Begin with https://');
+    await user.waitForSelector('text=A link begins with https://');
     expect(await user.inputValue('[name=url]')).toBe('example.com');
     await user.fill('[name=url]', 'https://example.com/new');
     await user.click('text=Share');
     await textOf('a').toBe('https://example.com/new');
 
+    await user.addInitScript(
+      `new MutationObserver(() => { window.sawLogin ||= !!document.querySelector('[name=id]') }).observe(document, { childList: true, subtree: true })`,
+    );
+    await user.reload();
+    await user.waitForSelector('text=Log ada out');
+    expect(await user.evaluate('sawLogin')).toBe(false);
+
     const share = (n) =>
       user.evaluate(
-        `import('/client.ts').then(({ client }) => client.commands.share({ url: 'https://example.com/${n}', tags: ['raft'] }))`,
+        `import('/client.ts').then(({ client }) => client.commands.share({ url: 'https://example.com/${'x'.repeat(n * 20)}', tags: ['raft'] }))`,
       );
     for (let n = 4; n < 23; n += 1) await share(n);
     await visitor.click('text=More');
     await share(23);
     await expect.poll(() => visitor.locator('a').count()).toBe(23);
+    expect(await visitor.evaluate('document.documentElement.scrollWidth <= innerWidth')).toBe(true);
     await visitor.context().setOffline(true);
     await textOf('[role=status]').toContain('You are offline');
 
@@ -130,5 +184,112 @@ test.skipIf(chromium === null)(
     const loggedOut = user.waitForResponse(/logOut$/);
     await user.context().setOffline(false);
     expect((await loggedOut).ok()).toBe(true);
+  },
+);
+
+test('the rule of the template finds an operation that ignores a logout', async () => {
+  const { cwd } = await init('{}');
+  const unguarded = `{ peek: ({ users }, _, { caller }) => caller && users.has(caller.id), ...$& }`;
+  edit(`${cwd}/machine.ts`, /(?<=queries: )checkSessions\([^)]+\)/, unguarded);
+  const { stdout } = await runSeedraft({ cwd }, 'fuzz', '--seeds', '1');
+  expect(stdout).toMatch(/FAIL peek\(\) by .* broke the rule "without a session/);
+});
+
+test('the login explains a bad form, and limits the attempts for each name and address', async () => {
+  const { post } = await start((await init('{}')).cwd);
+  expect(await post({ password: 'short' })).toBe(
+    '400 Enter a name.\nA password has 8 to 200 characters.',
+  );
+  for (const form of [null, [], { id: 'a'.repeat(100_000) }])
+    expect(await post(form)).toMatch(/^400 Send a JSON object/);
+
+  async function countLimited(length, form, addresses) {
+    const answers = Array.from({ length }, (_, n) =>
+      post(form, { 'x-forwarded-for': addresses(n) }),
+    );
+    return (await Promise.all(answers)).filter((text) => text.startsWith('429 Too many')).length;
+  }
+  expect(
+    await countLimited(12, { id: 'ada', password: 'a wrong one' }, (n) => `192.0.2.${n}`),
+  ).toBe(2);
+  expect(await countLimited(33, {}, (n) => `192.0.2.${n}, 192.0.2.99`)).toBe(3);
+});
+
+test.skipIf(chromium === null)(
+  'with the recipes, a token can do nothing after a logout or a reset',
+  async () => {
+    const cwd = temporaryFolder();
+    const steps = ['```sh\nnpx seedraft init --template web\n```', ...TEMPLATE_RECIPES.map(read)];
+    const { code, output } = await runPage(steps.join('\n'), cwd);
+    expect(code, output).toBe(0);
+    const careless = '(_state, _, { caller }) => caller?.id';
+    edit(
+      `${cwd}/machine.ts`,
+      '...links.commands,',
+      `$& plain: ${careless}, typed: app.command(${careless}),`,
+    );
+    const { dev, site, call, post } = await start(cwd);
+    const browser = await launch(chromium);
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage();
+    page.setDefaultTimeout(120_000);
+    await page.goto(site);
+
+    const id = 'ann@example.com';
+    const mailed = () => dev.output.match(/(?<=#reset=)\S+/g) ?? [];
+    async function submit(field, value, answer) {
+      await page.fill(field, value);
+      await page.press(field, 'Enter');
+      await page.waitForSelector(`text=${answer}`);
+    }
+    await post({ email: id });
+    await expect.poll(mailed).toHaveLength(1);
+    await post({ token: mailed()[0], password: 'the first one' });
+    const logIn = () => post({ id, password: 'the first one' });
+    const [loggedOut, stolen] = [await logIn(), await logIn()];
+
+    const team = await call(stolen, 'commands/create');
+    const link = await call(stolen, 'commands/share', { url: 'https://example.com', tags: [] });
+    const file = await call(stolen, 'commands/begin', 1);
+    const inputs = {
+      'commands/plain': undefined,
+      'commands/typed': undefined,
+      'commands/create': undefined,
+      'commands/grant': { team, user: 'ada', role: 'owner' },
+      'commands/write': { team, text: 'Mine' },
+      'queries/notice': team,
+      'commands/begin': 1,
+      // The check of an existing file would go to S3.
+      'commands/finish': crypto.randomUUID(),
+      'commands/share': { url: 'https://example.org', tags: [] },
+      'commands/vote': link,
+      'commands/remove': link,
+      'commands/logOut': undefined,
+    };
+    async function expectRevoked(token) {
+      for (const [route, input] of Object.entries(inputs))
+        expect(await call(token, route, input), route).toBe('409 LOG_IN');
+      expect(await call(token, 'queries/me')).toBe(null);
+    }
+    await call(loggedOut, 'commands/logOut');
+    await expectRevoked(loggedOut);
+    expect([file.size, await call(stolen, 'commands/plain')]).toEqual([1, id]);
+
+    await page.click('summary');
+    await submit('[name=email]', 'ann@example', 'Enter a valid mail address.');
+    await submit('[name=email]', 'Ann@example.com', 'We have mailed you a link.');
+    await expect.poll(mailed).toHaveLength(2);
+    await page.goto(`${site}/#reset=${mailed()[1]}`);
+    await submit('details [name=password]', 'short', 'A password has 8 to 200 characters.');
+    await submit('details [name=password]', 'the second one', 'Your password is set.');
+    await expectRevoked(stolen);
+    await page.fill('[name=id]', id);
+    await submit('[name=password]', 'the first one', 'Wrong name or password.');
+    await submit('[name=password]', 'the second one', `Log ${id} out`);
+
+    const password = 'a third one';
+    expect(await post({ token: mailed()[1], password })).toMatch(/^409 This link is used/);
+    expect(await post({ id: 'eve@example.com', password, isNew: true })).toMatch(/^401/);
+    expect(await post({ id: 'ann@', password })).toBe('400 Enter a valid mail address.');
   },
 );

@@ -13,9 +13,11 @@ const FILES = {
   'accounts.ts': 'users and sessions',
   'links.ts': 'commands, queries and a timer',
   'links.test.ts': 'their tests',
-  'seedraft.config.ts': 'what fuzz tests',
+  'test-site.ts': 'a site with users, for tests',
+  'seedraft.config.ts': 'what fuzz tests, with a rule about logouts',
   'login.ts': 'checks passwords, and signs tokens',
   'server.ts': 'serves the login in production',
+  'messages.ts': 'what users read after a rejection',
   'samples.ts': 'sample rows',
   'client.ts': "the page's typed client",
   'Page.tsx': 'the page',
@@ -27,7 +29,7 @@ const FILES = {
 
 const SCRIPTS = { dev: 'node dev.mjs', test: 'vitest run', build: 'tsc && vite build' };
 const PACKAGES = {
-  dependencies: ['jose', 'react', 'react-dom', 'zod'],
+  dependencies: ['jose', 'rate-limiter-flexible', 'react', 'react-dom', 'zod'],
   devDependencies: ['@types/node', '@types/react', 'typescript', 'vite', 'vitest'],
 } as const;
 const SECTIONS = ['scripts', 'dependencies', 'devDependencies'] as const;
