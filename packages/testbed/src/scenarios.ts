@@ -120,7 +120,7 @@ export function findScenarios(
  */
 function operationsOf(config: Config): OwnOperations | undefined {
   if ('programs' in config)
-    return { names: [], whyNone: 'the client of programs chooses its operations itself' };
+    return { names: [], whyNone: 'with programs, the client program chooses its own operations' };
   if (hasDefinition(config)) return { names: operationNames(config.machine.spec) };
   if ('protocol' in config && config.protocol?.workload === undefined)
     return { names: [], whyNone: 'this protocol has no workload' };

@@ -57,7 +57,7 @@ export function searchBySteps(
   play: Play,
 ): RunResult | string {
   if (own && !isSearchable(own))
-    return `${NOT_SEARCHED} any schedule loses, delays or partitions, and \`without\` excludes that`;
+    return `${NOT_SEARCHED} a search drops and delays messages, which the protocol's \`without\` excludes`;
   const idle = withSchedule(plan, []);
   const may = own && permissionsOf(own);
   // Use the full seed text, so that variations of one seed (`17+vary402`) search differently.

@@ -109,7 +109,7 @@ function expand(written: readonly WrittenLine[], end: number, choose: Choose): E
       return { faults: [], positions: [], problems: [problem(position, 'every', message)] };
     }
     if (line.every !== undefined && (line.until ?? 0) > end) {
-      const message = `it repeats until ${line.until! / 1e6} s, and the run ends at ${end / 1e6} s; raise workload.for`;
+      const message = `this fault repeats until ${line.until! / 1e6} s, and the run ends at ${end / 1e6} s; raise workload.for`;
       problems.push(problem(position, 'until', message));
     }
     if (line.id !== null && all.length > before + 1)

@@ -176,10 +176,10 @@ const DEFINITIONS = {
   ),
   'S25.scan': efficiency('A member reads its whole state on disk only for a follower or a backup.'),
   'S25.link-wait': efficiency(
-    'On links that are only slow or long, an operation succeeds if its timeout gives them ample time.',
+    'On links that have low bandwidth or high latency but no faults, an operation succeeds if its timeout gives them ample time.',
   ),
   'S25.link-bytes': efficiency(
-    `On such links, a client or a member sends at most ${BOUNDS.workFactor} times the bytes of all operations.`,
+    `On slow links without faults, a client or a member sends at most ${BOUNDS.workFactor} times the bytes of all operations.`,
   ),
   'S25.client-retry': efficiency(
     `A client retries what is safe to retry. It tries a refused operation at most ${BOUNDS.refusedAttempts} times, and sends a member at most ${BOUNDS.requestsPerSecond} unsuccessful requests a second.`,
@@ -201,7 +201,9 @@ const DEFINITIONS = {
   'S26.delay': efficiency(
     `Nothing delays an election: a follower waits one election timeout (at most ${BOUNDS.outrankedTimeouts} if others have priority), voters grant what they may, a quorum takes effect at once, and so does a handover. A leadership transfer ends by its timeout.`,
   ),
-  'S26.link': efficiency('On links that are only slow or long, no election begins.'),
+  'S26.link': efficiency(
+    'On links that have low bandwidth or high latency but no faults, no election begins.',
+  ),
 
   'S30.commit': safety(
     'A member runs only effects that wait in the rows that it has applied, each with the key and input of its commit.',
@@ -237,7 +239,7 @@ const DEFINITIONS = {
     'A restore to any archived index gives the state that the members had there.',
   ),
   'S34.time': safety(
-    'A restore to a time includes no command that was appended after it, and with tables every change before it. With a wrong clock it may be refused.',
+    'A restore to a time includes no command that was appended after that time. With tables, it includes every earlier change. If a clock was wrong, the restore may be refused.',
   ),
   'S34.complete': safety(
     'Once cluster and store are healed, the archive reaches the last entry. Each gap is declared, and no member of the core could have filled it.',

@@ -72,7 +72,7 @@ async function latestInFolder(
     const before = all.find(({ modified }) => modified < first.modified);
     if (before !== undefined && highest === newest)
       note(
-        `following the backups of moved data directories, since no other cluster is seen to go on beside them. If they are a copy for a test, name ${backups.url(before.key)}`,
+        `following the backups of moved data directories, since no other cluster seems to be making backups there. If they are a copy for a test, name ${backups.url(before.key)}`,
       );
   }
   if (highest === newest) return newest;

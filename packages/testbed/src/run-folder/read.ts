@@ -232,10 +232,10 @@ export const lacksConfig = ({ record, plan }: Pick<RunFolder, 'record' | 'plan'>
 
 /** The error that asks for `--config`. `other` is a config that failed to reproduce the run. */
 export function configNeeded(folder: string, command: string, other?: string): UsageError {
-  const tried = other === undefined ? '' : `, and ${other} gives another run`;
+  const tried = other === undefined ? '' : `, and ${other} does not reproduce the run`;
   return new UsageError(
     `${folder} was recorded by a test whose config is not the default export of a file${tried}. ` +
-      `Export it from one, and name that: ${commandLine(command, folder, '--config', 'YOUR_CONFIG')}`,
+      `Export it from a file, and pass that file: ${commandLine(command, folder, '--config', 'YOUR_CONFIG')}`,
   );
 }
 

@@ -145,7 +145,7 @@ function assertEnoughPassed(results: readonly RunResult[], finding: FindingIdent
     : '';
   throw new SimulationFailure(
     sanitizeLine(
-      `${identityText(finding)} may still be there: ${others.length} of ${results.length} runs ended before they could tell${why}`,
+      `${identityText(finding)} may still be there: ${others.length} of ${results.length} runs ended before they could show whether it is fixed${why}`,
     ),
     example,
   );

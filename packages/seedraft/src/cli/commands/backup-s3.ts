@@ -116,7 +116,7 @@ async function checkOnce(location: OpenedLocation, flags: ArchiveFlags): Promise
     );
   else if (newest !== undefined)
     sentences.push(
-      `No moment that needs this can be restored. ${backups.url(newest.key)} is intact; name it to check only what follows it`,
+      `Restores that need this object will fail. ${backups.url(newest.key)} is intact; name it to check only what follows it`,
     );
   return {
     outcome: 'refused',

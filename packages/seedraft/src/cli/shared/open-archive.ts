@@ -233,7 +233,7 @@ async function namedBackup(location: OpenedLocation, flags: ArchiveFlags): Promi
   history.beginWith(key);
   for (const child of flags.latest ? found!.histories : [])
     if (child.parent === history)
-      note(`history ${child.id} has forked from that of this backup, and is left out`);
+      note(`history ${child.id} has forked from this backup's history, and is left out`);
   return { key, history };
 }
 
