@@ -39,6 +39,7 @@ const isolate = (target: string, direction = 'symmetric'): Part =>
   partition('isolate', { target, direction });
 const split = (...groups: string[][]): Part => partition('split', { shape: 'groups', groups });
 const hold = (target: string, direction: string): Part => ['hold', { target, direction }];
+const BURST: Part = ['client-storm', { rate: 10_000_000 }];
 
 const RESTARTS: readonly Strike[] = [
   ({ disk }) => [crash('self', disk, AT_ONCE)],
@@ -121,7 +122,8 @@ export function drawAimedFaults(draw: Draw, aim: Aim): Omit<FaultPlan, 'id'>[] {
   else if (draw.chance('lost writes', 120_000)) plan.addLostWrites();
   if (plan.faults.length > 0) return plan.faults;
 
-  // Under all of these at once, a protocol would do nothing that could go wrong.
+  // A seed gets at most two kinds of faults. With more, the protocol would make no progress, and
+  // so could not break a rule.
   const mix = draw.pick('mix', [
     ['addTakeovers'],
     ['addTakeovers'],
@@ -201,7 +203,8 @@ class AimedFaults {
 
   /**
    * Leases fail when a member believes that it is in charge after another has taken over. Both
-   * sequences bring that about, and then keep the news from it for a while.
+   * sequences bring that about, and then keep the news from it for a while. Two leaders overlap
+   * only briefly, so the clients send a burst of requests at that time.
    */
   addStaleLeaders(): void {
     const { size, scale, duration, protocol } = this.#aim;
@@ -218,12 +221,14 @@ class AimedFaults {
         add(at, scale / 2 + 1, hold(target, 'inbound'));
         add(paused, 3 * scale, ['pause', { target }]);
         add(paused + 2, 4 * scale, isolate(target));
+        add(paused + 3 * scale, scale / 2, BURST);
       } else {
         // The member that completes a quorum restarts, and changes sides.
         const minority = rest.splice(0, rest.length >> 1);
         for (const name of minority) add(at, 3 * scale + 2 * AT_ONCE, hold(name, 'symmetric'));
         add(at + 3 * scale, 0, crash(one, this.#details(0).disk, AT_ONCE));
         add(at + 3 * scale - 1, scale, split([one, ...minority], rest));
+        add(at + 3 * scale, Math.min(scale, 400_000), BURST);
       }
     }
   }

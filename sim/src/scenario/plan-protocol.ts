@@ -78,11 +78,15 @@ function planInTime(named: Scenario, seed: string, protocol: Protocol): Plan {
     'scale',
     protocol.workload || draw.chance('long', 350_000) ? SCALES : SHORT_SCALES,
   );
+  // A protocol that bounds the drift of its clocks probably has leases.
+  const staleShare = protocol.clockDriftBound === undefined ? 200_000 : 450_000;
+  const hasStaleLeaders = voters >= 3 && draw.chance('stale leaders', staleShare);
+  // Each attempt to make a leader stale takes as long as five outages.
+  const outages = isAimed ? draw.between('outages', 10, 20) * (hasStaleLeaders ? 2 : 1) : 0;
   const length = isAimed
-    ? Math.min(20_000_000, scale * draw.between('outages', 10, 20))
+    ? Math.min(20_000_000, scale * outages)
     : draw.pick('duration', DURATIONS[intensity]) * 1_000_000;
 
-  const hasStaleLeaders = voters >= 3 && draw.chance('stale leaders', 200_000);
   const aim = { protocol, allowed, scale, size: voters, hasStaleLeaders };
   const drawer: typeof drawFaults = (from, _, switches, duration, firstId) => {
     const choice = from.draw('plan.protocol', 1);
@@ -154,7 +158,12 @@ function forAimedFaults(
     keys: draw.pick('keys', [1, 1, 2, 5]),
     roaming: draw.pick('roaming', [0, 300_000, 1_000_000]),
     // A stale leader shows only if clients ask both it and its successor within a short time.
-    ...(hasStaleLeaders && { clients: 16, rate: 80, keys: 1, roaming: 1_000_000 }),
+    ...(hasStaleLeaders && {
+      clients: 32,
+      rate: allowed.has('client-storm') ? 20 : 80,
+      keys: 1,
+      roaming: 1_000_000,
+    }),
   };
   // A write that is slower than a round trip shows who does not wait for it.
   const mean = draw.pick('fsync', [5_000, 20_000]);

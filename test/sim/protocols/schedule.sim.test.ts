@@ -8,6 +8,7 @@ import { expect, test } from 'vitest';
 import { formatProtocolStep, parseProtocolStep } from '../../../sim/src/protocol/schedule/step.ts';
 import { protocolStepsOf } from '../../../sim/src/shrink/protocol-steps-of-run.ts';
 import { PAXOS_MISTAKES, paxosWith } from '../../soak/paxos-mistakes.ts';
+import { withSomeSeed } from '../../tools/seeds.ts';
 
 const planOf = (own, scenario, seed = 1) =>
   scenarioToPlan(defineScenario({ name: 'test', ...scenario }), `${seed}`, planOptionsOf(own));
@@ -302,4 +303,13 @@ test('a client without retries takes its next operation to the member that was n
   }).operations;
   expect(failed).toBeGreaterThan(0);
   expect(failed).toBeLessThanOrEqual(8);
+});
+
+test.each([
+  ['a lease counts from the arrival of its grant', 28],
+  ['a restart forgets a granted lease', 44],
+])('the first 100 seeds of the default swarm find the mistake "%s"', async (mistake, pinned) => {
+  const { protocol: own } = await paxosWith(mistake);
+  const ruleOf = (seed) => run(planOf(own, { name: 'swarm', swarm: 'all' }, seed), { own }).rule;
+  expect(withSomeSeed(mistake, pinned, ruleOf, 100)).toBe('LIN');
 });
