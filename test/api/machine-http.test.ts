@@ -156,6 +156,13 @@ describe('the outcome of a command', () => {
     expect(await answer(server, 'POST /commands/add', 1)).toMatchObject(failure(503, 'TRY_AGAIN'));
     expect(server.gateway.asked).toHaveLength(2);
   });
+
+  test('is "not applied" as soon as it would have to wait, if the client asks for that', async () => {
+    const server = new MachineServer(TABLES);
+    server.replies = [0, 250].map((delay) => ({ type: 'Ok', index: 1, value: tryAgain(delay) }));
+    const response = await server.send('POST /commands/add', 1, { accept: '*/*; wait=0' });
+    expect([response.status, server.gateway.asked.length]).toEqual([503, 2]);
+  });
 });
 
 test.each([

@@ -146,8 +146,8 @@ describe('a hold', () => {
     expectHold(200);
   });
 
-  test("covers the caller's queries and own live queries, but not one that it shares", () => {
-    const { ask, follow, runLive } = start();
+  test("after a slow query spares the caller's other operations, and a shared live query", () => {
+    const { refusal, ask, follow, runLive } = start();
     expect(ask([by('bob', 'count', 100), by('ada', 'count')])).toMatchObject([
       { rejected: 'LIMIT_EXCEEDED' },
       null,
@@ -158,7 +158,8 @@ describe('a hold', () => {
     ]);
     const results = [by('bob', 'count'), by('ada', 'count'), by('bob', 'mine')].map(follow);
     runLive();
-    expect(results).toEqual([[0], [0], ['TRY_AGAIN']]);
+    expect(results).toEqual([[0], [0], ['bob']]);
+    expect(refusal(by('bob', 'add'))).toEqual([]);
   });
 
   test.each([
@@ -221,7 +222,7 @@ describe('a pause of the host', () => {
         rejected: 'LIMIT_EXCEEDED',
         details: expect.stringContaining(remedy),
       });
-      expect(refusal(by('ada', 'compute'))).toEqual(['TRY_AGAIN', 200]);
+      expect(refusal(by('ada', 'add'))).toEqual(['TRY_AGAIN', 200]);
       alone.clock += 800;
       expect(alone.send(keyed)).toBe(delays.length + 1);
     },
@@ -234,13 +235,14 @@ describe('a pause of the host', () => {
     expect(host.runs).toBe(2);
   });
 
-  test('in calls with different inputs holds their caller back, and fails none of them', () => {
+  test('in calls with different inputs holds that handler back, and fails none of them', () => {
     const { alone, host, refusal } = start();
     for (const input of [60, 61, 62]) {
       [alone.clock, host.pauses] = [alone.clock + 100, 1];
       expect(refusal(by('ada', 'add', input))[0]).toBe('TRY_AGAIN');
     }
-    expect(refusal(by('ada', 'compute'))).toEqual(['TRY_AGAIN', 200]);
+    expect(refusal(by('ada', 'add'))).toEqual(['TRY_AGAIN', 200]);
+    expect(refusal(by('ada', 'compute'))).toEqual([]);
   });
 
   test('is not blamed on a task for the CPU time of those before it', () => {

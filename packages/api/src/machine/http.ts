@@ -5,12 +5,14 @@
 import { createHash } from 'node:crypto';
 import type { Refusal, StateMachine } from 'seedraft/replica';
 import {
+  type Answer,
   type Call,
   type Caller,
   callOperation,
   DefinedMachine,
   publicNames,
   type Request,
+  retryDelayOf,
   type Spec,
   TableMachine,
 } from '#machine';
@@ -37,6 +39,8 @@ import { inputOf, modeOf } from './requests.ts';
 const ROUTE_ERRORS = { 401: 'UNAUTHORIZED', 404: 'NOT_FOUND', 405: 'METHOD_NOT_ALLOWED' } as const;
 const INDEX_HEADER = 'seedraft-index';
 const MARK_HEADER = 'seedraft-mark';
+/** A page retries by itself, since its other commands may be waiting for this answer. */
+const NO_WAIT = /;\s*wait=0\b/;
 
 /** Null for an operator's token, or none. */
 type MachineRoutes = Routes<Caller | null>;
@@ -119,7 +123,9 @@ function definitionRoutes(
             : { type: 'Query', mode, query: operation },
         );
         index = reply.index;
-        return reply.value;
+        // Without its delay, TRY_AGAIN goes to the client and is not retried here.
+        const isPassedOn = retryDelayOf(reply.value) && NO_WAIT.test(request.headers.accept ?? '');
+        return isPassedOn ? (reply.value as Answer).slice(0, 2) : reply.value;
       };
 
       const operation = { name, schema: kind.schemaToCheck(spec[group].get(name)!) };

@@ -3,7 +3,7 @@
  * until all of its queries are current at one index of the log, and then sends them with a mark.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import type { Answer, LivePort, LiveProgress } from '#machine';
+import { type Answer, type LivePort, type LiveProgress, retryDelayOf } from '#machine';
 import {
   type Entry,
   EventStream,
@@ -15,6 +15,8 @@ import {
 
 /** A busy member may never have all queries current, so results wait at most this many ms. */
 const MAX_WAIT = 1000;
+/** Marks do not wait for a first result that is put off by more than this many ms. */
+const SHORT_DELAY = 100;
 /** The results of one mark are written together, unless the socket holds this many bytes. */
 const MAX_BUFFERED = 256 * 1024;
 
@@ -33,6 +35,8 @@ export class MarkedStream extends EventStream {
   readonly #watches = new WeakMap<Entry, object>();
   /** Marks do not wait for the first result of these, which may need an index to be built. */
   readonly #late = new WeakSet<Entry>();
+  /** These queries have exceeded a limit. Their errors need no mark, and must not delay one. */
+  readonly #exceeded = new WeakSet<Entry>();
   /** The client waits for a mark at this index or a later one. */
   #wanted = 0;
   /** The index of the latest run that this stream has seen. */
@@ -73,6 +77,11 @@ export class MarkedStream extends EventStream {
     const port = super.portOf(entry);
     return {
       ...port,
+      read: (request, done) =>
+        port.read(request, (outcome) => {
+          if ('value' in outcome) this.#onRead(entry, outcome.value as Answer);
+          done(outcome);
+        }),
       watch: (request, onEvent, onEnd) => {
         this.#watches.set(entry, request as object);
         const notify = (index: number, value: unknown): void => {
@@ -85,9 +94,17 @@ export class MarkedStream extends EventStream {
     };
   }
 
+  #onRead(entry: Entry, answer: Answer): void {
+    if (answer[1] === 'LIMIT_EXCEEDED') this.#exceeded.add(entry);
+    if ((retryDelayOf(answer) ?? 0) <= SHORT_DELAY) return;
+    this.#late.add(entry);
+    if (this.#isWaiting) this.#seekMark();
+  }
+
   protected override flush(): void {
     if (this.isEnded || this.needsDrain) return;
-    for (const entry of this.changed) if (entry.query?.end !== null) this.#send(entry);
+    for (const entry of this.changed)
+      if (entry.query?.end !== null || this.#exceeded.has(entry)) this.#send(entry);
     if (this.isEnded) return;
     if (this.entries.size === 0) {
       this.#giveUp();

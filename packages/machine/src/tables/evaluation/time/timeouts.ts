@@ -1,8 +1,8 @@
 /**
- * Classifies timeouts. If a task has spent its time limit on the CPU, it fails, and further calls
- * of its owner are held back for a while. Otherwise the host has delayed the task, or the task has
- * called a blocking function such as `execSync`. These two cases cannot be told apart, so the task
- * is retried a bounded number of times.
+ * Classifies timeouts. If a task has spent its time limit on the CPU, it fails, and its owner's
+ * further calls of that handler are held back for a while. Otherwise the host has delayed the task,
+ * or the task has called a blocking function such as `execSync`. These two cases cannot be told
+ * apart, so the task is retried a bounded number of times.
  */
 import { Hash64 } from 'seedraft/codec';
 import { isRequest } from '../../../protocol.ts';
@@ -44,7 +44,7 @@ export interface Timeout {
 }
 
 export class Timeouts {
-  /** The backoff of each owner that is held back. */
+  /** The backoff of each handler that is held back, under the key from `handlerKeyOf`. */
   readonly #holds = new Map<string, Backoff>();
   /** The backoff of each task that is being retried, under the keys from `retryKeysOf`. */
   readonly #retries = new Map<string, Backoff>();
@@ -86,13 +86,14 @@ export class Timeouts {
   #hold(timeout: Timeout): void {
     const owner = ownerOf(timeout.operation);
     const longest = isCaller(owner) ? MAX_HOLD.caller : MAX_HOLD.operation;
-    if (owner !== '') extend(this.#holds, owner, timeout, (count) => Math.min(2 ** count, longest));
+    const key = handlerKeyOf(timeout.task, timeout.operation);
+    if (owner !== '') extend(this.#holds, key, timeout, (count) => Math.min(2 ** count, longest));
   }
 
   /** Returns null if the task may run now. */
   whyHeld(task: Task, operation: unknown, now: number): Postponed | null {
     if (this.#holds.size + this.#retries.size === 0 || operation === undefined) return null;
-    const hold = (this.#holds.get(ownerOf(operation))?.until ?? now) - now;
+    const hold = (this.#holds.get(handlerKeyOf(task, operation))?.until ?? now) - now;
     if (hold > 0) return new Postponed(HELD, hold);
     for (const key of this.#retries.size === 0 ? [] : retryKeysOf(task, operation)) {
       const wait = (this.#retries.get(key)?.until ?? now) - now;
@@ -131,9 +132,13 @@ function extend(
   return backoff;
 }
 
+/** Each handler has its own backoff, so that a slow query delays none of its owner's other calls. */
+const handlerKeyOf = ({ kind, name }: Task, operation: unknown): string =>
+  `${kind} ${name} ${ownerOf(operation)}`;
+
 /** Retries are counted per handler and per input, since a handler may block for only one input. */
-function retryKeysOf({ kind, name, subject }: Task, operation: unknown): string[] {
-  const handler = `${kind} ${name} ${ownerOf(operation)}`;
-  const input = isRequest(subject) ? subject[1] : undefined;
+function retryKeysOf(task: Task, operation: unknown): string[] {
+  const handler = handlerKeyOf(task, operation);
+  const input = isRequest(task.subject) ? task.subject[1] : undefined;
   return input === undefined ? [handler] : [handler, `${new Hash64().bytes(input).lo} ${handler}`];
 }
