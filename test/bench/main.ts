@@ -2,7 +2,7 @@
  * `npm run bench [-- --json] [simulator|programs|servers|check|store|client|machine]` measures
  * each speed beside another implementation or a baseline in the same run. It only prints, and never
  * fails for being slow. `campaigns`, `services`, `search`, `steps`, `protocols`, `tables`,
- * `archive`, `live`, `start` and `failover` take minutes, and run only if they are named.
+ * `archive`, `live`, `pages`, `start` and `failover` take minutes, and run only if they are named.
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -13,6 +13,7 @@ import { benchClient } from './client.ts';
 import { benchFailover } from './failover.ts';
 import { benchCheck } from './linearizability.ts';
 import { benchCounters, benchPauses } from './machine.ts';
+import { benchPages } from './pages.ts';
 import { benchPrograms } from './programs.ts';
 import { benchProtocols } from './protocols.ts';
 import { percentile } from './rounds.ts';
@@ -58,6 +59,7 @@ if (positionals.includes('protocols')) report.protocols = await benchProtocols(v
 if (positionals.includes('tables')) report.tables = await benchTables(rounds, values, say);
 if (positionals.includes('archive')) report.archive = await benchArchive(rounds, values, say);
 if (positionals.includes('live')) report.live = await benchLive(rounds, say);
+if (positionals.includes('pages')) report.pages = await benchPages(rounds, say);
 if (positionals.includes('start')) report.start = await benchStart(rounds, values, say);
 if (positionals.includes('failover')) {
   say(`\nsimulated ms until writes resume, election timeout 1 s, ${values.trials} trials each`);

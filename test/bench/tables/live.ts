@@ -46,7 +46,8 @@ export async function benchLive(rounds: number, say: (line: string) => void): Pr
       report[accounts] = rates;
     }
 
-    const url = await openHttpOfFollower(members);
+    const { leader } = await members[0]!.until((status) => status.leader !== 0);
+    const url = await openHttp(members[leader % members.length]!);
     const subscriber = await connectTo(members);
     const subscribers = {
       'a client': subscriber.live,
@@ -102,13 +103,12 @@ async function whileFollowed<T>(
   return result;
 }
 
-async function openHttpOfFollower(members: readonly BankMember[]): Promise<string> {
-  const { leader } = await members[0]!.until((status) => status.leader !== 0);
-  const follower = members[leader % members.length]!;
+/** Restarts the member with an HTTP port, and returns its URL. */
+export async function openHttp(member: BankMember): Promise<string> {
   const address = `127.0.0.1:${await freePorts(1)}`;
-  await follower.process.end('SIGTERM');
-  follower.start(['--api', `http=${address}`]);
-  await follower.until((status) => status.leader !== 0);
+  await member.process.end('SIGTERM');
+  member.start(['--api', `http=${address}`]);
+  await member.until((status) => status.leader !== 0);
   return `http://${address}`;
 }
 

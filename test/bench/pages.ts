@@ -1,0 +1,78 @@
+/** How long a page's command takes, beside released versions with their own clients and members. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import type * as browser from 'seedraft/browser';
+import { ROOT } from '../mutants/root.ts';
+import { folderOf } from './campaigns/report.ts';
+import { interleaveAsync, median } from './rounds.ts';
+import type bank from './tables/bank.ts';
+import { openHttp } from './tables/live.ts';
+import { type BankMember, openAccounts, startBank } from './tables/members.ts';
+
+const CLIENT = 'packages/machine/dist/browser/index.js';
+const PAGES = 150;
+const ROUND_MILLISECONDS = 4000;
+/** Each page pauses for this many ms between its commands, on average. */
+const PAUSE = 1000;
+
+export async function benchPages(rounds: number, say: (line: string) => void): Promise<object> {
+  const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-bench-'));
+  const builds = { '0.5.0': folderOf('0.5.0'), '0.6.0': folderOf('0.6.0'), 'this build': ROOT };
+  const started: BankMember[] = [];
+  try {
+    const contestants: Record<string, () => Promise<number>> = {};
+    for (const [name, build] of Object.entries(builds)) {
+      const { members, client } = await startBank(path.join(folder, name), [], { build });
+      started.push(...members);
+      await openAccounts(client, 0, 2 * PAGES);
+      await client.close();
+      const urls = await Promise.all(members.map(openHttp));
+      const module = await import(pathToFileURL(path.join(build, CLIENT)).href);
+      contestants[name] = () => medianCommand(module, urls);
+    }
+    const medians = await interleaveAsync(rounds, contestants);
+    say(`\npages: the median command of ${PAGES} pages with three live queries each`);
+    for (const [name, time] of Object.entries(medians))
+      say(`  ${name}: ${time.toFixed(2)} ms (${(time / medians['0.5.0']!).toFixed(2)}x)`);
+    return medians;
+  } finally {
+    await Promise.all(started.map((member) => member.process.end('SIGKILL')));
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** Each page pays the next one. It follows both their accounts, and one that never changes. */
+async function medianCommand({ connect }: typeof browser, urls: string[]): Promise<number> {
+  const pages = Array.from({ length: PAGES }, (_, from) => ({
+    client: connect<typeof bank>({ urls: [urls[from % urls.length]!] }),
+    from,
+    to: (from + 1) % PAGES,
+  }));
+  const drain = async (results: AsyncIterable<unknown>): Promise<void> => {
+    for await (const _ of results);
+  };
+  const followed = pages.flatMap(({ client, from, to }) =>
+    [from, to, PAGES + from].map((account) => client.live.balance(account)),
+  );
+  await Promise.all(followed.map((results) => results.next()));
+  for (const results of followed) void drain(results);
+
+  const times: number[] = [];
+  const end = performance.now() + ROUND_MILLISECONDS;
+  const pause = (): number => -PAUSE * Math.log(1 - Math.random());
+  await Promise.all(
+    pages.map(async ({ client, ...input }) => {
+      for (let wait = pause(); performance.now() + wait < end; wait = pause()) {
+        await sleep(wait);
+        const began = performance.now();
+        await client.commands.transfer(input);
+        times.push(performance.now() - began);
+      }
+    }),
+  );
+  for (const { client } of pages) client.close();
+  return median(times);
+}
