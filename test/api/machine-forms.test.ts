@@ -3,7 +3,7 @@ import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { encodeRequest } from '#machine';
-import { errorOf } from '../../packages/machine/src/browser/members.ts';
+import { errorOf } from '../../packages/machine/src/browser/errors.ts';
 import { MachineServer } from './machine-server.ts';
 
 const commands = {

@@ -5,34 +5,52 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { importReleased, releasedBuild } from './build.ts';
 
-const build = await releasedBuild('0.5.0');
+const builds = { '0.5.0': await releasedBuild('0.5.0'), '0.6.0': await releasedBuild('0.6.0') };
+const cases = Object.keys(builds).flatMap((version) =>
+  ['page', 'member'].map((old) => [old, version]),
+);
 
-test.skipIf(build === null).each(['page', 'member'])('the %s runs 0.5.0', async (old) => {
-  const { connect } =
-    old === 'page'
-      ? await importReleased(build, 'packages/machine/dist/browser/index.js')
-      : browser;
-  const { createNode, defineMachine, table } =
-    old === 'member' ? await importReleased(build, 'packages/seedraft/dist/index.js') : current;
-  const machine = defineMachine({
-    state: () => ({ rows: table() }),
-    commands: { add: ({ rows }) => rows.set(rows.size, true).size },
-    queries: { count: ({ rows }) => rows.size, list: ({ rows }) => [...rows.keys()] },
-  });
-  const place = { id: 1, address: await freeAddress(), data: temporaryFolder() };
-  const node = await startMember({ ...place, machine, apis: { http: '127.0.0.1:0' } }, createNode);
-  const client = connect({ urls: [`http://${node.apis.http}`], timeout: 120_000 });
-  const fetched = vi.spyOn(globalThis, 'fetch');
-  onTestFinished(() => {
-    client.close();
-    fetched.mockRestore();
-  });
+test.skipIf(Object.values(builds).includes(null)).each(cases)(
+  'the %s runs %s',
+  async (old, version) => {
+    const build = builds[version];
+    const { connect } =
+      old === 'page'
+        ? await importReleased(build, 'packages/machine/dist/browser/index.js')
+        : browser;
+    const { createNode, defineMachine, reject, table } =
+      old === 'member' ? await importReleased(build, 'packages/seedraft/dist/index.js') : current;
+    const machine = defineMachine({
+      state: () => ({ rows: table() }),
+      commands: {
+        add: ({ rows }) => rows.set(rows.size, true).size,
+        refused: () => reject('TRY_AGAIN'),
+      },
+      queries: { count: ({ rows }) => rows.size, list: ({ rows }) => [...rows.keys()] },
+    });
+    const place = { id: 1, address: await freeAddress(), data: temporaryFolder() };
+    const node = await startMember(
+      { ...place, machine, apis: { http: '127.0.0.1:0' } },
+      createNode,
+    );
+    const client = connect({ urls: [`http://${node.apis.http}`], timeout: 120_000 });
+    const fetched = vi.spyOn(globalThis, 'fetch');
+    onTestFinished(() => {
+      client.close();
+      fetched.mockRestore();
+    });
 
-  const count = client.live.count();
-  for (let size = 0; size < 3; size = await client.commands.add())
-    expect((await count.next()).value).toBe(size);
-  expect((await client.live.list().next()).value).toEqual([0, 1, 2]);
-  expect((await count.next()).value).toBe(3);
-  await expect(client.live.missing().next()).rejects.toMatchObject({ code: 'UNKNOWN_OPERATION' });
-  expect(fetched.mock.calls.filter(([, { body }]) => body.includes('"stream"'))).toEqual([]);
-});
+    const count = client.live.count();
+    for (let size = 0; size < 3; size = await client.commands.add())
+      expect((await count.next()).value).toBe(size);
+    expect((await client.live.list().next()).value).toEqual([0, 1, 2]);
+    expect((await count.next()).value).toBe(3);
+    await expect(client.live.missing().next()).rejects.toMatchObject({ code: 'UNKNOWN_OPERATION' });
+    const changes = fetched.mock.calls.filter(([, { body }]) => body.includes('"stream"'));
+    if (version === '0.5.0') expect(changes).toEqual([]);
+    if (old === 'page') return;
+
+    const calls = [client.commands.refused().catch(({ code }) => code), client.commands.add()];
+    expect(await Promise.all(calls)).toEqual(['TRY_AGAIN', 4]);
+  },
+);

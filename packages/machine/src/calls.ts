@@ -77,11 +77,11 @@ export function callsOf(spec: Spec, transport: Transport): UntypedCalls {
     (send: Transport['query']) =>
     (operation: Named) =>
     (input: unknown, options?: QueryOptions) => {
-      // A retry keeps the token, even if the options have lost it meanwhile.
-      let token: string | undefined;
+      // A retry keeps the first attempt's token or lack of one, even if the options have changed.
+      let sent: Request | Call | undefined;
       const sendWithToken = (request: Request, left?: QueryOptions): Promise<unknown> => {
-        token ??= tokenOf(operation, options);
-        return send(withToken(request, token), left);
+        sent ??= withToken(request, tokenOf(operation, options));
+        return send(sent, left);
       };
       return callOperation(operation, input, sendWithToken, options, transport.timeout);
     };

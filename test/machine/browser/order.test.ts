@@ -3,144 +3,10 @@
  * and that a server's commands for many users do not wait for each other. Time is virtual.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import fc from 'fast-check';
-import { connect } from 'seedraft/browser';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { after, finish, jwt, network, open, range, useVirtualTime } from './cluster-double.ts';
 
-beforeEach(() => {
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
-  vi.spyOn(Math, 'random').mockReturnValue(0.5);
-});
-afterEach(() => {
-  vi.useRealTimers();
-  vi.unstubAllGlobals();
-  vi.restoreAllMocks();
-});
-
-const after = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
-const range = (length) => Array.from({ length }, (_, at) => at);
-const refusal = (status, code, outcome = 'not applied') =>
-  Response.json({ error: { code, message: '', outcome } }, { status });
-const fail = () => Promise.reject(new TypeError('fetch failed'));
-
-/** `run` applies the command after the request's delay, and resolves with the member's answer. */
-const FAULTS = {
-  none: (run) => run(),
-  offline: fail,
-  lostAnswer: (run) => run().then(fail),
-  lateRequest: (run) => run() && fail(),
-  silence: () => new Promise(() => {}),
-  noLeader: async () => refusal(503, 'NO_LEADER'),
-  deposedLeader: async (run) => run() && refusal(504, 'TIMEOUT', 'unknown'),
-  proxyError: async (run) => run() && new Response('', { status: 502 }),
-  expiredToken: async () => refusal(401, 'UNAUTHORIZED'),
-};
-
-/** Replaces `fetch` with a cluster that runs each idempotency key once, and returns its log. */
-function network(faultFor = () => ({})) {
-  const [log, indexes] = [[], new Map()];
-  vi.stubGlobal('fetch', (_, { headers, body, signal }) => {
-    const token = headers.get('authorization')?.split(' ')[1];
-    const { fault = 'none', delay = 100 } = faultFor(token) ?? {};
-    const run = async () => {
-      await after(delay);
-      const key = headers.get('idempotency-key');
-      if (!indexes.has(key)) indexes.set(key, log.push([JSON.parse(body), token]));
-      return Response.json({}, { headers: { 'seedraft-index': indexes.get(key) } });
-    };
-    return new Promise((resolve, reject) => {
-      signal.addEventListener('abort', reject);
-      FAULTS[fault](run).then(resolve, reject);
-    });
-  });
-  return log;
-}
-
-const open = (options) => connect({ urls: ['/a', '/b', '/c'], ...options });
-
-/**
- * Running all timers would never end if an earlier file of this worker had left a repeating one.
- */
-const PAST_ALL_TIMEOUTS = 120_000;
-
-/** Runs all timers, and returns how and when each call has ended. */
-async function finish(calls) {
-  const began = performance.now();
-  const end = ({ code = 'ok', outcome } = {}) => ({ code, outcome, at: performance.now() - began });
-  const ends = Promise.all(calls.map((call) => call.then(end, end)));
-  await vi.advanceTimersByTimeAsync(PAST_ALL_TIMEOUTS);
-  return ends;
-}
-
-const refresh = (serial) => after(1500 - ((serial * 370) % 1500)).then(() => `t${serial}`);
-const TOKENS = {
-  none: () => undefined,
-  renewed: () => `t${Math.floor(performance.now() / 150)}`,
-  signedEachTime: (serial) => `t${serial}`,
-  slow: (serial) => after((serial * 370) % 1000).then(TOKENS.renewed),
-  cached: async (serial, cache) => (cache.token ??= await refresh(serial)),
-  expiring: async (serial, cache) =>
-    (cache[Math.floor(performance.now() / 700)] ??= await refresh(serial)),
-  oldWhileRenewing: (serial) => (serial % 5 === 0 ? after(3000).then(() => 'new') : 'old'),
-  failing: (serial) => (serial % 4 === 1 ? fail() : 'ada'),
-};
-
-const delay = fc.oneof(fc.nat(200), fc.nat(10_000));
-const rarely = (value) => fc.oneof({ weight: 4, arbitrary: fc.constant(undefined) }, value);
-const story = fc.record({
-  token: fc.constantFrom(...Object.keys(TOKENS)),
-  faults: fc.array(fc.record({ fault: fc.constantFrom(...Object.keys(FAULTS)), delay }), {
-    maxLength: 40,
-    size: 'max',
-  }),
-  calls: fc.array(
-    fc.record({
-      gap: fc.nat(200),
-      timeout: rarely(delay),
-      abortAfter: rarely(delay),
-      logsIn: rarely(fc.constant(true)),
-    }),
-    { minLength: 2 },
-  ),
-});
-
-const inOrder = (options, seen = new Set()) =>
-  fc.asyncProperty(story, async ({ token, faults, calls }) => {
-    let [requests, tokens, time] = [0, 0, 0];
-    const log = network(() => faults[requests++]);
-    const cache = {};
-    const client = open({ ...options, token: () => TOKENS[token](tokens++, cache) });
-    const ends = await finish(
-      calls.map(async ({ gap, timeout, abortAfter, logsIn }, at) => {
-        time += gap;
-        await after(time);
-        const controller = new AbortController();
-        if (abortAfter !== undefined) setTimeout(() => controller.abort(), abortAfter);
-        if (logsIn) client.userChanged();
-        const save = client.commands[`save${at % 3}`];
-        return save(at, { timeout, signal: controller.signal }).catch((error) => {
-          throw error instanceof TypeError ? { code: 'no token' } : error;
-        });
-      }),
-    );
-    const applied = log.map(([at]) => at).filter((at) => ends[at].outcome !== 'unknown');
-    expect(applied).toEqual(range(calls.length).filter((at) => ends[at].code === 'ok'));
-    for (const { fault } of faults.slice(0, requests)) seen.add(fault);
-    for (const { code, outcome } of ends) seen.add(code).add(outcome);
-  });
-
-test('exactly the commands that succeed take effect, in order, apart from unknown ones', async () => {
-  const seen = new Set();
-  await fc.assert(inOrder({}, seen), { numRuns: 200 });
-  expect([...seen]).toEqual(
-    expect.arrayContaining([...Object.keys(FAULTS), 'ok', 'ABORTED', 'TIMEOUT', 'unknown']),
-  );
-});
-
-test('with ordered: false, the same faults reorder them', async () => {
-  expect((await fc.check(inOrder({ ordered: false }), { endOnFailure: true })).failed).toBe(true);
-  expect(() => open({ ordered: 'false' })).toThrow('give true or false');
-});
+useVirtualTime();
 
 const request = new AsyncLocalStorage();
 const ofRequest = { token: async () => request.getStore() };
@@ -186,7 +52,7 @@ test('a waiting command keeps the input and the user of its call, and delays no 
 test('a token that expires during an outage is renewed for the waiting commands', async () => {
   const isOver = () => performance.now() > 1000;
   const log = network(
-    (token) => token === 'old' && { fault: isOver() ? 'expiredToken' : 'offline' },
+    (token) => token === 'old' && { fault: isOver() ? 'expiredToken' : 'noLeader' },
   );
   const { commands } = open({ token: () => (isOver() ? 'new' : 'old') });
   await finish(range(3).map((at) => commands.save(at)));
@@ -227,7 +93,7 @@ test('a token that never comes blocks the queue only until its timeout', async (
 });
 
 test('the token function can renew the token with a command', async () => {
-  const log = network((token) => token === 'old' && { fault: 'offline' });
+  const log = network((token) => token === 'old' && { fault: 'noLeader' });
   const steps = [
     () => 'old',
     () => commands.renew(1).then(() => 'new'),
@@ -253,9 +119,6 @@ test('a page is never taken for a server', async () => {
   vi.stubGlobal('document', {});
   expect((await finish(['a', 'b'].map((user) => inRequest(client, user))))[1].at).toBe(200);
 });
-
-const jwt = (sub, iat) =>
-  `e30.${Buffer.from(JSON.stringify({ sub, iat })).toString('base64url')}.x`;
 
 test.each([
   ['a renewed token', 4, 'old', 'new'],

@@ -121,20 +121,6 @@ test('a query that begins while the token function throws waits too', async () =
   expect(failures).toBeLessThan(0);
 });
 
-test.each([
-  ['takes a renewed token', false, ['ada', 'new']],
-  ['keeps its token after userChanged()', true, ['ada', 'ada']],
-])('the retry of a command %s', async (_, isOtherUser, calls) => {
-  const page = await openPage();
-  page.status = () => {
-    page.user = 'new';
-    if (isOtherUser) page.client.userChanged();
-    return page.calls.length === 1 ? 503 : 200;
-  };
-  await page.client.commands.pay();
-  expect(page.calls).toEqual(calls);
-});
-
 test('close() ends live queries and calls, and nothing is sent after it', async () => {
   const page = await openPage();
   const { client } = page;

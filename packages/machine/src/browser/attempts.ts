@@ -17,7 +17,7 @@ export interface Body {
   };
 }
 
-interface Answer {
+export interface Answer {
   readonly status: number;
   /** This is -1 unless the machine has answered. */
   readonly index: number;
@@ -114,7 +114,7 @@ export class Attempts {
         .catch(() => {});
 
     try {
-      headers.append('accept', '*/*; heartbeat=1');
+      headers.append('accept', '*/*; heartbeat=1; wait=0');
       response = await fetch(url + path, { method: 'POST', headers, body, signal });
       const isOfMachine = response.ok || response.headers.has(INDEX);
       if (this.#answer || !(isOfMachine || wake === this.#wake)) return;

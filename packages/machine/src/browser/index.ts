@@ -22,7 +22,8 @@ import { type ConnectOptions, Members } from './members.ts';
 
 export { RejectedError } from '../rejection.ts';
 export type { ConnectionState } from './connection.ts';
-export { type ConnectOptions, RequestError } from './members.ts';
+export { RequestError } from './errors.ts';
+export type { ConnectOptions } from './members.ts';
 
 export interface CommandOptions extends CallOptions {
   /** Default: a random one for each call. Give your own to repeat a call after a reload. */

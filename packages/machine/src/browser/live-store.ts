@@ -1,6 +1,7 @@
 /** A store holds the latest result of a live query for all components that use that query. */
 import { fromJson, toJson } from '../values/json.ts';
-import { type Members, RequestError, sleep } from './members.ts';
+import { CLOSED, RequestError } from './errors.ts';
+import { type Members, sleep } from './members.ts';
 
 /** The state of a live query: it is loading, has a result, or has failed. */
 export type Live<Result> =
@@ -78,11 +79,7 @@ class LiveStore {
           this.#set({ isLoading: false, data, error: undefined }, signal);
           pause = 0;
         }
-        throw new RequestError(
-          'ABORTED',
-          'the client is closed. Call connect() again',
-          'not applied',
-        );
+        throw new RequestError('ABORTED', CLOSED, 'not applied');
       } catch (error) {
         this.#set({ isLoading: false, data: undefined, error: error as Error }, signal);
       }

@@ -12,16 +12,10 @@ import { DONE, PendingReads } from '../pending-reads.ts';
 import { fromJson, toJson } from '../values/json.ts';
 import { type Body, bodyOf, hasType } from './attempts.ts';
 import { onPageChange, reserveConnection } from './connection-budget.ts';
-import {
-  badReply,
-  errorOf,
-  isTransient,
-  type Members,
-  RequestError,
-  requestHeaders,
-  sleep,
-} from './members.ts';
+import { badReply, errorOf, RequestError } from './errors.ts';
+import { type Members, requestHeaders, sleep } from './members.ts';
 import { OwnCommands } from './own-commands.ts';
+import { isTransient } from './policy.ts';
 import { type Query, type StreamEvent, Subscription } from './subscription.ts';
 
 /**
@@ -162,7 +156,7 @@ export class LiveStream {
   async #checkToken(signal?: AbortSignal): Promise<void> {
     const opened = this.#token;
     if (opened === null || this.#followed.size === 0) return;
-    const current = await this.#members.token(signal).catch(() => null);
+    const current = await this.#members.tokens.current(signal).catch(() => null);
     if (opened !== this.#token || signal?.aborted) return;
     this.#tokenChanges = current === opened ? 0 : this.#tokenChanges + 1;
     if (current !== opened) this.#restart();
@@ -241,7 +235,7 @@ export class LiveStream {
     if (hasEnded) return true;
     if (stream.id === null) return !stream.hasExactly(this.#followed);
     // Calls move on from a member only after it has failed.
-    if (stream.url !== this.#members.choose().url) return true;
+    if (stream.url !== this.#members.urlOf()) return true;
     const isSlow = stream.id === undefined && performance.now() - stream.began > this.#slowStart;
     if (isSlow) this.#slowStart *= 2;
     return isSlow;
@@ -271,9 +265,11 @@ export class LiveStream {
 
   async #keepOpen(signal: AbortSignal): Promise<void> {
     const stopListening = onPageChange(() => this.#reopenSoon());
+    const { policy } = this.#members;
     let failures = 0;
     while (!signal.aborted && this.#followed.size > 0) {
-      const { url, leave } = this.#members.choose();
+      const { member } = policy;
+      const url = this.#members.urlOf(member);
       const { closeAfter, pause, release } = await reserveConnection(url);
       const [began, { answered }] = [performance.now(), this.#commands];
       const isComplete = !signal.aborted && (await this.#read(url, signal, closeAfter));
@@ -281,8 +277,8 @@ export class LiveStream {
       if (signal.aborted || this.#followed.size === 0) break;
       if (isComplete || performance.now() - began > STABLE) failures = 0;
       if (!isComplete) {
-        leave();
-        await sleep(this.#members.backoff(++failures), signal);
+        policy.leave(member);
+        await sleep(policy.backoff(++failures), signal);
       } else if (answered === this.#commands.answered && !this.#hasNewQueries())
         await sleep(pause, signal);
     }
@@ -358,7 +354,7 @@ export class LiveStream {
 
   /** Returns the headers of a new stream. */
   async #authorize(all: readonly Followed[], closed: AbortSignal): Promise<Headers> {
-    const token = await this.#members.token(closed);
+    const token = await this.#members.tokens.current(closed);
     if (!closed.aborted) this.#useToken(token);
     try {
       return requestHeaders(token);

@@ -1,17 +1,17 @@
-/** Sends requests to one member after another, until one answers. */
-import { culpritIn, RejectedError, Rejection } from '../rejection.ts';
+/** Carries out calls: it gets tokens, sends requests and waits, as policy.ts decides. */
 import type { CallOptions, QueryOptions } from '../types.ts';
 import { fromJson, toJson } from '../values/json.ts';
-import { Attempts, type Body, type Outcome } from './attempts.ts';
-import { CommandQueue, type Place } from './command-queue.ts';
+import { Attempts } from './attempts.ts';
 import { Connection } from './connection.ts';
-import { isPage, mayBeRenewal } from './users.ts';
+import { badReply, CLOSED, errorOf, RequestError } from './errors.ts';
+import { CallPolicy, ClientPolicy } from './policy.ts';
+import { TokenSource } from './token-source.ts';
 
 export interface ConnectOptions {
   /** The HTTP ports of the members, or a load balancer in front of them. */
   readonly urls: readonly string[];
   /**
-   * A function is called for each request and each update of the live queries, so it can renew the
+   * A function is called for each call and each update of the live queries, so it can renew the
    * token or return that of another user. It should cache the token.
    */
   readonly token?: string | (() => string | undefined | Promise<string | undefined>);
@@ -24,73 +24,27 @@ export interface ConnectOptions {
   readonly ordered?: boolean;
 }
 
-/** A request has failed, and not because the machine has rejected it. */
-export class RequestError extends Error {
-  override readonly name = 'RequestError';
-  readonly code: string;
-  /** With `unknown`, the command may have taken effect: repeat it with the same idempotency key. */
-  readonly outcome: Outcome;
-  /** The idempotency key, if the request was a command. */
-  readonly idempotencyKey: string | undefined;
-
-  constructor(code: string, message: string, outcome: Outcome, idempotencyKey?: string) {
-    super(`${code}: ${message}`);
-    this.code = code;
-    this.outcome = outcome;
-    this.idempotencyKey = idempotencyKey;
-  }
-}
-
 /** A command or query, with what all its attempts share. */
 interface Call {
   readonly name: string;
   readonly path: string;
+  readonly policy: CallPolicy;
   readonly attempts: Attempts;
   /** Only a command has an idempotency key. */
   readonly key: string | undefined;
-  readonly place: Place | null;
+  /** The token that the call has in place of the client's. */
+  readonly ownToken: string | undefined;
   /** This is aborted by the caller's signal, by `close()`, or with the reason `TIMED_OUT`. */
   readonly signal: AbortSignal;
-  readonly firstToken: Promise<string>;
-  nextToken(): Promise<string>;
-  timeLeft(): number;
-  /** Gets the log index of the machine's answer. */
-  onIndex(index: number): void;
+  abort(): void;
+  /** Ends the call's current wait, so that it asks its policy again. */
+  wake?: () => void;
 }
 
 const TIMED_OUT = 'timed out';
-
 const DEFAULT_TIMEOUT = 30_000;
-const FIRST_BACKOFF = 50;
-const LAST_BACKOFF = 2000;
 
-/** Whether another member, or a later attempt, may do better. */
-export function isTransient(status: number, { error }: Body): boolean {
-  if (status === 408 || status === 503) return true;
-  if (error === undefined) return status >= 500 || status === 429;
-  return error.outcome === 'unknown' || error.code === 'OVERLOADED';
-}
-
-/** The message of a rejection begins with the name of its operation. */
-export function errorOf(
-  name: string,
-  error: NonNullable<Body['error']>,
-  outcome = error.outcome,
-  key?: string,
-): Error {
-  const { code, message, details } = error;
-  if (outcome === 'not applied' && message.startsWith(`${name} was rejected`))
-    return new RejectedError(
-      name,
-      new Rejection(code, fromJson(details, 'details'), culpritIn(error)),
-    );
-  return new RequestError(code, message, outcome, key);
-}
-
-export function badReply(url: string, status: number): NonNullable<Body['error']> {
-  const message = `${url} answered with status ${status}. Is it the HTTP port of a member?`;
-  return { code: 'BAD_REPLY', message, outcome: 'not applied' };
-}
+const isCancelled = ({ aborted, reason }: AbortSignal): boolean => aborted && reason !== TIMED_OUT;
 
 export function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
@@ -101,15 +55,6 @@ export function sleep(milliseconds: number, signal?: AbortSignal): Promise<void>
     };
     const timer = setTimeout(end, signal?.aborted ? 0 : milliseconds);
     signal?.addEventListener('abort', end);
-  });
-}
-
-function unlessAborted<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal?.reason);
-    if (signal?.aborted) abort();
-    signal?.addEventListener('abort', abort);
-    void promise.then(resolve, reject).then(() => signal?.removeEventListener('abort', abort));
   });
 }
 
@@ -129,8 +74,10 @@ const withoutSlash = (url: string): string => url.replace(/\/$/, '');
 
 export class Members {
   readonly connection: Connection;
+  readonly policy: ClientPolicy;
+  readonly tokens: TokenSource;
   isClosed = false;
-  /** This listener gets the token of each attempt of a call. */
+  /** This listener gets each token that the application has given for a call. */
   onToken: ((token: string) => void) | undefined;
   /** This listener gets the index of an answered command, which resolves when the listener has. */
   onCommand: ((index: number, signal: AbortSignal, mayWait: boolean) => Promise<void>) | undefined;
@@ -139,16 +86,8 @@ export class Members {
   readonly onUserChange = new Set<() => void>();
   /** These listeners are called when the machine has answered a command. */
   readonly onAnswer = new Set<() => void>();
-  readonly #options: ConnectOptions;
-  /** Each function aborts one call in flight. */
-  readonly #aborts = new Set<() => void>();
-  readonly #queue: CommandQueue;
-  #isInTokenFunction = false;
-  #userChanges = 0;
-  /** The last queued command that reached the machine, by the token of its call. */
-  #accepted = { token: '', wasRenewed: false };
-  /** This counter selects the member. Requests stay with one member for as long as it answers. */
-  #current: number;
+  readonly #urls: readonly string[];
+  readonly #calls = new Map<CallPolicy, Call>();
 
   constructor(options: ConnectOptions) {
     if (!Array.isArray(options.urls) || options.urls.length === 0)
@@ -159,60 +98,30 @@ export class Members {
       throw new TypeError(`urls: ${options.urls[wrong]} must begin with http://, https:// or /`);
     if (options.ordered !== undefined && typeof options.ordered !== 'boolean')
       throw new TypeError('ordered: give true or false, or leave it out');
-    this.#options = options;
+    this.#urls = options.urls;
     this.connection = new Connection(new Set(options.urls.map(withoutSlash)).size);
-    this.#queue = new CommandQueue(options.ordered);
-    this.#current = Math.floor(Math.random() * options.urls.length);
-  }
-
-  /**
-   * Returns the current token, which is empty if there is none. The signal ends the wait for it.
-   */
-  async token(signal?: AbortSignal): Promise<string> {
-    const token = this.#askForToken();
-    if (typeof token === 'string') return token;
-    return (await unlessAborted(Promise.resolve(token), signal)) || '';
-  }
-
-  #askForToken(): string | Promise<string | undefined> {
-    const { token } = this.#options;
-    if (typeof token !== 'function') return token || '';
-    const wasInside = this.#isInTokenFunction;
-    this.#isInTokenFunction = true;
-    try {
-      return token() || '';
-    } finally {
-      this.#isInTokenFunction = wasInside;
-    }
+    this.tokens = new TokenSource(options);
+    this.policy = new ClientPolicy({
+      members: options.urls.length,
+      timeout: options.timeout ?? DEFAULT_TIMEOUT,
+      ordered: options.ordered,
+      random: () => Math.random(),
+    });
   }
 
   userChanged(): void {
-    this.#userChanges += 1;
+    this.policy.userChanges += 1;
     for (const listener of [...this.onUserChange]) listener();
   }
 
   close(): void {
     this.isClosed = true;
     this.connection.setStatus('closed');
-    for (const abort of this.#aborts) abort();
+    for (const call of this.#calls.values()) call.abort();
   }
 
-  /** The member to ask, and a function that moves on from it unless another request has. */
-  choose(): { readonly url: string; leave(): void } {
-    const { urls } = this.#options;
-    const chosen = this.#current;
-    const leave = (): void => {
-      if (this.#current === chosen) this.#current += 1;
-    };
-    return { url: withoutSlash(urls[chosen % urls.length]!), leave };
-  }
-
-  /** In ms. Each member is tried once before the first wait. */
-  backoff(failures: number): number {
-    const rounds = failures - this.#options.urls.length;
-    return rounds < 0
-      ? 0
-      : Math.min(FIRST_BACKOFF * 2 ** rounds, LAST_BACKOFF) * (0.5 + Math.random() / 2);
+  urlOf(member = this.policy.member): string {
+    return withoutSlash(this.#urls[member % this.#urls.length]!);
   }
 
   command(
@@ -238,177 +147,142 @@ export class Members {
     key?: string,
   ): Promise<unknown> {
     const body = input === undefined ? '' : JSON.stringify(toJson(input));
+    const hasOwnToken = 'token' in Object(options);
+    const ownToken = hasOwnToken ? options.token || '' : undefined;
+    const [isCommand, isFromTokenFunction] = [key !== undefined, this.tokens.isRunning];
     const controller = new AbortController();
     const { signal } = controller;
-    const attempts = new Attempts(body, this.#options.urls.length);
-    signal.addEventListener('abort', () => attempts.abort());
     const abort = (): void => controller.abort();
     if (this.isClosed || options.signal?.aborted) abort();
     options.signal?.addEventListener('abort', abort);
-    this.#aborts.add(abort);
 
-    const hasOwnToken = 'token' in Object(options);
-    const ownToken = options.token || '';
-    const askToken = hasOwnToken ? async () => ownToken : this.#tokensOfCall(key, signal);
-    // A command that renews the token must not wait for the one that needs the token.
-    const isQueued =
-      key !== undefined && !this.#isInTokenFunction && (!hasOwnToken || this.#options.ordered);
-    const nextToken = isQueued ? () => this.#queue.awaitToken(name, askToken) : askToken;
-    // The token is taken now, since the user may have changed by the command's turn.
-    const firstToken = signal.aborted ? Promise.resolve('') : nextToken();
-    const place = isQueued ? this.#queue.enter(name, firstToken, () => this.token(signal)) : null;
-
-    const timeLeft = this.#countdown(options.timeout, place);
+    const policy = new CallPolicy(this.policy, {
+      isCommand,
+      hasOwnToken,
+      isFromTokenFunction,
+      isPage: 'document' in globalThis || 'importScripts' in globalThis,
+      timeout: options.timeout ?? undefined,
+      calledAt: performance.now(),
+    });
+    const attempts = new Attempts(body, this.#urls.length);
+    const call: Call = { name, path, policy, attempts, key, ownToken, signal, abort };
+    this.#calls.set(policy, call);
+    this.#wakeFirst();
+    signal.addEventListener('abort', () => {
+      attempts.abort();
+      call.wake?.();
+    });
     let timer: ReturnType<typeof setTimeout> | undefined;
     const checkTime = (): void => {
-      if (timeLeft() > 0) timer = setTimeout(checkTime, Math.min(timeLeft(), DEFAULT_TIMEOUT));
+      const left = policy.deadline - performance.now();
+      if (left > 0) timer = setTimeout(checkTime, Math.min(left, DEFAULT_TIMEOUT));
       else controller.abort(TIMED_OUT);
     };
-    checkTime();
-    // Live queries need the token, so a command that may be renewing it cannot wait for them.
-    const mayWait = !this.#isInTokenFunction && !hasOwnToken;
-    let index = -1;
-    if (key !== undefined) this.connection.addCommands(1);
+
+    if (isCommand) this.connection.addCommands(1);
     try {
-      return await this.#retry({
-        name,
-        path,
-        attempts,
-        key,
-        place,
-        signal,
-        firstToken,
-        nextToken,
-        timeLeft,
-        onIndex(answered) {
-          index = answered;
-        },
-      });
+      checkTime();
+      await this.#run(call);
+      return this.#resultOf(call);
     } finally {
       attempts.abort();
-      place?.leave();
-      if (key !== undefined) {
-        if (index >= 0) {
-          for (const listener of this.onAnswer) listener();
-          await this.onCommand?.(index, signal, mayWait);
-        }
-        this.connection.addCommands(-1);
+      policy.end();
+      this.#wakeFirst();
+      const index = policy.answer?.index ?? -1;
+      if (isCommand && index >= 0) {
+        for (const listener of this.onAnswer) listener();
+        // Live queries need the token, so a command that may be renewing it cannot wait for them.
+        await this.onCommand?.(index, signal, !isFromTokenFunction && !hasOwnToken);
       }
+      if (isCommand) this.connection.addCommands(-1);
       clearTimeout(timer);
-      this.#aborts.delete(abort);
+      this.#calls.delete(policy);
       options.signal?.removeEventListener('abort', abort);
     }
   }
 
-  /**
-   * Returns a function for the ms that a call has left. The client's timeout begins again whenever
-   * the queue advances, or else a long queue on a slow network would lose its last commands.
-   */
-  #countdown(own: number | undefined, place: Place | null): () => number {
-    const began = performance.now();
-    const timeout = own ?? this.#options.timeout ?? DEFAULT_TIMEOUT;
-    const restarts = own === undefined && place !== null;
-    return () =>
-      (restarts ? Math.max(began, this.#queue.answeredAt) : began) + timeout - performance.now();
+  /** A change of the queue concerns only its first command. */
+  #wakeFirst(): void {
+    const [first] = this.policy.queue;
+    if (first) this.#calls.get(first)!.wake?.();
   }
 
-  /** Returns a function that gives the token for each attempt of one call. */
-  #tokensOfCall(key: string | undefined, signal: AbortSignal): () => Promise<string> {
-    const userChanges = this.#userChanges;
-    // With the next user's token, an attempt would run the command in that user's name.
-    const isSameUser = (): boolean => userChanges === this.#userChanges;
-    let token: string | undefined;
-    return async () => {
-      if (isSameUser()) {
-        const current = await this.token(signal);
-        this.onToken?.(current);
-        if (isSameUser() && (key === undefined || mayBeRenewal(token ?? '', current)))
-          token = current;
-      }
-      if (token !== undefined) return token;
-      const message =
-        'the user changed before the call had its token. Await it before userChanged()';
-      throw new RequestError('ABORTED', message, 'not applied', key);
-    };
-  }
-
-  /**
-   * On a server, the token function may by now return the token of another request, which must not
-   * replace one that was never valid. So outside a page, a renewal needs an outage, or an earlier
-   * command that had the same token or was renewed too.
-   */
-  #mayHaveExpired(token: string, memberAtCall: number): boolean {
-    if (token === '') return false;
-    if (isPage() || this.#current !== memberAtCall) return true;
-    return this.#accepted.token === token || this.#accepted.wasRenewed;
-  }
-
-  async #retry(call: Call): Promise<unknown> {
-    const { name, path, attempts, key, place, signal } = call;
-    const memberAtCall = this.#current;
-    let firstToken = '';
+  async #run(call: Call): Promise<void> {
+    const { policy, signal } = call;
     try {
-      firstToken = await call.firstToken;
-      if (place?.turn) await unlessAborted(place.turn, signal);
+      while (!signal.aborted) {
+        const step = policy.next(performance.now());
+        if (step === 'end') return;
+        if (step === 'get token') await this.#getToken(call);
+        else if (step === 'send') await this.#send(call);
+        else await wait(call, step);
+      }
     } catch (thrown) {
-      if (!signal.aborted) throw thrown;
+      if (signal.aborted) return;
+      if (policy.outcome === 'not applied') throw thrown;
+      // An earlier attempt may have run, so the caller needs its key.
+      throw new RequestError('UNAUTHORIZED', `no token: ${String(thrown)}`, 'unknown', call.key);
     }
-    const mayRenew = Boolean(place?.turn) && this.#mayHaveExpired(firstToken, memberAtCall);
-    let wasRenewed = false;
-    let outcome: Outcome = 'not applied';
-    let last: NonNullable<Body['error']> = {
-      code: 'TIMEOUT',
-      message: 'no member has answered',
-      outcome,
-    };
-
-    for (let failures = 1; !signal.aborted && call.timeLeft() > 0; failures += 1) {
-      let headers: Headers;
-      try {
-        headers = requestHeaders(failures === 1 ? firstToken : await call.nextToken(), key);
-      } catch (thrown) {
-        if (signal.aborted) break;
-        if (outcome === 'not applied') throw thrown;
-        // An earlier attempt may have run, so the caller needs its key.
-        throw new RequestError('UNAUTHORIZED', `no token: ${String(thrown)}`, outcome, key);
-      }
-      if (signal.aborted) break;
-      const { url, leave } = this.choose();
-      const expectMark = key === undefined ? undefined : this.requestMark?.(headers);
-      const answer = await attempts.next(url, path, headers, expectMark);
-      // The token may have expired in the queue, and the next attempt asks for a new one.
-      if (answer?.status === 401 && failures === 1 && mayRenew) {
-        wasRenewed = true;
-        continue;
-      }
-      if (answer !== null && !isTransient(answer.status, answer.body)) {
-        const {
-          status,
-          index,
-          body: { result, error },
-        } = answer;
-        if (place !== null) this.#queue.answeredAt = performance.now();
-        if (place !== null && index >= 0) this.#accepted = { token: firstToken, wasRenewed };
-        if (index >= 0 || error !== undefined) this.connection.noteAnswer();
-        else this.connection.noteFailure(url);
-        call.onIndex(index);
-        if (status === 200) return fromJson(result, 'result');
-        // An answer that is kept under the key is that of every attempt.
-        const isKept = index >= 0 && ![423, 429, 507].includes(status);
-        throw errorOf(name, error ?? badReply(url, status), isKept ? 'not applied' : outcome, key);
-      }
-
-      const isCancelled = signal.aborted && signal.reason !== TIMED_OUT;
-      if (!isCancelled && (answer?.index ?? -1) < 0) this.connection.noteFailure(url);
-      last = answer?.body.error ?? last;
-      if (key !== undefined && answer?.body.error?.outcome !== 'not applied') outcome = 'unknown';
-      leave();
-      await sleep(this.backoff(failures), signal);
-    }
-    if (this.isClosed)
-      throw new RequestError('ABORTED', 'the client is closed. Call connect() again', outcome, key);
-    if (signal.aborted && signal.reason !== TIMED_OUT)
-      throw new RequestError('ABORTED', 'the call was aborted by its signal', outcome, key);
-    throw errorOf(name, last, outcome, key);
   }
+
+  async #getToken(call: Call): Promise<void> {
+    const { name, policy, ownToken, signal } = call;
+    const { tokens } = this;
+    let asked: Promise<string>;
+    if (ownToken !== undefined) asked = Promise.resolve(ownToken);
+    else asked = policy.isQueued ? tokens.forQueued(name, signal) : tokens.current(signal);
+
+    if (policy.isQueued && policy.token === undefined) {
+      const report = (event: 'onDeadlock' | 'onOtherUser') => (): void => {
+        policy[event]();
+        call.wake?.();
+      };
+      const onOtherUser = policy.mayWaitForOtherUser ? report('onOtherUser') : undefined;
+      tokens.watchForOtherUser(asked, signal, onOtherUser);
+      tokens.watchForDeadlock(name, asked, report('onDeadlock'));
+    }
+    const token = await asked;
+    if (ownToken === undefined) this.onToken?.(token);
+    policy.onToken(token);
+  }
+
+  async #send({ path, policy, attempts, key, signal }: Call): Promise<void> {
+    const headers = requestHeaders(policy.token!, key);
+    const expectMark = key === undefined ? undefined : this.requestMark?.(headers);
+    policy.onSend(performance.now());
+    const url = this.urlOf(policy.member);
+    const answer = await attempts.next(url, path, headers, expectMark);
+    if (policy.onAnswer(answer, performance.now())) this.connection.noteAnswer();
+    else if (!isCancelled(signal)) this.connection.noteFailure(url);
+  }
+
+  /** Returns the result of a call that has ended, or throws its error. */
+  #resultOf({ name, policy, key, signal }: Call): unknown {
+    const { answer, outcome, lastError } = policy;
+    if (answer?.status === 200) return fromJson(answer.body.result, 'result');
+    if (answer !== undefined) {
+      const error = answer.body.error ?? badReply(this.urlOf(policy.member), answer.status);
+      throw errorOf(name, error, outcome, key);
+    }
+
+    const aborted = (why: string): Error => new RequestError('ABORTED', why, outcome, key);
+    if (this.isClosed) throw aborted(CLOSED);
+    if (isCancelled(signal)) throw aborted('the call was aborted by its signal');
+    if (policy.token === undefined && !policy.isSameUser())
+      throw aborted(
+        'the user changed before the call had its token. Await it before userChanged()',
+      );
+    if (lastError) throw errorOf(name, lastError, outcome, key);
+    throw new RequestError('TIMEOUT', 'no member has answered', outcome, key);
+  }
+}
+
+/** Resolves after the time, or when the call is woken. */
+async function wait(call: Call, milliseconds: number): Promise<void> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  await new Promise<void>((wake) => {
+    call.wake = wake;
+    if (milliseconds < Infinity) timer = setTimeout(wake, Math.ceil(milliseconds));
+  });
+  clearTimeout(timer);
 }

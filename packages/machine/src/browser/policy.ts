@@ -1,0 +1,306 @@
+/**
+ * Makes all decisions about calls: when one is sent, to which member and with whose token, and when
+ * it ends. This file does no I/O and reads no clock; members.ts carries the decisions out.
+ *
+ * - Order: queued commands are sent one at a time, so that no retry overtakes a later command.
+ * - At most once: an idempotency key belongs to one caller, so a command that may have run is never
+ *   sent for another caller.
+ * - Progress: a command that the machine keeps refusing gives way to the commands behind it.
+ *
+ * All times are in ms.
+ */
+import type { Answer, Body, Outcome } from './attempts.ts';
+
+const FIRST_BACKOFF = 50;
+const LAST_BACKOFF = 2000;
+/** A refusal may be brief, so a refused command is retried for this long although others wait. */
+const GRACE = 600;
+/** A query tries another member after this long, which may run a version that needs no index. */
+const REFUSALS_PER_MEMBER = 5000;
+
+/** Whether another member, or a later attempt, may do better. */
+export function isTransient(status: number, { error }: Body): boolean {
+  if (status === 408 || status === 503) return true;
+  if (error === undefined) return status >= 500 || status === 429;
+  return error.outcome === 'unknown' || error.code === 'OVERLOADED';
+}
+
+/**
+ * Whether a working cluster refuses this one operation for now. Members also answer TRY_AGAIN when
+ * they are overloaded, and only the details tell that case apart.
+ */
+function isRefusal({ body: { error } }: Answer): boolean {
+  if (error?.outcome !== 'not applied') return false;
+  if (error.code !== 'TRY_AGAIN') return error.code === 'TOO_MANY_EFFECTS';
+  return !/^"the (leader|member) (is busy|was delayed)/.test(JSON.stringify(error.details));
+}
+
+/** Returns the subject of a JWT with its issuer, or undefined if the token names no subject. */
+function subjectOf(token: string): string | undefined {
+  try {
+    const payload = atob(token.split('.')[1]!.replace(/-/g, '+').replace(/_/g, '/'));
+    const { iss, sub } = JSON.parse(payload) as Record<string, unknown>;
+    return (sub ?? '') === '' ? undefined : JSON.stringify([iss, sub]);
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Whether a command may be retried with the token `next`. Tokens without a subject reveal no user.
+ * They count as renewed until `userChanged()`, but only while the command has certainly not run.
+ */
+function mayReplace(old: string, next: string, outcome: Outcome): boolean {
+  const subject = subjectOf(old);
+  if (outcome === 'unknown') return subject !== undefined && subject === subjectOf(next);
+  return old === '' || (next !== '' && subject === subjectOf(next));
+}
+
+interface ClientSettings {
+  /** The number of members. */
+  readonly members: number;
+  readonly timeout: number;
+  readonly ordered: boolean | undefined;
+  random(): number;
+}
+
+/** The state that all calls of one client share. */
+export class ClientPolicy {
+  readonly settings: ClientSettings;
+  /** The ordered commands that have not ended, oldest first. */
+  readonly queue = new Set<CallPolicy>();
+  /** Undefined means that commands are ordered until the client proves to have several users. */
+  isOrdered: boolean | undefined;
+  /** This counter selects the member. Requests stay with one member for as long as it answers. */
+  member: number;
+  userChanges = 0;
+  /** When a queued command was last answered or refused. */
+  answeredAt = -Infinity;
+  /** The end of the latest grace period that a refused command was given. */
+  graceEnd = -Infinity;
+  /** The last queued command that reached the machine, by the token of its call. */
+  accepted = { token: '', wasRenewed: false };
+
+  constructor(settings: ClientSettings) {
+    this.settings = settings;
+    this.isOrdered = settings.ordered;
+    this.member = Math.floor(settings.random() * settings.members);
+  }
+
+  /** Moves on from a member that has failed, unless another request has already done so. */
+  leave(member: number): void {
+    if (this.member === member) this.member += 1;
+  }
+
+  /** The first `members` attempts follow each other without a wait. */
+  backoff(failures: number, members = this.settings.members): number {
+    if (failures < members) return 0;
+    const longest = Math.min(FIRST_BACKOFF * 2 ** (failures - members), LAST_BACKOFF);
+    return longest * (0.5 + this.settings.random() / 2);
+  }
+}
+
+interface CallFacts {
+  readonly isCommand: boolean;
+  readonly hasOwnToken: boolean;
+  readonly isFromTokenFunction: boolean;
+  /** A page or its worker has one user at a time, and a server may have many. */
+  readonly isPage: boolean;
+  readonly timeout: number | undefined;
+  readonly calledAt: number;
+}
+
+/** A number is the longest wait before `next` is called again. A change of the queue ends it. */
+type Step = 'get token' | 'send' | 'end' | number;
+
+export class CallPolicy {
+  readonly isQueued: boolean;
+  /** The token of the next attempt. It is empty for a visitor, and undefined until it is known. */
+  token: string | undefined;
+  /** The member of the latest attempt, as a value of the client's counter. */
+  member: number;
+  outcome: Outcome = 'not applied';
+  /** The answer with which the call ends. Without one, it ends with `lastError`. */
+  answer: Answer | undefined;
+  lastError: Body['error'];
+  readonly #client: ClientPolicy;
+  readonly #facts: CallFacts;
+  readonly #userChanges: number;
+  readonly #hasWaited: boolean;
+  #mayOvertake = false;
+  #needsToken = true;
+  #firstToken = '';
+  #mayHaveExpired = false;
+  #wasRenewed = false;
+  /** The deadline is fixed at the first attempt. */
+  #deadline: number | undefined;
+  #failures = 0;
+  #sentAt = 0;
+  #retryAt = 0;
+  /** This is set while the attempts are refused. `roundTrip` is the time that the last one took. */
+  #refused: { readonly since: number; readonly roundTrip: number } | undefined;
+  /** How many members this call has moved on by itself, while the client's other calls stay. */
+  #offset = 0;
+
+  constructor(client: ClientPolicy, facts: CallFacts) {
+    this.#client = client;
+    this.#facts = facts;
+    this.#userChanges = client.userChanges;
+    this.member = client.member;
+    // A command that renews the token must not wait for the one that needs the token.
+    this.isQueued =
+      facts.isCommand && !facts.isFromTokenFunction && (client.isOrdered ?? !facts.hasOwnToken);
+    this.#hasWaited = this.isQueued && client.queue.size > 0;
+    if (this.isQueued) client.queue.add(this);
+  }
+
+  /**
+   * The client's timeout begins again whenever an earlier command gets an answer. Otherwise a long
+   * queue would lose its last commands although the cluster works.
+   */
+  get deadline(): number {
+    const { calledAt, timeout } = this.#facts;
+    const { answeredAt, settings } = this.#client;
+    if (timeout !== undefined) return calledAt + timeout;
+    const start = this.isQueued ? Math.max(calledAt, answeredAt) : calledAt;
+    return this.#deadline ?? start + settings.timeout;
+  }
+
+  /** Whether the command waits behind one that may be of another user of the same server. */
+  get mayWaitForOtherUser(): boolean {
+    return this.#hasWaited && this.#client.isOrdered === undefined && !this.#facts.isPage;
+  }
+
+  /** After `userChanged()`, the application's token would run the call in another user's name. */
+  isSameUser(): boolean {
+    return this.#facts.hasOwnToken || this.#userChanges === this.#client.userChanges;
+  }
+
+  next(now: number): Step {
+    const lastAttemptAt = this.#lastAttemptAt();
+    // A last attempt is made if the backoff reaches beyond the grace period.
+    const retryAt = Math.min(this.#retryAt, lastAttemptAt);
+    if (now >= this.deadline || lastAttemptAt === -Infinity) return 'end';
+    if (now < retryAt) return retryAt - now;
+    // The first token is taken before the wait in the queue, during which the user may change.
+    if (this.#needsToken && this.isSameUser()) return 'get token';
+    if (this.answer !== undefined || this.token === undefined) return 'end';
+    const [first] = this.#client.queue;
+    return this.isQueued && first !== this && !this.#mayOvertake ? Infinity : 'send';
+  }
+
+  /** Takes the token that the application has now, if the call may use it. */
+  onToken(current: string): void {
+    const { token, outcome } = this;
+    this.#needsToken = false;
+    if (!this.isSameUser() || current === token) return;
+    if (token === undefined) this.#firstToken = current;
+    else if (this.#facts.isCommand && !mayReplace(token, current, outcome)) return;
+    this.token = current;
+    // If a member has refused the previous token, the new one gets an attempt of its own.
+    this.#wasRenewed ||= this.answer !== undefined;
+    this.answer = undefined;
+  }
+
+  onSend(now: number): void {
+    if (this.#deadline === undefined) this.#mayHaveExpired = this.#mayHaveExpiredInQueue();
+    this.#deadline = this.deadline;
+    this.#sentAt = now;
+    this.#retryAt = 0;
+    this.member = this.#client.member + this.#offset;
+  }
+
+  /** Null stands for no answer. Returns whether the attempt has shown that the member works. */
+  onAnswer(answer: Answer | null, now: number): boolean {
+    const error = answer?.body.error;
+    const isFinal = answer !== null && !isTransient(answer.status, answer.body);
+    const isRefused = answer !== null && isRefusal(answer);
+    if (this.isQueued && (isFinal || isRefused)) this.#client.answeredAt = now;
+    if (isFinal) {
+      this.#onFinalAnswer(answer);
+      return answer.index >= 0 || error !== undefined;
+    }
+
+    this.#failures += 1;
+    this.lastError = error ?? this.lastError;
+    if (this.#facts.isCommand && error?.outcome !== 'not applied') this.outcome = 'unknown';
+    // A command that may have run keeps its token for as long as the members accept that token.
+    this.#mayHaveExpired = this.outcome === 'unknown';
+    this.#needsToken = !this.#mayHaveExpired;
+    if (isRefused) this.#onRefusal(now);
+    else this.#onOutage(now);
+    return isRefused || (answer?.index ?? -1) >= 0;
+  }
+
+  /** The token function has returned the tokens of two users at the same time. */
+  onOtherUser(): void {
+    this.#client.isOrdered = false;
+    this.#mayOvertake = true;
+  }
+
+  /** The token function seems to wait for this command, and the earlier commands wait for it. */
+  onDeadlock(): void {
+    this.#mayOvertake = true;
+  }
+
+  end(): void {
+    this.#client.queue.delete(this);
+  }
+
+  #onFinalAnswer(answer: Answer): void {
+    const { status, index } = answer;
+    this.answer = answer;
+    this.#refused = undefined;
+    this.#needsToken = this.#mayHaveExpired && (status === 401 || status === 403);
+    this.#mayHaveExpired = false;
+    if (index < 0) return;
+    // An answer that is stored under the idempotency key is the answer to every attempt.
+    if (![401, 403, 423, 429, 507].includes(status)) this.outcome = 'not applied';
+    if (this.isQueued)
+      this.#client.accepted = { token: this.#firstToken, wasRenewed: this.#wasRenewed };
+  }
+
+  #onRefusal(now: number): void {
+    const since = this.#refused?.since ?? now;
+    this.#refused = { since, roundTrip: now - this.#sentAt };
+    this.#retryAt = now + this.#client.backoff(this.#failures, 1);
+    // The leader runs every command, so another member would refuse a command too.
+    if (this.#facts.isCommand || now < since + REFUSALS_PER_MEMBER) return;
+    this.#refused = undefined;
+    this.#offset += 1;
+  }
+
+  #onOutage(now: number): void {
+    this.#refused = undefined;
+    this.#retryAt = now + this.#client.backoff(this.#failures);
+    if (this.#offset > 0) this.#offset += 1;
+    else this.#client.leave(this.member);
+  }
+
+  /**
+   * Returns the latest time for another attempt of a refused command while others wait, or
+   * -Infinity if its answer would come too late. A command that may have run does not give way,
+   * since it could then take effect after the later ones.
+   */
+  #lastAttemptAt(): number {
+    const client = this.#client;
+    const [first, second] = client.queue;
+    if (!this.#refused || this.outcome === 'unknown' || first !== this || !second) return Infinity;
+    // A waiting command sits through one grace period, however many before it are refused.
+    if (second.#facts.calledAt > client.graceEnd) client.graceEnd = this.#refused.since + GRACE;
+    const { roundTrip } = this.#refused;
+    return this.#sentAt + 2 * roundTrip < client.graceEnd ? client.graceEnd - roundTrip : -Infinity;
+  }
+
+  /**
+   * On a server, the token function may by now return the token of another request, which must not
+   * replace one that was never valid. So outside a page, a renewal needs an outage, or an earlier
+   * command that had the same token or was renewed too.
+   */
+  #mayHaveExpiredInQueue(): boolean {
+    const { member, accepted } = this.#client;
+    if (!this.#hasWaited || this.token === '') return false;
+    if (this.#facts.isPage || member !== this.member) return true;
+    return accepted.token === this.token || accepted.wasRenewed;
+  }
+}

@@ -1,0 +1,144 @@
+/**
+ * Calls the application's `token` function. It also detects the two functions that the queue of
+ * commands must know about: one that serves several users, and one that calls a command itself.
+ */
+
+/** A token function that takes longer, in ms, may be waiting for a command of its own. */
+const TOKEN_STALL = 1000;
+/** Such a function gives that command its token without a request, and so within these ms. */
+const LOCAL_TOKEN = 100;
+
+type Token = string | undefined;
+
+/** `token` is read at each use, since it may be a getter. */
+interface Options {
+  readonly token?: Token | (() => Token | Promise<Token>);
+}
+
+/** The token function is called for this token only once `ask` is called. */
+type LaterToken = readonly [token: Promise<string>, ask: () => void];
+
+interface Asked {
+  readonly token: Promise<string>;
+  readonly again: LaterToken;
+}
+
+export class TokenSource {
+  /** This is true until the token function has returned, or reached its first `await`. */
+  isRunning = false;
+  readonly #options: Options;
+  /** The tokens that queued commands are waiting for, oldest first. */
+  readonly #awaited = new Map<Promise<string>, { readonly name: string; askAgain(): void }>();
+  /** The token of the command that has last entered the queue. */
+  #last: Asked | undefined;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** Returns the token, which is empty if there is none. The signal ends the wait for it. */
+  async current(signal?: AbortSignal): Promise<string> {
+    const token = this.#call();
+    if (typeof token === 'string') return token;
+    return (await unlessAborted(Promise.resolve(token), signal)) || '';
+  }
+
+  #call(): string | Promise<Token> {
+    const source = this.#options.token;
+    if (typeof source !== 'function') return source || '';
+    const { isRunning } = this;
+    this.isRunning = true;
+    try {
+      return source() || '';
+    } finally {
+      this.isRunning = isRunning;
+    }
+  }
+
+  /** Like `current`, but `watchForDeadlock` knows that the queued command `name` waits for it. */
+  forQueued(name: string, signal: AbortSignal): Promise<string> {
+    const first = this.current(signal);
+    const [again, askAgain] = this.#later(signal);
+    const second = again.then(
+      (token) => token || first,
+      () => first,
+    );
+    const token = Promise.race([first, second]);
+    const forget = (): boolean => this.#awaited.delete(token);
+    this.#awaited.set(token, { name, askAgain });
+    token.then(forget, forget);
+    return token;
+  }
+
+  /**
+   * A command that the token function calls after an `await` looks like any other, and waits behind
+   * those that need its result. If it has a token, they ask for theirs again, which keeps the
+   * order. Otherwise `onDeadlock` is called, since they must not be sent without their user.
+   */
+  watchForDeadlock(name: string, token: Promise<string>, onDeadlock: () => void): void {
+    const [oldest] = this.#awaited;
+    if (oldest === undefined || oldest[1].name === name) return;
+    const isStalled = (): boolean => this.#awaited.has(oldest[0]);
+    const began = performance.now();
+    const watch = (own: string): void => {
+      if (!isStalled() || (own === '' && performance.now() - began > LOCAL_TOKEN)) return;
+      setTimeout(() => {
+        if (!isStalled()) return;
+        if (own === '') onDeadlock();
+        else for (const { askAgain } of this.#awaited.values()) askAgain();
+      }, TOKEN_STALL);
+    };
+    token.then(watch, () => {});
+  }
+
+  /**
+   * Remembers the token of a command that enters the queue. If `onOtherUser` is given, it is called
+   * once the command before this one has proved to be of another user.
+   */
+  watchForOtherUser(token: Promise<string>, signal: AbortSignal, onOtherUser?: () => void): void {
+    if (onOtherUser && this.#last)
+      this.#areTwoUsers(this.#last, token, signal).then(
+        (areTwo) => areTwo && onOtherUser(),
+        () => {},
+      );
+    this.#last = { token, again: this.#later(signal) };
+  }
+
+  /**
+   * A renewed token replaces the old one for all calls. If both commands get their own again at the
+   * same moment, the function depends on the request, as with AsyncLocalStorage on a server.
+   */
+  async #areTwoUsers(
+    previous: Asked,
+    token: Promise<string>,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const [earlier, own] = await Promise.all([previous.token, token]);
+    if (earlier === own || earlier === '' || own === '') return false;
+    const [again, ask] = previous.again;
+    ask();
+    const [ownAgain, earlierAgain] = await Promise.all([this.current(signal), again]);
+    return ownAgain === own && earlierAgain === earlier;
+  }
+
+  /**
+   * The token function will run in the asynchronous context of this call, since a callback of
+   * `then` keeps the context in which it was registered.
+   */
+  #later(signal: AbortSignal): LaterToken {
+    let ask!: () => void;
+    const asked = new Promise<void>((resolve) => {
+      ask = resolve;
+    });
+    return [asked.then(() => this.current(signal)), ask];
+  }
+}
+
+function unlessAborted<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal?.reason);
+    if (signal?.aborted) abort();
+    signal?.addEventListener('abort', abort);
+    void promise.then(resolve, reject).then(() => signal?.removeEventListener('abort', abort));
+  });
+}

@@ -1,0 +1,119 @@
+/** Proves which token the retry of a command has, and when a refused command gives way to others. */
+import { describe, expect, test } from 'vitest';
+import { after, finish, jwt, network, open, useVirtualTime } from './cluster-double.ts';
+
+useVirtualTime();
+
+/** The token changes during the first attempt. Returns the tokens that were sent, and the end. */
+async function retry(faults, old, next, onChange = () => {}) {
+  const sent = [];
+  const log = network((token) => {
+    if (sent.push(token) === 1) onChange(client);
+    return { fault: faults[sent.length - 1] };
+  });
+  const client = open({ token: () => (sent.length === 0 ? old : next) });
+  const [end] = await finish([client.commands.order(1)]);
+  return { sent, runs: log.length, ...end };
+}
+
+const EXPIRES = ['lostAnswer', 'expiredToken'];
+const UNKNOWN = { code: 'UNAUTHORIZED', outcome: 'unknown', runs: 1 };
+const [ADA, RENEWED] = [jwt('ada', 1), jwt('ada', 2)];
+
+describe('after a lost answer', () => {
+  test.each([
+    ['a visitor logs in', undefined, 'ada'],
+    ['a user logs out', ADA, undefined],
+    ['an opaque token is replaced', 'old', 'new'],
+    ['a JWT without a subject is replaced', jwt(undefined, 1), jwt(undefined, 2)],
+    ['a JWT with an empty subject is replaced', jwt('', 1), jwt('', 2)],
+    ['the subject changes', ADA, jwt('bob', 2)],
+    ['the issuer changes', jwt('ada', 1, 'a'), jwt('ada', 2, 'b')],
+  ])('if %s, a command keeps its token, or ends as unknown', async (_, old, next) => {
+    const sent = [old, old];
+    expect(await retry(['lostAnswer'], old, next)).toMatchObject({ sent, code: 'ok', runs: 1 });
+    expect(await retry(EXPIRES, old, next)).toMatchObject({ sent, ...UNKNOWN });
+  });
+
+  test('an expired JWT is replaced by a new JWT with the same subject', async () => {
+    const sent = [ADA, ADA, RENEWED];
+    expect(await retry(EXPIRES, ADA, RENEWED)).toMatchObject({ sent, code: 'ok', runs: 1 });
+    expect(await retry([...EXPIRES, 'expiredToken'], ADA, RENEWED)).toMatchObject(UNKNOWN);
+  });
+
+  test('no token is replaced after userChanged()', async () => {
+    const end = await retry(EXPIRES, ADA, RENEWED, (client) => client.userChanged());
+    expect(end).toMatchObject({ sent: [ADA, ADA], ...UNKNOWN });
+  });
+});
+
+test('a command that has certainly not run takes a renewed token, except after userChanged()', async () => {
+  expect((await retry(['noLeader'], 'old', 'new')).sent).toEqual(['old', 'new']);
+  const { sent } = await retry(['noLeader'], 'old', 'new', (client) => client.userChanged());
+  expect(sent).toEqual(['old', 'old']);
+});
+
+/** `invite` meets the faults in turn, and then the last one until `until` ms have passed. */
+function inviteMeets(faults, until = Infinity) {
+  const began = performance.now();
+  return network((_, url) => {
+    if (!url.endsWith('invite') || performance.now() - began >= until) return { delay: 10 };
+    return { fault: faults.length > 1 ? faults.shift() : faults[0], delay: 10 };
+  });
+}
+
+describe.each([
+  ['tooManyEffects', 'TOO_MANY_EFFECTS'],
+  ['indexBuild', 'TRY_AGAIN'],
+])('a command that is refused with %s', (fault, code) => {
+  test.each([0, 10_000])('ends with the refusal if another is called after %i ms', async (ms) => {
+    inviteMeets([fault]);
+    const client = open();
+    const [invite, save] = await finish([
+      client.commands.invite(0),
+      after(ms).then(() => client.commands.save(1)),
+    ]);
+    expect([invite, save]).toMatchObject([{ code, outcome: 'not applied' }, { code: 'ok' }]);
+    expect(invite.at).toBeGreaterThanOrEqual(ms);
+    expect(save.at).toBeLessThan(ms + 1000);
+  });
+
+  test('is retried until its timeout if it is alone, and the client stays online', async () => {
+    inviteMeets([fault]);
+    const client = open();
+    expect(await finish([client.commands.invite(0)])).toMatchObject([{ code, at: 30_000 }]);
+    expect(client.connection.status).toBe('online');
+  });
+
+  test('keeps its place if the refusals stop within half a second', async () => {
+    const log = inviteMeets([fault], 500);
+    const { commands } = open();
+    await finish([commands.invite(0), commands.save(1)]);
+    expect(log.map(([input]) => input)).toEqual([0, 1]);
+  });
+
+  test('keeps its place if it may have run, and the next command does not time out', async () => {
+    inviteMeets(['offline', fault]);
+    const { commands } = open();
+    expect(await finish([commands.invite(0), commands.save(1)])).toMatchObject([
+      { code, outcome: 'unknown', at: 30_000 },
+      { code: 'ok' },
+    ]);
+  });
+});
+
+test.each(['noLeader', 'overload'])('a command keeps its place during %s', async (fault) => {
+  const log = inviteMeets(['indexBuild', fault], 20_000);
+  const { commands } = open();
+  await finish([commands.invite(0), commands.save(1)]);
+  expect(log.map(([input]) => input)).toEqual([0, 1]);
+});
+
+test('a refused query tries the other members, while commands stay with their member', async () => {
+  const urls = new Set();
+  const faults = { '/b/queries/find': 'indexBuild', '/c/queries/find': 'offline' };
+  network((_, url) => urls.add(url) && { fault: faults[url] });
+  const { commands, queries } = open();
+  await finish([queries.find(0).then(() => commands.save(1))]);
+  expect([...urls]).toEqual([...Object.keys(faults), '/a/queries/find', '/b/commands/save']);
+});
