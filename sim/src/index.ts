@@ -134,11 +134,11 @@ export {
 } from './scenario/scenario.ts';
 export type { Scenario, ScenarioInput } from './scenario/schema.ts';
 export {
+  type FailingRun as Trial,
   type Failure,
   failureOf,
   type SameFailure,
   sameFailureAs,
-  type Trial,
 } from './shrink/same-failure.ts';
 export {
   type PlanShrink,

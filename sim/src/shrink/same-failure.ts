@@ -25,7 +25,7 @@ export interface Failure {
 }
 
 /** A run that failed in the same way. */
-export interface Trial {
+export interface FailingRun {
   readonly events: number;
   readonly simulatedMicros: number;
   /** @internal The sub-id of the check that failed. */
@@ -35,7 +35,7 @@ export interface Trial {
 }
 
 /** Runs a plan. Returns null unless it fails in the same way within `atMost` events. */
-export type SameFailure = (plan: Plan, atMost: number) => Trial | null;
+export type SameFailure = (plan: Plan, atMost: number) => FailingRun | null;
 
 /** Returns the result's failure, or null if other plans cannot be compared with it. */
 export function failureOf({ verdict, rule, check, identity, finding }: RunResult): Failure | null {
@@ -71,8 +71,8 @@ export function sameFailureAs(
       ...(check && { check }),
       ...(subject?.store && { isAboutStore: true as const }),
     };
-    const trial: Trial = { events, simulatedMicros, ...kind };
-    return isFailure(failure, result) && events <= atMost ? trial : null;
+    const failingRun: FailingRun = { events, simulatedMicros, ...kind };
+    return isFailure(failure, result) && events <= atMost ? failingRun : null;
   };
 }
 

@@ -91,7 +91,7 @@ export function shrinkPlan(
   }
   if (first === null) throw new Error('a plan that does not fail cannot be shrunk');
 
-  let trial = first;
+  let failingRun = first;
   let runs = 1;
   let seeds = 0;
   let isSpent = false;
@@ -106,7 +106,7 @@ export function shrinkPlan(
 
     tried.add(key);
     if (!isExpressible(candidate)) return false;
-    const { events, simulatedMicros } = trial;
+    const { events, simulatedMicros } = failingRun;
     const smaller = planSize(candidate) - planSize(best);
     if (smaller > 0) return false;
 
@@ -120,7 +120,7 @@ export function shrinkPlan(
     const sooner = found.events < events || found.simulatedMicros < simulatedMicros;
     if (smaller === 0 && !shorter && !(found.events <= events && sooner)) return false;
     best = candidate;
-    trial = found;
+    failingRun = found;
     budget.onBest?.(best, found.events);
     return true;
   };
@@ -137,7 +137,7 @@ export function shrinkPlan(
 
   /** Cuts the plan at its failure. A rule that is checked at the end may fail on a shorter run. */
   const cut = (): boolean => {
-    const { simulatedMicros } = trial;
+    const { simulatedMicros } = failingRun;
     if (simulatedMicros < best.duration)
       return attempt('what comes after', cutAt(best, simulatedMicros, false));
     let changed = best.liveness && attempt('the liveness phase', withoutLiveness(best));
@@ -159,7 +159,7 @@ export function shrinkPlan(
    * be needed by chance alone, and can then be removed.
    */
   const otherSeeds = (count: number, longerThan: number): boolean => {
-    if (trial.events <= longerThan) return false;
+    if (failingRun.events <= longerThan) return false;
     const edits = seedEdits(best, seeds, count);
     seeds += count;
     return all(edits);
@@ -177,11 +177,11 @@ export function shrinkPlan(
     const audited: Plan = { ...best, audits: 'all' };
     const found = sameFailure(audited, first.events);
     runs += 1;
-    if (found !== null) [best, trial] = [audited, found];
+    if (found !== null) [best, failingRun] = [audited, found];
   }
 
   cut();
-  if (first.isAboutStore && trial.events > LONG_RUN) {
+  if (first.isAboutStore && failingRun.events > LONG_RUN) {
     const short = onSlowDisks(best);
     if (short !== null && failsWithSomeSeed('the speed of the disks', short)) cut();
   }
@@ -203,7 +203,7 @@ export function shrinkPlan(
       again = true;
     }
   }
-  return { plan: best, before: first.events, events: trial.events, runs, finished: !isSpent };
+  return { plan: best, before: first.events, events: failingRun.events, runs, finished: !isSpent };
 }
 
 /** The plan with which shrinking begins. It gives the same run. */

@@ -50,9 +50,9 @@ export function shrinkSchedule(
     if (!isExpressible(candidate)) return false;
     runs += 1;
     const scheduled = withSteps(candidate, fewer);
-    const trial = sameFailure(scheduled, Infinity);
-    if (trial === null) return false;
-    budget.onBest?.(scheduled, trial.events);
+    const failingRun = sameFailure(scheduled, Infinity);
+    if (failingRun === null) return false;
+    budget.onBest?.(scheduled, failingRun.events);
     best = candidate;
     steps = fewer;
     return true;

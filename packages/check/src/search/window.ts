@@ -49,10 +49,10 @@ export function explainSearch(
   budget: number,
 ): Contradiction {
   const blocking = problem.completed[problem.byRank[search.deepest]!]!;
-  const trial = new BudgetedSearch(automaton, budget);
-  const cut = chooseCut(automaton, problem, search, trial);
-  const full = shrink(cut, blocking, trial);
-  const needed = background(cut, full, trial);
+  const budgeted = new BudgetedSearch(automaton, budget);
+  const cut = chooseCut(automaton, problem, search, budgeted);
+  const full = shrink(cut, blocking, budgeted);
+  const needed = background(cut, full, budgeted);
   const possible = search.statesAt(search.deepest);
   const outputs = possible.map((state) => automaton.expected(state, blocking));
   const keys = (states: readonly number[]) => states.map((state) => automaton.show(state)).sort();
@@ -109,7 +109,7 @@ class BudgetedSearch {
     const operations = [...full, ...relaxed.map((operation) => this.relax(operation))];
     try {
       const search = new Search(this.automaton, layOut(this.automaton, operations), starts);
-      // Half of what is left at most, so that one hard trial does not starve the rest.
+      // Half of what is left at most, so that one hard search does not starve the rest.
       const progress = search.run(this.remaining / 2);
       this.remaining -= search.steps + size;
       return { progress, search };
@@ -131,14 +131,14 @@ function chooseCut(
   automaton: Automaton,
   problem: Problem,
   search: Search,
-  trial: BudgetedSearch,
+  budgeted: BudgetedSearch,
 ): Cut {
   const deepest = search.deepest;
   if (deepest >= MIN_RETURNS_TO_CUT) {
     for (let distance = FIRST_CUT; distance < deepest; distance *= CUT_FACTOR) {
       const rank = deepest - distance;
       const cut = cutAt(problem, rank, deepest, search.statesAt(rank));
-      if (trial.isIllegal(cut.starts, cut.full, cut.relaxed)) return cut;
+      if (budgeted.isIllegal(cut.starts, cut.full, cut.relaxed)) return cut;
     }
   }
   return cutAt(problem, -1, deepest, [automaton.initial]);
@@ -165,7 +165,7 @@ function cutAt(problem: Problem, from: number, last: number, starts: readonly nu
 }
 
 /** Finds the operations that cannot be relaxed, by delta debugging. `blocking` is always one. */
-function shrink(cut: Cut, blocking: Operation, trial: BudgetedSearch): readonly Operation[] {
+function shrink(cut: Cut, blocking: Operation, budgeted: BudgetedSearch): readonly Operation[] {
   let full = cut.full;
   let chunk = Math.ceil(full.length / 2);
   while (chunk >= 1) {
@@ -174,7 +174,7 @@ function shrink(cut: Cut, blocking: Operation, trial: BudgetedSearch): readonly 
       const rest = full.filter(
         (operation, index) => index < at || index >= at + chunk || operation === blocking,
       );
-      if (rest.length < full.length && trial.isIllegal(cut.starts, rest, without(cut, rest))) {
+      if (rest.length < full.length && budgeted.isIllegal(cut.starts, rest, without(cut, rest))) {
         full = rest;
         shrunk = true;
       } else {
@@ -191,13 +191,13 @@ function shrink(cut: Cut, blocking: Operation, trial: BudgetedSearch): readonly 
 function background(
   cut: Cut,
   full: readonly Operation[],
-  trial: BudgetedSearch,
+  budgeted: BudgetedSearch,
 ): readonly Operation[] {
   const pool = without(cut, full);
   const needed = new Set<Operation>();
   const parts = full.map((one) => ({ one, rest: full.filter((other) => other !== one) }));
   const legalParts = parts.filter(({ one, rest }) => {
-    const taken = trial.takenWhenLegal(cut.starts, rest, [...pool, one]);
+    const taken = budgeted.takenWhenLegal(cut.starts, rest, [...pool, one]);
     for (const operation of taken ?? []) if (operation !== one) needed.add(operation);
     return taken !== null;
   });
@@ -205,7 +205,7 @@ function background(
   for (const operation of [...needed]) {
     needed.delete(operation);
     const isStillLegal = legalParts.every(
-      ({ one, rest }) => trial.takenWhenLegal(cut.starts, rest, [...needed, one]) !== null,
+      ({ one, rest }) => budgeted.takenWhenLegal(cut.starts, rest, [...needed, one]) !== null,
     );
     if (!isStillLegal) needed.add(operation);
   }

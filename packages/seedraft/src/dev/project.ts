@@ -3,8 +3,8 @@ import path from 'node:path';
 import type { Logger } from '#server/exports/serve';
 import { EnvFiles } from './env-files.ts';
 import type { FileReads } from './file-reads.ts';
+import type { SavedCode, SavedConfig } from './fuzzer.ts';
 import { Source } from './source.ts';
-import type { SavedCode, SavedConfig } from './trials.ts';
 import { Watcher } from './watcher.ts';
 
 interface Folders {

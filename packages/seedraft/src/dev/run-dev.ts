@@ -19,13 +19,13 @@ import {
 } from '#server/local-cluster/cluster-file';
 import { UsageError } from '#support/exit-codes';
 import { DataFolder } from './data-folder.ts';
+import { Fuzzer } from './fuzzer.ts';
 import { DevLog } from './log.ts';
 import { pageRoutes } from './page-routes.ts';
 import { openPage } from './page-server.ts';
 import { Project } from './project.ts';
 import { NOT_RUNNING, Reloader } from './reloader.ts';
 import { Session } from './session.ts';
-import { Trials } from './trials.ts';
 
 export interface DevOptions {
   readonly file: string;
@@ -62,13 +62,13 @@ export async function runDev({ file, port, ...given }: DevOptions): Promise<void
 
   const log = new DevLog();
   const { logger } = log;
-  const trials = new Trials(given.isFuzzing, logger);
-  trials.prepare();
-  signal.addEventListener('abort', trials.stop);
+  const fuzzer = new Fuzzer(given.isFuzzing, logger);
+  fuzzer.prepare();
+  signal.addEventListener('abort', fuzzer.stop);
   const modules = path.join(path.dirname(CLUSTER_FILE), 'dev-code');
   const project = new Project(file, { modules, data: given.data }, logger);
   process.on('exit', () => {
-    trials.stop();
+    fuzzer.stop();
     project.source.removeModules();
     removeClusterFile();
   });
@@ -92,7 +92,7 @@ export async function runDev({ file, port, ...given }: DevOptions): Promise<void
   const options = { ...served, peerListen: null, codeTracer };
   const reloader = new Reloader({ options, data, api, logger });
   const reloadsAfterStop = merged.settings['after-hard-stop'] === 'reload';
-  const parts = { project, reloader, trials, origins, logger, signal, reloadsAfterStop };
+  const parts = { project, reloader, fuzzer, origins, logger, signal, reloadsAfterStop };
   const session = new Session(file, parts);
 
   await listening(address(0), (at) => api.listen(at));
@@ -116,10 +116,10 @@ export async function runDev({ file, port, ...given }: DevOptions): Promise<void
     if (reloader.running === null) api.refuse(NOT_RUNNING);
     given.onReady({ api: `http://${http}`, page, clients: client, data: given.data });
     log.captureOutput();
-    trials.prepare();
+    fuzzer.prepare();
     while (await project.watcher.changed(signal)) {
       await session.loadSaved();
-      trials.prepare();
+      fuzzer.prepare();
     }
   } finally {
     await session.stop();

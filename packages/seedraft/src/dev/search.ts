@@ -17,8 +17,8 @@ import { ExercisedSums, hardlyRan, knownNotes } from '#testbed/exports/reports';
 import { causeLines } from '#testbed/reporters/failure';
 import type { FuzzReport } from '#viewer';
 import { type FileReads, recordReads } from './file-reads.ts';
+import type { SavedCode, SearchAnswer, SearchRequest } from './fuzzer.ts';
 import { SearchClock } from './search-clock.ts';
-import type { SavedCode, SearchAnswer, SearchRequest } from './trials.ts';
 
 /** No further seed begins after this time, in ms. */
 const SEARCH_TIME = 2000;

@@ -10,15 +10,15 @@ import { UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import type { Choice, FuzzReport } from '#viewer';
 import { recordReads } from './file-reads.ts';
+import type { Fuzzer } from './fuzzer.ts';
 import { loadProblem, type Problem } from './problems.ts';
 import type { Project } from './project.ts';
 import type { Definition, Reloader, Running } from './reloader.ts';
-import type { Trials } from './trials.ts';
 
 interface Parts {
   readonly project: Project;
   readonly reloader: Reloader;
-  readonly trials: Trials;
+  readonly fuzzer: Fuzzer;
   readonly origins: Origins;
   readonly logger: Logger;
   readonly signal: AbortSignal;
@@ -49,7 +49,7 @@ export class Session {
   }
 
   get fuzz(): FuzzReport {
-    return this.#parts.trials.report;
+    return this.#parts.fuzzer.report;
   }
 
   /** Returns the running member, after waiting for any reload in progress. */
@@ -65,20 +65,20 @@ export class Session {
    * the code cannot fix.
    */
   async loadSaved(): Promise<void> {
-    const { project, trials, signal } = this.#parts;
+    const { project, fuzzer, signal } = this.#parts;
     const began = performance.now();
-    trials.cancel();
+    fuzzer.cancel();
     try {
       this.#definition = await this.#import();
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      trials.cancel();
+      fuzzer.cancel();
       const isNew = error.message !== this.problem?.detail;
       if (isNew && !signal.aborted) this.#report(loadProblem(error.message));
       return;
     }
     await this.#reload(began);
-    await trials.search(project);
+    await fuzzer.search(project);
   }
 
   choose(choice: Choice): Promise<void> {
@@ -92,11 +92,11 @@ export class Session {
   }
 
   async #import(): Promise<Definition> {
-    const { project, trials, origins, reloadsAfterStop } = this.#parts;
+    const { project, fuzzer, origins, reloadsAfterStop } = this.#parts;
     const { file } = this;
     const code = await project.buildDefinition();
     const bundle = readFileSync(code.module, 'utf8');
-    await trials.load(code);
+    await fuzzer.load(code);
     const { create, reload, form } = await recordReads(
       () => origins.around(TOP_LEVEL, () => importMachine(code)),
       project.watchReads,

@@ -127,9 +127,9 @@ export function shrinkCalls(
     if (!mayRun(runs)) return false;
     runs += 1;
     const candidate = withWritten(plan, calls);
-    const trial = sameFailure(candidate, SLACK.factor * events + SLACK.events);
-    if (trial === null) return false;
-    [plan, events] = [candidate, trial.events];
+    const failingRun = sameFailure(candidate, SLACK.factor * events + SLACK.events);
+    if (failingRun === null) return false;
+    [plan, events] = [candidate, failingRun.events];
     onBest(plan, events);
     return true;
   };

@@ -125,10 +125,10 @@ export function findSmallest(
     return findSmallest(alone, failure, options);
   }
   const written = withOperations(start, operations, user);
-  const trial = sameFailureAs(failure, { own })(written, Infinity);
-  if (trial === null) return smallestInTime(plan, failure, options, onSmaller);
+  const failingRun = sameFailureAs(failure, { own })(written, Infinity);
+  if (failingRun === null) return smallestInTime(plan, failure, options, onSmaller);
   return smallestWithCalls(
-    { plan: written, planEvents: trial.events },
+    { plan: written, planEvents: failingRun.events },
     failure,
     options,
     onSmaller,

@@ -73,7 +73,7 @@ function withRandomDefaults(
   if (onResult === undefined) return filled;
 
   // A strict schema of the command may reject the added keys. Only issues under `input` count,
-  // since this trial parse has no `result` to pass.
+  // since this check has no `result` to pass.
   const parsed = parseInput(commands.get(onResult)!.input, { input: filled });
   return parsed.ok || !parsed.message.includes('input.input') ? filled : given;
 }

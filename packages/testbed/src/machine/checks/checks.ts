@@ -75,10 +75,10 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       const problem = `The state of a member changed before ${operation}, while none of its commands ran.`;
       const advice =
         'Likely cause: module state. The state holds an object that was created outside of the handlers, so members share it. Store a copy.';
-      return sharedInitialState(step.trial.restart()) ?? { problem, advice, operation };
+      return sharedInitialState(step.reference.restart()) ?? { problem, advice, operation };
     },
-    onMismatch: ({ trial }) =>
-      notRepeatable(trial, TOGGLE_REPETITIONS) ?? sharedInitialState(trial.restart()),
+    onMismatch: ({ reference }) =>
+      notRepeatable(reference, TOGGLE_REPETITIONS) ?? sharedInitialState(reference.restart()),
   },
   {
     id: 'MACHINE.reducer',
@@ -95,7 +95,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   {
     id: 'MACHINE.rejection',
     afterStep(step) {
-      const isRejected = step.trial.kind === 'command' && step.rejection !== undefined;
+      const isRejected = step.reference.kind === 'command' && step.rejection !== undefined;
       const change = isRejected && step.isChanged ? step.change() : null;
       if (change === null) return null;
       const operation = step.operation();
@@ -112,7 +112,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   {
     id: 'MACHINE.query',
     afterStep(step) {
-      const change = step.trial.kind === 'query' && step.isChanged ? step.change() : null;
+      const change = step.reference.kind === 'query' && step.isChanged ? step.change() : null;
       if (change === null) return null;
       const operation = step.operation();
       const problem = `The query ${operation} changed ${changeText(change)}.`;
@@ -138,7 +138,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   {
     id: 'MACHINE.host',
     onStart: differsBetweenHosts,
-    afterStep: ({ trial }) => differsBetweenHosts(trial),
+    afterStep: ({ reference }) => differsBetweenHosts(reference),
   },
   {
     id: 'MACHINE.prototype',
@@ -161,16 +161,16 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
           'Raise version if the state has a new shape, and let migrate turn the earlier initial state into the current one.',
       });
     },
-    onMismatch({ trial, difference, isEarlier, isReordered }) {
+    onMismatch({ reference, difference, isEarlier, isReordered }) {
       if (isEarlier) {
-        return differs(trial.operation(), difference, {
+        return differs(reference.operation(), difference, {
           preface: 'The upgrade changes how an operation behaves. ',
           sides: ['in the current version', 'in the earlier one'],
-          advice: ROLL_OUT[trial.kind],
+          advice: ROLL_OUT[reference.kind],
         });
       }
       if (!isReordered) return null;
-      return differs(trial.operation(), difference, {
+      return differs(reference.operation(), difference, {
         sides: ['on one member', 'on one that was upgraded at another time'],
         advice:
           'Likely cause: migrate puts entries in another order than the commands do. Sort them before their order matters.',
@@ -232,12 +232,12 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   },
   {
     id: 'MACHINE.transaction',
-    onMismatch({ trial, difference, isDuplicateKey }, kind) {
+    onMismatch({ reference, difference, isDuplicateKey }, kind) {
       if (kind.referenceRunsOn !== 'committed rows') return null;
-      return differs(trial.operation(), difference, {
+      return differs(reference.operation(), difference, {
         sides: ['on the committed rows', 'on the member that ran it'],
         advice:
-          trial.cause?.() ??
+          reference.cause?.() ??
           (isDuplicateKey
             ? "DUPLICATE_KEY comes from seedraft's own check of a unique index. One possible cause is module state, such as a counter outside of the state, from which the handler takes a key. Move it into state(). If there is none, report this as a bug of seedraft, with the run folder."
             : 'Likely cause: module state, such as a cache outside of the state. A handler may run more than once, and on any member. Move it into state(). If there is none, report this as a bug of seedraft.'),
@@ -247,8 +247,8 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   {
     // This is the fallback for mismatches: unlike the member, the reference restored a snapshot.
     id: 'MACHINE.snapshot',
-    onMismatch: ({ trial, difference }) =>
-      differs(trial.operation(), difference, {
+    onMismatch: ({ reference, difference }) =>
+      differs(reference.operation(), difference, {
         sides: ['after a restore from a snapshot', 'without one'],
         advice:
           'Likely cause: state outside the snapshot, such as a WeakMap beside the state, or a constant object that the state holds and that is changed or compared with ===. Keep everything in state(), and compare ids.',
@@ -294,14 +294,14 @@ const ROLL_OUT = {
  */
 const TOGGLE_REPETITIONS = 2;
 
-function notRepeatable(trial: Repeatable, repetitions: number): MachineFinding | null {
+function notRepeatable(reference: Repeatable, repetitions: number): MachineFinding | null {
   for (let done = 0; done < repetitions; done += 1) {
-    const difference = trial.repeat();
+    const difference = reference.repeat();
     if (difference === null) continue;
-    return differs(trial.operation(), difference, {
+    return differs(reference.operation(), difference, {
       sides: ['at first', 'when it is repeated in the same state'],
       advice:
-        trial.cause?.() ??
+        reference.cause?.() ??
         'Likely cause: module state, a variable outside of the state, which members do not share and no snapshot holds. Move it into state().',
     });
   }
@@ -317,15 +317,15 @@ function sharedInitialState({ isShared, isEarlier, difference }: Start): Machine
   return differs(operation, difference, { sides: ['at first', 'later'], advice });
 }
 
-function differsBetweenHosts(trial: Repeatable): MachineFinding | null {
-  if (!trial.usesHost) return null;
+function differsBetweenHosts(reference: Repeatable): MachineFinding | null {
+  if (!reference.usesHost) return null;
   const [usual, ...others] = HOSTS;
   for (const host of others) {
-    const difference = trial.repeat(host);
+    const difference = reference.repeat(host);
     if (difference === null) continue;
     // If it also differs on the same host, the cause is module state, which another check reports.
-    if (notRepeatable(trial, TOGGLE_REPETITIONS) !== null) return null;
-    return differs(trial.operation(), difference, {
+    if (notRepeatable(reference, TOGGLE_REPETITIONS) !== null) return null;
+    return differs(reference.operation(), difference, {
       sides: [`on a host with ${usual.name}`, `on one with ${host.name}`],
       advice:
         'Members may differ in time zone and locale. Use getUTCDay() and the other UTC methods, accept only dates with a zone (z.iso.datetime()), and compare texts with <.',
@@ -334,8 +334,8 @@ function differsBetweenHosts(trial: Repeatable): MachineFinding | null {
   return null;
 }
 
-function mayChange({ trial, rejection }: Taken): boolean {
-  return trial.kind !== 'query' && rejection === undefined;
+function mayChange({ reference, rejection }: Taken): boolean {
+  return reference.kind !== 'query' && rejection === undefined;
 }
 
 /** A machine is reported as a reducer once this many results have looked like a new state. */

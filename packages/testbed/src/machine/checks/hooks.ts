@@ -95,7 +95,7 @@ export interface RuledStep {
 }
 
 export interface Taken {
-  readonly trial: ReferenceStep;
+  readonly reference: ReferenceStep;
   /** This object identifies the run, so that a check can keep data per run in a WeakMap. */
   readonly run: object;
   /** The command or query, even if a timer ran after it. */
@@ -113,7 +113,7 @@ export interface Taken {
 }
 
 export interface Mismatch {
-  readonly trial: ReferenceStep;
+  readonly reference: ReferenceStep;
   /** The reference's outcome is the expected one. */
   readonly difference: Difference;
   /** The member runs the earlier version. */

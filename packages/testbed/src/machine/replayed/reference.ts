@@ -37,7 +37,7 @@ interface Initial {
   readonly exact: Digest;
 }
 
-interface KeptTrial extends ReferenceStep {
+interface CachedStep extends ReferenceStep {
   /** The digest of the state before the step, including its order. */
   readonly from: Digest;
   readonly outcome: Outcome;
@@ -45,8 +45,8 @@ interface KeptTrial extends ReferenceStep {
   readonly timer: string | null;
 }
 
-/** Trials are cached for the other members, which usually take the same step soon afterwards. */
-const KEPT_TRIALS = 128;
+/** Steps are cached for the other members, which usually take the same step soon afterwards. */
+const CACHED_STEPS = 128;
 
 /**
  * Caches what `state()` returned in this thread's first run. If `state()` returns a shared object,
@@ -60,15 +60,15 @@ export class Reference {
   readonly spec: Spec;
   /** If a step has failed on the reference, this is the machine as that step left it. */
   failed: DefinedMachine | null = null;
-  /** The size of the state in the latest trial. */
+  /** The size of the state in the latest step. */
   stateBytes = 0;
   readonly #given: Spec;
   readonly #checker: Checker;
   readonly #outcomes: Outcomes;
-  /** The cached trials, keyed by the state's digest and the step. */
-  readonly #trials = new Map<string, KeptTrial>();
-  /** The latest trial of each operation. */
-  readonly #latest = new Map<string, KeptTrial>();
+  /** The cached steps, keyed by the state's digest and the step. */
+  readonly #cache = new Map<string, CachedStep>();
+  /** The latest step of each operation. */
+  readonly #latest = new Map<string, CachedStep>();
   /** These are set when the first member starts, so that a failure is attributed to that member. */
   #machine!: DefinedMachine;
   #initial!: Initial;
@@ -104,35 +104,35 @@ export class Reference {
     checker.index = step.index;
     const from = machine.digest();
     const key = `${digest.hi} ${digest.lo} ${step.time} ${step.kind} ${'request' in step && step.request}`;
-    const trial = this.#trials.get(key) ?? this.#try(key, step, machine);
+    const reference = this.#cache.get(key) ?? this.#try(key, step, machine);
 
-    checker.begin(step, trial.timer);
+    checker.begin(step, reference.timer);
     const outcome = checker.guarded(take, isEarlier);
-    const difference = this.#outcomes.difference(trial.outcome, outcome);
+    const difference = this.#outcomes.difference(reference.outcome, outcome);
     if (difference !== null) {
-      const isReordered = !isSameDigest(from, trial.from);
-      checker.call('onMismatch', { trial, difference, isEarlier, isReordered });
+      const isReordered = !isSameDigest(from, reference.from);
+      checker.call('onMismatch', { reference, difference, isEarlier, isReordered });
     }
     return outcome;
   }
 
-  #try(key: string, step: MachineStep, member: DefinedMachine): KeptTrial {
+  #try(key: string, step: MachineStep, member: DefinedMachine): CachedStep {
     const previous = this.#latest.get(handlerOf(step));
     if (previous !== undefined) this.#checker.call('beforeStep', previous);
 
     this.failed = this.#machine;
-    const trial = this.#trialOf(step, member);
-    this.#checker.call('afterStep', this.#takenOf(step, trial, member));
+    const reference = this.#referenceStep(step, member);
+    this.#checker.call('afterStep', this.#takenOf(step, reference, member));
     this.failed = null;
 
-    this.#latest.set(handlerOf(step), trial);
-    this.#trials.set(key, trial);
-    if (this.#trials.size > KEPT_TRIALS) this.#trials.delete(this.#trials.keys().next().value!);
-    return trial;
+    this.#latest.set(handlerOf(step), reference);
+    this.#cache.set(key, reference);
+    if (this.#cache.size > CACHED_STEPS) this.#cache.delete(this.#cache.keys().next().value!);
+    return reference;
   }
 
   /** Takes a step from the member's state. */
-  #trialOf(step: MachineStep, member: DefinedMachine): KeptTrial {
+  #referenceStep(step: MachineStep, member: DefinedMachine): CachedStep {
     const snapshot = snapshotOf(member);
     this.stateBytes = member.size();
     const take = (): Outcome => {
@@ -158,12 +158,12 @@ export class Reference {
     };
   }
 
-  #takenOf(step: MachineStep, trial: KeptTrial, member: DefinedMachine): Taken {
-    const { answer, state } = trial.outcome;
+  #takenOf(step: MachineStep, reference: CachedStep, member: DefinedMachine): Taken {
+    const { answer, state } = reference.outcome;
     const after = this.#machine.digest();
-    const isChanged = !isSameDigest(trial.from, after);
+    const isChanged = !isSameDigest(reference.from, after);
     return {
-      trial,
+      reference,
       run: this,
       operation: () => stepText(step),
       rejection: answer?.[1],

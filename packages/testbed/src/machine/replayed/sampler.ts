@@ -12,15 +12,15 @@ import type { Reference } from './reference.ts';
 const FEWEST_STEPS = 64;
 const BYTES_PER_STEP = 4;
 /** Once an operation has used the time zone or locale, this many of its next steps are checked. */
-const HOST_TRIALS = 100;
+const HOST_CHECKS = 100;
 
 export class Sampler {
   /** The answers of rejected commands, by position. */
   readonly rejections = new Map<number, Answer>();
   readonly #reference: Reference;
   readonly #checker: Checker;
-  /** How many of its `HOST_TRIALS` each operation has left. */
-  readonly #hostTrials = new Map<string, number>();
+  /** How many of its `HOST_CHECKS` each operation has left. */
+  readonly #hostChecks = new Map<string, number>();
   /**
    * This machine takes every step of the log, and checks the invariants without copying the state.
    */
@@ -39,8 +39,8 @@ export class Sampler {
       this.#steps = 0;
       return true;
     }
-    const left = this.#hostTrials.get(handlerOf(step)) ?? 0;
-    if (left > 0) this.#hostTrials.set(handlerOf(step), left - 1);
+    const left = this.#hostChecks.get(handlerOf(step)) ?? 0;
+    if (left > 0) this.#hostChecks.set(handlerOf(step), left - 1);
     return left > 0;
   }
 
@@ -50,8 +50,8 @@ export class Sampler {
     this.#checker.index = step.index;
     this.#checker.begin(step);
     const answer = this.#checker.guarded(() => takeStep(machine, step), isEarlier);
-    if (this.#checker.watch.local > local && !this.#hostTrials.has(handlerOf(step)))
-      this.#hostTrials.set(handlerOf(step), HOST_TRIALS);
+    if (this.#checker.watch.local > local && !this.#hostChecks.has(handlerOf(step)))
+      this.#hostChecks.set(handlerOf(step), HOST_CHECKS);
     return answer;
   }
 

@@ -1,7 +1,7 @@
 /**
  * Helps the clients of a simulated cluster past obstacles such as a login. If random calls keep
  * being rejected, the search's guide tries other calls on the committed rows, and learns from those
- * trials. It starts afresh in each run, so a seed can be replayed without any earlier search.
+ * dry runs. It starts afresh in each run, so a seed can be replayed without any earlier search.
  */
 import type { Stream } from 'seedraft/sim';
 import {
@@ -28,7 +28,7 @@ import { decodeRow } from './changes.ts';
 import type { VersionedRows } from './version.ts';
 
 /** How many candidates are tried per call: before and after the guide has proved necessary. */
-const TRIALS = { first: 24, later: 4 };
+const DRY_RUNS = { first: 24, later: 4 };
 /** Random calls count as stuck after this many rejections of operations that never succeeded. */
 const MAX_REJECTIONS = 16;
 
@@ -42,7 +42,7 @@ export class GuidedCalls {
   /** Transactions are queued until the guide is first needed, which in most runs is never. */
   readonly #unread: (readonly [Task, Outcome])[] = [];
   /** For each operation, the rejection count at which the guide tries it next. */
-  readonly #nextTrial = new Map<string, number>();
+  readonly #nextDryRun = new Map<string, number>();
   #isNeeded: boolean;
 
   constructor(application: TableApplication, { progress }: RunParts, stream: Stream) {
@@ -72,12 +72,12 @@ export class GuidedCalls {
       operationNamed(latest.version.spec, f) === undefined
     )
       return undefined;
-    if (this.#isNeeded) return this.#try(f, TRIALS.later).call;
+    if (this.#isNeeded) return this.#try(f, DRY_RUNS.later).call;
     const { accepted = 1, rejected = 0 } = this.#progress.countOf(f) ?? {};
-    if (accepted > 0 || rejected < (this.#nextTrial.get(f) ?? 1)) return undefined;
-    this.#nextTrial.set(f, 1.5 * rejected);
-    const { call, isAccepted } = this.#try(f, TRIALS.first);
-    const futile = [...this.#nextTrial.keys()]
+    if (accepted > 0 || rejected < (this.#nextDryRun.get(f) ?? 1)) return undefined;
+    this.#nextDryRun.set(f, 1.5 * rejected);
+    const { call, isAccepted } = this.#try(f, DRY_RUNS.first);
+    const futile = [...this.#nextDryRun.keys()]
       .map((one) => this.#progress.countOf(one)!)
       .filter((one) => one.accepted === 0);
     const isStuck = futile.reduce((sum, one) => sum + one.rejected, 0) >= MAX_REJECTIONS;
@@ -97,12 +97,12 @@ export class GuidedCalls {
     );
   }
 
-  #try(f: string, trials: number): { call: CallStep; isAccepted: boolean } {
+  #try(f: string, dryRuns: number): { call: CallStep; isAccepted: boolean } {
     for (const [task, outcome] of this.#unread.splice(0)) this.#read(task, outcome);
     const { version, time } = this.latest!;
     const listed = listedCallers(this.#application, this.latest!);
     const situation = { spec: version.spec, known: this.#known, time, callers: () => listed };
-    for (let left = trials - 1; ; left -= 1) {
+    for (let left = dryRuns - 1; ; left -= 1) {
       const drawn = this.#guide.draw(f, situation);
       const [{ call }, names] = [drawn, [] as string[]];
       const isAccepted = this.#accepts(

@@ -176,7 +176,7 @@ export class Judge {
     };
     const kind = task.kind === 'command' || task.kind === 'query' ? task.kind : 'timers';
     const cause = (): string | null => blameLibrary(take);
-    const trial: ReferenceStep = {
+    const reference: ReferenceStep = {
       kind,
       operation,
       repeat,
@@ -186,19 +186,19 @@ export class Judge {
     };
 
     const difference = this.#difference(view, outcome, ran.outcome);
-    if (difference === null) return trial;
+    if (difference === null) return reference;
     const isDuplicateKey = [outcome, ran.outcome].some(
       ({ failure }) =>
         failure?.thrown instanceof Rejection && failure.thrown.code === 'DUPLICATE_KEY',
     );
     this.#checker.call('onMismatch', {
-      trial,
+      reference,
       difference,
       isEarlier: false,
       isReordered: false,
       isDuplicateKey,
     });
-    return trial;
+    return reference;
   }
 
   #difference(view: RowView, expected: Outcome, actual: Outcome): Difference | null {

@@ -98,7 +98,7 @@ export class TableReference {
    */
   #isInEntry = false;
   #shown = { position: -1, state: {} };
-  /** The latest trial of each operation. */
+  /** The latest step of each operation. */
   readonly #latest = new Map<string, ReferenceStep>();
   /** Until this date, a timer for which the state had no room may be waiting for its retry. */
   #timersWaitUntil = -Infinity;
@@ -313,9 +313,9 @@ export class TableReference {
     const key = `${task.kind} ${task.name} ${version.isEarlier}`;
     const previous = this.#latest.get(key);
     if (previous !== undefined) this.#checker.call('beforeStep', previous);
-    const trial = this.judge.repeat(version, ran, view);
+    const reference = this.judge.repeat(version, ran, view);
     // A query is repeated later too, since an immediate repeat sees the same module state.
-    if (task.kind === 'query') this.#latest.set(key, trial);
+    if (task.kind === 'query') this.#latest.set(key, reference);
   }
 
   #note({ task, seed }: Ran, kept: Outcome): void {

@@ -83,7 +83,7 @@ export class Version {
     }
   }
 
-  /** This executor runs the tasks of checks and trials. Each leader has its own. */
+  /** This executor runs the tasks of checks and dry runs. Each leader has its own. */
   get executor(): Executor {
     this.#executor ??= new Executor(this.spec, this.spec.state(), this.tuning);
     return this.#executor;

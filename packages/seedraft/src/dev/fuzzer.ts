@@ -42,7 +42,7 @@ const WAITING: FuzzReport = {
 };
 
 /** The child sends one message when it has started, one after loading, and one after the search. */
-class TrialProcess {
+class FuzzerProcess {
   readonly #child: ChildProcess;
   readonly #ended: Promise<Error>;
   readonly #started: Promise<unknown>;
@@ -50,7 +50,7 @@ class TrialProcess {
   constructor(given: NodeJS.ProcessEnv) {
     // The search must not stop at the user's breakpoints, even if an editor attaches automatically.
     const { VSCODE_INSPECTOR_OPTIONS: _, NODE_OPTIONS = '', ...env } = given;
-    this.#child = fork(new URL('./trial-process.js', import.meta.url), {
+    this.#child = fork(new URL('./fuzzer-process.js', import.meta.url), {
       env: { ...env, NODE_OPTIONS: NODE_OPTIONS.replace(INSPECT_FLAG, '') },
       execArgv: process.execArgv.filter((flag) => !flag.match(INSPECT_FLAG)),
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
@@ -97,14 +97,14 @@ class TrialProcess {
   }
 }
 
-export class Trials {
+export class Fuzzer {
   report: FuzzReport;
   readonly #logger: Logger;
   /** This lacks the variables from `.env` files, which may change before a spare is used. */
   readonly #env = { ...process.env };
   #isEnabled: boolean;
-  #spare: TrialProcess | null = null;
-  #current: TrialProcess | null = null;
+  #spare: FuzzerProcess | null = null;
+  #current: FuzzerProcess | null = null;
 
   constructor(isEnabled: boolean, logger: Logger) {
     this.#isEnabled = isEnabled;
@@ -114,7 +114,7 @@ export class Trials {
 
   /** Starts the process for the next save. */
   prepare(): void {
-    if (this.#isEnabled) this.#spare ??= new TrialProcess(this.#env);
+    if (this.#isEnabled) this.#spare ??= new FuzzerProcess(this.#env);
   }
 
   /** Stops the search on the previous code, which would compete with the reload for the CPU. */
@@ -124,7 +124,7 @@ export class Trials {
     if (this.report.status === 'running') this.report = WAITING;
   }
 
-  /** Loads the code on trial, and throws UsageError if it hangs or exits while loading. */
+  /** Loads the code in the child process, and throws UsageError if it hangs or exits while loading. */
   async load(code: SavedCode): Promise<void> {
     [this.#current, this.#spare] = [this.#spare, null];
     const answer = await this.#current?.ask(code, LOAD_TIMEOUT);
@@ -134,16 +134,16 @@ export class Trials {
 
   /** Starts fuzzing the code that was loaded last. */
   async search(project: ConfigSource): Promise<void> {
-    const trial = this.#current;
-    if (trial === null) return;
+    const child = this.#current;
+    if (child === null) return;
     this.report = { status: 'running', text: 'Searching for calls that break the saved code ...' };
     this.#logger.info('fuzzing the saved code');
     const config = await project.buildConfig().catch((error: Error) => error);
     const searched =
-      config instanceof Error ? Promise.resolve(config) : trial.ask({ config }, SEARCH_TIMEOUT);
+      config instanceof Error ? Promise.resolve(config) : child.ask({ config }, SEARCH_TIMEOUT);
     void searched.then((answer) => {
-      trial.kill();
-      if (trial !== this.#current) return;
+      child.kill();
+      if (child !== this.#current) return;
       if (answer instanceof Error) {
         const text =
           answer === config

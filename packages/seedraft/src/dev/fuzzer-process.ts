@@ -1,9 +1,9 @@
-/** The child process that trials.ts starts. It loads the saved code, and then fuzzes it. */
+/** The child process that fuzzer.ts starts. It loads the saved code, and then fuzzes it. */
 import { once } from 'node:events';
 import { preload } from '#support/preload';
 import { SIMULATOR_FLAGS } from '#support/simulator-flags';
 import { setV8Flags } from '#support/v8-flags';
-import type { SavedCode, SearchRequest } from './trials.ts';
+import type { SavedCode, SearchRequest } from './fuzzer.ts';
 
 process.on('disconnect', () => process.exit());
 for (const module of ['../index.js', './search.js']) preload(new URL(module, import.meta.url));
