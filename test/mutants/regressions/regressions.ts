@@ -14,9 +14,18 @@ import { switchable } from '../switchable.ts';
 import { product } from './product.ts';
 import { simulator } from './simulator.ts';
 
+/** No patch makes these fail any more. They stay because users' commands may name them. */
+const WITHOUT_BUG = [
+  'asked-again-when-healed',
+  'campaigns-for-a-late-request',
+  'leader-removed-in-the-liveness-phase',
+  'repaired-from-the-leaders-disk',
+];
+
 export const REGRESSIONS: readonly string[] = readdirSync(path.join(ROOT, 'scenarios/regressions'))
   .filter((file) => file.endsWith('.yaml'))
-  .map((file) => path.basename(file, '.yaml'));
+  .map((file) => path.basename(file, '.yaml'))
+  .filter((name) => !WITHOUT_BUG.includes(name));
 
 export const FORMER_BUGS: readonly Planted[] = Object.entries({ ...product, ...simulator }).map(
   ([id, patches]) => {
