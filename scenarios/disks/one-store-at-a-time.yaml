@@ -9,7 +9,7 @@ faults:
   - { at: 1s, old-store: leader, store: state, age: 400ms, compact: true, restart: 100ms }
   - { at: 2s, old-store: follower, store: log, age: 400ms, restart: 100ms }
   - { at: 3s, old-store: random, store: rows, age: 700ms, restart: 100ms }
-  - { at: 4s, old-store: follower, store: witness, age: 400ms, restart: 100ms }
+  - { at: 4s, old-store: follower, store: tail-marker, age: 400ms, restart: 100ms }
   - { at: 5s, lost-store: follower, store: snapshot, restart: 100ms }
   - { at: 6s, lost-store: leader, restart: 100ms }
   - { at: 7s, lost-store: follower, store: log-file, restart: 100ms }

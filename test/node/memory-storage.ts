@@ -71,7 +71,7 @@ export class MemoryStorage implements Storage {
     if (!this.#hasDatabase) return { outcome: 'joining', identity: this.identity };
     const verdict = recover(this.engine.scan());
     if (verdict.outcome !== 'intact') throw new Error(`a memory was found ${verdict.outcome}`);
-    const { slot, bytes } = verdict.witness ?? { slot: 0 as const, bytes: null };
+    const { slot, bytes } = verdict.tailMarker ?? { slot: 0 as const, bytes: null };
     if (bytes !== null) this.engine.writeWitness(0, slot, bytes, true);
     this.#isOpen = true;
     this.#onFailure = onFailure;

@@ -16,7 +16,7 @@ let left = Number(steps);
 for (const [{ prototype }, name] of [
   [DirectoryNames, 'sync'],
   [DurableFiles, 'syncDirectory'],
-  [MemberStore, 'witnessWritten'],
+  [MemberStore, 'tailMarkerWritten'],
 ]) {
   const original = prototype[name];
   prototype[name] = function (...args) {

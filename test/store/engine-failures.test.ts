@@ -24,7 +24,7 @@ test.each([
   ['write', [{}], ['writeFailed', 7, 'EIO'], ['a write failed (the disk is gone)']],
   ['read', ['key'], ['readFailed', 7, 'EIO'], []],
   // Null in place of the bytes makes the write to the file throw.
-  ['writeWitness', [0, null, true], ['witnessFailed', 7, 'EIO'], ['could not be made durable']],
+  ['writeWitness', [0, null, true], ['tailMarkerFailed', 7, 'EIO'], ['could not be made durable']],
 ])('a failed %s of the log is reported', async (method, given, [report, ...expected], messages) => {
   const tailMarkerFile = scratch.fresh();
   writeFileSync(tailMarkerFile, '');

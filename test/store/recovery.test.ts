@@ -370,12 +370,12 @@ describe('the tail marker', () => {
     };
     persist(write(5, 4, entries(9, 9, 4)), write(6, 5, []), write(7, 5, entries(10, 10, 5)));
     expect(syncs).toEqual([false, true, false]);
-    expect(store.isWitnessSynced).toBe(false);
+    expect(store.isTailMarkerSynced).toBe(false);
     store.flush();
     engine.settle();
     store.flush();
     expect(syncs).toEqual([false, true, false, true]);
-    expect(store.isWitnessSynced).toBe(true);
+    expect(store.isTailMarkerSynced).toBe(true);
     expect(recover(engine.scan()).outcome).toBe('intact');
   });
 });

@@ -279,8 +279,8 @@ export class ByteDisk implements Disk, Engine {
       return;
     }
     if (verdict.cut !== null) this.files.truncate(verdict.cut.file, verdict.cut.offset);
-    if (verdict.witness !== null) {
-      const { slot, bytes } = verdict.witness;
+    if (verdict.tailMarker !== null) {
+      const { slot, bytes } = verdict.tailMarker;
       this.#writeSlot(slot, bytes);
       this.files.fsync(TAIL_MARKER_FILE);
     }
@@ -291,7 +291,7 @@ export class ByteDisk implements Disk, Engine {
    * Replaces the directory. It is created elsewhere and renamed, so a crash leaves either the old
    * or the new one.
    */
-  #format({ puts, witness: tailMarker }: FreshDirectory): void {
+  #format({ puts, tailMarker }: FreshDirectory): void {
     // Read the values first, since they may be in files that are about to be deleted.
     const read = puts.map(({ key, value }) => ({ key, value }));
     this.files.clear();
@@ -445,7 +445,7 @@ export class ByteDisk implements Disk, Engine {
     this.#writeSlot(slot, bytes);
     if (!sync) {
       this.#flushSoon();
-      this.#running().witnessWritten(token);
+      this.#running().tailMarkerWritten(token);
       return;
     }
 
@@ -457,10 +457,10 @@ export class ByteDisk implements Disk, Engine {
       if (this.#faults.takeFsyncFailure()) {
         this.#hasWriteFailed = true;
         this.files.failFsync(TAIL_MARKER_FILE);
-        this.#running().witnessFailed(token, 'FSYNC_FAILED');
+        this.#running().tailMarkerFailed(token, 'FSYNC_FAILED');
       } else {
         this.files.fsync(TAIL_MARKER_FILE);
-        this.#running().witnessWritten(token);
+        this.#running().tailMarkerWritten(token);
       }
     });
   }

@@ -132,7 +132,7 @@ export class StoreEfficiencyRules {
     if (opened.status !== 'intact')
       throw storeViolation(this.#member, 'S22.store', 'writes a tail marker that cannot be read');
     const { term, votedFor } = this.#synced;
-    const next = opened.witness.hardState;
+    const next = opened.tailMarker.hardState;
     this.#synced = next;
     if (isAsked || next.term !== term || next.votedFor !== votedFor) return;
     throw storeViolation(

@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import type { FaultWorld, RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
-import { type MemberView, STORE_PARTS } from '../plan/observer.ts';
+import { type MemberView, STORE_PARTS, type StorePart } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
@@ -26,7 +26,7 @@ export const oldStore = memberFault({
   summary: "one of a member's stores is rolled back to an older copy",
   targets: TARGETS,
   parameters: {
-    store: z.enum(AGING).default('log'),
+    store: z.enum([...AGING, 'tail-marker']).default('log'),
     /** The age of the copy. */
     age: duration().default(500_000),
     restart: duration().default(500_000),
@@ -43,7 +43,8 @@ export const oldStore = memberFault({
     compact: draw.chance('snapshot', 750_000),
     times: draw.between('times', 2, 5),
   }),
-  hit(world: RaftFaultWorld, member, { store, age, restart, compact, times }) {
+  hit(world: RaftFaultWorld, member, { store: named, age, restart, compact, times }) {
+    const store = partOf(named);
     if (world.plan.state === undefined && store !== 'log' && store !== 'witness') return null;
     const whenPossible = (action: () => void): void => {
       if (canDamage(world, member)) action();
@@ -79,14 +80,14 @@ export const lostStore = memberFault({
   targets: TARGETS,
   parameters: {
     /** Default: one that the member has. */
-    store: z.enum(STORE_PARTS).optional(),
+    store: z.enum([...STORE_PARTS, 'tail-marker']).optional(),
     restart: duration().default(500_000),
   },
   draw: (draw) => ({ restart: draw.between('restart', 10_000, 1_000_000) }),
   hit(world, member, { store: named, restart }, draw) {
     if (!canDamage(world, member)) return null;
     interrupt(world, member, restart);
-    const store = (named === undefined ? draw.shuffle('store', STORE_PARTS) : [named]).find(
+    const store = (named === undefined ? draw.shuffle('store', STORE_PARTS) : [partOf(named)]).find(
       (part) => world.disk(member.id, { kind: 'lost-store', store: part }),
     );
     const message = msg`${member} restarts after ${restart / 1000} ms`;
@@ -94,6 +95,11 @@ export const lostStore = memberFault({
     return { ...described(msg`${message}, without its ${store}`) };
   },
 });
+
+/** Drawn plans and the keys of coverage keep `witness`, the released name of the tail marker. */
+function partOf(name: StorePart | 'tail-marker'): StorePart {
+  return name === 'tail-marker' ? 'witness' : name;
+}
 
 function canDamage(world: FaultWorld, member: MemberView): boolean {
   return isRunning(member) && world.permits(member.id);

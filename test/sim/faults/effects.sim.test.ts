@@ -104,6 +104,7 @@ describe('each store can be old or missing by itself', () => {
     ['old-store', 'rows', 'repairable'],
     ['old-store', 'contents', 'repairable'],
     ['lost-store', 'log', 'damaged'],
+    ['lost-store', 'tail-marker', 'damaged'],
     ['lost-store', 'witness', 'damaged'],
     ['lost-store', 'snapshot', 'repairable'],
     ['lost-store', 'state', 'repairable'],

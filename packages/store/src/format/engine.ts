@@ -31,7 +31,9 @@ export interface Engine {
   write(token: number, batch: Batch): void;
   /**
    * Writes the tail marker: replaces both copies of one slot in place, with an fsync if `sync`.
-   * Ends with `store.witnessWritten(token)` or `store.witnessFailed(token, code)`.
+   * Ends with `store.tailMarkerWritten(token)` or `store.tailMarkerFailed(token, code)`.
+   * This method and `Scan.witness` are named after the marker's file. They cannot be renamed,
+   * since an engine that was written for a release supplies them.
    */
   writeWitness(token: number, slot: Slot, bytes: Uint8Array, sync: boolean): void;
   /**

@@ -43,7 +43,12 @@ export interface TailMarker {
 }
 
 export type OpenedSlot =
-  | { readonly status: 'intact'; readonly witness: TailMarker }
+  | {
+      readonly status: 'intact';
+      readonly tailMarker: TailMarker;
+      /** @deprecated Use `tailMarker`. */
+      readonly witness: TailMarker;
+    }
   | Exclude<Opened, { status: 'intact' }>;
 
 /** Exactly SLOT_BYTES: a length (2 bytes, little-endian), a record, zeros. */
@@ -89,5 +94,5 @@ export function openTailMarker(slot: Uint8Array): OpenedSlot {
   });
   if (marker === null)
     return { status: 'damaged', reason: 'does not have the shape of a tail marker' };
-  return { status: 'intact', witness: marker };
+  return { status: 'intact', tailMarker: marker, witness: marker };
 }

@@ -101,13 +101,13 @@ export class LevelEngine implements Engine {
 
     if (!sync) {
       this.#flushSoon();
-      this.#store?.witnessWritten(token);
+      this.#store?.tailMarkerWritten(token);
       return;
     }
 
     this.#inFlight += 1;
     this.#sync(this.#tailMarker, (error) => {
-      if (error === null) this.#end((store) => store.witnessWritten(token));
+      if (error === null) this.#end((store) => store.tailMarkerWritten(token));
       else this.#failTailMarker(token, 'FSYNC_FAILED', error);
     });
   }
@@ -199,7 +199,7 @@ export class LevelEngine implements Engine {
   }
 
   #failTailMarker(token: number, code: 'EIO' | 'FSYNC_FAILED', thrown: unknown): void {
-    this.#end((store) => store.witnessFailed(token, code));
+    this.#end((store) => store.tailMarkerFailed(token, code));
     this.#fail(`the tail marker (WITNESS) could not be made durable (${messageOf(thrown)})`);
   }
 

@@ -244,8 +244,8 @@ class Start {
     if (verdict.cut !== null) {
       files.truncate(path.join(folder, verdict.cut.file), verdict.cut.offset);
     }
-    if (verdict.witness !== null) {
-      const { slot, bytes } = verdict.witness;
+    if (verdict.tailMarker !== null) {
+      const { slot, bytes } = verdict.tailMarker;
       files.overwrite(path.join(folder, TAIL_MARKER_FILE), SLOT_OFFSETS[slot], bytes);
     }
     return folder;

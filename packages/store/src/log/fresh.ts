@@ -39,6 +39,8 @@ export interface FreshDirectory {
   /** Chunks are read from the old directory when they are written. */
   readonly puts: readonly Put[];
   /** The tail marker: the same bytes for both slots. */
+  readonly tailMarker: Uint8Array;
+  /** @deprecated Use `tailMarker`. */
   readonly witness: Uint8Array;
   readonly resumption: Resumption;
 }
@@ -89,6 +91,7 @@ export function layOut(state: FreshState): FreshDirectory {
   const withoutBytes = snapshot !== null && isWithoutBytes(snapshot) ? [baseKey(firstSeq)] : [];
   return {
     puts,
+    tailMarker,
     witness: tailMarker,
     resumption: { chain, snapshots, garbage: [], withoutBytes, nextSlot: 0 },
   };

@@ -138,7 +138,7 @@ export class MemberStore implements Store {
    * False if a power loss now would lose the last change of the tail marker; `flush` then writes
    * it.
    */
-  get isWitnessSynced(): boolean {
+  get isTailMarkerSynced(): boolean {
     return this.#isMarkerSynced;
   }
 
@@ -296,7 +296,7 @@ export class MemberStore implements Store {
   }
 
   /** Reports that the tail marker was written. */
-  witnessWritten(token: number): void {
+  tailMarkerWritten(token: number): void {
     if (token !== this.#markerToken || this.#batchesBeingMarked === -1) return;
     const done = this.#awaitingMarker.splice(0, this.#batchesBeingMarked);
     this.#batchesBeingMarked = -1;
@@ -305,12 +305,27 @@ export class MemberStore implements Store {
   }
 
   /** Reports that the tail marker could not be written. */
-  witnessFailed(token: number, code: WriteFailure): void {
+  tailMarkerFailed(token: number, code: WriteFailure): void {
     if (token !== this.#markerToken || this.#batchesBeingMarked === -1) return;
     this.#batchesBeingMarked = -1;
     this.#broken = code;
     const unreported = this.#awaitingMarker.splice(0).flatMap((pending) => pending.operations);
     this.#fail([...unreported, ...this.#queue.splice(0)], code);
+  }
+
+  /** @deprecated Use `tailMarkerWritten`. */
+  witnessWritten(token: number): void {
+    this.tailMarkerWritten(token);
+  }
+
+  /** @deprecated Use `tailMarkerFailed`. */
+  witnessFailed(token: number, code: WriteFailure): void {
+    this.tailMarkerFailed(token, code);
+  }
+
+  /** @deprecated Use `isTailMarkerSynced`. */
+  get isWitnessSynced(): boolean {
+    return this.isTailMarkerSynced;
   }
 
   valueRead(token: number, value: Uint8Array | null): void {

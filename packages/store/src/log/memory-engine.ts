@@ -24,7 +24,7 @@ export class MemoryEngine implements Engine {
   /** Replaces everything with the contents of a new directory. */
   format(fresh: FreshDirectory): void {
     this.#values = new Map(fresh.puts.map(({ key, value }) => [key, value]));
-    this.#tailMarker = [fresh.witness, fresh.witness];
+    this.#tailMarker = [fresh.tailMarker, fresh.tailMarker];
   }
 
   write(token: number, batch: Batch): void {
@@ -44,7 +44,7 @@ export class MemoryEngine implements Engine {
   writeWitness(token: number, slot: Slot, bytes: Uint8Array, _sync: boolean): void {
     this.#waiting.push((store) => {
       this.#tailMarker![slot] = bytes;
-      store.witnessWritten(token);
+      store.tailMarkerWritten(token);
     });
   }
 

@@ -234,7 +234,7 @@ export class Collection {
       const opened = openTailMarker(bytes);
       if (opened.status === 'newer') this.#newer(place, opened.version);
       if (opened.status !== 'intact') continue;
-      if (newest === null || newest.seq < opened.witness.seq) newest = opened.witness;
+      if (newest === null || newest.seq < opened.tailMarker.seq) newest = opened.tailMarker;
     }
     if (newest !== null) this.tailMarkers.push({ marker: newest, slot });
   }

@@ -45,6 +45,8 @@ export type Verdict =
        * A tail marker to write and sync before the member starts: the newest one may have been
        * lost, or a slot may be unreadable.
        */
+      readonly tailMarker: SlotWrite | null;
+      /** @deprecated Use `tailMarker`. */
       readonly witness: SlotWrite | null;
     }
   | {
@@ -56,6 +58,8 @@ export type Verdict =
       readonly resumption: Resumption;
       readonly rewrite: FreshDirectory | null;
       readonly cut: Place | null;
+      readonly tailMarker: SlotWrite | null;
+      /** @deprecated Use `tailMarker`. */
       readonly witness: SlotWrite | null;
     }
   /** `configuration`: the newest that is known, to tell a successor where the others are. */
@@ -195,7 +199,15 @@ class Recovery {
     if (this.#scan.rewrite) {
       const rewrite = layOut(state);
       const { resumption } = rewrite;
-      return { outcome: 'intact', member, resumption, rewrite, cut: null, witness: null };
+      return {
+        outcome: 'intact',
+        member,
+        resumption,
+        rewrite,
+        cut: null,
+        tailMarker: null,
+        witness: null,
+      };
     }
 
     // Written to the other slot, so that the newest tail marker survives a failed write.
@@ -206,6 +218,7 @@ class Recovery {
       resumption,
       rewrite: null,
       cut: this.#scan.cut,
+      tailMarker: markerWrite,
       witness: markerWrite,
     };
     if (repairUntil === 0) return { outcome: 'intact', ...unchanged };
@@ -274,6 +287,7 @@ class Recovery {
       resumption: rewrite.resumption,
       rewrite,
       cut: null,
+      tailMarker: null,
       witness: null,
     };
   }
