@@ -161,8 +161,7 @@ function EventRow({ model, layout, geometry, row, isNow, onSelect }: RowProps) {
         {breakable(what)}
         {details.map((line) => (
           <i key={line}>
-            {' '}
-            · <Prose text={line} />
+            <Prose text={line} />
           </i>
         ))}
       </span>

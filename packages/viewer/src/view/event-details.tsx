@@ -2,6 +2,7 @@
 
 import type { JSX } from 'preact';
 import { type EventNumber, linkWaitText, type RecordedMessage } from 'seedraft/sim';
+import { outline } from '../model/outline.ts';
 import { fateText, messageTitle, timeText } from './format.ts';
 import type { PanelProps } from './panel.tsx';
 import { Prose } from './prose.tsx';
@@ -14,6 +15,7 @@ export function EventDetails({ model, position, onSelect }: PanelProps) {
   const sent = model.sent.get(event.number) ?? [];
   const why = model.steps.get(position);
   const isViolation = position === model.violation;
+  const whole = (text: string): string => (header.protocol ? outline(text, Infinity) : text);
   const link = (number: EventNumber) => {
     const to = model.positionOf(number);
     return to === null ? (
@@ -33,12 +35,12 @@ export function EventDetails({ model, position, onSelect }: PanelProps) {
           {event.where} {header.drivers === undefined && event.kind}
         </span>
       </h2>
-      <p class="came">{event.what}</p>
+      <p class="came">{whole(event.what)}</p>
       {event.did.length > 0 && (
         <ul class="did">
           {event.did.map(({ line }) => (
             <li key={line}>
-              <Prose text={line} />
+              <Prose text={whole(line)} />
             </li>
           ))}
         </ul>
@@ -47,7 +49,7 @@ export function EventDetails({ model, position, onSelect }: PanelProps) {
       {event.causes.length > 0 && <p class="causes">follows from {event.causes.map(link)}</p>}
       {why !== undefined && (
         <p class="why">
-          <Prose text={why} />
+          <Prose text={whole(why)} />
         </p>
       )}
       {isViolation && (

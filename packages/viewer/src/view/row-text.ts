@@ -1,11 +1,13 @@
 /** The text of a row in the diagram, and the lines that it needs. */
 import type { Layout } from '../model/layout.ts';
+import { outline } from '../model/outline.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
 
 export interface RowText {
   /** Why the event mattered, or nothing. */
   readonly why: string;
   readonly what: string;
+  /** Each begins with its separator. */
   readonly details: readonly string[];
 }
 
@@ -22,7 +24,16 @@ export function rowText(
   const details = did.filter(({ type, line }) =>
     isTold ? type === 'log' || type === 'moment' : line !== what,
   );
-  return { why, what: isTold ? '' : what, details: details.map(({ line }) => line) };
+  const { protocol } = run.recording.header;
+  const brief = (text: string): string => {
+    const line = text.replaceAll('\n', ' ');
+    return protocol ? outline(line) : line;
+  };
+  return {
+    why: brief(why),
+    what: isTold ? '' : brief(what),
+    details: details.map(({ line }) => (protocol ? '\n' : ' · ') + brief(line)),
+  };
 }
 
 /**
@@ -30,8 +41,13 @@ export function rowText(
  * visible ones are rendered.
  */
 export function linesOf({ why, what, details }: RowText, columns: number): number {
+  const text = [`${why} ${what}`.trim(), ...details].join('');
+  return text.split('\n').reduce((sum, line) => sum + wrappedLines(line, columns), 0);
+}
+
+function wrappedLines(text: string, columns: number): number {
   let [lines, used] = [1, 0];
-  for (const word of [`${why} ${what}`.trim(), ...details].join(' · ').split(/(?<=[ ,])/)) {
+  for (const word of text.split(/(?<=[ ,])/)) {
     // Characters of East Asian scripts take two columns.
     const { length } = word.replace(/[\u2e80-\uffef]/g, '..');
     if (used > 0 && used + length > columns) [lines, used] = [lines + 1, 0];

@@ -1,6 +1,6 @@
 /** The user's state before and after the failing step, or on two members, with the differences. */
 import type { StateComparison } from 'seedraft/sim';
-import { Prose } from './prose.tsx';
+import { breakable, Prose } from './prose.tsx';
 
 export function States({ comparisons }: { readonly comparisons: readonly StateComparison[] }) {
   return (
@@ -13,6 +13,8 @@ export function States({ comparisons }: { readonly comparisons: readonly StateCo
 }
 
 function Comparison({ title, labels, rows, leftOut }: StateComparison) {
+  const changed = rows.filter(({ isChanged }) => isChanged);
+  const same = rows.filter(({ isChanged }) => !isChanged);
   return (
     <section class="comparison">
       <h2>
@@ -20,30 +22,45 @@ function Comparison({ title, labels, rows, leftOut }: StateComparison) {
           <Prose text={title} />
         </span>
       </h2>
-      <table>
-        <thead>
-          <tr>
-            <th scope="col">state</th>
-            <th scope="col">{labels[0]}</th>
-            <th scope="col">{labels[1]}</th>
-          </tr>
-        </thead>
-        <tbody>
-          {rows.map(({ path, values: [one, other], isChanged }) => (
-            <tr key={path} class={isChanged ? 'changed' : 'same'}>
-              <th scope="row">{path}</th>
-              <td colSpan={isChanged ? 1 : 2}>{isChanged ? <del>{one}</del> : one}</td>
-              {isChanged && (
-                <td>
-                  <ins>{other}</ins>
-                </td>
-              )}
+      {changed.length > 0 && (
+        <table>
+          <thead>
+            <tr>
+              <th scope="col">state</th>
+              <th scope="col">{labels[0]}</th>
+              <th scope="col">{labels[1]}</th>
             </tr>
-          ))}
-        </tbody>
-      </table>
+          </thead>
+          <tbody>
+            {changed.map(({ path, values: [one, other] }) => (
+              <tr key={path} class="changed">
+                <th scope="row">{path}</th>
+                <td>
+                  <del>{breakable(one)}</del>
+                </td>
+                <td>
+                  <ins>{breakable(other)}</ins>
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+      {same.length > 0 && (
+        <table>
+          <caption>the same {labels[0] === 'before' ? 'before and after' : 'in both'}</caption>
+          <tbody>
+            {same.map(({ path, values: [value] }) => (
+              <tr key={path} class="same">
+                <th scope="row">{path}</th>
+                <td>{breakable(value)}</td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
       {leftOut > 0 && <p class="count">{leftOut} more parts</p>}
-      {!rows.some(({ isChanged }) => isChanged) && <p class="count">The step changed nothing.</p>}
+      {rows.length === 0 && <p class="count">The step changed nothing.</p>}
     </section>
   );
 }
