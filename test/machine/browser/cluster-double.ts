@@ -22,11 +22,13 @@ export const jwt = (sub, iat, iss) =>
 
 const refusal = (status, code, outcome = 'not applied') =>
   Response.json({ error: { code, message: '', outcome } }, { status });
-const ofMachine = (code, details) => async (_, delay) => {
-  await after(delay);
-  const error = { code, message: '', outcome: 'not applied', details };
-  return Response.json({ error }, { status: 503, headers: { 'seedraft-index': 1 } });
-};
+const ofMachine =
+  (code, details = '', status = 503) =>
+  async (_, delay) => {
+    await after(delay);
+    const error = { code, message: details, outcome: 'not applied', details };
+    return Response.json({ error }, { status, headers: { 'seedraft-index': 1 } });
+  };
 
 /** `run` applies the command after the request's delay, and resolves with the member's answer. */
 export const FAULTS = {
@@ -41,6 +43,7 @@ export const FAULTS = {
   expiredToken: async () => refusal(401, 'UNAUTHORIZED'),
   tooManyEffects: ofMachine('TOO_MANY_EFFECTS'),
   indexBuild: ofMachine('TRY_AGAIN', 'the index is being built'),
+  blockedHandler: ofMachine('LIMIT_EXCEEDED', 'it has not returned in several attempts', 422),
   overload: ofMachine('TRY_AGAIN', 'the leader is busy'),
 };
 

@@ -1,6 +1,7 @@
 /** Proves which token the retry of a command has, and when a refused command gives way to others. */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, expect, test } from 'vitest';
-import { after, finish, jwt, network, open, useVirtualTime } from './cluster-double.ts';
+import { after, finish, jwt, network, open, range, useVirtualTime } from './cluster-double.ts';
 
 useVirtualTime();
 
@@ -116,4 +117,43 @@ test('a refused query tries the other members, while commands stay with their me
   const { commands, queries } = open();
   await finish([queries.find(0).then(() => commands.save(1))]);
   expect([...urls]).toEqual([...Object.keys(faults), '/a/queries/find', '/b/commands/save']);
+});
+
+test("a command with its own key stays a visitor's, since an earlier call may have run", async () => {
+  const sent = [];
+  network((token) => sent.push(token) === 1 && { fault: 'noLeader' });
+  const { commands } = open({ token: () => (sent.length > 0 ? 'ada' : undefined) });
+  await finish([commands.order(1, { idempotencyKey: 'key' })]);
+  expect(sent).toEqual([undefined, undefined]);
+});
+
+test('a failure that no idempotency key stores leaves the outcome unknown', async () => {
+  const end = await retry(['lateRequest', 'blockedHandler']);
+  expect(end).toMatchObject({ code: 'LIMIT_EXCEEDED', outcome: 'unknown' });
+});
+
+test('a refused command gets another attempt if a later one is called during its backoff', async () => {
+  const log = inviteMeets(['tooManyEffects'], 4500);
+  const { commands } = open();
+  await finish([commands.invite(0), after(4500).then(() => commands.save(1))]);
+  expect(log.map(([input]) => input)).toEqual([0, 1]);
+});
+
+test('several brief refusals in a long queue end no command', async () => {
+  let requests = 0;
+  const log = network(() => requests++ % 20 === 0 && { fault: 'indexBuild' });
+  const { commands } = open();
+  await finish(range(50).map((at) => commands.save(at)));
+  expect([log.length, requests]).toEqual([50, 53]);
+});
+
+test("on a server, another user's command does not end a refused one", async () => {
+  network((user) =>
+    user === 'bob' ? { delay: 5000 } : performance.now() < 3000 && { fault: 'indexBuild' },
+  );
+  const request = new AsyncLocalStorage();
+  const { commands } = open({ token: () => request.getStore() });
+  const save = (user) => request.run(user, () => commands.save(0));
+  const ends = await finish([save('ada'), after(900).then(() => save('bob'))]);
+  expect(ends).toMatchObject([{ code: 'ok' }, { code: 'ok' }]);
 });

@@ -4,6 +4,7 @@ import {
   type Culprit,
   culpritIn,
   RejectedError,
+  retryDelayOf,
   toJson,
   UnsendableResult,
   UnstorableError,
@@ -64,6 +65,9 @@ export async function ask(
   if (reply.type === 'Ok') return reply;
   throw failureOf(gateway, reply);
 }
+
+/** Whether an operation is held back or needs an index. A busy member asks for a shorter wait. */
+export const mustWaitLong = (answer: unknown): boolean => (retryDelayOf(answer) ?? 0) > 100;
 
 export const resultBody = (result: unknown): object =>
   result === undefined ? {} : { result: toJson(result) };

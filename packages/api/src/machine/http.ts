@@ -12,7 +12,6 @@ import {
   DefinedMachine,
   publicNames,
   type Request,
-  retryDelayOf,
   type Spec,
   TableMachine,
 } from '#machine';
@@ -28,7 +27,7 @@ import {
 import type { Dialect } from '../listener.ts';
 import { mayDo, roleNeeded } from '../protocol.ts';
 import { type Handler, type Routes, router } from '../routes.ts';
-import { ask, describeError, error, refused, resultBody } from './answers.ts';
+import { ask, describeError, error, mustWaitLong, refused, resultBody } from './answers.ts';
 import { withHeartbeats } from './heartbeats.ts';
 import { type Context, type HttpKind, replayedKind, tablesKind } from './kinds.ts';
 import { errorStream, isFromEventSource } from './live-streams.ts';
@@ -124,7 +123,7 @@ function definitionRoutes(
         );
         index = reply.index;
         // Without its delay, TRY_AGAIN goes to the client and is not retried here.
-        const isPassedOn = retryDelayOf(reply.value) && NO_WAIT.test(request.headers.accept ?? '');
+        const isPassedOn = mustWaitLong(reply.value) && NO_WAIT.test(request.headers.accept ?? '');
         return isPassedOn ? (reply.value as Answer).slice(0, 2) : reply.value;
       };
 

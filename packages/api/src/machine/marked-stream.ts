@@ -3,7 +3,8 @@
  * until all of its queries are current at one index of the log, and then sends them with a mark.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { type Answer, type LivePort, type LiveProgress, retryDelayOf } from '#machine';
+import type { Answer, LivePort, LiveProgress } from '#machine';
+import { mustWaitLong } from './answers.ts';
 import {
   type Entry,
   EventStream,
@@ -15,8 +16,6 @@ import {
 
 /** A busy member may never have all queries current, so results wait at most this many ms. */
 const MAX_WAIT = 1000;
-/** Marks do not wait for a first result that is put off by more than this many ms. */
-const SHORT_DELAY = 100;
 /** The results of one mark are written together, unless the socket holds this many bytes. */
 const MAX_BUFFERED = 256 * 1024;
 
@@ -96,7 +95,7 @@ export class MarkedStream extends EventStream {
 
   #onRead(entry: Entry, answer: Answer): void {
     if (answer[1] === 'LIMIT_EXCEEDED') this.#exceeded.add(entry);
-    if ((retryDelayOf(answer) ?? 0) <= SHORT_DELAY) return;
+    if (!mustWaitLong(answer)) return;
     this.#late.add(entry);
     if (this.#isWaiting) this.#seekMark();
   }

@@ -24,6 +24,8 @@ export interface ConnectOptions {
   readonly ordered?: boolean;
 }
 
+type Options = CallOptions & { readonly idempotencyKey?: string };
+
 /** A command or query, with what all its attempts share. */
 interface Call {
   readonly name: string;
@@ -124,11 +126,7 @@ export class Members {
     return withoutSlash(this.#urls[member % this.#urls.length]!);
   }
 
-  command(
-    name: string,
-    input: unknown,
-    options: CallOptions & { readonly idempotencyKey?: string } = {},
-  ): Promise<unknown> {
+  command(name: string, input: unknown, options: Options = {}): Promise<unknown> {
     // `randomUUID` is missing on pages without TLS.
     const key = options.idempotencyKey ?? crypto.getRandomValues(new Uint32Array(4)).join('-');
     return this.#call(name, `/commands/${encodeURIComponent(name)}`, input, options, key);
@@ -143,7 +141,7 @@ export class Members {
     name: string,
     path: string,
     input: unknown,
-    options: CallOptions,
+    options: Options,
     key?: string,
   ): Promise<unknown> {
     const body = input === undefined ? '' : JSON.stringify(toJson(input));
@@ -159,6 +157,7 @@ export class Members {
     const policy = new CallPolicy(this.policy, {
       isCommand,
       hasOwnToken,
+      hasOwnKey: isCommand && key === options.idempotencyKey,
       isFromTokenFunction,
       isPage: 'document' in globalThis || 'importScripts' in globalThis,
       timeout: options.timeout ?? undefined,
@@ -186,7 +185,7 @@ export class Members {
       return this.#resultOf(call);
     } finally {
       attempts.abort();
-      policy.end();
+      policy.end(performance.now());
       this.#wakeFirst();
       const index = policy.answer?.index ?? -1;
       if (isCommand && index >= 0) {

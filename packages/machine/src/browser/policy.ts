@@ -13,7 +13,7 @@ import type { Answer, Body, Outcome } from './attempts.ts';
 
 const FIRST_BACKOFF = 50;
 const LAST_BACKOFF = 2000;
-/** A refusal may be brief, so a refused command is retried for this long although others wait. */
+/** A refusal may be brief, so retries of refused commands may delay a later one by this much. */
 const GRACE = 600;
 /** A query tries another member after this long, which may run a version that needs no index. */
 const REFUSALS_PER_MEMBER = 5000;
@@ -35,6 +35,11 @@ function isRefusal({ body: { error } }: Answer): boolean {
   return !/^"the (leader|member) (is busy|was delayed)/.test(JSON.stringify(error.details));
 }
 
+/** Whether the machine keeps this answer under the idempotency key, and so gives it to each attempt. */
+const isStored = ({ status, body }: Answer): boolean =>
+  ![401, 403, 423, 429, 507].includes(status) &&
+  !(status === 422 && body.error?.message.includes('in several attempts'));
+
 /** Returns the subject of a JWT with its issuer, or undefined if the token names no subject. */
 function subjectOf(token: string): string | undefined {
   try {
@@ -50,9 +55,9 @@ function subjectOf(token: string): string | undefined {
  * Whether a command may be retried with the token `next`. Tokens without a subject reveal no user.
  * They count as renewed until `userChanged()`, but only while the command has certainly not run.
  */
-function mayReplace(old: string, next: string, outcome: Outcome): boolean {
+function mayReplace(old: string, next: string, mayHaveRun: boolean): boolean {
   const subject = subjectOf(old);
-  if (outcome === 'unknown') return subject !== undefined && subject === subjectOf(next);
+  if (mayHaveRun) return subject !== undefined && subject === subjectOf(next);
   return old === '' || (next !== '' && subject === subjectOf(next));
 }
 
@@ -76,8 +81,8 @@ export class ClientPolicy {
   userChanges = 0;
   /** When a queued command was last answered or refused. */
   answeredAt = -Infinity;
-  /** The end of the latest grace period that a refused command was given. */
-  graceEnd = -Infinity;
+  /** The total time that the queue has stood behind refused commands, without the current one. */
+  stalled = 0;
   /** The last queued command that reached the machine, by the token of its call. */
   accepted = { token: '', wasRenewed: false };
 
@@ -103,6 +108,8 @@ export class ClientPolicy {
 interface CallFacts {
   readonly isCommand: boolean;
   readonly hasOwnToken: boolean;
+  /** An earlier call may have run the command under this idempotency key. */
+  readonly hasOwnKey: boolean;
   readonly isFromTokenFunction: boolean;
   /** A page or its worker has one user at a time, and a server may have many. */
   readonly isPage: boolean;
@@ -127,6 +134,7 @@ export class CallPolicy {
   readonly #facts: CallFacts;
   readonly #userChanges: number;
   readonly #hasWaited: boolean;
+  readonly #stalledBeforeCall: number;
   #mayOvertake = false;
   #needsToken = true;
   #firstToken = '';
@@ -150,7 +158,9 @@ export class CallPolicy {
     // A command that renews the token must not wait for the one that needs the token.
     this.isQueued =
       facts.isCommand && !facts.isFromTokenFunction && (client.isOrdered ?? !facts.hasOwnToken);
-    this.#hasWaited = this.isQueued && client.queue.size > 0;
+    const [first] = client.queue;
+    this.#hasWaited = this.isQueued && first !== undefined;
+    this.#stalledBeforeCall = client.stalled + (first ? first.#refusedFor(facts.calledAt) : 0);
     if (this.isQueued) client.queue.add(this);
   }
 
@@ -185,17 +195,17 @@ export class CallPolicy {
     // The first token is taken before the wait in the queue, during which the user may change.
     if (this.#needsToken && this.isSameUser()) return 'get token';
     if (this.answer !== undefined || this.token === undefined) return 'end';
-    const [first] = this.#client.queue;
-    return this.isQueued && first !== this && !this.#mayOvertake ? Infinity : 'send';
+    return this.isQueued && !this.#isFirst() && !this.#mayOvertake ? Infinity : 'send';
   }
 
   /** Takes the token that the application has now, if the call may use it. */
   onToken(current: string): void {
-    const { token, outcome } = this;
+    const { token } = this;
+    const mayHaveRun = this.outcome === 'unknown' || this.#facts.hasOwnKey;
     this.#needsToken = false;
     if (!this.isSameUser() || current === token) return;
     if (token === undefined) this.#firstToken = current;
-    else if (this.#facts.isCommand && !mayReplace(token, current, outcome)) return;
+    else if (this.#facts.isCommand && !mayReplace(token, current, mayHaveRun)) return;
     this.token = current;
     // If a member has refused the previous token, the new one gets an attempt of its own.
     this.#wasRenewed ||= this.answer !== undefined;
@@ -216,6 +226,7 @@ export class CallPolicy {
     const isFinal = answer !== null && !isTransient(answer.status, answer.body);
     const isRefused = answer !== null && isRefusal(answer);
     if (this.isQueued && (isFinal || isRefused)) this.#client.answeredAt = now;
+    if (!isRefused) this.#endRefusals(now);
     if (isFinal) {
       this.#onFinalAnswer(answer);
       return answer.index >= 0 || error !== undefined;
@@ -243,19 +254,18 @@ export class CallPolicy {
     this.#mayOvertake = true;
   }
 
-  end(): void {
+  end(now: number): void {
+    this.#endRefusals(now);
     this.#client.queue.delete(this);
   }
 
   #onFinalAnswer(answer: Answer): void {
     const { status, index } = answer;
     this.answer = answer;
-    this.#refused = undefined;
     this.#needsToken = this.#mayHaveExpired && (status === 401 || status === 403);
     this.#mayHaveExpired = false;
     if (index < 0) return;
-    // An answer that is stored under the idempotency key is the answer to every attempt.
-    if (![401, 403, 423, 429, 507].includes(status)) this.outcome = 'not applied';
+    if (isStored(answer)) this.outcome = 'not applied';
     if (this.isQueued)
       this.#client.accepted = { token: this.#firstToken, wasRenewed: this.#wasRenewed };
   }
@@ -271,7 +281,6 @@ export class CallPolicy {
   }
 
   #onOutage(now: number): void {
-    this.#refused = undefined;
     this.#retryAt = now + this.#client.backoff(this.#failures);
     if (this.#offset > 0) this.#offset += 1;
     else this.#client.leave(this.member);
@@ -283,13 +292,29 @@ export class CallPolicy {
    * since it could then take effect after the later ones.
    */
   #lastAttemptAt(): number {
-    const client = this.#client;
-    const [first, second] = client.queue;
-    if (!this.#refused || this.outcome === 'unknown' || first !== this || !second) return Infinity;
-    // A waiting command sits through one grace period, however many before it are refused.
-    if (second.#facts.calledAt > client.graceEnd) client.graceEnd = this.#refused.since + GRACE;
-    const { roundTrip } = this.#refused;
-    return this.#sentAt + 2 * roundTrip < client.graceEnd ? client.graceEnd - roundTrip : -Infinity;
+    if (!this.#refused || this.outcome === 'unknown' || !this.#isFirst()) return Infinity;
+    const { since, roundTrip } = this.#refused;
+    for (const later of this.#client.queue) {
+      if (later === this || later.#mayOvertake) continue;
+      // The command that has waited longest may have used up its grace behind other refused ones.
+      const last = since + GRACE - (this.#client.stalled - later.#stalledBeforeCall) - roundTrip;
+      return roundTrip < GRACE && this.#sentAt + roundTrip < last ? last : -Infinity;
+    }
+    return Infinity;
+  }
+
+  #isFirst(): boolean {
+    const [first] = this.#client.queue;
+    return first === this;
+  }
+
+  #refusedFor(now: number): number {
+    return now - (this.#refused?.since ?? now);
+  }
+
+  #endRefusals(now: number): void {
+    if (this.#isFirst()) this.#client.stalled += this.#refusedFor(now);
+    this.#refused = undefined;
   }
 
   /**
