@@ -124,7 +124,7 @@ export class Fuzzer {
     if (this.report.status === 'running') this.report = WAITING;
   }
 
-  /** Loads the code in the child process, and throws UsageError if it hangs or exits while loading. */
+  /** Loads the code in the child process, and throws UsageError if that hangs or exits. */
   async load(code: SavedCode): Promise<void> {
     [this.#current, this.#spare] = [this.#spare, null];
     const answer = await this.#current?.ask(code, LOAD_TIMEOUT);
