@@ -55,9 +55,13 @@ function leader() {
     inbox.persisted(writes.at(-1).seq);
     turn();
   };
-  const command = () => {
+  const command = (asker = { answered: ignore }) => {
     const request = { type: 'Command', sessionId: 0, sequence: 0, firstIncomplete: 0, command: 1 };
-    driver.request(request, { answered: ignore }, 0);
+    driver.request(request, asker, 0);
+    turn();
+  };
+  const query = (asker) => {
+    driver.request({ type: 'Query', mode: 'linearizable', query: 1 }, asker, 0);
     turn();
   };
 
@@ -67,7 +71,7 @@ function leader() {
   expect(driver.replica.raft.role).toBe('leader');
   const elected = writes.length;
   const entriesPerWrite = () => writes.slice(elected).map(({ entries }) => entries.length);
-  return { driver, command, finishWrites, entriesPerWrite };
+  return { driver, command, query, finishWrites, entriesPerWrite };
 }
 
 test('commands that reach a leader during a write share the next write', () => {
@@ -87,4 +91,16 @@ test('if a write does not end, a timer releases the waiting command before the n
   vi.advanceTimersToNextTimer();
   expect(entriesPerWrite()).toEqual([1, 1]);
   expect(performance.now()).toBeLessThan(tick);
+});
+
+test('a query is answered during a write, and releases commands only if one is its own', () => {
+  const { command, query, entriesPerWrite } = leader();
+  const [writer, reader] = [{ answered: ignore }, { answered: vi.fn() }];
+  command();
+  command(writer);
+  query(reader);
+  expect(reader.answered).toHaveBeenCalledWith(0, expect.objectContaining({ type: 'Ok' }));
+  expect(entriesPerWrite()).toEqual([1]);
+  query(writer);
+  expect(entriesPerWrite()).toEqual([1, 1]);
 });

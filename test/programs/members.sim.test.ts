@@ -86,6 +86,16 @@ test('a large write over slow links passes only if members notice partial messag
   expect((await (await membersWith(bug))(slow, 1)).result.rule).toBe(bug.rule);
 });
 
+test("no query overtakes its connection's commands, and a bug that lets one do so is found", async () => {
+  const pipelining = members.scenarios.find(({ name }) => name === 'pipelining');
+  const { result } = await play(pipelining, 1);
+  expect(result).toMatchObject({ verdict: 'pass', sentence: null, missedFaults: [] });
+  expect(result.sometimes['a query follows a command during a write']).toBeGreaterThan(0);
+
+  const bug = PROGRAMS.find(({ id }) => id === 'QUERY-OVERTAKES');
+  expect((await (await membersWith(bug))(pipelining, 1)).result.rule).toBe(bug.rule);
+});
+
 const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };
 
 test.each([

@@ -519,6 +519,18 @@ export const PROGRAMS: readonly ProgramMutant[] = [
       name: 'commands that reach a leader during a write share the next write',
     },
   },
+  {
+    id: 'QUERY-OVERTAKES',
+    title: 'a query passes the waiting commands of its own connection',
+    file: 'packages/node/src/driver/request-queue.ts',
+    find: '!isQuery(asked) || this.#connectionsWithCommands.has(connection)',
+    replace: '!isQuery(asked)',
+    rule: "no query overtakes its connection's commands",
+    test: {
+      file: 'test/node/request-queue.test.ts',
+      name: 'each request leaves once, in the order of its connection, and only commands wait',
+    },
+  },
   ...TABLES,
   ...APPLICATIONS,
   ...ARCHIVE,

@@ -13,7 +13,8 @@ import { CHECKS } from './checks.ts';
 import { coordinate, exposeWatched } from './coordination.ts';
 import { askRedis, PAGES } from './guarantees.ts';
 import { control } from './inspect.ts';
-import { BUCKET, HTTP_PORT, MEMBERS, PORTS, SLOW_LINKS } from './ports.ts';
+import { pipelineQuery } from './pipelining.ts';
+import { BUCKET, HTTP_PORT, MEMBERS, PIPELINING, PORTS, SLOW_LINKS } from './ports.ts';
 import { storeLargeValue } from './slow-links.ts';
 
 const KEYS = ['a', 'b', 'c', 'd'];
@@ -68,6 +69,8 @@ export default async function iterate({
   visit: iteration,
 }: ClientIteration): Promise<void> {
   if (process.env.SCENARIO === SLOW_LINKS) return iteration === 1 ? storeLargeValue() : undefined;
+  if (process.env.SCENARIO === PIPELINING)
+    return pipelineQuery(pick(MEMBERS), pick(['linearizable', 'lease', 'stale']));
   coordinate(client, iteration);
   if (performance.now() >= nextJobAt) {
     nextJobAt = performance.now() + JOB_INTERVAL * (1 + Math.random());

@@ -14,7 +14,7 @@ import { BACKUPS } from './background-checks.ts';
 import { CHECKS } from './checks.ts';
 import * as coordination from './coordination-rules.ts';
 import { STATE_LIMIT } from './guarantees.ts';
-import { BUCKET, JOBS_PORT, MEMBERS, PEER_PORTS, PORTS, SLOW_LINKS } from './ports.ts';
+import { BUCKET, JOBS_PORT, MEMBERS, PEER_PORTS, PIPELINING, PORTS, SLOW_LINKS } from './ports.ts';
 
 const isAnswered = (operation: SeenOperation): boolean =>
   operation.outcome === 'ok' && !coordination.isCoordination(operation);
@@ -39,7 +39,7 @@ const holds =
     return typeof violation === 'string' ? violation : violation === null;
   };
 
-/** Makes a rule that fails if the client of slow-links.ts has exposed a problem named `finding`. */
+/** Makes a rule that fails if the first client has exposed a problem named `finding`. */
 const lacks =
   (finding: string) =>
   ({ exposed }: Seen): boolean | string =>
@@ -118,6 +118,7 @@ export default defineConfig({
     'a slow link causes no election': lacks('election'),
     'a value crosses each link about once': lacks('flood'),
     'a write succeeds if its links can carry it in time': lacks('failedWrite'),
+    "no query overtakes its connection's commands": lacks('overtaking'),
     'every answer is one of its protocol': ({ exposed }) =>
       Object.values(exposed).every(({ badAnswer }) => badAnswer === undefined) ||
       Object.values(exposed)
@@ -145,6 +146,8 @@ export default defineConfig({
     ...coordination.sometimes,
     'a large value crosses slow links': ({ exposed }) =>
       exposed['client-1']?.isLargeValueStored === true,
+    'a query follows a command during a write': ({ exposed }) =>
+      exposed['client-1']?.hasPipelined === true,
     'an answer is lost': ({ operations }) => operations.some(({ outcome }) => outcome === 'failed'),
   },
   scenarios: [
@@ -169,6 +172,15 @@ export default defineConfig({
     },
     // The client itself slows the links down. The run is longer than all its timeouts together.
     { name: SLOW_LINKS, workload: { clients: 1, rate: 5, for: '100s' }, liveness: false },
+    {
+      name: PIPELINING,
+      // The client must see the leader's log before a waiting command would be released.
+      network: { latency: '200us' },
+      disk: { fsync: '8ms' },
+      workload: { clients: 1, rate: 30, for: '5s' },
+      faults: [{ at: '3s', crash: 'random', restart: '500ms' }],
+      liveness: false,
+    },
     { name: 'members', swarm: 'all', workload: { clients: 6, rate: 60, for: '20s' } },
   ],
 });

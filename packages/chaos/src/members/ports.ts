@@ -2,6 +2,8 @@
 export const MEMBERS = ['store-1', 'store-2', 'store-3'];
 /** The name of the scenario in slow-links.ts. Programs compare it with `process.env.SCENARIO`. */
 export const SLOW_LINKS = 'slow-links';
+/** The name of the scenario in pipelining.ts. */
+export const PIPELINING = 'pipelining';
 export const HTTP_PORT = 7002;
 export const PEER_PORTS = [7000, 7010];
 /** The ports of preload.ts: for the peers of its cluster, and for the checks. */

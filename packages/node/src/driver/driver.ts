@@ -183,7 +183,7 @@ export class ReplicaDriver implements Transport, Tracer {
   request(request: AskedRequest['request'], asker: Asker, tag: number): void {
     const requestId = ++this.#lastRequest;
     this.#pending.set(requestId, { asker, tag });
-    this.#requests.add({ requestId, request });
+    this.#requests.add({ requestId, request }, asker);
     this.#wake();
   }
 
