@@ -1,6 +1,14 @@
 import { type SyntheticEvent, useEffect, useState } from 'react';
 import { useConnection, useLive } from 'seedraft/react';
-import { client, explain, logIn, logOut, skipRefusedToken, token } from './client.ts';
+import {
+  client,
+  explain,
+  hasRefusedToken,
+  logIn,
+  logOut,
+  skipRefusedToken,
+  token,
+} from './client.ts';
 import { LinkList } from './LinkList.tsx';
 
 export function Page({ tag }: { tag: string }) {
@@ -55,6 +63,11 @@ export function Page({ tag }: { tag: string }) {
             <input name="new" type="checkbox" /> I am new
           </label>
           <button type="submit">Log in</button>
+          {hasRefusedToken() && (
+            <button type="button" onClick={() => report(logOut())}>
+              Log out
+            </button>
+          )}
         </form>
       )}
       <p role="alert">{problem}</p>

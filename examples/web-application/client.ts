@@ -49,7 +49,7 @@ export async function logIn(id: string, password: string, isNew: boolean) {
 
 /** The token goes first, since the page may be offline, or be closed before the answer. */
 export async function logOut() {
-  const last = token();
+  const last = localStorage.getItem(KEY);
   localStorage.removeItem(KEY);
   client.userChanged();
   if (last) await client.commands.logOut(undefined, { token: last });
@@ -65,6 +65,8 @@ export function skipRefusedToken(error: Error) {
   client.userChanged();
   return true;
 }
+
+export const hasRefusedToken = () => localStorage.getItem(KEY) === refusedToken;
 
 export function explain(error: Error) {
   if (client.isRejection(error)) {

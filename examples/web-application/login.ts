@@ -39,8 +39,8 @@ const hashOf = (password: string, salt: string) =>
 
 export async function logIn(form: object): Promise<Answer> {
   const { id, password, isNew } = loginForm.parse(form);
-  await guessesByUser.consume(id);
   const known = await db.queries.password(id);
+  await guessesByUser.consume(id);
   const salt = known?.salt ?? randomUUID();
   const hash = await hashOf(password, salt);
   if (isNew) await db.commands.register({ id, salt, hash: hash.toString('hex') });

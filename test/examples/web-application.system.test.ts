@@ -144,6 +144,8 @@ test.skipIf(chromium === null)(
     }
     await textOf('main').toContain('The server did not accept your login.');
     expect(await visitor.evaluate(() => localStorage.length)).toBe(1);
+    await visitor.click('text=Log out');
+    expect(await visitor.evaluate(() => localStorage.length)).toBe(0);
 
     await user.fill('[name=id]', 'Ada');
     await user.fill('[name=password]', 'analytical');
