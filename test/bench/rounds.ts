@@ -15,25 +15,6 @@ export function percentile(values: readonly number[], percent: number): number {
   return sorted[Math.max(0, Math.ceil((percent * sorted.length) / 100) - 1)]!;
 }
 
-/**
- * Runs each contestant once a round (after one warm-up round) and returns the median of what it
- * returned.
- */
-export function interleave(
-  rounds: number,
-  contestants: Readonly<Record<string, () => number>>,
-): Record<string, number> {
-  const names = Object.keys(contestants);
-  const seen = new Map<string, number[]>(names.map((name) => [name, []]));
-  for (let round = 0; round <= rounds; round += 1) {
-    for (const name of names) {
-      const value = contestants[name]!();
-      if (round > 0) seen.get(name)!.push(value);
-    }
-  }
-  return Object.fromEntries(names.map((name) => [name, median(seen.get(name)!)]));
-}
-
 /** Speeds of one contestant over the rounds that counted. */
 export interface Steady {
   readonly median: number;
@@ -47,7 +28,7 @@ const CALM_ROUNDS = 2;
 const MAX_WARM_UP = 6;
 
 /**
- * As `interleave`, for contestants that return speeds and need many rounds until the engine has
+ * Interleaves contestants that return speeds and need many rounds until the engine has
  * compiled what they run: rounds count once no contestant has beaten its own best by 3 % for two of
  * them, or after six. The best round stands beside the median, for machines that have fast and slow
  * minutes.
@@ -94,7 +75,7 @@ export async function takeTurns<T>(
   return seen;
 }
 
-/** As `interleave`, for contestants that wait for a disk. */
+/** Runs each contestant once a round, and returns the median of its results. */
 export async function interleaveAsync(
   rounds: number,
   contestants: Readonly<Record<string, () => Promise<number>>>,
