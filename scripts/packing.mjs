@@ -81,11 +81,8 @@ function edit(file, old, replacement) {
 
 /** Too large for a development dependency. */
 const JEST = 'jest@30.5.2';
-/** Other package managers, with their extra arguments. */
-const PACKAGE_MANAGERS = [
-  ['pnpm@12.30.1', []],
-  ['yarn@1.22.22', ['--silent', JEST]],
-];
+const PNPM = 'pnpm@12.30.1';
+const YARN = 'yarn@1.22.22';
 /** pnpm needs an entry for each dependency that has an install script. */
 const BUILDS_NOT_NEEDED =
   'allowBuilds:\n  cbor-extract: false\n  classic-level: false\n  esbuild: false\n';
@@ -223,7 +220,7 @@ async function testTools(packed, others) {
     mkdirSync(path.join(project, 'node_modules/@types'), { recursive: true });
     const types = 'node_modules/@types/node';
     symlinkSync(path.join(root, types), path.join(project, types));
-    run(project, 'tsc', '--noEmit', ...withLibraries);
+    run(project, 'tsc', '--noEmit', '--skipDefaultLibCheck', ...withLibraries);
   });
 }
 
@@ -282,9 +279,9 @@ async function testUsage() {
   });
 }
 
+/** The template needs a project that has nothing but seedraft, which the install from git leaves. */
 async function testTemplate() {
-  const cwd = emptyProject('web-template');
-  run(cwd, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', mainTarball);
+  const cwd = path.join(scratch, 'npm-from-git');
   expectText(run(cwd, 'seedraft', 'init', '--template', 'web'), /npm run dev/);
   const dev = spawn('node', ['dev.mjs', '--port=0', '--page-port=7301', '--no-fuzz'], {
     cwd,
@@ -302,16 +299,18 @@ async function testTemplate() {
 }
 
 async function testOtherPackageManagers() {
-  for (const [program, flags] of PACKAGE_MANAGERS) {
+  for (const program of [PNPM, YARN]) {
     await step(`${program} installs it`, () => {
       const folder = emptyProject(program.split('@')[0]);
       writeFileSync(path.join(folder, 'pnpm-workspace.yaml'), BUILDS_NOT_NEEDED);
-      run(folder, 'npx', '--yes', program, 'add', ...flags, mainTarball);
+      run(folder, 'npx', '--yes', program, 'add', mainTarball);
       expectText(run(folder, 'seedraft', 'run', 'calm', '--seed', '1'), /^PASS /);
     });
   }
   await step('the assertions hold in Jest', () => {
-    const folder = path.join(scratch, 'yarn');
+    // pnpm installs Jest's hundreds of packages several times faster than npm or Yarn.
+    const folder = path.join(scratch, 'pnpm');
+    run(folder, 'npx', '--yes', PNPM, 'add', '--ignore-scripts', JEST);
     cpSync(
       path.join(root, 'test/testbed/testing/any-runner.mjs'),
       path.join(folder, 'any-runner.mjs'),
@@ -350,15 +349,15 @@ try {
   if (after('--with') !== null) {
     await testTools([mainTarball], after('--with'));
     // Yarn ignores our lock file, and so builds with the newest indirect dependencies.
-    await testFromGit('npx', '--yes', 'yarn@1.22.22', 'add');
+    await testFromGit('npx', '--yes', YARN, 'add');
   } else {
     const packed = readdirSync(tarballs).map((name) => path.join(tarballs, name));
     await checkContents(packed);
     await testTools(packed, PINNED);
     await testUsage();
-    await step('the template of a web application installs its packages, and starts', testTemplate);
     await testOtherPackageManagers();
-    await testFromGit('npm', 'install', '--prefer-offline');
+    await testFromGit('npm', 'install', '--prefer-offline', '--no-audit');
+    await step('the template of a web application installs its packages, and starts', testTemplate);
   }
   if (after('--keep') !== null) cpSync(tarballs, after('--keep')[0], { recursive: true });
 } finally {
