@@ -108,24 +108,24 @@ function afterAllOthers(tier: TestProjectInlineConfiguration): TestProjectInline
 /**
  * The longest files start first, so that no worker is left alone with one at the end. The others
  * follow by their tier, since a worker can only go on with a file of the same tier.
+ *
+ * Tests of programs stay together. Most of them end their worker (vitest.setup.ts), and between
+ * other files they would discard a simulator that V8 has already optimised.
  */
 const ORDER = [
-  'docs/pages.system',
-  '.ci.test',
-  'soak/simulated.system',
-  'soak/real.system',
-  '.system.test',
-  'scenarios/files.sim',
-  'programs/members.sim',
-  'findings.sim',
-  '.sim.test',
-  'known-answers/',
-  '.test',
+  /docs\/pages\.system/,
+  /\.ci\.test/,
+  /soak\/(simulated|real)\.system/,
+  /\.system\.test/,
+  /programs\/.*\.sim\.test/,
+  /\.sim\.test/,
+  /known-answers\//,
+  /\.test/,
 ];
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number =>
-      ORDER.findIndex((part) => path.relative(root, moduleId).includes(part));
+      ORDER.findIndex((pattern) => pattern.test(path.relative(root, moduleId)));
     const costs = readCosts(root, RECORDED);
     const cost = ({ moduleId }: TestSpecification): number =>
       costs[path.relative(root, moduleId)] ?? 0;

@@ -1,5 +1,6 @@
 /** Runs in the worker before each test file. */
 import { existsSync, readFileSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import type { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
 import { afterAll, expect } from 'vitest';
@@ -15,6 +16,13 @@ setV8Flags(SIMULATOR_FLAGS);
 // Property tests get the same inputs on every machine, unless SEEDRAFT_PROPERTIES sets another
 // seed.
 fc.configureGlobal({ seed: Number(process.env.SEEDRAFT_PROPERTIES ?? 1) });
+
+// Vitest compares bytes one by one, which is slow. It still judges those that Node finds different.
+const areSameBytes = (one: unknown, other: unknown): true | undefined =>
+  (one instanceof Uint8Array && isDeepStrictEqual(one, other)) || undefined;
+const HAS_TESTER = Symbol.for('seedraft.hasTester');
+if (!(HAS_TESTER in expect)) expect.addEqualityTesters([areSameBytes]);
+Object.assign(expect, { [HAS_TESTER]: true });
 
 // Under `npm run coverage`, each file has its own log of probes (test/coverage/recorder.ts).
 if (process.env.PROBE_LOGS !== undefined) {

@@ -11,6 +11,7 @@ import { bytesOf, textOf } from '../../packages/api/src/resp/codec/redis-key.ts'
 import { NULL_ARRAY, ReplyWriter } from '../../packages/api/src/resp/codec/reply.ts';
 import { type Parsed, RequestParser } from '../../packages/api/src/resp/codec/request-parser.ts';
 import { COMMANDS } from '../../packages/api/src/resp/commands/table.ts';
+import { anyCharacter } from '../tools/any-character.ts';
 import { encoded } from './redis-peer.ts';
 
 const LIMITS = { maxRequestBytes: 4096, maxArguments: 100 };
@@ -89,7 +90,7 @@ test('inline commands are split at spaces, with quotes and escapes', () => {
 test('any bytes round-trip as a key through a unique text, and UTF-8 is unchanged', () => {
   const nearly = fc.oneof(
     fc.uint8Array({ maxLength: 12 }),
-    fc.string({ unit: 'binary', maxLength: 6 }).map((text) => Buffer.from(text)),
+    fc.string({ unit: anyCharacter, maxLength: 6 }).map((text) => Buffer.from(text)),
     fc
       .constantFrom(
         'f48fbeff',

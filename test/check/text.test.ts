@@ -15,6 +15,7 @@ import {
   readEdn,
 } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
+import { anyCharacter } from '../tools/any-character.ts';
 
 const name = fc.oneof(
   fc.constantFrom('read', 'put', 'a-b?', 'x/y', '1st'),
@@ -27,7 +28,7 @@ const data = fc.letrec((tie) => ({
     fc.constant(null),
     fc.boolean(),
     number.map((one) => (one === 0 || (Math.abs(one) >= 2 ** 53 && one % 1 === 0) ? 0 : one)),
-    fc.string({ unit: 'binary' }),
+    fc.string({ unit: anyCharacter }),
     fc.array(tie('value'), { maxLength: 3 }),
     fc.dictionary(fc.string(), tie('value'), { maxKeys: 3, noNullPrototype: true }),
   ),

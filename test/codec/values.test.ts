@@ -23,6 +23,7 @@ import {
   utf8Length,
 } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
+import { anyCharacter } from '../tools/any-character.ts';
 
 const hex = (bytes: Uint8Array) =>
   Array.from(bytes, (b) => b.toString(16).padStart(2, '0')).join('');
@@ -32,7 +33,7 @@ const unhex = (text: string) =>
 const text = fc.oneof(
   fc.string({ maxLength: 12 }),
   fc.string({ unit: 'grapheme', maxLength: 60, size: 'max' }),
-  fc.string({ unit: 'binary', maxLength: 90, size: 'max' }).filter(isWellFormed),
+  fc.string({ unit: anyCharacter, maxLength: 90, size: 'max' }).filter(isWellFormed),
   // Lengths around the switch from the fast path to the platform's encoder.
   fc.integer({ min: 250, max: 262 }).map((n) => 'x'.repeat(n)),
   fc.integer({ min: 250, max: 262 }).map((n) => `${'x'.repeat(n)}é`),

@@ -34,6 +34,7 @@ import { describe, expect, test } from 'vitest';
 import { DiskTable } from '../../packages/kv/src/storage/disk-table.ts';
 import { HashFilter } from '../../packages/kv/src/storage/hash-filter.ts';
 import { RowTable } from '../../packages/replica/src/rows/row-table.ts';
+import { anyCharacter } from '../tools/any-character.ts';
 import { command, space } from './commands.ts';
 import { Database, MachineOnRows } from './rows.ts';
 
@@ -195,7 +196,7 @@ describe('the same in memory and on disk', () => {
     const text = fc.string({
       unit: fc.oneof(
         fc.constantFrom('\0', '\x01', '\x7f', '\x80', '\uffff', '😀'),
-        fc.string({ unit: 'binary', minLength: 1, maxLength: 1 }),
+        fc.string({ unit: anyCharacter, minLength: 1, maxLength: 1 }),
       ),
       maxLength: 4,
     });

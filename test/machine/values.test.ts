@@ -13,6 +13,7 @@ import { digestOfState, unorderedDigest } from '../../packages/machine/src/value
 import { fromJson, toJson } from '../../packages/machine/src/values/json.ts';
 import { sizeOf } from '../../packages/machine/src/values/size.ts';
 import { assertStorable, UnstorableError } from '../../packages/machine/src/values/storable.ts';
+import { anyCharacter } from '../tools/any-character.ts';
 
 const awkward = fc.string({
   unit: fc.constantFrom('a', '\ud83d', '\ude00', '\ufeff', 'x'.repeat(70)),
@@ -24,7 +25,7 @@ const anything = fc.anything({
     fc.boolean(),
     fc.maxSafeInteger(),
     fc.double(),
-    fc.string({ unit: 'binary' }),
+    fc.string({ unit: anyCharacter }),
     awkward,
     fc.constantFrom(null, undefined),
   ],
@@ -35,7 +36,7 @@ const anything = fc.anything({
   withTypedArray: true,
   withSparseArray: true,
   withNullPrototype: true,
-  stringUnit: 'binary',
+  stringUnit: anyCharacter,
   key: fc.oneof(fc.string(), awkward, fc.constantFrom(...KEYS)),
 });
 

@@ -20,6 +20,7 @@ import type { CampaignReport } from '../../packages/testbed/src/reporters/campai
 import { campaignText } from '../../packages/testbed/src/reporters/campaign-text.ts';
 import { annotations, stepSummary } from '../../packages/testbed/src/reporters/github.ts';
 import { junitXml } from '../../packages/testbed/src/reporters/junit.ts';
+import { anyCharacter } from '../tools/any-character.ts';
 import { property } from '../tools/property.ts';
 import { unitResult } from './unit-results.ts';
 
@@ -146,7 +147,10 @@ describe('text of a pass', () => {
 
 describe('text of a run', () => {
   const anything = fc.array(
-    fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom('::', '##', '[', '\n', ' ', '\u009b')),
+    fc.oneof(
+      fc.string({ unit: anyCharacter }),
+      fc.constantFrom('::', '##', '[', '\n', ' ', '\u009b'),
+    ),
   );
   /** Text that a CI runner would take as a command, and terminal control codes. */
   const isOrder = (line: string): boolean =>

@@ -31,6 +31,7 @@ import {
   runFolderName,
   writeRunFolder,
 } from '../../packages/testbed/src/run-folder/write.ts';
+import { anyCharacter } from '../tools/any-character.ts';
 import { property } from '../tools/property.ts';
 
 const scenario = defineScenario({
@@ -110,7 +111,7 @@ test('a second run of the same name goes beside the first', () => {
   expect(readFileSync(path.join(whole, 'run.json'))).toEqual(before);
 });
 
-const text = fc.string({ unit: 'binary', maxLength: 40 });
+const text = fc.string({ unit: anyCharacter, maxLength: 40 });
 
 property([text, text])(
   'a name is a plain file name, whatever scenario and seed are called',

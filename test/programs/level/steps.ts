@@ -1,12 +1,13 @@
 /** Generates the steps that observe.cjs takes. */
 import fc from 'fast-check';
+import { anyCharacter } from '../../tools/any-character.ts';
 
 const key = fc.constantFrom(
   ...['', 'a', 'b', 'ba', 'é', '\uffff', '\u{1F600}', '!x!a'],
   ...[[0], [0x80], [0xc3], [0xff, 0]],
 );
 const keys = fc.array(key, { maxLength: 4 });
-const value = fc.string({ unit: 'binary', maxLength: 8 });
+const value = fc.string({ unit: anyCharacter, maxLength: 8 });
 const isFrozen = fc.boolean();
 const range = fc.record(
   {

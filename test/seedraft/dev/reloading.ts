@@ -19,6 +19,8 @@ export class Reloading {
       cluster: 'dev',
       'peer-advertise': '127.0.0.1:0',
       'http-listen': 'off',
+      // Allocating the default cache would cost a full garbage collection at each of many starts.
+      'state-cache': '4MiB',
     };
     const { settings, given } = mergeSettings({ flags, environment: {}, file: null });
     const options = { ...nodeOptions(settings, given), peerListen: null, clientListen: null };
