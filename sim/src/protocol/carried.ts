@@ -1,4 +1,6 @@
-/** What becomes of a message, input or output on its way, in the simulator as in a deployment. */
+/**
+ * How messages, inputs and outputs are copied and frozen in transit, in simulation and deployment.
+ */
 
 import { isWellFormed, MAX_DEPTH, sortKeys } from 'seedraft/codec';
 import { MAX_PAYLOAD_BYTES } from 'seedraft/wire';
@@ -38,13 +40,14 @@ export function asReceived<T>(value: T): T {
 
 /**
  * Freezes an encodable value, and returns it, or a copy if its sender could still change it. That
- * holds for bytes, and for what lies inside of an object that the sender has frozen itself.
+ * is the case for byte arrays, and for the contents of an object that the sender has already
+ * frozen.
  */
 export function asSent<T>(value: T): T {
   return seal(value) < Infinity ? value : asReceived(frozen(value));
 }
 
-/** No number, and no head of a text, list or object has more bytes. */
+/** The maximum encoded size of a number, or of the header of a string, list or object. */
 const HEAD_BYTES = 9;
 const BYTES_PER_UNIT = 3;
 

@@ -1,41 +1,45 @@
 /**
- * The numbers of simulated operations, and the names of their clients. With a date in the plan they
- * are like a deployment's (ids.ts): large, in blocks from any member, and unordered across clients.
+ * Generates the ids of simulated operations, and the names of their clients. If the plan has a
+ * date, ids look like a deployment's (ids.ts): large, allocated in blocks, and unordered across
+ * clients.
  *
- * A step of a schedule has only its client's index and its number. So each client's blocks lie in a
- * range of its own, from which its name follows, and a new number depends only on the earlier ones.
+ * A schedule's step records only the client's index and the operation's id. So each client takes
+ * its ids from its own range, its name is derived from that range, and a new id depends only on
+ * earlier ids.
  */
 
 import type { Randomness, Stream } from '../time/random.ts';
 import { CLIENT_IDS, counterOfDate, ID_STEP } from './ids.ts';
 
-/** The size of a range. Numbers in the first one belong to no deployment. */
+/** The size of one client's range of ids. The first range holds the small ids of undated plans. */
 const RANGE = ID_STEP * (1 << 22);
 const BLOCK = ID_STEP * CLIENT_IDS;
-/** Ranges begin this many ms after the date, which keeps them clear of the numbers of requests. */
+/**
+ * Client ranges start this many ms after the plan's date, so that they never overlap request ids.
+ */
 const HEAD_START = 30 * 86_400_000;
-/** By run: the chance that a new client takes the place of one that is done, in ppm. */
+/** The chance, in ppm, that a client is replaced after an operation. Each run picks one value. */
 const TURNOVERS = [0, 0, 30_000, 500_000];
 const INDEX_DIGITS = 4;
 
 const rangeOf = (operation: number): number => Math.floor(operation / RANGE);
 
-/** The name that members and rules see. */
+/** The client's name, as members and rules see it. */
 export function clientName(index: number, operation: number): string {
   if (operation < RANGE) return `c${index}`;
   return `c${rangeOf(operation)}${String(index).padStart(INDEX_DIGITS, '0')}`;
 }
 
-/** Schedules and reports call a client `c0`, `c1`, ... by its index. Other names stay. */
+/** Shortens a generated client name to `c0`, `c1`, ... for schedules and reports. */
 export const shortClientName = (name: string): string =>
   /^c\d{5,}$/.test(name) ? `c${Number(name.slice(-INDEX_DIGITS))}` : name;
 
 export class ClientNumbers {
   readonly #stream: Stream;
   readonly #turnover: number;
-  /** By member: the last range that it has given out. Empty without a date. */
+  /** The last range of ids that each member has allocated. Empty if the plan has no date. */
   readonly #ranges: number[];
-  /** By index of a client: its highest number. */
+  /** The highest operation id of each client, by the client's index. */
   readonly #latest = new Map<number, number>();
   #highest = 0;
   #count = 0;
@@ -49,7 +53,9 @@ export class ClientNumbers {
     this.#ranges = Array.from({ length: date === 0 ? 0 : members }, () => first + start.below(64));
   }
 
-  /** The number for the client's next operation. With `mayLeave` it may be a new client's. */
+  /**
+   * The id of the client's next operation. With `mayLeave`, a new client may take over this index.
+   */
   next(index: number, mayLeave: boolean): number {
     if (this.#ranges.length === 0) return this.#highest + 1;
     const latest = this.#latest.get(index) ?? 0;
@@ -58,7 +64,7 @@ export class ClientNumbers {
       const position = draw(1) % this.#ranges.length;
       return (Math.max(this.#ranges[position]!, rangeOf(latest)) + 1) * RANGE + position;
     }
-    // A deployed client reserves its numbers in blocks, and other clients may have taken the next.
+    // Sometimes skip a block of ids, as if another client had reserved it in a real deployment.
     const next = latest + ID_STEP;
     return next % BLOCK < ID_STEP ? next + (draw(1) % 2) * BLOCK : next;
   }

@@ -30,13 +30,15 @@ import type { ProtocolWorld } from './world.ts';
 export interface WorkloadClient {
   readonly index: number;
   readonly draw: WorkloadDraw;
-  /** Null until its first operation. */
+  /** The user's workload object for this client. Null until the client's first operation. */
   user: ProtocolClient | null;
 }
 
-/** The operations per second of the clients that follow a schedule. */
+/** The request rate, per second, of the clients that are added after a schedule's `heal` step. */
 const RATE_AFTER_SCHEDULE = 40;
-/** The inputs of a shrunk schedule keep values of `draw.id` from a run with more operations. */
+/**
+ * New clients skip this many `draw.id` values, which a shrunk schedule's inputs may already use.
+ */
 const IDS_OF_SCHEDULE = 10_000;
 
 interface Client extends WorkloadClient {
@@ -56,7 +58,7 @@ interface Client extends WorkloadClient {
   token: number;
   /** The process in the history. A process must not continue after an unknown outcome. */
   process: number;
-  /** The name under which it sent its last operation. */
+  /** The name under which this client sent its last operation. */
   name: string | null;
 }
 
@@ -73,10 +75,12 @@ export class ProtocolClients implements ClientHandlers {
   readonly #numbers: ClientNumbers;
   /** The highest index of a client with an operation. */
   #lastIndex = -1;
-  /** A schedule has numbered its own processes below this. */
+  /** The first process number for new clients. Lower ones belong to the schedule's operations. */
   #firstProcess = 0;
   #skippedIds = 0;
-  /** False once a client may count on its name, so that no new client can take its place. */
+  /**
+   * False once a workload may depend on a client's identity, so that clients cannot be replaced.
+   */
   areReplaceable = true;
 
   constructor(world: ProtocolWorld) {
@@ -158,7 +162,7 @@ export class ProtocolClients implements ClientHandlers {
 
   /** Whether an operation that began at or after `since` has been answered. */
   answeredSince(since: Micros): boolean {
-    // The operations of a schedule may have begun at that very moment, but before `heal`.
+    // Skip the schedule's operations: they precede `heal`, even if they have the same timestamp.
     for (let n = this.#operations.length - 1; n >= this.#firstProcess; n -= 1) {
       const { invokedAt, outcome } = this.#operations[n] as Invocation;
       if (invokedAt < since) return false;
@@ -270,7 +274,7 @@ export class ProtocolClients implements ClientHandlers {
   draw(client: WorkloadClient): { readonly id: number; readonly asked: ProtocolOperation } {
     client.draw.id = this.#skippedIds + this.#operations.length + 1;
     const asked = this.#next(client);
-    // A client that learns or knows its number may count on its name, as the holder of a lock does.
+    // Never replace a client that keeps state or knows its own index: it might hold a lock.
     const mayLeave =
       client.user!.learn === undefined &&
       !client.draw.isIdentified &&
@@ -325,7 +329,7 @@ export class ProtocolClients implements ClientHandlers {
   answered(index: number, answered: unknown): void {
     const client = this.#clients.get(index);
     const { submission, reply } = answered as Answered;
-    // Ignores an answer to an operation that has ended, as those of a schedule have.
+    // Ignore answers to operations that have already ended, including those of a schedule.
     if (client === undefined || submission.operation !== client.operation?.id) return;
     if ('output' in reply) {
       this.#complete(client, 'ok', reply.output);

@@ -78,7 +78,7 @@ export function wireOf({ messages }: Pick<Protocol, 'messages'>): Wire {
   };
 }
 
-/** The bytes of a message. The values of clients are never encoded, and so may have no encoding. */
+/** A message's size in bytes. It is estimated for clients' values that cannot be encoded. */
 export function sizeOf(message: unknown): number {
   const encoded = tryEncode(message);
   return CHECKSUM_BYTES + (encoded.ok ? encoded.bytes : shown(message, Infinity)).length;

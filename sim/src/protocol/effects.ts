@@ -1,6 +1,7 @@
 /**
- * Checks that a member keeps its contract, in both drivers. Everything that it returns is validated
- * at once and then frozen. This never changes the behaviour of a correct protocol.
+ * Checks that a member keeps its contract, in simulation and in deployment. Everything that it
+ * returns is validated at once and then frozen. This never changes the behaviour of a correct
+ * protocol.
  */
 
 import { CodecError, encodedLength, isMap } from 'seedraft/codec';
@@ -109,7 +110,9 @@ function checkedRecords(records: unknown): object {
   return Object.freeze(Object.fromEntries(copies));
 }
 
-/** Without `records`, any other key is probably a record that would be lost. */
+/**
+ * Whether a `persist` without `records` is valid. An unknown key is probably a misplaced record.
+ */
 function onlyWaits(persist: Persist): boolean {
   const keys = Object.keys(persist ?? NOTHING);
   return keys.length > 0 && keys.every((key) => PERSIST_KEYS.includes(key));

@@ -1,8 +1,8 @@
 /**
- * The numbers of requests and operations, in both drivers. A number is a member's counter with that
- * member's position in the lowest bits, so members need not agree on anything. The counter is
- * reserved on disk ahead of its use. It starts no lower than a value that follows the date, which
- * keeps a member that has lost its disk clear of its earlier numbers.
+ * Generates the ids of requests and operations, in simulation and in deployment. An id is a
+ * member's counter with the member's position in the lowest bits, so members need no coordination.
+ * Counter values are reserved on disk before use. The counter's minimum grows with the date, so
+ * that a member that has lost its disk does not reuse ids.
  */
 
 /** The distance between two numbers of a member. It is above the largest number of members. */
@@ -15,7 +15,9 @@ const PER_MS = 64;
 /** 1 January 2026. */
 const EPOCH = 1_767_225_600_000;
 
-/** This limit of 2^47 leaves half of the safe integers, whatever the clock says. */
+/**
+ * Caps the counter's start at 2^47, so that half of the safe integers remain even with a bad clock.
+ */
 const MAX_START = 0x8000_0000_0000;
 
 export const counterOfDate = (date: number): number => Math.min((date - EPOCH) * PER_MS, MAX_START);
@@ -24,7 +26,7 @@ export const counterOfDate = (date: number): number => Math.min((date - EPOCH) *
 export class IdCounter {
   readonly #position: number;
   next: number;
-  /** The counter of the member's next start. */
+  /** The end of the reserved range, at which the counter resumes after a restart. */
   reserved: number;
 
   constructor(position: number, reserved: number, date: number) {

@@ -102,7 +102,7 @@ export class SimProtocolMember extends Process implements MemberView {
   readonly #requests = new Map<number, Submission>();
   readonly #streams = new Map<string, Stream>();
   #outbox: Outbox | null = null;
-  /** Numbers its requests, if the plan has a date. */
+  /** Generates this member's request ids, if the plan has a date. */
   #ids: IdCounter | null = null;
   #deadline = Infinity;
   #writes = 0;

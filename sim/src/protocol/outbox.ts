@@ -14,7 +14,7 @@ import type {
   ProtocolReply,
 } from './protocol.ts';
 
-/** The driver's ways out of a member. */
+/** The callbacks through which the simulator or a real server sends a member's output. */
 export interface OutboxHost {
   send(to: string, message: ProtocolMessage): void;
   reply(reply: ProtocolReply): void;
@@ -30,7 +30,7 @@ interface Held {
 }
 
 /**
- * A member gets no other input while it talks to itself, so a longer exchange counts as endless.
+ * More consecutive messages to itself count as an endless loop, since they block all other input.
  */
 const MAX_TO_SELF = 100_000;
 
@@ -40,7 +40,7 @@ export class Outbox implements EffectLimits {
   readonly #name: string;
   readonly #sendsToSelf: boolean;
   readonly #host: OutboxHost;
-  /** For each write whose `Persisted` is still to come: what waits for it. */
+  /** For each pending write, the messages and replies that are held until it is durable. */
   readonly #writes: (Held | null)[] = [];
   readonly #toSelf: ProtocolMessage[] = [];
   #received = 0;
@@ -61,8 +61,8 @@ export class Outbox implements EffectLimits {
   }
 
   /**
-   * Checks what a step has returned. The `send` and `replies` of the result are all that leaves in
-   * this step, and its `persist` is a write that the driver must make.
+   * Validates a step's effects. In the result, `send` and `replies` are everything to send now,
+   * including what was held for a write, and `persist` is the write to start.
    */
   effectsOf(input: ProtocolInput, returned: unknown): ProtocolEffects {
     const effects = checkedEffects(returned, this);
@@ -123,7 +123,7 @@ export class Outbox implements EffectLimits {
   }
 }
 
-/** Puts what has waited ahead of the step's own messages and replies. */
+/** Puts the messages and replies that were held for a write before the step's own. */
 function joined(
   due: Held | null,
   { send, replies, deadline }: ProtocolEffects,

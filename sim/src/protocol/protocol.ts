@@ -82,7 +82,7 @@ export interface ProtocolEffects<M extends ProtocolMessage = ProtocolMessage> {
      * wait only for the earlier writes.
      */
     readonly send?: readonly Envelope<M>[];
-    /** Replies that wait in the same way. */
+    /** Replies that are held, like `send`, until this write and all earlier ones are durable. */
     readonly replies?: readonly ProtocolReply[];
   };
   readonly replies?: readonly ProtocolReply[];
@@ -172,7 +172,9 @@ export type ProtocolEvent<M extends ProtocolMessage = ProtocolMessage> =
       readonly type: 'step';
       readonly member: string;
       readonly input: ProtocolInput<M>;
-      /** Its `send` and `replies` are all that leaves in this step, also what has waited. */
+      /**
+       * `send` and `replies` list all that is sent in this step, including what a write held back.
+       */
       readonly effects: ProtocolEffects<M>;
     }
   | { readonly type: 'boot' | 'crash'; readonly member: string }
@@ -188,7 +190,9 @@ export interface ProtocolWatcher<S = unknown, M extends ProtocolMessage = Protoc
   check?(view: ProtocolView<S>, event: ProtocolEvent<M>): boolean | string | undefined;
   /** Called after the last event; see `Protocol.settles`. */
   end?(view: ProtocolView<S>): void;
-  /** @internal Makes the checks that `check` has put off. Unlike `end`, it follows every run. */
+  /**
+   * @internal Runs the checks that `check` has deferred. Unlike `end`, it is called in every run.
+   */
   finish?(): void;
 }
 

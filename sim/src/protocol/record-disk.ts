@@ -76,7 +76,7 @@ export class RecordDisk {
     return this.#view;
   }
 
-  /** Takes the checked records of a step, which can no longer change. */
+  /** Queues a write. The records must already be validated and frozen. */
   persist(records: Readonly<Record<string, unknown>>, tag: unknown): void {
     if (this.#isBroken) return;
     const values: [string, unknown][] = [];

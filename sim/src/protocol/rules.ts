@@ -28,7 +28,7 @@ interface RulesWorld {
 interface ActiveRule {
   readonly name: string;
   readonly watcher: ProtocolWatcher;
-  /** How errors name it. */
+  /** The rule's name in error messages. */
   readonly title: string;
   checks: number;
 }

@@ -1,7 +1,7 @@
 /**
- * Notices state that members share through their module, or keep through a crash. A run records
- * what each member gets and returns. Afterwards a new member gets the same, and must return the
- * same.
+ * Detects module-level state, which simulated members would wrongly share or keep through a crash.
+ * A run records each member's inputs and outputs. A fresh member is then given the same inputs, and
+ * must produce the same outputs.
  */
 
 import { isRecord } from 'seedraft/codec';
@@ -34,7 +34,7 @@ export function notingSharedState<Own extends object | undefined>(
   own: Own,
   run: (own: Own | Protocol) => RunResult,
 ): RunResult {
-  // The copy of a class's instance would lack its methods.
+  // Skip protocols that are class instances, since copying one would lose its methods.
   if (!isRecord(own) || !isProtocol(own) || typeof own.member !== 'function') return run(own);
   const count = (runsOf.get(own) ?? 0) + 1;
   runsOf.set(own, count);
@@ -48,7 +48,8 @@ export function notingSharedState<Own extends object | undefined>(
     return lives.at(-1)!.record(budget);
   };
   const result = run({ ...own, member });
-  // Later lives go first, since an earlier one might rebuild what they have found in the module.
+  // Replay in reverse order, or an earlier boot could recreate the state that a later one relied
+  // on.
   const repeats = (): boolean => lives.reverse().every((life) => life.repeats());
   const isQuiet = (): boolean => true;
   if (withConsole(isQuiet, () => withoutAmbient(repeats, true))) return result;
@@ -116,7 +117,9 @@ class Life {
     }
   }
 
-  /** `answer` stands between the member and each port whose result varies. */
+  /**
+   * Creates the member. Its calls of `draw` and `suffers` go through `answer`, to record or replay.
+   */
   #boot(ports: MemberPorts, answer: (ask: () => unknown) => unknown): ProtocolMember {
     const draw = new Proxy(ports.draw, {
       get(target, key) {
@@ -138,7 +141,7 @@ class Life {
   }
 }
 
-/** A member may change its map of records, and any bytes that it gets. */
+/** Copies the records, since a member may mutate the map and the byte arrays in it. */
 const copyOfRecords = (records: MemberPorts['records']): MemberPorts['records'] =>
   new Map(Array.from(records, ([key, value]) => [key, asSent(value)]));
 
@@ -148,7 +151,10 @@ function copyOfInput(input: ProtocolInput): ProtocolInput {
   return { ...input, request: { ...input.request, input: asSent(input.request.input) } };
 }
 
-/** A tag need not be plain data. A state may be large, so it counts ever more seldom. */
+/**
+ * Hashes a step's effects, without the tag, which need not be plain data. The member's state may be
+ * large, so it is included only at growing intervals.
+ */
 function digestOfStep(
   member: ProtocolMember,
   effects: ProtocolEffects | undefined,
@@ -164,7 +170,7 @@ function digestOfStep(
     const { hi, lo } = digestOf({ state });
     return `${hi} ${lo}`;
   } catch {
-    // The run reports what is wrong with these values.
+    // Ignore values that cannot be hashed, since the run itself reports them.
     return '';
   }
 }

@@ -101,7 +101,7 @@ export class ProtocolSystem implements System {
   }
 
   #checkEnd(): void {
-    // Without `heal` a schedule ends wherever its steps do, so nothing has settled.
+    // Skip the end-of-run rules for a schedule without `heal`, since it may stop in any state.
     const isSettled =
       this.player?.isHealed ?? (this.#protocol.settles === undefined || this.world.plan.liveness);
     if (!isSettled) return;
@@ -156,8 +156,8 @@ export class ProtocolSystem implements System {
   }
 
   /**
-   * A few more answers show a lost write. A check of the final state may count on as much time
-   * as the shortest timed run has.
+   * How long to run after `heal`. A few more answers suffice to reveal a lost write, but a check of
+   * the final state gets as much time as in the shortest timed run.
    */
   #afterSchedule(): Wait {
     const { world, clients } = this;

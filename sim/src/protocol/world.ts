@@ -221,7 +221,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   }
 }
 
-/** A reply is carried together with its request, which a real member would not send back. */
+/** Counts only the payload: a simulated reply also carries its request, unlike a real one. */
 function sizeOfClientMessage(message: Submission | Answered): number {
   return sizeOf(
     'reply' in message ? message.reply : [message.operation, message.f, message.input ?? null],

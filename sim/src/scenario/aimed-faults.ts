@@ -24,7 +24,7 @@ interface Drawn {
 /** Faults that strike together. */
 type Strike = (drawn: Drawn) => readonly Part[];
 
-/** A restart this quick loses the member's memory, but hardly any message to it. */
+/** A restart this quick wipes the member's memory, while hardly any message to it is lost. */
 const AT_ONCE: Micros = 1_000;
 
 const crash = (target: string, disk: string, restart: Micros): Part => [
@@ -84,7 +84,7 @@ const OUTAGES: readonly Strike[] = [
   ({ disk }) => [crash('random', disk, AT_ONCE)],
 ];
 
-/** These take the member out that has just acted, so that another one has to take over. */
+/** These faults remove the member that has just acted, so that another one has to take over. */
 const TAKEOVERS: readonly Strike[] = [
   () => [isolate('self')],
   () => [isolate('self')],
@@ -112,7 +112,7 @@ export interface Aim {
   readonly duration: Micros;
   /** The number of members. */
   readonly size: number;
-  /** Whether this seed is given to `addStaleLeaders`. */
+  /** Whether this seed uses the faults of `addStaleLeaders`. */
   readonly hasStaleLeaders: boolean;
 }
 
@@ -122,8 +122,8 @@ export function drawAimedFaults(draw: Draw, aim: Aim): Omit<FaultPlan, 'id'>[] {
   else if (draw.chance('lost writes', 120_000)) plan.addLostWrites();
   if (plan.faults.length > 0) return plan.faults;
 
-  // A seed gets at most two kinds of faults. With more, the protocol would make no progress, and
-  // so could not break a rule.
+  // A seed picks at most two of these kinds of faults. With all of them at once, the protocol would
+  // make no progress, and so could not break a rule.
   const mix = draw.pick('mix', [
     ['addTakeovers'],
     ['addTakeovers'],
@@ -137,7 +137,7 @@ export function drawAimedFaults(draw: Draw, aim: Aim): Omit<FaultPlan, 'id'>[] {
     ['addRestarts', 'addLongCuts'],
   ] as const);
   for (const part of mix) plan[part]();
-  // Without clients, a run may have only one decision to strike at.
+  // Without clients, a run may make only one decision, so raise the chance of disturbing it.
   if (!aim.protocol.workload && draw.chance('more restarts', 400_000)) plan.addRestarts();
   if (draw.chance('old messages', 500_000)) plan.addOldMessages();
   return plan.faults;
@@ -174,7 +174,8 @@ class AimedFaults {
   addTakeovers(): void {
     const { protocol, scale } = this.#aim;
     const triggers = this.#few(triggersOf(protocol)).slice(0, 2);
-    // An answer shows who is in charge, and gives the next one in charge something to lose.
+    // A reply to a client reveals the leader, and acknowledges data that the next leader could
+    // lose.
     if (protocol.workload) triggers.push({ sent: 'ClientReply' }, { sent: 'ClientReply' });
     if (triggers.length === 0) return;
     const strikes = this.#fewAllowed(TAKEOVERS);
@@ -246,7 +247,10 @@ class AimedFaults {
     }
   }
 
-  /** With a link cut, decisions rest on a bare quorum, where one forgetful member is enough. */
+  /**
+   * Cuts links for long, so that decisions rest on a bare quorum. One member that loses its state
+   * is then enough to break safety.
+   */
   addLongCuts(): void {
     const cuts = this.#fewAllowed([() => [partition('random-pair', {})]]);
     const length = 3 * this.#aim.scale;

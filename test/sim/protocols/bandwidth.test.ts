@@ -19,7 +19,7 @@ const SLOW_SEEDS = seeds(120).filter((seed) => limitsOf(planOf(pings(), NETWORK,
 const slowPlans = (own, scenario = NETWORK) =>
   SLOW_SEEDS.map((seed) => planOf(own, scenario, seed));
 
-test('a few seeds have slow links, for the run or as a fault, and their files give the same run', () => {
+test('a few seeds get slow links, and their scenario files reproduce the same run', () => {
   const own = pings();
   const plans = slowPlans(own);
   expect(plans.length).toBeLessThan(15);
@@ -33,7 +33,7 @@ test('a few seeds have slow links, for the run or as a fault, and their files gi
   expect(run(ofFault, { own }).faults['network:bandwidth']).toBe(1);
 });
 
-test('seeds keep to what a protocol excludes', () => {
+test('slow links and full queues are not drawn if the protocol excludes them', () => {
   const queuesOf = (without) =>
     slowPlans(pings({ without }))
       .flatMap(limitsOf)
@@ -44,24 +44,29 @@ test('seeds keep to what a protocol excludes', () => {
   expect(slowPlans(pings(), { swarm: ['process'] }).flatMap(limitsOf)).toEqual([]);
 });
 
-test.each([true, false])('messages of a protocol have their sizes, with bytes: %s', (bytes) => {
-  const next = () => ({ f: 'put', input: 'x'.repeat(1000) });
-  const own = pings({ workload: () => ({ next }) });
-  const workload = { clients: 1, rate: 50, timeout: '20ms', for: '500ms' };
-  const scenario = { network: { bandwidth: '80kbit/s' }, workload, bytes, liveness: false };
-  const { messages, events } = record(planOf(own, scenario), { own }).recording;
-  const sizeOf = (wanted) => messages.find(({ type }) => type === wanted).facts.size;
-  expect(sizeOf('Ping')).toBe(15);
-  expect(sizeOf('ClientRequest')).toBeGreaterThan(1000);
-  expect(sizeOf('ClientReply')).toBeLessThan(50);
+test.each([true, false])(
+  "a protocol's messages are recorded with their sizes (bytes: %s)",
+  (bytes) => {
+    const next = () => ({ f: 'put', input: 'x'.repeat(1000) });
+    const own = pings({ workload: () => ({ next }) });
+    const workload = { clients: 1, rate: 50, timeout: '20ms', for: '500ms' };
+    const scenario = { network: { bandwidth: '80kbit/s' }, workload, bytes, liveness: false };
+    const { messages, events } = record(planOf(own, scenario), { own }).recording;
+    const sizeOf = (wanted) => messages.find(({ type }) => type === wanted).facts.size;
+    expect(sizeOf('Ping')).toBe(15);
+    expect(sizeOf('ClientRequest')).toBeGreaterThan(1000);
+    expect(sizeOf('ClientReply')).toBeLessThan(50);
 
-  const late = messages.find(({ facts, deliveredAt }) => facts.waited > 0 && deliveredAt !== null);
-  const text = `[${late.facts.size} bytes, waited ${late.facts.waited / 1000} ms for its link]`;
-  expect(events[late.deliveredAt].what).toContain(text);
-  expect(play(own, scenario, 1, { record: { trace: true } }).trace.join('\n')).toContain(text);
-});
+    const late = messages.find(
+      ({ facts, deliveredAt }) => facts.waited > 0 && deliveredAt !== null,
+    );
+    const text = `[${late.facts.size} bytes, waited ${late.facts.waited / 1000} ms for its link]`;
+    expect(events[late.deliveredAt].what).toContain(text);
+    expect(play(own, scenario, 1, { record: { trace: true } }).trace.join('\n')).toContain(text);
+  },
+);
 
-test('a recording of Raft has the real wait of a message, if its fault ended first', () => {
+test('a recording shows the actual queueing time if a bandwidth fault ends early', () => {
   const faults = [{ at: '600ms', network: { bandwidth: '1kbit/s' }, for: '100ms' }];
   const workload = { rate: 200, for: '1s' };
   const scenario = defineScenario({ name: 'slow', workload, faults, liveness: false });

@@ -1,4 +1,4 @@
-/** Proves that each published error breaks a rule, in steps that its correct protocol passes. */
+/** Proves that each published bug breaks a rule, in a schedule that the correct protocol passes. */
 import { describe, expect, test } from 'vitest';
 import { FAMOUS } from './famous/index.ts';
 import { play, SWARM } from './play.ts';

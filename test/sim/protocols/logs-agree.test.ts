@@ -6,7 +6,7 @@ import { defineProtocol, logsAgree, record, run } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { planOf, watching } from './play.ts';
 
-/** At its nth Tick, a member passes its state to its nth edit. */
+/** A protocol in which each member applies its nth edit function to its state at its nth Tick. */
 const editing = (edits, options) =>
   defineProtocol({
     name: 'logs',
@@ -146,7 +146,7 @@ describe('logsAgree', () => {
     expect(play).toThrow(reason);
   });
 
-  test('is explained by the entry of each member, wherever its log begins', () => {
+  test("a conflict is explained by both members' entries, even in a compacted log", () => {
     const commit = (state) => Object.assign(state, { last: 2 });
     const edits = {
       n1: [push({ term: 1 }, { term: 2 }), commit, push({ term: 2 })],
@@ -177,7 +177,7 @@ test.each([
   ['n1 and n2 both lead in view 1', [7, 8], [7, 8], null],
   ['n1 has lost term 5 at index 1', [5, 9], [], 'log[0]'],
   ['n1 is wrong at index 1', [5, 9], [], 'log[1]'],
-])('"%s" with the terms %j and %j is about %s', (message, one, other, subject) => {
+])('the diagnosis of "%s" with terms %j and %j points to %s', (message, one, other, subject) => {
   const editsOf = (terms) => terms.map((term) => push({ term }));
   const isDone = ({ members: [n1, n2] }) =>
     n1.state?.log.length === one.length && n2.state?.log.length === other.length;

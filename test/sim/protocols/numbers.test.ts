@@ -1,4 +1,6 @@
-/** Proves that a plan's date brings a deployment's clocks and numbers, and changes no timing. */
+/**
+ * Proves that a plan's `date` gives realistic clocks and ids, without changing the run's timing.
+ */
 import { defineScenario, planOptionsOf, planToScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { pings, planOf, play, SWARM, watching } from './play.ts';
@@ -25,7 +27,7 @@ function observed(scenario, workload = ANONYMOUS, seed = 1) {
 const distinct = (list, key) => new Set(list.map((one) => one[key])).size;
 const isRising = (numbers) => numbers.every((one, n) => n === 0 || one > numbers[n - 1]);
 
-test('a date moves the clocks, and gives large numbers that rise only for each client', () => {
+test('a date shifts the clocks, and gives large ids that are ordered only per client', () => {
   const [plain, dated] = [observed(LOAD), observed({ ...LOAD, date: DATE })];
   expect(plain.operations.map(({ id }) => id)).toEqual(plain.operations.map((_, n) => n + 1));
   expect(dated.steps).toEqual(
@@ -46,7 +48,7 @@ test('a date moves the clocks, and gives large numbers that rise only for each c
   expect(isRising([...byId.keys()])).toBe(false);
 });
 
-test('clients come and go, each as a process of its own, unless they may count on their names', () => {
+test('clients are replaced by new ones, unless the workload may rely on their identity', () => {
   const scenario = { workload: { ...LOAD.workload, clients: 2 }, date: DATE };
   const seed = [1, 2, 3, 4, 5, 6, 7, 8].find(
     (one) => distinct(observed(scenario, ANONYMOUS, one).operations, 'client') > 2,
@@ -63,7 +65,7 @@ test('clients come and go, each as a process of its own, unless they may count o
     expect(distinct(observed(scenario, workload, seed).operations, 'client')).toBe(2);
 });
 
-test('a schedule names a client by its number, as a timed run does', () => {
+test("a schedule derives a client's name from the operation id, as a timed run does", () => {
   const [first] = observed({ ...LOAD, date: DATE }).operations;
   const index = Number(first.client.slice(-4));
   const schedule = [`c${index}#${first.id} put at n1`, 'c7#1 put at n1'];

@@ -1,11 +1,13 @@
-/** Proves how the simulator shows held messages and those to oneself, and what a receiver gets. */
+/** Proves how the simulator handles messages held for a write, messages to self, and copying. */
 import fc from 'fast-check';
 import { decodeOrThrow, encode, encodedLength, tryEncode } from 'seedraft/codec';
 import { expect, test } from 'vitest';
 import { asReceived, seal } from '../../../sim/src/protocol/carried.ts';
 import { play, watching } from './play.ts';
 
-/** n1 writes at its first start, and then tells itself, which tells n2. */
+/**
+ * n1 writes at its first start, then sends itself a message, and on receiving it sends one to n2.
+ */
 const relay = (options) => ({
   name: 'relay',
   members: 2,
@@ -34,7 +36,7 @@ function stepsOf(schedule) {
   return steps;
 }
 
-test('rules see a held message when it leaves, and a schedule needs no step for one to oneself', () => {
+test('rules see a held message when it is sent, and a message to self needs no step', () => {
   expect(stepsOf(['deliver n1->n2 Told#0'])).toEqual([
     'n1 Persisted Own',
     'n1 Own Told',
@@ -42,11 +44,11 @@ test('rules see a held message when it leaves, and a schedule needs no step for 
   ]);
 });
 
-test('a crash loses what waits for a write, even if the write is kept', () => {
+test('a crash drops the messages held for a write, even if the write survives', () => {
   expect(stepsOf(['stall n1', 'crash n1 kept 1', 'restart n1'])).toEqual([]);
 });
 
-test('a trigger strikes when a held message leaves', () => {
+test("a fault's trigger fires when a held message is finally sent", () => {
   const { faults, messages } = play(relay(), {
     workload: { kind: 'protocol', for: '1s' },
     faults: [{ crash: 'self', for: '100ms', trigger: { sent: 'Own' } }],
@@ -54,7 +56,7 @@ test('a trigger strikes when a held message leaves', () => {
   expect([faults.crash, messages.Own]).toEqual([1, 1]);
 });
 
-test('the copy that a receiver gets is the decoded encoding', () => {
+test("a receiver's copy of a value equals the result of encoding and decoding it", () => {
   const key = fc.oneof(fc.constantFrom('__proto__', '10', '9', 'é', 'ab'), fc.string());
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -75,7 +77,7 @@ test('the copy that a receiver gets is the decoded encoding', () => {
   fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
-test('the quick check passes nothing that the codec refuses, and never counts too few bytes', () => {
+test('seal accepts only what the codec accepts, and never underestimates the size', () => {
   const odd = { withBigInt: true, withBoxedValues: true, withDate: true, withMap: true };
   const stringUnit = fc.constantFrom('a', '€', '\ud800');
   const property = fc.property(

@@ -12,7 +12,7 @@ import { DATA_TYPES, oneServer } from './stores.ts';
 import { viewstamped } from './viewstamped.ts';
 
 const scheduled = (own, schedule) => play(own, { workload: { kind: 'protocol' }, schedule });
-/** The runs include those that look for the seeds of the kept test. */
+/** `runs` also covers the runs that sample seeds for the generated regression test. */
 const shrink = (own, plan, runs = Infinity) =>
   shrinkRun(plan, run(plan, { own }), {
     own,
@@ -21,11 +21,11 @@ const shrink = (own, plan, runs = Infinity) =>
     onProgress() {},
   });
 
-describe('which seeds search', () => {
+describe('the choice between a search by steps and a timed run', () => {
   const searching = (own, scenario) =>
     seeds(40).filter((seed) => planOf(own, scenario, seed).search === 'steps').length;
 
-  test('about half of those of the default swarm do, and none of a written scenario', () => {
+  test("about half of the default swarm's seeds search, but none of a custom scenario's", () => {
     expect(searching(pings(), { swarm: 'all' })).toBeGreaterThan(12);
     expect(searching(pings(), { swarm: 'all' })).toBeLessThan(28);
     for (const written of [
@@ -38,7 +38,7 @@ describe('which seeds search', () => {
   });
 
   test.each(['drop', 'pause', 'partition', 'partition:bridge', 'hold', 'old-messages', 'network'])(
-    'none does without %s, and a scenario that asks for it gets a note',
+    'no seed searches if the protocol excludes %s, and asking for it gives a warning',
     (excluded) => {
       const own = pings({ without: [excluded] });
       expect(searching(own, { swarm: 'all' })).toBe(0);
@@ -49,7 +49,7 @@ describe('which seeds search', () => {
   );
 
   test.each([[{ f: 'add', input: new Uint8Array(1) }], [{ f: 'add one' }]])(
-    'a workload with the operation %o runs in time',
+    'a workload with the operation %o falls back to a timed run',
     (operation) => {
       const own = pings({ workload: () => ({ next: () => operation }) });
       const result = play(own, SEARCH);
@@ -58,7 +58,7 @@ describe('which seeds search', () => {
     },
   );
 
-  test('faults that are written beside a search count as missed', () => {
+  test("a scenario's explicit faults are reported as missed in a search", () => {
     const { missedFaults } = play(pings(), {
       search: 'steps',
       faults: [{ at: '1s', crash: 'n1' }],
@@ -67,7 +67,7 @@ describe('which seeds search', () => {
   });
 });
 
-test('the schedule of a search shows the rules the same events as the search did', () => {
+test('rules see the same events when the schedule of a search is replayed', () => {
   const protocols = [viewstamped(), chain(), gossip(), paxos(), oneServer(DATA_TYPES.queue)];
   const property = fc.property(fc.constantFrom(...protocols), fc.nat(), (protocol, seed) => {
     const runs = [];
@@ -153,7 +153,7 @@ test.each([
   [{ without: ['reorder', 'disk-stall'] }, ['duplicate'], ['reorder', 'stall']],
   [{ without: ['clock', 'crash'] }, ['stall'], ['drift', 'clock beyond 2 %', 'crash']],
   [{ mayBeDown: 1, clockDriftBound: 0.02 }, ['crash', 'drift'], ['two down', 'clock beyond 2 %']],
-])('with %j, a search has %j and none of %j', (options, wanted, excluded) => {
+])('with the options %j, a search injects %j but never %j', (options, wanted, excluded) => {
   const seen = faultsSeen(options);
   expect(seen).toEqual(expect.arrayContaining(wanted));
   expect(seen.filter((fault) => excluded.includes(fault))).toEqual([]);
@@ -184,7 +184,7 @@ describe('the step heal', () => {
     expect(scheduled(own, [...steps, 'heal']).sentence).toBe('up 3,up 2');
   });
 
-  test('brings new clients, of which one must be answered in time', () => {
+  test('adds new clients, of which one must be answered in time', () => {
     const member = () => {
       let isStuck = false;
       const step = ({ request }) => {
@@ -200,20 +200,20 @@ describe('the step heal', () => {
     expect(scheduled(own, ['c0#7 jam at n1', 'heal']).rule).toBe('recovers');
   });
 
-  test('gives way to the steps after it, if they break a rule of safety', () => {
+  test('is replaced by explicit steps when a safety violation is shrunk', () => {
     const check = (_, { input }) => (input?.type === 'Receive' ? 'a ping arrived' : undefined);
     const own = pings({ members: 2, ...watching(check) });
     const plan = planOf(own, { workload: { kind: 'protocol' }, schedule: ['heal'] });
     expect(shrink(own, plan, 100).plan.schedule).toEqual([expect.stringMatching(/^deliver/)]);
   });
 
-  test('must be the last one', () => {
+  test('must be the last step of a schedule', () => {
     const scenario = { name: 'a', workload: { kind: 'protocol' }, schedule: ['heal', 'tick n1'] };
     expect(readScenario(scenario).problems[0].message).toContain('must be the last step');
   });
 
   test.each([SEARCH, { swarm: 'all', search: 'time' }])(
-    'ends the shrunk schedule of a failure at the end of %j',
+    'is kept when shrinking a failed end-of-run check of %j',
     (scenario) => {
       const own = gossip('refutes only higher versions');
       const seed = seeds(50).find((one) => play(own, scenario, one).rule !== null);
@@ -288,7 +288,7 @@ describe('a correct protocol passes', () => {
     expect([verdict, warnings.join()]).toEqual(['pass', expect.stringContaining('the workload')]);
   });
 
-  test('a shrunk schedule, whose inputs have values of draw.id from a longer run', () => {
+  test('with a shrunk schedule whose inputs use draw.id values from a longer run', () => {
     const once = ({ input }, state) => {
       if (state[input]) throw new Error(`${input} is not unique`);
       state[input] = true;
@@ -301,7 +301,7 @@ describe('a correct protocol passes', () => {
   });
 });
 
-test('a lost answer leaves its operation open for a retry, and the latest message needs no number', () => {
+test('a lost answer allows a retry, and deliver defaults to the latest message', () => {
   const outputs = [];
   const check = (_, { type, operation, input }) => {
     if (type === 'complete') outputs.push(operation.output);
@@ -330,7 +330,7 @@ test('a finding shrinks to a short schedule with small numbers, and its test sea
   });
   const { plan, sample } = shrink(own, planOf(own, SEARCH, seed));
   const requests = plan.schedule.filter((step) => /^c\d/.test(step));
-  // This protocol counts several ticks for one timeout.
+  // Ticks are not counted, since this protocol needs several of them for one timeout.
   expect(plan.schedule.filter((step) => !step.startsWith('tick')).length).toBeLessThan(30);
   expect([plan.date, plan.search]).toEqual([undefined, undefined]);
   expect(requests.filter((step) => /^c\d#\d .*, retry$/.test(step)).length).toBeGreaterThan(1);

@@ -1,4 +1,6 @@
-/** Proves that state outside of `member()` gets a note, and that other protocols get none. */
+/**
+ * Proves that a protocol gets a warning if, and only if, it depends on state outside `member()`.
+ */
 import { run } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { notingSharedState } from '../../../sim/src/protocol/shared-state.ts';
@@ -53,14 +55,14 @@ const SHARING = {
     pings({ member: () => ({ state: () => module.count, step: () => void module.count++ }) }),
 };
 
-test.each(Object.entries(SHARING))('%s gets a note, and the run is the same', (_name, create) => {
+test.each(Object.entries(SHARING))('%s only causes a warning', (_name, create) => {
   const { warnings, ...result } = checked(create({ count: 0 }));
   expect(warnings).toEqual([expect.stringContaining('a variable of their module')]);
   const plain = create({ count: 0 });
   expect(result).toEqual(run(planOf(plain, SCENARIO), { own: plain }));
 });
 
-test('draws, faults, changed inputs, a cache and a record of calls get no note', () => {
+test('random draws, faults, mutated inputs, caches and call logs cause no warning', () => {
   const [squares, calls] = [new Map(), []];
   const protocol = answering(({ draw, suffers, records }) => {
     const choices = [{ n: 1 }, { n: 2 }];
@@ -79,6 +81,6 @@ test('draws, faults, changed inputs, a cache and a record of calls get no note',
     expect([verdict, warnings]).toEqual(['pass', undefined]);
     return calls.splice(0).length;
   });
-  // The third run is not checked.
+  // Only runs 1, 2, 4, ... are replayed for the check, so the third makes half as many calls.
   expect(counts).toEqual([2, 2, 1].map((times) => times * counts[2]));
 });

@@ -101,7 +101,7 @@ describe('histories', () => {
     const verdicts = seeds(12).map(
       (seed) => play(oneServer(DATA_TYPES.store, true), SWARM, seed).verdict,
     );
-    // The search for an order has a limit, which an occasional history reaches.
+    // The linearizability check has a budget, so a few histories are inconclusive.
     const decided = verdicts.filter((verdict) => verdict !== 'inconclusive');
     expect(new Set(decided)).toEqual(new Set(['pass', 'violation']));
     expect(decided.length).toBeGreaterThanOrEqual(10);

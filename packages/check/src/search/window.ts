@@ -109,7 +109,8 @@ class BudgetedSearch {
     const operations = [...full, ...relaxed.map((operation) => this.relax(operation))];
     try {
       const search = new Search(this.automaton, layOut(this.automaton, operations), starts);
-      // Half of what is left at most, so that one hard search does not starve the rest.
+      // Spend at most half of the remaining budget, so that one hard search does not starve the
+      // rest.
       const progress = search.run(this.remaining / 2);
       this.remaining -= search.steps + size;
       return { progress, search };

@@ -32,13 +32,13 @@ export class Committed {
 }
 
 /**
- * Compares an entry with a result of `copyOf`. What a message would lose does not count: classes,
- * undefined fields, and the order of fields. Nor does the order of a Map or a Set.
+ * Compares an entry with a result of `copyOf`. Ignores classes, undefined fields, and the order of
+ * fields and of the items in a Map or a Set.
  */
 function hasValue(value: unknown, copy: unknown): boolean {
   if (typeof value !== 'object' || value === null)
     return value === copy || Object.is(copyOf(value), copy);
-  // A copy has this in place of a cycle.
+  // `copyOf` replaces a cyclic reference by this marker.
   if (typeof copy !== 'object' || copy === null) return copy === '…';
 
   if (Array.isArray(value) || ArrayBuffer.isView(value)) {

@@ -15,7 +15,7 @@ type Entries =
 
 interface Range {
   readonly entries: Entries;
-  /** The index of the first item of a list; default 0. Of a Map, lower indexes are skipped. */
+  /** For a list, the index of its first item (default 0). For a Map, lower indexes are ignored. */
   readonly first?: number;
   /** The index of the last committed entry. By default, all are committed. */
   readonly last?: number;
@@ -23,7 +23,7 @@ interface Range {
 
 export type Log = Entries | Range | null | undefined;
 
-/** How many entries each step may look at for a replacement, and how many it may compare. */
+/** The budget per step: entries checked by identity (in a list or a Map), and compared by value. */
 const PER_STEP = { list: 256, keyed: 32, compared: 2 } as const;
 const EMPTY: Range = { entries: [] };
 
@@ -56,7 +56,7 @@ export class LogReader {
     return this.#hasNews;
   }
 
-  /** Compares the log as the member's last step has left it, and forgets it. */
+  /** Checks the whole log one last time, as of the member's last step, and then forgets it. */
   close(): void {
     this.#read(true);
     this.#log = EMPTY;
@@ -132,6 +132,8 @@ function rangeOf(log: Log): Range {
   );
 }
 
-/** A bound that is undefined is a misspelt field, and would make every entry count as committed. */
+/**
+ * Rejects an explicit `undefined`, which is probably a typo and would mark all entries committed.
+ */
 const isBound = (range: Range, key: 'first' | 'last'): boolean =>
   !(key in range) || Number.isInteger(range[key]);

@@ -1,4 +1,4 @@
-/** The ready rule that no two members, and no member at two times, commit different entries. */
+/** The built-in rule `logsAgree`: all members commit the same entries, and never change them. */
 import { UserMistake } from '../../engine/stop-reason.ts';
 import type { ProtocolMemberView, ProtocolRule, ProtocolWatcher } from '../protocol.ts';
 import { Committed } from './committed.ts';

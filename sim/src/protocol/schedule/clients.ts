@@ -67,7 +67,9 @@ export class ScheduledClients {
     this.#toLose.add(operation);
   }
 
-  /** Returns true once for each `loseAnswer`. A refusal always arrives. */
+  /**
+   * Whether to drop this answer. Each `loseAnswer` drops one output; refusals are never dropped.
+   */
   isLost({ submission, reply }: Answered): boolean {
     return 'output' in reply && this.#toLose.delete(submission.operation);
   }

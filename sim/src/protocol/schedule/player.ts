@@ -27,7 +27,7 @@ export type StepSource = readonly ProtocolStep[] | ((player: SchedulePlayer) => 
 export class SchedulePlayer {
   /** The steps that were not skipped. A delivery with an id gets its ordinal and source. */
   readonly performed: ProtocolStep[] = [];
-  /** Is told of each message between members. */
+  /** Called for each message that one member sends to another. */
   onSent: ((flight: Flight) => void) | null = null;
   /** True after the step `heal`. */
   isHealed = false;

@@ -15,7 +15,7 @@ export type ProtocolStep = (
   | RequestStep
   /** The next answer to this operation is lost. */
   | { readonly step: 'lose'; readonly client: number; readonly operation: number }
-  /** The last step: all faults end, and the run goes on in time. */
+  /** Must be the last step: all faults end, and the run continues as an ordinary timed run. */
   | { readonly step: 'heal' }
 ) & {
   /** Identifies the step while it is being shrunk. */
@@ -27,7 +27,7 @@ export interface Delivery {
   readonly from: string;
   readonly member: string;
   readonly type: string;
-  /** Counts the messages of this type on this link. Default: the latest one. */
+  /** Which message of this type on this link, counting from 0. Default: the latest. */
   readonly ordinal: number | undefined;
   /**
    * The step that sent the message, and which of its messages of this type on this link it was.
@@ -133,9 +133,7 @@ export function parseProtocolStep(text: string): ProtocolStep | null {
   }
 }
 
-/**
- * Whether the step's text gives the same step again. JSON has no bytes, and a name may have spaces.
- */
+/** Whether the step survives formatting and parsing. Byte arrays and names with spaces do not. */
 export const hasText = (step: ProtocolStep): boolean =>
   isSame({ ...parseProtocolStep(formatProtocolStep(step)), id: step.id }, { ...step, id: step.id });
 

@@ -36,7 +36,9 @@ export class ScheduledWorld extends ProtocolWorld {
     return !this.#isTimed && member.deadline < member.clock() ? 'paused' : member.status;
   }
 
-  /** From now on things happen by themselves. The caller must schedule the members' ticks again. */
+  /**
+   * Switches from explicit steps to timed events. The caller must reschedule the members' ticks.
+   */
   startTime(): void {
     this.#isTimed = true;
     for (const [member, endSync] of this.#syncs) {

@@ -4,8 +4,8 @@ import { classesFor } from '../fault-classes.ts';
 import type { Protocol } from '../protocol.ts';
 
 /**
- * Any schedule amounts to these faults, since a message that has no step is lost, a late one was
- * held, and a member without a step is paused.
+ * The faults that every schedule implies: an undelivered message is dropped, a late one is delayed,
+ * and a member that takes no step is paused.
  */
 const IMPLIED = /^(drop|latency|clog|hold|pause|slow|partition:.*)$/;
 

@@ -10,15 +10,15 @@ import type { RequestStep } from '../schedule/step.ts';
 import type { ProtocolSystem } from '../system.ts';
 import { SkewedDraw } from './skewed-draw.ts';
 
-/** The workload has returned an operation that no step can hold. */
+/** The workload has returned an operation that cannot be written as a schedule's step. */
 export class NoStepForOperation extends Error {}
 
-/** A late request belongs to one of so many latest operations. */
+/** A delayed request repeats one of this many most recent operations. */
 const RECENT = 6;
 
 interface Sent {
   readonly step: RequestStep;
-  /** Whether the workload has named the member. */
+  /** Whether the workload chose the member to which the request goes. */
   readonly isAddressed: boolean;
   outcome: Invocation['outcome'];
 }
@@ -55,7 +55,7 @@ export class SearchClients {
     }));
   }
 
-  /** A client repeats its open operation, or gives it up for a new one. */
+  /** Makes a random client retry its pending operation, or abandon it and start a new one. */
   request(member: string): void {
     const draw = this.#draw;
     const first = draw.pick(this.#clients);
@@ -66,10 +66,10 @@ export class SearchClients {
     else this.#begin(client, member);
   }
 
-  /** An attempt that was held up arrives after its client has gone on. */
+  /** Delivers a delayed attempt of an earlier operation, after its client has moved on. */
   lateRequest(member: string): void {
     const sent = this.#sent.at(-this.#draw.integer(1, RECENT));
-    // An operation has failed only because no further request was to come.
+    // Never resend a failed operation: that outcome promises that it will not take effect.
     if (sent?.step.mode === 'retry' && sent.outcome !== 'fail') this.#repeat(sent, member);
   }
 
@@ -91,7 +91,7 @@ export class SearchClients {
     const { id: operation, asked } = clients.draw(client);
     const { f, to, input = null } = asked;
     const named = to === undefined ? null : world.member(clients.idOf(to, f));
-    // The request is lost, and like a lost message it has no step.
+    // The target member is down, so the request is lost and no step is recorded.
     if (named?.isRunning === false) {
       if (client.latest !== null) this.#byOperation.delete(client.latest.step.operation);
       client.latest = null;

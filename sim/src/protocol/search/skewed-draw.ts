@@ -1,17 +1,17 @@
 /**
- * The random values of a workload in a short run. Its few operations must meet on the same keys,
- * and must include the rare kinds, so each run skews the small choices in its own way. Every value
- * that it returns is one that the workload could have got anyway.
+ * Biases a workload's random values in a short run. The few operations of such a run should hit the
+ * same keys and include rare kinds, so each run favours different values in choices with few
+ * options. Every value returned is one that an unbiased draw could also return.
  */
 
 import type { WorkloadPlan } from '../../plan/plan.ts';
 import { combine, type Stream } from '../../time/random.ts';
 import { WorkloadDraw } from '../../workloads/user-workload.ts';
 
-/** A choice among more values may be meant to be unique. */
+/** Choices among more values are not biased, since the workload may rely on them being unique. */
 const MAX_SMALL_CHOICE = 16;
 
-/** A workload may draw until two values differ, so an operation's later choices are fair. */
+/** Only so many choices per operation are biased, since a workload may loop until values differ. */
 const MAX_SKEWED_CHOICES = 32;
 
 const SKEWED_CHANCES = [0.05, 0.5, 0.5, 0.95];
@@ -42,7 +42,7 @@ export class SkewedDraw extends WorkloadDraw {
     return favourite === undefined ? drawn : from[favourite]!;
   }
 
-  /** A rare outcome may become as likely as the other, or the usual one. */
+  /** May replace the probability for this run, so that a rare outcome becomes common. */
   override chance(probability: number): boolean {
     const choice = Math.round(-1000 * probability);
     if (probability <= 0 || probability >= 1 || !this.#isSkewed(choice))
@@ -56,13 +56,16 @@ export class SkewedDraw extends WorkloadDraw {
     return this.#isSkewed(possible.length) ? super.pick(possible) : drawn;
   }
 
-  /** The number of values is all that tells one choice of a workload from another. */
+  /**
+   * This run's favoured value for a choice, if any. Choices are identified by their number of
+   * values.
+   */
   #favourite(values: number): number | undefined {
     if (values > MAX_SMALL_CHOICE || !this.#isSkewed(values)) return undefined;
     return (combine(this.#skew.salt, values) >>> 2) % values;
   }
 
-  /** Half of the choices stay as they are. */
+  /** Whether to bias this choice now. In each run, half of the choices are never biased. */
   #isSkewed(choice: number): boolean {
     const { salt, strength } = this.#skew;
     if ((combine(salt, choice) & 1) === 1) return false;

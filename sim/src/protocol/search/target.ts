@@ -22,13 +22,13 @@ interface Message extends SentMessage {
   readonly ordinal: number;
 }
 
-/** A member may take its clock for the number of its boot, so a restart takes time, in µs. */
+/** A restart takes this many µs, since a member may use its boot time as a unique id. */
 const DOWNTIME = 5_000;
-/** The drift of clocks that have no bound, in ppm. */
+/** The clock drift, in ppm, if the protocol declares no `clockDriftBound`. */
 const UNBOUNDED_DRIFT = 300_000;
-/** Waits follow the longest timer that a member has set, between these limits in ms. */
+/** Waits are scaled to the longest timer that a member has set, clamped to these limits in ms. */
 const TIMERS = { shortest: 10, longest: 20_000 };
-/** A member may answer each durable write with another one. */
+/** Bounds a loop, since a member may start a new write whenever one completes. */
 const MAX_WRITES_AT_ONCE = 100;
 
 export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
@@ -73,7 +73,10 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
     };
   }
 
-  /** Takes over the members' writes. In half of the runs, clocks drift as far as they may. */
+  /**
+   * Stalls all disks, so that the search decides when writes end. Half of the runs get maximum
+   * drift.
+   */
   begin(): void {
     const { names, protocol } = this.#world;
     for (const member of names) this.#player.take({ step: 'stall', member });

@@ -51,7 +51,7 @@ function replica(
   };
 }
 
-/** Two quorums share one member more than may lose its disk. */
+/** Quorums are sized so that any two overlap in more members than may lose their disks. */
 const define = (name, sizes, mayLose, mistake) =>
   defineProtocol({
     name,

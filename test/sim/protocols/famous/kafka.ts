@@ -62,7 +62,10 @@ function broker(
     watermark = offset;
     write('watermark', offset);
   };
-  /** A follower fetches once its query is answered. A leader's fetch tells it what is durable. */
+  /**
+   * A follower fetches once its EpochQuery is answered. The leader fetches from itself, to learn
+   * what is durable.
+   */
   const poll = () =>
     query === null
       ? send(leader, { type: 'Fetch', epoch, offset: log.length })
