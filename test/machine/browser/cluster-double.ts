@@ -34,6 +34,8 @@ const ofMachine =
 export const FAULTS = {
   none: (run) => run(),
   offline: fail,
+  memberDown: () =>
+    Promise.reject(new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } })),
   lostAnswer: (run) => run().then(fail),
   lateRequest: (run) => run() && fail(),
   silence: () => new Promise(() => {}),

@@ -93,13 +93,23 @@ describe.each([
     expect(log.map(([input]) => input)).toEqual([0, 1]);
   });
 
-  test('keeps its place if it may have run, and the next command does not time out', async () => {
+  test.each([
+    [3_600_000, 10_010],
+    [4000, 4000],
+  ])('after a lost request and with a timeout of %i, gives way at %i ms', async (timeout, at) => {
     inviteMeets(['offline', fault]);
-    const { commands } = open();
+    const { commands } = open({ timeout });
     expect(await finish([commands.invite(0), commands.save(1)])).toMatchObject([
-      { code, outcome: 'unknown', at: 30_000 },
+      { code, outcome: 'unknown', at },
       { code: 'ok' },
     ]);
+  });
+
+  test('gives way within a second if a stopped member has refused its connection', async () => {
+    inviteMeets(['memberDown', fault]);
+    const { commands } = open();
+    const [invite, save] = await finish([commands.invite(0), commands.save(1)]);
+    expect([invite.outcome, save.code, save.at < 1000]).toEqual(['not applied', 'ok', true]);
   });
 });
 
@@ -156,4 +166,13 @@ test("on a server, another user's command does not end a refused one", async () 
   const save = (user) => request.run(user, () => commands.save(0));
   const ends = await finish([save('ada'), after(900).then(() => save('bob'))]);
   expect(ends).toMatchObject([{ code: 'ok' }, { code: 'ok' }]);
+});
+
+test('a timeout says whether the command got no answer, or was never sent', async () => {
+  network(() => ({ fault: 'offline' }));
+  const { commands } = open();
+  const calls = [commands.save(0), commands.save(1, { timeout: 100 })];
+  await finish(calls);
+  await expect(calls[0]).rejects.toThrow('no member has answered');
+  await expect(calls[1]).rejects.toThrow('was not sent');
 });

@@ -54,6 +54,8 @@ export async function bodyOf(response: Response, silence: Silence): Promise<Body
 }
 
 export class Attempts {
+  /** This is false if the latest request's connection was refused, which browsers do not reveal. */
+  wasSent = true;
   readonly #body: string;
   readonly #members: number;
   readonly #open: AbortController[] = [];
@@ -74,6 +76,7 @@ export class Attempts {
 
   /** Sends a request, unless an earlier one is being answered. Null means no whole answer. */
   async next(url: string, path: string, headers: Headers, onMark: OnMark): Promise<Answer | null> {
+    this.wasSent = true;
     if (!this.#answer)
       await new Promise<void>((wake) => {
         this.#wake = wake;
@@ -124,7 +127,9 @@ export class Attempts {
       this.#answer = answerOf(response, silence, onMark).catch(() => null);
       this.#wake!();
       await this.#answer;
-    } catch {
+    } catch (error) {
+      const { cause } = Object(error) as { readonly cause?: { readonly code?: string } };
+      if (wake === this.#wake) this.wasSent = cause?.code !== 'ECONNREFUSED';
       wake();
     } finally {
       silence.stop();

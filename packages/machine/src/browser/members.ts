@@ -251,7 +251,7 @@ export class Members {
     policy.onSend(performance.now());
     const url = this.urlOf(policy.member);
     const answer = await attempts.next(url, path, headers, expectMark);
-    if (policy.onAnswer(answer, performance.now())) this.connection.noteAnswer();
+    if (policy.onAnswer(answer, attempts.wasSent, performance.now())) this.connection.noteAnswer();
     else if (!isCancelled(signal)) this.connection.noteFailure(url);
   }
 
@@ -272,7 +272,10 @@ export class Members {
         'the user changed before the call had its token. Await it before userChanged()',
       );
     if (lastError) throw errorOf(name, lastError, outcome, key);
-    throw new RequestError('TIMEOUT', 'no member has answered', outcome, key);
+    const why = policy.isStillQueued
+      ? 'the command was not sent, since earlier commands did not end in time. Call it again'
+      : 'no member has answered';
+    throw new RequestError('TIMEOUT', why, outcome, key);
   }
 }
 

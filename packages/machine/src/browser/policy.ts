@@ -15,6 +15,8 @@ const FIRST_BACKOFF = 50;
 const LAST_BACKOFF = 2000;
 /** A refusal may be brief, so retries of refused commands may delay a later one by this much. */
 const GRACE = 600;
+/** A request without an answer may still run. This is twice the time that a member works on one. */
+const REQUEST_LIFETIME = 10_000;
 /** A query tries another member after this long, which may run a version that needs no index. */
 const REFUSALS_PER_MEMBER = 5000;
 
@@ -145,6 +147,8 @@ export class CallPolicy {
   #failures = 0;
   #sentAt = 0;
   #retryAt = 0;
+  /** Until then, an attempt with an unknown outcome is likely to be under way. */
+  #inDoubtUntil = -Infinity;
   /** This is set while the attempts are refused. `roundTrip` is the time that the last one took. */
   #refused: { readonly since: number; readonly roundTrip: number } | undefined;
   /** How many members this call has moved on by itself, while the client's other calls stay. */
@@ -179,6 +183,11 @@ export class CallPolicy {
   /** Whether the command waits behind one that may be of another user of the same server. */
   get mayWaitForOtherUser(): boolean {
     return this.#hasWaited && this.#client.isOrdered === undefined && !this.#facts.isPage;
+  }
+
+  /** Whether the command has a token, and has only waited for earlier commands so far. */
+  get isStillQueued(): boolean {
+    return this.#hasWaited && this.token !== undefined && this.#deadline === undefined;
   }
 
   /** After `userChanged()`, the application's token would run the call in another user's name. */
@@ -221,7 +230,7 @@ export class CallPolicy {
   }
 
   /** Null stands for no answer. Returns whether the attempt has shown that the member works. */
-  onAnswer(answer: Answer | null, now: number): boolean {
+  onAnswer(answer: Answer | null, wasSent: boolean, now: number): boolean {
     const error = answer?.body.error;
     const isFinal = answer !== null && !isTransient(answer.status, answer.body);
     const isRefused = answer !== null && isRefusal(answer);
@@ -234,7 +243,10 @@ export class CallPolicy {
 
     this.#failures += 1;
     this.lastError = error ?? this.lastError;
-    if (this.#facts.isCommand && error?.outcome !== 'not applied') this.outcome = 'unknown';
+    if (this.#facts.isCommand && wasSent && error?.outcome !== 'not applied') {
+      this.outcome = 'unknown';
+      this.#inDoubtUntil = now + REQUEST_LIFETIME;
+    }
     // A command that may have run keeps its token for as long as the members accept that token.
     this.#mayHaveExpired = this.outcome === 'unknown';
     this.#needsToken = !this.#mayHaveExpired;
@@ -288,14 +300,15 @@ export class CallPolicy {
 
   /**
    * Returns the latest time for another attempt of a refused command while others wait, or
-   * -Infinity if its answer would come too late. A command that may have run does not give way,
-   * since it could then take effect after the later ones.
+   * -Infinity if its answer would come too late. A command does not give way while a lost request
+   * may be under way, since that could then take effect after the later commands.
    */
   #lastAttemptAt(): number {
-    if (!this.#refused || this.outcome === 'unknown' || !this.#isFirst()) return Infinity;
+    if (!this.#refused || !this.#isFirst()) return Infinity;
     const { since, roundTrip } = this.#refused;
     for (const later of this.#client.queue) {
       if (later === this || later.#mayOvertake) continue;
+      if (this.#sentAt < this.#inDoubtUntil) return this.#inDoubtUntil;
       // The command that has waited longest may have used up its grace behind other refused ones.
       const last = since + GRACE - (this.#client.stalled - later.#stalledBeforeCall) - roundTrip;
       return roundTrip < GRACE && this.#sentAt + roundTrip < last ? last : -Infinity;
