@@ -42,6 +42,13 @@ describe('after a lost answer', () => {
     expect(await retry([...EXPIRES, 'expiredToken'], ADA, RENEWED)).toMatchObject(UNKNOWN);
   });
 
+  test('a token function that throws ends a command only if its token has expired', async () => {
+    const offline = Promise.reject(new Error('offline'));
+    offline.catch(() => {});
+    expect(await retry(['lostAnswer'], ADA, offline)).toMatchObject({ code: 'ok', runs: 1 });
+    expect(await retry(EXPIRES, ADA, offline)).toMatchObject(UNKNOWN);
+  });
+
   test('no token is replaced after userChanged()', async () => {
     const end = await retry(EXPIRES, ADA, RENEWED, (client) => client.userChanged());
     expect(end).toMatchObject({ sent: [ADA, ADA], ...UNKNOWN });

@@ -287,13 +287,6 @@ test('the client for browsers repeats a command whose answer was lost, and follo
       .next(),
   ).rejects.toThrow(TypeError);
 
-  const tokens = [ADA];
-  const token = () => tokens.pop() ?? Promise.reject(new Error('offline'));
-  await expect(connect({ urls: [losing], token }).commands.whoAmI()).rejects.toMatchObject({
-    outcome: 'unknown',
-    idempotencyKey: expect.any(String),
-  });
-
   const [counts, notes] = [client.live.count(), client.live.note()];
   for (let round = 0; round < 5; round += 1) {
     await nodes[1].commands.add();
