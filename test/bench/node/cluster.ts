@@ -138,7 +138,8 @@ export class Cluster {
     const order: Order = {
       ...this.#everywhere,
       do: operation,
-      ...(toLeader && { endpoints: [leader.client] }),
+      // etcd serves separate clients faster if they all call its leader, as ours do anyway.
+      ...((toLeader || isMixed(operation)) && { endpoints: [leader.client] }),
       clients,
       connections: this.contestant.connections(clients),
       ...(isMixed(operation) && { connections: clients, readShare: READ_SHARES[operation] }),

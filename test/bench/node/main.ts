@@ -109,7 +109,9 @@ async function throughput(contestants: readonly Contestant[], folder: string): P
     for (const operation of operations) {
       for (const { level, ms } of WARM_UP) {
         if (!isMeasuredAt(operation, level)) continue;
-        await cluster.measure(operation, level, { warmMs: 0, measureMs: ms, toLeader });
+        // etcd has no JIT compiler to wait for.
+        const measureMs = contestant.name === 'etcd' ? Math.min(ms, 2000) : ms;
+        await cluster.measure(operation, level, { warmMs: 0, measureMs, toLeader });
       }
     }
     clusters.push(cluster);

@@ -134,7 +134,7 @@ function heading(report: Report, contestants: readonly Contestant[]): void {
   console.log(
     toLeader
       ? 'both libraries are told of the leader only'
-      : "both libraries are told of all members: ours finds the leader, etcd's takes turns among them",
+      : "both libraries are told of all members: ours finds the leader, etcd's takes turns among them; in mixed loads, both call only the leader",
   );
   for (const line of PERSISTED) console.log(line);
 }
