@@ -9,7 +9,7 @@ import { TempProject } from '../tools/temp-project.ts';
 import { inSimulator } from './project.ts';
 import { recorderOf } from './recorded.ts';
 
-describe('an explanation traces a value through one-way messages to the host in question', async () => {
+describe('an explanation traces a value through one-way messages to a host', async () => {
   const { play } = await recorderOf('replicas/seedraft.config.ts');
   const workload = { for: '3s', clients: 2, rate: 20 };
 
