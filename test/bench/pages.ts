@@ -44,7 +44,10 @@ export async function benchPages(rounds: number, say: (line: string) => void): P
   }
 }
 
-/** Each page pays the next one. It follows both their accounts, and one that never changes. */
+/**
+ * Returns the median latency of a transfer. Each page pays the next, and watches both their
+ * accounts and one that never changes.
+ */
 async function medianCommand({ connect }: typeof browser, urls: string[]): Promise<number> {
   const pages = Array.from({ length: PAGES }, (_, from) => ({
     client: connect<typeof bank>({ urls: [urls[from % urls.length]!] }),

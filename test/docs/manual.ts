@@ -27,7 +27,7 @@ export const RECIPES = [
 /** The same test starts a member with the settings of this page. */
 export const SECURITY = 'docs/operating/security.md';
 
-/** These recipes edit the web template, so test/examples/web-application.system.test.ts runs them. */
+/** These recipes edit the web template, so the template's own test runs them. */
 export const TEMPLATE_RECIPES = ['roles', 'uploads', 'password-reset'].map(
   (name) => `docs/recipes/${name}.md`,
 );

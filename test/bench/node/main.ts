@@ -92,7 +92,7 @@ const say = (line: string): void => {
 };
 
 function isMeasuredAt(operation: Operation, level: number): boolean {
-  // A lone caller mixes nothing, and a thousand clients may exceed the limit of open files.
+  // Skip mixed loads for a single caller, and for 1,000, which may exceed the open-file limit.
   if (isMixed(operation)) return level > 1 && level < 1000;
   // With fewer clients, puts are rarely batched.
   return operation !== 'lone puts' || level >= 64;

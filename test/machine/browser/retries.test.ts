@@ -1,4 +1,4 @@
-/** Proves which token the retry of a command has, and when a refused command gives way to others. */
+/** Proves which token a command's retry has, and when a refused command gives way to others. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, expect, test } from 'vitest';
 import { after, finish, jwt, network, open, range, useVirtualTime } from './cluster-double.ts';

@@ -122,7 +122,8 @@ function definitionRoutes(
             : { type: 'Query', mode, query: operation },
         );
         index = reply.index;
-        // Without its delay, TRY_AGAIN goes to the client and is not retried here.
+        // Remove the retry delay, so that TRY_AGAIN goes to the client instead of being retried
+        // here.
         const isPassedOn = mustWaitLong(reply.value) && NO_WAIT.test(request.headers.accept ?? '');
         return isPassedOn ? (reply.value as Answer).slice(0, 2) : reply.value;
       };

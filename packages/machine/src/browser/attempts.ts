@@ -1,6 +1,6 @@
 /**
- * The requests of one call. A small request that is overdue stays open beside the next one, and the
- * first answer that begins ends the others. So only one large body moves at a time.
+ * Tracks the HTTP requests of one call. A small request that has timed out stays open during the
+ * retry, and the first response to begin aborts the others. So only one large body moves at a time.
  */
 import type { Culprit } from '../rejection.ts';
 import { partsOf, Silence, timeToSend } from './silence.ts';
@@ -19,7 +19,7 @@ export interface Body {
 
 export interface Answer {
   readonly status: number;
-  /** This is -1 unless the machine has answered. */
+  /** The log index in the response, or -1 if the state machine has not answered. */
   readonly index: number;
   readonly body: Body;
 }
@@ -28,7 +28,7 @@ type OnMark = ((index: number) => void) | undefined;
 
 /** A member answers or sends a heartbeat within 5 s, so one that is silent for longer is gone. */
 const SILENCE = 7000;
-/** A body is large if it may take more than these ms to send. */
+/** A request body counts as large if sending it may take more than this many ms. */
 const LARGE = 1000;
 const INDEX = 'seedraft-index';
 /** A browser has six connections to a host, so at most two overdue requests stay open. */
@@ -98,7 +98,7 @@ export class Attempts {
     const { signal } = controller;
     const body = this.#body;
     const upload = timeToSend(body);
-    // The time doubles once every member has been silent, so that failover does not wait for it.
+    // Double the timeout only after every member has timed out, so that failover stays quick.
     const limit = SILENCE * Math.min(2 ** Math.floor(this.#timeouts / this.#members), 4);
     let response: Response | undefined;
     const silence = new Silence(() => {

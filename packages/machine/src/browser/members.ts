@@ -200,7 +200,7 @@ export class Members {
     }
   }
 
-  /** A change of the queue concerns only its first command. */
+  /** Wakes the first queued command, the only one that a change of the queue can unblock. */
   #wakeFirst(): void {
     const [first] = this.policy.queue;
     if (first) this.#calls.get(first)!.wake?.();

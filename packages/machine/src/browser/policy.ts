@@ -13,7 +13,7 @@ import type { Answer, Body, Outcome } from './attempts.ts';
 
 const FIRST_BACKOFF = 50;
 const LAST_BACKOFF = 2000;
-/** A refusal may be brief, so retries of refused commands may delay a later one by this much. */
+/** For how many ms a refused command may keep retrying while later commands wait behind it. */
 const GRACE = 600;
 /** A request without an answer may still run. This is twice the time that a member works on one. */
 const REQUEST_LIFETIME = 10_000;
@@ -37,7 +37,7 @@ function isRefusal({ body: { error } }: Answer): boolean {
   return !/^"the (leader|member) (is busy|was delayed)/.test(JSON.stringify(error.details));
 }
 
-/** Whether the machine keeps this answer under the idempotency key, and so gives it to each attempt. */
+/** Whether this answer is stored under the idempotency key, so that every attempt gets it. */
 const isStored = ({ status, body }: Answer): boolean =>
   ![401, 403, 423, 429, 507].includes(status) &&
   !(status === 422 && body.error?.message.includes('in several attempts'));
@@ -83,7 +83,7 @@ export class ClientPolicy {
   userChanges = 0;
   /** When a queued command was last answered or refused. */
   answeredAt = -Infinity;
-  /** The total time that the queue has stood behind refused commands, without the current one. */
+  /** The total ms for which refused commands have blocked the queue, excluding the current one. */
   stalled = 0;
   /** The last queued command that reached the machine, by the token of its call. */
   accepted = { token: '', wasRenewed: false };
@@ -119,7 +119,7 @@ interface CallFacts {
   readonly calledAt: number;
 }
 
-/** A number is the longest wait before `next` is called again. A change of the queue ends it. */
+/** What a call does next. A number means: wait that many ms, or until the queue changes. */
 type Step = 'get token' | 'send' | 'end' | number;
 
 export class CallPolicy {
@@ -151,7 +151,9 @@ export class CallPolicy {
   #inDoubtUntil = -Infinity;
   /** This is set while the attempts are refused. `roundTrip` is the time that the last one took. */
   #refused: { readonly since: number; readonly roundTrip: number } | undefined;
-  /** How many members this call has moved on by itself, while the client's other calls stay. */
+  /**
+   * How many members this call has skipped, relative to the one that the client's other calls use.
+   */
   #offset = 0;
 
   constructor(client: ClientPolicy, facts: CallFacts) {
@@ -180,7 +182,7 @@ export class CallPolicy {
     return this.#deadline ?? start + settings.timeout;
   }
 
-  /** Whether the command waits behind one that may be of another user of the same server. */
+  /** Whether this command may be queued behind another user's, as can happen on a server. */
   get mayWaitForOtherUser(): boolean {
     return this.#hasWaited && this.#client.isOrdered === undefined && !this.#facts.isPage;
   }
@@ -261,7 +263,7 @@ export class CallPolicy {
     this.#mayOvertake = true;
   }
 
-  /** The token function seems to wait for this command, and the earlier commands wait for it. */
+  /** Lets this command skip the queue: earlier ones wait for a token function that waits for it. */
   onDeadlock(): void {
     this.#mayOvertake = true;
   }

@@ -3,7 +3,7 @@
 /** This is `MIN_BANDWIDTH` of the core, which a page does not load. It is in bytes per ms. */
 const MIN_BANDWIDTH = 16;
 
-/** A page cannot see how far its upload is, so it allows these ms for it. */
+/** The ms to allow for uploading a body, since a browser does not report upload progress. */
 export const timeToSend = (body: string): number => new Blob([body]).size / MIN_BANDWIDTH;
 
 export class Silence {
@@ -24,7 +24,9 @@ export class Silence {
     this.#timer = setTimeout(this.#onEnd, limit + extra);
   }
 
-  /** Each byte gives the time that it takes at the least bandwidth, so a trickle runs out of it. */
+  /**
+   * Extends the timer by the time that the bytes take at MIN_BANDWIDTH, so slower senders time out.
+   */
   received(bytes: number): void {
     const limit = this.#limit;
     const left = this.#end - performance.now();

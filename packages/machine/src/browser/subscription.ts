@@ -64,7 +64,7 @@ export class Subscription<One extends Query> {
   after: number;
   /** How many ms the first mark has taken, which is what another stream would cost. */
   startTime: number | undefined;
-  /** How many ms the member's headers have taken. The shorter timeouts grow by it. */
+  /** How many ms the response headers took to arrive. It is added to the shorter timeouts. */
   roundTrip = 0;
   isChanging = false;
   hasFallenSilent = false;

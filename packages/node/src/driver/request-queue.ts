@@ -4,7 +4,7 @@
  * message and one fsync on every member.
  *
  * No other request waits, and the requests of one connection keep their order. So a query passes
- * the commands of other connections, but behind a command of its own it ends the wait of all.
+ * the commands of other connections, but releases all waiting commands if one is from its own.
  */
 import type { AskedRequest } from 'seedraft/replica';
 

@@ -18,7 +18,7 @@ export interface SocketOwner {
   onFrame(frame: Frame): void;
   /** This many bytes were received. Called before the frames that they complete. */
   onBytes?(count: number): void;
-  /** More bytes were received, and `bytes` of a frame whose end is still missing are there. */
+  /** Called when a frame is still incomplete, with the number of its bytes received so far. */
   onPartialFrame?(bytes: number): void;
   /** Invalid bytes were received; the connection is closed after this call. */
   onFrameError(error: FrameError): void;

@@ -103,8 +103,8 @@ export function markCreationStarted(files: DurableFiles, directory: string): voi
 }
 
 /**
- * A restore begins with this unfinished generation, which no other creation has. So nobody takes
- * its remains for an empty directory.
+ * The path that marks a restore in progress, so that an interrupted restore is not mistaken for an
+ * empty data directory.
  */
 export const restoreMark = (directory: string): string => `${generationPath(directory, 0)}.new`;
 

@@ -7,7 +7,7 @@ export interface RowText {
   /** Why the event mattered, or nothing. */
   readonly why: string;
   readonly what: string;
-  /** Each begins with its separator. */
+  /** The details of the row's text. Each includes its leading separator. */
   readonly details: readonly string[];
 }
 

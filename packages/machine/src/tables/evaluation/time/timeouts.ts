@@ -132,7 +132,7 @@ function extend(
   return backoff;
 }
 
-/** Each handler has its own backoff, so that a slow query delays none of its owner's other calls. */
+/** Each handler has its own backoff, so a slow query does not delay its owner's other calls. */
 const handlerKeyOf = ({ kind, name }: Task, operation: unknown): string =>
   `${kind} ${name} ${ownerOf(operation)}`;
 
