@@ -291,7 +291,7 @@ export class ByteDisk implements Disk, Engine {
    * Replaces the directory. It is created elsewhere and renamed, so a crash leaves either the old
    * or the new one.
    */
-  #format({ puts, tailMarker }: FreshDirectory): void {
+  #format({ puts, witness: tailMarker }: FreshDirectory): void {
     // Read the values first, since they may be in files that are about to be deleted.
     const read = puts.map(({ key, value }) => ({ key, value }));
     this.files.clear();

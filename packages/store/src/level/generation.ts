@@ -143,7 +143,7 @@ export async function makeGeneration(
 
   if (fresh !== null) {
     await fill(unfinished, fresh.puts);
-    files.write(path.join(unfinished, TAIL_MARKER_FILE), tailMarkerFile(fresh.tailMarker));
+    files.write(path.join(unfinished, TAIL_MARKER_FILE), tailMarkerFile(fresh.witness));
   }
   if (jump !== undefined) writeJump(files, unfinished, jump);
   writeIdentity(files, unfinished, identity);

@@ -38,9 +38,7 @@ export interface FreshState {
 export interface FreshDirectory {
   /** Chunks are read from the old directory when they are written. */
   readonly puts: readonly Put[];
-  /** The tail marker: the same bytes for both slots. */
-  readonly tailMarker: Uint8Array;
-  /** @deprecated Use `tailMarker`. */
+  /** The tail marker: the same bytes for both slots. Programs set this key, so it keeps its name. */
   readonly witness: Uint8Array;
   readonly resumption: Resumption;
 }
@@ -91,7 +89,6 @@ export function layOut(state: FreshState): FreshDirectory {
   const withoutBytes = snapshot !== null && isWithoutBytes(snapshot) ? [baseKey(firstSeq)] : [];
   return {
     puts,
-    tailMarker,
     witness: tailMarker,
     resumption: { chain, snapshots, garbage: [], withoutBytes, nextSlot: 0 },
   };

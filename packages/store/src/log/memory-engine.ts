@@ -24,7 +24,7 @@ export class MemoryEngine implements Engine {
   /** Replaces everything with the contents of a new directory. */
   format(fresh: FreshDirectory): void {
     this.#values = new Map(fresh.puts.map(({ key, value }) => [key, value]));
-    this.#tailMarker = [fresh.tailMarker, fresh.tailMarker];
+    this.#tailMarker = [fresh.witness, fresh.witness];
   }
 
   write(token: number, batch: Batch): void {
