@@ -5,6 +5,7 @@
  *
  * No other request waits, and the requests of one connection keep their order. So a query passes
  * the commands of other connections, but releases all waiting commands if one is from its own.
+ * A request with a caller's token gets here only after that token was checked (callers.ts).
  */
 import type { AskedRequest } from 'seedraft/replica';
 
