@@ -1,7 +1,10 @@
 /** Slows the leader to the pace of each member that answers it. */
 import { LEASE_MS } from './messages.ts';
 
-/** Members report their progress with each heartbeat, so this also limits the throughput. */
+/**
+ * How many slots the leader may run ahead of a member. Members report their progress once per
+ * heartbeat, so this also limits the commands per heartbeat interval.
+ */
 const MAX_LAG = 2000;
 
 export class FlowControl {

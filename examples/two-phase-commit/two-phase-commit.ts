@@ -66,7 +66,7 @@ function coordinator({ members, records }: ProtocolPorts): ProtocolMember<Messag
   function tell(to: string, tx: number): Effects {
     if (open.has(tx)) return abort(tx, 'busy');
     const type = committed.has(String(tx)) ? 'Commit' : 'Abort';
-    // The answer waits for the earlier writes, since the decision may be among them.
+    // `persist` sends the answer once earlier writes, which may hold the decision, are on disk.
     return { persist: { send: [{ to, message: { type, tx } }] } };
   }
 

@@ -63,7 +63,7 @@ export const loggedIn = app.guard((state, context) => {
 });
 
 const anybody = app.guard((state, context) => ({
-  // This is a getter, since users share a live query only if it does not read the caller.
+  // A live query that reads the caller must run once per user, so read it only on demand.
   get caller() {
     return activeCaller(state, context.caller);
   },
@@ -76,7 +76,7 @@ const anybody = app.guard((state, context) => ({
 export function checkSessions<Operations extends object>(operations: Operations) {
   const guarded = Object.entries(operations).map(([name, operation]) => {
     const guard = operation.access || operation.internal ? anybody : loggedIn;
-    // `command` and `query` differ only in their types.
+    // At run time `guard.command` and `guard.query` are the same, so this serves queries too.
     return [name, guard.command(operation)];
   });
   return Object.fromEntries(guarded) as Operations;

@@ -35,7 +35,7 @@ addEventListener('beforeunload', (event) => {
 export async function askLoginServer(form: object) {
   const request = { method: 'POST', body: JSON.stringify(form) };
   const response = await fetch('/login', request).catch(() => undefined);
-  // Any other type is the error page of a proxy.
+  // The login server answers in plain text, so any other content type is a proxy's error page.
   if (!response?.headers.get('content-type')?.startsWith('text/plain'))
     throw new Error('The server cannot be reached. Try again later.');
   if (!response.ok) throw new Error(await response.text());

@@ -21,7 +21,7 @@ export const db = await connect({
 });
 
 const MAX_BODY_LENGTH = 4096;
-/** Each login server counts by itself. The durations are in seconds. */
+/** These rate limits are in memory, so they apply per login server. Durations are in seconds. */
 const requestsByIp = new RateLimiterMemory({ points: 30, duration: 60 });
 const guessesByUser = new RateLimiterMemory({ points: 10, duration: 300 });
 
@@ -51,7 +51,7 @@ export async function logIn(form: object): Promise<Answer> {
   const caller = { id, session: randomUUID() };
   await db.commands.logIn({ ...caller, salt });
   const token = new SignJWT(caller)
-    // Idempotency keys belong to the caller's id, and a client reads their owner from `sub`.
+    // The client compares `sub` to tell a renewed token from another user's when it retries.
     .setSubject(id)
     .setProtectedHeader({ alg: 'HS256' })
     .setExpirationTime(`${SESSION_DAYS}d`);

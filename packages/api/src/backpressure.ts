@@ -24,7 +24,8 @@ export function isStillReading(socket: Socket, { stall, kernelBytes = 0 }: Stall
   let last = progress.get(socket);
   if (last?.sent !== sent) {
     const step = Math.min(sent - (last?.sent ?? 0), kernelBytes);
-    // If the socket has a timeout, that much time has passed before this check, so subtract it.
+    // A socket with an idle timeout has been idle for that long before this check runs. That time
+    // counts towards `stall`.
     last = { sent, until: now - (socket.timeout ?? 0) + stall + step / MIN_BANDWIDTH };
     progress.set(socket, last);
   }

@@ -45,7 +45,7 @@ const MIN_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 100;
 /** The limit for extending a timeout: long enough to send the largest entry at MIN_BANDWIDTH. */
 const LONGEST_WAIT_MS = 300_000;
-/** A transfer is over when nothing was heard of it for this long. */
+/** A slow transfer between members counts as over once it has made no progress for this many ms. */
 const TRANSFER_GAP_MS = 1500;
 
 /** The deadline of one request, with the back-off between its attempts. */

@@ -73,7 +73,10 @@ export class Progress {
   snapshotSent = 0;
   /** When a snapshot chunk, or entries read from disk, were last sent or reported as arriving. */
   sentAt = 0;
-  /** Not defined until the first receipt: an extra field would change the hashes of stored runs. */
+  /**
+   * The measured speed of the link to this follower. `declare` keeps the property absent until the
+   * first Receipt, since one more property would change the hashes of saved simulator runs.
+   */
   declare link?: MeasuredLink;
 
   /** Catch-up rounds of a learner (dissertation 4.2.1). */

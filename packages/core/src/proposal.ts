@@ -104,7 +104,7 @@ function proposeElsewhere(raft: RaftState, id: number, data: Uint8Array, checksu
   raft.forwardTerm = raft.currentTerm;
   raft.forwardLeader = raft.leader;
   const expiresAt = raft.now + requestTimeout(raft.config);
-  // The bytes travel to the leader, and from there to the followers.
+  // Allow for two transfers at the minimum bandwidth: to the leader, and on to the followers.
   const travel = Math.ceil((2 * data.length) / MIN_BANDWIDTH);
   raft.forwardedProposals.push(
     data.length < LARGE_PROPOSAL

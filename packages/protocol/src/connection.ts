@@ -181,8 +181,9 @@ export class Connection implements Transferring {
   send(frame: Uint8Array): void {
     if (!this.isOpen || this.#socket.backlog >= MAX_BACKLOG) return;
     this.#socket.send(frame);
-    // Assume at once that a large frame to a distant member is slow. That member's own report would
-    // arrive only after a nearby client has timed out.
+    // Count a large frame on a high-latency link as a slow transfer right away. The receiver
+    // reports slow transfers in its pings, but a nearby client would time out before that report
+    // arrived.
     if (frame.length < LARGE_FRAME_BYTES || this.roundTrip < SLOW_FRAME_MS) return;
     this.#presumedBusyUntil = performance.now() + this.roundTrip + 2 * SLOW_FRAME_MS;
     this.#setBusy(this.isReceiving, true);

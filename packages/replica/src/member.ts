@@ -82,8 +82,9 @@ export class Member {
     const { hi, lo } = new Hash64().text(`${this.seed} ${parent}`).digest();
     const { log, currentTerm } = this.raft;
     let forkIndex = this.state.index;
-    // Fork before the current term: a copy may have accepted commands since its election, and the
-    // original has different entries at those indexes.
+    // Put the fork point before the entries of the current term. A cluster started from copied data
+    // directories may have accepted commands since it elected this leader, and the original cluster
+    // has different entries at those indexes.
     while (parent !== '' && log.entryAt(forkIndex)?.term === currentTerm) forkIndex -= 1;
     return [hexOf(hi) + hexOf(lo), parent, forkIndex, currentTerm];
   }

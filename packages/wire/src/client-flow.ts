@@ -110,7 +110,10 @@ export class Flow<T> {
     return this.#sent - this.#confirmed >= RECEIPT_BYTES;
   }
 
-  /** For how many ms a receipt is overdue, after crediting the time for the bytes acknowledged. */
+  /**
+   * For how many ms the other end has owed a receipt, or 0 if it owes none. Bytes that it has
+   * acknowledged meanwhile reduce the result by the time that they take at the minimum bandwidth.
+   */
   get stalledFor(): number {
     return this.isOwedReceipt ? this.#port.now() - this.#aliveAt : 0;
   }

@@ -66,7 +66,11 @@ export async function ask(
   throw failureOf(gateway, reply);
 }
 
-/** Whether an operation is held back or needs an index. A busy member asks for a shorter wait. */
+/**
+ * Whether the answer asks for a retry after more than 100 ms. That happens when the operation is
+ * being held back after a timeout, or waits for a table index to be built. A member that is merely
+ * busy asks for a shorter delay.
+ */
 export const mustWaitLong = (answer: unknown): boolean => (retryDelayOf(answer) ?? 0) > 100;
 
 export const resultBody = (result: unknown): object =>

@@ -38,7 +38,11 @@ import { inputOf, modeOf } from './requests.ts';
 const ROUTE_ERRORS = { 401: 'UNAUTHORIZED', 404: 'NOT_FOUND', 405: 'METHOD_NOT_ALLOWED' } as const;
 const INDEX_HEADER = 'seedraft-index';
 const MARK_HEADER = 'seedraft-mark';
-/** A page retries by itself, since its other commands may be waiting for this answer. */
+/**
+ * With `wait=0` in its Accept header, a client asks to get TRY_AGAIN at once, where the member
+ * would otherwise wait long and retry. The browser client sends it, since its later commands may be
+ * queued behind this one.
+ */
 const NO_WAIT = /;\s*wait=0\b/;
 
 /** Null for an operator's token, or none. */

@@ -34,7 +34,10 @@ export class MarkedStream extends EventStream {
   readonly #watches = new WeakMap<Entry, object>();
   /** Marks do not wait for the first result of these, which may need an index to be built. */
   readonly #late = new WeakSet<Entry>();
-  /** These queries have exceeded a limit. Their errors need no mark, and must not delay one. */
+  /**
+   * The queries that have failed with LIMIT_EXCEEDED. The stream sends their errors at once, so
+   * that they do not hold up the results of the other queries.
+   */
   readonly #exceeded = new WeakSet<Entry>();
   /** The client waits for a mark at this index or a later one. */
   #wanted = 0;

@@ -170,11 +170,13 @@ export default defineConfig({
       workload: { clients: 3, rate: 10, for: '10500ms' },
       faults: [{ at: '500ms', crash: 'n2', disk: 'kept', restart: '500ms' }, ...HALF_OPEN],
     },
-    // The client itself slows the links down. The run is longer than all its timeouts together.
+    // The scenario lists no faults, since its client (slow-links.ts) slows the links down. The 100
+    // s exceed the sum of that client's timeouts.
     { name: SLOW_LINKS, workload: { clients: 1, rate: 5, for: '100s' }, liveness: false },
     {
       name: PIPELINING,
-      // The client must see the leader's log before a waiting command would be released.
+      // The network is much faster than the disk, so that the client can inspect the leader's log
+      // while the leader is still busy with a disk write.
       network: { latency: '200us' },
       disk: { fsync: '8ms' },
       workload: { clients: 1, rate: 30, for: '5s' },

@@ -23,7 +23,9 @@ type Request = RequestFrame['request'];
 type Ask = (request: Request) => Promise<ClientReply>;
 
 const TIMEOUT_MS = 500;
-/** This key is not part of the history. */
+/**
+ * The key that this check writes. Its operations are not recorded for the linearizability check.
+ */
 const KEY = 'pipelined';
 const PUT: Request = {
   type: 'Command',
@@ -49,7 +51,7 @@ async function checkOrder(ask: Ask, mode: ReadMode): Promise<void> {
 
   const term = termAsLeader(await statusOf(ask));
   if (term === null) return;
-  // The first command starts a write, for which the second one has to wait.
+  // The first command makes the leader write to its disk, and the second arrives during that write.
   const first = ask(PUT);
   await wait(1);
   const second = ask(PUT);

@@ -21,7 +21,10 @@ const SMALL_TIMEOUT = 6000;
 /** A write may take this multiple of the time that its links need, and some round trips. */
 const SLACK = 1.5;
 const ROUND_TRIPS = 6;
-/** A value needs one copy to the leader, and one to each follower. */
+/**
+ * How many times the value may cross the network: once to the leader, once to each follower, and
+ * once more as a margin.
+ */
 const MAX_COPIES = MEMBERS.length + 1;
 /** An allowance for other traffic: heartbeats, receipts and this check's own calls. */
 const OTHER_BYTES = 100_000;

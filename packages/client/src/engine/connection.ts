@@ -40,7 +40,8 @@ export class Connection {
   readonly address: string;
   readonly startedAt: number;
   /**
-   * The ms that TCP and TLS took to connect. The member gets as much extra time for its welcome.
+   * How many ms the TCP and TLS handshakes took. The client waits that much longer for the member's
+   * welcome frame.
    */
   openTime = 0;
   readonly meter: LinkMeter;

@@ -158,9 +158,12 @@ export class LinkMeter {
   }
 
   /**
-   * The extra ms to wait because of the size of the requests in transit. If the member sends
-   * receipts, this is at most `short`. Otherwise a low bandwidth estimate applies only once the
-   * member is silent: it delays closing the connection, but not trying other members.
+   * How many extra ms the client waits for a reply because its requests take time to upload. If the
+   * member acknowledges arriving bytes with receipts, the result is at most `short` ms.
+   *
+   * Without receipts, the client has to guess the bandwidth. It first assumes a fast link, so that
+   * it soon tries other members. Once the member has missed a probe (`isSilent`), it uses its
+   * possibly lower estimate, so that it does not close the connection in the middle of an upload.
    */
   transferTime(short: number, isSilent: boolean): number {
     if (this.#hasReceipts) return Math.min(short, Math.floor(this.#unheard / FAST_BANDWIDTH));

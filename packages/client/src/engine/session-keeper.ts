@@ -59,9 +59,9 @@ export class SessionKeeper {
 
   /**
    * Handles a pause of `length` ms in which the client did not run; its clock did not count
-   * `missed` ms of them. Replaces the session if half its timeout has passed. Otherwise, if the
-   * connections broke too, the next write could be retried on an expired session and end with an
-   * unknown outcome.
+   * `missed` ms of them. If the session was last confirmed more than half its timeout ago, it may
+   * expire soon or have expired, so new writes get a new session. A write that was retried on an
+   * expired session would end with an unknown outcome.
    */
   onGap(at: number, length: number, missed: number): void {
     const { timeout, session } = this;

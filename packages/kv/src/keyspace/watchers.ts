@@ -91,7 +91,8 @@ export class Watchers {
   }
 
   /**
-   * Notifies all watchers of the namespace, whatever their prefix. Only `ofAll` gets the entries.
+   * Tells all watchers of the namespace, whatever their prefix, that all its keys were deleted. The
+   * `ofAll` listener also gets one change for each of the deleted `entries`.
    */
   notifyFlush(index: number, namespace: string, entries: readonly Entry[]): void {
     const change: KvChange = { kind: 'flush', namespace, key: '', item: null };

@@ -1,6 +1,7 @@
 /**
- * Tracks the HTTP requests of one call. A small request that has timed out stays open during the
- * retry, and the first response to begin aborts the others. So only one large body moves at a time.
+ * Tracks the HTTP requests of one call. A small request that has timed out stays open during its
+ * retry, since its answer may just be late. A large one is aborted, and once an answer begins to
+ * arrive, so are all other requests. That way two large bodies never compete for a slow link.
  */
 import type { Culprit } from '../rejection.ts';
 import { partsOf, Silence, timeToSend } from './silence.ts';
@@ -31,7 +32,10 @@ const SILENCE = 7000;
 /** A request body counts as large if sending it may take more than this many ms. */
 const LARGE = 1000;
 const INDEX = 'seedraft-index';
-/** A browser has six connections to a host, so at most two overdue requests stay open. */
+/**
+ * The requests of all calls that have timed out but are still open. At most two are kept, since a
+ * browser allows only six connections per host.
+ */
 const overdue: AbortController[] = [];
 
 /** A proxy may add a charset. */
@@ -54,7 +58,10 @@ export async function bodyOf(response: Response, silence: Silence): Promise<Body
 }
 
 export class Attempts {
-  /** This is false if the latest request's connection was refused, which browsers do not reveal. */
+  /**
+   * False if the latest request certainly reached no member, because its connection was refused.
+   * Browsers do not reveal that cause, so there this is always true.
+   */
   wasSent = true;
   readonly #body: string;
   readonly #members: number;
@@ -74,7 +81,10 @@ export class Attempts {
     for (const one of this.#open) if (one !== kept) one.abort();
   }
 
-  /** Sends a request, unless an earlier one is being answered. Null means no whole answer. */
+  /**
+   * Sends a request and returns the answer, or null if no complete answer arrives. If the answer to
+   * an earlier request is already arriving, waits for that one and sends nothing.
+   */
   async next(url: string, path: string, headers: Headers, onMark: OnMark): Promise<Answer | null> {
     this.wasSent = true;
     if (!this.#answer)
@@ -108,7 +118,8 @@ export class Attempts {
       wake();
     });
     this.#open.push(controller);
-    // Before a member gets the time for a large upload, it must answer a request without a body.
+    // A large upload needs a long timeout, which would delay failover if the member is down. So
+    // send a HEAD request alongside, and extend the timeout only once that request has ended.
     const mustProbe = upload > LARGE && this.#members > 1 && this.#timeouts === 0;
     silence.start(limit, mustProbe ? 0 : upload);
     if (mustProbe)

@@ -22,7 +22,12 @@ import { type Query, type StreamEvent, Subscription } from './subscription.ts';
  * If a command has reached another member than the stream's, its mark is asked for after these ms.
  */
 const ASK_DELAY = 10;
-/** A stream that has not begun after this many ms is not waited for. The time then doubles. */
+/**
+ * If the client must update a stream (for changed queries, or after a command) that has not started
+ * yet, it normally waits for the start. If it requested the stream more than this many ms ago, it
+ * opens a new one instead. Each such replacement doubles the limit, so that a stream can start on a
+ * slow link too. The limit is reset when events arrive.
+ */
 const SLOW_START = 2000;
 /** After this many ms, a heartbeat ends the wait for the first results. */
 const STALLED_START = 4000;

@@ -34,7 +34,7 @@ interface Call {
   readonly attempts: Attempts;
   /** Only a command has an idempotency key. */
   readonly key: string | undefined;
-  /** The token that the call has in place of the client's. */
+  /** The token from this call's own options, if any. It overrides the client's token. */
   readonly ownToken: string | undefined;
   /** This is aborted by the caller's signal, by `close()`, or with the reason `TIMED_OUT`. */
   readonly signal: AbortSignal;

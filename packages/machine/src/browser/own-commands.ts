@@ -1,6 +1,9 @@
 /** Keeps a client's answered commands from resolving until its live queries include them. */
 
-/** A command waits at most this many ms and a round trip, since a mark may never come. */
+/**
+ * An answered command waits for the live queries for at most this many ms plus one round trip,
+ * since the member may never confirm that their results include the command.
+ */
 const MAX_WAIT = 1000;
 
 interface Waiting {

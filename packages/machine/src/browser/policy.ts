@@ -15,9 +15,15 @@ const FIRST_BACKOFF = 50;
 const LAST_BACKOFF = 2000;
 /** For how many ms a refused command may keep retrying while later commands wait behind it. */
 const GRACE = 600;
-/** A request without an answer may still run. This is twice the time that a member works on one. */
+/**
+ * For how many ms an unanswered request is assumed to be able to take effect. This is twice the
+ * time for which a member normally works on a request.
+ */
 const REQUEST_LIFETIME = 10_000;
-/** A query tries another member after this long, which may run a version that needs no index. */
+/**
+ * After one member has refused a query for this many ms, the client tries the next member. The
+ * query may be waiting for a table index that another member's version of the code does not need.
+ */
 const REFUSALS_PER_MEMBER = 5000;
 
 /** Whether another member, or a later attempt, may do better. */
@@ -54,8 +60,10 @@ function subjectOf(token: string): string | undefined {
 }
 
 /**
- * Whether a command may be retried with the token `next`. Tokens without a subject reveal no user.
- * They count as renewed until `userChanged()`, but only while the command has certainly not run.
+ * Whether a command that had the token `old` may be retried with the token `next`. If the command
+ * may have run, both must name the same user (JWT subject), or it could run twice. If it has
+ * certainly not run, two tokens that name no user also count as the same user's, and a command that
+ * had no token may take any.
  */
 function mayReplace(old: string, next: string, mayHaveRun: boolean): boolean {
   const subject = subjectOf(old);
@@ -99,7 +107,10 @@ export class ClientPolicy {
     if (this.member === member) this.member += 1;
   }
 
-  /** The first `members` attempts follow each other without a wait. */
+  /**
+   * Returns the ms to wait before a retry. That is 0 until the call has failed `members` times, so
+   * that each member is tried once without delay.
+   */
   backoff(failures: number, members = this.settings.members): number {
     if (failures < members) return 0;
     const longest = Math.min(FIRST_BACKOFF * 2 ** (failures - members), LAST_BACKOFF);
@@ -110,10 +121,16 @@ export class ClientPolicy {
 interface CallFacts {
   readonly isCommand: boolean;
   readonly hasOwnToken: boolean;
-  /** An earlier call may have run the command under this idempotency key. */
+  /**
+   * Whether the application chose the idempotency key. If so, an earlier call with the same key may
+   * have run the command already.
+   */
   readonly hasOwnKey: boolean;
   readonly isFromTokenFunction: boolean;
-  /** A page or its worker has one user at a time, and a server may have many. */
+  /**
+   * Whether the client runs in a web page or its worker, which has one user at a time. A client on
+   * a server may have many.
+   */
   readonly isPage: boolean;
   readonly timeout: number | undefined;
   readonly calledAt: number;
@@ -126,7 +143,7 @@ export class CallPolicy {
   readonly isQueued: boolean;
   /** The token of the next attempt. It is empty for a visitor, and undefined until it is known. */
   token: string | undefined;
-  /** The member of the latest attempt, as a value of the client's counter. */
+  /** Which member got the latest attempt, counted in the same way as `ClientPolicy.member`. */
   member: number;
   outcome: Outcome = 'not applied';
   /** The answer with which the call ends. Without one, it ends with `lastError`. */
@@ -142,12 +159,14 @@ export class CallPolicy {
   #firstToken = '';
   #mayHaveExpired = false;
   #wasRenewed = false;
-  /** The deadline is fixed at the first attempt. */
+  /**
+   * When the call times out. It is undefined until the first attempt is sent, and then stays fixed.
+   */
   #deadline: number | undefined;
   #failures = 0;
   #sentAt = 0;
   #retryAt = 0;
-  /** Until then, an attempt with an unknown outcome is likely to be under way. */
+  /** Until this time, an earlier attempt whose outcome is unknown may still take effect. */
   #inDoubtUntil = -Infinity;
   /** This is set while the attempts are refused. `roundTrip` is the time that the last one took. */
   #refused: { readonly since: number; readonly roundTrip: number } | undefined;
@@ -171,8 +190,9 @@ export class CallPolicy {
   }
 
   /**
-   * The client's timeout begins again whenever an earlier command gets an answer. Otherwise a long
-   * queue would lose its last commands although the cluster works.
+   * When the call times out. For a queued command without a timeout of its own, the client's
+   * default timeout restarts whenever a command ahead of it is answered. Otherwise the commands at
+   * the end of a long queue would time out although the cluster works.
    */
   get deadline(): number {
     const { calledAt, timeout } = this.#facts;
@@ -192,18 +212,22 @@ export class CallPolicy {
     return this.#hasWaited && this.token !== undefined && this.#deadline === undefined;
   }
 
-  /** After `userChanged()`, the application's token would run the call in another user's name. */
+  /**
+   * Whether the call may still ask for a token. It may not if the application has called
+   * `userChanged()` since the call began, because the client's token is then another user's. A call
+   * with its own token is not affected.
+   */
   isSameUser(): boolean {
     return this.#facts.hasOwnToken || this.#userChanges === this.#client.userChanges;
   }
 
   next(now: number): Step {
     const lastAttemptAt = this.#lastAttemptAt();
-    // A last attempt is made if the backoff reaches beyond the grace period.
+    // If the backoff would outlast GRACE, cut it short so that the command gets one last attempt.
     const retryAt = Math.min(this.#retryAt, lastAttemptAt);
     if (now >= this.deadline || lastAttemptAt === -Infinity) return 'end';
     if (now < retryAt) return retryAt - now;
-    // The first token is taken before the wait in the queue, during which the user may change.
+    // A command gets its token before it waits in the queue, since the user may change meanwhile.
     if (this.#needsToken && this.isSameUser()) return 'get token';
     if (this.answer !== undefined || this.token === undefined) return 'end';
     return this.isQueued && !this.#isFirst() && !this.#mayOvertake ? Infinity : 'send';
@@ -218,7 +242,7 @@ export class CallPolicy {
     if (token === undefined) this.#firstToken = current;
     else if (this.#facts.isCommand && !mayReplace(token, current, mayHaveRun)) return;
     this.token = current;
-    // If a member has refused the previous token, the new one gets an attempt of its own.
+    // Discard a 401 or 403 that the previous token got, so that the call is sent with the new one.
     this.#wasRenewed ||= this.answer !== undefined;
     this.answer = undefined;
   }
@@ -231,7 +255,10 @@ export class CallPolicy {
     this.member = this.#client.member + this.#offset;
   }
 
-  /** Null stands for no answer. Returns whether the attempt has shown that the member works. */
+  /**
+   * Handles the end of an attempt; `answer` is null if none arrived. Returns whether the attempt
+   * has shown that the member works.
+   */
   onAnswer(answer: Answer | null, wasSent: boolean, now: number): boolean {
     const error = answer?.body.error;
     const isFinal = answer !== null && !isTransient(answer.status, answer.body);
@@ -257,13 +284,19 @@ export class CallPolicy {
     return isRefused || (answer?.index ?? -1) >= 0;
   }
 
-  /** The token function has returned the tokens of two users at the same time. */
+  /**
+   * Stops ordering this client's commands. It is called when the token function turns out to serve
+   * several users at once, who should not wait for each other.
+   */
   onOtherUser(): void {
     this.#client.isOrdered = false;
     this.#mayOvertake = true;
   }
 
-  /** Lets this command skip the queue: earlier ones wait for a token function that waits for it. */
+  /**
+   * Lets this command skip the queue. It is called when the token function seems to be waiting for
+   * this command, while the commands ahead of it wait for the token function.
+   */
   onDeadlock(): void {
     this.#mayOvertake = true;
   }
@@ -288,7 +321,8 @@ export class CallPolicy {
     const since = this.#refused?.since ?? now;
     this.#refused = { since, roundTrip: now - this.#sentAt };
     this.#retryAt = now + this.#client.backoff(this.#failures, 1);
-    // The leader runs every command, so another member would refuse a command too.
+    // Only queries move on to another member. A command would reach the same leader, and be
+    // refused.
     if (this.#facts.isCommand || now < since + REFUSALS_PER_MEMBER) return;
     this.#refused = undefined;
     this.#offset += 1;
@@ -301,9 +335,12 @@ export class CallPolicy {
   }
 
   /**
-   * Returns the latest time for another attempt of a refused command while others wait, or
-   * -Infinity if its answer would come too late. A command does not give way while a lost request
-   * may be under way, since that could then take effect after the later commands.
+   * A command that keeps being refused must give up after GRACE if others are queued behind it.
+   * Returns the latest time for its last attempt: Infinity if there is no such limit, and -Infinity
+   * if it must give up now.
+   *
+   * It keeps trying while an attempt with an unknown outcome may still take effect, since that
+   * attempt could otherwise run after the later commands.
    */
   #lastAttemptAt(): number {
     if (!this.#refused || !this.#isFirst()) return Infinity;
@@ -311,7 +348,8 @@ export class CallPolicy {
     for (const later of this.#client.queue) {
       if (later === this || later.#mayOvertake) continue;
       if (this.#sentAt < this.#inDoubtUntil) return this.#inDoubtUntil;
-      // The command that has waited longest may have used up its grace behind other refused ones.
+      // Deduct from GRACE the time that `later` has already waited behind other refused commands,
+      // and the round trip that the last attempt will need.
       const last = since + GRACE - (this.#client.stalled - later.#stalledBeforeCall) - roundTrip;
       return roundTrip < GRACE && this.#sentAt + roundTrip < last ? last : -Infinity;
     }

@@ -1,6 +1,9 @@
-/** Times the silence of a member. Bytes that move fast enough are a sign of life. */
+/** A timeout for a member's response, which is extended while bytes keep arriving fast enough. */
 
-/** This is `MIN_BANDWIDTH` of the core, which a page does not load. It is in bytes per ms. */
+/**
+ * The slowest supported link, in bytes per ms. It is a copy of the Raft core's constant, since the
+ * browser client does not load the core.
+ */
 const MIN_BANDWIDTH = 16;
 
 /** The ms to allow for uploading a body, since a browser does not report upload progress. */

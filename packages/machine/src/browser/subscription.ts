@@ -11,7 +11,10 @@ const SILENCE = 12_000;
 const CHANGE_TIMEOUT = 3000;
 /** A member writes to the stream before it promises a mark. That may lag by this many ms. */
 const ECHO_TIMEOUT = 400;
-/** A stream that takes longer to open, in ms, has waited for something other than the network. */
+/**
+ * Caps the round-trip time, in ms, that is estimated from how long a stream took to open. A longer
+ * delay is assumed to have another cause than the network.
+ */
 const MAX_ROUND_TRIP = 2500;
 
 export interface Query {
@@ -78,7 +81,10 @@ export class Subscription<One extends Query> {
     this.hasFallenSilent = !this.#awaitsEcho;
     this.close();
   });
-  /** The answer to a change may be queued behind the stream's bytes, so those count for it too. */
+  /**
+   * The timeout of a request that updates the open stream. Bytes that arrive on the stream extend
+   * it, since on a slow link the request's answer may be queued behind them.
+   */
   readonly #changeSilence = new Silence(() => this.close());
 
   constructor(url: string, queries: Iterable<One>, after: number) {

@@ -1,6 +1,7 @@
 /**
- * Calls the application's `token` function. It also detects the two functions that the queue of
- * commands must know about: one that serves several users, and one that calls a command itself.
+ * Calls the application's `token` function. It also detects two cases in which commands must not
+ * simply wait for each other in the client's queue: the function serves several users at once, or
+ * it calls a command itself, for example to renew the token.
  */
 
 /** A token function that takes longer, in ms, may be waiting for a command of its own. */
@@ -15,7 +16,7 @@ interface Options {
   readonly token?: Token | (() => Token | Promise<Token>);
 }
 
-/** The token function is called for this token only once `ask` is called. */
+/** A deferred call of the token function: `ask()` makes the call, and `token` is its result. */
 type LaterToken = readonly [token: Promise<string>, ask: () => void];
 
 interface Asked {
@@ -24,7 +25,7 @@ interface Asked {
 }
 
 export class TokenSource {
-  /** This is true until the token function has returned, or reached its first `await`. */
+  /** True while the token function runs synchronously, up to its return or its first `await`. */
   isRunning = false;
   readonly #options: Options;
   /** The tokens that queued commands are waiting for, oldest first. */
@@ -55,7 +56,10 @@ export class TokenSource {
     }
   }
 
-  /** Like `current`, but `watchForDeadlock` knows that the queued command `name` waits for it. */
+  /**
+   * Returns the token for the queued command `name`, as `current` does. It also records that the
+   * command is waiting, so that `watchForDeadlock` can see it.
+   */
   forQueued(name: string, signal: AbortSignal): Promise<string> {
     const first = this.current(signal);
     const [again, askAgain] = this.#later(signal);
@@ -71,9 +75,14 @@ export class TokenSource {
   }
 
   /**
-   * A command that the token function calls after an `await` looks like any other, and waits behind
-   * those that need its result. If it has a token, they ask for theirs again, which keeps the
-   * order. Otherwise `onDeadlock` is called, since they must not be sent without their user.
+   * Breaks a possible deadlock. If the token function calls a command after an `await`, the client
+   * cannot tell where that command came from, and queues it behind the commands that are waiting
+   * for the token function.
+   *
+   * So this watches the new command `name`. If it gets its `token` and the earlier commands still
+   * lack theirs TOKEN_STALL ms later, they call the token function again, which keeps the order. If
+   * its token is empty, theirs would be too, and they would be sent as a visitor's. In that case
+   * `onDeadlock` is called instead, to let the new command go first.
    */
   watchForDeadlock(name: string, token: Promise<string>, onDeadlock: () => void): void {
     const [oldest] = this.#awaited;
@@ -122,8 +131,8 @@ export class TokenSource {
   }
 
   /**
-   * The token function will run in the asynchronous context of this call, since a callback of
-   * `then` keeps the context in which it was registered.
+   * Prepares a later call of the token function. That call sees the AsyncLocalStorage context that
+   * is current now, since a `then` callback keeps the context in which it was registered.
    */
   #later(signal: AbortSignal): LaterToken {
     let ask!: () => void;

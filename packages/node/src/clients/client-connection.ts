@@ -426,8 +426,8 @@ export class ClientConnection implements SocketOwner, Asker {
   }
 
   /**
-   * For how many ms the client has not read, or Infinity if it sends no receipts. Receipts for
-   * bytes that the kernel has not even accepted are ignored.
+   * For how many ms the client has not read, or Infinity if it sends no receipts. If its receipts
+   * are up to date, the socket decides, since a client could acknowledge bytes that it never read.
    */
   #stalledFor(): number {
     if (!this.#flow.isAgreed) return Infinity;

@@ -50,7 +50,8 @@ export class SlowLinks {
   #follow(id: number, stored: number, known: Stall | undefined, now: number): Stall | null {
     const health = this.#healthOf(id);
     const last = known?.stored === stored ? known : null;
-    // A silent link looks healthy for a moment after each new connection.
+    // An unresponsive link looks healthy for a moment after each reconnect, so remember its stall
+    // for MIN_STALL_MS.
     if (health === null) return last?.isSilent && now - last.seenAt < MIN_STALL_MS ? last : null;
 
     const isSilent = health === 'silent';

@@ -11,7 +11,10 @@ import type { Timers } from './timers.ts';
 export const BUFFER_BYTES = 256 * 1024;
 /** Linux lets a receive buffer grow to this size. */
 const MAX_RECEIVE_BYTES = 6 * 1024 * 1024;
-/** Queueing two slices keeps the link busy until the connections next get to send. */
+/**
+ * How much sending time the link's queue may hold, in units of SLICE. Two are enough to keep the
+ * link busy until the pacer refills the queue.
+ */
 const QUEUED_SLICES = 2;
 
 export interface PacerHost {

@@ -133,7 +133,10 @@ export class Connection {
   #retransmissions = 0;
   /** Probes since the window closed. They become rarer even if they are answered. */
   #windowProbes = 0;
-  /** The next sequence number when the oldest segment was retransmitted, or 0 if it was not. */
+  /**
+   * The value that `#sequence` had when the oldest unacknowledged segment was retransmitted.
+   * Segments below it were in flight then, and may be lost too. It is 0 outside loss recovery.
+   */
   #recoveryPoint = 0;
   #duplicateAcks = 0;
   #timer: Timer | null = null;

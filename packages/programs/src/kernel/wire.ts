@@ -16,7 +16,8 @@ export const PROGRAM_WIRE: Wire = {
   // Headers are not counted, so a link's bandwidth is what programs get.
   sizeOf: (packet) => (packet as Packet).bytes?.length ?? 0,
   hasFlowControl: (packet) => (packet as Packet).type === 'Segment',
-  // UDP does not retransmit, so on a fault-free network a burst must not lose datagrams.
+  // A link with too many packets in flight drops one. Datagrams are exempt unless the capacity was
+  // lowered: UDP does not retransmit, so a mere burst would lose data in a run without faults.
   isSpared: (packet, capacity) =>
     (packet as Packet).type === 'Datagram' && capacity >= CALM_NETWORK.capacity,
   encode: () => {

@@ -34,7 +34,10 @@ import type { ProgramWorld } from './world.ts';
 
 /** The endpoint of clients in partitions. */
 const CLIENTS = 0;
-/** A program that has never written a file counts as recovered after this time, in µs. */
+/**
+ * A restarted program counts as recovered once it writes to a file again. One that has never
+ * written a file counts as recovered after it has been up for this many µs.
+ */
 const WITHOUT_FILES = 1_000_000;
 
 export interface NemesisOptions {

@@ -43,7 +43,10 @@ export interface ThreadHost extends ResolverHost, Scope {
   readonly state: ProcessState;
   /** Shims must not keep the file system, since this getter throws `Exit` once the thread ends. */
   readonly files: SimulatedFileSystem;
-  /** Shims must not keep `tcp` or `udp` either, since their getters also throw `Exit`. */
+  /**
+   * Shims must not cache `tcp` or `udp`, since these getters throw `Exit` once the thread has
+   * ended.
+   */
   readonly tcp: Pick<TcpStack, 'dial' | 'listen' | 'isFree' | 'freePort'>;
   readonly udp: UdpCalls;
   readonly loader: Loader;

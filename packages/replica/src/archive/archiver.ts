@@ -111,8 +111,9 @@ export class Archiver {
       return Infinity;
     const { claim, pending } = this.#upload;
     const { now, config, state, raft } = this.#member;
-    // Write no claim while catching up: this member may still be in a history that has ended, and a
-    // new claim would make that history look active.
+    // Do not write this member's claim (see claims.ts) until it has applied an entry of the current
+    // term. The cluster may have begun a new history in the entries that are still to be applied,
+    // and a fresh claim would make the old history look active.
     if (claim === 'missing' && state.term < raft.currentTerm) return Infinity;
     const hasGrown = pending.bytes - this.#knownBytes > config.maxLogBytes * EARLY_UPLOAD;
     if (hasGrown && this.#failure === '') return now;

@@ -28,7 +28,10 @@ export interface RestorableRange<Backup> {
 
 /** What a store can restore of one history. */
 export interface Restorable<Backup> {
-  /** The restorable ranges, ascending. Each starts at the first backup that gets past the last. */
+  /**
+   * The ranges of log indexes that can be restored, ascending. Each starts at a backup, and ends
+   * later than the range before it.
+   */
   readonly ranges: readonly RestorableRange<Backup>[];
   /** Why the last archived entry cannot be restored, or null if it can. */
   readonly obstacle: 'no-backup' | RestorableRange<Backup>['endsAt'];

@@ -13,8 +13,8 @@ import type { ArchivedEntry } from './segment.ts';
 /** The largest disagreement between clocks that is tolerated, in ms. */
 const CLOCK_TOLERANCE = 5000;
 /**
- * With tables, entries' dates never go back. If they stay equal for more than this many ms, the
- * leader's clock was behind.
+ * A machine with tables never dates an entry earlier than the one before, so its dates freeze while
+ * the leader's clock is behind. Dates that stay frozen for more than this many ms are unreliable.
  */
 const MAX_STANDSTILL = 250;
 /** Warn if a segment was uploaded more than this many ms after its last entry was written. */
@@ -56,7 +56,10 @@ export class MomentSearch {
   readonly #isContradicted: boolean;
   /** Whether the segment after the last of `names` has a doubtful date. */
   readonly #endsInDoubt: boolean;
-  /** The last trusted object dated up to the target time, and the index of the last such backup. */
+  /**
+   * `#early` is the last segment or backup with a trusted date at or before the target time.
+   * `#base` is the log index of the last such backup, or 0.
+   */
   readonly #early: DatedObject | undefined;
   readonly #base: Index;
 
@@ -113,8 +116,9 @@ export class MomentSearch {
       [...included, ...(early && last && early.index < last.entry.index ? [early] : [])].some(
         (one) => one.date > last!.date + CLOCK_TOLERANCE,
       ) || excluded.some((one) => one.entry.index <= end && one.date < next.date - CLOCK_TOLERANCE);
-    // `next` may really precede the target time if its date is an estimate. Only a clearly later
-    // date rules that out, and with tables only an exact one.
+    // `next` is the first command to be left out. If its date is an estimate, it may in fact have
+    // run before the target time. A date well after the target rules that out, except for a machine
+    // with tables (which has exact dates), where only an exact date does.
     const mayBeLate = next.date <= date + CLOCK_TOLERANCE || commands.some((one) => one.isExact);
     const isUnconfirmed = this.#endsInDoubt && limit === Infinity && mayBeLate;
     if (isDisordered || isUnconfirmed || latestDateOf(included) > date + MAX_STANDSTILL)

@@ -127,8 +127,9 @@ export class Upload {
 
     if (own?.kind === 'command') {
       const time = this.pending.timeAt(last);
-      // With tables, 0.6.0 dated a segment by its last entry that ran a handler, so skip other
-      // entries.
+      // The date in a segment's name is normally that of its last command. For a machine with
+      // tables, 0.6.0 used the last command that ran a handler, so the date is trusted only if this
+      // one did.
       const isDated = !this.#machine.evaluation || decodeEnvelope(own).evaluated;
       // Cluster time stands still while a leader's timestamps are behind it.
       if (isDated && time === timestampOf(own.data)) this.#dated = { term: own.term, time, date };

@@ -21,13 +21,15 @@ export function hasOwnHistory(source: BackupSource, index = Infinity): boolean {
 }
 
 /**
- * For a member without `--archive`, checks who owns the history, as the archiver otherwise does.
+ * Checks whether the history belongs to this data directory. It is for members without `--archive`;
+ * on the others, the archiver checks that.
  *
- * Returns `copy` if this data directory is a copy and must fork the history first, and `unattended`
- * if the history has an archive, which may need any of the backups.
+ * Returns `copy` if the directory is a copy, and so must begin a new history before it makes
+ * backups. Returns `unattended` if the store has a log archive of this history, which this member
+ * does not maintain and which may need any of the backups. Otherwise returns `own`.
  *
- * Throws if this member may be a copy of the archive's writer. If it forked, `restore --latest`
- * could mistake it for the original after a move.
+ * Throws if there is an archive and this member may be a copy of its writer. If the copy began a
+ * new history, `restore --latest` could take it for the original cluster, moved to a new place.
  */
 export function* examineHistory(
   store: BackupStore,
@@ -57,8 +59,9 @@ export function* examineHistory(
 }
 
 /**
- * Writes the claims of the current members again. A lifecycle rule would otherwise remove them, and
- * a restore sees by their dates that this history went on after a fork.
+ * Rewrites the current members' claims, the marker objects that say which data directories own the
+ * history. That keeps a bucket's lifecycle rule from expiring them. Their dates also tell a restore
+ * that this cluster kept running after a copy of it was started.
  */
 export function* renewClaims(
   store: BackupStore,

@@ -252,7 +252,8 @@ export class BackupReport {
 }
 
 /**
- * The earlier of the member's and the store's date. If it is wrong, the next backup is just early.
+ * The date of a backup by its writer's clock or by the store's, whichever is earlier. A date that
+ * is too early is harmless: it only brings the next backup forward.
  */
 export function dateOf({ takenAt, modified }: ListedBackup): number {
   return modified > 0 ? Math.min(takenAt, modified) : takenAt;
@@ -269,6 +270,7 @@ export function isUpToDate(
   restorable: BackupScheduleStatus['restorable'],
 ): boolean {
   if (restorable?.obstacle !== null || archive.pendingEntries > 0) return false;
-  // Compare indexes too: entries received in a snapshot never count as pending.
+  // `pendingEntries` omits entries that this member got as part of a snapshot, so also check that
+  // the store reaches the applied index.
   return Math.max(archive.index, restorable.ranges.at(-1)!.to.index) >= appliedIndex;
 }

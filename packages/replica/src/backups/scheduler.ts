@@ -17,7 +17,10 @@ const MAX_WAIT_FOR_HISTORY = 300_000;
 const MAX_BACKOFF = 900_000;
 /** A store that is too slow leaves gap after gap, and a backup for each would slow it further. */
 const INTERVALS_BETWEEN_BACKUPS = 10;
-/** The interval between checks grows in proportion to the objects beyond this, up to an hour. */
+/**
+ * A large store is listed less often: the interval grows by `checkEvery` for each this many
+ * objects, up to MAX_CHECK_INTERVAL.
+ */
 const OBJECTS_PER_CHECK = 10_000;
 const MAX_CHECK_INTERVAL = 3_600_000;
 
@@ -31,7 +34,10 @@ export class BackupScheduler {
   #newest: { readonly key: string; readonly due: number } | null = null;
   /** How many unscheduled backups were made in quick succession, and when the last one ended. */
   #early = { count: 0, endedAt: -Infinity };
-  /** The other clusters in this folder whose backups have already triggered one (`#unanswered`). */
+  /**
+   * The other clusters in this folder for which this leader has already made an extra backup.
+   * `#unanswered` says why it makes one.
+   */
   readonly #answered = new Set<string>();
 
   constructor(store: BackupStore, source: BackupSource, plan: BackupPlan) {
@@ -81,7 +87,10 @@ export class BackupScheduler {
     }
   }
 
-  /** A new leader knows its level and its history only once it has applied its log. */
+  /**
+   * Waits until a new leader has applied its log up to `lastIndex`. Only then does it know the
+   * cluster's feature level, and the history to which its backups belong.
+   */
   *#waitForHistory(lastIndex: Index): Task<void> {
     const source = this.#source;
     const end = source.now() + MAX_WAIT_FOR_HISTORY;

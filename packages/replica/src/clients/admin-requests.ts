@@ -76,7 +76,10 @@ export class AdminRequests {
     return null;
   }
 
-  /** Forgets a decided proposal. Returns a more exact refusal than `reply`, if there is one. */
+  /**
+   * Called when the outcome of proposal `id` is known. If it was refused as an invalid change of
+   * members, returns that refusal with the reason added. Otherwise returns null.
+   */
   onDecided(id: number, reply: ClientReply | undefined): ClientReply | null {
     const changes = this.#changes.get(id);
     this.#changes.delete(id);

@@ -66,7 +66,10 @@ export class Commands {
     return null;
   }
 
-  /** Forgets a decided proposal. Returns a more exact refusal than `reply`, if there is one. */
+  /**
+   * Called when the outcome of proposal `id` is known. Returns a more specific refusal to send to
+   * the client in place of `reply`, or null if there is none.
+   */
   onDecided(id: number, reply: ClientReply | undefined): ClientReply | null {
     const full = this.#beyondLimitOf.get(id);
     this.#beyondLimitOf.delete(id);

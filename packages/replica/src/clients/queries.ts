@@ -1,6 +1,7 @@
 /**
- * Serves queries, and requests for the whole state. Each may have to wait for its index, for rows
- * from the disk, and for cluster time.
+ * Serves queries, and requests for the whole state. A read may have to wait until the log is
+ * applied up to its read index, until rows are loaded from disk, or until cluster time has been
+ * brought up to date (query-time.ts).
  */
 import type { Index, ProposalOutcome, ReadOutcome, RefusalCode } from 'seedraft/core';
 import type { ReadMode } from '../contract/ports.ts';
@@ -102,7 +103,10 @@ export class Queries {
     }
   }
 
-  /** Continues the reads that waited for a tick. Returns false if the proposal was no tick. */
+  /**
+   * Resumes the reads that waited for proposal `id`, if that is a tick: an entry proposed to
+   * advance cluster time. Returns false for any other proposal.
+   */
   onProposalReply(id: number, result: ProposalOutcome): boolean {
     const reads = this.#queryTime.ended(id);
     if (reads === null) return false;
@@ -166,7 +170,10 @@ export class Queries {
     }
   }
 
-  /** Refuses the reads that wait for entries after `index`, which a full disk keeps back. */
+  /**
+   * Refuses the reads that wait for entries after `index`, which cannot be applied while the disk
+   * is full.
+   */
   refuseBeyond(index: Index): void {
     this.#refuseForFullDisk(this.#reads.beyond(index));
   }
@@ -176,7 +183,10 @@ export class Queries {
     this.#refuseForFullDisk([...this.#reads.beyond(-1), ...this.#captures.splice(0)]);
   }
 
-  /** Answers requests for the whole state although it could not be saved. */
+  /**
+   * Requests for the whole state normally wait until its rows are written to disk. This answers
+   * them without that write, for when the disk is full.
+   */
   serveUnsavedCaptures(): void {
     for (const read of this.#captures.splice(0)) this.#answer(read.requestId, this.#serve(read)!);
   }

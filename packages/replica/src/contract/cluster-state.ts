@@ -15,8 +15,8 @@ export interface History {
   /** The history from which this one was forked, or ''. */
   readonly parent: string;
   /**
-   * The last entry before the fork. For a copied cluster: the last before the forking leader's
-   * term.
+   * The index of the last entry that this history shares with its parent. In a cluster started from
+   * copied data directories, that is the last entry before the term of the leader that forked.
    */
   readonly forkIndex: Index;
   /** The first index at which the state has this id. */

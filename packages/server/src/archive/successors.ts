@@ -15,7 +15,8 @@ export async function linkHistories(all: readonly StoredHistory[]): Promise<void
     if (histories.length === 1) continue;
     const forks = await forksOf(histories);
     for (const [at, { child, parent: id, forkIndex, firstIndex }] of forks.entries()) {
-      // A new cluster has no parent, and a restored one has left the folder of its parent.
+      // Skip a new cluster, which has no parent. Also skip one restored from a backup, recognisable
+      // by the jump in its log indexes: its parent is in another folder.
       if (id === '' || firstIndex - forkIndex >= MIN_JUMP) continue;
       // The direct parent may have no backup, or may have been deleted. Then use the closest
       // earlier history that is not a sibling.
@@ -101,8 +102,9 @@ function wroteLater(parent: StoredHistory, child: StoredHistory): boolean {
 }
 
 /**
- * Whether the child has all of the parent's entries. The entry just before the fork is not shared,
- * since a copy elects its own leader first, although 0.6.0 counted it in `forkIndex`.
+ * Whether the parent history ends at the fork, so that the child has all of its entries. The entry
+ * just before the child's `firstIndex` never counts as shared, even if `forkIndex` includes it, as
+ * it did in 0.6.0: a copied cluster elects its own leader, which writes an entry before the fork.
  */
 async function endsAt(
   parent: StoredHistory,

@@ -15,8 +15,9 @@ const MAX_EXPECTED_BYTES = 2 ** 40;
 export type PartSizes = (number: number) => number;
 
 /**
- * Chooses a part size that fits twice the estimate, since Cloudflare R2 requires all parts but the
- * last to be equal. Throws S3Failure if the estimate is too large.
+ * Chooses a part size with which the upload can grow to twice `expectedBytes`. The margin is needed
+ * because Cloudflare R2 requires all parts but the last to be equal, so there the size cannot be
+ * raised later. Throws S3Failure if the estimate is too large.
  */
 export function partSizes(expectedBytes: number): PartSizes {
   if (expectedBytes > MAX_EXPECTED_BYTES) throw tooLarge('about', expectedBytes);
@@ -36,8 +37,9 @@ function tooLarge(bound: string, bytes: number): S3Failure {
 }
 
 /**
- * There is always a first part, possibly empty, and only the last one may be short. The memory of a
- * part is used again for the second part after it.
+ * Cuts `bytes` into parts. There is always a first part, possibly empty, and only the last one may
+ * be short. Two buffers are used in turn, so the caller must be done with part N before it asks for
+ * part N + 2.
  */
 export async function* inParts(
   bytes: AsyncIterable<Uint8Array>,

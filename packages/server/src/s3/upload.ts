@@ -54,7 +54,8 @@ export async function upload(
   }
 }
 
-// This is not named `MultipartUpload`, for the reason that is given at `S3Bucket`.
+// Not named `MultipartUpload`: TypeScript 7.1 would then also rewrite the object key of that name
+// below to its alias of the class.
 class UploadInParts {
   readonly #transfer: Transfer;
   readonly #object: NewObject;
@@ -110,7 +111,8 @@ class UploadInParts {
     const input = { ...this.#name, UploadId: this.#id, PartNumber, Body, ...checksum };
     const ETag = await this.#transfer.request(async (options) => {
       const command = new sdk.UploadPartCommand(input);
-      // Without this header, the signer would hash the whole part at once.
+      // Supply the SHA-256 in a header. Otherwise the SDK would hash the whole part in one go to
+      // sign the request, and block the event loop.
       command.middlewareStack.add(
         (next) => (call) => {
           (call.request as { headers: Record<string, string> }).headers[PAYLOAD_HASH] = sha256;

@@ -126,7 +126,8 @@ export class UnitRunner {
   /** The search for a divergence is rare, and blocks this thread. */
   *#again(first: UnitResult): Steps<UnitResult> {
     const second = yield* this.#once(first.unit, first.seed, first);
-    // Only the first run includes the search, so only its verdict may be `known` for that reason.
+    // Only the first run includes the search without a cluster. If that search hit a known finding,
+    // the verdicts are `known` and `pass`, which is not nondeterminism.
     const isAlike =
       second.verdict === first.verdict || (first.verdict === 'known' && second.verdict === 'pass');
     if (second.hash === first.hash && isAlike) {

@@ -46,7 +46,10 @@ const EXPECTED_OF_USER_MACHINE = {
  * in one run of a hundred, so fewer runs often miss it by chance.
  */
 export const RARE_RUNS = 1024;
-/** Like RARE_RUNS, for protocols. Their rarest fault occurs in one of twenty timed runs. */
+/**
+ * A protocol's campaign must have exercised every kind of fault once it has this many runs. The
+ * rarest fault occurs in one of twenty timed runs, so a short campaign may miss it by chance.
+ */
 const RARE_PROTOCOL_RUNS = 512;
 
 /** Everything that runs of this system must exercise. */

@@ -8,7 +8,10 @@ import { isRecord } from '#simulator';
 import { candidatesOf } from './callers.ts';
 import { callerFromJson } from './view.ts';
 
-/** Matches zod's and valibot's wrong-type messages, except for values that a fix may exclude. */
+/**
+ * Matches zod's and valibot's messages for a value of the wrong type. It leaves out null, NaN and
+ * Infinity, since a schema that newly rejects those may be a bug fix and not a change of shape.
+ */
 const OTHER_TYPE =
   /expected (?:string|number|boolean|bigint|object|array|date)\b.* received (?!null|NaN|-?Infinity)/i;
 const UNKNOWN_KEY = /^Unrecognized key|^Invalid key|must be removed$/;

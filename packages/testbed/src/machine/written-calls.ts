@@ -79,7 +79,8 @@ export function withWrittenCalls(
     return {
       nextAt: () => own[sent]?.at ?? Infinity,
       next() {
-        // The clients that the simulator adds after the faults have no calls.
+        // A client with no scripted calls left sends an empty read. That includes the clients that
+        // the simulator adds after the faults, which never have any.
         if (sent === own.length) return EMPTY_READ;
         const { sending, mode } = own[sent]!;
         const version = earlier !== undefined && !isUpgraded() ? earlier : spec;

@@ -43,8 +43,8 @@ const LONGEST_RUN = 3_600_000_000;
 /** Starting a run costs about this many events. */
 const COST_OF_START = 200;
 /**
- * Weights the cost of the unshrunk scenario, so that it gets fewer runs. It is harder to read, and
- * may hit other bugs.
+ * The cost of each run of the unshrunk scenario is multiplied by this, so that `sampleSeeds`
+ * prefers the shrunk one. The unshrunk scenario is harder to read, and may hit other bugs.
  */
 const COST_OF_ORIGINAL = 4;
 
@@ -77,7 +77,10 @@ export function* sampleSeeds(
   yield* sampleAll(candidates, { original: whole, seed: shrunk.seed }, failure);
 }
 
-/** Samples seeds of the step search, since a bug found that way has no timed faults to replay. */
+/**
+ * Like `sampleSeeds`, for a bug that was found with `search: 'steps'`. Such a run has no timed
+ * faults that other seeds could replay, so each seed runs the search itself again.
+ */
 export function sampleSearches(
   { scenario: name, seed }: Plan,
   failure: Failure,

@@ -171,7 +171,10 @@ function smallestWithCalls(
   return { ...best, runs, finished: finished && runs < budget.runs };
 }
 
-/** Shrinks the plan, and then the steps of its run if it can be written as a schedule. */
+/**
+ * Shrinks the plan. If its run can be written as a schedule (an explicit list of steps), then
+ * shrinks that list too.
+ */
 function smallestInTime(
   plan: Plan,
   failure: Failure,
@@ -230,7 +233,8 @@ function smallestInTime(
 
 const PLAN_RUNS = 1_500;
 /**
- * Few runs are spent on shrinking a plan whose steps replay exactly, since those are shrunk next.
+ * The most runs to spend on shrinking a plan whose run can be replayed exactly as a list of steps.
+ * It is low, to leave most of the budget for shrinking that list afterwards.
  */
 const EXACT_PLAN_RUNS = 40;
 

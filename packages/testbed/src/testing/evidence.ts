@@ -20,7 +20,8 @@ const NO_FILE =
   'No file that this test imports has its config as the default export. The command line needs such a file';
 
 /**
- * Saves one scenario's failures. Create it while the test file is on the stack, declaring tests.
+ * Saves one scenario's failures. Create it while the test file declares its tests, and not inside a
+ * test, since the constructor finds that file on the call stack.
  */
 export class Evidence {
   readonly #source: ScenarioSource;

@@ -43,7 +43,8 @@ export function replayCalls<
     });
 
   const as = (caller: never): Calls => both(app.as(caller), caller);
-  // Generated tests wrap a call in a nested `replay` if the failed run rejected it too.
+  // A generated test wraps a call in this nested `replay` if the call was already rejected in the
+  // original run. Its rejection is expected, so it is ignored and the later calls still run.
   const replay = (some: typeof calls): void => void rejectionOf(some);
   const kept = Object.assign(Object.create(app) as App, both(app), { as, effects, replay });
   function rejectionOf(some: typeof calls): RejectedError | null {

@@ -191,8 +191,8 @@ export function scenarioRuns(
 }
 
 /**
- * Limits the time of the user's code. The built-in store has none, and programs have their own
- * limit.
+ * Runs the action with a time limit, in case the user's code hangs. No limit is needed for the
+ * built-in store, which runs no user code, or for programs, which have a limit of their own.
  */
 function limited<T>(
   config: Config | undefined,

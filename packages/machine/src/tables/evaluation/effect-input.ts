@@ -72,8 +72,9 @@ function withRandomDefaults(
     return given;
   if (onResult === undefined) return filled;
 
-  // A strict schema of the command may reject the added keys. Only issues under `input` count,
-  // since this check has no `result` to pass.
+  // The effect's input is later passed to its `onResult` command, whose schema may reject the keys
+  // that `fill` has added. If it does, keep the input as given. Errors outside the field `input`
+  // are ignored, since this trial leaves out the `result` field.
   const parsed = parseInput(commands.get(onResult)!.input, { input: filled });
   return parsed.ok || !parsed.message.includes('input.input') ? filled : given;
 }

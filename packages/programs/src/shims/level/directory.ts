@@ -17,9 +17,8 @@ export interface OpenOptions {
   readonly multithreading?: boolean;
   readonly writeBufferSize?: number;
   /**
-   * Turns off syncing the directory entry of each new file. The simulator normally does that,
-   * because LevelDB relies on the file system for it (ext4 does it) and a program cannot change
-   * LevelDB.
+   * By default the simulator syncs the directory whenever LevelDB creates a file, since LevelDB
+   * relies on the file system to make the name durable, as ext4 does. This option turns that off.
    */
   readonly leavesNamesUnsynced?: boolean;
 }

@@ -35,14 +35,15 @@ export function ownClassicLevel(host: ThreadHost): object {
   const binding = version3(host, 'classic-level 3');
   const forStore: typeof binding = {
     ...binding,
-    // seedraft's store must work on any file system, so it has to sync directory entries itself.
+    // Do not sync the names of new files automatically. seedraft's store must work on any file
+    // system, so the simulation has to test that it syncs them itself.
     db_open: (handle, location, options) =>
       binding.db_open(handle, location, { ...options, leavesNamesUnsynced: true }),
     // Skip compaction: the store requests it only to save space, and it would slow every run.
     db_compact_range: async () => {},
     db_approximate_size: async () => 0,
-    // Hide the end-of-range flag, so that finding the end takes one more read. Saved plans of
-    // `fuzz members` depend on that read.
+    // Give the iterator a dummy end-of-range flag, so that classic-level needs one more read to
+    // find the end. Without that read, saved runs of `fuzz members` would replay differently.
     iterator_init: (handle, _state, options, snapshot) =>
       binding.iterator_init(handle, new Uint8Array(1), options, snapshot),
   };

@@ -61,7 +61,10 @@ let listed: ReadonlySet<string> = new Set();
 const pure = new Map<string, readonly [PropertyDescriptor, unknown]>();
 let isPureIntact = (): boolean => true;
 
-/** Records the real globals before a run. `names` are those not redirected to each thread. */
+/**
+ * Records the real globals before a run, so that `adoptAssignedGlobals` can detect changes. `names`
+ * are the built-in globals that all simulated threads share.
+ */
 export function watchAssignments(names: readonly string[]): void {
   listed = new Set(Object.keys(real));
   const known = names.filter((name) => name in real);
@@ -81,8 +84,10 @@ export function watchAssignments(names: readonly string[]): void {
 }
 
 /**
- * An assignment to a bare name that has no accessor, such as an undeclared variable, changes the
- * real global object. This moves such values to the thread that ran last, before other code runs.
+ * Keeps one simulated thread's assignments to globals from leaking to the others. A statement such
+ * as `x = 1` writes to the real global object, unless `redirectGlobal` was called for `x`. This
+ * finds such writes, undoes them, and stores the values in `globals`, the thread's own globals.
+ * Call it for the thread that has just run, before any other code runs.
  */
 export function adoptAssignedGlobals(globals: Record<PropertyKey, unknown>): void {
   for (const name of Object.keys(real)) {
@@ -115,7 +120,11 @@ export function adoptAssignedGlobals(globals: Record<PropertyKey, unknown>): voi
   }
 }
 
-/** Shows only the implicit globals of this thread, so that reading another thread's throws. */
+/**
+ * Called before a simulated thread runs, with its `globals`. Of the globals that were created by
+ * assigning to an undeclared variable, it exposes this thread's and removes the others, so that
+ * reading one of those throws a ReferenceError.
+ */
 export function showAssignedGlobals(globals: Record<PropertyKey, unknown>): void {
   for (const name of assigned) {
     if (name in globals) redirectForRun(name);

@@ -140,7 +140,8 @@ async function write(
 ): Promise<Written> {
   const about = { ...opened.about, takenAt: Date.now() };
   if (isS3(file)) {
-    // The status only estimates the size. Without it the upload works, but its size limit is lower.
+    // The member's status gives an estimate of the backup's size, from which the size of the
+    // upload's parts is chosen. Without it the upload still works, but cannot grow as large.
     const status = await askStatus(
       opened.address,
       about.clusterId,

@@ -124,7 +124,7 @@ async function print(
   try {
     for await (const part of parts) {
       const taken = [...pieces.take(part)];
-      // The first piece is the header, with the level and the cluster time.
+      // The first piece is the header, with the feature level and the cluster time.
       clusterTime ??= (taken[0]?.value as readonly number[] | undefined)?.[1];
       const lines = taken
         .flatMap(({ kind, value }) => (kind === MACHINE ? linesOf(value) : []))

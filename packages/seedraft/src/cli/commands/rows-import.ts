@@ -150,7 +150,10 @@ class Import {
     );
   }
 
-  /** Detects the key-value store by a harmless query, since its status looks like any class's. */
+  /**
+   * Whether the cluster runs the built-in key-value store. This tries a read-only query of that
+   * store, since a member's status does not tell it apart from a user's state machine class.
+   */
   async #answersAsKeys(): Promise<boolean> {
     const answer = await this.#client.query(['count', this.#table]).catch(() => null);
     return (answer as KvResult | null)?.status === 'counted';

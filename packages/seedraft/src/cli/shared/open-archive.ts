@@ -37,7 +37,8 @@ export function addMomentOptions(command: CliCommand): CliCommand {
 const MAX_LISTINGS = 3;
 
 /**
- * Retries the action if retention deletes an object under it. The action must list the store anew.
+ * Retries the action if it fails because an object that it had listed has since expired and been
+ * deleted. The action must list the store anew each time.
  */
 export async function whileObjectsVanish<T>(
   action: () => Promise<T>,

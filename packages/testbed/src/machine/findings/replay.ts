@@ -48,8 +48,9 @@ export const trailingUpgrade = ({ taken, startsEarlier }: Replayed): { upgrade: 
   startsEarlier && !hasUpgrade(taken.map(({ step }) => step)) ? [{ upgrade: true }] : [];
 
 /**
- * Includes the source line, to tell two bugs in one function apart. That is safe here, since the
- * code does not change during shrinking.
+ * Returns a key by which shrinking tells whether two failures are the same. It includes the source
+ * line, to tell two bugs in one function apart. Lines are stable here, since the code does not
+ * change during shrinking.
  */
 export const kindOfFailure = (failure: MachineFailure): string =>
   `${identityText(failure.identity())} ${failure.finding.location}`;

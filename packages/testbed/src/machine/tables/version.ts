@@ -83,7 +83,10 @@ export class Version {
     }
   }
 
-  /** This executor runs the tasks of checks and dry runs. Each leader has its own. */
+  /**
+   * The executor for the simulator's own checks and dry runs. Simulated leaders do not use it; each
+   * has a separate one.
+   */
   get executor(): Executor {
     this.#executor ??= new Executor(this.spec, this.spec.state(), this.tuning);
     return this.#executor;
