@@ -46,7 +46,10 @@ export interface Connection {
   flows: Flows | null;
 }
 
-/** Flow-control frames. A `part` is a placeholder for some bytes of a message that follows. */
+/**
+ * The frames of flow control. A receipt tells the sender how many bytes have arrived. A `part`
+ * stands for some bytes of a large message, which itself is delivered later.
+ */
 export type FlowFrame = Receipt | { readonly type: 'part' };
 
 /** A client's request; the reply refers to it. */
@@ -108,7 +111,8 @@ interface ConnectedMember {
 const CREDITS = [1, 2, 64, 64, 64, 64, 64, 64];
 
 /**
- * Request credits on slow links: enough that a client can still probe while replies are delayed.
+ * How many unanswered requests a connection may have on a slow link. It is high enough that a
+ * client can still send a probe, to see if the member is alive, while replies are delayed.
  */
 const SLOW_LINK_CREDITS = 16;
 

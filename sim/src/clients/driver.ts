@@ -263,7 +263,9 @@ export class ClientDriver implements Port {
     this.turn();
   }
 
-  /** Handles the first bytes of a member's message. */
+  /**
+   * Tells the client that the first `bytes` of a member's message have arrived, but not the rest.
+   */
   arriving({ submission: { connection } }: Submitted, bytes: number): void {
     if (!connection?.flows || connection.isBroken) return;
     if (this.#connections.get(connection.id) !== connection) return;
@@ -281,7 +283,10 @@ export class ClientDriver implements Port {
     this.#engine.received(this.#now(), id, receipt);
   }
 
-  /** Resumes a client that was frozen at `frozenAt`. The caller must then run the client's turn. */
+  /**
+   * Resumes a client that was frozen at `frozenAt`. The caller must then let the client process
+   * what has become due in the meantime.
+   */
   thaw(frozenAt: Micros): void {
     const { now } = this.#world;
     this.#timerAt = Infinity;
@@ -310,7 +315,8 @@ export class ClientDriver implements Port {
     } else if (reply.type === 'welcome') {
       this.#limitRules.onWelcome(this.#world.now);
       this.#receive(id, reply);
-      // Without a bandwidth limit, simulate only the first receipt, which announces flow control.
+      // A member's first receipt tells the client that it supports flow control. Later receipts
+      // report the bytes that have arrived, and are simulated only if the bandwidth is limited.
       if (connection.flows === null)
         this.#engine.received(this.#now(), id, { type: 'receipt', bytes: 0 });
     } else if (reply.type === 'cluster' || reply.type === 'goodbye') this.#receive(id, reply);

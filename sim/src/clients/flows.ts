@@ -17,7 +17,10 @@ type Message = Submission | Submitted;
 /** The header bytes of a `part` frame. */
 const PART_HEADER =
   encodeClient({ type: 'part', lane: 0, bytes: new Uint8Array(256) }).length - 256;
-/** The size of a message that has no frame: a reset, or a malformed request. */
+/**
+ * The size in bytes that is assumed for a message that cannot be encoded: a connection reset, or a
+ * malformed request.
+ */
 const UNFRAMED = 40;
 
 export function hasBandwidth({ network, faults }: Plan): boolean {
@@ -25,7 +28,7 @@ export function hasBandwidth({ network, faults }: Plan): boolean {
   return network.bandwidth !== undefined || faults.some(limits);
 }
 
-/** The bytes of a message on its link. */
+/** Returns how many bytes a message takes on the network. */
 export function sizeOf(message: Message): number {
   if (message.size !== undefined) return message.size;
   try {
@@ -72,7 +75,7 @@ class End<M extends Message> {
     });
   }
 
-  /** Returns the size of the message. */
+  /** Passes a message to flow control for sending, and returns its size in bytes. */
   send(message: M, lane: (size: number) => Lane | null): number {
     const size = sizeOf(message);
     message.size = size;
@@ -132,7 +135,10 @@ export class Flows {
     );
   }
 
-  /** Sends a member's frame in its lane. */
+  /**
+   * Sends a member's reply or event to the client. As in production, large replies and the events
+   * of watches wait in separate queues (lanes), and small replies are sent at once.
+   */
   reply(submitted: Submitted): void {
     const { submission, reply } = submitted;
     const isFirstEvent = reply.type === 'event' && reply.value === null;

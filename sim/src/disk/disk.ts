@@ -20,7 +20,7 @@ export interface DiskHost extends StoreEvents {
   after(delay: number, action: () => void): void;
   /** @internal The member's name, for messages. */
   readonly name?: string;
-  /** @internal Whether the store is read back after every batch. */
+  /** @internal If true, the store is read back and checked after every batch of writes. */
   readonly auditsAll?: boolean;
   /** Whether the member runs a definition with tables. */
   readonly hasTables?: boolean;

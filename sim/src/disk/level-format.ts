@@ -27,7 +27,7 @@ import {
   TYPE_VALUE,
 } from 'seedraft/store';
 
-/** How the strings that stand for keys become bytes, and back. */
+/** Converts between keys as the simulator holds them (strings) and as files do (bytes). */
 export interface KeyCoding {
   readonly encode: (key: string) => Uint8Array;
   /** Decodes bytes[0, length). Without it, keys are UTF-8. */

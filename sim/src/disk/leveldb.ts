@@ -44,7 +44,10 @@ import {
 const MERGE_AT = 4;
 /** Size of each level relative to the one above. */
 const LEVEL_RATIO = 10;
-/** What a table adds to a key and its value: three lengths, the sequence and the type. */
+/**
+ * The bytes that a table file needs for each row besides its key and value: three lengths, the
+ * sequence number and the type.
+ */
 const ROW_BYTES = 11;
 
 /** A log, a table or a MANIFEST. Other files in the directory are left alone. */
@@ -88,7 +91,7 @@ const batchBytes = new ByteWriter();
 const logBytes = new ByteWriter();
 
 export class SimulatedLevel {
-  /** The first defect in a table that was read. */
+  /** Describes the first corruption that was found while reading a table file, if any. */
   defect: string | null = null;
   readonly #files: LevelFiles;
   readonly #keys: KeyCoding;
@@ -195,7 +198,10 @@ export class SimulatedLevel {
     this.#steps.shift()?.();
   }
 
-  /** Writes to the cache of the current log, and to the memtable unless `afterLog` throws. */
+  /**
+   * Appends a batch to the write-ahead log without syncing it, calls `afterLog`, and then applies
+   * the batch to the memtable. If `afterLog` throws, the memtable stays unchanged.
+   */
   append(batch: Batch, afterLog?: () => void): void {
     if (this.#memtableBytes >= this.#writeBuffer) this.switchLog();
     this.#files.append(this.#logName, this.#framed(batch));

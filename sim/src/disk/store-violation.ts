@@ -1,4 +1,4 @@
-/** Creates the violations of all rules about a member's store. */
+/** Builds the violation that is thrown when a member's storage fails one of its checks. */
 import type { CheckId } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type Violation, violated } from '../violations/violation.ts';

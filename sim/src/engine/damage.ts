@@ -8,7 +8,10 @@ import { frameViolation } from './frames.ts';
 import { endpointRef, type Flight } from './link.ts';
 import type { Wire } from './wire.ts';
 
-/** Returns a truncated or a corrupted copy of a frame. `word` is random. */
+/**
+ * Returns a truncated or a corrupted copy of a frame. The random number `word` decides where and
+ * how it is damaged.
+ */
 export function damagedFrame(
   wire: Wire,
   frame: Uint8Array,
@@ -29,7 +32,10 @@ function flipped(bytes: Uint8Array, word: number): Uint8Array {
   return damaged;
 }
 
-/** Replaces a flight's message by its decoded frame. Returns false if the frame was refused. */
+/**
+ * Decodes the frame of a message in transit, and stores the result in `flight`. Returns false if
+ * the decoder rejected a frame that was damaged on purpose.
+ */
 export function decodeFlight(wire: Wire, flight: Flight, frame: Uint8Array): boolean {
   const decoded = wire.decode(frame);
   if (!decoded.ok) {

@@ -58,7 +58,7 @@ export function typeNumber(type: string): number {
 /** The reason why a message did not arrive. */
 export type Loss = 'blocked' | 'dropped' | 'evicted' | 'refused' | 'damaged' | 'down';
 
-/** See `Flight.part`. */
+/** The value of `Flight.part` that marks a timer of a link's transmitter, and not a message. */
 export const SLICE_END = -1;
 
 /** The first bytes of a message, whose rest is still on its way. */

@@ -315,7 +315,7 @@ export class Network {
     }
   }
 
-  /** When a message that leaves its sender now arrives. */
+  /** Returns the time at which a message will arrive if it leaves its sender now. */
   #arrivalOf(flight: Flight): Micros {
     const link = flight.link!;
     let arrival = this.#host.now + flight.latency;
@@ -432,8 +432,8 @@ export class Network {
   }
 
   /**
-   * Returns whether to deliver a part. A blocked part's bytes arrive later, with the message's
-   * rest.
+   * Handles the arrival of a message's first bytes, and returns whether to tell the receiver. If
+   * the link is blocked, the receiver learns of these bytes only when later ones arrive.
    */
   #arrivePart(flight: Flight, link: Link): boolean {
     if (flight.part === SLICE_END) link.transmitter!.onSliceEnd(flight, this.#host.now);

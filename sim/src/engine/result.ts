@@ -69,13 +69,18 @@ export interface RunResult {
   readonly definition?: string;
   /** @internal The fields of a violation of LIN. */
   readonly impossible?: ImpossibleHistory;
-  /** @internal The fields of a violation of `logsAgree`. */
+  /**
+   * @internal If the rule `logsAgree` was broken: the two entries that conflict, and their index.
+   */
   readonly conflict?: LogConflict;
   /** The fields of a mistake in the user's machine. */
   readonly finding?: MachineFinding;
   /** Identifies the violation. A passing run has it too if its scenario expected a violation. */
   readonly identity?: FindingIdentity;
-  /** For a search without a cluster: the known findings that it hit and continued past. */
+  /**
+   * Set by a search that tests a state machine without a cluster: the bugs that it found but did
+   * not stop at, because the config lists them as `known`.
+   */
   readonly known?: readonly FindingIdentity[];
   /** Describes the violation. */
   readonly sentence: string | null;
@@ -96,7 +101,10 @@ export interface RunResult {
   readonly search?: SearchDepth;
   /** The steps that ran without a cluster. Those of a search are its shrunk finding. */
   readonly calls?: readonly PlannedCall[];
-  /** For a search by steps: the steps of its last run, which the other fields describe. */
+  /**
+   * Set if the seed ran as a search over many short runs (`search: steps`): the steps of the last
+   * run. The other fields of this result describe that run.
+   */
   readonly schedule?: readonly string[];
   /**
    * If a search by steps found nothing: the totals of its runs. The counts below cover them all.

@@ -24,7 +24,10 @@ export function transmissionTime(bytes: number, bandwidth: number | undefined): 
 
 /** What a transmitter needs from its network. */
 export interface Medium {
-  /** Schedules `Transmitter.onSliceEnd` for time `at`, and returns the token that it will get. */
+  /**
+   * Schedules a call of `Transmitter.onSliceEnd` at time `at`. Returns the token that the call will
+   * pass, by which the transmitter recognises its current timer.
+   */
   wakeAt(link: Link, at: Micros): Flight;
   /** The first `bytes` of the message have left the sender, and the others have not. */
   onPartSent(flight: Flight, bytes: number): void;
@@ -73,7 +76,7 @@ export class Transmitter {
     if (this.backlog > 0) this.#beginSlice(now);
   }
 
-  /** Sends everything that waits at once. */
+  /** Sends all queued messages immediately, whatever the bandwidth. */
   flush(now: Micros): void {
     this.#token = null;
     this.backlog = 0;

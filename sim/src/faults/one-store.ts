@@ -96,7 +96,10 @@ export const lostStore = memberFault({
   },
 });
 
-/** Drawn plans and the keys of coverage keep `witness`, the released name of the tail marker. */
+/**
+ * Maps `tail-marker` (the record of where the log ends) to its older name `witness`. Generated
+ * plans and coverage keys still use that name, to stay compatible with earlier releases.
+ */
 function partOf(name: StorePart | 'tail-marker'): StorePart {
   return name === 'tail-marker' ? 'witness' : name;
 }

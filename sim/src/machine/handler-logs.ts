@@ -1,7 +1,8 @@
 /**
- * Turns what a user's machine prints into labelled lines. Checks and further members repeat each
- * operation, so only its first execution is printed. Other code, such as an invariant, prints each
- * distinct line once.
+ * Captures what a user's state machine prints, and labels each line with the handler that printed
+ * it. An operation is executed several times, by each member and by the simulator's checks, so only
+ * the output of its first execution is shown. For other code, such as an invariant, each distinct
+ * line is shown once.
  */
 import { logLine, withConsole } from '../engine/log-lines.ts';
 import { withAmbient } from '../time/ambient.ts';
@@ -11,7 +12,10 @@ const OPERATION = /^(the (command|query|timer) |(apply|query|onTime)$)/;
 
 interface Execution {
   readonly member: string | undefined;
-  /** For each handler, the number of the first call that logged. Its repeats are not printed. */
+  /**
+   * For each handler, the number of its first call that printed something. The output of its later
+   * calls is dropped, since they only repeat the same step.
+   */
   readonly calls: Map<string, number>;
 }
 
@@ -34,7 +38,10 @@ export function asHandler<T>(handler: string, action: () => T): T {
   }
 }
 
-/** Marks the first execution of a step. It may include checks that run its handler again. */
+/**
+ * Runs `action` as the first execution of a step, the only one whose output is printed. Within
+ * `action`, the simulator's checks may call the step's handler again.
+ */
 export function firstExecution<T>(action: () => T, member?: string): T {
   if (!isPrinting) return action();
   const outer = execution;
@@ -46,7 +53,10 @@ export function firstExecution<T>(action: () => T, member?: string): T {
   }
 }
 
-/** Runs `action`, and passes the lines of handlers to `onLog`. Without it they are dropped. */
+/**
+ * Runs `action`, and passes each line that the user's handlers print to `onLog`. If `onLog` is
+ * undefined, the lines are dropped.
+ */
 export function withHandlerLogs<T>(
   onLog: ((line: string) => void) | undefined,
   action: () => T,

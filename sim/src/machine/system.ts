@@ -126,7 +126,7 @@ export interface RunSetting {
   readonly root: Root;
   readonly latestDate: () => number;
   readonly limits?: Plan['tables'];
-  /** The plan's written calls, and the number of its clients. */
+  /** The calls that the scenario lists in `workload.calls`, and how many clients send them. */
   readonly written?:
     | { readonly calls: readonly WrittenCall[]; readonly clients: number }
     | undefined;

@@ -138,7 +138,10 @@ export interface Observer {
   onRestore?(member: MemberView, snapshot: SnapshotMetadata, digest: Digest): void;
   /** The member discarded its first snapshot, and its state is empty again. */
   onReset?(member: MemberView): void;
-  /** @internal A query is about to enter the member. `onRead` gets the same id. */
+  /**
+   * @internal Called just before a member gets a query. If the member serves it, `onRead` is called
+   * with the same `requestId`.
+   */
   onQuery?(member: MemberView, requestId: number): void;
   onRead?(
     member: MemberView,

@@ -54,7 +54,10 @@ export const WORKLOAD_KINDS = [
   'none',
 ] as const;
 
-/** A call of a definition, with its values in their JSON forms. */
+/**
+ * One call that a scenario lists in `workload.calls`: a command or query of a machine made with
+ * `defineMachine`. Its input and caller are given as JSON.
+ */
 export interface WrittenCall {
   /** The client sends the call at this time, or later if its previous call has not ended. */
   readonly at: number;
@@ -65,7 +68,7 @@ export interface WrittenCall {
   readonly caller?: unknown;
   /** The idempotency key of a command. */
   readonly key?: string | undefined;
-  /** For a query. Default: drawn from `reads`. */
+  /** The consistency mode, if the call is a query. Default: random, by the weights in `reads`. */
   readonly mode?: keyof WorkloadPlan['reads'] | undefined;
 }
 
@@ -111,7 +114,10 @@ export interface WorkloadPlan {
   readonly operations?: Readonly<Record<string, number>>;
   readonly reads: { readonly linearizable: number; readonly lease: number; readonly stale: number };
   readonly valueBytes: number;
-  /** kv: the sizes of values that are written and read once each, early in the run. */
+  /**
+   * For the key-value workload: the sizes in bytes of extra values, each of which is written once
+   * and read back once, early in the run.
+   */
   readonly largeValues?: readonly number[] | undefined;
   readonly timeout: number;
   /** A client gives up after one timeout and this many more. */
@@ -247,7 +253,7 @@ export interface ArchivePlan {
    * The size of each forward jump of the store's clock. Applies only if members' clocks are exact.
    */
   readonly clockJump?: number;
-  /** This is `--backup-keep`. Default: 1. */
+  /** How many backups to keep, as with a real member's `--backup-keep`. Default: 1. */
   readonly keep?: number;
 }
 
@@ -328,9 +334,10 @@ export interface Plan {
    */
   readonly schedule?: readonly string[];
   /**
-   * Replaces the timed run by a search that chooses the steps of many short runs. The plan's faults
-   * and conditions then apply only if the protocol cannot be searched. Together with `schedule`,
-   * this only records that a search found the schedule.
+   * Makes the seed a search: many short runs, in which the search picks each delivery, tick and
+   * crash, replace the usual run in simulated time. The plan's faults and conditions then apply
+   * only if the protocol cannot be searched. If the plan also has a `schedule`, this field only
+   * records that a search found it.
    */
   readonly search?: 'steps';
   /**

@@ -110,7 +110,10 @@ export interface Hooks {
   onApply?(shadow: MemberShadow, entry: Entry, result: unknown, digest: Digest): void;
   onRestore?(shadow: MemberShadow, snapshot: SnapshotMetadata, digest: Digest): void;
   onReset?(shadow: MemberShadow): void;
-  /** A query is about to enter the member. `onRead` gets the same id. */
+  /**
+   * Called just before a member gets a query. If the member serves it, `onRead` is called with the
+   * same `requestId`.
+   */
   onQuery?(shadow: MemberShadow, requestId: number): void;
   onRead?(
     shadow: MemberShadow,

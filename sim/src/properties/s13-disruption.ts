@@ -115,7 +115,10 @@ export class NoDisruption extends Rule implements Hooks {
     );
   }
 
-  /** Arriving bytes may postpone an election only if they come from the leader, and fast enough. */
+  /**
+   * Checks a step in which a member learns that a message has partly arrived. That may postpone its
+   * election only if the bytes come from its leader, and fast enough.
+   */
   #onArriving(step: CoreStep, { from, rate, at }: Arriving): void {
     const isFastEnough = rate >= BOUNDS.leastBandwidth;
     if (step.role === 'leader') {
@@ -125,7 +128,7 @@ export class NoDisruption extends Rule implements Hooks {
     this.checks += 1;
     const before = step.shadow.electionDeadline;
     const deadline = step.raft.electionDeadline;
-    // The timer before a member's first step is unknown.
+    // At a member's first step, there is no earlier election deadline to compare with.
     if (before === -Infinity) return;
     if (deadline <= before || (isFastEnough && from === step.raft.leader)) return;
     throw this.violation(

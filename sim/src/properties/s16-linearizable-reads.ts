@@ -237,7 +237,8 @@ export class LinearizableReads extends Rule implements Hooks {
     if (floor === undefined) return;
     const { now, leaderChangedAt } = this.ledger;
     if (floor > 0 && now - leaderChangedAt <= this.#recent) this.checks += 1;
-    // Check the read index only for lease reads, which depend on clocks. S17 covers other reads.
+    // Check the read index only for lease reads, which depend on clocks. For other reads, rule S17
+    // checks that the read index covers all that was committed when the read arrived.
     if (appliedIndex >= floor && (mode !== 'lease' || readIndex >= floor)) return;
     const at =
       appliedIndex < floor

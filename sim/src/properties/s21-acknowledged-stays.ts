@@ -27,7 +27,10 @@ export class AcknowledgedStays extends Rule implements Hooks {
   };
   /** The acknowledged write with the highest index. */
   #last: { readonly index: Index; readonly operation: ClientOperation } | null = null;
-  /** The configuration of the last commit. It may itself be uncommitted when the run ends. */
+  /**
+   * The cluster membership under which the latest entry was committed. A quorum of it suffices to
+   * hold a write, even if the entry with that membership is still uncommitted when the run ends.
+   */
   #committedIn: Configuration | undefined;
 
   onCommit(): void {

@@ -22,7 +22,10 @@ import type { MemberShadow } from './shadow.ts';
 interface Sending {
   readonly index: Index;
   readonly since: Micros;
-  /** `since` as the leader's own clock showed it. Used only when running a schedule. */
+  /**
+   * The time `since`, as the leader's own clock showed it. It is used only in a run that follows a
+   * schedule (an explicit list of steps).
+   */
   readonly shown: Micros;
   /** How often it repeated what it had already sent. */
   times: number;
@@ -114,7 +117,8 @@ export class NoIdleWork extends Rule implements Hooks {
 
   /** Copies, late answers and restarts cause a few repetitions, so the bound is above one. */
   #count(shadow: MemberShadow, to: MemberId, all: Sendings, index: Index, offset = 0): void {
-    // In a schedule, one step can move the leader's clock by a whole timeout.
+    // In a run that follows an explicit list of steps, one step can move the leader's clock by a
+    // whole timeout, which justifies a resend. So that clock is taken into account too.
     const shown = this.#isSchedule ? shadow.view.clock() * 1000 : 0;
     const { times, since } = all.count(shadow.id, to, index, offset, this.ledger.now, shown);
     if (times <= BOUNDS.resends) return;

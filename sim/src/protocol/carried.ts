@@ -53,7 +53,8 @@ const BYTES_PER_UNIT = 3;
 
 /**
  * Checks and freezes a value in one pass. Returns an upper bound of its encoded length, or Infinity
- * if it is not surely encodable, or can still be changed. The codec must then decide.
+ * if it is not surely encodable, or can still be changed. After Infinity, the caller must encode
+ * the value to learn whether it is valid.
  */
 export function seal(value: unknown, mayFreeze = true, depth = 0): number {
   if (typeof value === 'string')

@@ -1,21 +1,25 @@
 /**
- * Generates the ids of simulated operations, and the names of their clients. If the plan has a
- * date, ids look like a deployment's (ids.ts): large, allocated in blocks, and unordered across
- * clients.
+ * Generates the ids of simulated operations, and the names of their clients. If the plan sets
+ * `date`, ids look like those of a real deployment (ids.ts): large, allocated in blocks, and
+ * unordered across clients.
  *
- * A schedule's step records only the client's index and the operation's id. So each client takes
- * its ids from its own range, its name is derived from that range, and a new id depends only on
- * earlier ids.
+ * A run must be replayable from a list of steps, which records only each client's index and each
+ * operation's id. So each client takes its ids from its own range, its name is derived from that
+ * range, and a new id depends only on earlier ids.
  */
 
 import type { Randomness, Stream } from '../time/random.ts';
 import { CLIENT_IDS, counterOfDate, ID_STEP } from './ids.ts';
 
-/** The size of one client's range of ids. The first range holds the small ids of undated plans. */
+/**
+ * The size of one client's range of operation ids. The first range is reserved for plans without
+ * `date`, whose operations are numbered 1, 2, 3, ...
+ */
 const RANGE = ID_STEP * (1 << 22);
 const BLOCK = ID_STEP * CLIENT_IDS;
 /**
- * Client ranges start this many ms after the plan's date, so that they never overlap request ids.
+ * Ids are derived from a date. Those of clients' operations use a date this many ms after the
+ * plan's, so that they never collide with the ids that members give to requests.
  */
 const HEAD_START = 30 * 86_400_000;
 /** The chance, in ppm, that a client is replaced after an operation. Each run picks one value. */
@@ -69,7 +73,7 @@ export class ClientNumbers {
     return next % BLOCK < ID_STEP ? next + (draw(1) % 2) * BLOCK : next;
   }
 
-  /** Notes the number of an operation that has begun. */
+  /** Records the id of an operation that a client has begun, so that later ids do not repeat it. */
   onInvoke(index: number, operation: number): void {
     this.#count += 1;
     this.#highest = Math.max(this.#highest, operation);

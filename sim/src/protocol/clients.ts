@@ -34,10 +34,14 @@ export interface WorkloadClient {
   user: ProtocolClient | null;
 }
 
-/** The request rate, per second, of the clients that are added after a schedule's `heal` step. */
+/**
+ * The requests per second of the clients that test recovery. They are added when a schedule (an
+ * explicit list of steps) ends all faults with its `heal` step.
+ */
 const RATE_AFTER_SCHEDULE = 40;
 /**
- * New clients skip this many `draw.id` values, which a shrunk schedule's inputs may already use.
+ * Workloads use `draw.id` as a unique value. The clients that are added after a schedule skip this
+ * many ids, since a shrunk schedule's inputs may still contain ids from the longer original run.
  */
 const IDS_OF_SCHEDULE = 10_000;
 
@@ -73,9 +77,12 @@ export class ProtocolClients implements ClientHandlers {
   #retired = false;
   #roaming: number;
   readonly #numbers: ClientNumbers;
-  /** The highest index of a client with an operation. */
+  /** The highest index among the clients that have begun an operation. */
   #lastIndex = -1;
-  /** The first process number for new clients. Lower ones belong to the schedule's operations. */
+  /**
+   * The first process number that clients added after a schedule use in the history of operations.
+   * Lower numbers belong to the schedule's own operations.
+   */
   #firstProcess = 0;
   #skippedIds = 0;
   /**
@@ -131,7 +138,10 @@ export class ProtocolClients implements ClientHandlers {
     for (const client of this.#clients.values()) this.#idle(client);
   }
 
-  /** Adds clients for the healed end of a schedule, at least one for each member. */
+  /**
+   * Adds the clients that test recovery once a schedule's `heal` step has ended all faults. There
+   * is at least one for each member.
+   */
   addAfterSchedule(): void {
     const { members, network } = this.#world;
     const count = Math.max(4, members.length);
@@ -270,7 +280,10 @@ export class ProtocolClients implements ClientHandlers {
     world.checked({ type: 'complete', operation });
   }
 
-  /** Returns the client's next operation and its number. `invoke` must follow. */
+  /**
+   * Asks the workload for the client's next operation, and gives it an id. The caller must then
+   * start the operation with `invoke`.
+   */
   draw(client: WorkloadClient): { readonly id: number; readonly asked: ProtocolOperation } {
     client.draw.id = this.#skippedIds + this.#operations.length + 1;
     const asked = this.#next(client);

@@ -21,7 +21,7 @@ export class BrokenContract extends Error {
 export interface EffectLimits {
   readonly members: readonly string[];
   readonly types: readonly string[];
-  /** Gets each message and reply of the checked effects whose value is over the limit. */
+  /** Called for each message or reply of a step whose encoded size exceeds the limit. */
   onOversize(sent: object, bytes: number): void;
 }
 
@@ -30,7 +30,10 @@ type Persist = NonNullable<ProtocolEffects['persist']>;
 const NOTHING: ProtocolEffects = Object.freeze({});
 const PERSIST_KEYS = ['records', 'tag', 'send', 'replies'];
 
-/** Checks and freezes the effects of a step. A `persist` of the result always has `records`. */
+/**
+ * Validates and freezes what a member's `step` has returned. If the result has `persist`, then
+ * `persist.records` is always set, although the member may omit it.
+ */
 export function checkedEffects(returned: unknown, limits: EffectLimits): ProtocolEffects {
   if (returned === undefined) return NOTHING;
   assertEffects(returned);
@@ -111,7 +114,8 @@ function checkedRecords(records: unknown): object {
 }
 
 /**
- * Whether a `persist` without `records` is valid. An unknown key is probably a misplaced record.
+ * Whether a `persist` without `records` is a valid request to wait for earlier writes. It must have
+ * only known keys: any other is probably a record that was meant to go into `records`.
  */
 function onlyWaits(persist: Persist): boolean {
   const keys = Object.keys(persist ?? NOTHING);
@@ -131,7 +135,7 @@ function checkedSend(send: ProtocolEffects['send'], limits: EffectLimits): typeo
         `a message was sent to ${to}, which is not a member; use one of ${limits.members.join(', ')}`,
       );
     }
-    // The message of a broadcast is checked once.
+    // A broadcast lists the same message for several receivers, so check it only the first time.
     if (sent === undefined || message !== previous) sent = checkedMessage(message, limits);
     previous = message;
     if (sent === message) continue;

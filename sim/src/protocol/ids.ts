@@ -12,7 +12,7 @@ export const CLIENT_IDS = 256;
 
 const RESERVED_AHEAD = 1 << 14;
 const PER_MS = 64;
-/** 1 January 2026. */
+/** 1 January 2026, in ms since 1970. A counter's minimum grows with the time since then. */
 const EPOCH = 1_767_225_600_000;
 
 /**
@@ -35,7 +35,7 @@ export class IdCounter {
     this.next = Math.max(reserved, counterOfDate(date));
   }
 
-  /** Returns the first of `count` numbers above `after`. */
+  /** Allocates `count` ids that are greater than `after`, and returns the first. */
   take(count: number, after = 0): number {
     const first = Math.max(this.next, Math.floor(after / ID_STEP) + 1);
     this.next = first + count;

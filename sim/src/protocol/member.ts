@@ -252,7 +252,8 @@ export class SimProtocolMember extends Process implements MemberView {
   // --- effects
 
   /**
-   * The member's messages to itself belong to the same event, so a schedule has no step for them.
+   * Gives the member one input, and then all messages that it sends to itself as a result. This is
+   * a single event of the run, so a schedule needs no `deliver` step for those messages.
    */
   #step(input: ProtocolInput, ordinal = 0): void {
     const outbox = this.#outbox!;

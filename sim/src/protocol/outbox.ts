@@ -20,7 +20,7 @@ export interface OutboxHost {
   reply(reply: ProtocolReply): void;
   onOversizeMessage(to: string, type: string, bytes: number): void;
   onOversizeOutput(request: number, bytes: number): void;
-  /** A message to the member itself is lost, since the protocol lacks `sendsToSelf`. */
+  /** Called when a member's message to itself is dropped because `sendsToSelf` is not set. */
   onLostToSelf(type: string): void;
 }
 
@@ -30,7 +30,8 @@ interface Held {
 }
 
 /**
- * More consecutive messages to itself count as an endless loop, since they block all other input.
+ * A member that sends itself more messages than this in a row is treated as being in an endless
+ * loop, since those messages keep all other input from it.
  */
 const MAX_TO_SELF = 100_000;
 
@@ -138,7 +139,7 @@ function after<T>(held: T[] | undefined, own: readonly T[] | undefined): readonl
   return Object.freeze(held);
 }
 
-/** `concat` and iterators are slow on frozen lists. */
+/** Appends with an indexed loop, since `concat` and iterators are slow on frozen arrays. */
 function append<T>(list: T[], more: readonly T[] | undefined): void {
   for (let n = 0; more && n < more.length; n += 1) list.push(more[n]!);
 }

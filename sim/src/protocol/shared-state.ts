@@ -28,7 +28,8 @@ const runsOf = new WeakMap<object, number>();
 
 /**
  * Returns the result of `run`, with a warning if the protocol's members share state. To keep the
- * cost small, only its 1st, 2nd, 4th, 8th, ... run is checked. Other systems run as they are.
+ * cost small, only a protocol's 1st, 2nd, 4th, 8th, ... run is checked. If `own` is not a protocol,
+ * nothing is checked.
  */
 export function notingSharedState<Own extends object | undefined>(
   own: Own,
@@ -48,8 +49,8 @@ export function notingSharedState<Own extends object | undefined>(
     return lives.at(-1)!.record(budget);
   };
   const result = run({ ...own, member });
-  // Replay in reverse order, or an earlier boot could recreate the state that a later one relied
-  // on.
+  // Replay the members' boots in reverse order. Otherwise an earlier boot could recreate the shared
+  // state that a later one relied on, and the sharing would go unnoticed.
   const repeats = (): boolean => lives.reverse().every((life) => life.repeats());
   const isQuiet = (): boolean => true;
   if (withConsole(isQuiet, () => withoutAmbient(repeats, true))) return result;
@@ -58,7 +59,7 @@ export function notingSharedState<Own extends object | undefined>(
 
 interface Step {
   readonly input: ProtocolInput;
-  /** For `Persisted`: the position of the step that returned its tag. */
+  /** If the input is `Persisted`: the index of the step that started the write and gave its tag. */
   readonly tagOf: number | undefined;
   readonly digest: string;
 }

@@ -156,8 +156,9 @@ export class ProtocolSystem implements System {
   }
 
   /**
-   * How long to run after `heal`. A few more answers suffice to reveal a lost write, but a check of
-   * the final state gets as much time as in the shortest timed run.
+   * Returns how long the run continues after a schedule's `heal` step has ended all faults. A few
+   * more answers to clients suffice to reveal a lost write. If the final state is checked, the
+   * members get as much time to converge as in the shortest run without a schedule.
    */
   #afterSchedule(): Wait {
     const { world, clients } = this;

@@ -79,7 +79,8 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     this.roster = rosterOf(protocol, plan.members.length);
     this.names = this.roster.members;
     this.date = plan.date === undefined ? 0 : millisOfDate(plan.date);
-    // Clocks never show a time before the date, however far apart their offsets are.
+    // A clock's offset may be negative, so shift all clocks until none starts before the plan's
+    // date.
     const origin = this.date * 1000 - Math.min(0, ...plan.members.map(({ clock }) => clock.offset));
     this.members = plan.members.map(({ clock }, position) => {
       const time = new Clock(origin + clock.offset, clock.drift);

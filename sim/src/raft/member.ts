@@ -408,7 +408,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.replica!.request(this.clock(), requestId, request);
   }
 
-  /** Reports a partly received message, unless this member simulates the oldest version. */
+  /**
+   * Tells the replica that a peer's message has partly arrived. A member that simulates the oldest
+   * version is not told, since that version notices only whole messages.
+   */
   #onPart(replica: Replica, at: number, { message, incarnation, bytes }: Part): void {
     if ('client' in (message as object) || this.level === OLDEST_LEVEL) return;
     replica.arriving(at, incarnation, (message as MemberMessage).from, bytes);

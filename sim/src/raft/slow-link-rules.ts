@@ -26,7 +26,10 @@ const OVERHEAD = 256;
  * A write may pass from its client to a follower, from there to the leader, and on to the others.
  */
 const HOPS = 3;
-/** Round trips in which a client connects, finds the leader, opens a session and is answered. */
+/**
+ * The round trips that a client is allowed in order to connect, find the leader, open a session and
+ * get its answer.
+ */
 const ROUND_TRIPS = 20;
 
 /** An operation, with the links' backlog and total transfer time at the moment when it began. */
@@ -137,7 +140,10 @@ export class SlowLinkRules implements Observer {
     this.#phase = 'ended';
   }
 
-  /** A client's links count together, since it may send copies to several members. */
+  /**
+   * Checks that no sender has sent the payload too many times. All links of one client are added
+   * up, since it may send copies of a request to several members.
+   */
   #checkBytes(): void {
     const sent = new Map<number, number>();
     for (const link of this.#world.network.links()) {

@@ -186,7 +186,8 @@ export class RaftSystem implements System {
 
   outcomeOfError(thrown: unknown): RunOutcome {
     const outcome = outcomeOfError(thrown, (rule) => rule.startsWith('L') && rule !== 'LIN');
-    // Ask the clients for the failed operation's name: a class has one method for all commands.
+    // If a state machine class has failed, look up the operation's name in the clients' history.
+    // The stack cannot tell it, since such a class handles all commands in one method.
     const { cause } = Object(thrown) as Error;
     const operation = cause instanceof BrokenMachine ? this.clients.nameOf(cause.request) : null;
     if (operation === null || outcome.identity === undefined) return outcome;

@@ -9,7 +9,7 @@ import { withSchedule } from '../scenario/plan-schedule.ts';
 export function withFound(plan: Plan, result: RunResult): Plan {
   if (result.schedule !== undefined) return withSchedule(plan, result.schedule);
   if (plan.search === undefined || plan.schedule !== undefined) return withCalls(plan, result);
-  // This protocol cannot be searched by steps, so the run was an ordinary timed one.
+  // The plan asked for a search, but the protocol did not allow one and ran in the ordinary way.
   const { search: _, ...timed } = plan;
   return timed;
 }

@@ -29,7 +29,8 @@ const EVENTS = { withClients: 9_000, without: 2_500 };
 /** The lengths of runs vary, since some errors need a fresh cluster and others a long history. */
 const STEPS = { withClients: [100, 300, 800, 1600], without: [50, 100, 200, 400] };
 /**
- * The share of runs that end by healing all faults. All do if the protocol has an end-of-run check.
+ * The share of the short runs that end by healing all faults. If the protocol has a check of its
+ * final state, every run ends that way.
  */
 const HEALED = 0.25;
 /**
@@ -47,8 +48,8 @@ type Play = (plan: Plan, options: PlayOptions, create?: () => System) => RunResu
 const NOT_SEARCHED = 'seeds run in time and do not search by steps, since';
 
 /**
- * Returns the result, or a note that says why the protocol cannot be searched. The caller must have
- * installed the determinism traps.
+ * Runs the search and returns its result, or a note that says why the protocol cannot be searched.
+ * The caller must have installed the determinism traps.
  */
 export function searchBySteps(
   plan: Plan,
@@ -143,8 +144,8 @@ function shortRun(
       throw thrown;
     }
     const checksEnd = system!.world.rules.hasEnd || own.history !== undefined;
-    // Do not require recovery if an old client may hold a lock or the like: `heal` replaces
-    // clients.
+    // Healing replaces the clients by new ones. If an old client may still hold a lock or the like,
+    // the new ones could be blocked for ever, so the protocol is not required to recover.
     mustRecover = system!.clients.areReplaceable && system!.world.now <= MAX_OUTAGE;
     if (checksEnd || draw.chance(HEALED)) target.heal();
   };
@@ -154,7 +155,7 @@ function shortRun(
     return system;
   };
   const result = play(plan, {}, create);
-  // There is no system if the protocol's definition is wrong.
+  // `system` is unset if creating it failed because the protocol's definition is invalid.
   const schedule = (): string[] => system?.player?.performed.map(formatProtocolStep) ?? [];
   if (result.rule === RECOVERS && !mustRecover)
     return { result: { ...result, ...PASS }, schedule: () => schedule().slice(0, -1) };

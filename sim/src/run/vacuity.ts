@@ -42,7 +42,7 @@ export const EVERYTHING: Expected = {
   rules: [...RULES.map(({ definition }) => definition.id), LINEARIZABILITY.id].concat(
     LIVENESS_RULES.map(({ id }) => id),
   ),
-  // Receipts are not required, since they occur only in the few seeds with slow links.
+  // A campaign need not have sent a `Receipt` message, since only the few seeds with slow links do.
   messages: MESSAGE_TYPES.filter((type) => type !== 'Receipt'),
   sometimes: SOMETIMES,
 };

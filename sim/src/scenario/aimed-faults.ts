@@ -112,7 +112,7 @@ export interface Aim {
   readonly duration: Micros;
   /** The number of members. */
   readonly size: number;
-  /** Whether this seed uses the faults of `addStaleLeaders`. */
+  /** Whether this seed tries to make a replaced leader believe that it still leads. */
   readonly hasStaleLeaders: boolean;
 }
 
@@ -174,8 +174,8 @@ class AimedFaults {
   addTakeovers(): void {
     const { protocol, scale } = this.#aim;
     const triggers = this.#few(triggersOf(protocol)).slice(0, 2);
-    // A reply to a client reveals the leader, and acknowledges data that the next leader could
-    // lose.
+    // Also strike right after a member replies to a client. That member is probably the leader, and
+    // has just acknowledged data that its successor could lose.
     if (protocol.workload) triggers.push({ sent: 'ClientReply' }, { sent: 'ClientReply' });
     if (triggers.length === 0) return;
     const strikes = this.#fewAllowed(TAKEOVERS);
@@ -203,9 +203,10 @@ class AimedFaults {
   }
 
   /**
-   * Leases fail when a member believes that it is in charge after another has taken over. Both
-   * sequences bring that about, and then keep the news from it for a while. Two leaders overlap
-   * only briefly, so the clients send a burst of requests at that time.
+   * Leases fail when a member believes that it is in charge after another has taken over. Each of
+   * the two sequences of faults below brings that about, and keeps the old leader from hearing of
+   * the new one for a while. Two leaders overlap only briefly, so the clients send a burst of
+   * requests at that time.
    */
   addStaleLeaders(): void {
     const { size, scale, duration, protocol } = this.#aim;
@@ -248,8 +249,8 @@ class AimedFaults {
   }
 
   /**
-   * Cuts links for long, so that decisions rest on a bare quorum. One member that loses its state
-   * is then enough to break safety.
+   * Cuts links for long periods, so that decisions are made by the smallest possible quorum. If
+   * just one of its members then forgets its state, a safety rule can break.
    */
   addLongCuts(): void {
     const cuts = this.#fewAllowed([() => [partition('random-pair', {})]]);

@@ -84,7 +84,8 @@ function deepCopy(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(deepCopy);
   if (!isBranch(value)) return value;
   const branch: Branch = {};
-  // Do not copy `calls`: they are never pruned, and copying would mishandle a `__proto__` key.
+  // Share the list `calls` instead of copying it. Nothing is ever removed from it, and this copy
+  // would mishandle a `__proto__` key in a call's input.
   for (const [key, one] of Object.entries(value))
     if (one !== undefined) branch[key] = key === 'calls' ? one : deepCopy(one);
   return branch;

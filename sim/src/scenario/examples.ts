@@ -1,4 +1,6 @@
-/** Gives each problem of a scenario an example that is valid, and close to what was written. */
+/**
+ * Builds the example for each error in a scenario file: valid YAML, close to what the user wrote.
+ */
 import type { ZodType } from 'zod';
 import { takesDuration } from './expand-faults.ts';
 import { isStep, keysOfFaults, kindNamed } from './fault-line.ts';
@@ -24,7 +26,8 @@ export function flow(value: unknown): string {
 export const WHOLE_EXAMPLE = flow({ name: 'failover', workload: { for: '3s' }, faults: [CRASH] });
 
 /**
- * Example values for the keys at which a generic sample would be invalid, and for keys below them.
+ * Example values for the scenario keys for which nothing in SAMPLES would be valid. An error in a
+ * nested key gets the example of the key above it.
  */
 const VALUES: Readonly<Fields> = {
   name: 'failover',
@@ -90,8 +93,8 @@ function sampleOf(field: ZodType): unknown {
 }
 
 /**
- * Builds the example. `members` is given for a user's system, where `leader` may be no valid
- * target.
+ * Builds the example for one error. For a user's system, `members` gives the names to use as
+ * targets of faults, since that system may have no `leader`.
  */
 export function exampleFor(
   { path, suggestion }: Problem,
@@ -111,7 +114,7 @@ export function exampleFor(
   return `${top}: ${flow(valueAt(fieldOf(scenarioSchema, top)!, top, keys.slice(1)))}`;
 }
 
-/** A queue is valid only together with a bandwidth. */
+/** The example for `queueBytes` includes `bandwidth`, since it is invalid without one. */
 const QUEUE = { bandwidth: '8Mbit/s', queueBytes: 65_536 };
 
 /**

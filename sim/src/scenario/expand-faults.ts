@@ -1,7 +1,7 @@
 /**
- * Turns the written lines of `faults:` into single faults with fixed times. This is the only place
- * that knows repetition, ranges, lists of targets, and the steps `heal` and `restart`; a plan has
- * none of them.
+ * Expands the lines of a scenario's `faults:` into single faults with fixed times. Only this file
+ * handles repetition, time ranges, lists of targets, and `heal` and `restart` lines; the resulting
+ * plan has none of them.
  */
 import { faultNamed } from '../faults/index.ts';
 import { MEMBER_NAME } from '../faults/target.ts';
@@ -15,7 +15,7 @@ import type { Problem } from './problems.ts';
 import type { Scenario } from './schema.ts';
 import { lineageOf } from './variation.ts';
 
-/** Repetition and lists may add this many faults to the written ones. */
+/** The most faults that expanding `every` and lists of targets may add to a scenario. */
 export const MAX_ADDED = 1_000;
 /** The downtime in µs when a `restart` line names a member that no earlier line has crashed. */
 const DOWNTIME = 100_000;
@@ -27,7 +27,7 @@ type Choose = (range: Range, position: number, purpose: string) => number;
 
 export interface Expansion {
   readonly faults: readonly FaultLine[];
-  /** For each fault, the position of its line. */
+  /** For each fault, the index of the line in `faults:` that it came from. */
   readonly positions: readonly number[];
   readonly problems: readonly Problem[];
 }
@@ -74,8 +74,9 @@ export function withDrawnTimes(given: Scenario, seed: string): Scenario {
       return unit * draw.between(purpose, least / unit, most / unit);
     },
   );
-  // Number the faults as in the expansion with the most repeats. A fault then has the same id under
-  // every seed, which a campaign needs in order to count it.
+  // How often a line repeats can vary by seed, so number the faults as if every line repeated as
+  // often as it can. A fault then has the same id under every seed, which a campaign needs in order
+  // to count how often it struck.
   const earliest = expand(ranged, scenario.workload.for ?? DEFAULTS.duration, ([least]) => least);
   const numbered = faults.map((fault, index) => {
     const position = positions[index]!;
@@ -96,7 +97,7 @@ export function writtenFaultsOf(scenario: Scenario, { seed, faults }: Plan): rea
   return written.map((one) => ({ ...one, at: times.get(one.id) ?? one.at }));
 }
 
-/** `end` is the end of the run. */
+/** Expands the lines into single faults, for a run that ends at the time `end`. */
 function expand(written: readonly WrittenLine[], end: number, choose: Choose): Expansion {
   const lines = written.map((line) => asCrash(line, written));
   const all: Expanded[] = [];

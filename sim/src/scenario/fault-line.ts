@@ -46,14 +46,14 @@ export const triggerSchema = z
     'a trigger needs exactly one of reached, sent and received',
   );
 
-/** A line as it is written, which expand-faults.ts turns into single faults. */
+/** One line of a scenario's `faults:`, before expand-faults.ts expands it into single faults. */
 export interface WrittenLine extends Pick<FaultLine, 'id' | 'trigger'> {
   readonly at: Range;
   readonly duration: Range;
   readonly every?: Range | undefined;
   readonly until?: number | undefined;
   readonly times?: number | undefined;
-  /** The name of a fault or of a step. */
+  /** The name of a fault, or `heal` or `restart`, which end earlier faults. */
   readonly fault: string;
   /**
    * One set of parameters for each target. A parameter given as a range has its lower bound here.
@@ -154,7 +154,10 @@ function readTiming(
   return { id, at, duration, every, until, times, ...(trigger && { trigger }) };
 }
 
-/** Returns the durations that are given as ranges, and leaves their least value in `parameters`. */
+/**
+ * Returns the parameters that are given as ranges, such as `1s..3s`, and replaces each of them in
+ * `parameters` by its lower bound.
+ */
 function takeRanges(
   parameters: Record<string, unknown>,
   { schema }: Kind,
@@ -193,7 +196,10 @@ type Context = z.core.$RefinementCtx;
 const isParameter = (line: Record<string, unknown>, fault: string, key: string): boolean =>
   keysOf(kindNamed(fault)!.schema).includes(key) && !Object.hasOwn(Object(line[fault]), key);
 
-/** Returns the keys of a line that name a fault, or else a step. A valid line has one. */
+/**
+ * Returns the keys of a `faults:` line that name a fault or, if none does, its keys `heal` and
+ * `restart`. A valid line gives exactly one.
+ */
 export function keysOfFaults(line: Record<string, unknown>): string[] {
   const keys = Object.keys(line).filter((key) => kindNamed(key) !== null);
   const candidates = keys.every(isStep) ? keys : keys.filter((key) => !isStep(key));
@@ -203,7 +209,7 @@ export function keysOfFaults(line: Record<string, unknown>): string[] {
   );
 }
 
-/** Other tools have these names for faults and steps. */
+/** Maps names that users may know from other tools, such as `kill`, to ours, such as `crash`. */
 const OTHER_NAMES: ReadonlyMap<string, string> = new Map(
   Object.entries({
     crash: ['kill', 'stop', 'down'],
@@ -254,7 +260,8 @@ function gather(line: Record<string, unknown>, name: string, kind: Kind) {
   const shared: Record<string, unknown> = {};
   const parameters: Record<string, unknown> = {};
   const paths = new Map<string, PropertyKey[]>();
-  // Some faults have a parameter `times` or `from` of their own.
+  // `times` and `from` usually say how often and from when a line repeats. But some faults have
+  // parameters with these names, so work out which is meant.
   const isOwnTimes = !('every' in line) && keysOf(kind.schema).includes('times');
   const isStart = !('at' in line) && typeof line.from === 'string' && /^\d/.test(line.from);
   for (const [key, value] of Object.entries(line)) {

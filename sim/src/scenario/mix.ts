@@ -19,9 +19,10 @@ type Workload = Scenario['workload'];
 const STORE = Object.keys(storeMixSchema.shape);
 
 /**
- * Moves the weights of a user's operations from `mix` to `operations`. `written` are the keys of
- * `mix`. A mix that uses only the built-in store's names is moved only if the user's system has all
- * of them, since scenarios for the store also run on other machines.
+ * Moves the weights in a scenario's `mix` to `operations` if they refer to a user's system, and not
+ * to the built-in key-value store. `written` lists the keys of `mix`. If all of them are also
+ * operations of the built-in store, they are moved only if the user's system has every one, since
+ * scenarios written for that store may be run on any machine.
  */
 export function withOwnOperations(
   given: Workload,

@@ -1,6 +1,7 @@
 /**
- * Gives a few seeds of protocols and programs slow links: for the whole run, or as a fault. These
- * draws use their own random stream, so the other parts of a plan do not depend on them.
+ * When a protocol or programs are tested, limits the bandwidth in a few seeds, either for the whole
+ * run or as a temporary fault. These choices use their own random stream, so the other parts of a
+ * plan do not depend on them.
  */
 import type { FaultPlan, NetworkKnobs, Plan } from '../plan/plan.ts';
 import type { Draw } from '../time/random.ts';
@@ -15,9 +16,15 @@ export interface Bandwidths {
   readonly queueBytes: readonly number[];
 }
 
-/** The share of the seeds, in ppm, with slow links for the whole run, and likewise as a fault. */
+/**
+ * The share of the seeds, in ppm, whose links are slow for the whole run. The same share gets slow
+ * links as a temporary fault.
+ */
 const SHARE = 30_000;
-/** The largest `capacity`, which keeps a long queue from losing messages. */
+/**
+ * The largest allowed `network.capacity` (messages in transit per link). It is used for systems
+ * that do not tolerate loss, so that a slow link's backlog is not dropped.
+ */
 const MAX_CAPACITY = 10_000;
 
 interface SlowLinkOptions {

@@ -38,7 +38,8 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
 
   const onDisk = !own && isDrawn('cluster') && switches.has('state-on-disk');
   const state = scenario.cluster.state ?? (onDisk ? 'mixed' : 'memory');
-  // Skip member discovery in a search by steps, since it would use up the few steps of a run.
+  // In an `unbound` cluster, the first leader must bind each member's id to its disk. That would
+  // use up the few steps of a search's short runs, so it is not drawn with `search: steps`.
   const mayBeUnbound = isDrawn('cluster') && scenario.search !== 'steps';
   const unbound = scenario.cluster.unbound ?? (mayBeUnbound && switches.has('unbound'));
   const turn = scenario.cluster.turn ?? (isDrawn('raft') ? drawTurn(draw, switches) : 0);
@@ -110,7 +111,8 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
     expect: scenario.expect,
   };
 
-  // A search by steps gets no timed fault situations and no final drill.
+  // A search picks its own faults. So it gets neither the prepared sequences of faults
+  // (situations.ts) nor the drill, the final phase in which every valid request must succeed.
   if (scenario.search === 'steps') return plan;
 
   const { drill: isNeeded, ...whole } = leavesAllToSeed(scenario)

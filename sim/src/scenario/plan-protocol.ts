@@ -34,10 +34,16 @@ const BANDWIDTHS = {
   queueBytes: [256, 4096, 65_536],
 };
 
-/** The share of the default swarm's seeds that search by steps, in ppm. */
+/**
+ * With `swarm: all`, this share of the seeds (in ppm) runs as a search over many short runs
+ * (`search: steps`), and the others as one run in simulated time.
+ */
 const SEARCHING = 500_000;
 
-/** Chosen to expose overflow bugs: as a timestamp in ms, this date is negative in 32 bits. */
+/**
+ * The day on which clocks start in scenarios with `swarm`. It is chosen to expose overflow bugs:
+ * its timestamp in ms is negative when truncated to 32 bits.
+ */
 const SWARM_DATE = '2027-01-01';
 
 export function planProtocol(scenario: Scenario, seed: string, protocol: Protocol): Plan {
@@ -78,10 +84,12 @@ function planInTime(named: Scenario, seed: string, protocol: Protocol): Plan {
     'scale',
     protocol.workload || draw.chance('long', 350_000) ? SCALES : SHORT_SCALES,
   );
-  // A protocol that bounds the drift of its clocks probably has leases.
+  // A protocol that bounds the drift of its clocks probably has leases, so more of its seeds try to
+  // make a replaced leader believe that it still leads.
   const staleShare = protocol.clockDriftBound === undefined ? 200_000 : 450_000;
   const hasStaleLeaders = voters >= 3 && draw.chance('stale leaders', staleShare);
-  // Each attempt to make a leader stale takes as long as five outages.
+  // The run's length is measured in typical outages. Double it if the seed tries to produce stale
+  // leaders, since each attempt takes as long as five outages.
   const outages = isAimed ? draw.between('outages', 10, 20) * (hasStaleLeaders ? 2 : 1) : 0;
   const length = isAimed
     ? Math.min(20_000_000, scale * outages)

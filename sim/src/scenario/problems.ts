@@ -13,7 +13,10 @@ export interface Problem {
   readonly message: string;
   /** The word that was probably meant; null if none is near. */
   readonly suggestion: string | null;
-  /** Valid YAML for the top-level key of `path`, or for a whole scenario. */
+  /**
+   * An example of valid YAML to show with the error: for the top-level key of `path`, or for a
+   * whole scenario.
+   */
   readonly example?: string;
 }
 

@@ -26,7 +26,7 @@ export function readScenario(
 ): ScenarioResult {
   const read = readParts(value, members, operations);
   if (read.ok) return read;
-  // A line that stands for several faults would have the same problem several times.
+  // Remove duplicates: a line that expands to several faults reports its error once for each.
   const distinct = new Map<string, Problem>();
   for (const problem of read.problems) {
     const key = `${formatPath(problem.path)} ${problem.message.replace(/[\d.]+ s\b/g, '')}`;

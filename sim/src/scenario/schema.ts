@@ -188,7 +188,10 @@ const workloadSchema = z.strictObject({
    * The mix may also name the operations of a user's system, which mix.ts moves to `operations`.
    */
   mix: storeMixSchema.catchall(weight).optional(),
-  /** The weights of a user's operations, even if the built-in store has the same names. */
+  /**
+   * The weights of the operations of a user's system. Unlike in `mix`, a name such as `get` is
+   * never taken for an operation of the built-in key-value store.
+   */
   operations: z.record(z.string(), weight).optional(),
   reads: z
     .strictObject({
@@ -270,7 +273,10 @@ const callSchema = z.union(
   { error: 'expected { f, input, caller }, { effect, result }, { wait: ms } or { upgrade: true }' },
 );
 
-/** A deployment derives its ids from the time since 2026, which works for 69 years. */
+/**
+ * Dates are limited because request ids are derived from the time since 2026 (protocol/ids.ts),
+ * which works for only 69 years.
+ */
 const EXPECTED_DATE = 'expected a day from 2026 to 2089, such as 2027-01-01';
 
 export const scenarioSchema = z.strictObject({
@@ -298,8 +304,9 @@ export const scenarioSchema = z.strictObject({
   /** Replaces time, faults and workload by single steps. */
   schedule: z.array(z.string()).max(100_000).optional(),
   /**
-   * Whether a seed is a search by steps or a timed run. Default: `time`. For a protocol whose
-   * scenario has only `swarm: all`, each seed chooses.
+   * How each seed runs. `time` (the default) is one run in simulated time. `steps` is a search over
+   * many short runs, which picks each delivery, tick and crash. For a protocol whose scenario has
+   * only `swarm: all`, each seed picks one of the two.
    */
   search: z.enum(['steps', 'time']).optional(),
   /** The day on which clocks start (see Plan.date). Scenarios with `swarm` get a default. */
@@ -341,7 +348,7 @@ export const scenarioSchema = z.strictObject({
   blackBox: z.boolean().optional(),
   /** For a user's machine (see Plan). Default: `sampled` with `swarm: machine`, or else `all`. */
   checks: z.enum(['all', 'sampled']).optional(),
-  /** Audits stores and caches after every change (see Plan). */
+  /** Checks the members' stores and caches after every change, and not only at intervals. */
   audits: z.literal('all').optional(),
   /** Checks afterwards that a healed majority works again. */
   liveness: z.boolean().default(true),
@@ -392,6 +399,9 @@ export type Scenario = Omit<z.output<typeof scenarioSchema>, 'faults' | 'workloa
   };
   /** The faults after expanding repeats and lists, with every range at its lower bound. */
   readonly faults: readonly FaultLine[];
-  /** @internal The written lines, if they have ranges from which a seed draws. */
+  /**
+   * @internal The unexpanded lines of `faults:`. They are kept only if some have a range such as
+   * `1s..3s`, from which each seed draws its own value.
+   */
   readonly ranged?: readonly WrittenLine[];
 };

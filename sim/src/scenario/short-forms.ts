@@ -1,4 +1,7 @@
-/** Reads the short forms of a partition, and fills in its group `others`. */
+/**
+ * Expands the shorthands for a partition in scenario files, such as `isolate: n1`, and replaces the
+ * word `others` by the members that no group names.
+ */
 import { MEMBER_NAME, TARGET_WORDS } from '../faults/target.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
 
@@ -19,7 +22,10 @@ export function partitionOf(value: unknown): Record<string, unknown> {
   return side.length === 1 ? { around: side[0] } : { groups: [side, [OTHERS]] };
 }
 
-/** Replaces `others` in partitions by member names. With a trigger, that happens during the run. */
+/**
+ * Replaces `others` in partitions by member names. A partition with a `trigger` is skipped, since
+ * its members are resolved during the run.
+ */
 export function withOthersNamed(plan: Plan): Plan {
   const groupsOf = ({ fault, trigger, parameters }: FaultPlan): string[][] =>
     (fault === 'partition' && trigger === undefined && (parameters.groups as string[][])) || [];

@@ -41,7 +41,7 @@ export function atADistance(plan: Plan, draw: Draw): Plan {
       rate: 3,
       largeValues,
       sticky: forwardProposals ? 500_000 : 0,
-      // This is the default of `timeouts.silence`.
+      // Use the same timeout as a real client does by default (`timeouts.silence`).
       timeout: SECOND,
       retries: 300,
     },

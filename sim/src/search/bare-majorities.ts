@@ -13,7 +13,7 @@ import type { SentMessage } from './target.ts';
 type Cause = 'tick' | 'request' | 'reboot' | 'missed messages' | 'old message' | 'disturbance';
 
 interface Suspended {
-  /** The member at which the exchange began. */
+  /** The member whose tick, request or other trigger began this exchange of messages. */
   readonly member: number;
   readonly cause: Cause;
   readonly messages: readonly SentMessage[];
@@ -27,7 +27,10 @@ const MAX_STEPS_OF_EXCHANGE = 60;
 const MAX_SUSPENDED = 2;
 /** Undelivered messages are kept from this many recent exchanges, to be delivered late. */
 const MAX_MISSED = 4;
-/** How many ticks to give a member before it must have acted, since some protocols count ticks. */
+/**
+ * How many ticks in a row a member gets at most, to make it act. One may not be enough, since some
+ * protocols time out only after counting several.
+ */
 const MAX_SILENT_TICKS = 8;
 
 export const bareMajorities: Strategy = (moves) => {
@@ -47,12 +50,18 @@ function drawSettings({ draw, target }: Moves) {
       ...times(crashes > 0 ? draw.pick([0, 1, 3]) : 0, 'reboot'),
       ...times(draw.pick([0, 0, 1]), 'disturbance'),
     ],
-    /** The probability of a suspension after a step that sends something, and after any other. */
+    /**
+     * The probability that an exchange of messages is suspended after a step that sends something.
+     * `silentSuspensions` is the same for a step that sends nothing.
+     */
     suspensions: draw.pick([0.2, 0.35, 0.5]),
     silentSuspensions: draw.pick([0, 0, 0.1]),
-    /** Multiplies both probabilities while another exchange is suspended, and just afterwards. */
+    /**
+     * A factor on the two probabilities above. It applies while another exchange is suspended, and
+     * just afterwards.
+     */
     nesting: draw.pick([0, 0, 0, 0.2, 1]),
-    /** The probability that a suspension reboots a member. */
+    /** The probability that a member is rebooted when an exchange of messages is suspended. */
     crashes,
     /** The probability that a member reboots in place of completing a write. */
     lostWrites: crashes > 0 ? draw.pick([0, 0.03, 0.1]) : 0,
@@ -62,7 +71,10 @@ function drawSettings({ draw, target }: Moves) {
     maxWait: draw.pick([1, 2, 4]),
     /** The probability that a broadcast goes to a new majority in the middle of an exchange. */
     regroups: draw.pick([0.1, 0.5, 0.7, 0.7]),
-    /** The probability that a group is one short of a majority, to test membership changes. */
+    /**
+     * The probability that messages are delivered within a group that is one member short of a
+     * majority. Such a group may be a quorum after a membership change.
+     */
     shortGroups: draw.pick([0, 0.1, 0.5]),
     /** The probability that the next exchange begins at the member that took the last step. */
     stays: draw.pick([0, 0, 0.5]),
@@ -75,7 +87,7 @@ function drawSettings({ draw, target }: Moves) {
     followUps: draw.pick([0, 0.5, 0.9]),
     /** The probability of a request right after a notable event, such as winning an election. */
     requestsAtMoment: draw.pick([0, 0.3, 0.8]),
-    /** The most requests at once. */
+    /** The most client requests that are sent in one burst. */
     burst: draw.pick([1, 1, 1, 4]),
   };
 }
@@ -126,7 +138,8 @@ class BareMajorities {
     const cause = isRival ? latest.cause : draw.pick(this.#settings.causes);
     if (cause === 'missed messages') this.#resumeMissed();
     else this.#begin(cause, latest !== undefined && draw.chance(0.8) ? latest.avoided : 0);
-    // An exchange that sent nothing counts a quarter, so that even an idle cluster ends the wait.
+    // Count down to resuming the suspended exchange. An exchange that sent nothing still counts a
+    // quarter, so that the countdown ends even in an idle cluster.
     if (latest !== undefined) latest.waitsFor -= moves.lastSentAt > before ? 1 : 0.25;
   }
 
@@ -183,7 +196,10 @@ class BareMajorities {
     this.#runExchange(member);
   }
 
-  /** Runs one exchange. Returns true if it ran to its end without a notable event (`isMoment`). */
+  /**
+   * Delivers the messages that `first` has sent, and those that they cause. Returns true if that
+   * ran to its end without a notable event, such as an election.
+   */
   #runExchange(first: number, isRequest = false): boolean {
     const moves = this.#moves;
     const { target, draw } = moves;
@@ -239,8 +255,8 @@ class BareMajorities {
   }
 
   /**
-   * Completes a write, or crashes the writer. Writes that can tear are rare, so they crash more
-   * often.
+   * Completes a member's pending write, or sometimes crashes the member instead. A crash is more
+   * likely if it could tear the write, since such writes are rare.
    */
   #write(writer: number): void {
     const moves = this.#moves;
@@ -250,7 +266,8 @@ class BareMajorities {
       moves.reboot(writer);
       this.#affected = writer;
     }
-    // Persist in either case, since the protocol's fault assumptions may have prevented the reboot.
+    // Complete the write even after `reboot`, which does nothing if the protocol excludes that
+    // crash.
     moves.persist(writer);
   }
 
@@ -280,8 +297,8 @@ class BareMajorities {
   }
 
   /**
-   * Picks a new group: `given`, filled up to a majority of each role, preferably not from
-   * `avoided`.
+   * Picks the members among which messages are delivered next: those in `given`, and enough others
+   * for a majority of each role. Members in `avoided` are picked last.
    */
   #regroup(given: MemberSet, avoided: MemberSet = 0): void {
     const { draw } = this.#moves;

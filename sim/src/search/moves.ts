@@ -10,7 +10,10 @@ export const EVERYONE: MemberSet = -1;
 
 export const has = (set: MemberSet, member: number): boolean => ((set >> member) & 1) === 1;
 
-/** Returns a function that makes one move. Each run draws its own probabilities. */
+/**
+ * A way to choose a run's steps. It is called once per run, draws its probabilities for that run,
+ * and returns a function that takes the next action (a move) each time it is called.
+ */
 export type Strategy = (moves: Moves) => () => void;
 
 export class Moves {
@@ -69,7 +72,7 @@ export class Moves {
     return set;
   }
 
-  /** Prefers a member that accepts requests. */
+  /** Picks a random member, preferably one that is likely to accept requests, such as a leader. */
   anyServer(): number {
     const servers = this.target.servers();
     return servers.length > 0 && this.draw.chance(this.#preference)
@@ -130,7 +133,8 @@ export class Moves {
 
   /**
    * Delivers earlier messages to a member, late or again. A rare type is as likely as a common one.
-   * Several may arrive together, since a mistake often needs a quorum of old answers.
+   * Several may arrive together, since many bugs show only if a whole quorum of stale replies
+   * arrives.
    */
   deliverOld(member: number): void {
     const { draw, target } = this;

@@ -34,7 +34,7 @@ function drawSettings({ draw, target }: Moves) {
   const cuts = CUTS.filter(() => draw.chance(0.4));
   return {
     cuts: cuts.length > 0 ? cuts : [draw.pick(CUTS)],
-    /** The probability that a new kind of step ends the phase. */
+    /** The probability that a phase ends when a kind of step occurs in it for the first time. */
     ends: draw.pick([0.04, 0.08, 0.15, 0.3]),
     /** If true, the same kinds of steps end the phases throughout the run. */
     isAimed: draw.chance(0.5),
@@ -173,7 +173,7 @@ class Phases {
     }
   }
 
-  /** Returns the members on the smaller side of the cut. */
+  /** Chooses which links the next phase blocks, and returns the members on the smaller side. */
   #cutLinks(last: number): MemberSet {
     const moves = this.#moves;
     const { draw } = moves;

@@ -1,6 +1,6 @@
 /**
- * Rounds with partitions: a message arrives in the round after it was sent, or never. A partition
- * lasts for some rounds, and is then replaced by another.
+ * A search strategy that runs in rounds: a message arrives in the round after it was sent, or
+ * never. A network partition lasts for some rounds, and is then replaced by another.
  */
 
 import { has, type MemberSet, type Strategy } from './moves.ts';

@@ -23,10 +23,16 @@ const STRATEGIES: readonly Strategy[] = [
   bareMajorities,
 ];
 
-/** Bounds the attempts, since on an idle system a move may cause no step at all. */
+/**
+ * Limits how often a strategy is called per wanted step, since on an idle system a call may cause
+ * no step at all.
+ */
 const MAX_MOVES_PER_STEP = 4;
 
-/** Without clients, end the run after this many steps with no message: it has probably decided. */
+/**
+ * A run without clients ends after this many steps in which no message was sent, since the protocol
+ * has then probably reached its decision.
+ */
 const MAX_SILENT_STEPS = 40;
 
 /** Takes about `length` steps on a target whose members have started. */

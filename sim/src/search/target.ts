@@ -37,7 +37,9 @@ export interface SearchTarget<Message extends SentMessage = SentMessage> {
   isWriting(member: number): boolean;
   /** Whether a crash could now keep only a part of one write. */
   mayTear?(member: number): boolean;
-  /** The true time of the member's next tick, or Infinity. */
+  /**
+   * When the member's next tick is due, in simulated time and not by its own clock, or Infinity.
+   */
   dueAt(member: number): number;
   /** The members that probably accept requests, such as an old and a new leader. */
   servers(): readonly number[];

@@ -193,7 +193,10 @@ export function knobEdits(plan: Plan): Edit[] {
   ];
 }
 
-/** Edits that remove or raise the limits of links, for the whole run and in each fault. */
+/**
+ * Returns the simplifications to try that remove or raise `bandwidth` and `queueBytes`, both in the
+ * plan's network and in each fault.
+ */
 function bandwidthEdits({ network, faults }: Plan): Edit[] {
   type Limits = Pick<Plan['network'], 'bandwidth' | 'queueBytes'>;
   const changes = [

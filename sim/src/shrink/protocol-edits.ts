@@ -44,8 +44,8 @@ export function renumbered(steps: Steps): Steps {
     return new Map(used.sort((one, other) => one - other).map((value, rank) => [value, rank]));
   };
   const [operations, clients] = [ranksOf('operation'), ranksOf('client')];
-  // Keep client numbers if the run ends with `heal`. Inputs may contain the old numbers, which must
-  // not collide with those of the clients that `heal` adds.
+  // Do not renumber the clients if the last step is `heal`, which adds new clients. Operations'
+  // inputs may contain the old numbers, and a new client must not get one of those.
   const keepsClients = steps.at(-1)?.step === 'heal';
   return steps.map((step) =>
     'operation' in step

@@ -28,7 +28,7 @@ export interface Failure {
 export interface FailingRun {
   readonly events: number;
   readonly simulatedMicros: number;
-  /** @internal The sub-id of the check that failed. */
+  /** @internal The id of the failed check within its rule, such as `S22.read-back`. */
   readonly check?: string;
   /** @internal True if the rule is about a member's store. */
   readonly isAboutStore?: true;

@@ -172,7 +172,8 @@ export function shrinkPlan(
 
   const soonerSeeds = (): boolean => otherSeeds(SEEDS, FEW_EVENTS) && cut();
 
-  // Audit after every change, since periodic audits could miss the failure in a smaller run.
+  // This failure was found by a check that normally runs only at intervals, and so could miss it in
+  // a shorter run. While shrinking, run that check after every change.
   if (SAMPLED_AUDITS.includes(first.check ?? '')) {
     const audited: Plan = { ...best, audits: 'all' };
     const found = sameFailure(audited, first.events);

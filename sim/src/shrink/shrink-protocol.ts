@@ -50,7 +50,8 @@ export function shrinkProtocol(
       if (!recorded.every(hasText)) return null;
       return new Search(protocol, failure, budget, idle, recorded).shrink();
     };
-    // Prefer explicit steps. `heal` hides many steps, so keep it only if the failure needs it.
+    // First try to list every step of the run's fault-free end, so that those can be shrunk too.
+    // Only if that fails, keep the single step `heal`, which stands for all of them.
     return shrink(false) ?? shrink(true);
   } finally {
     removeTraps();
@@ -145,10 +146,13 @@ class Search {
     [100_000, 1_000].some((unit) => this.#take(rounded(unit), this.#plan, 0));
   }
 
-  /** Most failures need neither a real date nor the large numbers of a deployment. */
+  /**
+   * Tries to number the operations from 1 and to remove the plan's `date`. Most failures do not
+   * depend on large ids or timestamps, and are easier to read without them.
+   */
   #simplifyIds(): void {
-    // Renumbering changes no operation, so turn off `#isPossible`'s check, which uses the old
-    // numbers.
+    // `#isPossible` looks operations up by their old ids, so turn that check off. It is not needed,
+    // since renumbering leaves the operations themselves unchanged.
     this.#operations = null;
     this.#take(renumbered(this.#steps), this.#plan, 0);
     const { date, ...undated } = this.#plan;

@@ -13,7 +13,10 @@ const FAULT_AT = 600_000;
 const FAULT_LENGTH = 200_000;
 const DURATION = 1_300_000;
 
-/** Keeps three members and the last fault. Returns null if the plan has no fault. */
+/**
+ * Returns a short variant of the plan, with three members, slow disks and only its last fault.
+ * Returns null if the plan has no fault.
+ */
 export function onSlowDisks(plan: Plan): Plan | null {
   const last = plan.faults.at(-1);
   if (last === undefined) return null;

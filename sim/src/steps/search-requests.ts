@@ -17,7 +17,7 @@ const CLIENTS = 3;
 const RECENT = 4;
 
 export class SearchRequests {
-  /** The number of members that this run needs outside the first configuration. */
+  /** How many spare members this run needs, which membership changes can add to the cluster. */
   readonly newMembers: number;
   readonly #system: StepsSystem;
   readonly #draw: StreamDraw;

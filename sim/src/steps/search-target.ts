@@ -1,6 +1,7 @@
 /**
- * A Raft cluster as the target of a search. Each move becomes steps of a schedule, which the
- * schedule's own system executes. So a search and its replay cannot differ in what a step means.
+ * Lets the search (sim/src/search) drive a Raft cluster. Each action that the search picks is
+ * turned into steps of a schedule, and executed by the same code that replays schedules. So a
+ * replay does exactly what the search did.
  */
 
 import type { MemberMessage } from 'seedraft/replica';
@@ -84,7 +85,8 @@ export class ClusterTarget implements SearchTarget<Message> {
     if (!this.isRunning(message.to)) return;
     const { name: type, ordinal } = message;
     const [from, to] = [this.#nameOf(message.from), this.#nameOf(message.to)];
-    // The message stays in flight, since the search may ask for it again.
+    // Execute the step as `duplicate`, which leaves the message in transit, since the search may
+    // deliver it again. In the recorded schedule, only its last delivery is a `deliver`.
     const delivery = { step: 'duplicate' as 'deliver' | 'duplicate', from, to, type, ordinal };
     if (message.delivery !== null) message.delivery.step = 'duplicate';
     message.delivery = delivery;
@@ -142,7 +144,10 @@ export class ClusterTarget implements SearchTarget<Message> {
     this.sent.push({ from: from - 1, to: to - 1, type, name, ordinal, delivery: null });
   }
 
-  /** Takes a member's step at the true time, and notes its kind. */
+  /**
+   * Advances a member's clock to the current time and executes its step. Records what kind of step
+   * it was, by which the search recognises similar ones.
+   */
   #take(position: number, step: ScheduleStep, input: string = step.step): void {
     const member = this.#members[position]!;
     const shows = this.#clocks[position]!.millis(this.#now);

@@ -39,7 +39,10 @@ export class StepsSystem implements System {
   /** Number of executed steps. */
   #taken = 0;
 
-  /** `plan` must have a schedule. A search passes `choose`, which takes steps of its own. */
+  /**
+   * `plan` must have a schedule (a list of steps). A search also passes `choose`, a callback that
+   * picks and executes steps while the run is in progress.
+   */
   constructor(plan: Plan, { record, rules, machine }: PlayOptions, choose?: () => void) {
     this.#choose = choose;
     this.world = new ScheduleWorld({

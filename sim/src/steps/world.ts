@@ -256,7 +256,7 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     return isDone;
   }
 
-  /** Whether `persisted` would have an effect. */
+  /** Whether the member has a pending disk operation for a `persisted` step to complete. */
   hasDiskWork({ id, epoch }: SimMember): boolean {
     return this.#diskActions.get(id)?.at(-1)?.epoch === epoch;
   }

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { duration } from './units.ts';
 
-/** The least and the most microseconds. They are equal for a single duration. */
+/** The lower and upper bound in microseconds. They are equal for a single duration. */
 export type Range = readonly [least: number, most: number];
 
 export const RANGE_FORM = /^(\d+(?:\.\d+)?)(us|ms|s|m|h)? *\.\. *(\d+(?:\.\d+)?)(us|ms|s|m|h)$/;
@@ -13,7 +13,7 @@ export const isRange = (written: unknown): written is string =>
 const EXPECTED = 'expected a range of durations with their units, such as 1s..3s';
 const single = duration();
 
-/** Accepts only a range. */
+/** A schema that accepts a range such as `1s..3s`, but not a single duration. */
 export function range() {
   return z
     .string()
@@ -32,7 +32,10 @@ export function range() {
     });
 }
 
-/** Accepts a duration or a range, and reports only the problem of the form that was meant. */
+/**
+ * A schema that accepts a duration or a range. For invalid text, it reports only the error of the
+ * form that the text resembles.
+ */
 export function durationOrRange() {
   const several = range();
   const one = single.transform((micros): Range => [micros, micros]);

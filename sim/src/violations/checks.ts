@@ -284,7 +284,10 @@ const DEFINITIONS = {
 
 export type CheckId = keyof typeof DEFINITIONS;
 
-/** These checks run at intervals, unless a plan has `audits: 'all'`. */
+/**
+ * The checks that a store returns what it was given, and that caches agree with their data. They
+ * run only at intervals, unless a plan has `audits: 'all'`.
+ */
 export const SAMPLED_AUDITS: readonly string[] = ['S22.read-back', 'S22.cache'] satisfies CheckId[];
 
 /** In the order of their rules. Those of MACHINE are in machine/checks.ts. */

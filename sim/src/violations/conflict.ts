@@ -1,4 +1,7 @@
-/** A violation of `logsAgree`, with the two entries as fields. */
+/**
+ * The violation of the rule `logsAgree`: two different entries were committed at one index. It
+ * carries both entries, so that a diagnosis can trace them.
+ */
 import { shown } from '../values/show.ts';
 import { Violation } from './violation.ts';
 

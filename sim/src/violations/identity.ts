@@ -37,7 +37,10 @@ export const IDENTITY_FIELDS = [
   'operation',
 ] as const;
 
-/** Returns the fields that are set, always in the same order, so that equal ones print alike. */
+/**
+ * Builds an identity from the fields that are set. Their order is fixed, so that equal identities
+ * print alike.
+ */
 export function identityOf(
   fields: { readonly rule: string } & { readonly [Key in keyof FindingIdentity]?: unknown },
 ): FindingIdentity {
@@ -62,7 +65,10 @@ export function identityText(identity: Partial<FindingIdentity>): string {
   return parts.filter(Boolean).join(' ');
 }
 
-/** A bundler appends a digit to a function or class whose name another file also has. */
+/**
+ * Whether `one` is the name `other` with a digit appended. A bundler renames a function or class in
+ * that way if another file uses the same name.
+ */
 const isRenamed = (one: string | undefined, other: string | undefined): boolean =>
   one !== undefined && other !== undefined && one.replace(/(?<=\D)[2-9]$/, '') === other;
 
@@ -112,7 +118,10 @@ export function exceptionOf(thrown: unknown): ExceptionIdentity {
 }
 
 const FRAME = /^\s+at (?:async )?(?:new )?(?:(.+?)(?: \[as .+\])? \()?(.+):\d+:\d+\)?$/;
-/** Code of Node and of seedraft, whose names change with their versions. */
+/**
+ * Matches stack frames in Node and in seedraft. They are not used to identify a bug, since their
+ * function names change between versions.
+ */
 const PLATFORM =
   /^(?:node|seedraft):|<anonymous>|\.chunk\.js$|node_modules[/\\]seedraft[/\\]|[/\\](?:sim|packages[/\\](?:machine|programs|testbed))[/\\]dist[/\\]/;
 const LIBRARY = /[/\\]node_modules[/\\]/;

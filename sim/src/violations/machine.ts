@@ -40,7 +40,8 @@ const HANDLER = /^(?:(?:at\(\) of )?the timer )?(.*?)(?:\.get\(|\(| of the earli
 const TIME_PASSES = /^the time \d/;
 
 /**
- * `check` is the sub-id of the failed check. For a user's rule, the rule's name is used instead.
+ * Builds the identity of a state machine's failure. Its `rule` is `check`, such as
+ * `MACHINE.invariant`, or the name of the user's own rule if one of those failed.
  */
 export function identityOfFinding(check: string, finding: MachineFinding): FindingIdentity {
   const [checker = '', kind, name] = CHECKED_BY.exec(finding.operation) ?? [];
@@ -59,7 +60,7 @@ export function identityOfFinding(check: string, finding: MachineFinding): Findi
 /** Thrown for a class that broke its contract, which is a violation of S22. */
 export class BrokenMachine extends MachineError {
   readonly finding: MachineFinding;
-  /** The command or query that the class was given, if it was given one. */
+  /** The command or query that the user's state machine was handling when it failed, if any. */
   readonly request: unknown;
 
   constructor(index: number, message: string, finding: MachineFinding, request?: unknown) {

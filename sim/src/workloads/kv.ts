@@ -60,7 +60,8 @@ export interface ClientWorkload {
   /** Returns the operation with the number `id`, or null if the mix is empty. */
   next(id: number): Intent | null;
   /**
-   * For scripted calls: when the next is due, or Infinity. Otherwise undefined: times are random.
+   * If the scenario lists the calls to send: when the next is due, or Infinity after the last.
+   * Otherwise it returns undefined, and calls are sent at random times.
    */
   nextAt?(): number | undefined;
   /** Called with the result of an operation. */

@@ -285,7 +285,7 @@ export class StreamDraw {
 /** Adds what only a workload needs. */
 export class WorkloadDraw extends StreamDraw implements UserDraw {
   id = 0;
-  /** @internal Whether the workload has read `client`. */
+  /** @internal Whether the workload has read `client`, and so may depend on which client it is. */
   isIdentified = false;
   readonly #client: number;
   readonly #stream: Stream;

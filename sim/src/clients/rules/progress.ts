@@ -37,9 +37,12 @@ interface KnownConnection {
   quietSince: number;
   /** When bytes or a receipt last arrived, or the client was thawed. */
   movedAt: number;
-  /** The time up to which this connection has kept up twice the minimum bandwidth. */
+  /**
+   * The time up to which the member counts as responsive because bytes were moving. Each byte
+   * advances it by the time that it would take at twice MIN_BANDWIDTH.
+   */
   flowedUntil: number;
-  /** The bytes in the member's latest receipt, or -1 before the first. */
+  /** How many bytes the member has confirmed receiving, or -1 before its first receipt. */
   confirmed: number;
   isProbed: boolean;
   refusedAt: number;

@@ -23,7 +23,10 @@ export const crashAgain = defineFault({
   schema: z.strictObject({
     /** Of several machines, the first to get there crashes. */
     target: target().default('all'),
-    /** The delay from the first write after recovery to the crash, so that it is acknowledged. */
+    /**
+     * How long after the program's first write since recovery the crash comes. The delay gives the
+     * program time to acknowledge that write.
+     */
     after: duration().default(200_000),
     disk: z.enum(['kept', 'dropped', 'torn', 'drawn']).default('drawn'),
     within: duration().default(20_000_000),

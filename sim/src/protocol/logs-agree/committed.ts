@@ -18,7 +18,9 @@ export class Committed {
     this.#rule = rule;
   }
 
-  /** Throws the violation if another entry was committed at the index. */
+  /**
+   * Records a committed entry. Throws a violation if a different one was committed at its index.
+   */
   add({ member, steps }: Witness, index: unknown, place: unknown, entry: unknown): void {
     const key = typeof index === 'object' ? shown(index, Infinity) : index;
     const first = this.#first.get(key);

@@ -23,7 +23,10 @@ interface Range {
 
 export type Log = Entries | Range | null | undefined;
 
-/** The budget per step: entries checked by identity (in a list or a Map), and compared by value. */
+/**
+ * How many log entries may be examined per step of a member, on average: by reference in a list
+ * (`list`) or a Map (`keyed`), and by deep comparison (`compared`).
+ */
 const PER_STEP = { list: 256, keyed: 32, compared: 2 } as const;
 const EMPTY: Range = { entries: [] };
 

@@ -25,11 +25,14 @@ const STOPPING = /^(crash|amnesia|disk-full|disk-error|fsync-failure)/;
 export type StepSource = readonly ProtocolStep[] | ((player: SchedulePlayer) => void);
 
 export class SchedulePlayer {
-  /** The steps that were not skipped. A delivery with an id gets its ordinal and source. */
+  /**
+   * The steps that were executed, and not skipped. A `deliver` step that has an id is completed
+   * with which message it delivered, and which step had sent that message.
+   */
   readonly performed: ProtocolStep[] = [];
   /** Called for each message that one member sends to another. */
   onSent: ((flight: Flight) => void) | null = null;
-  /** True after the step `heal`. */
+  /** True once the schedule's `heal` step has ended all faults. */
   isHealed = false;
   readonly #world: ScheduledWorld;
   readonly #nemesis: ProtocolNemesis;

@@ -133,7 +133,10 @@ export function parseProtocolStep(text: string): ProtocolStep | null {
   }
 }
 
-/** Whether the step survives formatting and parsing. Byte arrays and names with spaces do not. */
+/**
+ * Whether the step can be written as text and parsed back unchanged. It cannot if it contains a
+ * byte array, or a name with spaces.
+ */
 export const hasText = (step: ProtocolStep): boolean =>
   isSame({ ...parseProtocolStep(formatProtocolStep(step)), id: step.id }, { ...step, id: step.id });
 

@@ -1,6 +1,7 @@
 /**
- * A protocol's world in which nothing happens by itself: messages, ticks and writes await a step.
- * After the step `heal`, it is an ordinary world.
+ * The simulated world for running a protocol by a schedule (an explicit list of steps). No message
+ * arrives, timer fires or write completes until a step says so. After the step `heal`, these happen
+ * by themselves in simulated time, as in any other run.
  */
 
 import { CLIENT_BASE, type Flight } from '../../engine/link.ts';

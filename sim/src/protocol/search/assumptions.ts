@@ -1,4 +1,4 @@
-/** Derives from a protocol's assumptions which steps a search may take. */
+/** Decides which faults a search may inject, from those that the protocol claims to tolerate. */
 
 import { classesFor } from '../fault-classes.ts';
 import type { Protocol } from '../protocol.ts';
@@ -9,7 +9,10 @@ import type { Protocol } from '../protocol.ts';
  */
 const IMPLIED = /^(drop|latency|clog|hold|pause|slow|partition:.*)$/;
 
-/** Whether the protocol tolerates all that a search does by choosing the order of steps. */
+/**
+ * Whether the protocol can be tested by a search. Just by choosing the order of steps, a search
+ * drops and delays messages and pauses members, so the protocol must tolerate those faults.
+ */
 export function isSearchable(protocol: Protocol): boolean {
   const tolerated = classesFor(protocol);
   const possible = classesFor({ ...protocol, without: [] });

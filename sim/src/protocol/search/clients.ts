@@ -81,7 +81,10 @@ export class SearchClients {
       this.#system.clients.learn(this.#clients[sent.step.client]!, sent.step, operation.output);
   }
 
-  /** As in a timed run, a retry may go to a member that the workload has not named. */
+  /**
+   * Resends a request. Even if the workload addressed it to one member, the retry sometimes goes to
+   * another, as it may outside a search.
+   */
   #repeat({ step, isAddressed }: Sent, member: string): void {
     this.#player.take(isAddressed && this.#draw.chance(0.8) ? step : { ...step, member });
   }
@@ -113,7 +116,8 @@ export class SearchClients {
 }
 
 /**
- * Whether JSON gives the same value again. This is much quicker than writing and parsing a step.
+ * Whether the value is unchanged by a round trip through JSON. Checking this is much quicker than
+ * formatting the step that contains it and parsing that again.
  */
 function isJson(value: unknown): boolean {
   if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0);

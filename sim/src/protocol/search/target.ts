@@ -1,6 +1,7 @@
 /**
- * A protocol as the target of a search. Each move becomes steps of a schedule, which the schedule's
- * own player executes. So a search and its replay cannot differ in what a step means.
+ * Lets the search (sim/src/search) drive a user's protocol. Each action that the search picks is
+ * turned into steps of a schedule, and executed by the same code that replays schedules. So a
+ * replay does exactly what the search did.
  */
 
 import { runUserCode } from '../../machine/system.ts';
@@ -45,7 +46,10 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
   readonly #may: Permissions;
   readonly #draw: StreamDraw;
   readonly #clients: SearchClients | null;
-  /** The last two members that have answered a client, or that a refusal has named. */
+  /**
+   * The likely leaders: the last two members that have answered a client, or to which another
+   * member has redirected one.
+   */
   #servers: number[] = [];
   #moments = 0;
   #longestTimer = TIMERS.shortest;
@@ -74,8 +78,8 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
   }
 
   /**
-   * Stalls all disks, so that the search decides when writes end. Half of the runs get maximum
-   * drift.
+   * Stalls all disks, so that the search decides when writes end. In half of the runs, the clocks
+   * also drift as much as the protocol allows.
    */
   begin(): void {
     const { names, protocol } = this.#world;
@@ -125,7 +129,8 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
     const { last } = this;
     const { deadline, persist, send = NONE, replies = NONE } = effects;
     const member = this.#world.names.indexOf(name);
-    // Each type of output sets one bit, so a step's kind does not depend on how many it has.
+    // Summarise the step's outputs with one bit per type, so that the search treats two steps as
+    // the same kind however many outputs of each type they have.
     let outputs = this.#moments | Number(persist !== undefined);
     for (const { message } of send) outputs |= 8 << (purposeOf(message.type) % 28);
     for (const reply of replies) {

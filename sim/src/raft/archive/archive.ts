@@ -1,6 +1,7 @@
 /**
- * The archive of the log in a run (S34). Members run the production archiver and schedule of
- * backups against a simulated store, and in the end the archive must be complete and restorable.
+ * Simulates the archiving of the log to an object store, and checks that the archive ends up
+ * complete and restorable (rule S34). Members run the production archiver and backup scheduler
+ * against a simulated store.
  */
 import type { Effects, Entry, Index, MemberId, Message } from 'seedraft/core';
 import {
@@ -155,7 +156,10 @@ export class Archive implements Observer {
     return checkedSince > this.#store.lostAt;
   }
 
-  /** Verifies a member's claim that the archive is up to date, independently of `restorable()`. */
+  /**
+   * Checks that the stored objects suffice to restore a member that reports its archive as up to
+   * date. It does not use the production code's `restorable()`, which is what is being tested.
+   */
   #checkUpToDate(member: SimMember): void {
     const { backups, segments } = this.#stored().catalog;
     let reached = backups.at(-1)?.index ?? -1;
@@ -181,8 +185,9 @@ export class Archive implements Observer {
       this.#world.note('archive:expiry');
     }
 
-    // Do not blame retention for what the lifecycle rule removed: the index must be lost both with
-    // and without that rule.
+    // Objects are deleted both by seedraft's retention and by the store's own lifecycle rule. Blame
+    // retention only for an index that would also have become unrestorable without the lifecycle
+    // rule.
     const [actual, undisturbed] = before.map((one, at) => this.#missedBy(after[at]!, one));
     const index = actual!.find((one) => undisturbed!.includes(one));
     if (index === undefined) return;
@@ -192,7 +197,10 @@ export class Archive implements Observer {
     );
   }
 
-  /** The indexes within the retention that `before` can restore, and `after` cannot. */
+  /**
+   * Returns the log indexes within the retention period that could be restored before a deletion
+   * (the second argument), but cannot be restored `after` it.
+   */
   #missedBy(after: StoredArchive, { catalog }: StoredArchive): Index[] {
     // Add a margin of 2 ms, since clocks are read in whole milliseconds.
     const since = this.#world.now - this.#plan.retention + 2000;
@@ -252,7 +260,8 @@ export class Archive implements Observer {
   /** Waits until the leader reports that the current state is restorable. `onEnd` verifies that. */
   *#finishBackups(): Phase<void> {
     const world = this.#world;
-    // The leader may have to end a back-off, which lasts up to a quarter of the interval.
+    // After a failed backup, the leader may wait up to a quarter of the backup interval before it
+    // retries, so allow for that.
     const bound =
       2 * (this.#patience + CHECK_INTERVAL + Math.max(this.#plan.backupEvery / 4, POLL));
     const isMet = (): boolean => {

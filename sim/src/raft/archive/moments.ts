@@ -1,4 +1,7 @@
-/** Checks S34.time: the production code must map a restore's target time to the right log entry. */
+/**
+ * Checks that a point-in-time restore stops at the right log entry: it must include no command that
+ * was appended after the requested time (the check S34.time).
+ */
 import type { Index } from 'seedraft/core';
 import {
   ArchiveCatalog,
@@ -19,13 +22,16 @@ import type { World } from '../world.ts';
 import type { StoredArchive } from './stored-archive.ts';
 
 const MOMENTS = 100;
-/** The manual promises a refusal where dates are wrong by more than this many ms. */
+/**
+ * How far, in ms, the date archived with a log entry may be from the true time of its append.
+ * Beyond that, the manual says that a restore to a time is refused, so a refusal is no violation.
+ */
 const TOLERANCE = 5000;
-/** Clocks that are not exact are behind by at most this many ms. */
+/** In runs with inexact wall clocks, a member's clock is behind by at most this many ms. */
 const MAX_CLOCK_ERROR = 400;
 const WRONG_BY = 600_000;
 
-/** Returns the entry at a date, or the refusal. */
+/** Returns the log index at which a restore to `date` stops, or the error that refuses it. */
 type Search = (date: number) => Index | ArchiveError;
 
 export class Moments {
@@ -43,7 +49,7 @@ export class Moments {
     this.#segments = archive.catalog.segments.map((name) => archive.read(name));
   }
 
-  /** Restores to the moments just before and after entries were appended. */
+  /** Checks where a restore would stop, for times just before and after commands were appended. */
   check(): void {
     const { plan, members, now, roster } = this.#world;
     // A member that is added during the run draws a drift that the plan does not have.
@@ -104,7 +110,8 @@ export class Moments {
   }
 
   /**
-   * Whether an entry's estimated date is too late, as when all members restart before its upload.
+   * Whether some entry was archived with a date that is more than TOLERANCE after its append. That
+   * happens if the date had to be estimated, as when all members restarted before the upload.
    */
   #hasLateDate(): boolean {
     return this.#segments.some(({ entries }) =>
@@ -112,7 +119,10 @@ export class Moments {
     );
   }
 
-  /** Searches as if a clock had been ten minutes off during a random range of entries. */
+  /**
+   * Returns a lookup in a copy of the archive in which a random range of entries has dates that are
+   * ten minutes off, as if the leader's clock had been wrong.
+   */
   #withWrongClock(): Search {
     const [first, last] = [this.#segments[0]!.name.first, this.#archive.catalog.lastIndex];
     const from = this.#draw.between('wrong from', first, last);
@@ -125,12 +135,18 @@ export class Moments {
     );
   }
 
-  /** Searches as if 0.6.0 had written the archive: it dated only entries that ran a handler. */
+  /**
+   * Returns a lookup in the archive as version 0.6.0 would have written it, with dates only on the
+   * entries that ran one of the machine's handlers.
+   */
   #asOfVersion6(): Search {
     return this.#searchIn((entry) => (isEvaluated(entry) ? entry.date : 0));
   }
 
-  /** Searches a copy of the archive with these dates. Each segment is stored at its true date. */
+  /**
+   * Returns a lookup in a copy of the archive whose entries have the dates that `dateOf` gives. The
+   * object store's own timestamp on each segment stays correct.
+   */
   #searchIn(dateOf: (entry: ArchivedEntry) => number): Search {
     const { catalog, names } = this.#archive;
     const entriesOf = new Map<ListedSegment, readonly ArchivedEntry[]>();

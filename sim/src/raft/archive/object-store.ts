@@ -25,7 +25,9 @@ export type RequestKind = 'listing' | 'read' | 'write' | 'deletion';
 export interface StoredObject {
   readonly bytes: Uint8Array;
   readonly backup?: StoredBackup;
-  /** The date by the store's clock, and the true time. */
+  /**
+   * When the object was written: by the store's clock (`modified`), and in simulated time (`at`).
+   */
   readonly modified: number;
   readonly at: Micros;
 }
@@ -51,7 +53,8 @@ export class ObjectStore {
   }
 
   /**
-   * The store's clock. It jumps only if members' clocks are exact: retention needs one good clock.
+   * Reads the store's clock. It jumps only in runs in which the members' clocks are exact, since
+   * retention is safe only if at least one of the two clocks is right.
    */
   #date(): number {
     const { randomness, roster, now } = this.#world;
@@ -155,7 +158,8 @@ export class ObjectStore {
     const period = randomness.own('archive.outage', Math.floor(now / PERIOD), 0);
     if (this.isHealed || !period.chance(downtime)) return null;
     const refused = refuses[period.between(0, refuses.length - 1)]!;
-    // Permissions to list and to read are granted separately.
+    // Real stores grant the permissions to list and to read separately, so an outage of reads
+    // includes listings only half of the time.
     const asked = kind === 'listing' && period.chance(500_000) ? 'reads' : `${kind}s`;
     return refused === 'all' || refused === asked ? refused : null;
   }

@@ -1,4 +1,8 @@
-/** Restores from the archive with the production code, and checks S34.state and .history. */
+/**
+ * Restores from the archive with the production code. Checks that a restore to an index gives the
+ * state that the members had there (S34.state), and that none succeeds with entries written by a
+ * fork or a clone of the cluster (S34.history).
+ */
 import type { Index } from 'seedraft/core';
 import {
   type ArchivedEntry,

@@ -1,4 +1,7 @@
-/** Runs the production schedule of backups on one boot of a member, against the simulated store. */
+/**
+ * Runs a member's production backup scheduler against the simulated object store, from one start of
+ * the member until it stops.
+ */
 import {
   BackupScheduler,
   type BackupSource,
@@ -22,7 +25,10 @@ const EMPTY = new Uint8Array(0);
 /** How soon the backup scheduler resumes after its paused member does. */
 const THAW: Micros = 50_000;
 
-/** What a Task yields to this driver: a function that calls `done` once, with null on failure. */
+/**
+ * An asynchronous operation that the backup scheduler's generator yields, and that this file runs.
+ * It calls `done` once, with null on failure.
+ */
 type Action = (done: (result: { readonly value: unknown } | null) => void) => void;
 class PortError extends Error {}
 
@@ -32,7 +38,7 @@ function* awaited<T>(action: (done: (result: { value: T } | null) => void) => vo
 
 export const inMs = (time: Micros): number => Math.max(1, Math.round(time / 1000));
 
-/** No simulated directory is ever copied. */
+/** Describes a member's data directory as an original, since the simulator never copies one. */
 export const directoryOf = ({ name }: SimMember): DataDirectory => ({
   id: name,
   copies: 0,
@@ -44,13 +50,16 @@ export interface ScheduleSetting {
   readonly plan: ArchivePlan;
   readonly store: ObjectStore;
   readonly operators: Operators;
-  /** Deletes these keys, and checks that they were not needed. */
+  /** Deletes these objects, and checks that no restore within the retention period needs them. */
   remove(keys: readonly string[]): void;
 }
 
 export class ScheduledBackups {
   readonly replica: Replica;
-  /** A lower bound on when the listing behind the scheduler's current result began. */
+  /**
+   * The scheduler lists the store to learn what can be restored. The listing on which its current
+   * answer rests began at this time or later.
+   */
   checkedSince: Micros = -1;
   readonly #member: SimMember;
   readonly #setting: ScheduleSetting;

@@ -13,10 +13,13 @@ import type { CopiedState } from '../backup.ts';
 
 export interface StoredBackup extends CopiedState {
   readonly index: number;
-  /** The date by the leader's clock, and the true time. */
+  /** When the backup was taken: by the leader's clock (`takenAt`), and in simulated time. */
   readonly takenAt: number;
   readonly copiedAt: Micros;
-  /** The id of the backup's history, or '' below feature level 5. */
+  /**
+   * The id of the history (the line of committed entries, which a restore forks) that the backup
+   * belongs to. It is '' below feature level 5, where clusters have no such id.
+   */
   readonly history: string;
 }
 

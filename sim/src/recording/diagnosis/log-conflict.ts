@@ -37,7 +37,10 @@ export function logConflict(
   };
 }
 
-/** The last changes of the part of the state that holds the entry, if such a part is known. */
+/**
+ * Returns the last steps that changed the part of a member's state in which the entry is stored, or
+ * none if that part cannot be found.
+ */
 function historyOf(entry: SeenEntry, steps: readonly ProtocolStep[]): DiagnosisStep[] {
   const path = pathOf(entry, steps);
   if (path === undefined) return [];

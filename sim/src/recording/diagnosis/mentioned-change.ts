@@ -1,7 +1,7 @@
 /**
- * Finds the part of the state that the message of a user's rule is about. A number in the message
- * may be an index that counts from 0 or from 1, or no index at all. So a number counts as an index
- * only if the members named in the message differ there.
+ * When a user's rule fails, guesses from its error message which part of the members' state is at
+ * fault. A number in the message may be an index that counts from 0 or from 1, or no index at all.
+ * So a number counts as an index only if the members named in the message differ there.
  */
 import { isSame, type Part, type Path, valueAt } from '../../values/compare.ts';
 import type { RecordingHeader } from '../format/recording.ts';
@@ -19,7 +19,10 @@ interface Candidate {
 /** If a message has a number after one of these words, only such numbers count as list indexes. */
 const INDEX_WORDS = ['index', 'slot', 'position', 'entry', 'instance'];
 const MAX_FIELDS = 20;
-/** The score for a key that the message mentions. A mentioned field scores 1, to break ties. */
+/**
+ * Parts of the state are ranked by how well they match the rule's error message. A part gets this
+ * score if the message mentions its key, and 1 for each mentioned field, to break ties.
+ */
 const KEY = 100;
 
 const isNumbered = (step: string): boolean => /^(\[|\.\w+\()"?\d+"?[\])]$/.test(step);
@@ -68,8 +71,9 @@ class Search {
     const fields = this.#mentionedFields([...values, before], path);
     if (keys.every((one) => this.#names(one))) return { step, path, score: score + fields };
 
-    // Guess whether the message counts from 1. It names the first index at which logs differ, so it
-    // does if they already differ one item earlier. With one member, only matching values can tell.
+    // This path matches only if the rule's message counts indexes from 1. A message usually names
+    // the first index at which logs differ, so that is likely if the members already differ here.
+    // If there is only one member to look at, the message must also mention a value at this path.
     if (!isCompared && fields === 0) return null;
     const bias = isCompared && this.#indexes.length > 0 ? 0.5 : -0.5;
     return { step, path, score: score + fields + bias };
@@ -95,8 +99,8 @@ class Search {
   }
 
   /**
-   * Whether the members differ at `path`. If all lack the value, compares the inputs that removed
-   * it.
+   * Whether the members' values at `path` differ. If none has a value there, they count as
+   * different if different types of input removed it.
    */
   #differ(path: Path, values: readonly unknown[]): boolean {
     if (values.some((one) => one !== undefined))

@@ -18,7 +18,8 @@ const REPORTS: Partial<Record<RecordedEvent['kind'], string>> = {
 };
 
 /**
- * Writes rank lowest, so that an explanation shows all failures and faults, then the latest writes.
+ * Ranks a member's disk events for an explanation. Ordinary writes rank lowest, so that all
+ * failures and faults are shown, and the latest writes fill the remaining room.
  */
 export class StoreReasons extends EventReasons {
   readonly #member: string;
