@@ -55,7 +55,10 @@ test.each([WRITE, READ])('a $type with a timeout waits that long for a leader', 
   expect(reply).toMatchObject({ code: 'NO_LEADER', after: 45_000 });
 });
 
-/** Sends a write through a member that reports a slow transfer for the first 20 s. */
+/**
+ * Sends a write through a member that, for the first 20 s, reports that a large message is still
+ * crossing a slow link. `reply` gives the cluster's answer to each attempt.
+ */
 async function behindTransfer(reply, { leader = 1, limits = {}, timeout = undefined } = {}) {
   const began = performance.now();
   const elapsed = () => performance.now() - began;
@@ -75,7 +78,7 @@ async function behindTransfer(reply, { leader = 1, limits = {}, timeout = undefi
 
 const after = (ms, type) => new Promise((resolve) => setTimeout(resolve, ms, { type }));
 
-test('a write waits while a slow transfer goes on, and is not repeated during it', async () => {
+test('while a large message crosses a slow link, a write neither times out nor is resent', async () => {
   expect(await behindTransfer(() => after(22_000, 'Ok'))).toMatchObject({ type: 'Ok', sent: [0] });
   expect(await behindTransfer(() => after(50_000, 'Ok'))).toMatchObject({ after: 25_000 });
   const repeated = await behindTransfer((n) => (n === 1 ? after(8000, 'Unknown') : { type: 'Ok' }));

@@ -157,7 +157,7 @@ describe('the outcome of a command', () => {
     expect(server.gateway.asked).toHaveLength(2);
   });
 
-  test('is "not applied" as soon as it would have to wait, if the client asks for that', async () => {
+  test('is "not applied" instead of a delayed retry, if the client has sent wait=0', async () => {
     const server = new MachineServer(TABLES);
     server.replies = [0, 250].map((delay) => ({ type: 'Ok', index: 1, value: tryAgain(delay) }));
     const response = await server.send('POST /commands/add', 1, { accept: '*/*; wait=0' });

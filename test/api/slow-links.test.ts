@@ -28,7 +28,7 @@ const stuckSocket = (fields = {}) =>
 test.each([
   [16_000, 200],
   [1000, 408],
-])('a body at %i bytes a second gets the status %i', async (rate, status) => {
+])('a request whose body arrives at %i bytes a second gets the status %i', async (rate, status) => {
   const server = new MachineServer(definition, 1 << 20);
   const connection = server.connect('POST /commands/add', '', {
     'content-length': 40 * 16_000 + 1,
@@ -42,7 +42,7 @@ test.each([
   expect(connection.status).toBe(status);
 });
 
-test('a delayed response sends heartbeats on request, and a large retry shares it', async () => {
+test('a client that asks for heartbeats gets them while it waits, and its large retry is not run again', async () => {
   const server = new MachineServer(definition, 1 << 20);
   server.replies.push(new Promise((resolve) => setTimeout(resolve, 20_000, { type: 'Unknown' })));
   const send = (accept) =>

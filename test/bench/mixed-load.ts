@@ -1,4 +1,7 @@
-/** Mixed loads, after YCSB's workloads B and A. `node/etcd-load/main.go` draws its keys alike. */
+/**
+ * Workloads that mix reads and writes, modelled on YCSB's workloads B and A. The load generator for
+ * etcd, `node/etcd-load/main.go`, picks its keys in the same way.
+ */
 
 /** The share of reads in each load. */
 export const READ_SHARES = { mixed95: 0.95, mixed50: 0.5 } as const;
@@ -7,7 +10,10 @@ export type MixedLoad = keyof typeof READ_SHARES;
 export const isMixed = (name: string): name is MixedLoad => Object.hasOwn(READ_SHARES, name);
 
 const EXPONENT = 0.99;
-/** Ranks are multiplied by this prime, so that the popular keys do not share a page. */
+/**
+ * A key's popularity rank is multiplied by this prime, so that the popular keys are not neighbours
+ * in one page of storage.
+ */
 const SCATTER = 15_485_863;
 
 /** Returns a function that draws a number below `count` from a Zipfian distribution. */

@@ -1,4 +1,7 @@
-/** How long a page's command takes, beside released versions with their own clients and members. */
+/**
+ * Measures the latency of a command from the browser client, in this version and in released ones.
+ * Each version uses its own client and members.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -45,8 +48,8 @@ export async function benchPages(rounds: number, say: (line: string) => void): P
 }
 
 /**
- * Returns the median latency of a transfer. Each page pays the next, and watches both their
- * accounts and one that never changes.
+ * Returns the median latency of a bank transfer. Each browser page pays the next page's account,
+ * and has live queries on both accounts and on one that never changes.
  */
 async function medianCommand({ connect }: typeof browser, urls: string[]): Promise<number> {
   const pages = Array.from({ length: PAGES }, (_, from) => ({

@@ -1,4 +1,7 @@
-/** `npm run bench -- protocols`: how soon a search by steps and timed runs find each mistake. */
+/**
+ * `npm run bench -- protocols` measures how soon each bug that is planted in a protocol is found,
+ * with `search: steps` and with ordinary runs in simulated time.
+ */
 import { defineScenario, type Protocol, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
 import { loadProtocols } from '../soak/protocol-catalog.ts';
 import { median } from './rounds.ts';

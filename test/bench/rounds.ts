@@ -28,10 +28,10 @@ const CALM_ROUNDS = 2;
 const MAX_WARM_UP = 6;
 
 /**
- * Interleaves contestants that return speeds and need many rounds until the engine has
- * compiled what they run: rounds count once no contestant has beaten its own best by 3 % for two of
- * them, or after six. The best round stands beside the median, for machines that have fast and slow
- * minutes.
+ * Measures implementations in alternating rounds, for code that needs a long JIT warm-up. Each
+ * contestant returns its speed. The warm-up ends once none has beaten its own best by 3 % for two
+ * rounds, or after six rounds. The best round is reported with the median, since a host's speed may
+ * vary from minute to minute.
  */
 export function interleaveSteady(
   rounds: number,

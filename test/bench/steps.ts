@@ -11,11 +11,15 @@ import { percentile } from './rounds.ts';
 const SCENARIOS = ['steps', 'swarm'] as const;
 const LIMIT_SECONDS = 10;
 /**
- * More seeds than fit into the time limit. Each bug gets its own, so no lucky seed counts twice.
+ * The seeds per bug, which are more than can run within the time limit. Each bug gets different
+ * seeds, so that one lucky seed cannot improve several results.
  */
 const SEEDS = 1_000;
 
-/** Excludes S13 and the rules after S21, which concern disruption and wasted work, not safety. */
+/**
+ * Whether a planted bug breaks a safety rule. That excludes S13 (needless elections) and the rules
+ * after S21, which concern such things as wasted work.
+ */
 const breaksSafety = ({ expectedRule }: Mutant): boolean =>
   /^S([1-9]|1[0-24-9]|2[01])$/.test(expectedRule);
 
@@ -24,7 +28,7 @@ const BUGS = MUTANTS.filter(
     breaksSafety(bug) && patchesOf(bug).every(({ file }) => file.startsWith('packages/core/')),
 );
 
-/** By scenario and bug. A bug that was not found within the limit has Infinity. */
+/** The CPU seconds until a bug was found, by scenario and bug, or Infinity if time ran out. */
 type Seconds = Record<(typeof SCENARIOS)[number], Record<string, number>>;
 
 /** Measures two bugs of every three, or those that `only` names. */

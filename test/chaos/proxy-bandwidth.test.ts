@@ -1,4 +1,6 @@
-/** The proxies of `seedraft chaos` keep a link's bandwidth, and lose nothing. */
+/**
+ * Proves that the proxies of `seedraft chaos` enforce a link's bandwidth limit, and lose no data.
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { PassThrough } from 'node:stream';

@@ -267,7 +267,8 @@ describe('connections', () => {
     expect(second).not.toBe(first);
     const again = s.next();
     expect([opening.request.type, again.request.type]).toEqual(['OpenSession', 'OpenSession']);
-    // The late reply's session is used, but the write goes to the member that was asked last.
+    // Both members now answer OpenSession. The client uses the session from the first member's late
+    // reply, but sends the write to the second member.
     s.ok(opening, 5);
     s.ok(again, 7);
     const write = s.next();

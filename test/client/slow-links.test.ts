@@ -8,7 +8,10 @@ import { Script } from './script.ts';
 const timeouts = { dial: 2000, silence: 1000 };
 const LARGE = 'x'.repeat(900_000);
 
-/** A client whose member answers no probes, as if they waited behind an upload. */
+/**
+ * Returns a client that is sending a large write. Its member answers no probes (checks that it is
+ * alive), as if they were queued behind that upload.
+ */
 function uploading({ hasReceipts, roundTrip = 0 }) {
   const s = new Script({ timeouts });
   s.command('first');
@@ -97,7 +100,7 @@ describe('a large write to a member that has stopped responding', () => {
     expect(s.next().request.type).toBe('Command');
   });
 
-  test('gets more time on the next connection, if the member sends no receipts', () => {
+  test('gets more time on the next connection, if members do not report how many bytes have arrived', () => {
     const { s, connection, asked } = uploading({ hasReceipts: false, roundTrip: 10 });
     s.wait(1500);
     const other = s.welcome();
@@ -149,7 +152,7 @@ describe('after the client process was paused', () => {
   };
 
   test.each(Object.entries(GAPS))(
-    'a long %s leaves the old session only to writes that were sent',
+    'a long %s makes new writes open a new session, while a write already sent is retried in the old',
     (_, gap) => {
       const s = new Script({ timeouts });
       const connection = s.withSession();
@@ -195,7 +198,7 @@ test('a client moves from a follower to the leader only once the leader has acce
   expect(write()).toBe(leader);
 });
 
-test('renewals and probes are still sent when ordinary requests have run out of credits', () => {
+test('urgent commands and liveness probes are still sent when ordinary requests are at their limit', () => {
   const s = new Script({ timeouts });
   const connection = s.withSession(48);
   for (let n = 0; n < 60; n += 1) s.ask({ type: 'query', mode: 'linearizable', query: n }, 60_000);

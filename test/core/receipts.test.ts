@@ -1,6 +1,8 @@
 /**
- * Proves that a partly received message prevents election timeouts, that receipts determine the
- * size of batches and windows, and that neither acknowledges entries or confirms a read.
+ * Tests Raft on slow links, where a follower sends receipts to tell its leader that a large message
+ * is still arriving. Proves that a partly received message prevents election timeouts, that
+ * receipts determine how much the leader sends at once, and that neither of the two acknowledges
+ * entries or confirms a read.
  */
 import { forPeerVersion } from 'seedraft/wire';
 import { describe, expect, it } from 'vitest';
@@ -88,7 +90,7 @@ describe('a follower', () => {
     },
   );
 
-  it('does not wait for the last bytes of a leader that is reported down', () => {
+  it('starts an election if its leader is reported down, even while bytes from it still arrive', () => {
     const subject = follower();
     subject.step({ type: 'PeerDown', id: 2 });
     during(subject, 60, () => arriving(subject));
@@ -224,7 +226,7 @@ describe('a leader', () => {
     expect(batchesOf(subject.acknowledge(2, 1 + 18))).toEqual([6, 6, 6, 6]);
   });
 
-  it("does not resend a probe's entries if a later heartbeat is answered first", () => {
+  it('does not resend its first entries to a follower that answers a later heartbeat first', () => {
     const subject = new Subject({ voters: [1, 2], log: [1] });
     expect(batchesOf(subject.elect(2))).toEqual([1]);
     receipt(subject);

@@ -1,4 +1,7 @@
-/** Puts a probe into each function of a compiled module, and before each statement inside one. */
+/**
+ * Instruments a compiled module for coverage: inserts a probe, which records that it was reached,
+ * into each function and before each statement inside one.
+ */
 import { createHash } from 'node:crypto';
 import { type AnyNode, type Function as FunctionNode, type Node, parse } from 'acorn';
 import { fullAncestor } from 'acorn-walk';

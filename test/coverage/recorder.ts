@@ -40,7 +40,7 @@ export function probeOf(number: number): string {
   return `$reached[${number}]||$reach(${number})`;
 }
 
-/** Returns the probes in a file that PROBE_LOG has named. */
+/** Returns the numbers of the probes that were reached, from the file that PROBE_LOG pointed to. */
 export const readReached = (log: string): Set<number> =>
   new Set(new Uint32Array(new Uint8Array(existsSync(log) ? readFileSync(log) : []).buffer));
 

@@ -78,7 +78,7 @@ const isCode = (node: ts.Node): boolean =>
 const isLoopedOver = ({ parent }: ts.Node): boolean =>
   ts.isAsExpression(parent) ? isLoopedOver(parent) : ts.isForOfStatement(parent);
 
-/** The calls that have the node in an argument, from the innermost on. */
+/** Returns the calls whose arguments contain the node, innermost first. */
 function callsAround(node: ts.Node): ts.CallExpression[] {
   const { parent } = node;
   if (parent === undefined) return [];
@@ -124,7 +124,7 @@ export function asserted(test: string): string[] {
   });
 }
 
-/** The alerts that a promtool test expects to fire, which are those given with a summary. */
+/** Returns the alerts that a promtool test expects to fire. Only such cases list a summary text. */
 export function fired(test: string): string[] {
   return literalsOf(test).flatMap((literal) => {
     const { parent, text } = literal;

@@ -25,7 +25,10 @@ const PATH = new RegExp(
   `^(packages|sim|test|examples|docs|deploy|scripts|(${PACKAGES})/src)/[\\w./-]+$`,
 );
 
-/** scripts/packing.mjs checks the links in the real package, which takes much longer. */
+/**
+ * The folders that the npm package omits. This is a quick approximation: scripts/packing.mjs checks
+ * the links in the real package, which takes much longer.
+ */
 const NOT_PACKED = /^(test|scripts|(packages\/\w+|sim)\/src)\b/;
 
 const FILE = /^[\w./-]+(\.(tsx?|mjs|css|html)|\/)$/;

@@ -43,7 +43,7 @@ test('no page shows output that is not compared', () => {
   expect(uncompared).toEqual([]);
 });
 
-test('getting started installs by the lines of the README, which scripts/readme.mjs runs', () => {
+test('getting-started.md has the same install commands as the README, where they are tested', () => {
   const [install] = /^```sh clone\n[^`]*```$/m.exec(read('docs/getting-started.md'));
   expect(read('README.md')).toContain(install);
 });

@@ -43,7 +43,9 @@ export async function runPage(page: string, folder: string): Promise<PageRun> {
   return runBlocks(page, folder);
 }
 
-/** Runs a page, or a part of one, in a project that has its packages. */
+/**
+ * Runs the code blocks of a manual page, in a folder where the packages they need are installed.
+ */
 export async function runBlocks(page: string, folder: string): Promise<PageRun> {
   const temporary = path.join(folder, '.tmp');
   mkdirSync(temporary, { recursive: true });
@@ -127,12 +129,16 @@ function scriptOf(page: string): string {
 }
 
 const SHORT_MACHINE = path.join(TOP, 'test/docs/short-machine.yaml');
-/** A campaign of the scenario `machine` that passes, and whose output the page does not show. */
+/**
+ * Matches a page's `seedraft fuzz` command for the scenario `machine`, if it is expected to pass
+ * and the page does not show its output.
+ */
 const PASSING_CAMPAIGN =
   /(?<=^npx seedraft fuzz)( machine)?(?=( --config \S+)? --seeds 1\n```\n(?!\n```text output))/gm;
 
 /**
- * Shortens those campaigns, since one seed takes half a minute. Only the soak runs them in full.
+ * Makes the commands that PASSING_CAMPAIGN matches use a shorter scenario, since one seed of the
+ * real one takes half a minute. Only the soak tests run them unchanged.
  */
 const withShortCampaigns = (page: string): string =>
   process.env.SEEDRAFT_PROPERTIES === undefined

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import config from '../../examples/multi-paxos/seedraft.config.ts';
 import { play, watching } from '../sim/protocols/play.ts';
 
-/** Puts 5,000 commands a second. `edit` may change or drop the inputs of a member. */
+/** Runs Multi-Paxos at 5,000 writes a second. `edit` may change or drop the inputs of a member. */
 function underLoad(duration, { faults = [], edit = (_name, input) => input }) {
   const seen = { lag: 0, commands: 0, applied: [], leaders: new Set() };
   const check = ({ members }, { member, effects }) => {
@@ -62,7 +62,7 @@ function deaf(keyOf) {
   };
 }
 
-test('a follower that answers but does not learn slows the leader', () => {
+test('the leader slows down for a follower that answers but never learns which commands were chosen', () => {
   const { lag } = underLoad('1300ms', { edit: deaf((name) => name) });
   expect(lag).toBeGreaterThan(1500);
   expect(lag).toBeLessThanOrEqual(2000);

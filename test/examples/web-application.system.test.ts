@@ -1,6 +1,6 @@
 /**
- * Proves that the template of `init` starts with one command, works in two windows, and honours
- * a logout, also with its recipes.
+ * Proves that the web application which `seedraft init` creates starts with one command, works in
+ * two browser windows, and refuses a token after logout, also with the manual's recipes applied.
  */
 import { execSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -91,7 +91,7 @@ test('the guide quotes the template', () => {
     expect(read(`examples/web-application/${file}`)).toContain(text);
 });
 
-test('the login and the samples outlast a failed start, a lost secret and a syntax error', async () => {
+test('login and sample data still work after a failed start, a lost secret and a syntax error', async () => {
   const { cwd } = await init('{}');
   const [file, secret] = [`${cwd}/links.ts`, 'b'.repeat(32)];
   const good = readFileSync(file);
@@ -189,7 +189,7 @@ test.skipIf(chromium === null)(
   },
 );
 
-test('the rule of the template finds an operation that ignores a logout', async () => {
+test('fuzzing the template finds an operation that still serves a user who has logged out', async () => {
   const { cwd } = await init('{}');
   const unguarded = `{ peek: ({ users }, _, { caller }) => caller && users.has(caller.id), ...$& }`;
   edit(`${cwd}/machine.ts`, /(?<=queries: )checkSessions\([^)]+\)/, unguarded);
@@ -218,7 +218,7 @@ test('the login explains a bad form, and limits the attempts for each name and a
 });
 
 test.skipIf(chromium === null)(
-  'with the recipes, a token can do nothing after a logout or a reset',
+  "with the manual's recipes applied, a token is refused everywhere after a logout or password reset",
   async () => {
     const cwd = temporaryFolder();
     const steps = ['```sh\nnpx seedraft init --template web\n```', ...TEMPLATE_RECIPES.map(read)];
@@ -261,7 +261,7 @@ test.skipIf(chromium === null)(
       'commands/write': { team, text: 'Mine' },
       'queries/notice': team,
       'commands/begin': 1,
-      // The check of an existing file would go to S3.
+      // Use the id of a file that does not exist, since finishing a real upload would contact S3.
       'commands/finish': crypto.randomUUID(),
       'commands/share': { url: 'https://example.org', tags: [] },
       'commands/vote': link,

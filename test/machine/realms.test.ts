@@ -1,5 +1,6 @@
 /**
- * Proves that a value of another realm, such as Jest's clones, is treated like one of this realm.
+ * Proves that a value from another JavaScript realm (a `vm` context, such as Jest uses) is treated
+ * like one from this realm.
  */
 import { runInNewContext, runInThisContext } from 'node:vm';
 import { defineMachine, table, testMachine } from 'seedraft';
@@ -49,7 +50,7 @@ test.each([
   expect(() => encodeState(runInNewContext(code))).toThrow(reason);
 });
 
-test('a machine takes, stores, emits and returns such values', () => {
+test('a machine takes, stores, emits and returns values from another realm', () => {
   const machine = defineMachine({
     state: () => ({ rows: table(), last: runInNewContext('[]') }),
     effects: { remind: { input: z.date(), run: async () => {} } },

@@ -56,7 +56,7 @@ test('a client that was idle is answered, and one that stops reading is disconne
   await expect.poll(slowClients, { timeout: 30_000 }).toBeGreaterThan(0);
 });
 
-test('replies overtake queued events, and a client without receipts is cut off', async () => {
+test('replies overtake queued watch events, and a client that confirms no bytes is disconnected', async () => {
   const node = await alone({ limits: { stall: 1500 } });
   const client = await welcomed(node);
   client.socket.write(encodeClient(FLOW_OFFER));

@@ -1,4 +1,7 @@
-/** Proves that the driver groups the commands of a leader, and arms a timer for those that wait. */
+/**
+ * Proves that a leader batches the commands that arrive during a disk write, and sets a timer so
+ * that they do not wait for ever.
+ */
 
 import { defaultConfig } from 'seedraft/core';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -93,7 +96,7 @@ test('if a write does not end, a timer releases the waiting command before the n
   expect(performance.now()).toBeLessThan(tick);
 });
 
-test('a query is answered during a write, and releases commands only if one is its own', () => {
+test('a query is answered during a write, and flushes waiting commands only if its client sent one', () => {
   const { command, query, entriesPerWrite } = leader();
   const [writer, reader] = [{ answered: ignore }, { answered: vi.fn() }];
   command();

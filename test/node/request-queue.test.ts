@@ -28,7 +28,7 @@ test('a write that does not end holds commands only until the announced time', (
 });
 
 test.each(['Query', 'Batch', 'Pause'])(
-  'a %s neither waits nor overtakes a command of its connection',
+  'a %s is handled at once, but after the earlier command of its connection',
   (type) => {
     const taken = queueOf('Command', type).take(101, 100);
     expect(typesOf(taken)).toEqual(['Command', type]);
@@ -39,7 +39,7 @@ test('a large group does not wait', () => {
   expect(queueOf(...Array(1000).fill('Command')).take(101, 100)).toHaveLength(1000);
 });
 
-test('a query passes the waiting commands of other connections, whatever its own sent before', () => {
+test('a query overtakes waiting commands of other connections, even if its own sent commands earlier', () => {
   const queue = queueOf(...Array(1000).fill('Command'), 'Query');
   queue.take(101, 100);
   queue.add({ request: { type: 'Command' } }, OTHER);

@@ -4,16 +4,16 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const HOST = '127.0.0.1';
-/** Connections that share a link take turns with this many bytes. */
+/** Connections that share a link take turns, each sending at most this many bytes at a time. */
 const SLICE_BYTES = 4096;
 
 export const bytesPerMs = (megabits: number): number => megabits * 125;
 
 /** One direction of a link, which several connections may share. */
 export class SlowLink {
-  /** In Mbit/s. It may be changed, also to Infinity. */
+  /** The bandwidth in Mbit/s. It may be changed at any time, also to Infinity. */
   megabits: number;
-  /** In ms, one way. */
+  /** The one-way latency in ms. */
   readonly delay: number;
   /** The bytes that have entered the link. */
   bytes = 0;

@@ -1,4 +1,7 @@
-/** TCP on links with limited bandwidth: the rate, its sharing, back-pressure, and changes. */
+/**
+ * Tests simulated TCP with limited bandwidth: the transfer rate, how connections share it,
+ * back-pressure on writers, and changes of the limit during a transfer.
+ */
 import fc from 'fast-check';
 import { EventKind } from 'seedraft/sim';
 import { expect, test } from 'vitest';

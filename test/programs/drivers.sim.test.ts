@@ -219,7 +219,7 @@ test('a second crash finds a driver that stops syncing once it has recovered', a
   });
 });
 
-test('a torn append and a rolling restart find a driver that appends behind a torn record', async () => {
+test('a torn write and a rolling restart catch a driver that keeps appending after a torn record', async () => {
   const faults = [
     { at: '600ms', 'crash-in-write': 'all', tear: true, disk: 'torn', restart: '10ms' },
     { at: '600ms', 'rolling-restart': 'all' },

@@ -1,4 +1,7 @@
-/** Proves that one-way messages, endless exchanges and crashes get a true explanation. */
+/**
+ * Proves that the simulator's reports on programs are accurate for messages without replies, for
+ * hosts that exchange messages endlessly, and for crashes.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';

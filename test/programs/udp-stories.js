@@ -1,7 +1,7 @@
 /**
- * Uses `node:dgram` and prints what happens. The argument names the stories. `loopback` uses only
- * 127.0.0.1. `subnet` needs the interfaces of a simulated host, so on Node it runs in a network
- * namespace.
+ * Uses `node:dgram` and prints what happens, so that simulated and real UDP can be compared. The
+ * argument selects the cases: `loopback` uses only 127.0.0.1, and `subnet` needs the interfaces of
+ * a simulated host, so on Node it runs in a network namespace.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import dgram from 'node:dgram';

@@ -1,5 +1,6 @@
 /**
- * Proves: a run of programs with UDP starts at once, and its recording has each datagram's fate.
+ * Proves that a run does not wait for a TCP port of programs that use only UDP, and that its
+ * recording shows whether each datagram was delivered, lost or duplicated.
  */
 import { expect, test } from 'vitest';
 import { recorderOf } from './recorded.ts';

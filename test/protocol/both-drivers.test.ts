@@ -1,4 +1,7 @@
-/** Runs one suite of a member's contract in the simulator and on real sockets. */
+/**
+ * Runs the same tests in the simulator and on real sockets, to prove that a protocol's member sees
+ * the same behaviour in both.
+ */
 import { describe, expect, test } from 'vitest';
 import { play } from '../sim/protocols/play.ts';
 import { clusterOf } from './cluster.ts';
@@ -39,7 +42,10 @@ const DRIVERS = {
   },
 };
 
-/** `start(ports)` returns a function for each operation and for each other type of input. */
+/**
+ * Builds a protocol member from the handlers that `start(ports)` returns: one for each client
+ * operation, and one for each other type of input.
+ */
 const memberOf = (start) => (ports) => {
   const handlers = start(ports);
   return {
@@ -51,7 +57,7 @@ const answer = (request, output = null) => ({ replies: [{ request, output }] });
 const note = (to, fields = {}) => ({ to, message: { type: 'Note', ...fields } });
 
 describe.each(Object.entries(DRIVERS))('%s', (_name, drive) => {
-  test('messages held for a write go out after it, before those of Persisted', async () => {
+  test('messages in persist.send leave after the write, and before those sent in response to Persisted', async () => {
     const member = memberOf(({ name }) => {
       const seen = [];
       let request;

@@ -11,7 +11,7 @@ const cases = Object.keys(builds).flatMap((version) =>
 );
 
 test.skipIf(Object.values(builds).includes(null)).each(cases)(
-  'the %s runs %s',
+  'the browser client and a member work together if the %s has version %s',
   async (old, version) => {
     const build = builds[version];
     const { connect } =

@@ -23,7 +23,7 @@ project.write('old/fixed', {
   'seedraft.config.ts': config.replace(/< 3|>= 0/g, '!== null'),
 });
 
-test('results written by 0.6.0 merge to the same hash, grouped by invariant', async () => {
+test('campaign results from 0.6.0 still merge to the same hash, with findings grouped by invariant', async () => {
   const { stdout } = await runInProcess(
     { cwd },
     'corpus',

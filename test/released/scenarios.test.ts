@@ -1,4 +1,7 @@
-/** scenarios.txt lists the scenarios of all releases. A release adds names, and removes none. */
+/**
+ * Proves that every scenario name that was ever released still works. scenarios.txt lists them; a
+ * release may add names, but not remove any.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { findScenarios } from '../../packages/testbed/src/scenarios.ts';

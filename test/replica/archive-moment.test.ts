@@ -22,8 +22,9 @@ const call = (time) => encodeEvaluated(SESSION, time, [['call']], [0, 0, [0], nu
 const pause = (time) => encodeSwitch({ timers: true }, time);
 
 /**
- * A segment is a list of entries `{ at, wrongBy, data }`, where `at` is the true time. A backup of
- * entry 1 precedes them. `stored` gives the store's date for a true time.
+ * Builds an archive: a backup of entry 1, followed by `segments`. Each is a list of entries
+ * `{ at, wrongBy, data }`, where `at` is the true time and `wrongBy` the error of the leader's
+ * clock. `stored` converts a true time to the object store's timestamp.
  */
 function catalogOf(segments, stored = (at) => START + at, backups = []) {
   let index = 1;
@@ -72,7 +73,7 @@ describe('a restore by time, when a clock was ten minutes wrong for some entries
     wrongBy: fc.constantFrom(-10 * MINUTE, 10 * MINUTE),
   });
 
-  test('finds the right entry or refuses, and is unaffected an hour away', () => {
+  test('finds the right entry or refuses, and still works for times an hour from those entries', () => {
     fc.assert(
       fc.property(runs, ({ sizes, step, from, length, wrongBy }) => {
         let n = 0;
@@ -159,7 +160,7 @@ test('the deprecated segmentAfter and indexAt still find the entry for a time', 
 });
 
 describe('a restore by time, with tables', () => {
-  test('a pause is archived with an estimated date', () => {
+  test('the log entry of a pause, which has no date of its own, is archived with an estimated one', () => {
     const data = pause(5);
     const entry = { index: 2, term: 1, kind: 'command', data, checksum: crc32c(data) };
     expect(toArchived(entry, { dateOf: () => 1 }, START, false).date).toBe(START);
@@ -176,7 +177,7 @@ describe('a restore by time, with tables', () => {
     expect(indexAt(4000)).toMatch(/entry 4 pauses or resumes, and has no date/);
   });
 
-  test('an estimated date that is too early does not pull in a later command', () => {
+  test('a date that was estimated too early does not make it include a command after the target time', () => {
     const entries = singles(
       { at: 1000, data: call },
       { at: 2000, data: call },
@@ -224,7 +225,7 @@ describe('a restore by time, with tables', () => {
     expect(find(3000)).toBe('DATES_DIFFER');
   });
 
-  test('an estimated date before a wrong clock is not trusted as the first date either', () => {
+  test('it is refused if the first entry has an estimated date and the next a date from a wrong clock', () => {
     const find = archiveOf([
       [{ at: 2000, wrongBy: 2000, data: pause }],
       [{ at: 2500, wrongBy: -10 * MINUTE, data: call }],
@@ -233,7 +234,7 @@ describe('a restore by time, with tables', () => {
     expect(find(3000)).toBe('DATES_DIFFER');
   });
 
-  test('a time is refused if dates were frozen then because a clock went back', () => {
+  test('it is refused for a period in which the dates of entries stood still because a clock went back', () => {
     const still = (at) => ({ at, data: call, date: START + 1000 });
     const indexAt = archiveOf(singles(still(1000), still(3000), { at: 5000, data: call }));
     expect([indexAt(2000), indexAt(4000)]).toEqual(['DATES_DIFFER', 3]);

@@ -56,7 +56,8 @@ function archiving({
       archive: {
         store: portOf(id),
         interval: INTERVAL,
-        // A moved member uses the `directoryId` option of 0.6.0, which must keep working.
+        // Members whose directory was moved pass `directoryId` instead of `directory`, to test that
+        // this option of 0.6.0 still works.
         ...(store.moved.includes(id)
           ? { directoryId: 'moved' }
           : { directory: { id: 'first', copies: store.copies, recordedAt: store.recordedAt } }),
@@ -170,7 +171,7 @@ test.each([
   ['says that it is a copy', 1, true],
   ['is younger than the history', 0, true],
 ])(
-  'without claims, only a provably original directory avoids a fork: its record %s',
+  "if the archive has no owner markers, a possible copy starts a new history: the directory's record %s",
   (_, copies, forks) => {
     const { store, rest, restart, write, leader } = archiving();
     const { id } = leader().history;

@@ -10,7 +10,10 @@ const FIRST_DATE = 1000 * DAY;
 const ORIGINAL = { id: 'here', copies: 0, recordedAt: 0 };
 const ARCHIVE = { retention: 3 * HOUR, interval: 4000 };
 
-/** `refuses` gets each request, and may return the code of an error. */
+/**
+ * Runs a leader's backup scheduler on a fake store. A test can replace `refuses` in the result: it
+ * is called for each request to the store, and makes it fail by returning an error code.
+ */
 function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL } = {}) {
   const history = level < 5 ? undefined : { id: 'h', parent: '', forkIndex: 0, firstIndex: 1 };
   const it = {
@@ -234,7 +237,7 @@ describe('what can be restored', () => {
     expect([it.indexes(), it.problems()]).toEqual([[1], '']);
   });
 
-  test('the ranges show a gap that a later backup has closed', () => {
+  test('the restorable ranges stop at a lost segment, and resume at the next backup', () => {
     const it = leader({ archive: ARCHIVE });
     it.run();
     it.write();
@@ -267,7 +270,7 @@ describe('what can be restored', () => {
 });
 
 describe('backup-keep', () => {
-  test('below level 5, deletes backups by former members, but not by another cluster', () => {
+  test('below feature level 5, deletes backups by former members, but not by another cluster', () => {
     const it = leader({ keep: 2, level: 4 });
     it.member.lastIndex = 9;
     for (const [index, ...members] of ['1yz', '2xy', '3uv', '4ax'])
@@ -311,7 +314,7 @@ describe('backup-keep', () => {
     expect(it.indexes()).toEqual([1, 2, 3]);
   });
 
-  test('each backup costs one more read, however many are kept', () => {
+  test('verifying costs one read per new backup, however many backups are kept', () => {
     const it = leader({ keep: 5 });
     it.run();
     it.runHours(9);
@@ -335,7 +338,7 @@ describe('backup-keep', () => {
     },
   );
 
-  test('a store without metadata gets one backup per interval, and loses none', () => {
+  test('if the store drops metadata, one backup is made per interval and none is deleted', () => {
     const it = leader({ keep: 1, level: 4 });
     it.keepsMetadata = false;
     it.run();
@@ -434,7 +437,7 @@ describe('retention of the archive', () => {
 });
 
 describe('copies of a cluster', () => {
-  test('each backup renews the claims of the current members', () => {
+  test('each backup rewrites the markers by which the current members claim the archive', () => {
     const it = leader({ archive: ARCHIVE });
     for (const claim of ['b/there', 'gone/there']) it.archive.set(`h/members/${claim}`, {});
     it.run();
@@ -448,7 +451,7 @@ describe('copies of a cluster', () => {
     ['a segment', ARCHIVE, (it) => it.addSegment(2, 3)],
     ['a backup', undefined, (it) => it.addBackup(3)],
   ])(
-    "an idle cluster forks when it finds a clone's %s, and deletes nothing",
+    "an idle cluster starts a new history when it finds a clone's %s, and deletes nothing",
     (_, archive, strike) => {
       const it = leader({ keep: 1, archive });
       it.run();
@@ -462,7 +465,7 @@ describe('copies of a cluster', () => {
     },
   );
 
-  test('a backup whose name has a wrong index causes no fork', () => {
+  test('a backup whose name has a wrong index is not mistaken for the backup of a clone', () => {
     const it = leader({ keep: 1 });
     it.addBackup(99, { index: 1 });
     it.runHours(1);
@@ -480,7 +483,7 @@ describe('copies of a cluster', () => {
     expect(it.problems()).toMatch(/^BACKUP_STORE .*a restore needs --history h\./);
   });
 
-  test("each backup records the cluster's first backup, even after that is deleted", () => {
+  test("each backup records the date and term of the cluster's first backup, even after that is deleted", () => {
     const it = leader({ keep: 1 });
     it.run();
     expect(it.at(1).origin.first).toBeNull();
@@ -491,17 +494,20 @@ describe('copies of a cluster', () => {
   test.each([
     ['a copy', 3, true],
     ['an earlier leader on a moved directory', 2, false],
-  ])('below level 5, the term tells whether a backup of %s is a problem', (_, term, isProblem) => {
-    const it = leader({ level: 4, keep: 2 });
-    it.run(MINUTE);
-    it.addBackup(1, { members: ['a+1'], term, first: null });
-    it.run(10 * MINUTE);
-    expect(/^BACKUP_STORE Another cluster/.test(it.problems())).toBe(isProblem);
-  });
+  ])(
+    'below feature level 5, the term decides whether a backup by %s is reported as foreign',
+    (_, term, isProblem) => {
+      const it = leader({ level: 4, keep: 2 });
+      it.run(MINUTE);
+      it.addBackup(1, { members: ['a+1'], term, first: null });
+      it.run(10 * MINUTE);
+      expect(/^BACKUP_STORE Another cluster/.test(it.problems())).toBe(isProblem);
+    },
+  );
 
   const COPY = { id: 'there', copies: 1, recordedAt: 1 };
 
-  test("a copy without an archive forks at once, and leaves the original's backups alone", () => {
+  test("a copy without an archive starts a new history at once, and leaves the original's backups alone", () => {
     const it = leader({ keep: 1, directory: COPY });
     const { key } = it.addBackup(1);
     it.run();

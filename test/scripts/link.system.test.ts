@@ -113,7 +113,7 @@ test('a chunk is named after the module that imports the rest, or else after its
   ]);
 });
 
-test('a file names its source map in a checkout, and not in the package', async () => {
+test('a built file links to its source map in a checkout, but not in the published package', async () => {
   const root = await linked(MODULES);
   const chunk = () => readFileSync(path.join(root, DIST, 'seedraft.chunk.js'), 'utf8');
   const inCheckout = chunk();

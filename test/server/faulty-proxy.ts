@@ -1,4 +1,7 @@
-/** A proxy on loopback before an object store, which breaks the requests that its owner chooses. */
+/**
+ * An HTTP proxy on loopback in front of an object store. It injects faults into the requests that a
+ * test chooses.
+ */
 import { once } from 'node:events';
 import { Agent, createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -11,8 +11,8 @@ const START = Date.UTC(2026, 0);
 const restoredAt = (time) => `${RESTORED} ${1000 * (START + time) + 1e9}`;
 
 /**
- * Each backup is written as `folder index member term first`. They were taken in the order of the
- * list.
+ * Builds a store from a comma-separated list of backups, oldest first. Each is written as
+ * `folder index member term first`, where the last three are optional values for its metadata.
  */
 function storeOf(written) {
   const objects = written.split(', ').map((text, takenAt) => {

@@ -21,7 +21,7 @@ export interface StoredObject {
   readonly metadata: Readonly<Record<string, string>>;
   readonly modified: Date;
   readonly storageClass?: string;
-  /** Whether a cold object has a copy that can be read. */
+  /** Whether an object in cold storage, such as Glacier, has been made readable again. */
   readonly isRestored?: boolean;
 }
 
@@ -114,7 +114,7 @@ export class S3Server {
   #port = 0;
   listQuirk: ListQuirk = null;
   flaws: ReadonlySet<(typeof FLAWS)[number]> = new Set();
-  /** A listing begins with this many pages that have only a token. */
+  /** A listing begins with this many pages that have a continuation token but no keys. */
   emptyPages = 0;
   /** Few, so that clients must paginate. */
   pageKeys = 2;

@@ -47,7 +47,10 @@ function store(key: string, bytes = Buffer.from(key)): void {
 
 const stored = (key: string) => server.objects.get(`backups/${key}`)?.bytes;
 
-/** Applies one fault to each following request (only of kind `only`, if given), where it fits. */
+/**
+ * Gives the next requests one of `faults` each, in order. With `only`, other kinds of requests are
+ * left alone. A fault that cannot apply to its request is skipped.
+ */
 function inject(faults: readonly (Fault | undefined)[], only?: Operation): void {
   const left = [...faults];
   proxy.choose = (operation) => {
@@ -190,7 +193,8 @@ test('a multipart upload survives every fault, even a lost reply to its completi
     // Inject faults only into the second part, which is small and quick to resend.
     if (operation === 'part' && [...begun.values()].every(({ parts }) => parts.size === 0)) return;
     const fault = left.get(operation)?.shift();
-    // Revive the upload while faults remain, so that only the last attempt finds it completed.
+    // The store forgets an upload once it is completed. Put it back while faults remain to be
+    // injected, so that only the client's last attempt finds it gone.
     if (fault) for (const [id, upload] of begun) server.uploads.set(id, upload);
     return fault;
   };
@@ -211,7 +215,7 @@ test('a lost upload fails even if an older object has the same key and size', as
 });
 
 test.each([[[]], [['ignores If-Match']], [['ignores If-Match', 'ignores Range']], [['no ETag']]])(
-  'a download is resumed, but never in an object that was replaced (flaws: %j)',
+  'an interrupted download is resumed, unless the object has been replaced (flaws: %j)',
   async (some) => {
     server.flaws = new Set(some as never);
     store('object', LARGE.subarray(0, 1000));
@@ -298,7 +302,8 @@ test('a refused connection is retried only if the endpoint has answered before',
   await patient.metadata('a');
   await server.stop();
   const waiting = patient.metadata('a');
-  // By the time this call fails, `waiting` has outlasted the attempts that ended the first call.
+  // Let a call with the minimum of retries fail first. By then `waiting` would have failed too, if
+  // it did not keep retrying.
   await expect(opened.with({ patience: 0 }).metadata('a')).rejects.toThrow(/cannot be reached/);
   await server.start();
   expect(await waiting).toBeNull();
@@ -336,7 +341,7 @@ test('a listing continues past many empty pages', async () => {
   expect(await keysOf(bucket.list(''))).toEqual(['a']);
 });
 
-test('upload parts are equal up to twice the estimated size, and larger beyond it', () => {
+test('upload parts have one size until twice the estimated total is sent, and then grow', () => {
   fc.assert(
     fc.property(fc.nat(1024), (gibibytes) => {
       const sizeOf = partSizes(gibibytes * GIB);

@@ -37,7 +37,10 @@ const builds = {
   '0.5.0': await releasedBuild('0.5.0'),
   '0.6.0': await releasedBuild('0.6.0'),
 };
-/** The oldest and the newest release. Those between them have shorter tests of a mixed cluster. */
+/**
+ * Upgrades are tested from the oldest and the newest release. The releases between them are covered
+ * by shorter tests of clusters with mixed versions.
+ */
 const VERSIONS = ['0.1.0', '0.6.0'] as const;
 let cluster: LocalCluster | null = null;
 beforeEach((context) => {

@@ -1,4 +1,4 @@
-/** Links with limited bandwidth, through the simulated network alone. */
+/** Tests links with limited bandwidth on the simulated network alone, without any members. */
 import fc from 'fast-check';
 import { EventQueue, Network, Randomness } from 'seedraft/sim';
 import { expect, test } from 'vitest';
@@ -60,7 +60,8 @@ property([
 
   const arrivals = runTo();
   expect(arrivals.map(({ id }) => id)).toEqual(sends.map((_, id) => id));
-  // Each slice of 20 ms is rounded up to a microsecond.
+  // Allow for rounding: a link sends in slices of up to 20 ms, and rounds the duration of each up
+  // to a whole microsecond.
   const rounding = sends.length + freeAt / 20_000 + 1;
   for (const { id, at, waited } of arrivals) {
     expect(at).toBeGreaterThanOrEqual(Math.floor(expected[id].at));

@@ -153,7 +153,8 @@ describe('a bug', () => {
       ],
     };
     const oracle = sameFailureAs({ verdict: 'violation', rule: 'distinct' }, { own });
-    // Shrinking is a search, and may end at a plan that is not the smallest.
+    // Try several seeds, since shrinking is a heuristic and does not always reach the smallest
+    // plan.
     const { plan, before, events } = withSomeSeed('two faults and two members', 1, (seed) => {
       const failed = planOf(own, scenario, seed);
       if (failed.faults.length <= 4 || run(failed, { own }).rule !== 'distinct') return null;

@@ -1,7 +1,7 @@
 /**
- * Proves for the search by steps of a Raft cluster: it finds planted bugs, each failure is a
- * schedule that replays and shrinks, it reaches what it is meant to test, and it refuses what it
- * cannot test.
+ * Tests `search: steps`, which picks each delivery, tick and crash of many short runs, on a Raft
+ * cluster. Proves that it finds planted bugs, that each failure can be replayed and shrunk, that it
+ * exercises membership changes, reads and snapshots, and that it refuses a user's state machine.
  */
 import { parseScenario } from 'seedraft';
 import { defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';

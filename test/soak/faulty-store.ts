@@ -1,6 +1,7 @@
 /**
- * Proves that an archive restores through a bad network. Real members write it through a proxy that
- * breaks one request in twenty, and each restore through that proxy must equal a model.
+ * Proves that a log archive can be written and restored over a bad network. Real members reach the
+ * store through a proxy that breaks one request in twenty. Each restore through that proxy must
+ * give exactly the keys and values that were written.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,6 @@
-/** Loads the protocols of the tests, which are not compiled with the campaigns. */
+/**
+ * Loads the test protocols at run time, since they are not compiled together with the soak scripts.
+ */
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';

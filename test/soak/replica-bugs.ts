@@ -1,8 +1,8 @@
 /**
- * `npm run soak -- replica-bugs [--update] [NAME...]`: runs the pages that find reported bugs of
- * ShareDB and y-websocket, with the packages that they install. Each finding must repeat by its
- * seed and show the reported symptom. `--update` rewrites the pages' outputs. Needs an npm
- * registry.
+ * `npm run soak -- replica-bugs [--update] [NAME...]`: runs the manual's pages that reproduce
+ * publicly reported bugs of ShareDB and y-websocket, with the packages that they install. Each
+ * failure must recur when its seed is run again, and show the reported symptom. `--update` rewrites
+ * the pages' outputs. Needs an npm registry.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -58,7 +58,7 @@ const REPORTS: readonly Report[] = [
     page: YJS_EXAMPLE,
     assertSymptom({ sentence, trace, explanation }) {
       assert.match(sentence, /^client-\d lacks client-\d in "present"/);
-      // The first two connections are those from before the fault.
+      // Connection 3 is the reconnect, since the two clients opened 1 and 2 before the fault.
       const [, back] = /(client-\d)->server-1 WebSocket.*\(connection 3\)/.exec(trace) ?? [];
       assert.ok(back, 'No client has reconnected');
       const other = back === 'client-1' ? 'client-2' : 'client-1';
@@ -70,7 +70,10 @@ const REPORTS: readonly Report[] = [
 const options = { update: { type: 'boolean' } } as const;
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 
-/** The page's own `npm install` only checks that its packages are there (test/docs/shell.sh). */
+/**
+ * Installs the packages of a page's `npm install` line. When the page itself is run, that command
+ * is replaced by one that only checks that they are there (test/docs/shell.sh).
+ */
 function installFor(part: string, folder: string): void {
   const [, line] = /^npm install (.+)$/m.exec(part) ?? [];
   if (line === undefined) return;

@@ -1,5 +1,6 @@
 /**
- * Proves that a finding's identity has no run-specific values, and that `known` matches precisely.
+ * Proves that a finding's identity, by which failures are grouped into bugs, has no values that
+ * vary between runs, and that an entry in a config's `known` matches only the bug that it names.
  */
 import { describe, expect, test } from 'vitest';
 import { validateKnown } from '../../packages/testbed/src/config/known.ts';
@@ -15,7 +16,7 @@ test.each([
   ['the migration of state.seats.get(7)', 'X in the migration of state.seats'],
   ['the invariant "few (or none)" after book(1)', 'X "few (or none)" in book'],
   ['the rule "owners only" for drop(1)', 'owners only in drop'],
-])('the identity of a finding after %s omits the values', (operation, name) => {
+])('the identity of a failure in %s has no arguments, keys or times', (operation, name) => {
   expect(identityText(identityOfFinding('X', { problem: '', operation }))).toBe(name);
 });
 

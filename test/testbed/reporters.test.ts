@@ -209,7 +209,7 @@ describe('GitHub', () => {
   });
 });
 
-test('GitHub shows the known findings that occurred, and the entries that did not', () => {
+test('the GitHub report shows which of the bugs listed as known occurred, and which did not', () => {
   const known = [
     { rule: 'LIN', reason: 'next week' },
     { rule: 'S5', reason: 'fixed' },

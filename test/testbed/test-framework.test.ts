@@ -1,4 +1,4 @@
-/** Proves that a printed test is written for the runner that the project uses. */
+/** Proves that a generated regression test is written for the test runner that the project uses. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';

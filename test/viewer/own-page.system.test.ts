@@ -127,7 +127,7 @@ describe.skipIf(executablePath === null)('the page of a protocol', () => {
     expect(await page.textContent('.sent')).toContain('lost on the way');
   });
 
-  test('a long answer leaves its operation at least half of the line', async () => {
+  test('an operation keeps at least half the width of its row, however long its answer is', async () => {
     await open(run);
     const row = page.locator('.asked li').first();
     await row.locator('.answer').evaluate((answer) => answer.append(' {"seat":1}'.repeat(40)));

@@ -1,6 +1,7 @@
 /**
- * Proves, over a modelled link with unlimited buffers: frames arrive whole and in the order of
- * their lane, the link stays busy, an urgent frame overtakes bulk, and a trickle counts as a stall.
+ * Tests flow control over a modelled link with unlimited buffers. Proves that frames arrive whole
+ * and in order within their lane (a queue of the sender), that the link stays busy, that an urgent
+ * frame overtakes bulk data, and that a reader below the minimum bandwidth counts as stalled.
  */
 import fc from 'fast-check';
 import {
@@ -15,7 +16,7 @@ import { expect, test } from 'vitest';
 
 const STEP = 5;
 
-/** Two ends. `rate` is in bytes per ms, and `delay` in ms for each direction. */
+/** Connects two ends by a modelled link. `rate` is in bytes per ms, and `delay` in ms each way. */
 function linked(rate, delay) {
   const link = { now: 0, rate };
   const ends = [0, 1].map(() => {
@@ -123,7 +124,7 @@ test('a reader counts as stalled only if it is below the minimum bandwidth', () 
   expect(flow.stalledFor).toBeGreaterThan(10_000);
 });
 
-test('a part that holds a part, or a frame above the limit, is refused', () => {
+test('a frame that is sent in parts is refused if it is itself a part, or exceeds the size limit', () => {
   const part = (bytes) => ({ type: 'part', lane: 0, bytes });
   const nested = encodeClient(part(new Uint8Array(100)));
   expect(new PartDecoder().push(part(nested))).toMatchObject({ code: 'WRONG_KIND' });

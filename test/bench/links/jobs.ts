@@ -19,12 +19,16 @@ export interface Result {
   readonly neededMilliseconds: number;
   readonly neededBytes: number;
   readonly bytes: number;
-  /** By how much the term has risen. */
+  /**
+   * How many Raft terms passed during the job. Anything above 0 means that there was an election.
+   */
   readonly terms: number;
   readonly roundTrip: number;
 }
 
-/** An entry has at most 4 MiB, with its key and session. */
+/**
+ * The largest value to write. A log entry is limited to 4 MiB, including its key and session data.
+ */
 const LARGEST_BYTES = (4 << 20) - 1024;
 const SMALL_BYTES = 2000;
 /** Polling costs CPU time, so the interval grows to this share of the time waited so far. */
@@ -162,7 +166,7 @@ export class Jobs {
     this.#isFilled = true;
   }
 
-  /** Waits until the founders agree, and gives the client a working connection to their leader. */
+  /** Waits until the three initial members agree, and connects the client to their leader. */
   async #settle(signal: AbortSignal): Promise<void> {
     await until(signal, async () => {
       const all = await Promise.all(FOUNDERS.map((id) => this.#system.progress(id)));

@@ -1,4 +1,7 @@
-/** `npm run bench:links`: real members on slow and distant links, beside etcd (../README.md). */
+/**
+ * `npm run bench:links` compares real seedraft and etcd clusters on links with low bandwidth and
+ * high latency (../README.md).
+ */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

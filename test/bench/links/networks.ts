@@ -1,4 +1,6 @@
-/** The two ways to slow the links between the members and their client. */
+/**
+ * Slows the links between the members and their client, either with TCP proxies or in the kernel.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { SlowLink, slowProxy } from '../../node/slow-proxy.ts';
 import { FOUNDERS, HOST, JOINER, OBSERVER, type Site } from './system.ts';
@@ -30,7 +32,8 @@ export async function proxies(
   const uplinks = [CLIENT, ...ids].map(() => new SlowLink(Infinity, roundTrip / 2, bufferBytes));
   for (const id of ids) {
     const { peer, client, dialledPeer, dialledClient } = portsOf(id);
-    // Identify the connecting member by its first message, which has its address in both systems.
+    // Identify the connecting member by its first message, which contains its own address in both
+    // seedraft and etcd.
     const diallerOf = (first: Buffer): number =>
       ids.find((one) => one !== id && first.includes(`${HOST}:${portsOf(one).dialledPeer}`)) ??
       CLIENT;

@@ -1,4 +1,4 @@
-/** Members of seedraft, with its native client. */
+/** Runs seedraft for the benchmark, and calls it with its native client. */
 import { get, type IncomingMessage } from 'node:http';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';

@@ -30,7 +30,10 @@ export interface Site {
   portsOf(id: number): Ports;
 }
 
-/** All members have default settings. Requests cross the links, except for `progress`. */
+/**
+ * A system under test: seedraft or etcd, with default settings. All requests go through the slowed
+ * links, except those of `progress`.
+ */
 export interface System {
   /** Creates the process of an initial member, or of the joining one after `announceJoiner`. */
   process(id: number): MemberProcess;

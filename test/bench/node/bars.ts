@@ -16,7 +16,10 @@ export const ETCD_PER_SECOND: Readonly<Record<'puts' | 'gets', Readonly<Record<L
 };
 export const NOISE = 0.25;
 
-/** The minimum ratio to etcd's throughput. A missing level has no target. */
+/**
+ * The targets: the minimum ratio of seedraft's throughput to etcd's, by operation and number of
+ * concurrent callers. A number that is not listed has no target.
+ */
 const RATIO: Readonly<Record<Operation, Partial<Record<Level, number>>>> = {
   puts: { 1: 1.1, 16: 2, 64: 2.5, 256: 4, 1000: 4 },
   'lone puts': {},

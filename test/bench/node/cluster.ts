@@ -138,7 +138,8 @@ export class Cluster {
     const order: Order = {
       ...this.#everywhere,
       do: operation,
-      // etcd serves separate clients faster if they all call its leader, as ours do anyway.
+      // For fairness, point etcd's clients at its leader, which is faster for etcd. seedraft's
+      // clients find the leader by themselves.
       ...((toLeader || isMixed(operation)) && { endpoints: [leader.client] }),
       clients,
       connections: this.contestant.connections(clients),

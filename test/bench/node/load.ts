@@ -35,7 +35,9 @@ export type Order = {
       readonly clients: number;
       /** The number of connections that the loops share. */
       readonly connections: number;
-      /** A mixed load has this share of gets, and skewed keys. */
+      /**
+       * For a mixed load: the share of the operations that are gets. Its keys are drawn unevenly.
+       */
       readonly readShare?: number;
       readonly warmMs: number;
       readonly measureMs: number;

@@ -109,7 +109,7 @@ async function throughput(contestants: readonly Contestant[], folder: string): P
     for (const operation of operations) {
       for (const { level, ms } of WARM_UP) {
         if (!isMeasuredAt(operation, level)) continue;
-        // etcd has no JIT compiler to wait for.
+        // etcd gets a shorter warm-up, since it has no JIT compiler.
         const measureMs = contestant.name === 'etcd' ? Math.min(ms, 2000) : ms;
         await cluster.measure(operation, level, { warmMs: 0, measureMs, toLeader });
       }

@@ -1,6 +1,7 @@
 /**
- * Transfers between two of 100,000 accounts, and queries of one: three members over TCP, beside
- * PostgreSQL. `--rows` sets the size of the table, and `--build` adds members of another version.
+ * Measures bank transfers and balance queries on 100,000 accounts, and compares three members over
+ * TCP with PostgreSQL. `--rows` sets the size of the table, and `--build` adds members of another
+ * version.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -49,14 +49,17 @@ export const FAULTS = {
   overload: ofMachine('TRY_AGAIN', 'the leader is busy'),
 };
 
-/** A JWT belongs to its subject. Every other token is a caller of its own. */
+/** Returns the user behind a token: a JWT's subject and issuer, or else the token itself. */
 export function callerOf(token) {
   if (!token?.startsWith('e30.')) return token;
   const { sub, iss } = JSON.parse(Buffer.from(token.split('.')[1], 'base64url'));
   return sub ? `${sub} of ${iss}` : token;
 }
 
-/** Replaces `fetch` with a cluster that runs each key once for each caller, and returns its log. */
+/**
+ * Replaces `fetch` with a fake cluster, which runs a command once per caller and idempotency key.
+ * Returns the list of the commands that it has run.
+ */
 export function network(faultFor = () => ({})) {
   const [log, indexes] = [[], new Map()];
   vi.stubGlobal('fetch', (url, { headers, body, signal }) => {

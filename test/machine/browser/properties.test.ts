@@ -1,6 +1,6 @@
 /**
- * Proves that a page's commands run at most once, in order and without needless delay, under random
- * faults, refusals, slow queries and changing tokens.
+ * Proves that the browser client's commands run at most once, in order and without needless delay,
+ * under random faults, refusals, slow queries and changing tokens.
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';

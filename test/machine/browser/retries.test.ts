@@ -1,11 +1,17 @@
-/** Proves which token a command's retry has, and when a refused command gives way to others. */
+/**
+ * Proves which auth token the browser client sends when it retries a command, and when it stops
+ * retrying a refused command so that the commands queued behind it can run.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, expect, test } from 'vitest';
 import { after, finish, jwt, network, open, range, useVirtualTime } from './cluster-double.ts';
 
 useVirtualTime();
 
-/** The token changes during the first attempt. Returns the tokens that were sent, and the end. */
+/**
+ * Sends one command, whose auth token changes from `old` to `next` during the first attempt.
+ * Returns the token of each attempt, how often the command ran, and its outcome.
+ */
 async function retry(faults, old, next, onChange = () => {}) {
   const sent = [];
   const log = network((token) => {
@@ -30,11 +36,14 @@ describe('after a lost answer', () => {
     ['a JWT with an empty subject is replaced', jwt('', 1), jwt('', 2)],
     ['the subject changes', ADA, jwt('bob', 2)],
     ['the issuer changes', jwt('ada', 1, 'a'), jwt('ada', 2, 'b')],
-  ])('if %s, a command keeps its token, or ends as unknown', async (_, old, next) => {
-    const sent = [old, old];
-    expect(await retry(['lostAnswer'], old, next)).toMatchObject({ sent, code: 'ok', runs: 1 });
-    expect(await retry(EXPIRES, old, next)).toMatchObject({ sent, ...UNKNOWN });
-  });
+  ])(
+    'if %s, a retry uses the old token, and the outcome is unknown if that has expired',
+    async (_, old, next) => {
+      const sent = [old, old];
+      expect(await retry(['lostAnswer'], old, next)).toMatchObject({ sent, code: 'ok', runs: 1 });
+      expect(await retry(EXPIRES, old, next)).toMatchObject({ sent, ...UNKNOWN });
+    },
+  );
 
   test('an expired JWT is replaced by a new JWT with the same subject', async () => {
     const sent = [ADA, ADA, RENEWED];
@@ -61,7 +70,10 @@ test('a command that has certainly not run takes a renewed token, except after u
   expect(sent).toEqual(['old', 'old']);
 });
 
-/** `invite` meets the faults in turn, and then the last one until `until` ms have passed. */
+/**
+ * Makes each attempt of the command `invite` fail with the next of `faults`. The last fault repeats
+ * until `until` ms have passed. Other commands succeed.
+ */
 function inviteMeets(faults, until = Infinity) {
   const began = performance.now();
   return network((_, url) => {
@@ -74,17 +86,20 @@ describe.each([
   ['tooManyEffects', 'TOO_MANY_EFFECTS'],
   ['indexBuild', 'TRY_AGAIN'],
 ])('a command that is refused with %s', (fault, code) => {
-  test.each([0, 10_000])('ends with the refusal if another is called after %i ms', async (ms) => {
-    inviteMeets([fault]);
-    const client = open();
-    const [invite, save] = await finish([
-      client.commands.invite(0),
-      after(ms).then(() => client.commands.save(1)),
-    ]);
-    expect([invite, save]).toMatchObject([{ code, outcome: 'not applied' }, { code: 'ok' }]);
-    expect(invite.at).toBeGreaterThanOrEqual(ms);
-    expect(save.at).toBeLessThan(ms + 1000);
-  });
+  test.each([0, 10_000])(
+    'fails with that refusal if another command is called after %i ms',
+    async (ms) => {
+      inviteMeets([fault]);
+      const client = open();
+      const [invite, save] = await finish([
+        client.commands.invite(0),
+        after(ms).then(() => client.commands.save(1)),
+      ]);
+      expect([invite, save]).toMatchObject([{ code, outcome: 'not applied' }, { code: 'ok' }]);
+      expect(invite.at).toBeGreaterThanOrEqual(ms);
+      expect(save.at).toBeLessThan(ms + 1000);
+    },
+  );
 
   test('is retried until its timeout if it is alone, and the client stays online', async () => {
     inviteMeets([fault]);
@@ -93,7 +108,7 @@ describe.each([
     expect(client.connection.status).toBe('online');
   });
 
-  test('keeps its place if the refusals stop within half a second', async () => {
+  test('still runs before later commands if the refusals stop within half a second', async () => {
     const log = inviteMeets([fault], 500);
     const { commands } = open();
     await finish([commands.invite(0), commands.save(1)]);
@@ -103,16 +118,19 @@ describe.each([
   test.each([
     [3_600_000, 10_010],
     [4000, 4000],
-  ])('after a lost request and with a timeout of %i, gives way at %i ms', async (timeout, at) => {
-    inviteMeets(['offline', fault]);
-    const { commands } = open({ timeout });
-    expect(await finish([commands.invite(0), commands.save(1)])).toMatchObject([
-      { code, outcome: 'unknown', at },
-      { code: 'ok' },
-    ]);
-  });
+  ])(
+    'after a lost request and with a timeout of %i, fails at %i ms so that the next can run',
+    async (timeout, at) => {
+      inviteMeets(['offline', fault]);
+      const { commands } = open({ timeout });
+      expect(await finish([commands.invite(0), commands.save(1)])).toMatchObject([
+        { code, outcome: 'unknown', at },
+        { code: 'ok' },
+      ]);
+    },
+  );
 
-  test('gives way within a second if a stopped member has refused its connection', async () => {
+  test('lets the next command run within a second, even if it first tried a stopped member', async () => {
     inviteMeets(['memberDown', fault]);
     const { commands } = open();
     const [invite, save] = await finish([commands.invite(0), commands.save(1)]);
@@ -120,12 +138,15 @@ describe.each([
   });
 });
 
-test.each(['noLeader', 'overload'])('a command keeps its place during %s', async (fault) => {
-  const log = inviteMeets(['indexBuild', fault], 20_000);
-  const { commands } = open();
-  await finish([commands.invite(0), commands.save(1)]);
-  expect(log.map(([input]) => input)).toEqual([0, 1]);
-});
+test.each(['noLeader', 'overload'])(
+  'a command still runs before later ones after 20 s of %s',
+  async (fault) => {
+    const log = inviteMeets(['indexBuild', fault], 20_000);
+    const { commands } = open();
+    await finish([commands.invite(0), commands.save(1)]);
+    expect(log.map(([input]) => input)).toEqual([0, 1]);
+  },
+);
 
 test('a refused query tries the other members, while commands stay with their member', async () => {
   const urls = new Set();
@@ -136,7 +157,7 @@ test('a refused query tries the other members, while commands stay with their me
   expect([...urls]).toEqual([...Object.keys(faults), '/a/queries/find', '/b/commands/save']);
 });
 
-test("a command with its own key stays a visitor's, since an earlier call may have run", async () => {
+test('an anonymous command with an explicit idempotency key is retried anonymously after a login', async () => {
   const sent = [];
   network((token) => sent.push(token) === 1 && { fault: 'noLeader' });
   const { commands } = open({ token: () => (sent.length > 0 ? 'ada' : undefined) });
@@ -144,7 +165,7 @@ test("a command with its own key stays a visitor's, since an earlier call may ha
   expect(sent).toEqual([undefined, undefined]);
 });
 
-test('a failure that no idempotency key stores leaves the outcome unknown', async () => {
+test('the outcome is unknown if a retry fails with an error that is not stored under its idempotency key', async () => {
   const end = await retry(['lateRequest', 'blockedHandler']);
   expect(end).toMatchObject({ code: 'LIMIT_EXCEEDED', outcome: 'unknown' });
 });
@@ -156,7 +177,7 @@ test('a refused command gets another attempt if a later one is called during its
   expect(log.map(([input]) => input)).toEqual([0, 1]);
 });
 
-test('several brief refusals in a long queue end no command', async () => {
+test('no command in a long queue fails because of several brief refusals', async () => {
   let requests = 0;
   const log = network(() => requests++ % 20 === 0 && { fault: 'indexBuild' });
   const { commands } = open();
@@ -164,7 +185,7 @@ test('several brief refusals in a long queue end no command', async () => {
   expect([log.length, requests]).toEqual([50, 53]);
 });
 
-test("on a server, another user's command does not end a refused one", async () => {
+test("in a client that several users share, one user's command does not stop another's retries", async () => {
   network((user) =>
     user === 'bob' ? { delay: 5000 } : performance.now() < 3000 && { fault: 'indexBuild' },
   );

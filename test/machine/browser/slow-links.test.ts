@@ -1,4 +1,4 @@
-/** Proves, in virtual time, how a page tells a slow link from a member that is gone. */
+/** Proves, in virtual time, that the browser client can tell a slow link from a dead member. */
 import { connect } from 'seedraft/browser';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
@@ -67,7 +67,7 @@ const slowAnswer =
   ({ signal }) =>
     inParts(split(`{"result":"${LARGE}"}`, bytesPerSecond), 1000, { headers: OK }, signal);
 
-test('an answer at the least bandwidth is asked for once, and a trickle is given up', async () => {
+test('a response at the minimum bandwidth is awaited, and a slower one is requested elsewhere', async () => {
   const steady = page({ a: slowAnswer(16_000) });
   expect((await outcomeOf(steady.client.queries.all())).result).toHaveLength(LARGE.length);
   expect(steady.posts).toHaveLength(1);
@@ -77,7 +77,7 @@ test('an answer at the least bandwidth is asked for once, and a trickle is given
   expect(trickle.posts[1].at - trickle.posts[0].at).toBeLessThan(7100);
 });
 
-test("moving bytes do not extend the caller's timeout", async () => {
+test("a response that is still arriving does not extend the caller's timeout", async () => {
   const { client, posts } = page({ a: slowAnswer(16_000) }, { timeout: 10_000 });
   expect(await outcomeOf(client.queries.all())).toEqual({
     code: 'TIMEOUT',
@@ -86,7 +86,7 @@ test("moving bytes do not extend the caller's timeout", async () => {
   expect(posts[0].signal.aborted).toBe(true);
 });
 
-test('an upload gets time by its size, but only from a member that is alive', async () => {
+test('a large upload is given more time, but only if its member shows that it is alive', async () => {
   const slow = ({ method }) => sleep(method === 'POST' ? 25_000 : 600).then(() => answered(1));
   const { client, posts } = page({ a: never, b: slow, c: slow });
   expect(await outcomeOf(client.commands.put(LARGE))).toEqual({
@@ -99,7 +99,7 @@ test('an upload gets time by its size, but only from a member that is alive', as
   ]);
 });
 
-test('a late answer counts, and ends the attempt that followed it', async () => {
+test('a late answer to the first attempt is accepted, and the retry is aborted', async () => {
   const { client, posts } = page({ a: () => sleep(9000).then(() => answered(1)), b: never });
   expect(await outcomeOf(client.commands.add())).toEqual({ result: 1, at: 9000 });
   expect(posts.map(({ signal }) => signal.aborted)).toEqual([true, true]);
@@ -111,7 +111,7 @@ test('each silent member gets 7 s, and twice that in the next round', async () =
   expect(posts.map(({ at }) => Math.floor(at / 1000))).toEqual([0, 7, 14, 28, 42]);
 });
 
-test('heartbeats keep a command at its member, and the answer after them keeps its status', async () => {
+test('a command is not retried while heartbeats arrive, and an error after them is still reported', async () => {
   const error = { code: 'SOLD_OUT', message: 'buy was rejected', outcome: 'not applied' };
   const last = JSON.stringify({ status: 409, headers: OK, error });
   const parts = [...'\n'.repeat(8), last];
@@ -135,7 +135,7 @@ test.each([
   expect(posts).toHaveLength(count);
 });
 
-test('at a distance, a stream outlasts a mark that comes a round trip after its command', async () => {
+test('at high latency, a live query does not reconnect if it lags a command by one round trip', async () => {
   let stream;
   const send = (index, data) =>
     stream.enqueue(Buffer.from(`id: ${index}\ndata: ${JSON.stringify(data)}\n\n`));

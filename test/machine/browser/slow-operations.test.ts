@@ -1,4 +1,7 @@
-/** Proves with a member's HTTP API that a page's slow operations do not hold up its other ones. */
+/**
+ * Proves with a member's HTTP API that a browser client's slow operations do not hold up its other
+ * ones.
+ */
 import { defineMachine, table } from 'seedraft';
 import { connect } from 'seedraft/browser';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -13,7 +16,10 @@ import { failed } from '../../../packages/machine/src/tables/evaluation/executor
 import { MachineServer } from '../../api/machine-server.ts';
 import { Network } from './network.ts';
 
-/** `report` and `statistic` use up the time limit on the member's clock. */
+/**
+ * Connects a browser client to a member. The operations `report` and `statistic` advance the
+ * member's clock, so that they exceed the time limit for handlers.
+ */
 function openPage() {
   let spent = 0;
   const slow = ({ notes }) => {
@@ -41,7 +47,7 @@ function openPage() {
   return { server, client, network: new Network(server) };
 }
 
-test('with a refused command and a live query beyond its limit, saves take under a second', async () => {
+test('saves take under a second, although another command and a live query exceed their time limit', async () => {
   const { client, network } = openPage();
   const { statistic, mine } = client.live;
   const { key } = inputKey(undefined);
@@ -57,7 +63,7 @@ test('with a refused command and a live query beyond its limit, saves take under
   expect(readLive(statistic, key).error.code).toBe('LIMIT_EXCEEDED');
 });
 
-test('a command keeps its place while the leader answers that it is busy', async () => {
+test('commands stay in order while the leader answers that it is busy', async () => {
   const { server, client, network } = openPage();
   const busy = answerOf(failed(ENTRY_FULL)).slice(0, 2);
   server.replies = Array(7).fill({ type: 'Ok', index: 1, value: busy });
@@ -66,7 +72,7 @@ test('a command keeps its place while the leader answers that it is busy', async
   expect([await saves, server.replies]).toEqual([[1, 2], []]);
 });
 
-test('a live query that is held back delays neither the first results nor a command', async () => {
+test('a live query that is throttled for being slow delays neither other live queries nor a command', async () => {
   const { client, network } = openPage();
   const seen = [];
   client.queries.statistic().catch(({ code }) => seen.push(code));

@@ -235,7 +235,7 @@ describe('a pause of the host', () => {
     expect(host.runs).toBe(2);
   });
 
-  test('in calls with different inputs holds that handler back, and fails none of them', () => {
+  test('during calls with different inputs throttles only that handler, and every call may be retried', () => {
     const { alone, host, refusal } = start();
     for (const input of [60, 61, 62]) {
       [alone.clock, host.pauses] = [alone.clock + 100, 1];

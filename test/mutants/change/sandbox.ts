@@ -1,4 +1,7 @@
-/** A copy of the repository with all mutants behind switches, in which tests run. */
+/**
+ * Creates the copy of the repository in which mutants are tested. All mutants are compiled into it,
+ * and a test run switches on at most one.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -35,13 +35,16 @@ export function testFiles(root: string): TestFile[] {
 const WEIGHTS = {
   /** The test imports the source file. Each module between them divides this by 4. */
   imported: 16,
-  /** Divided among the tests that were changed in the same commit as the source file. */
+  /**
+   * The test was changed in the same commit as the source file. All such tests share this weight.
+   */
   sameCommit: 24,
   changed: 1,
   /** The names of the test and of the source file have a word in common. */
   sameWord: 4,
   /**
-   * TEST_MAP lists the test for the file's package. A more specific key adds four times as much.
+   * TEST_MAP lists the test for the source file's package. An entry for a narrower path in that
+   * package adds four times as much.
    */
   mapped: 1,
 };

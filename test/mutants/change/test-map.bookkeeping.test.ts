@@ -1,4 +1,7 @@
-/** Proves that the map of tests fits the repository, and that tests are ranked as it says. */
+/**
+ * Proves that TEST_MAP, which lists the tests for each part of the source, matches the files in the
+ * repository, and that tests are ranked by their relevance to a source file.
+ */
 import { expect, test } from 'vitest';
 import { sourceFiles } from '../../coverage/build.ts';
 import { ROOT } from '../root.ts';

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { Trials } from './trials.ts';
 
 /**
- * Runs trials on imaginary test files. Each names the mutants that it `reaches`, `kills` and
- * `hangs` with. Returns the verdicts, and the runs as `test:mutant`.
+ * Runs mutation testing with fake test files. Each lists the mutants whose code it `reaches`, that
+ * it `kills`, and with which it `hangs`. Returns the verdicts, and the runs as `test:mutant`.
  */
 async function trials(files, { mutants = 1, secondsEach = 999, total = 999, workers = 1 } = {}) {
   const [verdicts, runs] = [[], []];

@@ -31,7 +31,7 @@ export interface TrialOptions {
   readonly workers: number;
   /** For how many seconds to keep trying tests on a mutant after one has first executed it. */
   readonly secondsEach: number;
-  /** No test starts that would take longer than this. */
+  /** The time left for all mutants. A test that would take longer is not started. */
   readonly secondsLeft: () => number;
   readonly onVerdict: (mutant: number, verdict: Verdict) => void;
 }
@@ -49,7 +49,9 @@ interface Trial {
 
 /** Starting Vitest and loading the package cost about this much. */
 const START_SECONDS = 2;
-/** An unrelated test still gets its turn, after all others. */
+/**
+ * The lowest relevance that a test is given, so that unrelated tests still run, after all others.
+ */
 const MIN_RELEVANCE = 0.01;
 /** A test that is known to reach a mutant is this much more promising than one that has not run. */
 const KNOWN_TO_REACH = 4;

@@ -155,9 +155,9 @@ export async function mutationsInFile(file: string, root = ROOT): Promise<FileMu
 }
 
 /**
- * Returns a patch for each file of the mutations, which puts all of them behind switches (mutant
- * schemata). A mutation's position in the list is the number of its switch, and of the probe that
- * records when the switch is reached.
+ * Returns one patch per mutated file, which compiles all its mutations in so that each can be
+ * switched on at run time (mutant schemata). A mutation's index in the list is both the number that
+ * switches it on, and that of the coverage probe which records that its code was reached.
  */
 export async function withSwitches(
   mutations: readonly FileMutation[],

@@ -1,6 +1,6 @@
 /**
- * Finds the seeds that reach each mutation. Runs are deterministic, so all other seeds equal the
- * correct code's runs and are skipped.
+ * Finds the seeds whose runs execute the code of each mutation. Runs are deterministic, so a
+ * mutation cannot affect any other seed, and those need not be run against it.
  */
 import { HuntProcess, seedRange, targetOf } from '../hunt-process.ts';
 import type { Planted } from '../mutant.ts';
@@ -23,7 +23,7 @@ export interface Search {
 
 const WARM_UP = targetOf('swarm', seedRange(1_000_001, 40));
 
-/** Runs the seeds once, with each generated mutation behind a switch that is off. */
+/** Runs each seed once with all mutations switched off, and records whose code it executes. */
 export async function occasionsOf(
   mutations: readonly (Mutation | Planted)[],
   { lists, secondsEach, folder }: Search,

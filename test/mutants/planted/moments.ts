@@ -1,4 +1,7 @@
-/** Bugs in mapping a restore's target time to a log entry. Each breaks S34.time with tables. */
+/**
+ * Planted bugs that make a point-in-time restore stop at the wrong log entry. The simulator's check
+ * for that, S34.time, must find each of them in a machine with tables.
+ */
 import type { ProgramMutant } from '../mutant.ts';
 
 const file = 'packages/replica/src/archive/moment.ts';

@@ -14,7 +14,10 @@ import { switchable } from '../switchable.ts';
 import { product } from './product.ts';
 import { simulator } from './simulator.ts';
 
-/** No patch makes these fail any more. They stay because users' commands may name them. */
+/**
+ * Regression scenarios for which no patch brings the original bug back any more. They are kept
+ * because users may run them by name.
+ */
 const WITHOUT_BUG = [
   'asked-again-when-healed',
   'campaigns-for-a-late-request',

@@ -80,7 +80,7 @@ test('a power loss drops a write that was not synced', () => {
 });
 
 test.each([false, true])(
-  'a new log survives a crash only if its name is synced (unsynced: %s)',
+  'a new log file survives a crash only if its directory is synced (unsynced: %s)',
   (leaves) => {
     const { files, open } = machine();
     const database = open({ leavesNamesUnsynced: leaves });

@@ -1,4 +1,7 @@
-/** Makes the calls of steps.ts on any version of classic-level, and prints what they give. */
+/**
+ * Runs the database calls that steps.ts generates, on any version of classic-level, and prints
+ * their results.
+ */
 const fs = require('node:fs');
 const { ClassicLevel } = require('classic-level');
 
@@ -52,7 +55,8 @@ const CALLS = {
     if (state.db.supports.explicitSnapshots) state.snapshot = state.db.snapshot();
   },
   async begin(state, { range }) {
-    // The real addon aborts the process at a seek in an empty database.
+    // Write a key first, since the real LevelDB addon aborts the process at a seek in an empty
+    // database.
     await state.db.put('any', '');
     state.iterator = state.db.iterator(rangeOf(range));
   },

@@ -1,4 +1,4 @@
-/** Generates the steps that observe.cjs takes. */
+/** Generates random sequences of LevelDB calls, which observe.cjs executes. */
 import fc from 'fast-check';
 import { anyCharacter } from '../../tools/any-character.ts';
 

@@ -1,4 +1,7 @@
-/** Runs abstract-level's own test suite on classic-level, with as much of tape as it needs. */
+/**
+ * Runs abstract-level's own test suite on classic-level, with a minimal stand-in for its test
+ * runner, `tape`.
+ */
 const { isDeepStrictEqual } = require('node:util');
 const { ClassicLevel } = require('classic-level');
 const suite = require(

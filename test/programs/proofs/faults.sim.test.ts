@@ -139,7 +139,8 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
   });
 
   test('crash-again strikes only a host that has restarted', () => {
-    // The client does not reconnect, so a lone program would not write after a later crash.
+    // `crash-again` waits for a write after the restart. The client does not reconnect, so the
+    // first crash must come before it connects.
     const at = `${kind === 'programs' ? 0 : readyAt - 50}ms`;
     const again = { at, 'crash-again': 'db-1', after: '1ms', disk: 'kept' };
     const first = { at, crash: 'db-1', disk: 'kept', restart: '1ms' };

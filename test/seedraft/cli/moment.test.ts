@@ -56,7 +56,7 @@ test.each([
   [1893456000, '2030-01-01T00:00:00.000Z'],
   [1893456000123, '2030-01-01T00:00:00.123Z'],
   [20300131, '2030-01-31'],
-])('the error for index %i suggests the time %s', (index, time) =>
+])('the error for the log index %i, which looks like a time, suggests writing %s', (index, time) =>
   expect(numberIsEntry(index)).toContain(`write ${time}`),
 );
 

@@ -10,7 +10,7 @@ import { deployment, PREFIX } from './deployment.ts';
 const NO_ARCHIVE = { SEEDRAFT_ARCHIVE: undefined, SEEDRAFT_ARCHIVE_EVERY: undefined };
 const backupsIn = (store) => store.keys('bucket').filter((key) => key.endsWith('.backup'));
 
-test('failed or lost backups are reported, and an archive alone blocks bootstrap', async () => {
+test('failed or lost backups are reported, and --bootstrap is refused even if only the archive is left', async () => {
   const cluster = await deployment(1, '--backup-every 1s --backup-keep 1 --archive-every 20ms');
   const { store, members, start, leader, text } = cluster;
   const [member] = members;
@@ -62,7 +62,7 @@ test.each([
   ['below feature level 5', ''],
   ['with a history', 'level raise'],
 ])(
-  "without an archive, %s, a copy spares the original's backups, and --latest refuses if both run",
+  'without an archive, %s, a copied cluster deletes no backup of the original, and restore --latest is refused once both have run',
   async (_, raise) => {
     const { store, members, list, start, file, text, seedraft, refuses } = await deployment(
       1,

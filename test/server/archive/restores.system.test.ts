@@ -154,7 +154,8 @@ test('restore avoids or reports an unreadable object, and backup --check agrees'
   expect(await restore(`${PREFIX} --to ${times[1]}`)).toMatchObject(saying(/DATES_DIFFER/, 64));
   reset();
 
-  // A backup arrives after the listing, and retention deletes what the command has chosen.
+  // Simulate a race: after the command has listed the store, a new backup appears, and retention
+  // deletes the objects that the command has chosen to read.
   const arriving = store.objects.get(newest);
   for (const line of [CHECK, `restore ${latest} ${MEMBERS}`, `changes ${PREFIX}`]) {
     remove(newest);
@@ -203,7 +204,7 @@ test('restore avoids or reports an unreadable object, and backup --check agrees'
   expect([(await ended)[1], during.length, downloads()]).toEqual(['SIGHUP', 1, []]);
 });
 
-test('restore follows a moved cluster only if the original stopped at the fork', async () => {
+test('a restore continues into the history of a copy only if the original wrote nothing after the copy', async () => {
   const cluster = await deployment(1, '--archive-every 20ms');
   const { store, members, start, archived, text, lines, seedraft, file } = cluster;
   const { paths, change, remove, save, restore } = toolsOf(cluster);
@@ -219,7 +220,8 @@ test('restore follows a moved cluster only if the original stopped at the fork',
     const time = await moment();
     await text(`kv put end ${n}`);
     const { history, stateDigest, lastIndex } = await archived();
-    // The fork index must exclude the entries that the copy's new leader wrote first.
+    // The copy's history must branch off at the original's last entry, although the copy's new
+    // leader has appended entries before it started that history.
     if (n > 1) expect(history.forkIndex).toBe(lives.at(-1).lastIndex);
     await members[0].process.end('SIGTERM');
     lives.push({ ...history, time, stopped: await moment(), stateDigest, lastIndex });
@@ -293,7 +295,7 @@ test('restore follows a moved cluster only if the original stopped at the fork',
   }
 });
 
-test('flushed keys are listed, exported from the moment before, and put back', async () => {
+test('keys deleted by a flush can be listed, exported as they were just before it, and put back', async () => {
   const cluster = await deployment(1, '--archive-every 20ms');
   const { archived, text, lines, write, refuses, seedraft } = cluster;
   await cluster.bootstrap();
@@ -326,7 +328,7 @@ test('flushed keys are listed, exported from the moment before, and put back', a
   await refuses('rows import carts table.jsonl', /has no tables/);
 });
 
-test('a pause in an archive of 0.6.0, which has no date, is restored at its own time', async () => {
+test('a restore by time places a pause correctly, although 0.6.0 archived its entry without a date', async () => {
   const fixture = new URL('../../released/paused-archive.json', import.meta.url);
   const { moments, objects } = JSON.parse(readFileSync(fixture, 'utf8'));
   const { store } = await startStore();

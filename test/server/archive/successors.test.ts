@@ -1,4 +1,8 @@
-/** Proves that successors are linked correctly when an intermediate history has been deleted. */
+/**
+ * A cluster that is restored or moved starts a new history, which is a child of its old one. Proves
+ * that a restore knows which history continues which, even if one that linked them has been deleted
+ * from the store.
+ */
 import { ArchiveCatalog } from 'seedraft/replica';
 import { expect, test } from 'vitest';
 import { linkHistories } from '../../../packages/server/src/archive/successors.ts';
@@ -14,7 +18,7 @@ test.each([
   ['a deleted child of that one', 'deleted', true],
   ['the deleted parent of that one', 'root', false],
 ])(
-  'a history replaces an earlier one only if they are not siblings: its parent is %s',
+  'a later history continues an earlier one unless they are siblings: its parent is %s',
   async (_, parent, follows) => {
     const [earlier, later] = [history('earlier', 'root', 100), history('later', parent, 5000)];
     await linkHistories([earlier, later]);

@@ -50,7 +50,7 @@ const EXPIRING = withStore({
 });
 const CALM = withStore({ failures: '0%', downtime: '0%', latency: '5ms', backupEvery: '300ms' });
 const QUIET = { faults: [], workload: { clients: 1, rate: 2, for: '4s' } };
-/** The other bugs are found with SCENARIO. */
+/** The planted bugs that need a special scenario to be found. All others use SCENARIO. */
 const SCENARIO_OF = {
   'DATED-BY-TIMESTAMP': withStore({ retention: '60s' }),
   'FAILED-UPLOAD-COUNTS': withStore({ backupEvery: '60s', downtime: '50%', refuses: ['writes'] }),
@@ -97,15 +97,18 @@ test.each([
   ],
   ['expires objects', EXPIRING, ['backup lost', 'object lost', 'up to date']],
   ['has a clock that jumps', CALM, ['clock jump', 'expiry']],
-])('"up to date" means restorable with a store that %s', (what, scenario, wanted) => {
-  const seen = new Set();
-  withSomeSeed(what, 1, (seed) => {
-    const result = play(undefined, scenario, seed);
-    expect(result).toMatchObject({ verdict: 'pass', sentence: null });
-    for (const note of Object.keys(result.notes)) seen.add(note);
-    return wanted.every((note) => seen.has(`archive:${note}`));
-  });
-});
+])(
+  'an archive that is reported as up to date can be restored, with a store that %s',
+  (what, scenario, wanted) => {
+    const seen = new Set();
+    withSomeSeed(what, 1, (seed) => {
+      const result = play(undefined, scenario, seed);
+      expect(result).toMatchObject({ verdict: 'pass', sentence: null });
+      for (const note of Object.keys(result.notes)) seen.add(note);
+      return wanted.every((note) => seen.has(`archive:${note}`));
+    });
+  },
+);
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-archive-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -1,5 +1,6 @@
 /**
- * The entry point of the build with planted restore-by-time bugs. Its machine must be built in too.
+ * The entry point of the bundle in which bugs of point-in-time restores are planted. The test's
+ * state machine must be part of that bundle, so that it uses the same copy of seedraft.
  */
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import boxOffice from '../../machine/box-office.ts';

@@ -1,6 +1,6 @@
 /**
- * Proves that the check of restores by time (S34.time) covers pauses, undated entries and bad
- * clocks.
+ * Tests the simulator's check that a point-in-time restore stops at the right log entry (S34.time).
+ * It must cover entries that pause the cluster, entries without a date, and wrong clocks.
  */
 import { symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -1,4 +1,7 @@
-/** Slow links in scenarios: drawn plans, their files, sizes, reports, shrinking and bad values. */
+/**
+ * Tests bandwidth limits in scenarios: which seeds get them, how they are saved, recorded and
+ * shrunk, and how invalid values are refused.
+ */
 import {
   defineScenario,
   planToScenario,

@@ -1,4 +1,6 @@
-/** All protocols that have mistakes to find, for benchmarks and campaigns. */
+/**
+ * Lists the test protocols with the bugs that can be planted in each, for benchmarks and campaigns.
+ */
 import { FAMOUS } from './famous/index.ts';
 import { PUBLISHED } from './published.ts';
 

@@ -5,14 +5,14 @@ import { play, SWARM } from './play.ts';
 
 describe.each(FAMOUS)('$name', ({ create, mistakes }) => {
   for (const [mistake, { voters, schedule }] of Object.entries(mistakes))
-    test(`a schedule fails only with the mistake: ${mistake}`, () => {
+    test(`a fixed list of steps breaks a rule only with the planted bug: ${mistake}`, () => {
       const scenario = { cluster: { voters }, workload: { kind: 'protocol' }, schedule };
       expect(['agreement', 'LIN']).toContain(play(create(mistake), scenario).rule);
       expect(play(create(), scenario).verdict).toBe('pass');
     });
 
   if (Object.keys(mistakes).length > 0) return;
-  test('passes a timed run', () => {
+  test('without a planted bug, passes a run with random faults', () => {
     expect(play(create(), SWARM).verdict).toBe('pass');
   });
 });

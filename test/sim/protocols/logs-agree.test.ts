@@ -1,6 +1,6 @@
 /**
- * Proves: `logsAgree` finds every kind of conflict at a bounded cost per step, and a diagnosis
- * shows the entry that a rule means.
+ * Proves that the rule `logsAgree` finds every kind of conflict between members' logs at a bounded
+ * cost per step, and that the diagnosis of a failed rule points to the log entry at fault.
  */
 import { defineProtocol, logsAgree, record, run } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';

@@ -73,7 +73,7 @@ test("a schedule derives a client's name from the operation id, as a timed run d
   expect(requests.map(({ client }) => client)).toEqual([first.client, 'c7']);
 });
 
-test('a swarm has a date, which its printed plan keeps, and a wrong date is refused', () => {
+test('a swarm scenario gets a default date, which a saved plan keeps, and an invalid date is refused', () => {
   const [plan, options] = [planOf(pings(), SWARM), planOptionsOf(pings())];
   expect(plan.date).toBe('2027-01-01');
   expect(scenarioToPlan(defineScenario(planToScenario(plan)), '1', options).date).toBe(plan.date);

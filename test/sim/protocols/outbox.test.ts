@@ -36,7 +36,7 @@ function stepsOf(schedule) {
   return steps;
 }
 
-test('rules see a held message when it is sent, and a message to self needs no step', () => {
+test('rules see a message in persist.send when it leaves, and one to self needs no deliver step', () => {
   expect(stepsOf(['deliver n1->n2 Told#0'])).toEqual([
     'n1 Persisted Own',
     'n1 Own Told',

@@ -1,5 +1,6 @@
 /**
- * Proves that timed runs pass published protocols, and find their classic mistakes.
+ * Proves that ordinary simulated runs (`search: time`) pass correct versions of published
+ * protocols, and find the classic bugs that are planted in them.
  */
 import { describe, expect, test } from 'vitest';
 import { play, SWARM, seeds } from './play.ts';

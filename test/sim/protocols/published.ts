@@ -1,4 +1,7 @@
-/** Published protocols, each with its classic mistakes and a timed seed that finds each. */
+/**
+ * Published protocols with their classic bugs, and for each bug a seed that finds it with
+ * `search: time`.
+ */
 import { chain, gossip, lease, paxos } from './small.ts';
 import { viewstamped } from './viewstamped.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Proves that the search by steps keeps a protocol's assumptions, that each of its runs is a
- * schedule, and that only the step `heal` enables the checks at the end.
+ * Tests `search: steps`, which picks each delivery, tick and crash of many short runs. Proves that
+ * it injects only faults that the protocol tolerates, that each run can be replayed from its list
+ * of steps, and that end-of-run checks apply only after the step `heal` has ended all faults.
  */
 import fc from 'fast-check';
 import { shrinkRun } from 'seedraft';
@@ -12,7 +13,10 @@ import { DATA_TYPES, oneServer } from './stores.ts';
 import { viewstamped } from './viewstamped.ts';
 
 const scheduled = (own, schedule) => play(own, { workload: { kind: 'protocol' }, schedule });
-/** `runs` also covers the runs that sample seeds for the generated regression test. */
+/**
+ * Shrinks a failure. `runs` limits the runs for shrinking together with those that afterwards try
+ * seeds for the generated regression test.
+ */
 const shrink = (own, plan, runs = Infinity) =>
   shrinkRun(plan, run(plan, { own }), {
     own,
@@ -58,7 +62,7 @@ describe('the choice between a search by steps and a timed run', () => {
     },
   );
 
-  test("a scenario's explicit faults are reported as missed in a search", () => {
+  test('a search ignores the faults that a scenario lists, and reports them as not injected', () => {
     const { missedFaults } = play(pings(), {
       search: 'steps',
       faults: [{ at: '1s', crash: 'n1' }],
@@ -322,7 +326,7 @@ test('a lost answer allows a retry, and deliver defaults to the latest message',
   expect(outputs).toEqual([1, 2, 'ping 2']);
 });
 
-test('a finding shrinks to a short schedule with small numbers, and its test searches again', () => {
+test('a failure shrinks to few steps with small ids, and its regression test also repeats the search', () => {
   const own = viewstamped('executes a retry again');
   const seed = seeds(50).find((one) => {
     const { rule, schedule } = play(own, SEARCH, one);

@@ -13,7 +13,9 @@ const SCENARIO = {
 const checked = (protocol) =>
   notingSharedState(protocol, (own) => run(planOf(protocol, SCENARIO), { own }));
 
-/** `start(ports)` returns the function that computes an output. */
+/**
+ * Builds a protocol whose members answer each request by the function that `start(ports)` returns.
+ */
 const answering = (start, more) =>
   pings({
     faults: ['slow'],

@@ -1,4 +1,7 @@
-/** Proves that a failure of a member's store is explained by its writes, and shrinks. */
+/**
+ * Proves that when a member's storage breaks a rule, the explanation lists that member's writes,
+ * and that the failing run can be shrunk.
+ */
 import { beforeAll, expect, test } from 'vitest';
 import { FORMER_BUGS } from '../../mutants/regressions/regressions.ts';
 import { importWithBug } from '../../tools/planted.ts';

@@ -38,8 +38,9 @@ describe('regressions', () => {
   const regressions = FILES.filter((file) => file.startsWith('regressions/'));
   const isSoak = process.env.SEEDRAFT_PROPERTIES !== undefined;
 
-  // test/mutants/regressions proves that each scenario fails without its fix. If it needs a seed
-  // other than the first for that, it also proves that this seed passes with the fix.
+  // These runs only show that each regression scenario passes. test/mutants/regressions proves that
+  // it fails when its fix is undone. If that takes a seed other than the first, the test there also
+  // proves that this seed passes with the fix.
   test.each(regressions)('%s stays fixed', (file) => {
     const scenario = load(file);
     for (const seed of isSoak ? scenario.seeds : [scenario.seeds[0]]) {
@@ -84,7 +85,7 @@ describe('shipped scenarios', () => {
     expect(new Set(names).size).toBe(names.length);
   });
 
-  test('schema.json is what the code says (node scripts/write-scenario-schema.mjs)', () => {
+  test('schema.json is up to date (regenerate it with node scripts/write-scenario-schema.mjs)', () => {
     const committed: unknown = JSON.parse(textOf('schema.json'));
     expect(committed).toEqual(JSON.parse(JSON.stringify(scenarioJsonSchema())));
   });

@@ -135,7 +135,7 @@ describe('a time range such as 1s..3s', () => {
   });
 });
 
-/** Returns the problems of a text, after checking that the example of each is valid. */
+/** Returns the errors for a scenario's text, after checking that the example in each is valid. */
 function refusalOf(text: string): string {
   const parsed = parseScenario(text);
   if (parsed.ok) return 'accepted';

@@ -5,7 +5,7 @@ export interface Project {
   readonly packages: readonly string[];
   /** The service's source, or null for a seedraft cluster that speaks the Redis protocol. */
   readonly server: string | null;
-  /** Default: 1. */
+  /** How many instances of the server to run. Default: 1. */
   readonly instances?: number;
   /** If true, the project must also replay deterministically under random faults. */
   readonly usesUdp?: boolean;

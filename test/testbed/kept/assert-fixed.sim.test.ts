@@ -9,7 +9,7 @@ import { counter } from 'seedraft/check';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { z } from 'zod';
 
-// A failure leaves its run folder in the working directory.
+// Work in a temporary folder, since each failing run saves its files in the working directory.
 const [before, place] = [process.cwd(), mkdtempSync(path.join(tmpdir(), 'seedraft-fixed-'))];
 beforeAll(() => process.chdir(place));
 afterAll(() => {

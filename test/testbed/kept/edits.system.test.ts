@@ -13,7 +13,10 @@ import { edited, SUBJECTS } from './subjects.ts';
 const project = new Project();
 afterAll(() => project.remove());
 
-/** Rewrites a test to use `loadConfig`, which avoids a slow search for the config's file. */
+/**
+ * Rewrites a generated test to use `loadConfig`. With an imported config, a failing test would have
+ * to search for the config's file, which is slow.
+ */
 const withLoadedConfig = (text: string): string =>
   text.replace(
     /^import config from (.*);$/m,

@@ -1,6 +1,7 @@
 /**
- * Proves that a campaign tells three bugs of one machine apart, also when it is sharded, that it
- * continues past those that are known, and that it saves each of them at once.
+ * Proves that a fuzzing campaign reports three bugs of one machine separately, also when it is
+ * sharded, that it continues past bugs which the config lists as `known`, and that it saves each
+ * failure as soon as it is found.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,7 @@
-/** Four systems with a bug each, and edits of their code. */
+/**
+ * Four systems with one bug each, and edits of their code. They are used to check that a generated
+ * regression test keeps failing until an edit really fixes the bug.
+ */
 import type { Files } from './project.ts';
 
 /** Pairs of a text to find and its replacement, applied to whichever file contains the text. */
@@ -113,7 +116,9 @@ const machine = (accounts: string, holds: RegExp): Subject => ({
   ],
 });
 
-/** The primary sends a value to its backups before its own write is durable. */
+/**
+ * A protocol whose bug is that the primary sends a value to its backups before storing it durably.
+ */
 const PROTOCOL = `import { defineConfig, defineProtocol } from 'seedraft';
 
 const stored = (records) => records.get('version') ?? 0;

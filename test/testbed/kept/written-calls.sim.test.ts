@@ -1,4 +1,7 @@
-/** Proves that clients send the written calls of a scenario, at their times, and nothing else. */
+/**
+ * Proves that if a scenario lists commands and queries in `workload.calls`, clients send exactly
+ * those, at the listed times, and no random ones.
+ */
 import { defineMachine, simulate, table } from 'seedraft';
 import { readScenario } from 'seedraft/sim';
 import { expect, test } from 'vitest';
@@ -36,7 +39,7 @@ test.each([
   expect(result.warnings).toBeUndefined();
 });
 
-test('a call that its schema refuses, or that is due after the end, gets a note', () => {
+test('a listed call causes a warning if its input is invalid, or if it is due after the run ends', () => {
   const calls = [
     { f: 'note', input: 10 },
     { f: 'note', input: 1 },
@@ -50,7 +53,7 @@ test('a call that its schema refuses, or that is due after the end, gets a note'
   ]);
 });
 
-test('during an upgrade, a call that the earlier version lacks waits for the current one', () => {
+test('during an upgrade, a call of a command that only the new version has waits for that version', () => {
   const config = { machine: version({ clear: ({ notes }) => notes.clear() }), before: version() };
   const result = run(config, [{ f: 'clear' }, { f: 'note', input: 1 }]);
   expect([result.verdict, callsOf(result).clear]).toEqual(['pass', 1]);
@@ -69,7 +72,7 @@ test.each([
   });
 });
 
-test('calls that no client would send are refused', () => {
+test('a scenario that lists calls is refused if its request rate is 0', () => {
   const { problems } = readScenario({
     name: 'idle',
     workload: { rate: 0, calls: [{ f: 'count' }] },

@@ -1,4 +1,7 @@
-/** The entry point of the build with reintroduced bugs. Its machines must be built in too. */
+/**
+ * The entry point of the bundle in which fixed bugs are brought back. The tests' state machines
+ * must be part of that bundle, so that they use the same copy of seedraft.
+ */
 export { parseScenario } from 'seedraft';
 export { defineScenario } from 'seedraft/sim';
 export { systemOf } from '../../../packages/testbed/src/config/define.ts';

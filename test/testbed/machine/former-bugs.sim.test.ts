@@ -1,6 +1,7 @@
 /**
- * Regressions that need a machine with tables, which those in scenarios/regressions cannot have.
- * Each run fails with a patch that undoes its fix, and passes without it.
+ * Regression tests for bugs that show only in a machine with tables, which the scenario files in
+ * scenarios/regressions cannot define. Each run fails with a patch that undoes its fix, and passes
+ * without it.
  */
 import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -49,13 +49,14 @@ test.each([
 
   const failing = machineOf(hasTables, 3);
   const failed = countsIn(printedBy(() => simulate(failing, scenario, 1)));
-  // With tables, the leader goes on to other calls before the run ends.
+  // With tables, the leader runs further calls before the failure ends the run, so a count may be
+  // printed more than once.
   expect(hasTables ? [...new Set(failed)] : failed).toEqual(upTo(3));
   const [loud, silent] = [false, true].map((is) => machineOf(hasTables, Infinity, is));
   expect(simulate(loud, scenario, 1).hash).toBe(simulate(silent, scenario, 1).hash);
 });
 
-test('a search prints only the calls of its finding', () => {
+test('a search without a cluster prints only the logs of the calls that lead to its failure', () => {
   expect(printedBy(() => simulate(machineOf(true, 3), SHORT, '1+search'))).toEqual(
     upTo(3).map((count) => `the command add logs: count ${count}`),
   );

@@ -51,11 +51,14 @@ test.each([
   expect(calls[often]).toBeGreaterThan(2 * calls[seldom]);
 });
 
-test.each([tables, { machine: tables, workload }])('the search keeps to the mix (%#)', (config) => {
-  const search = (mix: object) => simulate(config, scenario(mix), '1+search').verdict;
-  expect(search({ add: 1, reset: 1 })).toBe('pass');
-  expect(search({ add: 1, fail: 1 })).toBe('violation');
-});
+test.each([tables, { machine: tables, workload }])(
+  'the search without a cluster calls only the operations in the mix (%#)',
+  (config) => {
+    const search = (mix: object) => simulate(config, scenario(mix), '1+search').verdict;
+    expect(search({ add: 1, reset: 1 })).toBe('pass');
+    expect(search({ add: 1, fail: 1 })).toBe('violation');
+  },
+);
 
 test('a misspelt operation is refused with the valid names, a suggestion and an example', () => {
   expect(() => simulate(tables, scenario({ rest: 1 }), 1)).toThrow(

@@ -1,6 +1,7 @@
 /**
- * Proves that a failure under a test runner leaves a run folder and commands that test the same
- * machine, and that an endless handler is named.
+ * Proves that when a simulation fails under a test runner, it saves the run to a folder and prints
+ * commands that reproduce it with the same state machine. Also proves that a handler which never
+ * returns is named in the failure.
  */
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -143,7 +144,7 @@ describe('an endless loop under vitest', () => {
   });
 });
 
-test("a test's time limit works even if determinism traps were installed first", async () => {
+test("a test's time limit works even if the simulator has already intercepted the global clocks", async () => {
   const program = `(await import('seedraft/sim')).setTraps();
 const { defineMachine, scenarioTests } = await import('seedraft');
 const config = defineMachine({ state: () => ({ n: 0 }), commands: { add: (state) => ++state.n } });

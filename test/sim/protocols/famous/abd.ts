@@ -73,8 +73,9 @@ export const abd = {
   name: 'ABD',
   create: (mistake) => define('ABD', [3, 5], 0, mistake),
   mistakes: {
-    // The register is then only regular: a read returns the new value, and a later one the old. See
-    // Cachin, Guerraoui and Rodrigues, "Reliable and Secure Distributed Programming", chapter 4.
+    // With this bug the register is regular but not atomic: a read may return the new value, and a
+    // later read the old one. See Cachin, Guerraoui and Rodrigues, "Reliable and Secure Distributed
+    // Programming", chapter 4.
     'reads without writing back': {
       voters: 3,
       schedule: steps(`

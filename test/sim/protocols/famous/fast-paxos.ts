@@ -82,7 +82,8 @@ export const fastPaxos = {
       rules: [logsAgree(({ decided }) => (decided === null ? [] : [decided]))],
     }),
   mistakes: {
-    // The paper's quorum requirement: any two fast quorums and a classic one must share a member.
+    // This bug breaks the paper's requirement that any two fast quorums and a classic one must
+    // share a member.
     'takes a majority as a fast quorum': {
       voters: 3,
       schedule: steps(`tick n1; ${accept('n1', 'n2')}; tick n3; ${classic('n3', 'n2')}`),

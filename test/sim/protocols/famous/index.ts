@@ -1,4 +1,7 @@
-/** Well-known protocols, each with errors that were published, and a schedule that shows each. */
+/**
+ * Well-known protocols in which published bugs can be switched on. Each bug comes with a schedule
+ * (an explicit list of steps) that triggers it.
+ */
 import { abd, abdWithLostDisk } from './abd.ts';
 import { fastPaxos } from './fast-paxos.ts';
 import { kafka } from './kafka.ts';

@@ -1,4 +1,4 @@
-/** What the protocols of this folder share. */
+/** Helpers for writing the members and the schedules of the protocols in this folder. */
 
 /** Makes a member from a handler for each type of input and message. */
 export const memberOf = (create) => (ports) => {
@@ -69,7 +69,10 @@ export const appends = () => ({ next: (draw) => ({ f: 'append', input: draw.id }
 /** The steps of a schedule, from text in which line breaks and semicolons separate them. */
 export const steps = (text) => text.trim().split(/\s*[;\n]\s*/);
 
-/** The steps in which each of `peers` gets the latest `question` of `from`, and answers it. */
+/**
+ * Returns the steps that deliver the latest message of type `question` from `from` to each of
+ * `peers`, and each one's reply of type `answer` back.
+ */
 export const exchange = (from, peers, question, answer) =>
   peers
     .split(' ')

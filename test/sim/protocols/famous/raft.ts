@@ -1,4 +1,4 @@
-/** Raft (Ongaro and Ousterhout, 2014), with or without changes of one member at a time. */
+/** Raft (Ongaro and Ousterhout, 2014), optionally with single-server membership changes. */
 import { logsAgree } from 'seedraft';
 import { defineProtocol } from 'seedraft/sim';
 import {
@@ -26,7 +26,9 @@ function server({ name, members, records }, actions, mistake, firstVoters) {
     [term, vote] = [newTerm, newVote];
     write('vote', { term, vote });
   };
-  /** Follows a higher term, and tells whether the message is of the current one. */
+  /**
+   * Steps down if the message has a higher term. Returns whether it belongs to the current term.
+   */
   const isCurrent = (message) => {
     if (message.term > term) {
       setVote(message.term, null);
@@ -160,7 +162,8 @@ export const raft = {
         ${elect('n1', 'n2')}; c0#1 append 1 at n1; ${copy('n1', 'n2')}; deliver n1->n2 Append#0
         ${elect('n2', 'n3')}; c1#2 append 2 at n2; ${copy('n2', 'n3')}`),
     },
-    // The same guide, under "Term confusion": the answer is about a log that has since changed.
+    // "Students' Guide to Raft", under "Term confusion": the leader counts a reply from an earlier
+    // term, although its log has changed since.
     'counts an answer of an earlier term': {
       voters: 5,
       schedule: steps(`

@@ -1,4 +1,7 @@
-/** Zab (Junqueira, Reed and Serafini, 2011). As in ZooKeeper, the most recent member leads. */
+/**
+ * Zab (Junqueira, Reed and Serafini, 2011). As in ZooKeeper, the member with the most recent
+ * history leads.
+ */
 import { logsAgree } from 'seedraft';
 import { defineProtocol } from 'seedraft/sim';
 import {
