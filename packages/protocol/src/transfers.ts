@@ -1,6 +1,7 @@
 /**
  * Tracks the slow transfers of one member or client. Network buffers hide a transfer's progress
- * from its sender, so the receiver reports it in pings, and a member relays it to its clients.
+ * from its sender, so the receiver reports it in pings. Members also tell their clients about such
+ * progress, so that a call which waits for a transfer does not time out.
  */
 
 /** What is known about the slow frames on one connection. */

@@ -31,7 +31,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly sometimes: readonly string[];
   /** It is set in the thread that has bundled the config. */
   location: Location | null = null;
-  /** Describes which hosts keep the latest `playLater` run busy by exchanging messages. */
+  /** For the warning about a slow run: which hosts keep exchanging messages, or null if unknown. */
   exchange: string | null = null;
   readonly #config: ProgramsConfig;
   readonly #bundle: Work['bundle'];

@@ -28,7 +28,8 @@ export interface SeedSample {
   /** Whether the scenario fails under the seed of the shrunk run. */
   readonly failsAsShrunk: boolean;
   /**
-   * The run before shrinking. Its scenario is used as `scenario` if it hits the bug more cheaply.
+   * The run before shrinking. The test uses this run's scenario in place of the shrunk one if its
+   * seeds hit the bug in far fewer events.
    */
   readonly original: { readonly scenario: ScenarioInput; readonly seed: string };
   readonly isOriginal: boolean;
