@@ -223,3 +223,17 @@ test('connecting succeeds at a distant follower, even after a slow TLS handshake
   s.welcome({ id: 2, address: 'b:1' });
   expect([s.hungUp.size, greeted.outcome?.ok]).toEqual([0, true]);
 });
+
+test.each([
+  [65_536, 'the write itself', true],
+  [65_537, 'a keep-alive', false],
+])('a client with a write of %i bytes looks for the leader with %s', (bytes, _, isSent) => {
+  const s = new Script({ timeouts });
+  s.cut(s.withSession());
+  // The client counts three bytes for the header of a string.
+  const command = 'x'.repeat(bytes - 3);
+  s.command(command);
+  s.wait(100);
+  s.welcome({ id: 0, address: '' });
+  expect(s.next().request.command === command).toBe(isSent);
+});

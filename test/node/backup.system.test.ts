@@ -2,10 +2,14 @@
  * Proves over real sockets: a backup is complete and consistent under writes, needs the admin role,
  * runs one at a time, and cannot be blocked for long by a client that does not read.
  */
+
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { type Backup, openBackup } from 'seedraft/client';
 import { crc32c } from 'seedraft/codec';
 import { put } from 'seedraft/kv';
-import { afterEach, expect, test } from 'vitest';
+import { backupHeaderTuple, encodeClient, WIRE_VERSION } from 'seedraft/wire';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { command, DEFAULT_TIMES, NodeCluster, type Overrides } from '../tools/members.ts';
 import { RawClient } from './raw.ts';
 
@@ -137,4 +141,24 @@ test('a backup fails with an error code if its connection drops or its caller ab
   const cut = await openBackup({ endpoints: [clientAddress] });
   await cluster.node(1).stop();
   await expect(bytesOf(cut)).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
+});
+
+test('a backup whose member falls silent blames the member, and not a slow link', async () => {
+  await filled(1, 0);
+  const real = await openBackup({ endpoints: [cluster.node(1).clientAddress] });
+  real.close();
+  const member = { version: WIRE_VERSION, clusterId: 'c', id: 1, leader: 1, leaderAddress: '' };
+  const value = backupHeaderTuple(real.about);
+  const silent = createServer((socket) => {
+    socket.on('error', () => {}).resume();
+    socket.write(encodeClient({ type: 'welcome', ...member, credits: 1 }));
+    socket.write(encodeClient({ type: 'event', requestId: 1, index: 1, value }));
+  });
+  await once(silent.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void silent.close());
+  const backup = await openBackup({
+    endpoints: [`127.0.0.1:${silent.address().port}`],
+    silence: 50,
+  });
+  await expect(bytesOf(backup)).rejects.toThrow('after 0 bytes: the member does not answer');
 });

@@ -46,3 +46,11 @@ test('clients wait for the TCP port of a program that binds UDP first', async ()
   const { faults } = late.play({ workload }).recording;
   expect(faults.find(({ name }) => name === 'ready').from).toBeGreaterThanOrEqual(2_000_000);
 });
+
+test('a UDP service is reported as unused only if no datagram has reached it', async () => {
+  const peers = await recorderOf('gossip/no-client.config.ts');
+  const warningsWith = (drop) =>
+    peers.play({ workload: { for: '2s' }, network: { drop } }).result.warnings.join();
+  expect(warningsWith('100%')).toContain('peer listens, but nothing connected');
+  expect(warningsWith('0%')).not.toContain('nothing connected');
+});

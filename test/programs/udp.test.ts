@@ -129,3 +129,18 @@ test('broadcasts reach all hosts, and multicasts obey membership, source and TTL
     [subnet],
   ]);
 });
+
+test('a datagram comes from the address to which its socket is bound', async () => {
+  const sources: string[] = [];
+  await simulated([
+    async (load) => {
+      const receiver = socketOf(load).bind(5000);
+      receiver.on('message', (_, { address }) => sources.push(address));
+      for (const address of ['127.0.0.2', '10.0.0.1', '0.0.0.0']) {
+        socketOf(load).bind(0, address).send('a', 5000, '127.0.0.1');
+        await sleep(load, 50);
+      }
+    },
+  ]);
+  expect(sources).toEqual(['127.0.0.2', '10.0.0.1', '127.0.0.1']);
+});

@@ -540,3 +540,18 @@ describe('copies of a cluster', () => {
     expect(it.indexes()).toEqual([1, 2, 3]);
   });
 });
+
+test.each(['member', 'store'])(
+  "a %s's clock that was ahead does not delay the next backup",
+  (clock) => {
+    const it = leader();
+    it.skew[clock] = DAY;
+    it.addBackup(1);
+    it.skew = { member: 40 * MINUTE, store: 40 * MINUTE };
+    it.write();
+    it.run(19 * MINUTE);
+    expect(it.indexes()).toEqual([1]);
+    it.run(2 * MINUTE);
+    expect(it.indexes()).toEqual([1, 2]);
+  },
+);

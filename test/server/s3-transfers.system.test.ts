@@ -396,3 +396,20 @@ test('under FIPS, objects and parts have a CRC32, which the upload declares and 
   await impatient.write('large', {}, source(LARGE));
   expect([...algorithms]).toEqual(['CRC32']);
 });
+
+test('if a store never tells the size, a download is repeated only if its body broke off', async () => {
+  let downloads = 0;
+  const chunked = createServer(({ method }, response) => {
+    response.writeHead(200, { 'transfer-encoding': 'chunked' });
+    if (method === 'HEAD') return void response.end();
+    downloads += 1;
+    if (downloads === 1) response.write('half', () => response.destroy());
+    else response.end('half and half');
+  });
+  await once(chunked.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void chunked.close());
+  const opened = await S3Bucket.open('backups', `http://127.0.0.1:${chunked.address().port}`);
+  onTestFinished(() => opened.close());
+  const bytes = await buffer(opened.with({ pause: 1 }).read('object'));
+  expect([String(bytes), downloads]).toEqual(['half and half', 2]);
+});

@@ -213,6 +213,11 @@ test('the brief scenario of a plan reproduces that plan, and has no redundant se
   expect(planToBriefScenario(calm)).toEqual({ name: 'calm' });
 });
 
+test('the brief scenario keeps its story, although the plan does not depend on it', () => {
+  const plan = scenarioToPlan(defineScenario({ name: 'calm' }), '1');
+  expect(planToBriefScenario(plan, 'a story').story).toBe('a story');
+});
+
 property([
   fc.uniqueArray(fc.nat(40), { maxLength: 24 }),
   fc.uniqueArray(fc.nat(40), { maxLength: 5 }),

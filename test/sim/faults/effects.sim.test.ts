@@ -152,3 +152,18 @@ describe('a crash meets each kind of write to a state on disk', () => {
     expect([verdict, faults[`crash:${when}`]]).toEqual(['pass', 1]);
   });
 });
+
+test('a frozen client reads the answers to its requests only when it is thawed', () => {
+  const scenario = defineScenario({
+    name: 'frozen',
+    workload: { clients: 3, rate: 100, mix: { put: 1 }, for: '2s' },
+    network: { latency: '20ms' },
+    faults: [{ at: '1200ms', 'clients-frozen': 'kept', for: '300ms' }],
+    liveness: false,
+  });
+  const ends: number[] = [];
+  const onComplete = ({ completedAt }) => void ends.push(completedAt / 1000);
+  const result = run(scenarioToPlan(scenario, '1'), { earlyObservers: () => [{ onComplete }] });
+  expect(result.verdict).toBe('pass');
+  expect(ends.find((at) => at > 1200)).toBe(1500);
+});

@@ -69,6 +69,19 @@ describe('a client', () => {
     expect(() => rules.onTurnStart(501)).toThrow('does not probe it');
   });
 
+  it('is not blamed for the time in which it was frozen', () => {
+    const rules = connected(1);
+    rules.onTurnEnd(0, [put('a')]);
+    rules.onThaw(5000);
+    rules.onTurnStart(5000);
+
+    rules.onSend(5000, 1, { type: 'request', requestId: 1, request: { type: 'Snapshot' } });
+    rules.onThaw(9000);
+    rules.onSettled(9000, { id: 1 }, 6000, { ok: false, code: 'TIMEOUT' });
+    rules.onTurnStart(9500);
+    expect(() => rules.onTurnStart(9501)).toThrow('does not probe it');
+  });
+
   it('tries all members that it knows', () => {
     const rules = connected();
     rules.onMembers(['n1:1', 'n2:1']);

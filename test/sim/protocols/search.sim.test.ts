@@ -341,3 +341,26 @@ test('a failure shrinks to few steps with small ids, and its regression test als
   expect(run(plan, { own: viewstamped() }).verdict).toBe('pass');
   expect(sample).toMatchObject({ scenario: { search: 'steps' }, failed: 10 });
 });
+
+test('in a search, most retries go to the member that the workload has named', () => {
+  const retried = [];
+  const watch = () => {
+    const seen = new Set();
+    const check = (_, { member, input }) => {
+      if (input?.type !== 'Request') return;
+      if (seen.has(input.request.input)) retried.push(member);
+      seen.add(input.request.input);
+    };
+    return { check };
+  };
+  const own = pings({
+    sizes: [5],
+    member: () => ({ state: () => 0, step: () => undefined }),
+    workload: () => ({ next: ({ id }) => ({ f: 'add', input: id, to: 'n2', retry: true }) }),
+    rules: [{ name: 'retries', definition: '', watch }],
+  });
+  play(own, SEARCH);
+  const share = retried.filter((member) => member === 'n2').length / retried.length;
+  expect(share).toBeGreaterThan(0.6);
+  expect(share).toBeLessThan(1);
+});

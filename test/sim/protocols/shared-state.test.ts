@@ -2,7 +2,7 @@
  * Proves that a protocol gets a warning if, and only if, it depends on state outside `member()`.
  */
 import { run } from 'seedraft/sim';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { notingSharedState } from '../../../sim/src/protocol/shared-state.ts';
 import { pings, planOf } from './play.ts';
 
@@ -85,4 +85,13 @@ test('random draws, faults, mutated inputs, caches and call logs cause no warnin
   });
   // Only runs 1, 2, 4, ... are replayed for the check, so the third makes half as many calls.
   expect(counts).toEqual([2, 2, 1].map((times) => times * counts[2]));
+});
+
+test('on a host outside UTC, reading the time zone is not mistaken for shared state', () => {
+  vi.stubEnv('TZ', 'Asia/Tokyo');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const hour = () => new Date(0).getHours();
+  expect(hour()).toBe(9);
+  const { verdict, warnings } = checked(answering(() => hour));
+  expect([verdict, warnings]).toEqual(['pass', [expect.stringContaining('uses getHours()')]]);
 });
