@@ -56,6 +56,8 @@ export function watchRealWork(
       const location = running.scope === null ? '' : callerLocation();
       const isForeign =
         running.scope === null ||
+        // Node creates a port like this when a real thread, which no program has, sends one.
+        (type === 'MESSAGEPORT' && location === '' && trigger === 0) ||
         (type === 'TCPWRAP' &&
           location === '' &&
           (foreign.has(trigger) || (trigger > 0 && trigger < firstId))) ||
