@@ -1,4 +1,5 @@
 /** Proves that I/O of a real server started before a run is not blamed on a simulated program. */
+import { createHook } from 'node:async_hooks';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -31,14 +32,19 @@ test('a port that a real thread sends during a run is not blamed on the program'
 /** Returns the value of the event, and the real work that was reported while waiting for it. */
 async function duringRun(event) {
   const found = [];
+  // Hooks run in the order of enabling, so only the watcher sees a running program. The test
+  // runner's own timers would fail in this made-up scope.
+  const setScope = (scope) =>
+    createHook({ init: () => Object.assign(running, { scope }) }).enable();
+  const before = setScope({ suspend() {}, resume() {} });
   const unwatch = watchRealWork(
     (message) => found.push(message),
     () => {},
   );
-  // Mark a program as running, as it still is between two steps of a real simulation.
-  running.scope = { suspend() {}, resume() {} };
+  const after = setScope(null);
   const [value] = await event;
-  running.scope = null;
+  before.disable();
   unwatch();
+  after.disable();
   return [value, found];
 }
