@@ -89,6 +89,7 @@ describe('an endless exchange of messages between two hosts', () => {
     });
     const [, signal] = await once(child, 'close');
     expect([signal, stderr]).toEqual(['SIGINT', expect.stringMatching(NAMED)]);
+    expect(stderr).toContain('Interrupted: ');
   });
 });
 

@@ -19,6 +19,7 @@ export function followRun(
   if (plan.workload.kind !== 'programs')
     return runWithStory(plan, own, record, { ...logLines(flags), breakAt });
 
+  if (record.trace) makeStdoutBlocking();
   const began = performance.now();
   let exchange: string | null = null;
   let isTold = false;
@@ -36,6 +37,15 @@ export function followRun(
     () => exchange !== null && note(`Interrupted: ${exchange}`),
   );
   return { result: flags.json ? result : { ...result, trace: [] }, story };
+}
+
+/**
+ * Once a pipe is full, Node keeps further output until its event loop runs, which it does only
+ * after the run. The trace would stop, fill the memory, and be lost at Ctrl-C.
+ */
+function makeStdoutBlocking(): void {
+  const { _handle: handle } = process.stdout as { _handle?: { setBlocking?(on: boolean): void } };
+  handle?.setBlocking?.(true);
 }
 
 /**
