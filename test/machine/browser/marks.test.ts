@@ -297,3 +297,13 @@ test('a change of a stream needs its token, and obeys its rights and limits', as
   ]);
   expect(server.liveQueries).toBe(0);
 });
+
+test('a command with its own token does not wait for the live queries', async () => {
+  const { client, network } = await openPage();
+  for (const stream of network.streams) stream.isSilent = true;
+  const resolved = [];
+  void client.commands.add().then(() => resolved.push("the client's token"));
+  void client.commands.add(undefined, { token: 'ada' }).then(() => resolved.push('own token'));
+  await network.run(100);
+  expect(resolved).toEqual(['own token']);
+});

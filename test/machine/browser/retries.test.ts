@@ -204,3 +204,24 @@ test('a timeout says whether the command got no answer, or was never sent', asyn
   await expect(calls[0]).rejects.toThrow('no member has answered');
   await expect(calls[1]).rejects.toThrow('was not sent');
 });
+
+test('a command ends if its renewed token is refused too, although more tokens could be had', async () => {
+  let requests = 0;
+  network(() => ({ fault: ['offline', 'expiredToken', 'expiredToken'][requests++] }));
+  const { commands } = open({ token: () => jwt('ada', requests) });
+  expect(await finish([commands.save(0)])).toMatchObject([{ code: 'UNAUTHORIZED' }]);
+});
+
+test('a refused command is not retried if the answer would keep the next command waiting', async () => {
+  network((_, url) => url.endsWith('invite') && { fault: 'indexBuild', delay: 400 });
+  const { commands } = open();
+  const [invite] = await finish([commands.invite(0), commands.save(1)]);
+  expect(invite.at).toBeLessThan(1000);
+});
+
+test('a client without live queries goes offline when no member answers its command', async () => {
+  network(() => ({ fault: 'offline' }));
+  const client = open();
+  await finish([client.commands.save(0)]);
+  expect(client.connection.status).toBe('offline');
+});
