@@ -78,18 +78,19 @@ describe('an endless exchange of messages between two hosts', () => {
     const args = 'run long --seed 1 --trace --config echo.config.ts'.split(' ');
     const child = spawn(process.execPath, [bin, ...args], { cwd: project().path });
     onTestFinished(() => void child.kill('SIGKILL'));
-    let [stderr, first] = ['', Infinity];
+    let [stdout, stderr] = ['', ''];
     child.stderr.on('data', (text) => {
       stderr += text;
     });
-    // Wait a few seconds before Ctrl-C, since the run reports its activity only once a second.
+    // 10,000 events are more than a pipe holds, and more than lie between two reports.
     child.stdout.on('data', (text) => {
-      if (String(text).includes('echo-2->echo-1 data')) first = Math.min(first, Date.now());
-      if (Date.now() > first + 3000 && !child.killed) child.kill('SIGINT');
+      stdout += text;
+      if (!child.killed && stdout.includes('\n#10000 ')) child.kill('SIGINT');
     });
     const [, signal] = await once(child, 'close');
     expect([signal, stderr]).toEqual(['SIGINT', expect.stringMatching(NAMED)]);
     expect(stderr).toContain('Interrupted: ');
+    expect(stdout).toContain('echo-2->echo-1 data');
   });
 });
 

@@ -54,6 +54,8 @@ const VERIFIED_FIRST = 2;
 const VERIFIED_EVERY = 16;
 /** How often a long run reports its activity to the calling thread, in real ms. */
 const EXCHANGE_EVERY = 1_000;
+/** With a trace it also reports after this many events, so Ctrl-C describes what was printed. */
+const EXCHANGE_EVERY_TRACED = 500;
 
 async function load() {
   const config = (await runBundle(bundle)) as ProgramsConfig;
@@ -117,10 +119,13 @@ async function execute(request: RunRequest): Promise<RunAnswer> {
     void faults.push({ at: world.now, fault });
   const range = rangeOf(options.record?.trace);
   const recorder = isRecorded || range !== null ? new ProgramRecorder(plan, system) : null;
+  const reportExchange = (): void =>
+    answer({ progress: { exchange: system.exchanges.describe() } });
   if (range !== null) {
     recorder!.onEvent = (event) => {
-      if (event.number >= range.from && event.number < range.to)
-        answer({ progress: { trace: linesOf(event) } });
+      if (event.number < range.from || event.number >= range.to) return;
+      answer({ progress: { trace: linesOf(event) } });
+      if (event.number % EXCHANGE_EVERY_TRACED === 0) reportExchange();
     };
   }
   const earlyObservers = () => recorder?.observers() ?? [];
@@ -132,7 +137,7 @@ async function execute(request: RunRequest): Promise<RunAnswer> {
     countStep();
     if (performance.now() - toldAt >= EXCHANGE_EVERY) {
       toldAt = performance.now();
-      answer({ progress: { exchange: system.exchanges.describe() } });
+      reportExchange();
     }
     return run.step();
   }).finally(() => system.races?.stop());
