@@ -7,7 +7,7 @@ import { ApiCluster } from '../tools/members.ts';
 import { ask } from './http-client.ts';
 import { exchange } from './raftnode-client.ts';
 
-const ROLES: Readonly<Record<string, Access>> = { reader: 'read', writer: 'write', boss: 'admin' };
+const ROLES: Record<string, Access> = { reader: 'read', writer: 'write', boss: 'admin' };
 const access = (token: string): Access => ROLES[token] ?? 'none';
 let cluster: ApiCluster;
 const at = {} as Record<ProtocolName, string>;
@@ -55,7 +55,7 @@ test.each([
   },
 );
 
-test('uring: membership routes need the admin role; a socket keeps the role it was opened with', async () => {
+test('uring: membership routes need the admin role; a socket has the role of its token', async () => {
   expect(await ask(at.uring, 'POST', '/uring/1', undefined, bearer('writer'))).toMatchObject({
     status: 401,
   });
@@ -72,4 +72,30 @@ test('uring: membership routes need the admin role; a socket keeps the role it w
   expect(await codeOf({ Put: { rid: 1, key: 'k', store: 1 } })).toBe(401);
   socket.close();
   await once(socket, 'close');
+});
+
+test("uring: an open socket follows its token's role, and gets no events once it is removed", async () => {
+  ROLES.leaked = 'write';
+  const socket = new WebSocket(`ws://${at.uring}/uring`, { headers: bearer('leaked') });
+  await once(socket, 'open');
+  const next = async () => JSON.parse(String((await once(socket, 'message'))[0]));
+  const codeOf = async (cmd) => {
+    socket.send(JSON.stringify({ As: { protocol: 'KV', cmd } }));
+    return (await next()).code;
+  };
+  const [get, put] = [{ Get: { key: 'own' } }, { Put: { key: 'own', store: 1 } }];
+  const change = () => ask(at.uring, 'POST', '/kv/secret', '{"value":"v"}', bearer('writer'));
+  expect(await codeOf(put)).toBe(201);
+
+  ROLES.leaked = 'read';
+  expect([await codeOf(put), await codeOf(get)]).toEqual([401, 200]);
+  socket.send(JSON.stringify({ Subscribe: { rid: 1, channel: 'kv' } }));
+  expect(await next()).toMatchObject({ code: 200 });
+  expect((await Promise.all([next(), change()]))[0]).toHaveProperty('Msg');
+
+  delete ROLES.leaked;
+  expect(await codeOf(get)).toBe(401);
+  const ended = Promise.race([next(), once(socket, 'close').then(([code]) => code)]);
+  await change();
+  expect(await ended).toBe(1008);
 });

@@ -418,6 +418,29 @@ test('with tokens, nothing is allowed before AUTH, and only what the role permit
   await open.stop();
 });
 
+test('an open connection loses the rights of a token that is downgraded or removed', async () => {
+  const roles = { leaked: 'write', fresh: 'write' };
+  const closed = await ApiCluster.start('redis', 1, { access: (token) => roles[token] ?? 'none' });
+  const one = await RedisPeer.connect(await closed.leader());
+  expect(await one.ask('AUTH', 'leaked')).toBe(OK);
+  expect(await one.ask('MULTI')).toBe(OK);
+  expect(await one.ask('SET', 'k', 'v')).toBe('+QUEUED\r\n');
+
+  roles.leaked = 'read';
+  expect(await one.ask('EXEC')).toMatch(/^-EXECABORT /);
+  expect(await one.ask('SET', 'k', 'v')).toMatch(/^-NOPERM /);
+  expect(await one.ask('GET', 'k')).toBe(NIL);
+
+  delete roles.leaked;
+  expect(await one.ask('GET', 'k')).toMatch(/^-NOAUTH /);
+  expect(await one.ask('AUTH', 'fresh')).toBe(OK);
+  expect(await one.ask('SET', 'k', 'v')).toBe(OK);
+  expect(await one.ask('RESET')).toBe('+RESET\r\n');
+  expect(await one.ask('GET', 'k')).toMatch(/^-NOAUTH /);
+  one.end();
+  await closed.stop();
+});
+
 test('the leader stops amid requests: each is answered, and nothing acknowledged is lost or done twice', async () => {
   const leader = await cluster.leader();
   const bystander = await RedisPeer.connect(await cluster.follower());

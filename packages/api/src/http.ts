@@ -82,7 +82,7 @@ export interface HttpService {
     request: IncomingMessage,
     socket: Duplex,
     head: Buffer,
-    access: Access,
+    token: string,
   ): HttpAnswer | null;
   /** Close the upgraded connections and streams: the first gracefully, the second at once. */
   drainUpgraded?(): Promise<void>;
@@ -320,12 +320,7 @@ export class HttpDialect implements Dialect {
     if (!this.#context.gate.admit(request.socket.remoteAddress ?? '')) return this.#overloaded();
     const originError = validateOrigin(request.headers, this.#context.origins);
     if (originError !== null) return this.#service.error(403, 'FOREIGN_ORIGIN', originError);
-    return this.#service.upgrade(
-      request,
-      socket,
-      head,
-      this.#context.access(credentialsOf(request).token),
-    );
+    return this.#service.upgrade(request, socket, head, credentialsOf(request).token);
   }
 
   #overloaded(): HttpAnswer {

@@ -111,6 +111,7 @@ export class RedisConnection implements ReplySink {
       if (hasEnded || this.#parser.length === 0) this.#unfinished.reset();
       if (commands.length > 0) {
         await this.#throttle(commands.length);
+        this.#session.reauthorize();
         await this.#pipeline.run(commands);
       }
 

@@ -5,7 +5,7 @@
  */
 import type { KvGuard } from 'seedraft/kv';
 import { DEFAULT_NAMESPACE } from '../namespace.ts';
-import type { Access, ProtocolContext } from '../protocol.ts';
+import { type Access, mayDo, type ProtocolContext } from '../protocol.ts';
 import type { RespVersion } from './codec/reply.ts';
 import type { OptimisticTransaction } from './optimistic/transaction.ts';
 import type { Plan } from './plan.ts';
@@ -35,6 +35,8 @@ export class RedisSession {
   readonly address: string;
   readonly server: RedisServer;
   version: RespVersion = 2;
+  /** The token of the last successful AUTH, or '' without one. */
+  token = '';
   access: Access;
   name = '';
   database = 0;
@@ -65,6 +67,16 @@ export class RedisSession {
     return namespaceOf(this.database);
   }
 
+  /**
+   * Looks up the token's role again, since the member may have reloaded its tokens. A transaction
+   * that was queued with a higher role is aborted at EXEC.
+   */
+  reauthorize(): void {
+    const access = this.server.context.access(this.token);
+    if (this.queue !== null && !mayDo(access, this.access)) this.queue.hasError = true;
+    this.access = access;
+  }
+
   /** Drops the current transaction and all watches. */
   endTransaction(): void {
     this.queue = null;
@@ -74,9 +86,9 @@ export class RedisSession {
 
   /** Returns a function that restores everything but the transaction. */
   checkpoint(): () => void {
-    const { version, access, name, database, readsStale } = this;
+    const { version, token, access, name, database, readsStale } = this;
     return () => {
-      Object.assign(this, { version, access, name, database, readsStale });
+      Object.assign(this, { version, token, access, name, database, readsStale });
     };
   }
 
@@ -91,6 +103,7 @@ export class RedisSession {
     this.endTransaction();
     this.channels.clear();
     this.version = 2;
+    this.token = '';
     this.access = this.server.context.access('');
     this.name = '';
     this.database = 0;

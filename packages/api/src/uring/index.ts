@@ -24,10 +24,10 @@ export function uring(context: ProtocolContext): Dialect {
   return new HttpDialect(context, {
     answer: (request) => answerRest(request, { commands, context }),
     error: (status, code, message) => json(status, { error: message, code }),
-    upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer, access) => {
+    upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer, token) => {
       if (!/^\/uring\/?(\?|$)/.test(request.url ?? '')) return json(404, 'not found');
       upgrader.handleUpgrade(request, socket, head, (opened: WebSocket) => {
-        const one = new UringSocket(opened, request.socket, { context, commands, access });
+        const one = new UringSocket(opened, request.socket, { context, commands, token });
         sockets.add(one);
         opened.once('close', () => {
           sockets.delete(one);

@@ -29,7 +29,7 @@ const MAX_WAITING = 64;
 export interface UringSocketOptions {
   readonly context: ProtocolContext;
   readonly commands: UringCommands;
-  readonly access: Access;
+  readonly token: string;
 }
 
 export class UringSocket {
@@ -38,7 +38,7 @@ export class UringSocket {
   readonly #tcp: Socket;
   readonly #context: ProtocolContext;
   readonly #commands: UringCommands;
-  readonly #access: Access;
+  readonly #token: string;
   readonly #address: string;
   readonly #subscriptions = new Map<Channel, () => void>();
   #selected: UringProtocol | null = null;
@@ -52,12 +52,12 @@ export class UringSocket {
   #ping: { readonly at: number; readonly ahead: number; readonly read: number } | null = null;
   #writtenAtPing = 0;
 
-  constructor(socket: WebSocket, tcp: Socket, { context, commands, access }: UringSocketOptions) {
+  constructor(socket: WebSocket, tcp: Socket, { context, commands, token }: UringSocketOptions) {
     this.#socket = socket;
     this.#tcp = tcp;
     this.#context = context;
     this.#commands = commands;
-    this.#access = access;
+    this.#token = token;
     this.#address = tcp.remoteAddress ?? '';
 
     socket.on('message', (data: RawData, isBinary: boolean) => this.#onMessage(data, isBinary));
@@ -193,7 +193,7 @@ export class UringSocket {
       this.#send(rid, badRequest(`"channel" must be one of ${CHANNELS.join(', ')}.`));
       return;
     }
-    if (!mayDo(this.#access, 'read')) {
+    if (!this.#mayDo('read')) {
       this.#send(rid, UNAUTHORIZED);
       return;
     }
@@ -201,7 +201,10 @@ export class UringSocket {
     this.#subscriptions.get(channel)?.();
     this.#subscriptions.delete(channel);
     if (name === 'Subscribe') {
-      const push = (msg: unknown): void => this.#push({ Msg: { channel, msg } });
+      const push = (msg: unknown): void => {
+        if (this.#mayDo('read')) this.#push({ Msg: { channel, msg } });
+        else this.#socket.close(1008, 'the token was removed: connect with another one');
+      };
       this.#subscriptions.set(channel, subscribe(this.#context.gateway, channel, push));
     }
     if (rid !== null) this.#send(rid, outcome(200, channel));
@@ -213,8 +216,13 @@ export class UringSocket {
       const known = Object.keys(COMMANDS[protocol]).join(', ');
       return badRequest(`${protocol} has no command ${name.slice(0, 50)}. Use one of: ${known}.`);
     }
-    if (!mayDo(this.#access, command.needs)) return UNAUTHORIZED;
+    if (!this.#mayDo(command.needs)) return UNAUTHORIZED;
     return await command.run(fields, this.#commands, this.#context);
+  }
+
+  /** The role is looked up each time, since the member may have reloaded its tokens. */
+  #mayDo(needed: Access): boolean {
+    return mayDo(this.#context.access(this.#token), needed);
   }
 
   #send(rid: KvValue, { code, data }: Outcome): void {

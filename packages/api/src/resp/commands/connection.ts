@@ -90,6 +90,7 @@ function authenticate(session: RedisSession, token: Buffer): void {
   if (!mayDo(granted, 'read')) {
     throw failure('WRONGPASS invalid username-password pair or user is disabled.');
   }
+  session.token = token.toString();
   session.access = granted;
 }
 
