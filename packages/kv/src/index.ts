@@ -16,3 +16,5 @@ export { KvMachine, type KvOptions } from './machine.ts';
 export { smallWriteBytes } from './commands/small-write.ts';
 /** @internal */
 export { isFirstChunk, keysInChunk } from './storage/snapshot.ts';
+/** @internal */
+export { contentOf } from './values/value.ts';

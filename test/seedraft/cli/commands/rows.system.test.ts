@@ -143,6 +143,16 @@ test('a cluster that stays busy ends the import at the first line of the batch',
   expect(commands).toHaveBeenCalledTimes(2);
 });
 
+test.each([
+  [`"value":${'['.repeat(33)}${']'.repeat(33)}`, /keys:2: TOO_DEEP: nested deeper than 32 levels/],
+  [`"value":1,"ttl":${Number.MAX_SAFE_INTEGER}`, /keys:2: The ttl is too long/],
+])('a line that the key-value store would refuse sets no later key: %#', async (bad, message) => {
+  const { refuses, write, seedraft } = await terminalWithMember();
+  write('keys', `{"key":"a","value":1}\n{"key":"b",${bad}}\n{"key":"c","value":3}\n`);
+  await refuses('rows import default keys', message);
+  expect(await seedraft('kv get c')).toMatchObject({ code: 1 });
+});
+
 test('a wrong table, file, role or machine is named', async () => {
   const { refuses } = await terminalWithMember({ machine });
   await refuses('rows import user -', /there is no table user; .*Did you mean users\?/);

@@ -1,5 +1,6 @@
 /** Reads the JSON lines that `rows import` takes. */
 import { parseJson } from 'seedraft/api';
+import { contentOf, type KvValue } from 'seedraft/kv';
 import { assertStorable, fromJson, isKey, type Key } from '#machine';
 import { sanitizeLine } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
@@ -61,6 +62,8 @@ function parseLine(text: string, line: number, hasValues: boolean | undefined): 
   const [key, row] = [fromJson(json.key, 'key'), fromJson(json[property], property)];
   if (!isKey(key)) throw new Error('The key must be a string, a number, or a list of those');
   assertStorable(row, 'state', () => property);
+  // The store would refuse only this key of its batch, and still set the later ones.
+  if (isValue) contentOf(row as KvValue);
   const repeatsProperty = countProperties(text) > countProperties(JSON.stringify(json));
   return {
     line,
@@ -81,6 +84,8 @@ function assertValueLine({ key, ttl = 1 }: Record<string, unknown>, names: strin
   if (typeof key !== 'string') throw new Error('The key must be a string');
   if (!Number.isSafeInteger(ttl) || (ttl as number) < 1)
     throw new Error('The ttl must be a positive whole number of ms');
+  if (!Number.isSafeInteger(Date.now() + (ttl as number)))
+    throw new Error('The ttl is too long. Leave it out for a key that never expires');
 }
 
 /** In valid JSON, each colon outside a string belongs to one property. */
