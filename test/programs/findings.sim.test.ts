@@ -60,6 +60,25 @@ describe('a bank whose client retries a charge', async () => {
     expect(() => struck(['n2'], ['n1'])).toThrow('there is no member n2; this run has bank-1');
   });
 
+  test('is told which of its rules a passing campaign has not tested', async () => {
+    writeFileSync(
+      path.join(folder.path, 'settles.config.ts'),
+      `import bank from './seedraft.config.ts';
+      export default { ...bank, eventually: { settles: () => true } };`,
+    );
+    const untestedWith = async (liveness) => {
+      const workload = { for: '1s', clients: 1, rate: 20 };
+      const file = scenarioFile({ name: 'calm', workload, liveness });
+      const flags = ['--config', 'settles.config.ts', '--seeds', '1', '--fail-on-untested'];
+      const { code, stdout } = await seedraft('fuzz', file, ...flags);
+      return [code, ...stdout.match(/(?<=not tested: )the .*/g)];
+    };
+    const neverHeld = 'the moment "an answer is lost" was never reached';
+    const skipped = 'the rule settles never had anything to check';
+    expect(await untestedWith(true)).toEqual([14, neverHeld]);
+    expect(await untestedWith(false)).toEqual([14, neverHeld, skipped]);
+  });
+
   test('gets no signal that does not exist', () => {
     const wrong = { name: 'wrong', faults: [{ at: '1ms', own: 'SIGTREM' }] };
     expect(simulate(config, wrong, 1).reason).toContain('SIGTREM is not a signal');
@@ -132,7 +151,8 @@ describe('a model', () => {
       faults: { 'own:SIGTERM': 2, 'own:SIGHUP': 1 },
       withoutFaults: { verdict: 'pass' },
     });
-    expect(report.untested).toEqual([]);
+    // Every fault has struck. The config's `sometimes` rules are for its other scenarios.
+    expect(report.untested.filter(({ kind }) => kind !== 'moment')).toEqual([]);
     expect(report.ops).toBeGreaterThan(100);
     expect(code).toBe(0);
   });

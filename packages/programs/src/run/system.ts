@@ -12,6 +12,7 @@ import {
 } from 'seedraft/sim';
 import {
   checkAgainstModel,
+  type HandlerCount,
   inconclusive,
   join,
   LimitReached,
@@ -472,6 +473,7 @@ export class ProgramsSystem implements System {
   counts(): ReturnType<System['counts']> {
     const causes = this.#isBroken || this.races !== null ? this.#causes?.notes() : undefined;
     const warnings = [...(causes ?? []), ...this.#warnings];
+    const handlers = [...(this.drivers?.moments() ?? []), ...this.#conditionalRules()];
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
       missedFaults: this.#nemesis.missedFaults,
@@ -481,7 +483,7 @@ export class ProgramsSystem implements System {
         ...this.#eventually.counts,
         ...(this.#config.model !== undefined && { LIN: this.#checkedOperations }),
       },
-      ...(this.drivers && { handlers: this.drivers.moments() }),
+      ...(handlers.length > 0 && { handlers }),
       messages: {},
       outcomes: this.seen.outcomes(),
       sometimes: this.#sometimes.counts,
@@ -492,6 +494,23 @@ export class ProgramsSystem implements System {
       }),
       ...(warnings.length > 0 && { warnings }),
     };
+  }
+
+  /**
+   * Counts the rules that a run can pass without testing them, so that a verdict names those. A
+   * `sometimes` rule may never hold, and without `liveness` no `eventually` rule is checked.
+   */
+  #conditionalRules(): HandlerCount[] {
+    if (this.races !== null) return [];
+    const checks = Number(this.world.plan.liveness);
+    return [
+      ...Object.entries(this.#sometimes.counts).map(
+        ([name, accepted]): HandlerCount => ({ kind: 'moment', name, accepted, rejected: 0 }),
+      ),
+      ...Object.keys(this.#eventually.counts).map(
+        (name): HandlerCount => ({ kind: 'rule', name, accepted: checks, rejected: 0 }),
+      ),
+    ];
   }
 }
 
