@@ -18,10 +18,22 @@ import { Network } from './network.ts';
 
 /**
  * Connects a browser client to a member. The operations `report` and `statistic` advance the
- * member's clock, so that they exceed the time limit for handlers.
+ * member's clock, so that they exceed the time limit for handlers. `block` does so without using
+ * the CPU, and so does `save` in its first `host.pauses` runs.
  */
-function openPage() {
-  let spent = 0;
+function openPage(host = { pauses: 0 }) {
+  let [spent, paused] = [0, 0];
+  const block = ({ notes }) => {
+    paused += 250;
+    return notes.size;
+  };
+  const save = ({ notes }) => {
+    if (host.pauses > 0) {
+      host.pauses -= 1;
+      paused += 250;
+    }
+    return notes.set(notes.size, true).size;
+  };
   const slow = ({ notes }) => {
     spent += 250;
     return notes.size;
@@ -30,13 +42,13 @@ function openPage() {
     defineMachine({
       state: () => ({ notes: table() }),
       caller: { schema: z.object({ id: z.string() }), fromToken: (id) => ({ id }) },
-      commands: { report: slow, save: ({ notes }) => notes.set(notes.size, true).size },
+      commands: { report: slow, block, save },
       queries: { statistic: slow, mine: ({ notes }, _, { caller }) => caller && notes.size },
     }),
   );
   Object.assign(server.cluster.member(1).supervisor, {
     timeout: 250,
-    now: () => performance.now() + spent,
+    now: () => performance.now() + spent + paused,
     cpuTime: () => spent,
   });
   const client = connect({ urls: [''], token: 'ada' });
@@ -70,6 +82,23 @@ test('commands stay in order while the leader answers that it is busy', async ()
   const saves = Promise.all([client.commands.save(), client.commands.save()]);
   await network.run(6000, 20);
   expect([await saves, server.replies]).toEqual([[1, 2], []]);
+});
+
+test('no save is dropped while pauses of the host delay its handler', async () => {
+  const host = { pauses: 4 };
+  const { client, network } = openPage(host);
+  const saves = Promise.all([1, 2, 3].map(() => client.commands.save().catch(({ code }) => code)));
+  await network.run(8000, 20);
+  expect([await saves, host.pauses]).toEqual([[1, 2, 3], 0]);
+});
+
+test('a command whose handler blocks gives way to another operation within a second', async () => {
+  const { client, network } = openPage();
+  const seen = [];
+  client.commands.block().catch(({ code }) => seen.push(code));
+  void client.commands.save().then(() => seen.push('saved'));
+  await network.run(1000);
+  expect(seen).toEqual(['TRY_AGAIN', 'saved']);
 });
 
 test('a live query that is throttled for being slow delays neither other live queries nor a command', async () => {

@@ -155,6 +155,7 @@ export class Members {
     options.signal?.addEventListener('abort', abort);
 
     const policy = new CallPolicy(this.policy, {
+      name,
       isCommand,
       hasOwnToken,
       hasOwnKey: isCommand && key === options.idempotencyKey,

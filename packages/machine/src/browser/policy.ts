@@ -43,6 +43,10 @@ function isRefusal({ body: { error } }: Answer): boolean {
   return !/^"the (leader|member) (is busy|was delayed)/.test(JSON.stringify(error.details));
 }
 
+/** Whether the handler has timed out without using the CPU: it blocks, or the host has paused. */
+const wasDelayed = (error: Body['error']): boolean =>
+  typeof error?.details === 'string' && error.details.startsWith('it was delayed');
+
 /** Whether this answer is stored under the idempotency key, so that every attempt gets it. */
 const isStored = ({ status, body }: Answer): boolean =>
   ![401, 403, 423, 429, 507].includes(status) &&
@@ -119,6 +123,8 @@ export class ClientPolicy {
 }
 
 interface CallFacts {
+  /** The name of the operation. */
+  readonly name: string;
   readonly isCommand: boolean;
   readonly hasOwnToken: boolean;
   /**
@@ -347,6 +353,8 @@ export class CallPolicy {
     const { since, roundTrip } = this.#refused;
     for (const later of this.#client.queue) {
       if (later === this || later.#mayOvertake) continue;
+      // The host may be at fault, and a call of the same handler would be delayed just as long.
+      if (wasDelayed(this.lastError) && later.#facts.name === this.#facts.name) continue;
       if (this.#sentAt < this.#inDoubtUntil) return this.#inDoubtUntil;
       // Deduct from GRACE the time that `later` has already waited behind other refused commands,
       // and the round trip that the last attempt will need.
