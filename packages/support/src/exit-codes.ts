@@ -28,7 +28,7 @@ export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[
   [EXIT.inconclusive, 'the run, or more than 5 % of the runs, was inconclusive'],
   [EXIT.vacuity, 'something that the runs should have exercised never occurred'],
   [EXIT.unfinished, 'a handler did not return, or a run exceeded fuzz --unit-timeout'],
-  [EXIT.usage, 'an error in the arguments or in a file; nothing was run or written'],
+  [EXIT.usage, 'an error in the arguments or in a file'],
   [
     EXIT.refused,
     'the cluster or the object store could not be reached, or refused; or a result could not be written',
