@@ -52,7 +52,11 @@ export async function logOut() {
   const last = localStorage.getItem(KEY);
   localStorage.removeItem(KEY);
   client.userChanged();
-  if (last) await client.commands.logOut(undefined, { token: last });
+  if (!last) return;
+  await client.commands.logOut(undefined, { token: last }).catch((error: unknown) => {
+    if (!(error instanceof RequestError && error.code === 'UNAUTHORIZED')) throw error;
+    throw new Error('You are logged out in this browser, but the server did not confirm it.');
+  });
 }
 
 /**

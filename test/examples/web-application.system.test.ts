@@ -146,6 +146,7 @@ test.skipIf(chromium === null)(
     expect(await visitor.evaluate(() => localStorage.length)).toBe(1);
     await visitor.click('text=Log out');
     expect(await visitor.evaluate(() => localStorage.length)).toBe(0);
+    await textOf('main').toContain('logged out in this browser, but the server did not confirm');
 
     await user.fill('[name=id]', 'Ada');
     await user.fill('[name=password]', 'analytical');
