@@ -10,13 +10,19 @@ async function proxied(port, megabits, delay) {
   return { address: proxy.address, links };
 }
 
+/**
+ * The client's delay each way, in ms. It gives an attempt about 3 s, which a pause of a busy host
+ * does not use up. The large values below take longer than that.
+ */
+const DISTANT = 300;
+
 test.each([
-  ['a large request and its answer at 2 Mbit/s', 10, 400_000],
-  ['a small request at a round trip of 600 ms', 300, 1],
-])('the client sends its request only once, despite %s', async (_, delay, length) => {
+  ['a large request and its answer at 2 Mbit/s', 600_000],
+  ['a small request at a round trip of 600 ms', 1],
+])('the client sends its request only once, despite %s', async (_, length) => {
   const cluster = await clusterOf(1);
   await cluster.serve('n1');
-  const { address } = await proxied(cluster.port, 2, delay);
+  const { address } = await proxied(cluster.port, 2, DISTANT);
   const client = await cluster.connect({ members: { n1: address } });
   const input = 'x'.repeat(length);
   expect(await client.call({ f: 'echo', input, retry: true })).toHaveLength(length);
@@ -44,9 +50,10 @@ test('a request is not repeated while its member passes it on over a slow link',
   await cluster.serve('n2');
   const { address, links } = await proxied(cluster.port + 1, 2, 10);
   await cluster.serve('n1', { members: { ...cluster.members, n2: address } });
-  const client = await cluster.connect({ members: { n1: cluster.members.n1 } });
-  expect(await client.call({ f: 'put', input: 'x'.repeat(400_000), retry: true })).toBe('stored');
-  expect([requests, Math.round(links[0].bytes / 400_000)]).toEqual([1, 1]);
+  const fast = await proxied(cluster.port, Infinity, DISTANT);
+  const client = await cluster.connect({ members: { n1: fast.address } });
+  expect(await client.call({ f: 'put', input: 'x'.repeat(1e6), retry: true })).toBe('stored');
+  expect([requests, Math.round(links[0].bytes / 1e6)]).toEqual([1, 1]);
 });
 
 test('a late answer to the first attempt is accepted after a retry', async () => {

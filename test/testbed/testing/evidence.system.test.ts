@@ -60,7 +60,12 @@ const invariant = defineMachine({
 });
 const member = () => ({ step() { for (;;); }, state: () => ({}), deadline: () => 0, nextDeadline: () => 0 });
 const protocol = defineProtocol({ name: 'spins', members: 1, messages: ['A'], member });
-// This run loads what the others need, so that they reach their loops at once.
+// These runs load what the others need, so that they reach their loops at once.
+const idle = () => ({ step() {}, state: () => ({}) });
+const quiet = defineProtocol({ name: 'quiet', members: 1, messages: ['A'], member: idle });
+const counter = defineMachine({ state: () => ({ n: 0 }), commands: { add: (state) => void state.n++ } });
+testScenario(short('quiet'), { config: { protocol: quiet }, seeds: 1, timeout: 0 });
+testScenario(short('counter'), { config: counter, seeds: 1, timeout: 0 });
 testScenario(short('before'), { config: ${machine('Infinity')}, seeds: 1, timeout: 0 });
 testScenario(short('protocol'), { config: { protocol }, seeds: 1, timeout: 4000 });
 testScenario(short('endless'), { config, seeds: 2, timeout: 4000 });
@@ -139,8 +144,9 @@ describe('an endless loop under vitest', () => {
     expect(messages.get(name)).toContain(text);
   });
 
-  test('does not disturb the tests after it', () => {
-    expect(messages.get('afterwards seed 1')).toBe('');
+  test('does not disturb the tests before and after it', () => {
+    for (const name of ['quiet', 'counter', 'before', 'afterwards'])
+      expect(messages.get(`${name} seed 1`), name).toBe('');
   });
 });
 
