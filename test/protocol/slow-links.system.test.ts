@@ -11,18 +11,18 @@ async function proxied(port, megabits, delay) {
 }
 
 /**
- * The client's delay each way, in ms. It gives an attempt about 3 s, which a pause of a busy host
- * does not use up. The large values below take longer than that.
+ * The client's delay each way, in ms. It gives an attempt about 2 s, which a pause of a busy host
+ * does not use up. A value of 1 MB takes twice as long at 2 Mbit/s.
  */
-const DISTANT = 300;
+const DELAY = 100;
 
 test.each([
-  ['a large request and its answer at 2 Mbit/s', 600_000],
-  ['a small request at a round trip of 600 ms', 1],
-])('the client sends its request only once, despite %s', async (_, length) => {
+  ['a large request and its answer at 2 Mbit/s', DELAY, 1e6],
+  ['a small request at a round trip of 600 ms', 300, 1],
+])('the client sends its request only once, despite %s', async (_, delay, length) => {
   const cluster = await clusterOf(1);
   await cluster.serve('n1');
-  const { address } = await proxied(cluster.port, 2, DISTANT);
+  const { address } = await proxied(cluster.port, 2, delay);
   const client = await cluster.connect({ members: { n1: address } });
   const input = 'x'.repeat(length);
   expect(await client.call({ f: 'echo', input, retry: true })).toHaveLength(length);
@@ -50,7 +50,7 @@ test('a request is not repeated while its member passes it on over a slow link',
   await cluster.serve('n2');
   const { address, links } = await proxied(cluster.port + 1, 2, 10);
   await cluster.serve('n1', { members: { ...cluster.members, n2: address } });
-  const fast = await proxied(cluster.port, Infinity, DISTANT);
+  const fast = await proxied(cluster.port, Infinity, DELAY);
   const client = await cluster.connect({ members: { n1: fast.address } });
   expect(await client.call({ f: 'put', input: 'x'.repeat(1e6), retry: true })).toBe('stored');
   expect([requests, Math.round(links[0].bytes / 1e6)]).toEqual([1, 1]);
