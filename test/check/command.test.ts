@@ -365,6 +365,45 @@ export default defineModel<boolean>({
   });
 });
 
+describe('a field under another name', () => {
+  const history = (...events) =>
+    events
+      .map(([process, type, f, fields]) => JSON.stringify({ process, type, f, ...fields }))
+      .join('\n');
+  const wrongRead = (name, ofWrite = {}) =>
+    history(
+      [0, 'invoke', 'write', { value: 1 }],
+      [0, 'ok', 'write', ofWrite],
+      [0, 'invoke', 'read'],
+      [0, 'ok', 'read', { [name]: 7 }],
+    );
+  const readThenWrite = (name, ...times) =>
+    history(
+      [0, 'invoke', 'read', { [name]: times[0] }],
+      [0, 'ok', 'read', { value: null, [name]: times[1] }],
+      [1, 'invoke', 'write', { value: 1, [name]: times[2] }],
+      [1, 'ok', 'write', { [name]: times[3] }],
+    );
+
+  test.each(['output', 'result', 'val', 'Value'])('%s is refused in place of value', (name) => {
+    expect(() => readHistory(fileOf(wrongRead(name)))).toThrow(
+      new RegExp(`:4:\\d+: no ok event has a value, and the field ${name} .*rename it to value$`),
+    );
+  });
+
+  test.each(['timestamp', 'Time', 'ts'])('%s is refused if it contradicts the lines', (name) => {
+    expect(() => readHistory(fileOf(readThenWrite(name, 30, 40, 10, 20)))).toThrow(
+      new RegExp(`:3:\\d+: .*out of order.* the field ${name} .*rename it to time$`),
+    );
+  });
+
+  test('is ignored beside the proper field, and so are times in the order of the lines', async () => {
+    expect(readHistory(fileOf(wrongRead('result', { value: 1 }))).operations).toHaveLength(2);
+    for (const text of [readThenWrite('ts', 10, 20, 20, 40), readThenWrite('id', 4, 3, 2, 1)])
+      expect(await check(text, 'register')).toMatchObject({ verdict: 'ok' });
+  });
+});
+
 describe('files', () => {
   test.each([
     ['', /holds no operations/],
@@ -373,6 +412,8 @@ describe('files', () => {
       /1 operation, and it failed: .*nothing to check/,
     ],
     [edn([':nemesis', 'info', 'start', 'nil']), /nothing but events of nemesis \(1\)/],
+    [edn(['0', 'invoke', 'write', '1']), /no event of the type ok: .*nothing to check/],
+    [edn(['0', 'invoke', 'write', '1'], ['0', 'info', 'write', '1']), /no event of the type ok/],
     ['0\t:invoke\t:read\tnil\n', /history\.txt; give history\.edn/],
     [
       '2026-01-01 00:00:00,000{GMT}\tINFO\t[jepsen worker 0] jepsen.util: 0\t:invoke\t:read\tnil',

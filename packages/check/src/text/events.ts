@@ -1,6 +1,10 @@
-/** Converts parsed nodes to events. A field that the check does not use never causes an error. */
+/**
+ * Converts parsed nodes to events. A field that the check does not use causes no error, unless it
+ * stands in for one that is missing.
+ */
 import type { ClaimedOrder, HistoryEvent, Phase } from '../history.ts';
 import type { HistoryError, HistoryErrorCode } from '../pairing.ts';
+import { MisnamedFields } from './misnamed-fields.ts';
 import { type Node, ParseError, type Place } from './node.ts';
 import { plain, Spelling } from './plain.ts';
 import { exactTime, type Time } from './time.ts';
@@ -51,6 +55,7 @@ export class EventReader implements Events {
   readonly errors: HistoryError[] = [];
   private readonly lines: Line[] = [];
   private readonly spelling = new Spelling(() => this.values());
+  private readonly misnamed = new MisnamedFields();
   /** Numbers for clients that have names. */
   private readonly numbers = new Map<string, number>();
   private nextNumber = 0;
@@ -62,7 +67,9 @@ export class EventReader implements Events {
   }
 
   add(node: Node): void {
-    const fields = node.kind === 'map' ? fieldsOf(node) : null;
+    const unknown: [string, Node][] = [];
+    const fields = node.kind === 'map' ? fieldsOf(node, unknown) : null;
+    if (fields?.type) this.misnamed.add(textOf(fields.type) === 'ok', fields, unknown);
     const written = fields?.time;
     const isNull = written?.kind === 'literal' && written.value === null;
     const time = written === undefined || isNull ? undefined : exactTime(written);
@@ -93,6 +100,7 @@ export class EventReader implements Events {
       this.places.push(line.place);
       this.times.push(line.time);
     }
+    this.errors.push(...this.misnamed.errors());
     return this;
   }
 
@@ -212,11 +220,15 @@ export class EventReader implements Events {
   }
 }
 
-function fieldsOf({ entries }: Node & { readonly kind: 'map' }): Fields {
+/** Returns the fields of the format, and adds all others to `unknown`. */
+function fieldsOf({ entries }: Node & { readonly kind: 'map' }, unknown: [string, Node][]): Fields {
   const fields: Fields = {};
   for (const [key, node] of entries) {
     const name = textOf(key) as Field;
-    if (!FIELDS.has(name)) continue;
+    if (!FIELDS.has(name)) {
+      unknown.push([textOf(key) ?? '', node]);
+      continue;
+    }
     if (fields[name] !== undefined && name !== 'time') fields.twice = name;
     fields[name] = node;
   }

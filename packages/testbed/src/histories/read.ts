@@ -19,9 +19,12 @@ export function readHistory(file: string): ReadHistory {
     });
     throw new UsageError(lines.join('\n'));
   }
-  if (parsed.operations.length > 0) return parsed;
+  if (parsed.operations.some(({ output }) => output !== undefined)) return parsed;
 
-  // An empty history is always legal, so a verdict would only hide that the file was cut off.
+  // A history without results is always legal, so a verdict would only hide that the file was cut
+  // off, or that the system never answered.
+  if (parsed.operations.length > 0)
+    throw new UsageError(`${file} holds no event of the type ok: there is nothing to check.`);
   const { 'operations that failed': failed = 0, ...others } = parsed.leftOut;
   const events = Object.entries(others).map(([what, count]) => `${what} (${count})`);
   if (failed === 0 && events.length === 0) throw new UsageError(`${file} holds no operations.`);
