@@ -63,6 +63,25 @@ test('a lost file is explained by its requests, its writes, and what was not syn
   expect(recording.messages.map(({ type }) => type)).not.toContain('ack');
 });
 
+test('a fault during a traced operation is shown, although many later ones strike its host', async () => {
+  const { play } = await recorderOf('notes/seedraft.config.ts');
+  const step = (at, by) => ({ at: `${at}ms`, 'wall-clock-step': 'notes-1', by });
+  const crash = { at: '900ms', crash: 'notes-1', disk: 'dropped', restart: '1ms' };
+  const explained = (...faults) => {
+    const workload = { for: '3s', clients: 3, rate: 30 };
+    const { recording } = play({ workload, faults: [crash, ...faults] });
+    const { steps } = recording.header.diagnosis;
+    const saved = steps.find(({ why }) => why.includes('receives PUT'));
+    return {
+      text: steps.map(({ why }) => why).join('\n'),
+      savedAt: recording.events[saved.event].time,
+    };
+  };
+  const savedAt = explained().savedAt / 1000;
+  const later = [1, 2, 3, 4, 5, 6].map((n) => step(899 + n / 10, '1ms'));
+  expect(explained(step(savedAt, '777ms'), ...later).text).toContain('777 ms');
+});
+
 describe('requests that carry no value of their operation', () => {
   const traceOf = async (workload) => {
     const { play } = await recorderOf('tickets/seedraft.config.ts');

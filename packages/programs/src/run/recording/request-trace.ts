@@ -46,6 +46,8 @@ export class RequestTrace {
   readonly #entries = new Set<Entry>();
   readonly #messages = new Set<Message>();
   readonly #hosts = new Set<string>();
+  /** The first and last event of each traced operation that has ended. */
+  readonly #operations: (readonly [began: number, ended: number])[] = [];
   /** By request that got no answer: a sentence that says so, and why for its first attempt. */
   readonly #unanswered = new Map<string, string>();
 
@@ -71,6 +73,7 @@ export class RequestTrace {
     hasFailed: boolean,
   ): void {
     this.#add([began, ...(ended === undefined ? [] : [ended])]);
+    if (ended !== undefined) this.#operations.push([began.event, ended.event]);
     this.#follow({ host: began.host, from: began, to: ended, values, depth: 0, hasFailed });
     for (const message of datagramsDuring(this.#journal, began, ended)) {
       this.#addMessage(message);
@@ -234,7 +237,10 @@ export class RequestTrace {
     };
   }
 
-  /** Prefers the faults that struck a traced connection, then those that last into the trace. */
+  /**
+   * Prefers the faults that struck a traced connection or during a traced operation, then those
+   * that last into the trace.
+   */
   #faultsOf(faults: readonly FaultBar[], since: number): FaultBar[] {
     const touching = faults.filter(({ name, members, isPending }) => {
       if (isPending || NO_FAULTS.has(name)) return false;
@@ -246,8 +252,9 @@ export class RequestTrace {
       [...this.#entries].filter(({ kind }) => kind === 'close').map(({ event }) => event),
     );
     const rankOf = ({ name, event, to }: FaultBar): number => {
-      if (struck.has(event)) return 2;
-      return name === 'traffic-cut' || (to !== null && to < since) ? 0 : 1;
+      if (struck.has(event)) return 3;
+      if (name === 'traffic-cut' || (to !== null && to < since)) return 0;
+      return this.#operations.some(([began, ended]) => began <= event && event <= ended) ? 2 : 1;
     };
     return touching.sort((one, other) => rankOf(one) - rankOf(other)).slice(-MAX_FAULTS);
   }
