@@ -113,6 +113,14 @@ test('the token function can renew the token with a command', async () => {
   ]);
 });
 
+test("on a server, a user's query does not make that user's command wait for another's", async () => {
+  network();
+  const client = open(ofRequest);
+  const query = () => request.run('b', () => client.queries.list(0));
+  const ends = await finish([inRequest(client, 'a'), query(), inRequest(client, 'b')]);
+  expect(ends.map(({ at }) => at)).toEqual([100, 100, 100]);
+});
+
 test('a page is never taken for a server', async () => {
   network();
   const client = open(ofRequest);
