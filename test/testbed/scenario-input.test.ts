@@ -92,7 +92,11 @@ describe('refused', () => {
     ],
     ['a tag', 'name: !thing x\n', /:1:7: Unresolved tag/],
     ['a key twice', 'name: x\nname: y\n', /:2:1: .*unique/],
-    ['two documents', 'name: x\n---\nname: y\n', /:2:1: .*multiple documents/],
+    [
+      'two documents',
+      'name: x\n---\nname: y\n',
+      /:2:1: a second YAML document begins here; remove it/,
+    ],
     ['nested too deeply', '['.repeat(50_000), /:1:\d+: nested too deeply/],
   ])('%s', (name, text, problem) => {
     const at = file(`${name}.yaml`, text);

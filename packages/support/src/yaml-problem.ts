@@ -8,6 +8,8 @@ const SPECIAL = /^[*@`%]|^\[[\da-f:.]*\]:/i;
 export function yamlProblem(message: string, line = ''): string {
   if (/^ *\t/.test(line)) return 'indented with a tab; YAML takes only spaces there';
   if (/call stack/.test(message)) return 'nested too deeply';
+  if (/multiple documents/.test(message))
+    return 'a second YAML document begins here; remove it, or give it a file of its own';
   if (/alias count/.test(message)) return 'its YAML aliases expand to too much data';
 
   const value = /^\s*(?:- +|[\w-]+: +)(.*?)\s*$/.exec(line.replace(/ #.*/, ''))?.[1] ?? '';
