@@ -370,37 +370,56 @@ describe('a field under another name', () => {
     events
       .map(([process, type, f, fields]) => JSON.stringify({ process, type, f, ...fields }))
       .join('\n');
-  const wrongRead = (name, ofWrite = {}) =>
+  const readOfNothing = (fields) => history([0, 'invoke', 'read'], [0, 'ok', 'read', fields]);
+  const writeThenRead = (ofWrite, ofRead) =>
     history(
       [0, 'invoke', 'write', { value: 1 }],
       [0, 'ok', 'write', ofWrite],
       [0, 'invoke', 'read'],
-      [0, 'ok', 'read', { [name]: 7 }],
+      [0, 'ok', 'read', ofRead],
     );
   const readThenWrite = (name, ...times) =>
     history(
-      [0, 'invoke', 'read', { [name]: times[0] }],
+      [0, 'invoke', 'read', { time: null, [name]: times[0] }],
       [0, 'ok', 'read', { value: null, [name]: times[1] }],
       [1, 'invoke', 'write', { value: 1, [name]: times[2] }],
       [1, 'ok', 'write', { [name]: times[3] }],
     );
 
-  test.each(['output', 'result', 'val', 'Value'])('%s is refused in place of value', (name) => {
-    expect(() => readHistory(fileOf(wrongRead(name)))).toThrow(
-      new RegExp(`:4:\\d+: no ok event has a value, and the field ${name} .*rename it to value$`),
-    );
+  test.each(['output', 'result', 'val', 'Value'])(
+    'a wrong output in %s is no pass',
+    async (name) => {
+      for (const fields of [{ [name]: 7 }, { value: null, [name]: 7 }])
+        expect(await check(readOfNothing(fields), 'register')).toMatchObject({
+          verdict: 'unknown',
+          explanation: expect.stringMatching(`field ${name} is ignored.*rename it to value`),
+        });
+    },
+  );
+
+  test.each(['timestamp', 'Time', 'ts'])('a read that is stale by %s is no pass', async (name) => {
+    const text = readThenWrite(name, 30, 40, 10, 20);
+    expect(await check(text, 'register')).toMatchObject({
+      verdict: 'unknown',
+      explanation: expect.stringMatching(`field ${name} is ignored.*give --order lines`),
+    });
+    expect(await check(text, 'register', { order: 'lines' })).toMatchObject({ verdict: 'ok' });
   });
 
-  test.each(['timestamp', 'Time', 'ts'])('%s is refused if it contradicts the lines', (name) => {
-    expect(() => readHistory(fileOf(readThenWrite(name, 30, 40, 10, 20)))).toThrow(
-      new RegExp(`:3:\\d+: .*out of order.* the field ${name} .*rename it to time$`),
-    );
+  test('is named if it would explain a violation', async () => {
+    expect(await check(writeThenRead({}, { result: 1 }), 'register')).toMatchObject({
+      verdict: 'illegal',
+      explanation: expect.stringContaining('as the value it makes the history linearizable'),
+    });
   });
 
-  test('is ignored beside the proper field, and so are times in the order of the lines', async () => {
-    expect(readHistory(fileOf(wrongRead('result', { value: 1 }))).operations).toHaveLength(2);
-    for (const text of [readThenWrite('ts', 10, 20, 20, 40), readThenWrite('id', 4, 3, 2, 1)])
-      expect(await check(text, 'register')).toMatchObject({ verdict: 'ok' });
+  test.each([
+    ['beside a value', writeThenRead({}, { value: 1, result: 'found' })],
+    ['as an output that the model ignores', writeThenRead({ result: 'OK' }, { value: 1 })],
+    ['as times that give the same verdict', readThenWrite('ts', 15, 40, 10, 20)],
+    ['as times of only some events', readThenWrite('ts', undefined, 40, undefined, 20)],
+  ])('does no harm %s', async (_, text) => {
+    expect(await check(text, 'register')).toMatchObject({ verdict: 'ok' });
   });
 });
 

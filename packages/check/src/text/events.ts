@@ -1,10 +1,7 @@
-/**
- * Converts parsed nodes to events. A field that the check does not use causes no error, unless it
- * stands in for one that is missing.
- */
+/** Converts parsed nodes to events. A field that the check does not use never causes an error. */
 import type { ClaimedOrder, HistoryEvent, Phase } from '../history.ts';
 import type { HistoryError, HistoryErrorCode } from '../pairing.ts';
-import { MisnamedFields } from './misnamed-fields.ts';
+import { type Alias, aliasNamed, isAbsent } from './aliases.ts';
 import { type Node, ParseError, type Place } from './node.ts';
 import { plain, Spelling } from './plain.ts';
 import { exactTime, type Time } from './time.ts';
@@ -17,6 +14,8 @@ export interface Events {
   readonly times: readonly (Time | null | undefined)[];
   /** Number of events of processes that are not clients, by process. */
   readonly others: ReadonlyMap<string, number>;
+  /** The aliases that some event has in place of the proper field, by name. */
+  readonly aliases: ReadonlyMap<string, Alias>;
   readonly errors: readonly HistoryError[];
 }
 
@@ -52,29 +51,49 @@ export class EventReader implements Events {
   readonly places: Place[] = [];
   readonly times: (Time | null | undefined)[] = [];
   readonly others = new Map<string, number>();
+  readonly aliases = new Map<string, Alias>();
   readonly errors: HistoryError[] = [];
   private readonly lines: Line[] = [];
   private readonly spelling = new Spelling(() => this.values());
-  private readonly misnamed = new MisnamedFields();
   /** Numbers for clients that have names. */
   private readonly numbers = new Map<string, number>();
   private nextNumber = 0;
   private position = -1;
   private readonly isJson: boolean;
+  private readonly accepted: Alias | undefined;
 
-  constructor(isJson: boolean) {
+  /** An event that lacks a field takes it from the `accepted` alias. */
+  constructor(isJson: boolean, accepted?: Alias) {
     this.isJson = isJson;
+    this.accepted = accepted;
   }
 
   add(node: Node): void {
-    const unknown: [string, Node][] = [];
-    const fields = node.kind === 'map' ? fieldsOf(node, unknown) : null;
-    if (fields?.type) this.misnamed.add(textOf(fields.type) === 'ok', fields, unknown);
-    const written = fields?.time;
-    const isNull = written?.kind === 'literal' && written.value === null;
-    const time = written === undefined || isNull ? undefined : exactTime(written);
+    const fields = node.kind === 'map' ? this.fieldsOf(node) : null;
+    const time = isAbsent(fields?.time) ? undefined : exactTime(fields!.time!);
     const event = fields && simpleEvent(fields, this.isJson);
     this.lines.push({ place: node.place, time, event, fields: event === null ? fields : null });
+  }
+
+  private fieldsOf({ entries }: Node & { readonly kind: 'map' }): Fields {
+    const fields: Fields = {};
+    const found: [Alias, Node][] = [];
+    for (const [key, node] of entries) {
+      const name = (textOf(key) ?? '') as Field;
+      if (FIELDS.has(name)) {
+        if (fields[name] !== undefined && name !== 'time') fields.twice = name;
+        fields[name] = node;
+        continue;
+      }
+      const alias = aliasNamed(name);
+      if (alias !== null && !isAbsent(node)) found.push([alias, node]);
+    }
+    for (const [alias, node] of found) {
+      if (!isAbsent(fields[alias.field])) continue;
+      this.aliases.set(alias.name, alias);
+      if (alias.name === this.accepted?.name) fields[alias.field] = node;
+    }
+    return fields;
   }
 
   end(error: ParseError | null): Events {
@@ -100,7 +119,6 @@ export class EventReader implements Events {
       this.places.push(line.place);
       this.times.push(line.time);
     }
-    this.errors.push(...this.misnamed.errors());
     return this;
   }
 
@@ -218,21 +236,6 @@ export class EventReader implements Events {
       if (fields?.key) yield fields.key;
     }
   }
-}
-
-/** Returns the fields of the format, and adds all others to `unknown`. */
-function fieldsOf({ entries }: Node & { readonly kind: 'map' }, unknown: [string, Node][]): Fields {
-  const fields: Fields = {};
-  for (const [key, node] of entries) {
-    const name = textOf(key) as Field;
-    if (!FIELDS.has(name)) {
-      unknown.push([textOf(key) ?? '', node]);
-      continue;
-    }
-    if (fields[name] !== undefined && name !== 'time') fields.twice = name;
-    fields[name] = node;
-  }
-  return fields;
 }
 
 function simpleEvent(

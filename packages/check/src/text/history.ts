@@ -6,6 +6,7 @@
  */
 import type { HistoryEvent, Operation } from '../history.ts';
 import { type HistoryError, pairHistory } from '../pairing.ts';
+import type { Alias } from './aliases.ts';
 import { printEdn, printKeyword, visitEdn } from './edn.ts';
 import { EventReader, type Events } from './events.ts';
 import { visitJson } from './json.ts';
@@ -51,6 +52,13 @@ export type ParsedOperations =
        */
       readonly areTimesInOrder: boolean;
       readonly hasTimes: boolean;
+      /**
+       * Ignored fields that may stand for a missing `value` or `time`. `parse` reads the history as
+       * if they did.
+       *
+       * @internal
+       */
+      readonly aliases?: readonly (Alias & { parse(): ParsedOperations })[];
     }
   | { readonly ok: false; readonly errors: readonly HistoryError[] };
 
@@ -63,7 +71,17 @@ export function parseHistory(text: string, format?: HistoryFormat): ParsedHistor
 
 /** Parses a history and pairs its events. Pairing errors name line and column too. */
 export function parseOperations(text: string, format?: HistoryFormat): ParsedOperations {
-  const { events, places, others, errors, times } = read(text, format);
+  const found = read(text, format);
+  const parsed = operationsOf(found);
+  if (!parsed.ok || found.aliases.size === 0) return parsed;
+  const aliases = Array.from(found.aliases.values(), (alias) => ({
+    ...alias,
+    parse: () => operationsOf(read(text, format, alias)),
+  }));
+  return { ...parsed, aliases };
+}
+
+function operationsOf({ events, places, others, errors, times }: Events): ParsedOperations {
   if (errors.length > 0) return { ok: false, errors };
 
   const untimed = firstUntimed(times);
@@ -104,9 +122,9 @@ function causeOf(time: Time | null | undefined): 'absent' | 'unreadable' | 'othe
   return time === null ? 'unreadable' : 'other kind';
 }
 
-function read(text: string, format: HistoryFormat = guessFormat(text)): Events {
+function read(text: string, format: HistoryFormat = guessFormat(text), alias?: Alias): Events {
   const isJson = !format.startsWith('edn');
-  const reader = new EventReader(isJson);
+  const reader = new EventReader(isJson, alias);
   const visit = isJson ? visitJson : visitEdn;
   return reader.end(visit(text, (node) => reader.add(node)));
 }

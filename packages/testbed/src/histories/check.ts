@@ -42,6 +42,44 @@ export function checkHistory(
   choice: ModelChoice,
   assumed: Assumptions,
 ): CheckResult {
+  const result = checkAsWritten(parsed, choice, assumed);
+  const { verdict, steps } = result.verdict;
+  if (verdict === 'unknown') return result;
+  const opposite = verdict === 'ok' ? 'illegal' : 'ok';
+  const alias = parsed.aliases?.find((one) => verdictWith(one, choice, assumed) === opposite);
+  if (alias === undefined) return result;
+
+  const { name, field } = alias;
+  const otherwise = field === 'time' ? 'give --order lines' : 'remove it';
+  const reason = `The field ${name} is ignored, but as the ${field} it makes the history ${VERDICT_TEXT[opposite]}. If it is the ${field}, rename it to ${field}; otherwise ${otherwise}`;
+  if (verdict === 'illegal') return { ...result, notes: [`${reason}.`, ...result.notes] };
+  return { model: result.model, verdict: { verdict: 'unknown', steps, reason }, notes: [] };
+}
+
+/** The verdict if an ignored field is the value or the time. Null if it cannot be that. */
+function verdictWith(
+  alias: NonNullable<ReadHistory['aliases']>[number],
+  choice: ModelChoice,
+  assumed: Assumptions,
+): Verdict['verdict'] | null {
+  const order = alias.field === 'time' ? (assumed.order ?? 'time') : assumed.order;
+  if (alias.field === 'time' && order === 'lines') return null;
+  const parsed = alias.parse();
+  if (!parsed.ok) return null;
+  const operations = (order === 'time' && parsed.byTime?.operations) || parsed.operations;
+  try {
+    return search(operations, choice, assumed, NO_WINDOW).verdict.verdict;
+  } catch (error) {
+    if (error instanceof ModelError || error instanceof UsageError) return null;
+    throw error;
+  }
+}
+
+function checkAsWritten(
+  parsed: ReadHistory,
+  choice: ModelChoice,
+  assumed: Assumptions,
+): CheckResult {
   try {
     const { byTime, order } = parsed;
     if (assumed.order === 'time' || (assumed.order === undefined && !parsed.areTimesInOrder))
