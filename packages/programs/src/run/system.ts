@@ -142,6 +142,7 @@ export class ProgramsSystem implements System {
   readonly #causes: Causes | null;
   /** Whether the programs have not come up, or no operation has succeeded. */
   #isBroken = false;
+  #hasCheckedEventually = false;
   #checkedOperations = 0;
 
   constructor(plan: Plan, loaded: LoadedPrograms, { record, onProgress }: PlayOptions) {
@@ -367,6 +368,7 @@ export class ProgramsSystem implements System {
     }
 
     const { settles = SETTLES_MS } = this.#config;
+    this.#hasCheckedEventually = true;
     let missing = this.#eventually.note(seen);
     this.#iterations.pollAfterwards(() => missing === null);
     const isMet = (): boolean => {
@@ -497,12 +499,13 @@ export class ProgramsSystem implements System {
   }
 
   /**
-   * Counts the rules that a run can pass without testing them, so that a verdict names those. A
-   * `sometimes` rule may never hold, and without `liveness` no `eventually` rule is checked.
+   * Counts the rules that a campaign can pass without testing them, so that its verdict names
+   * those. A `sometimes` rule may never hold. No `eventually` rule is checked without `liveness`, or
+   * in a run that has ended at a known finding.
    */
   #conditionalRules(): HandlerCount[] {
     if (this.races !== null) return [];
-    const checks = Number(this.world.plan.liveness);
+    const checks = Number(this.#hasCheckedEventually);
     return [
       ...Object.entries(this.#sometimes.counts).map(
         ([name, accepted]): HandlerCount => ({ kind: 'moment', name, accepted, rejected: 0 }),
