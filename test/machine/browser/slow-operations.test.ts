@@ -84,7 +84,7 @@ test('commands stay in order while the leader answers that it is busy', async ()
   expect([await saves, server.replies]).toEqual([[1, 2], []]);
 });
 
-test('no save is dropped while pauses of the host delay its handler', async () => {
+test('a save that pauses of the host delay does not give way to further saves', async () => {
   const host = { pauses: 4 };
   const { client, network } = openPage(host);
   const saves = Promise.all([1, 2, 3].map(() => client.commands.save().catch(({ code }) => code)));
