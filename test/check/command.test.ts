@@ -392,7 +392,9 @@ describe('a field under another name', () => {
       for (const fields of [{ [name]: 7 }, { value: null, [name]: 7 }])
         expect(await check(readOfNothing(fields), 'register')).toMatchObject({
           verdict: 'unknown',
-          explanation: expect.stringMatching(`field ${name} is ignored.*rename it to value`),
+          explanation: expect.stringMatching(
+            `field ${name} is ignored.*record it in the field value`,
+          ),
         });
     },
   );
@@ -404,6 +406,12 @@ describe('a field under another name', () => {
       explanation: expect.stringMatching(`field ${name} is ignored.*give --order lines`),
     });
     expect(await check(text, 'register', { order: 'lines' })).toMatchObject({ verdict: 'ok' });
+  });
+
+  test('leaves the parsed history cloneable', () => {
+    const parsed = readHistory(fileOf(readOfNothing({ result: 7 })));
+    expect(parsed.aliases).toHaveLength(1);
+    expect(structuredClone(parsed)).toEqual(parsed);
   });
 
   test('is named if it would explain a violation', async () => {

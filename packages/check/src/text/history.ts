@@ -78,7 +78,8 @@ export function parseOperations(text: string, format?: HistoryFormat): ParsedOpe
     ...alias,
     parse: () => operationsOf(read(text, format, alias)),
   }));
-  return { ...parsed, aliases };
+  // The property is not enumerable, so that the result can still be cloned or sent to a worker.
+  return Object.defineProperty(parsed, 'aliases', { value: aliases });
 }
 
 function operationsOf({ events, places, others, errors, times }: Events): ParsedOperations {

@@ -50,9 +50,9 @@ export function checkHistory(
   if (alias === undefined) return result;
 
   const { name, field } = alias;
-  const otherwise = field === 'time' ? 'give --order lines' : 'remove it';
-  const reason = `The field ${name} is ignored, but as the ${field} it makes the history ${VERDICT_TEXT[opposite]}. If it is the ${field}, rename it to ${field}; otherwise ${otherwise}`;
-  if (verdict === 'illegal') return { ...result, notes: [`${reason}.`, ...result.notes] };
+  const hint = `The field ${name} is ignored, but as the ${field} it makes the history ${VERDICT_TEXT[opposite]}. If it is the ${field}, record it in the field ${field}`;
+  if (verdict === 'illegal') return { ...result, notes: [`${hint}.`, ...result.notes] };
+  const reason = `${hint}; otherwise ${field === 'time' ? 'give --order lines' : 'remove it'}`;
   return { model: result.model, verdict: { verdict: 'unknown', steps, reason }, notes: [] };
 }
 
