@@ -144,7 +144,7 @@ test('a cluster that stays busy ends the import at the first line of the batch',
 });
 
 test.each([
-  [`"value":${'['.repeat(33)}${']'.repeat(33)}`, /keys:2: TOO_DEEP: nested deeper than 32 levels/],
+  [`"value":${'['.repeat(33)}${']'.repeat(33)}`, /keys:2: TOO_DEEP: .* 32 levels\. Write such/],
   [`"value":1,"ttl":${Number.MAX_SAFE_INTEGER}`, /keys:2: The ttl is too long/],
 ])('a line that the key-value store would refuse sets no later key: %#', async (bad, message) => {
   const { refuses, write, seedraft } = await terminalWithMember();

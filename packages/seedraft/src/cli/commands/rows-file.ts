@@ -62,8 +62,7 @@ function parseLine(text: string, line: number, hasValues: boolean | undefined): 
   const [key, row] = [fromJson(json.key, 'key'), fromJson(json[property], property)];
   if (!isKey(key)) throw new Error('The key must be a string, a number, or a list of those');
   assertStorable(row, 'state', () => property);
-  // The store would refuse only this key of its batch, and still set the later ones.
-  if (isValue) contentOf(row as KvValue);
+  if (isValue) assertStoreAccepts(row);
   const repeatsProperty = countProperties(text) > countProperties(JSON.stringify(json));
   return {
     line,
@@ -86,6 +85,15 @@ function assertValueLine({ key, ttl = 1 }: Record<string, unknown>, names: strin
     throw new Error('The ttl must be a positive whole number of ms');
   if (!Number.isSafeInteger(Date.now() + (ttl as number)))
     throw new Error('The ttl is too long. Leave it out for a key that never expires');
+}
+
+/** The store would refuse only this key of its batch, and still set the later ones. */
+function assertStoreAccepts(value: unknown): void {
+  try {
+    contentOf(value as KvValue);
+  } catch (error) {
+    throw new Error(`${(error as Error).message}. Write such a value as a string`);
+  }
 }
 
 /** In valid JSON, each colon outside a string belongs to one property. */
