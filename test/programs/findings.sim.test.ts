@@ -66,10 +66,16 @@ describe('a bank whose client retries a charge', async () => {
       `import bank from './seedraft.config.ts';
       export default { ...bank, eventually: { settles: () => true } };`,
     );
-    const untestedWith = async (liveness) => {
+    writeFileSync(
+      path.join(folder.path, 'known.config.ts'),
+      `import bank from './settles.config.ts';
+      const known = [{ rule: 'broken', reason: 'ends each run early' }];
+      export default { ...bank, always: { broken: () => false }, known };`,
+    );
+    const untestedWith = async (liveness, config = 'settles.config.ts') => {
       const workload = { for: '1s', clients: 1, rate: 20 };
       const file = scenarioFile({ name: 'calm', workload, liveness });
-      const flags = ['--config', 'settles.config.ts', '--seeds', '1', '--fail-on-untested'];
+      const flags = ['--config', config, '--seeds', '1', '--fail-on-untested'];
       const { code, stdout } = await seedraft('fuzz', file, ...flags);
       return [code, ...stdout.match(/(?<=not tested: )the .*/g)];
     };
@@ -77,6 +83,7 @@ describe('a bank whose client retries a charge', async () => {
     const skipped = 'the rule settles never had anything to check';
     expect(await untestedWith(true)).toEqual([14, neverHeld]);
     expect(await untestedWith(false)).toEqual([14, neverHeld, skipped]);
+    expect(await untestedWith(true, 'known.config.ts')).toEqual([14, neverHeld, skipped]);
   });
 
   test('gets no signal that does not exist', () => {

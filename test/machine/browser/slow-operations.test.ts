@@ -84,7 +84,7 @@ test('commands stay in order while the leader answers that it is busy', async ()
   expect([await saves, server.replies]).toEqual([[1, 2], []]);
 });
 
-test('a save that pauses of the host delay does not give way to further saves', async () => {
+test('all queued saves are stored, although the host pauses during the first one', async () => {
   const host = { pauses: 4 };
   const { client, network } = openPage(host);
   const saves = Promise.all([1, 2, 3].map(() => client.commands.save().catch(({ code }) => code)));
