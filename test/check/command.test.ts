@@ -390,10 +390,10 @@ describe('a field under another name', () => {
     'a wrong output in %s is no pass',
     async (name) => {
       for (const fields of [{ [name]: 7 }, { value: null, [name]: 7 }])
-        expect(await check(readOfNothing(fields), 'register')).toMatchObject({
+        expect(await check(readOfNothing(fields), 'register', { order: 'lines' })).toMatchObject({
           verdict: 'unknown',
           explanation: expect.stringMatching(
-            `field ${name} is ignored.*record it in the field value`,
+            `field ${name} is ignored.*record it in the field value; otherwise remove it`,
           ),
         });
     },
