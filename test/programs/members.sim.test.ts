@@ -7,8 +7,19 @@ import members from '../../packages/chaos/src/members/config.ts';
 import { membersWith } from '../mutants/members.ts';
 import { PROGRAMS } from '../mutants/planted/programs.ts';
 import { isForgotten } from './forgotten.ts';
+import { membersWithAnyOf } from './planted-members.ts';
 
 const play = await membersWith(null);
+const BUGS = [
+  'WHOLE-FRAMES',
+  'QUERY-OVERTAKES',
+  'DEAD-LINK',
+  'REDIS-OVERLAP',
+  'TTL-FROM-ANSWER',
+  'OLD-CLOSE',
+  'BACKUPS-ONCE',
+];
+const playWith = membersWithAnyOf(PROGRAMS.filter(({ id }) => BUGS.includes(id)));
 const apart = members.scenarios.find(({ name }) => name === 'apart');
 const halfOpen = members.scenarios.find(({ name }) => name === 'half-open');
 
@@ -83,7 +94,7 @@ test('a large write over slow links passes only if members notice partial messag
   expect(result.sometimes['a large value crosses slow links']).toBeGreaterThan(0);
 
   const bug = PROGRAMS.find(({ id }) => id === 'WHOLE-FRAMES');
-  expect((await (await membersWith(bug))(slow, 1)).result.rule).toBe(bug.rule);
+  expect((await playWith(bug.id, slow, 1)).result.rule).toBe(bug.rule);
 });
 
 test("no query overtakes its connection's commands, and a bug that lets one do so is found", async () => {
@@ -93,7 +104,7 @@ test("no query overtakes its connection's commands, and a bug that lets one do s
   expect(result.sometimes['a query follows a command during a write']).toBeGreaterThan(0);
 
   const bug = PROGRAMS.find(({ id }) => id === 'QUERY-OVERTAKES');
-  expect((await (await membersWith(bug))(pipelining, 1)).result.rule).toBe(bug.rule);
+  expect((await playWith(bug.id, pipelining, 1)).result.rule).toBe(bug.rule);
 });
 
 const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };
@@ -106,7 +117,7 @@ test.each([
   ['BACKUPS-ONCE', CALM, 20_000, /^store-\d leads, and makes no backup/],
 ])('%s is found', async (wanted, scenario, settles, sentence) => {
   const bug = PROGRAMS.find(({ id }) => id === wanted);
-  const { result } = await (await membersWith(bug))(scenario, 1, upTo(bug.rule, settles));
+  const { result } = await playWith(bug.id, scenario, 1, upTo(bug.rule, settles));
   expect(result).toMatchObject({ verdict: 'liveness', rule: bug.rule });
   expect(result.sentence).toMatch(sentence);
 });
