@@ -8,6 +8,7 @@ import { loadConfig, simulate } from 'seedraft';
 import { CHECKS, defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';
 import { TempProject } from '../tools/temp-project.ts';
+import { inThisThread } from './this-thread.ts';
 
 /** Each edit is a file, a text in it, and the replacement. */
 function edited(...edits) {
@@ -22,7 +23,8 @@ function edited(...edits) {
   return project;
 }
 
-const configOf = (...edits) => loadConfig(path.join(edited(...edits).path, CONFIG));
+const configOf = (...edits) => path.join(edited(...edits).path, CONFIG);
+const driverWith = (...edits) => inThisThread(configOf(...edits));
 const [CONFIG, MEMBER, STORAGE] = ['seedraft.config.ts', 'member.js', 'storage.js'];
 const NO_SYNC = [STORAGE, 'await this.#log.datasync();', ''];
 const CALM = { name: 'calm', workload: { for: '1s', clients: 2, rate: 20 } };
@@ -128,10 +130,10 @@ test('each duty has a mistake', () => {
 });
 
 test.each(MISTAKES)('DRIVER.%s: %s', async (duty, sentence, first, edit) => {
-  const config = await configOf(edit);
+  const driver = await driverWith(edit);
   let result;
   let seed = first - 1;
-  while (seed < first + 200 && !result?.rule) result = simulate(config, 'swarm', ++seed);
+  while (seed < first + 200 && !result?.rule) result = await driver.simulate('swarm', ++seed);
   if (seed !== first) console.info(`${sentence} is found sooner from seed ${seed}`);
   expect([result.check, result.sentence]).toEqual([
     `DRIVER.${duty}`,
@@ -146,13 +148,14 @@ test("changes of members and further keys pass, and Raft's rules check them", as
     return { type: 'ChangeMembership', id, changes: [change], mode: id % 2 ? 'joint' : 'single' };
   }), 300);
   import { newMember } from 'seedraft/core';`;
-  const config = await configOf(
+  const driver = await driverWith(
     [MEMBER, 'checksum: crc32c(bytes)', "checksum: crc32c(bytes), file: 'a'"],
     [STORAGE, 'return stored;', 'for (const one of stored.entries) one.row = 1; return stored;'],
     ['main.js', '[...addresses.keys()]', 'id === 3 ? [] : [1, 2]'],
     ['main.js', 'async function answer', `${changing} async function answer`],
   );
-  const results = [1, 2, 3, 4].map((seed) => simulate(config, 'swarm', seed));
+  const results = [];
+  for (const seed of [1, 2, 3, 4]) results.push(await driver.simulate('swarm', seed));
   expect(results.map(({ sentence }) => sentence)).toEqual([null, null, null, null]);
   for (const rule of ['S3', 'S6', 'S10', 'S14', 'DRIVER'])
     expect(
@@ -165,55 +168,59 @@ test('a second core in each process needs the name of its group', async () => {
   const second = `const own = new Storage('/own');
     new Member({ ...options, voters: [id], storage: own, transport, ...(await own.open()) });`;
   const edit = ['main.js', 'transport.listen', `${second} transport.listen`];
-  expect(simulate(await configOf(edit), CALM, 1).sentence).toContain('name those in the config');
+  const unnamed = await driverWith(edit);
+  expect((await unnamed.simulate(CALM, 1)).sentence).toContain('name those in the config');
   const named = [
     CONFIG,
     'raft: true',
     "raft: ({ machine, position }) => (position ? machine : 'all')",
   ];
-  expect(simulate(await configOf(edit, named), CALM, 1).verdict).toBe('pass');
+  const driver = await driverWith(edit, named);
+  expect((await driver.simulate(CALM, 1)).verdict).toBe('pass');
 });
 
 test('a core that replaces a failed one stays in its group', async () => {
   const failing = `import { Raft } from 'seedraft/core';
     const first = Raft.create({ ...options, at: 0 });
     first.step({ type: 'PersistFailed', at: 0, seq: 1, code: 'EIO' });`;
-  const config = await configOf(
+  const driver = await driverWith(
     ['main.js', 'const member =', `${failing} const member =`],
     [CONFIG, 'raft: true', 'raft: ({ machine, position }) => position && machine'],
   );
-  expect(simulate(config, CALM, 1).sentence).toBe(null);
+  expect((await driver.simulate(CALM, 1)).sentence).toBe(null);
 });
 
 test('a pass names the rare writes that no restart has followed', async () => {
-  const config = await configOf();
-  const untested = (write) =>
-    simulate(config, { ...CALM, faults: [{ at: '0ms', 'election-cut': write }] }, 1)
-      .untested.map(({ name }) => name)
+  const driver = await driverWith();
+  const untested = async (write) =>
+    (await driver.simulate({ ...CALM, faults: [{ at: '0ms', 'election-cut': write }] }, 1)).untested
+      .map(({ name }) => name)
       .filter((name) => !name.includes('snapshot'));
-  expect(untested('vote')).toEqual(['a restart after a truncation']);
-  expect(untested('truncation')).toEqual(['a restart after a vote without a new term']);
+  expect(await untested('vote')).toEqual(['a restart after a truncation']);
+  expect(await untested('truncation')).toEqual(['a restart after a vote without a new term']);
 });
 
 test('a rolling restart catches a driver that never syncs, and passes a correct one', async () => {
   const scenario = { ...CALM, faults: [{ at: '0ms', 'rolling-restart': 'all', disk: 'dropped' }] };
-  expect(simulate(await configOf(), scenario, 1)).toMatchObject({
+  const correct = await driverWith();
+  expect(await correct.simulate(scenario, 1)).toMatchObject({
     verdict: 'pass',
     faults: { 'rolling-restart': 3 },
   });
-  expect(simulate(await configOf(NO_SYNC), scenario, 1).rule).toBe('DRIVER');
+  const careless = await driverWith(NO_SYNC);
+  expect((await careless.simulate(scenario, 1)).rule).toBe('DRIVER');
 });
 
 test('a second crash finds a driver that stops syncing once it has recovered', async () => {
-  const config = await configOf(
+  const driver = await driverWith(
     [STORAGE, 'await this.#log.datasync();', 'if (!this.old) await this.#log.datasync();'],
     [STORAGE, 'return stored;', 'this.old = stored.hardState.term > 0; return stored;'],
   );
   const first = { at: '600ms', crash: 'node-1', disk: 'dropped', restart: '10ms' };
   const again = { at: '600ms', 'crash-again': 'all', disk: 'dropped', restart: '10ms' };
   const workload = { ...CALM.workload, for: '3s' };
-  expect(simulate(config, { ...CALM, workload, faults: [first] }, 1).verdict).toBe('pass');
-  expect(simulate(config, { ...CALM, workload, faults: [first, again] }, 1)).toMatchObject({
+  expect((await driver.simulate({ ...CALM, workload, faults: [first] }, 1)).verdict).toBe('pass');
+  expect(await driver.simulate({ ...CALM, workload, faults: [first, again] }, 1)).toMatchObject({
     check: 'DRIVER.durable',
     faults: { 'crash-again': 1 },
   });
@@ -225,13 +232,14 @@ test('a torn write and a rolling restart catch a driver that keeps appending aft
     { at: '600ms', 'rolling-restart': 'all' },
   ];
   const scenario = { ...CALM, workload: { ...CALM.workload, for: '2s' }, faults };
-  const config = await configOf([
+  const driver = await driverWith([
     STORAGE,
     'await this.#rewrite(stored);',
     "if (existsSync(this.#path('log'))) this.#log = await open(this.#path('log'), 'a'); else await this.#rewrite(stored);",
   ]);
-  expect(simulate(config, scenario, 1).sentence).toMatch(/is damaged, and others follow it/);
-  expect(simulate(await configOf(), scenario, 1)).toMatchObject({
+  expect((await driver.simulate(scenario, 1)).sentence).toMatch(/is damaged, and others follow it/);
+  const correct = await driverWith();
+  expect(await correct.simulate(scenario, 1)).toMatchObject({
     verdict: 'pass',
     faults: { 'crash-in-write:torn': 1 },
   });
@@ -246,52 +254,52 @@ test('extra crashes are drawn only if crashes are enabled, and skip spared hosts
   expect(drawn('all')).toEqual(expect.arrayContaining(['crash-again', 'rolling-restart']));
   expect(drawn(['network', 'disk']).join()).not.toMatch(/crash|restart/);
 
-  const config = await configOf([CONFIG, 'instances: 3', 'instances: 3, spared: true']);
+  const driver = await driverWith([CONFIG, 'instances: 3', 'instances: 3, spared: true']);
   const faults = [{ at: '0ms', 'rolling-restart': 'all' }];
-  expect(simulate(config, { ...CALM, faults }, 1).missedFaults).toMatchObject([
+  expect((await driver.simulate({ ...CALM, faults }, 1)).missedFaults).toMatchObject([
     { reason: 'no target' },
   ]);
 });
 
 test('members that keep exiting are named with their error', async () => {
   const exiting = "setTimeout(() => stop('out of luck'), 40_000 + Math.random() * 10_000);";
-  const config = await configOf(
+  const driver = await driverWith(
     [MEMBER, 'const KEPT', `${exiting} const KEPT`],
     [MEMBER, "this.step({ type: 'Tick' })", '{}'],
   );
-  expect(simulate(config, CALM, 1)).toMatchObject({
+  expect(await driver.simulate(CALM, 1)).toMatchObject({
     rule: 'ALIVE',
     sentence: expect.stringMatching(/has restarted \d+ times .* code 1: out of luck/),
   });
 });
 
 test("an unhandled disk error has a remedy, and only the driver's frames", async () => {
-  const config = await configOf(
+  const file = configOf(
     [STORAGE, '{ existsSync }', '{ existsSync, fsyncSync }'],
     [STORAGE, 'await this.#log.datasync();', 'fsyncSync(this.#log.fd);'],
     [MEMBER, 'seq }), stop)', 'seq }))'],
   );
   const faults = [{ at: '500ms', 'fsync-failure': 'node-1' }];
-  const { sentence } = simulate(config, { ...CALM, faults }, 1);
+  const { sentence } = simulate(await loadConfig(file), { ...CALM, faults }, 1);
   expect(sentence).toMatch(/ended by itself: Error: EIO.*storage.js.*then step PersistFailed/s);
   expect(sentence).not.toContain('seedraft:');
 });
 
 test('a member that cannot start is told which file it has not synced', async () => {
-  const config = await configOf(NO_SYNC, [STORAGE, 'await file.sync();', '']);
+  const driver = await driverWith(NO_SYNC, [STORAGE, 'await file.sync();', '']);
   const faults = [{ at: '0ms', crash: 'node-1', disk: 'dropped', restart: '10ms' }];
-  expect(simulate(config, { ...CALM, faults }, 1).sentence).toMatch(
+  expect((await driver.simulate({ ...CALM, faults }, 1)).sentence).toMatch(
     /still fails at every start.*damaged log.*\/log: the file was not synced/s,
   );
 });
 
 test('programs without a core are no pass', async () => {
-  const config = await configOf(
+  const driver = await driverWith(
     [CONFIG, "client: './client.js',", ''],
     [CONFIG, 'model: kv(),', ''],
     [CONFIG, 'main.js', 'storage.js'],
   );
-  expect(simulate(config, { name: 'idle', workload: { for: '1s' } }, 1).reason).toContain(
+  expect((await driver.simulate({ name: 'idle', workload: { for: '1s' } }, 1)).reason).toContain(
     'no program has created a Raft',
   );
 });
@@ -315,9 +323,9 @@ test('a rule sees a value that is replaced within its event, beside those expose
     "import { expose } from 'seedraft/programs'; for (const n of [1, -5, 2]) { expose('a', n); expose('b', n); }";
   const rule =
     'always: { rule: ({ exposed }) => Object.values(exposed).map(({ a, b }) => (a === b && a > 0) || [a, b].join())[0] },';
-  const config = await configOf(
+  const driver = await driverWith(
     ['main.js', 'const peers', `${exposing} const peers`],
     [CONFIG, 'raft: true,', rule],
   );
-  expect(simulate(config, CALM, 1).sentence).toBe('-5,-5');
+  expect((await driver.simulate(CALM, 1)).sentence).toBe('-5,-5');
 });
