@@ -7,10 +7,12 @@ import { runProgram } from '../tools/command.ts';
 const TIMEOUT_MS = 1_800_000;
 
 export function job(name: string, command: string, env: NodeJS.ProcessEnv = {}): void {
-  test(name, { timeout: TIMEOUT_MS }, async () => {
+  // The command is killed before the test times out, so that the failure shows how far it got.
+  test(name, { timeout: 2 * TIMEOUT_MS }, async () => {
     const { code, stdout, stderr } = await runProgram('bash', ['-c', command], {
       cwd: ROOT,
       env: { NODE_EXTRA_CA_CERTS: process.env.REGISTRY_CA_CERTS, ...env },
+      timeout: TIMEOUT_MS,
     });
     expect(code, `${command}\n${stdout}${stderr}`).toBe(0);
   });

@@ -17,15 +17,18 @@ export interface RunOptions {
   /** Variables beside those of this process. An undefined value removes one. */
   readonly env?: NodeJS.ProcessEnv;
   readonly uid?: number;
+  /** The milliseconds after which the program is killed. Its output until then is returned. */
+  readonly timeout?: number;
 }
 
 export function runProgram(
   program: string,
   args: readonly string[],
-  { cwd, env, uid }: RunOptions = {},
+  { cwd, env, uid, timeout }: RunOptions = {},
 ): Promise<Exited> {
   const options = {
     cwd,
+    timeout,
     // On GitHub, the command would also print annotations for failures.
     env: { ...process.env, NO_COLOR: '1', GITHUB_ACTIONS: '', ...env },
     maxBuffer: 1 << 24,

@@ -17,7 +17,7 @@ import { execute } from '../../packages/seedraft/src/cli/execute.ts';
 import { STOP_SIGNALS } from '../../packages/seedraft/src/cli/interrupt.ts';
 import type { Exited, RunOptions } from './command.ts';
 
-export interface InProcessOptions extends Omit<RunOptions, 'uid'> {
+export interface InProcessOptions extends Omit<RunOptions, 'uid' | 'timeout'> {
   /** What `process.stdin` yields. A command that reads descriptor 0 itself needs a process. */
   readonly stdin?: string | Readable;
   /** Receives each text that the command prints, and a function that acts like Ctrl-C. */
