@@ -4,13 +4,17 @@ import { loadConfig } from 'seedraft';
 import { readScenario, record, scenarioToPlan } from 'seedraft/sim';
 import { assertStruck } from '../tools/struck.ts';
 
-export async function recorderOf(file: string) {
-  const { system } = await loadConfig(path.resolve(import.meta.dirname, file));
-  const planOf = (given: object, seed = 1) => {
+export function plannerOf(system) {
+  return (given: object, seed = 1) => {
     const read = readScenario({ name: 'test', ...given }, system.machines);
     if (!read.ok) throw new Error(JSON.stringify(read.problems));
     return scenarioToPlan(read.scenario, String(seed), { programs: system });
   };
+}
+
+export async function recorderOf(file: string) {
+  const { system } = await loadConfig(path.resolve(import.meta.dirname, file));
+  const planOf = plannerOf(system);
   const play = (given: object) => {
     const recorded = record(planOf(given), { own: system });
     assertStruck(recorded.result);

@@ -4,12 +4,14 @@
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { planToScenario, readScenario, run, scenarioToPlan } from 'seedraft/sim';
+import { planToScenario, readScenario, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
 import { validatePrograms } from '#programs/config';
 import { program } from '../../packages/programs/src/define.ts';
+import { assertStruck } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
-import { recorderOf } from './recorded.ts';
+import { plannerOf } from './recorded.ts';
+import { inThisThread } from './this-thread.ts';
 
 const folder = new TempProject('test/programs/starts');
 afterAll(() => folder.remove());
@@ -17,12 +19,19 @@ afterAll(() => folder.remove());
 let configs = 0;
 const app = (start: string, options = '') =>
   `program('./app.js', { args: ['${start}'], ${options} })`;
-function configOf(programs: string, rest = "client: './client.js'") {
+async function configOf(programs: string, rest = "client: './client.js'") {
   configs += 1;
   const file = path.join(folder.path, `${configs}.config.ts`);
   const imports = "import { program } from 'seedraft/programs';";
   writeFileSync(file, `${imports} export default { programs: { ${programs} }, ${rest} };`);
-  return recorderOf(file);
+  const { system, run, record } = await inThisThread(file);
+  const planOf = plannerOf(system);
+  const play = async (scenario: object) => {
+    const recorded = await record(planOf(scenario));
+    assertStruck(recorded.result);
+    return recorded;
+  };
+  return { planOf, play, run, system };
 }
 
 const workload = { for: '2s', clients: 1, rate: 5 };
@@ -39,7 +48,7 @@ describe('clients and faults wait', () => {
     ['cold', 'ready: { log: /is warm$/ }', 3],
   ])('for a start that is %s (%s)', async (start, options, seconds) => {
     const { play } = await configOf(`app: ${app(start, options)}`);
-    const { result, recording } = play({
+    const { result, recording } = await play({
       workload,
       faults: [{ at: '1s', pause: 'app-1', for: '1ms' }],
     });
@@ -54,7 +63,7 @@ describe('clients and faults wait', () => {
   test('for 30 s for a program that never listens, and a note tells how to avoid that', async () => {
     const waited = async (options: string) => {
       const { play } = await configOf(`app: ${app('quick')}, jobs: ${app('worker', options)}`);
-      const { result, recording } = play({ workload });
+      const { result, recording } = await play({ workload });
       return [result.verdict, secondOf(recording, 'healed'), result.warnings];
     };
     const note = expect.stringMatching(/^jobs did not listen within 30 s.*ready: false/);
@@ -74,10 +83,11 @@ test.each([true, 80, {}, { port: '80' }, { path: 'health' }, { log: 1 }, { url: 
 );
 
 test('most operations reach a slow starter that random faults restart', async () => {
-  const { planOf, system } = await configOf(`app: ${app('slow')}`);
+  const { planOf, run, system } = await configOf(`app: ${app('slow')}`);
   const scenario = { swarm: ['process'], workload: { for: '6s', clients: 2, rate: 10 } };
   const plans = [1, 2, 3, 4, 5, 6].map((seed) => planOf(scenario, seed));
-  const results = plans.map((plan) => run(plan, { own: system }));
+  const results = [];
+  for (const plan of plans) results.push(await run(plan));
   const sum = (key: string) => results.reduce((all, { outcomes }) => all + outcomes[0][key], 0);
   expect(results.filter(({ faults }) => faults['own:SIGTERM'] > 0).length).toBeGreaterThan(1);
   expect(sum('ok')).toBeGreaterThan(2 * sum('failed'));
@@ -86,7 +96,7 @@ test('most operations reach a slow starter that random faults restart', async ()
   const at = results.findIndex(({ faults }) => faults['own:SIGTERM'] > 0);
   const printed = readScenario(planToScenario(plans[at]), system.machines).scenario;
   const again = scenarioToPlan(printed, plans[at].seed, { programs: system });
-  expect(run(again, { own: system }).hash).toBe(results[at].hash);
+  expect((await run(again)).hash).toBe(results[at].hash);
 });
 
 describe('a start that fails', () => {
@@ -97,7 +107,7 @@ describe('a start that fails', () => {
     async (how) => {
       const { play } = await configOf(`store: ${app('slow')}, app: ${app(`connects ${how}`)}`);
       const faults = [{ at: '1100ms', crash: 'store-1', disk: 'kept' }, restart];
-      const { result, recording } = play({ workload, faults });
+      const { result, recording } = await play({ workload, faults });
       expect(result.rule).toBeNull();
       const exits = recording.faults.filter(({ name }) => name === 'exit');
       expect(exits[0].from).toBeLessThan(1e6);
@@ -112,13 +122,13 @@ describe('a start that fails', () => {
     ['exits at a lock', '60 s after every fault was over: it ends with code 3'],
   ])('breaks ALIVE if the program never comes up: %s', async (start, text) => {
     const { play } = await configOf(`app: ${app(start)}`);
-    const { result } = play({ workload, faults: [restart] });
+    const { result } = await play({ workload, faults: [restart] });
     expect(result).toMatchObject({ rule: 'ALIVE', sentence: expect.stringContaining(text) });
   });
 
   test('does not excuse an error of a program that is up', async () => {
     const { play } = await configOf(`app: ${app('quick')}`, "client: './crashing-client.js'");
-    expect(play({ workload }).result.sentence).toContain(
+    expect((await play({ workload })).result.sentence).toContain(
       'ended by itself: Error: a handler throws',
     );
   });
@@ -129,18 +139,20 @@ describe('without a client', () => {
 
   test('a program works by itself, under faults that begin at once', async () => {
     const { play, planOf } = await configOf(`app: ${app('ticking')}`, rule);
-    expect(play({ workload }).result.rule).toBe('few ticks');
-    const { result } = play({ workload, faults: [{ at: '1s', crash: 'app-1' }] });
+    expect((await play({ workload })).result.rule).toBe('few ticks');
+    const { result } = await play({ workload, faults: [{ at: '1s', crash: 'app-1' }] });
     expect([result.verdict, result.warnings]).toEqual(['pass', undefined]);
 
-    expect(play({ faults: [{ 'client-storm': 2 }] }).result.reason).toContain('needs a client');
+    expect((await play({ faults: [{ 'client-storm': 2 }] })).result.reason).toContain(
+      'needs a client',
+    );
     const drawn = Array.from({ length: 40 }, (_, seed) => planOf({ swarm: 'all' }, seed).faults);
     expect(drawn.flat().filter(({ fault }) => fault.startsWith('client'))).toEqual([]);
   });
 
   test('rules that saw nothing give no pass', async () => {
     const { play } = await configOf(`app: ${app('quick')}`, rule);
-    expect(play({ workload }).result).toMatchObject({
+    expect((await play({ workload })).result).toMatchObject({
       verdict: 'inconclusive',
       reason: expect.stringContaining('the rules had nothing to check'),
     });
@@ -148,7 +160,7 @@ describe('without a client', () => {
 
   test('a pass says how little was checked', async () => {
     const { play } = await configOf(`app: ${app('quick')}`, '');
-    expect(play({ workload }).result).toMatchObject({
+    expect((await play({ workload })).result).toMatchObject({
       verdict: 'pass',
       warnings: [
         expect.stringContaining('no client and no rule'),
