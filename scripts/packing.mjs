@@ -154,6 +154,13 @@ function pack() {
   run(root, 'npm', 'pack', '--pack-destination', tarballs, ...folders);
 }
 
+/** Unpacks a tarball into a new folder, and returns that. */
+function unpack(tarball) {
+  const folder = mkdtempSync(path.join(scratch, 'unpacked-'));
+  run(folder, 'tar', 'xzf', tarball, '--strip-components=1');
+  return folder;
+}
+
 async function checkContents(packed) {
   await step('it has the licence and what its pages link to, and no sources or maps', () => {
     const files = run(root, 'tar', 'tzf', mainTarball);
@@ -161,19 +168,19 @@ async function checkContents(packed) {
     const needless =
       /^package\/(.*\.map|.*\/dist\/tsc\/.*|(packages\/\w+|sim)\/src\/.*\.ts)$/m.exec(files);
     if (needless !== null) throw new Error(`${needless[0]} is in the package`);
-    run(scratch, 'tar', 'xzf', mainTarball);
-    for (const [page] of files.matchAll(/^package\/.*\.md$/gm)) {
-      const text = readFileSync(path.join(scratch, page), 'utf8');
+    const folder = unpack(mainTarball);
+    for (const [, page] of files.matchAll(/^package\/(.*\.md)$/gm)) {
+      const text = readFileSync(path.join(folder, page), 'utf8');
       for (const [, link] of text.matchAll(/\]\((?!\w+:)([\w./-]+)[#)]/g)) {
-        if (!existsSync(path.join(scratch, page, '..', link))) throw new Error(`${page}: ${link}`);
+        if (!existsSync(path.join(folder, page, '..', link))) throw new Error(`${page}: ${link}`);
       }
     }
   });
   await step('manifests are right, types resolve (publint, attw)', async () => {
     for (const file of packed) {
-      const data = new Uint8Array(readFileSync(file));
-      const { messages } = await publint({ pack: { tarball: data.buffer }, strict: true });
-      const problems = [...messages, ...(await typeProblems(data))];
+      // Inside a tarball, publint would scan all files for each path that it looks up.
+      const { messages } = await publint({ pkgDir: unpack(file), pack: false, strict: true });
+      const problems = [...messages, ...(await typeProblems(new Uint8Array(readFileSync(file))))];
       if (problems.length > 0) throw new Error(`${file}: ${JSON.stringify(problems, null, 2)}`);
     }
   });
