@@ -9,6 +9,7 @@ import { expect, test } from 'vitest';
 import { releasedBuild } from '../released/build.ts';
 import { serviceFiles } from '../soak/platforms/service-files.ts';
 import { runSeedraft } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 import { simulate } from '../tools/struck.ts';
 import { type Files, writeProject } from './project.ts';
 
@@ -39,8 +40,10 @@ async function firstLine(folder: string, seeds = [1]) {
   return seeds.map((seed) => simulate(config, CALM, seed)).map((run) => run.sentence ?? run.reason);
 }
 
-async function seedraft(cwd: string, args: string, env = {}) {
-  const { code, stdout, stderr } = await runSeedraft({ cwd, env }, ...args.split(' '));
+/** Node reads the time zone and the language at its start, so variables need a process. */
+async function seedraft(cwd: string, args: string, env?: NodeJS.ProcessEnv) {
+  const run = env === undefined ? runInProcess : runSeedraft;
+  const { code, stdout, stderr } = await run({ cwd, env }, ...args.split(' '));
   return { code, text: (stdout + stderr).replace(/\s+/g, ' ') };
 }
 
@@ -89,7 +92,7 @@ test('a run folder replays in a checkout with CRLF, other permissions and furthe
   cpSync(path.join(folder, 'runs'), path.join(other, 'runs'), { recursive: true });
   const replay = async (run) => (await seedraft(other, `replay runs/${run}`)).text;
   expect(await replay('short-seed-1')).toMatch(/replayed: hash \w+ agrees/);
-  expect(await seedraft(other, 'shrink runs/short-seed-1')).toMatchObject({ code: 10 });
+  expect(await seedraft(other, 'shrink runs/short-seed-1 --runs 5')).toMatchObject({ code: 10 });
   expect(await replay('short-seed-1/shrunk')).toMatch(/replayed: hash \w+ agrees/);
 
   writeFileSync(path.join(other, 'etc/a0.txt'), 'edited');
