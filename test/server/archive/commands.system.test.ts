@@ -218,7 +218,7 @@ test.each([
       'rows.mjs',
       `import { defineMachine, table } from 'seedraft';
     export default defineMachine({ state: () => ({ rows: table() }), commands: { fill: { input: ${ANY},
-      run({ rows }, n) { for (let i = 0; i < 100; i += 1) rows.set(90 * n + i, 'x'.repeat(400 * i)); } } } });`,
+      run({ rows }, n) { for (let i = 0; i < 100; i += 1) rows.set(90 * n + i, 'x'.repeat(i % 4 ? i : 400 * i)); } } } });`,
     );
     await cluster.bootstrap(flags);
     spyOn(process, 'constrainedMemory').mockReturnValue(4_000_000);

@@ -33,6 +33,8 @@ export async function deployment(size, flags = '') {
     });
     onTestFinished(() => started.end('SIGKILL'));
     member.process = started;
+    // A member prints nothing while it loads, and each refused request costs CPU time.
+    await started.said(/(?=\S)/);
     await until(
       'a ready member',
       () => {

@@ -61,7 +61,7 @@ test('an erased value is in no file of a member, no backup and no segment', asyn
   ];
   write('users.mjs', MACHINE);
   write('clock.cjs', CLOCK);
-  const env = { NODE_OPTIONS: '--require ./clock.cjs' };
+  const env = { NODE_OPTIONS: `${process.env.NODE_OPTIONS} --require ./clock.cjs` };
   const api = await freeAddress();
   await Promise.all(
     members.map((one) =>
@@ -76,8 +76,10 @@ test('an erased value is in no file of a member, no backup and no segment', asyn
   store.meanwhile = ({ method, path: key, body }) =>
     void (method === 'PUT' && written.push([key, body]));
   await archived();
-  const client = await cluster.client({ machine: caller });
-  for (let entries = 0; entries < 1010; entries += 1) await client.commands.erase();
+  const client = await cluster.client({ machine: caller, maxBatch: 1 });
+  // With up to 1,000 entries, a new member would be sent the whole log.
+  while ((await leader()).status.appliedIndex < 1010)
+    await Promise.all(Array.from({ length: 102 }, () => client.commands.erase()));
 
   const add = (input) =>
     until('an answer', async () => {

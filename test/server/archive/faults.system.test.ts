@@ -46,10 +46,10 @@ test('restores to random moments equal the model, also on the restored cluster',
       const input = { key: (++amount * 7) % 40, amount };
       acknowledged.push({ ...input, time: await client.commands.add(input) });
     };
-    let isOver = false;
-    // The pause only bounds the load.
+    let [isOver, isStarting] = [false, false];
+    // The pause only bounds the load. A start takes seconds, and restores replay all its entries.
     const load = (async () => {
-      while (!isOver) await Promise.all([add(), add().then(add), pause(20)]);
+      while (!isOver) await Promise.all([add(), add().then(add), pause(isStarting ? 1000 : 20)]);
     })();
     const progress = () => {
       const wanted = acknowledged.length + 60;
@@ -58,7 +58,9 @@ test('restores to random moments equal the model, also on the restored cluster',
     const kill = async (member) => {
       await member.process.end('SIGKILL');
       await progress();
+      isStarting = true;
       await start(member);
+      isStarting = false;
     };
 
     await progress();
@@ -104,11 +106,13 @@ test('restores to random moments equal the model, also on the restored cluster',
     }
 
     const source = `--backup ${PREFIX} --history ${history.id}`;
-    const [min, max] = [acknowledged[known].time, acknowledged.at(-1).time - 1];
-    for (const date of fc.sample(fc.noBias(fc.integer({ min, max })), {
-      numRuns: 20,
-      seed: version,
-    }))
+    const times = [...new Set(acknowledged.slice(known).map(({ time }) => time))];
+    const [min] = times.sort((a, b) => a - b);
+    // Each gap between two commands is equally likely, so that few moments fall into pauses.
+    const moments = fc
+      .integer({ min: 1, max: times.length - 1 })
+      .chain((n) => fc.integer({ min: times[n - 1], max: times[n] - 1 }));
+    for (const date of fc.sample(fc.noBias(moments), { numRuns: 20, seed: version }))
       await expectModel(`${source} --to ${new Date(date).toISOString()}`, version, date);
     await expectModel(`--backup ${PREFIX} --latest`, version, Infinity);
     const causes = (

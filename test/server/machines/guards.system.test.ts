@@ -46,7 +46,9 @@ async function clusterOf(size) {
       this.process = served;
       return this;
     },
-    ready() {
+    async ready() {
+      // A member prints nothing while it loads, and each refused request costs CPU time.
+      await this.process.said(/(?=\S)/);
       return until(
         'readiness',
         () => isReady(member.http),
