@@ -15,6 +15,8 @@ const { values: flags } = parseArgs({
   options: {
     kills: { type: 'string', default: '200' },
     state: { type: 'string', default: 'memory' },
+    /** The number of the first seed of the runs with kills. */
+    first: { type: 'string', default: '1' },
     for: { type: 'string', default: '120s' },
     members: { type: 'string', default: '3,5' },
     out: { type: 'string', default: 'runs' },
@@ -84,7 +86,8 @@ for (const members of flags.members.split(',')) {
   // With more frequent kills a majority is down most of the time, so nothing is written that could
   // be lost.
   const kills = ['-n', members, '--faults', 'kill', '--every', '1200ms'];
-  for (let n = 1; total.kills < goal; n += 1) run(total, `soak/${members}/${n}`, ...kills);
+  for (let n = Number(flags.first); total.kills < goal; n += 1)
+    run(total, `soak/${members}/${n}`, ...kills);
   totals[`${members} members, kills`] = total;
 }
 for (const members of flags.members.split(',')) {

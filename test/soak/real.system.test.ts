@@ -15,7 +15,9 @@ test('chaos', async () => {
 });
 
 test('chaos-disk', async () => {
-  expectKillsAndWrites((await smoke('chaos-disk', '--json', '--out', temporaryFolder())).json());
+  // The first two seeds do not kill a single member in so short a run.
+  const flags = ['--first', '3', '--json', '--out', temporaryFolder()];
+  expectKillsAndWrites((await smoke('chaos-disk', ...flags)).json());
 });
 
 test('hard-stops', async () => {

@@ -1,6 +1,7 @@
 /** The definition of the campaign `typing`: each user has one text. */
 import { defineMachine, table } from 'seedraft';
-import { z } from 'zod';
+// Each start of a member bundles the library, and this version is a fraction of the size.
+import { z } from 'zod/v3';
 
 export default defineMachine({
   state: () => ({ texts: table<string, string>() }),
