@@ -2,10 +2,12 @@
  * The program of a hunt process, bundled with a mutant or with none. It runs scenarios until the
  * expected rule fires. It also shrinks failures, which only reproduce in a build with the bug.
  */
-import { parseScenario, shrinkRun } from 'seedraft';
 import { type Plan, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
 import { SIMULATOR_FLAGS } from '#support/simulator-flags';
 import { setV8Flags } from '#support/v8-flags';
+// Importing these from `seedraft` would make the bundler read twice as many files for each mutant.
+import { parseScenario } from '#testbed/scenario-file';
+import { shrinkRun } from '#testbed/shrink/shrink-run';
 import { takeReached } from '../coverage/recorder.ts';
 
 export interface Target {

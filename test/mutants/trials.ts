@@ -177,6 +177,9 @@ function median(numbers: readonly number[]): number {
   return sorted[(sorted.length - 1) >> 1] ?? 0;
 }
 
+/** The verdicts of the build without a bug, by their targets. Many mutants die at the same seed. */
+const cleanVerdicts = new Map<string, Promise<boolean>>();
+
 /** Checks that the runs that kill a mutant pass without it. Returns null if there are none. */
 async function passesClean(
   clean: HuntProcess,
@@ -190,7 +193,13 @@ async function passesClean(
   );
   const targets = [...killing, ...kept];
   if (targets.length === 0) return null;
-  return (await clean.hunt({ rules: null, targets })).found === null;
+
+  const key = JSON.stringify(targets);
+  const passes =
+    cleanVerdicts.get(key) ??
+    clean.hunt({ rules: null, targets }).then(({ found }) => found === null);
+  cleanVerdicts.set(key, passes);
+  return await passes;
 }
 
 /**

@@ -21,7 +21,8 @@ const SEEDRAFT = 'packages/seedraft/bin/seedraft.js';
 const FUZZ = `${SEEDRAFT} fuzz`;
 const ONE_SEED = '--seeds 1 --workers 1';
 const SMOKE_SCENARIO = 'test/soak/smoke-scenario.yaml';
-const SHORT_SWARM = `test/soak/smoke-swarm.yaml ${ONE_SEED}`;
+const SMOKE_SWARM = 'test/soak/smoke-swarm.yaml';
+const SHORT_SWARM = `${SMOKE_SWARM} ${ONE_SEED}`;
 const FRESH_SEEDS = `--root ${randomInt(2 ** 31)}`;
 const INSTALLS = { none: 'installs from the registry' } as const;
 
@@ -111,7 +112,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   coverage: {
     title: 'the lines that swarm and members reach',
     command: program('coverage'),
-    smoke: `--swarm 1 --members 1 --scenario ${SMOKE_SCENARIO}`,
+    smoke: `--swarm 1 --swarm-scenario ${SMOKE_SWARM} --members 1 --scenario ${SMOKE_SCENARIO}`,
   },
   libraries: {
     title: 'services with third-party libraries',

@@ -18,6 +18,8 @@ const { values } = parseArgs({
     checkout: { type: 'string', default: ROOT },
     swarm: { type: 'string', default: '60' },
     members: { type: 'string', default: '4' },
+    /** Runs this scenario in place of `swarm`. */
+    'swarm-scenario': { type: 'string', default: 'swarm' },
     /** Runs only these scenarios of `members`. */
     scenario: { type: 'string', multiple: true, default: [] },
     workers: { type: 'string', default: '1' },
@@ -29,8 +31,8 @@ const checkout = path.resolve(values.checkout);
 /** Runs a campaign. Returns false if it failed; it has then printed why. */
 function fuzz(name: 'swarm' | 'members', folder: string): boolean {
   const flags = ['--seeds', values[name], '--workers', values.workers, '--no-config'];
-  const scenarios = name === 'members' ? values.scenario : [];
-  const args = [COMMAND, 'fuzz', name, ...scenarios, ...flags, '--out', path.join(folder, 'runs')];
+  const scenarios = name === 'members' ? [name, ...values.scenario] : [values['swarm-scenario']];
+  const args = [COMMAND, 'fuzz', ...scenarios, ...flags, '--out', path.join(folder, 'runs')];
   const { status } = spawnSync(process.execPath, ['--import', PRELOAD, ...args], {
     cwd: checkout,
     env: { ...process.env, NODE_V8_COVERAGE: folder },

@@ -9,6 +9,9 @@ import path from 'node:path';
  */
 export type Token = readonly [offset: number, place: string];
 
+/** A bundle holds other bundles as base64, which counts as one token despite its `+` and `/`. */
+const TOKEN = /[\w+/]{200,}|[\w$#'"`]+/g;
+
 /**
  * `locate` gets a line and a column of the code, counted from 0, and returns null if they have no
  * source.
@@ -20,7 +23,7 @@ export function tokensOf(
   const tokens: Token[] = [];
   let start = 0;
   for (const [line, text] of code.split('\n').entries()) {
-    for (const { index } of text.matchAll(/[\w$#'"`]+/g)) {
+    for (const { index } of text.matchAll(TOKEN)) {
       const place = locate(line, index);
       if (place !== null) tokens.push([start + index, place]);
     }
