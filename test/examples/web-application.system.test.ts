@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { read, TEMPLATE_RECIPES } from '../docs/manual.ts';
 import { runPage, TOP } from '../docs/run-page.ts';
 import { freePorts } from '../node/free-ports.ts';
-import { runSeedraft } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 import { MemberProcess, temporaryFolder } from '../tools/members.ts';
 import { findChromium, launch } from '../viewer/browser.ts';
 
@@ -30,7 +30,7 @@ async function init(manifest) {
   ])
     symlinkSync(path.join(TOP, 'node_modules', name), `${cwd}/node_modules/${name}`);
   writeFileSync(`${cwd}/package.json`, manifest);
-  return { cwd, ...(await runSeedraft({ cwd }, ...'init --template web'.split(' '))) };
+  return { cwd, ...(await runInProcess({ cwd }, ...'init --template web'.split(' '))) };
 }
 
 async function start(cwd) {
@@ -64,6 +64,9 @@ async function start(cwd) {
 const edit = (file, old, text) =>
   writeFileSync(file, readFileSync(file, 'utf8').replace(old, text));
 
+/** Each login takes up to a CPU second. The test with two windows keeps the template's cost. */
+const cheapenHashes = (cwd) => edit(`${cwd}/login.ts`, 'N: 2 ** 17', 'N: 2 ** 13');
+
 test('init writes the whole example, and only adds to package.json', async () => {
   const own = { name: 'mine', scripts: { dev: 'mine' }, devDependencies: { react: '19.0.0' } };
   const { cwd, stdout } = await init(JSON.stringify(own));
@@ -93,6 +96,7 @@ test('the guide quotes the template', () => {
 
 test('login and sample data still work after a failed start, a lost secret and a syntax error', async () => {
   const { cwd } = await init('{}');
+  cheapenHashes(cwd);
   const [file, secret] = [`${cwd}/links.ts`, 'b'.repeat(32)];
   const good = readFileSync(file);
   writeFileSync(file, '(');
@@ -194,12 +198,14 @@ test('fuzzing the template finds an operation that still serves a user who has l
   const { cwd } = await init('{}');
   const unguarded = `{ peek: ({ users }, _, { caller }) => caller && users.has(caller.id), ...$& }`;
   edit(`${cwd}/machine.ts`, /(?<=queries: )checkSessions\([^)]+\)/, unguarded);
-  const { stdout } = await runSeedraft({ cwd }, 'fuzz', '--seeds', '1');
+  const { stdout } = await runInProcess({ cwd }, 'fuzz', '--seeds', '1', '--workers', '1');
   expect(stdout).toMatch(/FAIL peek\(\) by .* broke the rule "without a session/);
 });
 
 test('the login explains a bad form, and limits the attempts for each name and address', async () => {
-  const { post } = await start((await init('{}')).cwd);
+  const { cwd } = await init('{}');
+  cheapenHashes(cwd);
+  const { post } = await start(cwd);
   expect(await post({ password: 'short' })).toBe(
     '400 Enter a name.\nA password has 8 to 200 characters.',
   );
@@ -231,6 +237,7 @@ test.skipIf(chromium === null)(
       '...links.commands,',
       `$& plain: ${careless}, typed: app.command(${careless}),`,
     );
+    cheapenHashes(cwd);
     const { dev, site, call, post } = await start(cwd);
     const browser = await launch(chromium);
     onTestFinished(() => browser.close());
