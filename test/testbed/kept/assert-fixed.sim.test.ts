@@ -8,6 +8,7 @@ import { assertFixed, defineMachine, reject, simulate, table, testMachine } from
 import { counter } from 'seedraft/check';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { z } from 'zod';
+import { withoutFile } from '../without-file.ts';
 
 // Work in a temporary folder, since each failing run saves its files in the working directory.
 const [before, place] = [process.cwd(), mkdtempSync(path.join(tmpdir(), 'seedraft-fixed-'))];
@@ -25,15 +26,17 @@ const shop = ({
   caller = z.object({ id: z.string().min(1) }),
   invariants = {},
 } = {}) =>
-  defineMachine({
-    state: () => ({ orders: table(), total: 0 }),
-    caller: { schema: caller, fromToken() {} },
-    commands: {
-      buy: { input, run: (state) => void state.total++ },
-      deny: () => reject('NO'),
-    },
-    invariants,
-  });
+  withoutFile(
+    defineMachine({
+      state: () => ({ orders: table(), total: 0 }),
+      caller: { schema: caller, fromToken() {} },
+      commands: {
+        buy: { input, run: (state) => void state.total++ },
+        deny: () => reject('NO'),
+      },
+      invariants,
+    }),
+  );
 
 const CALL = { f: 'buy', input: { price: 1, discount: 2 }, caller: { id: 'ann' } };
 const KEPT = { rule: 'MACHINE.invariant', invariant: 'no debt', operation: 'buy' };
@@ -101,15 +104,23 @@ test('replay prints no note for a call that the original run also rejected', () 
 
 test('a different finding fails the test, unless it is tolerated and some run passes', () => {
   const printed = notes();
-  const machine = shop({ invariants: { closed: ({ total }) => total === 0 } });
-  const failing = { scenario: scenario([CALL]), seed: 'a' };
+  const invariants = { closed: ({ total }) => total === 0 };
+  const machine = shop({ invariants });
+  const failing = { scenario: scenario([{ f: 'buy', input: CALL.input }]), seed: 'a' };
   const runs = [failing, { scenario: scenario([]), seeds: 1 }];
-  const withKnown = (entry) => ({ machine, known: [{ ...entry, reason: 'r' }] });
+  // A test that passes also searches a machine with tables, which takes seconds.
+  const withoutTables = defineMachine({
+    state: () => ({ total: 0 }),
+    commands: { buy: { input: ORDER, run: (state) => void state.total++ } },
+    invariants,
+  });
+  const withKnown = (entry, tested = machine) =>
+    withoutFile({ machine: tested, known: [{ ...entry, reason: 'r' }] });
 
   const remedy = `others: [${JSON.stringify(OTHER)}]`;
   expect(() => assertFixed({ config: machine, finding: KEPT, runs })).toThrow(remedy);
   assertFixed({ config: machine, finding: KEPT, others: [OTHER], runs });
-  assertFixed({ config: withKnown(OTHER), finding: KEPT, runs });
+  assertFixed({ config: withKnown(OTHER, withoutTables), finding: KEPT, runs });
   expect(printed.flat()).toEqual(
     Array(2).fill(expect.stringContaining('another bug: MACHINE.invariant "closed"')),
   );

@@ -18,6 +18,7 @@ import {
 } from '../../machine/fixtures.ts';
 import { temporaryFolder } from '../../tools/members/embedded.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
+import { withoutFile } from '../without-file.ts';
 
 const README = new URL('../../../packages/testbed/src/machine/README.md', import.meta.url);
 const HERE = expect.stringMatching(/^mistakes\.sim\.test\.ts:\d+:\d+$/);
@@ -448,7 +449,8 @@ test('the failure of a test says what `fuzz` says', () => {
       queries: { free: ({ seats }) => 50 - seats.size },
     },
   };
-  const [{ run }] = scenarioTests(SHORT, { config, seeds: 1, out: temporaryFolder() });
+  const options = { config: withoutFile(config), seeds: 1, out: temporaryFolder() };
+  const [{ run }] = scenarioTests(SHORT, options);
   expect(run).toThrow(/^short, seed 1: .*\n {2}`free\(\)` returned 50; the model expects 4\d\n/);
 });
 

@@ -10,6 +10,7 @@ import boxOffice from '../../machine/box-office.ts';
 import { booking, SEATS, SHORT, seatsWith, seatTable } from '../../machine/fixtures.ts';
 import shop from '../../machine/shop.ts';
 import { temporaryFolder } from '../../tools/members/embedded.ts';
+import { withoutFile } from '../without-file.ts';
 import { blog, rules } from './blog.ts';
 import { search } from './searching.ts';
 import { create as tracker } from './tracker.ts';
@@ -392,7 +393,7 @@ test('a promise and a password hash get warnings, and the hash is not called oft
 
 test('a test runner has the search, and prints its calls and its test', () => {
   const [{ run }] = scenarioTests('machine', {
-    config: blog('literal'),
+    config: withoutFile(blog('literal')),
     seeds: 1,
     out: temporaryFolder(),
   });
