@@ -23,6 +23,12 @@ const withLoadedConfig = (text: string): string =>
     "import { loadConfig } from 'seedraft';\nconst config = await loadConfig(new URL($1, import.meta.url));",
   );
 
+/**
+ * The file for a definition with tables ends with a second test, which searches for the finding.
+ * After an unrelated edit, the saved calls must fail without its help.
+ */
+const withoutSearch = (text: string): string => text.replace(/^test\("no search finds.*/ms, '');
+
 describe.each(Object.entries(SUBJECTS))('the generated regression test of %s', (name, subject) => {
   const { files, unrelated, shifts, fixes, removals } = subject;
   let kept;
@@ -49,10 +55,11 @@ describe.each(Object.entries(SUBJECTS))('the generated regression test of %s', (
     for (const [kind, all] of Object.entries(edits))
       for (const [at, edit] of all.entries()) {
         const moved = kept.replace('../../../', './');
-        const isLoaded = kind === 'removal' || (kind === 'unrelated' && at > 0);
+        const text = kind === 'unrelated' ? withoutSearch(moved) : moved;
+        const isLoaded = kind === 'removal' || kind === 'unrelated';
         project.write(`${name}/edited/${kind}-${at}`, {
           ...edited(files, edit),
-          'kept.test.ts': isLoaded ? withLoadedConfig(moved) : moved,
+          'kept.test.ts': isLoaded ? withLoadedConfig(text) : text,
         });
       }
     ran = await project.vitest(`${name}/edited`);

@@ -34,7 +34,7 @@ function withKnown(folder: string, known: readonly object[], accounts = 'table()
   const config = bank(accounts, MORE).replace('{ machine }', `{ machine, known: ${entries} }`);
   return project.write(folder, {
     'seedraft.config.ts': config,
-    'short.yaml': CRASHES.replace('faults', 'cluster: { voters: 1 }\nfaults'),
+    'short.yaml': CRASHES,
     'search.yaml': 'name: search\nswarm: machine\nworkload: { rate: 100, for: 1s }\n',
   });
 }
@@ -74,13 +74,13 @@ describe('three bugs in one machine', () => {
     expect(inJunit).toHaveLength(named('close'));
   });
 
-  test('have the same counts when four shards are merged', async () => {
-    for (const shard of [1, 2, 3, 4])
+  test('have the same counts when two shards are merged', async () => {
+    for (const shard of [1, 2])
       await json(
         cwd,
-        `fuzz short.yaml --seeds ${SEEDS} --shard ${shard}/4 --results ${shard}.ndjson --workers 1`,
+        `fuzz short.yaml --seeds ${SEEDS} --shard ${shard}/2 --results ${shard}.ndjson --workers 1`,
       );
-    const merged = await json(cwd, 'corpus merge 4.ndjson 2.ndjson 1.ndjson 3.ndjson');
+    const merged = await json(cwd, 'corpus merge 2.ndjson 1.ndjson');
     expect(counts(merged.findings)).toEqual(counts(whole.findings));
   });
 

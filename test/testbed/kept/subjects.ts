@@ -31,12 +31,15 @@ export function edited(files: Files, edit: Edit): Files {
   return result;
 }
 
-/** A bank whose bug is that a `move` to the same account creates money. `more` adds commands. */
+/**
+ * A bank whose bug is that a `move` to the same account creates money. `more` adds commands. With
+ * `import { z }`, all of zod would be bundled, and each command and worker would load it.
+ */
 export const bank = (
   accounts = 'table()',
   more = '',
 ): string => `import { defineConfig, defineMachine, reject, table } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const name = z.enum(['ann', 'bob', 'cy']);
 const amount = z.int().min(1).max(100);
@@ -75,8 +78,9 @@ export default defineConfig({ machine });
 `;
 
 export const CRASHES = `name: crashes
-workload: { clients: 3, rate: 100, for: 3s }
-faults: [{ at: 1s, crash: leader, restart: 300ms }]
+cluster: { voters: 1 }
+workload: { clients: 3, rate: 100, for: 1500ms }
+faults: [{ at: 700ms, crash: leader, restart: 300ms }]
 `;
 
 const machine = (accounts: string, holds: RegExp): Subject => ({

@@ -11,9 +11,9 @@ import { runSeedraft } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { temporaryFolder } from '../../tools/members.ts';
 
-/** Only the loader can give the search the constant. */
+/** Only the loader can give the search the constant. `import { z }` would bundle all of zod. */
 const machineWith = (statement) => `import { defineMachine, reject, table } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 const CODE = 'WINTER-50';
 export default defineMachine({
   state: () => ({ used: table() }),

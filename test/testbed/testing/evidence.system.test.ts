@@ -9,7 +9,8 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LINKED } from '../../docs/run-page.ts';
 import { ROOT } from '../../mutants/root.ts';
-import { runProgram, runSeedraft } from '../../tools/command.ts';
+import { runProgram } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 
 const cwd = mkdtempSync(path.join(tmpdir(), 'seedraft-evidence-'));
 afterAll(() => rmSync(cwd, { recursive: true }));
@@ -120,11 +121,11 @@ describe('a failure under vitest', () => {
   test('with an inline config cannot be replayed against a different machine', async () => {
     const folder = printed('inline (1)', 'Run folder');
     for (const words of [['replay'], ['explain'], ['replay', '--no-config']]) {
-      const { code, stderr } = await runSeedraft({ cwd }, ...words, folder);
+      const { code, stderr } = await runInProcess({ cwd }, ...words, folder);
       expect([code, stderr]).toEqual([64, expect.stringContaining('YOUR_CONFIG')]);
     }
     writeFileSync(path.join(cwd, 'moved.ts'), exported('4'));
-    expect((await runSeedraft({ cwd }, 'replay', folder, '--config', 'moved.ts')).code).toBe(10);
+    expect((await runInProcess({ cwd }, 'replay', folder, '--config', 'moved.ts')).code).toBe(10);
   });
 
   test('leaves a run folder, whereas a passing run does not', () => {
