@@ -4,6 +4,7 @@ import path from 'node:path';
 import { scenarioTests } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { runSeedraft } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 import { temporaryFolder } from '../../tools/members/embedded.ts';
 import { hasServer } from '../servers/installed.ts';
 import { configOf, findingsIn, search, shopWith } from './shop.ts';
@@ -19,6 +20,11 @@ const DEPOSIT = clientOf(
 /** Each thread for programs has one guard, which gets the port for errors. */
 const COUNT_THREADS = `if (require('node:worker_threads').workerData?.errorPort)
   require('node:fs').appendFileSync('threads.txt', 'started\\n');`;
+
+async function seedraft(project, words, env = {}) {
+  const { code, stdout, stderr } = await runInProcess({ cwd: project.path, env }, ...words);
+  return { code, text: stdout + stderr };
+}
 
 describe.skipIf(!hasServer('postgres'))('seedraft races', () => {
   test('saves a finding that replays, is explained, and is allowed by the line that it prints', async () => {
@@ -41,13 +47,13 @@ describe.skipIf(!hasServer('postgres'))('seedraft races', () => {
       /<failure type="RACE" message="&quot;Ann's &lt;b>?.*wrong data/,
     );
 
-    const replayed = await shop.seedraft(['replay', folder]);
+    const replayed = await seedraft(shop, ['replay', folder]);
     expect(replayed).toEqual({ code: 10, text: expect.stringContaining(`hash ${hash} agrees`) });
-    const explained = await shop.seedraft(['explain', folder], { COLUMNS: '300' });
+    const explained = await seedraft(shop, ['explain', folder], { COLUMNS: '300' });
     expect(explained.text).toMatch(
       /first Ann's <b>, at routes.js:11: SELECT balance[\s\S]*second .* UPDATE accounts/,
     );
-    expect(await shop.seedraft(['shrink', folder])).toMatchObject({
+    expect(await seedraft(shop, ['shrink', folder])).toMatchObject({
       code: 64,
       text: expect.stringContaining('explain'),
     });
@@ -63,7 +69,7 @@ describe.skipIf(!hasServer('postgres'))('seedraft races', () => {
       'await operation',
       "await operation('lost', () => post('none', {})); $&",
     );
-    const allowed = await shopWith(withGap, { races }).seedraft(['races', '--fail-on-untested']);
+    const allowed = await seedraft(shopWith(withGap, { races }), ['races', '--fail-on-untested']);
     expect(allowed).toEqual({
       code: 14,
       text: expect.stringMatching(
