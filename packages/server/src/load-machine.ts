@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import type { StateMachine } from 'seedraft/replica';
-import { type Bundle, bundleConfig } from '#support/bundle';
+import { type Bundle, bundleToImport } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { describeWithLocation } from '#support/import-bundle';
 import { importRepeatable } from '#support/repeatable-bundle';
@@ -31,7 +31,7 @@ const METHODS = ['apply', 'query', 'snapshot', 'restore'] as const;
  * with `machine`. Throws UsageError, also if the first machine cannot be created.
  */
 export async function loadMachine(written: string): Promise<ReloadableMachine> {
-  const bundle = await bundleConfig(written, '--machine');
+  const bundle = await bundleToImport(written, '--machine');
   const machine = await importMachine(bundle);
   // A member runs for months, and may be killed: it keeps neither the compiler nor its output.
   await (await import('esbuild')).stop();

@@ -14,7 +14,7 @@ import {
   ring,
   set,
 } from 'seedraft/check';
-import { bundleConfig } from '#support/bundle';
+import { bundleToImport } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 
 export interface ModelChoice {
@@ -72,7 +72,7 @@ export function modelsWith(operations: ReadonlySet<string>): string[] {
 }
 
 async function userModel(file: string): Promise<ModelChoice> {
-  const { module } = await bundleConfig(file, '--model');
+  const { module } = await bundleToImport(file, '--model');
   const { default: given } = (await import(pathToFileURL(module).href)) as { default?: unknown };
   if (typeof given === 'function') {
     return { make: (initial) => assertModel(file, given(initial)), takes: anything, keys: 'own' };

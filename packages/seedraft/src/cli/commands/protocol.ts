@@ -11,7 +11,7 @@ import {
   peerSecurity,
   type ServeSettings,
 } from '#server/exports/serve';
-import { bundleConfig } from '#support/bundle';
+import { bundleToImport } from '#support/bundle';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { importDefault } from '#support/import-bundle';
 import { shellWord } from '#support/shell';
@@ -131,7 +131,9 @@ async function loadProtocol(given: string | undefined): Promise<Protocol> {
   const file = given ?? findDefaultConfig(true);
   if (file === undefined)
     throw new UsageError('this project has no seedraft.config.ts: give --config FILE.');
-  const config = (await importDefault(await bundleConfig(file))) as { protocol?: Protocol } | null;
+  const config = (await importDefault(await bundleToImport(file))) as {
+    protocol?: Protocol;
+  } | null;
   if (config?.protocol !== undefined) return config.protocol;
   throw new UsageError(`${file} has no protocol. Write: export default defineConfig({ protocol })`);
 }
