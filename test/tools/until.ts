@@ -15,7 +15,8 @@ export async function until<T>(
   while (performance.now() - began < 120_000) {
     const found = await poll();
     if (found !== null && found !== undefined && found !== false) return found;
-    await pause(25);
+    // Most long waits are for a process that starts, from which each poll takes CPU time.
+    await pause(performance.now() - began < 500 ? 25 : 100);
   }
   throw new Error(`timed out waiting for: ${what} ${details()}`);
 }
