@@ -64,7 +64,7 @@ async function start(cwd) {
 const edit = (file, old, text) =>
   writeFileSync(file, readFileSync(file, 'utf8').replace(old, text));
 
-/** Each login takes up to a CPU second. The test with two windows keeps the template's cost. */
+/** Each login takes up to a CPU second. The tests in a browser keep the template's cost. */
 const cheapenHashes = (cwd) => edit(`${cwd}/login.ts`, 'N: 2 ** 17', 'N: 2 ** 13');
 
 test('init writes the whole example, and only adds to package.json', async () => {
@@ -237,7 +237,6 @@ test.skipIf(chromium === null)(
       '...links.commands,',
       `$& plain: ${careless}, typed: app.command(${careless}),`,
     );
-    cheapenHashes(cwd);
     const { dev, site, call, post } = await start(cwd);
     const browser = await launch(chromium);
     onTestFinished(() => browser.close());
