@@ -8,10 +8,10 @@ import { switchable } from '../mutants/switchable.ts';
  * first use, since `npm run mutants` runs other tests of the same file on sources with one of these
  * bugs, where its patch does not apply.
  */
-export function membersWithAnyOf(bugs: readonly Planted[]) {
+export function membersWithAnyOf(bugs: readonly Planted[], ownClient?: string) {
   let bundled: Promise<RunMembers> | undefined;
   return async (id: string, ...run: Parameters<RunMembers>): Promise<MembersRun> => {
-    bundled ??= membersWith(switchable(bugs));
+    bundled ??= membersWith(switchable(bugs), ownClient);
     const play = await bundled;
     Object.assign(globalThis, { plantedBug: id });
     try {

@@ -4,12 +4,13 @@
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { cluster } from 'seedraft/programs';
 import { afterAll, describe, expect, test } from 'vitest';
 import members from '../../../packages/chaos/src/members/config.ts';
 import { PROGRAM_RULES } from '../../../packages/programs/src/run/system.ts';
-import { membersWith } from '../../mutants/members.ts';
 import { simulate } from '../../tools/struck.ts';
 import { TempProject } from '../../tools/temp-project.ts';
+import { membersWithAnyOf } from '../planted-members.ts';
 import { configOf, isSkipped, KINDS } from './kinds.ts';
 
 const project = new TempProject('test/programs/proofs');
@@ -86,38 +87,53 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
 });
 
 describe('SAME, which only a cluster has, catches', () => {
-  const { programs, client } = members;
+  const config = { programs: { store: cluster({ members: 3 }) }, client: members.client };
   const scenario = { name: 'calm', workload: { clients: 1, rate: 10, for: '3s' } };
-  const sentenceWith = async (patch) => {
-    const play = await membersWith({ id: 'SAME', title: '', ...patch });
-    const { result } = await play(scenario, 1, { programs, client });
+  const playWith = membersWithAnyOf(
+    [
+      {
+        id: 'OTHER-VALUES',
+        title: '',
+        file: 'packages/kv/src/machine.ts',
+        find: '    const refusal = validateCommand(command);',
+        replace: `if (process.env.SEEDRAFT_ID === '2' && command[0] === 'put') command = command.with(2, 'other');
+        const refusal = validateCommand(command);`,
+        also: [
+          {
+            file: 'packages/replica/src/guards/state-comparison.ts',
+            find: '!this.#isEnabled || !this.#member.isLeader) return Infinity;',
+            replace: 'true) return Infinity;',
+          },
+        ],
+      },
+      {
+        id: 'UNANNOUNCED',
+        title: '',
+        file: 'packages/server/src/serve/announce.ts',
+        find: '.emit(NODE_STARTED, node)',
+        replace: ".emit('other', node)",
+      },
+    ],
+    path.join(import.meta.dirname, 'writer.js'),
+  );
+  const sentenceWith = async (bug) => {
+    const { result } = await playWith(bug, scenario, 1, config);
     expect(result.rule, result.sentence ?? result.reason).toBe('SAME');
     return result.sentence;
   };
 
+  test('nothing without a bug', async () => {
+    const { result } = await playWith('none', scenario, 1, config);
+    expect(result).toMatchObject({ verdict: 'pass', sentence: null });
+  });
+
   test('a member that stores other values, unless the members notice it themselves', async () => {
-    const sentence = await sentenceWith({
-      file: 'packages/kv/src/machine.ts',
-      find: '    const refusal = validateCommand(command);',
-      replace: `if (process.env.SEEDRAFT_ID === '2' && command[0] === 'put') command = command.with(2, 'other');
-        const refusal = validateCommand(command);`,
-      also: [
-        {
-          file: 'packages/replica/src/guards/state-comparison.ts',
-          find: '!this.#isEnabled || !this.#member.isLeader) return Infinity;',
-          replace: 'true) return Infinity;',
-        },
-      ],
-    });
+    const sentence = await sentenceWith('OTHER-VALUES');
     expect(sentence).toMatch(/store-1 (\w{16}) at entry \d+, store-2 (?!\1).*, store-3 \1/);
   });
 
   test('members that do not announce their nodes, so that it cannot compare them', async () => {
-    const sentence = await sentenceWith({
-      file: 'packages/server/src/serve/announce.ts',
-      find: '.emit(NODE_STARTED, node)',
-      replace: ".emit('other', node)",
-    });
+    const sentence = await sentenceWith('UNANNOUNCED');
     expect(sentence).toContain('store-1 shows no state, store-2 shows no state');
   });
 });
