@@ -8,7 +8,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { ROOT } from '../mutants/root.ts';
-import { coverageOf, PACKAGES, type Reached, reachedIn } from './lines/reached.ts';
+import { coverageOf, type Reached, reachedIn } from './lines/reached.ts';
+import { PACKAGES } from './lines/tokens.ts';
 
 const COMMAND = 'packages/seedraft/bin/seedraft.js';
 const PRELOAD = new URL('./lines/preload.js', import.meta.url).href;

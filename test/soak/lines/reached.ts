@@ -4,9 +4,7 @@ import type { Profiler } from 'node:inspector';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
-import { compiledTokens, type Token } from './tokens.ts';
-
-export const PACKAGES = ['client', 'node', 'api', 'kv'] as const;
+import { compiledTokens, PACKAGES, type Token } from './tokens.ts';
 
 /** The positions that ran, as `LINE:COLUMN`, by file (such as `kv/src/machine.ts`). */
 export type Reached = Map<string, Set<string>>;

@@ -9,12 +9,15 @@ import path from 'node:path';
  */
 export type Token = readonly [offset: number, place: string];
 
-/** A bundle holds other bundles as base64, which counts as one token despite its `+` and `/`. */
-const TOKEN = /[\w+/]{200,}|[\w$#'"`]+/g;
+export const PACKAGES = ['client', 'node', 'api', 'kv'] as const;
+
+/** esbuild begins the code of each file in a bundle with this comment. */
+const FILE_COMMENT = /^\/\/ (\S+\.[cm]?[jt]s)$/;
+const MEASURED = new RegExp(`(^|/)(${PACKAGES.join('|')})/(src|dist)/`);
 
 /**
  * `locate` gets a line and a column of the code, counted from 0, and returns null if they have no
- * source.
+ * source. Files of other packages are left out, since they are most of a bundle.
  */
 export function tokensOf(
   code: string,
@@ -22,8 +25,11 @@ export function tokensOf(
 ): Token[] {
   const tokens: Token[] = [];
   let start = 0;
+  let isMeasured = true;
   for (const [line, text] of code.split('\n').entries()) {
-    for (const { index } of text.matchAll(TOKEN)) {
+    const [, file] = FILE_COMMENT.exec(text) ?? [];
+    if (file !== undefined) isMeasured = MEASURED.test(file);
+    for (const { index } of isMeasured ? text.matchAll(/[\w$#'"`]+/g) : []) {
       const place = locate(line, index);
       if (place !== null) tokens.push([start + index, place]);
     }
