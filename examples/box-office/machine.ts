@@ -1,6 +1,6 @@
 import { jwtVerify } from 'jose';
 import { defineMachine, reject, table } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 
 interface Booking {
   guest: string;

@@ -3,7 +3,7 @@
  * one follows another and one has no result. Its model has neither tables nor effects.
  */
 import { defineMachine, reject, table } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const SEAT = z.int().min(1).max(12);
 const ORDER = z.object({ seat: SEAT, order: z.int(), buyer: z.string() });

@@ -1,6 +1,6 @@
 /** A small machine, and a short run with restarts and snapshots. */
 import { defineMachine, reject, table } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 import { simulate } from '../tools/struck.ts';
 
 export const BOOKING = z.object({ seat: z.int().min(1).max(50), guest: z.string() });

@@ -3,7 +3,7 @@
  * an ordinary index by another one.
  */
 import { defineMachine, reject, table } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const SEAT = z.int().min(1).max(12);
 

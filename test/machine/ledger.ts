@@ -2,7 +2,7 @@
  * A ledger whose commands need ids that only its state or its results hold, and holds that expire.
  */
 import { defineMachine, reject } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const amount = z.int().min(1).max(1_000_000);
 const id = z.string();

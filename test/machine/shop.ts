@@ -3,7 +3,7 @@
  * It has timers, an exception, randomness, the clock, and a migration that changes an index.
  */
 import { defineMachine, reject, table } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const NAME = z.enum(['ann', 'bob', 'cy', 'dee', 'eve', 'flo']);
 const OPEN = z.object({

@@ -1,6 +1,6 @@
 /** The definition of the campaign `handlers`: transfers, beside handlers that misbehave. */
 import { defineMachine, table } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 
 export const ACCOUNTS = 1000;
 

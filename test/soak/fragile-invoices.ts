@@ -4,7 +4,7 @@
  */
 import { Decimal } from 'decimal.js';
 import { defineMachine, table } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const WORD = /\w+/g;
 

@@ -1,6 +1,6 @@
 /** A definition with callers, an effect and live queries. */
 import { defineMachine, reject, table } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 
 /** `world` is what the handlers reach outside: valid tokens, and a provider. */
 export function notesOf(world) {

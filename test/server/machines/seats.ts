@@ -1,6 +1,6 @@
 /** The machine that the tests of this folder serve. */
 import { defineMachine, reject } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 
 export default defineMachine({
   name: 'seats',

@@ -74,13 +74,13 @@ describe('three bugs in one machine', () => {
     expect(inJunit).toHaveLength(named('close'));
   });
 
-  test('have the same counts when two shards are merged', async () => {
-    for (const shard of [1, 2])
+  test('have the same counts when four shards are merged', async () => {
+    for (const shard of [1, 2, 3, 4])
       await json(
         cwd,
-        `fuzz short.yaml --seeds ${SEEDS} --shard ${shard}/2 --results ${shard}.ndjson --workers 1`,
+        `fuzz short.yaml --seeds ${SEEDS} --shard ${shard}/4 --results ${shard}.ndjson --workers 1`,
       );
-    const merged = await json(cwd, 'corpus merge 2.ndjson 1.ndjson');
+    const merged = await json(cwd, 'corpus merge 4.ndjson 2.ndjson 1.ndjson 3.ndjson');
     expect(counts(merged.findings)).toEqual(counts(whole.findings));
   });
 

@@ -31,10 +31,7 @@ export function edited(files: Files, edit: Edit): Files {
   return result;
 }
 
-/**
- * A bank whose bug is that a `move` to the same account creates money. `more` adds commands. With
- * `import { z }`, all of zod would be bundled, and each command and worker would load it.
- */
+/** A bank whose bug is that a `move` to the same account creates money. `more` adds commands. */
 export const bank = (
   accounts = 'table()',
   more = '',

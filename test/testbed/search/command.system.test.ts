@@ -11,7 +11,7 @@ import { runSeedraft } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { temporaryFolder } from '../../tools/members.ts';
 
-/** Only the loader can give the search the constant. `import { z }` would bundle all of zod. */
+/** Only the loader can give the search the constant. */
 const machineWith = (statement) => `import { defineMachine, reject, table } from 'seedraft';
 import * as z from 'zod';
 const CODE = 'WINTER-50';

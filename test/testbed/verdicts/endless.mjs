@@ -1,5 +1,5 @@
 import { defineMachine } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 
 function split(state, size) {
   for (let left = 100; left > 0; left -= size) state.parts += 1;

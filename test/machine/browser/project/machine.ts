@@ -1,5 +1,5 @@
 import { defineMachine, reject, table } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 
 export default defineMachine({
   state: () => ({ rows: table<number, true>() }),

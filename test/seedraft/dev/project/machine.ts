@@ -1,6 +1,6 @@
 /** The definition that the tests of `dev` edit. */
 import { defineMachine, reject, table } from 'seedraft';
-import { z } from 'zod';
+import * as z from 'zod';
 import { GREETING } from './words.ts';
 
 interface Note {
