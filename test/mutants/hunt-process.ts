@@ -36,6 +36,7 @@ export class HuntProcess {
   readonly #process: ChildProcess;
   /** Resolves with what the process wrote to stderr. */
   readonly #ended: Promise<string>;
+  #previous: Promise<unknown> = Promise.resolve();
 
   private constructor(file: string) {
     this.#process = fork(file, {
@@ -71,7 +72,14 @@ export class HuntProcess {
     await this.#ended;
   }
 
-  async #ask<T>(task: Task): Promise<T> {
+  /** An answer does not name its task, so a task is sent only once the one before it has ended. */
+  #ask<T>(task: Task): Promise<T> {
+    const answer = this.#previous.then(() => this.#send<T>(task));
+    this.#previous = answer.catch(() => {});
+    return answer;
+  }
+
+  async #send<T>(task: Task): Promise<T> {
     const answered = once(this.#process, 'message') as Promise<[{ readonly answer: T }]>;
     this.#process.send(task);
     const first = await Promise.race([answered, this.#ended]);

@@ -46,3 +46,13 @@ test.each(BUGS)('$id breaks $expectedRule in $scenarios.0', async (bug) => {
   });
   expect(found, `other rules that failed: ${JSON.stringify(others)}`).not.toBeNull();
 });
+
+test('hunts that are asked for at once each get their own answer', async () => {
+  const [bug] = BUGS.filter(({ id }) => !WITHOUT_SWITCH.includes(id));
+  const hunt = (targets) => shared.hunt({ bug: bug.id, rules: [bug.expectedRule], targets });
+  const answers = await Promise.all([
+    hunt([]),
+    hunt([targetOf(bug.scenarios[0], seedsToTry(1, 100))]),
+  ]);
+  expect(answers.map(({ found }) => found !== null)).toEqual([false, true]);
+});
