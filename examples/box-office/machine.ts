@@ -1,6 +1,6 @@
 import { jwtVerify } from 'jose';
 import { defineMachine, reject, table } from 'seedraft';
-import * as z from 'zod';
+import { z } from 'zod';
 
 interface Booking {
   guest: string;

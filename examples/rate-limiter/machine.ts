@@ -1,5 +1,5 @@
 import { defineMachine, reject } from 'seedraft';
-import * as z from 'zod';
+import { z } from 'zod';
 
 export const LIMIT = 3;
 export const WINDOW_MS = 500;

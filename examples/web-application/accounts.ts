@@ -1,6 +1,6 @@
 /** Users and their sessions. Only the login server may register and log in. */
 import { reject } from 'seedraft';
-import * as z from 'zod';
+import { z } from 'zod';
 import { app, identity, loggedIn, testers, userId } from './app.ts';
 
 export const SESSION_DAYS = 30;

@@ -1,7 +1,7 @@
 /** The tables, who the caller is, and the guards that check the caller's session. */
 import { errors, jwtVerify } from 'jose';
 import { defineBase, reject, table } from 'seedraft';
-import * as z from 'zod';
+import { z } from 'zod';
 
 export interface Link {
   url: string;

@@ -1,6 +1,6 @@
 /** Links and their votes. */
 import { reject } from 'seedraft';
-import * as z from 'zod';
+import { z } from 'zod';
 import { app, loggedIn } from './app.ts';
 
 const tag = z.string().min(1).max(30);

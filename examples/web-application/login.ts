@@ -4,7 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { SignJWT } from 'jose';
 import { RateLimiterMemory, RateLimiterRes } from 'rate-limiter-flexible';
 import { connect } from 'seedraft/client';
-import * as z from 'zod';
+import { z } from 'zod';
 import { SESSION_DAYS } from './accounts.ts';
 import { secret, userId } from './app.ts';
 import machine from './machine.ts';

@@ -1,7 +1,6 @@
 /** The definition of the campaign `typing`: each user has one text. */
 import { defineMachine, table } from 'seedraft';
-// Each start of a member bundles the library, and this version is a fraction of the size.
-import { z } from 'zod/v3';
+import * as z from 'zod';
 
 export default defineMachine({
   state: () => ({ texts: table<string, string>() }),

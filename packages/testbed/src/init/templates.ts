@@ -15,7 +15,7 @@ export interface Template {
 
 /** The README shows this text. Its bug is for `fuzz` to find: a guest can book two seats. */
 const MACHINE = `import { defineMachine, table } from 'seedraft';
-import * as z from 'zod';
+import { z } from 'zod';
 
 export default defineMachine({
   state: () => ({ seats: table<number, string>() }),
