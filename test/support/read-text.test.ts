@@ -8,7 +8,7 @@ import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { nodeOptions } from '../../packages/server/src/serve/node-options.ts';
 import { mergeSettings } from '../../packages/server/src/serve/settings.ts';
-import { bundleConfig } from '../../packages/support/src/bundle.ts';
+import { bundleConfig, bundleToImport } from '../../packages/support/src/bundle.ts';
 import { readText } from '../../packages/support/src/read-text.ts';
 import { findScenarios, loadScenario } from '../../packages/testbed/src/scenarios.ts';
 
@@ -94,4 +94,10 @@ test.each([
   ['a wrong byte after the character for one', Buffer.from('610aefbfbd62e4', 'hex'), /:2:3: byte/],
 ])('%s is named', (_, bytes, message) => {
   expect(() => readText(file('other', bytes))).toThrow(message);
+});
+
+test('an error on the first line has its column, also in a file that uses its own location', async () => {
+  const at = file('größe.ts', "import './gone.ts';\nconsole.log(import.meta.url, __dirname);");
+  for (const bundle of [bundleConfig, bundleToImport])
+    await expect(bundle(at)).rejects.toThrow('größe.ts:1:8: Could not resolve');
 });

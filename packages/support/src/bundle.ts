@@ -150,7 +150,7 @@ async function buildAsIs(file: string, options: BuildOptions): Promise<string> {
   } catch (error) {
     const { errors } = error as { errors?: readonly Message[] };
     if (errors === undefined) throw error;
-    throw buildError(errors, file);
+    throw buildError(errors.map(withOwnColumn), file);
   }
 }
 
@@ -206,7 +206,19 @@ function withLocationVariables(file: string, text: string): string {
   const used = LOCATION_VARIABLES.flatMap((name, at) =>
     text.includes(name) ? [`var ${variableOf(name)} = ${values[at]};`] : [],
   );
-  return used.join('') + text.replace(/^#!/, '//');
+  const definitions = used.length > 0 ? used.join('') + END_OF_DEFINITIONS : '';
+  return definitions + text.replace(/^#!/, '//');
+}
+
+const END_OF_DEFINITIONS = '/*seedraft*/';
+
+/** Subtracts those definitions from the column of an error, which esbuild counts in bytes. */
+function withOwnColumn(error: Message): Message {
+  const { location } = error;
+  const [definitions, rest] = location?.lineText.split(END_OF_DEFINITIONS) ?? [];
+  if (location === null || rest === undefined) return error;
+  const column = location.column - Buffer.byteLength(definitions + END_OF_DEFINITIONS);
+  return { ...error, location: { ...location, column } };
 }
 
 const REQUIRED = 'required';
