@@ -15,7 +15,7 @@ test('chaos', async () => {
 });
 
 test('chaos-disk', async () => {
-  // The first two seeds do not kill a single member in so short a run.
+  // With one member, the first two seeds kill nothing in so short a run.
   const flags = ['--first', '3', '--json', '--out', temporaryFolder()];
   expectKillsAndWrites((await smoke('chaos-disk', ...flags)).json());
 });

@@ -77,7 +77,7 @@ test('an erased value is in no file of a member, no backup and no segment', asyn
     void (method === 'PUT' && written.push([key, body]));
   await archived();
   const client = await cluster.client({ machine: caller, maxBatch: 1 });
-  // With up to 1,000 entries, a new member would be sent the whole log.
+  // With up to 1,000 entries, a new member would be sent the whole log, and no snapshot.
   while ((await leader()).status.appliedIndex < 1010)
     await Promise.all(Array.from({ length: 102 }, () => client.commands.erase()));
 

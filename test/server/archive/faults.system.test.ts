@@ -47,7 +47,8 @@ test('restores to random moments equal the model, also on the restored cluster',
       acknowledged.push({ ...input, time: await client.commands.add(input) });
     };
     let [isOver, isStarting] = [false, false];
-    // The pause only bounds the load. A start takes seconds, and restores replay all its entries.
+    // The pause only bounds the load. It is long while a member starts, since each restore would
+    // replay all that was written meanwhile.
     const load = (async () => {
       while (!isOver) await Promise.all([add(), add().then(add), pause(isStarting ? 1000 : 20)]);
     })();
@@ -61,6 +62,8 @@ test('restores to random moments equal the model, also on the restored cluster',
       isStarting = true;
       await start(member);
       isStarting = false;
+      // The next fault must strike under full load.
+      await progress();
     };
 
     await progress();

@@ -104,23 +104,15 @@ test('replay prints no note for a call that the original run also rejected', () 
 
 test('a different finding fails the test, unless it is tolerated and some run passes', () => {
   const printed = notes();
-  const invariants = { closed: ({ total }) => total === 0 };
-  const machine = shop({ invariants });
-  const failing = { scenario: scenario([{ f: 'buy', input: CALL.input }]), seed: 'a' };
+  const machine = shop({ invariants: { closed: ({ total }) => total === 0 } });
+  const failing = { scenario: scenario([CALL]), seed: 'a' };
   const runs = [failing, { scenario: scenario([]), seeds: 1 }];
-  // A test that passes also searches a machine with tables, which takes seconds.
-  const withoutTables = defineMachine({
-    state: () => ({ total: 0 }),
-    commands: { buy: { input: ORDER, run: (state) => void state.total++ } },
-    invariants,
-  });
-  const withKnown = (entry, tested = machine) =>
-    withoutFile({ machine: tested, known: [{ ...entry, reason: 'r' }] });
+  const withKnown = (entry) => withoutFile({ machine, known: [{ ...entry, reason: 'r' }] });
 
   const remedy = `others: [${JSON.stringify(OTHER)}]`;
   expect(() => assertFixed({ config: machine, finding: KEPT, runs })).toThrow(remedy);
   assertFixed({ config: machine, finding: KEPT, others: [OTHER], runs });
-  assertFixed({ config: withKnown(OTHER, withoutTables), finding: KEPT, runs });
+  assertFixed({ config: withKnown(OTHER), finding: KEPT, runs });
   expect(printed.flat()).toEqual(
     Array(2).fill(expect.stringContaining('another bug: MACHINE.invariant "closed"')),
   );
