@@ -32,8 +32,11 @@ const votersOf = ({ members }: Configuration) =>
 
 /** A learner with its ticket. */
 function boot(ticket: Ticket) {
-  const { reservedId: id, leaderAddr } = ticket;
-  const start = { how: 'join', endpoints: [leaderAddr], id, promote: false } as const;
+  // A ticket that was asked for during an election names no leader, so the peers are tried too.
+  const known = [ticket.leaderAddr, ...ticket.peers.map(({ clientAddress }) => clientAddress)];
+  const endpoints = known.filter((one) => one !== '');
+  const id = ticket.reservedId;
+  const start = { how: 'join', endpoints, id, promote: false, within: 120_000 } as const;
   const [host, port] = ticket.raftAddr.split(':') as [string, string];
   return cluster.boot(id, { start, peerListen: { host, port: Number(port) } });
 }
@@ -89,7 +92,7 @@ test('two tickets are one joint change: both are voters, or neither', async () =
   const tickets: Ticket[] = [];
   for (const at of [await address(), await address()]) tickets.push(await members.requestId(at));
   expect(tickets[0]!.peers.map(({ id }) => id)).toEqual([1, 2, 3]);
-  await boot(tickets[0]!);
+  await boot({ ...tickets[0]!, leaderAddr: '' });
   const alone = members.join(tickets, { timeout: 1500 });
   await expect(alone).rejects.toMatchObject({ code: 'LAGGING', outcome: 'not applied' });
   expect(votersOf(await members.configuration())).toEqual([1, 2, 3]);
