@@ -29,6 +29,8 @@ export function runProgram(
   const options = {
     cwd,
     timeout,
+    // A program could answer SIGTERM with exit code 0, and its timeout would look like success.
+    killSignal: 'SIGKILL' as const,
     // On GitHub, the command would also print annotations for failures.
     env: { ...process.env, NO_COLOR: '1', GITHUB_ACTIONS: '', ...env },
     maxBuffer: 1 << 24,
