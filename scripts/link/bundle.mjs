@@ -8,7 +8,10 @@ const renamed = (from, to) => (from === to ? from : `${from} as ${to}`);
 const specifierOf = (file, importer) =>
   posix.relative(`/${posix.dirname(importer)}`, `/${file}`).replace(/^(?!\.)/, './');
 
-/** Returns the text of each linked file and source map, by its path from `root`. */
+/**
+ * Returns texts by their path from `root`: in `code` the linked files and their source maps, and in
+ * `facades` a file for each module in a chunk, which re-exports it.
+ */
 export async function bundle(root, manifest, modules) {
   const graph = graphOf(manifest, modules);
   const chunks = chunksOf(graph);
@@ -44,8 +47,7 @@ export async function bundle(root, manifest, modules) {
     },
   });
 
-  const files = new Map();
-  for (const file of chunks.keys()) {
+  const bundleChunk = async (file) => {
     const { output } = await build({
       cwd: root,
       input: modules.get(file)?.file ?? file,
@@ -71,11 +73,15 @@ export async function bundle(root, manifest, modules) {
         sourcemapExcludeSources: true,
       },
     });
-    for (const one of output)
-      files.set(posix.join(file, '..', one.fileName), one.code ?? one.source);
-  }
-  for (const [name, home] of homes) if (home !== name) files.set(name, facadeOf(name, name));
-  return files;
+    return output.map((one) => [posix.join(file, '..', one.fileName), one.code ?? one.source]);
+  };
+
+  const code = await Promise.all([...chunks.keys()].map(bundleChunk));
+  const joined = [...homes.keys()].filter((name) => homes.get(name) !== name);
+  return {
+    code: new Map(code.flat()),
+    facades: new Map(joined.map((name) => [name, facadeOf(name, name)])),
+  };
 }
 
 /** Pairs each export of a chunk's modules with a name that is unique in the chunk. */

@@ -1,8 +1,8 @@
 // Links the modules that tsc wrote to each package's `dist/tsc` into the files of `dist`, which run
 // and ship. Node spends longer on finding and linking a small module than on compiling it.
 //
-// Every module keeps a file at its own path. If its code went into a chunk, that file re-exports
-// it, so a process has one copy of the module however it is imported.
+// Every module keeps a file at its own path. If its code went into a chunk, that file is a facade
+// that re-exports it, so a process has one copy of the module however it is imported.
 import { createHash } from 'node:crypto';
 import {
   existsSync,
@@ -14,8 +14,11 @@ import {
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
+import { shippedDeclarations, shippedModules } from './shipped.mjs';
 
 const STAMP = 'packages/seedraft/dist/tsc/linked';
+/** Lists the modules of the package. support/src/build-identity.ts hashes them. */
+const SHIPPED = 'packages/seedraft/dist/modules.json';
 const MAP_COMMENT = /\/\/# sourceMappingURL=\S+\n$/;
 
 const withSlashes = (file) => file.replaceAll(path.sep, '/');
@@ -29,11 +32,16 @@ const textOf = (file) => (existsSync(file) ? readFileSync(file, 'utf8') : undefi
 export async function link(root, { isForPackage = false } = {}) {
   const manifest = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
   const folders = manifest.files.filter((name) => /^[a-z/]+\/dist$/.test(name));
+  await linkModules(root, manifest, folders, isForPackage);
+  writeIgnoreFiles(root, manifest, folders);
+}
+
+async function linkModules(root, manifest, folders, isForPackage) {
   const modules = new Map(folders.flatMap((folder) => modulesIn(root, folder)));
   const linked = () =>
     folders.flatMap((folder) =>
-      filesIn(path.join(root, folder))
-        .filter((name) => /^(?!tsc\/).*\.js(\.map)?$/.test(name))
+      builtFilesIn(path.join(root, folder))
+        .filter((name) => /\.js(\.map)?$/.test(name) || `${folder}/${name}` === SHIPPED)
         .map((name) => `${folder}/${name}`),
     );
 
@@ -50,7 +58,7 @@ export async function link(root, { isForPackage = false } = {}) {
   const files =
     last === stamp(!isForPackage)
       ? new Map(linked().map((name) => [name, textOf(path.join(root, name))]))
-      : await (await import('./bundle.mjs')).bundle(root, manifest, modules);
+      : await bundled(root, manifest, modules);
   for (const [name, text] of files) {
     const hasComment = !isForPackage && files.has(`${name}.map`);
     const comment = hasComment ? `//# sourceMappingURL=${path.basename(name)}.map\n` : '';
@@ -58,6 +66,41 @@ export async function link(root, { isForPackage = false } = {}) {
   }
   for (const name of linked()) if (!files.has(name)) rmSync(path.join(root, name), { force: true });
   writeFileSync(path.join(root, STAMP), stamp(isForPackage));
+}
+
+async function bundled(root, manifest, modules) {
+  const { code, facades } = await (await import('./bundle.mjs')).bundle(root, manifest, modules);
+  const shipped = JSON.stringify(shippedModules(manifest, code, facades), null, 2);
+  return new Map([...code, ...facades, [SHIPPED, `${shipped}\n`]]);
+}
+
+/** This is not skipped with the linking, since a change of types alone can change the lists. */
+function writeIgnoreFiles(root, manifest, folders) {
+  const read = (name) => textOf(path.join(root, name));
+  const shipped = new Set([...JSON.parse(read(SHIPPED)), ...shippedDeclarations(manifest, read)]);
+  // Each folder has its own list, because npm tries every line of a list on every file below it.
+  const lists = new Map();
+  for (const folder of folders) {
+    for (const name of builtFilesIn(path.join(root, folder))) {
+      if (!/\.(js|d\.ts)$/.test(name)) continue;
+      const list = path.join(root, folder, name, '../.npmignore');
+      const line = shipped.has(`${folder}/${name}`) ? '' : `/${path.basename(name)}\n`;
+      lists.set(list, (lists.get(list) ?? '') + line);
+    }
+  }
+  for (const [list, text] of lists) replaceFile(list, text);
+}
+
+/** Lists a `dist` without its `tsc`, which has half of its files. */
+function builtFilesIn(dist) {
+  return readdirSync(dist, { withFileTypes: true })
+    .filter(({ name }) => name !== 'tsc')
+    .flatMap((entry) =>
+      entry.isDirectory()
+        ? filesIn(path.join(dist, entry.name)).map((name) => `${entry.name}/${name}`)
+        : entry.name,
+    )
+    .sort();
 }
 
 /** The list comes from the sources, since tsc does not delete the output of a removed file. */

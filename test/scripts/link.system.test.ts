@@ -29,10 +29,12 @@ function write(root, file, text) {
 /** Adds the modules to a checkout, as if they were compiled, and links it. */
 async function linked(modules, root = temporaryFolder()) {
   const manifest = {
+    name: 'linked',
+    version: '1.0.0',
     type: 'module',
-    files: [DIST],
-    exports: {},
-    imports: { '#own/*': `./${DIST}/*.js` },
+    files: [DIST, '!**/dist/tsc', '!**/*.map'],
+    exports: { '.': { types: `./${DIST}/main.d.ts` } },
+    imports: { '#own/*': { types: `./${DIST}/*.d.ts`, default: `./${DIST}/*.js` } },
   };
   write(root, 'package.json', JSON.stringify(manifest));
   for (const [name, code] of Object.entries(modules)) {
@@ -122,6 +124,42 @@ test('a built file links to its source map in a checkout, but not in the publish
   expect(inCheckout).toBe(`${chunk()}//# sourceMappingURL=seedraft.chunk.js.map\n`);
   await link(root);
   expect(chunk()).toBe(inCheckout);
+});
+
+test('npm packs the code, what it loads by path and the reachable types, and leaves the rest in place', async () => {
+  const root = await linked({
+    main: `import './a.js'; import './deep/b.js'; import './deep/c.js'; import './deep/main.js';
+      console.log('#fff', new URL('./deep/b.js', import.meta.url), import.meta.resolve('#own/deep/c'));`,
+    ...Object.fromEntries(['a', 'deep/b', 'deep/c', 'deep/main'].map((name) => [name, COUNTER])),
+    'only-types': 'export {};',
+  });
+  const declarations = {
+    main: "export * from './only-types.ts';",
+    'only-types': `export type A = import("#own/deep/a").A; import './deep/b.js';`,
+    'deep/a': "/** import machine from './machine.ts'; */",
+    'deep/b': '',
+    'deep/c': '',
+    a: "export * from './deep/c.ts';",
+  };
+  for (const [name, text] of Object.entries(declarations))
+    write(root, `${DIST}/${name}.d.ts`, text);
+  await link(root);
+
+  const { stdout } = await runProgram('npm', ['pack', '--dry-run', '--json'], { cwd: root });
+  const packed = JSON.parse(stdout)[0].files.map((file) => file.path.replace(`${DIST}/`, ''));
+  expect(packed.sort()).toEqual([
+    'deep/a.d.ts',
+    'deep/b.d.ts',
+    'deep/b.js',
+    'deep/c.js',
+    'main.d.ts',
+    'main.js',
+    'modules.json',
+    'only-types.d.ts',
+    'package.json',
+    'seedraft.chunk.js',
+  ]);
+  expect(await outputOf(root, "console.log((await import('#own/a')).count)")).toBe('0');
 });
 
 test('the probes of coverage work in a chunk', async () => {
@@ -234,25 +272,20 @@ test('a bundle has the libraries that Node loads lazily', async () => {
   expect(await outputOf(folder, program)).toBe('true');
 });
 
-test("the build's hash covers the linked code, whatever the line endings, separators and source maps", async () => {
+test("the build's hash covers the linked code, whatever the line endings, facades and source maps", async () => {
   const root = temporaryFolder();
   const filter = (file) => !/(\/src|\/tsc|\.ts|\.map)$/.test(file);
   for (const name of ['package.json', 'packages', 'sim'])
     cpSync(path.join(ROOT, name), path.join(root, name), { recursive: true, filter });
   const print = "console.log((await import('#support/build-identity')).buildIdentity().build);";
-  const likeWindows = String.raw`
-    import fs from 'node:fs';
-    import { syncBuiltinESMExports } from 'node:module';
-    const { readdirSync } = fs;
-    fs.readdirSync = (...args) => readdirSync(...args).map((name) => name.replaceAll('/', '\\'));
-    syncBuiltinESMExports();`;
   const original = await outputOf(ROOT, print);
 
   const core = path.join(root, 'packages/core/dist');
   const chunk = readdirSync(core, { recursive: true }).find((name) => name.endsWith('.chunk.js'));
   const code = readFileSync(path.join(core, chunk), 'utf8');
   write(core, chunk, code.replaceAll('\n', '\r\n'));
-  expect(await outputOf(root, likeWindows + print)).toBe(original);
+  expect(await outputOf(root, print)).toBe(original);
+  rmSync(path.join(core, 'raft.js'));
   write(core, chunk, code.replace(/\/\/# sourceMappingURL.*\n/, ''));
   expect(await outputOf(root, print)).toBe(original);
   write(core, chunk, `;${code}`);

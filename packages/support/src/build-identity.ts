@@ -5,7 +5,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { TOP, version } from './installation.ts';
 
@@ -33,23 +33,19 @@ const PACKAGES = [
   'testbed',
 ];
 
-/** `tsc` holds the input of the linker, which neither runs nor ships. */
-const LINKED_FILE = /^(?!tsc\/).*\.js$/;
+/** The build lists the modules that ship here. A checkout has more, which only re-export them. */
+const MODULES = 'packages/seedraft/dist/modules.json';
 /** Matches the source map comment, which built files have in a checkout but not in the package. */
 const MAP_COMMENT = /\/\/# source\w+=\S+\n$/;
 
-/** The hash is the same with the path separators and line endings of any platform. */
+/** The hash is the same with the line endings of any platform. */
 function buildHash(): string {
   const hash = createHash('sha256');
-  for (const name of PACKAGES) {
-    const dist = path.join(TOP, name === 'sim' ? name : `packages/${name}`, 'dist');
-    const files = readdirSync(dist, { encoding: 'utf8', recursive: true })
-      .map((file) => file.replaceAll('\\', '/'))
-      .filter((file) => LINKED_FILE.test(file));
-    for (const file of files.sort()) {
-      const code = readFileSync(path.join(dist, file), 'latin1').replaceAll('\r\n', '\n');
-      hash.update(`${name}/${file}\0`).update(code.replace(MAP_COMMENT, ''), 'latin1');
-    }
+  const read = (file: string): string => readFileSync(path.join(TOP, file), 'latin1');
+  for (const file of JSON.parse(read(MODULES)) as string[]) {
+    if (!PACKAGES.includes(path.basename(file.split('/dist/')[0]!))) continue;
+    const code = read(file).replaceAll('\r\n', '\n').replace(MAP_COMMENT, '');
+    hash.update(`${file}\0`).update(code, 'latin1');
   }
   return hash.digest('hex').slice(0, 16);
 }

@@ -1,0 +1,50 @@
+// Decides which built files the package holds. The others stay in the checkout, where tests import
+// them, and `.npmignore` files keep them out of the package.
+import { posix } from 'node:path';
+import { imports } from 'resolve.exports';
+
+/** Matches a string that may name one of our modules, as in `new URL('./worker.js', base)`. */
+const MODULE_NAME = /["'`](#[\w/-]+|[\w./-]+\.js)["'`]/g;
+const TYPE_IMPORT = /\b(?:from |import |import\()["']([.#][^"']+)["']/g;
+
+/** Returns the path that `specifier` has in the file `importer`, or undefined if it has none. */
+function pathOf(manifest, specifier, importer, conditions) {
+  if (specifier.startsWith('.')) return posix.join(importer, '..', specifier);
+  if (!specifier.startsWith('#')) return specifier;
+  try {
+    return posix.normalize(imports(manifest, specifier, { conditions })[0]);
+  } catch {
+    // Colours and anchors begin with # too.
+    return undefined;
+  }
+}
+
+/**
+ * Returns the files that have code, and those that this code names. That leaves out nearly all
+ * facades, and the modules that have only types. Both arguments map paths to texts.
+ */
+export function shippedModules(manifest, code, facades) {
+  const hasCode = (name) => name.endsWith('.js') && code.get(name).trim() !== '';
+  const shipped = new Set([...code.keys()].filter(hasCode));
+  for (const name of [...shipped]) {
+    for (const [, specifier] of code.get(name).matchAll(MODULE_NAME)) {
+      const file = pathOf(manifest, specifier, name, []);
+      if (code.has(file) || facades.has(file)) shipped.add(file);
+    }
+  }
+  return [...shipped].sort();
+}
+
+/** Returns the declarations that the package's exports lead to. `read` gives the text of a path. */
+export function shippedDeclarations(manifest, read) {
+  const exported = Object.values(manifest.exports).flatMap(({ types }) => types?.slice(2) ?? []);
+  const shipped = new Set(exported);
+  for (const name of shipped) {
+    // A sample in a comment can name a file that does not exist.
+    for (const [, specifier] of (read(name) ?? '').matchAll(TYPE_IMPORT)) {
+      const file = pathOf(manifest, specifier, name, ['types']);
+      if (file !== undefined) shipped.add(file.replace(/(\.d)?\.[jt]s$/, '.d.ts'));
+    }
+  }
+  return [...shipped];
+}
