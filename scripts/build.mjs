@@ -1,17 +1,27 @@
 #!/usr/bin/env node
 // Compiles and links the package, and builds the viewer's pages. Each step skips what is up to
 // date. The arguments go to `tsc -b`. Without any, it also compiles the examples and test/dist.
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { link } from './link/link.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const tsc = ['node_modules/@typescript/native/bin/tsc', '-b', ...process.argv.slice(2)];
+const args = process.argv.slice(2);
 
-const { status } = spawnSync(process.execPath, tsc, { cwd: root, stdio: 'inherit' });
+// The programs in test/dist import some of the tools.
+if (!args.includes('packages/seedraft')) await import('./dev-tools.mjs');
+
+const tsc = ['node_modules/@typescript/native/bin/tsc', '-b', ...args];
+const compiled = once(spawn(process.execPath, tsc, { cwd: root, stdio: 'inherit' }), 'exit');
+// The pages are built from the sources, so they need not wait for the compiler.
+await import('../packages/viewer/build.mjs').finally(() => compiled);
+const [status] = await compiled;
 if (status !== 0) process.exit(status ?? 1);
-// `prepare` runs before a checkout is packed or installed from git, and also at the end of
-// `npm ci`.
-const { npm_lifecycle_event: script, npm_command: command } = process.env;
-await link(root, { isForPackage: script === 'prepare' && command !== 'ci' });
-await import('../packages/viewer/build.mjs');
+
+// `prepare` runs before a checkout is packed or installed from git, which a consumer's `npm ci`
+// does too. It also runs at the end of the checkout's own `npm ci`.
+const { npm_lifecycle_event: script, npm_command, npm_config_local_prefix = '' } = process.env;
+const isOwnInstall = npm_command === 'ci' && path.relative(root, npm_config_local_prefix) === '';
+await link(root, { isForPackage: script === 'prepare' && !isOwnInstall });

@@ -1,11 +1,10 @@
 #!/usr/bin/env node
-// Run after `npm install`. Adds the optional platform packages of native tools to the lockfile
+// Run after `npm install`. Adds the optional platform packages of native tools to both lockfiles
 // where the registry in use lacks them, because `npm ci` refuses a lockfile without them. The
 // entries have no URLs; packages of other platforms are never downloaded.
 import { readFileSync, writeFileSync } from 'node:fs';
 
-const file = new URL('../package-lock.json', import.meta.url);
-const lock = JSON.parse(readFileSync(file, 'utf8'));
+const LOCK_FILES = ['package-lock.json', '.config/dev-tools/package-lock.json'];
 
 const OS = [
   'android',
@@ -46,23 +45,29 @@ function platformOf(name) {
   return { cpu, ...(os.length > 0 && { os }), ...(isLinux && { libc }) };
 }
 
-let added = 0;
-for (const entry of Object.values(lock.packages)) {
-  for (const [name, version] of Object.entries(entry.optionalDependencies ?? {})) {
-    const key = `node_modules/${name}`;
-    const platform = platformOf(name);
-    if (lock.packages[key] !== undefined || platform === null || !/^\d/.test(version)) continue;
-    lock.packages[key] = {
-      version,
-      ...(entry.dev && { dev: true }),
-      optional: true,
-      ...platform,
-    };
-    added += 1;
+function complete(file) {
+  const lock = JSON.parse(readFileSync(file, 'utf8'));
+  let added = 0;
+  for (const entry of Object.values(lock.packages)) {
+    for (const [name, version] of Object.entries(entry.optionalDependencies ?? {})) {
+      const key = `node_modules/${name}`;
+      const platform = platformOf(name);
+      if (lock.packages[key] !== undefined || platform === null || !/^\d/.test(version)) continue;
+      lock.packages[key] = {
+        version,
+        ...(entry.dev && { dev: true }),
+        optional: true,
+        ...platform,
+      };
+      added += 1;
+    }
   }
+  lock.packages = Object.fromEntries(
+    Object.entries(lock.packages).sort(([a], [b]) => a.localeCompare(b, 'en')),
+  );
+  writeFileSync(file, `${JSON.stringify(lock, null, 2)}\n`);
+  return added;
 }
-lock.packages = Object.fromEntries(
-  Object.entries(lock.packages).sort(([a], [b]) => a.localeCompare(b, 'en')),
-);
-writeFileSync(file, `${JSON.stringify(lock, null, 2)}\n`);
-console.log(`${added} added`);
+
+for (const name of LOCK_FILES)
+  console.log(`${name}: ${complete(new URL(`../${name}`, import.meta.url))} added`);

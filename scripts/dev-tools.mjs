@@ -1,0 +1,64 @@
+#!/usr/bin/env node
+// Installs the packages of .config/dev-tools, unless they match its lock file already. Running or
+// importing this file does that. Each package is then linked into the checkout's node_modules, so
+// that scripts, tests and their temporary projects import it like any other.
+import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+const folder = path.join(root, '.config/dev-tools');
+const has = (name) => existsSync(path.join(folder, name));
+const read = (name) => readFileSync(path.join(folder, name), 'utf8');
+
+/** The folder of the tools' programs, for PATH. */
+export const DEV_TOOLS_BIN = path.join(folder, 'node_modules/.bin');
+
+/** This file is written last, so that an interrupted installation is repeated. */
+const STAMP = 'node_modules/.installed';
+
+/** `npm install` in the checkout follows the links, and removes the packages nested in the tools. */
+function isComplete() {
+  const list = 'node_modules/.package-lock.json';
+  return has(list) && Object.keys(JSON.parse(read(list)).packages).every(has);
+}
+
+function install() {
+  const wanted = createHash('sha256')
+    .update(read('package.json') + read('package-lock.json'))
+    .digest('hex');
+  if (has(STAMP) && read(STAMP) === wanted && isComplete()) return;
+
+  console.error('Installing the packages of .config/dev-tools.');
+  // Windows starts npm only through a shell. The caller's stdout may be JSON, so npm gets stderr.
+  const options = { cwd: folder, shell: true, stdio: ['ignore', 2, 2] };
+  if (spawnSync('npm ci --prefix . --include=dev --prefer-offline', options).status !== 0) {
+    console.error(
+      'npm could not install .config/dev-tools. Fix its error above, and repeat the command.',
+    );
+    process.exit(1);
+  }
+  writeFileSync(path.join(folder, STAMP), wanted);
+}
+
+/** `npm ci` in the checkout removes the links, but not the packages. */
+function linkPackage(name) {
+  const [link, target] = [root, folder].map((one) => path.join(one, 'node_modules', name));
+  if (existsSync(link) && realpathSync(link) === realpathSync(target)) return;
+  rmSync(link, { recursive: true, force: true });
+  mkdirSync(path.dirname(link), { recursive: true });
+  symlinkSync(target, link, 'junction');
+}
+
+install();
+for (const name of Object.keys(JSON.parse(read('package.json')).devDependencies)) linkPackage(name);
