@@ -1,14 +1,13 @@
 /**
  * Three tiers of tests, told apart by file name:
  *
- * - `x.test.ts` is quick.
+ * - `x.test.ts` is quick, and needs only what `npm ci` installs and builds.
  * - `x.sim.test.ts` has long seeded runs.
  * - `x.system.test.ts` needs processes, servers, browsers or compilers. `x.alone.system.test.ts`
  *   runs after all other files.
  *
- * `x.bookkeeping.test.ts` compares source text with lists and tables; `npm run check` runs those.
- * `x.ci.test.ts` runs a command that needs a registry or what .ci/setup installs, or a static
- * check.
+ * `x.bookkeeping.test.ts` compares the code with lists and the README; `npm run check` runs those.
+ * `x.ci.test.ts` runs a command that needs a registry or what .ci/setup installs.
  */
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
@@ -45,6 +44,8 @@ const SHARED = {
     // Compilers, package managers and test runners have as much lukewarm code as the simulator.
     SHORT_LIVED_FLAGS: flagsFor(SIMULATOR_FLAGS, '20').join(' '),
   },
+  // This builds first, so that a stale build cannot pass.
+  globalSetup: usesBuild ? [] : path.join(root, '.config/vitest.build.ts'),
   setupFiles: path.join(root, '.config/vitest.setup.ts'),
   pool: replaceableForks,
   // Modules hold no state, so files share them. Importing them anew would double the run time.
@@ -78,8 +79,7 @@ const importsFromDist = {
 
 /**
  * A tier that runs on the compiled package, as users do. Code that Vitest transforms reaches every
- * import through an object, which makes the simulator a third slower. The global setup compiles
- * first, so that a stale build cannot pass.
+ * import through an object, which makes the simulator a third slower.
  */
 function compiledTier(
   name: string,
@@ -94,7 +94,6 @@ function compiledTier(
       name,
       include,
       exclude: [...EXCLUDED, ...exclude],
-      globalSetup: usesBuild ? [] : path.join(root, '.config/vitest.build.ts'),
       server: { deps: { external: [/\/(packages\/[a-z]+|sim)\/dist\//] } },
     },
   };

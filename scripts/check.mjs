@@ -1,22 +1,42 @@
 #!/usr/bin/env node
-// `npm run check [-- WORD...]` runs every step below, or those whose name has one of the words. It
-// changes no source file, goes on after a failure, and fails if any step failed.
+// `npm run check [-- [--except] WORD...]` runs every step below, or those whose name has one of the
+// words, or all but those. It changes no source file, goes on after a failure, and fails if any
+// step failed.
 import { spawnSync } from 'node:child_process';
-import { STATIC_CHECKS } from './static-checks.mjs';
+import path from 'node:path';
+import { DEV_TOOLS_BIN } from './dev-tools.mjs';
 
+const code = ['packages', 'sim', 'test'];
+/** The JavaScript files are services under test, which are written as carelessly as real ones. */
+const typed = ['--type-aware', '--ignore-pattern=*.js', ...code];
 const vitest = ['vitest', 'run', '-c', '.config/vitest.config.ts', '--project'];
-const steps = [
-  ...STATIC_CHECKS,
-  ['bookkeeping of planted bugs and tags', ...vitest, 'bookkeeping'],
+
+/** Each step has its name and its command. */
+const STEPS = [
+  ['format and lint', 'biome', 'check', '--error-on-warnings', '.'],
+  ['types', 'node', 'scripts/build.mjs'],
+  ['typed rules', 'oxlint', '-c', '.config/oxlint.json', ...typed],
+  ['boundaries', 'depcruise', '-c', '.config/dependency-cruiser.mjs', 'packages', 'sim'],
+  ['dead code', 'knip', '-c', '.config/knip.json', '-t', '.config/tsconfig.knip.json'],
+  ["bookkeeping of planted bugs, tags and the README's output", ...vitest, 'bookkeeping'],
   ['tests', ...vitest, 'quick'],
 ];
 
-const only = process.argv.slice(2);
+const words = process.argv.slice(2).filter((word) => word !== '--except');
+const skipsNamed = words.length === 0 || process.argv.includes('--except');
+const unknown = words.find((word) => !STEPS.some(([name]) => name.includes(word)));
+if (unknown !== undefined) {
+  const names = STEPS.map(([name]) => `\n  ${name}`).join('');
+  console.error(`No step has "${unknown}" in its name. Give a word of one of these:${names}`);
+  process.exit(64);
+}
+
+const env = { ...process.env, PATH: `${DEV_TOOLS_BIN}${path.delimiter}${process.env.PATH}` };
 const failed = [];
-for (const [name, command, ...args] of steps) {
-  if (only.length > 0 && !only.some((word) => name.includes(word))) continue;
+for (const [name, command, ...args] of STEPS) {
+  if (words.some((word) => name.includes(word)) === skipsNamed) continue;
   const began = performance.now();
-  const { status } = spawnSync(command, args, { stdio: 'inherit' });
+  const { status } = spawnSync(command, args, { env, stdio: 'inherit' });
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
   console.log(`${status === 0 ? 'ok  ' : 'FAIL'} ${name} (${seconds} s)`);
   if (status !== 0) failed.push(name);

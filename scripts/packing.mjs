@@ -3,9 +3,11 @@
 // an empty project. There `seedraft init` must write tests that pass, types that check and a config
 // that fuzzes; shipped scenarios must be found; and a program with a member must run. Needs a
 // registry, or npm's cache, for the dependencies. pnpm, yarn and Jest are tried too.
+// SEEDRAFT_TARBALL names a package file of this checkout, which is then not packed again.
 //
 //   --keep DIR         keeps the tested tarballs, for publishing
 //   --with PACKAGE...  tests only the tools, in these versions (give it last)
+import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -22,9 +24,12 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/core';
-import { publint } from 'publint';
+import './dev-tools.mjs';
 import { writeOldNames } from './old-names.mjs';
+
+// A static import would be resolved before dev-tools.mjs has installed these.
+const { checkPackage, createPackageFromTarballData } = await import('@arethetypeswrong/core');
+const { publint } = await import('publint');
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const scratch = mkdtempSync(path.join(tmpdir(), 'seedraft-packing-'));
@@ -150,7 +155,9 @@ function after(flag) {
 }
 
 function pack() {
-  const folders = [root, ...writeOldNames(root, path.join(scratch, 'names'))];
+  const folders = writeOldNames(root, path.join(scratch, 'names'));
+  if (process.env.SEEDRAFT_TARBALL === undefined) folders.push(root);
+  else cpSync(process.env.SEEDRAFT_TARBALL, mainTarball);
   run(root, 'npm', 'pack', '--pack-destination', tarballs, ...folders);
 }
 
@@ -161,6 +168,17 @@ function unpack(tarball) {
   return folder;
 }
 
+/** The package in `folder` must have exactly the modules of its list, and name no source map. */
+function expectListedModules(folder) {
+  const read = (name) => readFileSync(path.join(folder, name), 'utf8');
+  const modules = readdirSync(folder, { recursive: true })
+    .filter((name) => /^(packages\/\w+|sim)\/dist\/.*\.js$/.test(name))
+    .sort();
+  assert.deepEqual(modules, JSON.parse(read('packages/seedraft/dist/modules.json')));
+  const withMap = modules.filter((name) => /\.js\.map\n$/.test(read(name)));
+  assert.deepEqual(withMap, []);
+}
+
 async function checkContents(packed) {
   await step('it has the licence and what its pages link to, and no sources or maps', () => {
     const files = run(root, 'tar', 'tzf', mainTarball);
@@ -169,6 +187,7 @@ async function checkContents(packed) {
       /^package\/(.*\.map|.*\/dist\/tsc\/.*|(packages\/\w+|sim)\/src\/.*\.ts)$/m.exec(files);
     if (needless !== null) throw new Error(`${needless[0]} is in the package`);
     const folder = unpack(mainTarball);
+    expectListedModules(folder);
     for (const [, page] of files.matchAll(/^package\/(.*\.md)$/gm)) {
       const text = readFileSync(path.join(folder, page), 'utf8');
       for (const [, link] of text.matchAll(/\]\((?!\w+:)([\w./-]+)[#)]/g)) {
@@ -272,6 +291,20 @@ async function testUsage() {
     edit(file, BUG, FIX);
     expectText(run(project, 'vitest', 'run', 'shrunk'), /Tests +2 passed/);
   });
+  await step("the checkout replays the package's run folder, and the reverse", () => {
+    const programs = [
+      path.join(project, 'node_modules/.bin/seedraft'),
+      path.join(root, manifest.bin.seedraft),
+    ];
+    for (const [at, recorder] of programs.entries()) {
+      run(scratch, recorder, 'run', 'calm', '--seed', '1', '--save', '--out', `recorded-${at}`);
+      expectText(run(scratch, programs[1 - at], 'replay', `recorded-${at}/calm-seed-1`), /^PASS /);
+    }
+  });
+  await step('whole members run, from files that are loaded by their path', () => {
+    const scenario = path.join(root, 'test/soak/smoke-scenario.yaml');
+    expectText(run(project, 'seedraft', 'fuzz', 'members', scenario, '--seeds', '1'), /^PASS /m);
+  });
   await step('a member and its client in a program', () => {
     writeFileSync(path.join(project, 'program.ts'), PROGRAM);
     const flags = ['--bundle', '--packages=external', '--platform=node', '--format=esm'];
@@ -341,10 +374,10 @@ function cloneWithoutTests() {
   return clone;
 }
 
-async function testFromGit(program, ...add) {
-  await step(`${program} ${add.join(' ')} builds it from a repository without test/`, () => {
+async function testFromGit(program, install) {
+  await step(`${program} builds it from a repository without test/`, () => {
     const folder = emptyProject(`${program}-from-git`);
-    run(folder, program, ...add, `git+file://${cloneWithoutTests()}`);
+    install(folder, `git+file://${cloneWithoutTests()}`);
     expectText(run(folder, 'seedraft', 'run', 'calm', '--seed', '1'), /^PASS /);
   });
 }
@@ -356,14 +389,19 @@ try {
   if (after('--with') !== null) {
     await testTools([mainTarball], after('--with'));
     // Yarn ignores our lock file, and so builds with the newest indirect dependencies.
-    await testFromGit('npx', '--yes', YARN, 'add');
+    await testFromGit('yarn', (folder, url) => run(folder, 'npx', '--yes', YARN, 'add', url));
   } else {
     const packed = readdirSync(tarballs).map((name) => path.join(tarballs, name));
     await checkContents(packed);
     await testTools(packed, PINNED);
     await testUsage();
     await testOtherPackageManagers();
-    await testFromGit('npm', 'install', '--prefer-offline', '--no-audit');
+    await testFromGit('npm', (folder, url) => {
+      const flags = ['--prefer-offline', '--no-audit'];
+      run(folder, 'npm', 'install', '--package-lock-only', ...flags, url);
+      run(folder, 'npm', 'ci', ...flags);
+      expectListedModules(path.join(folder, 'node_modules/seedraft'));
+    });
     await step('the template of a web application installs its packages, and starts', testTemplate);
   }
   if (after('--keep') !== null) cpSync(tarballs, after('--keep')[0], { recursive: true });

@@ -1,11 +1,12 @@
 #!/usr/bin/env node
 // `node scripts/readme.mjs [FOLDER]` follows the README as a newcomer does, with the Node and
 // npm in PATH. It clones HEAD, and runs the README's commands as written, up to the start of a
-// cluster. It also runs the line that `npm run fuzz` prints to replay a seed. Needs a registry, or
-// npm's cache. With FOLDER, the built clone is kept as FOLDER/seedraft.
+// cluster. It also runs the line that `npm run fuzz` prints to replay a seed. If root starts it, the
+// commands run as the user nobody. It needs a registry. With FOLDER, which must be new or empty,
+// the built clone is kept as FOLDER/seedraft.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -25,6 +26,22 @@ const env = {
   PWD: clone,
 };
 
+/** This limit only ends a command that hangs. */
+const TIMEOUT_MS = 1_200_000;
+const NOBODY = 65534;
+
+/** Root may read and delete any file, which hides failures that everybody else gets. */
+function dropPrivileges() {
+  const registry = execFileSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' }).trim();
+  // These variables name root's folders.
+  for (const name of Object.keys(env)) if (/^(npm_|XDG_|TMPDIR$)/i.test(name)) delete env[name];
+  Object.assign(env, { HOME: place, npm_config_registry: registry });
+  execFileSync('chown', ['-R', `${NOBODY}:${NOBODY}`, place]);
+  process.setgroups([]);
+  process.setgid(NOBODY);
+  process.setuid(NOBODY);
+}
+
 /**
  * Runs a line in the folder that the line before it left, and returns its stdout. It must succeed,
  * or end in a comment such as `# exit 10`.
@@ -39,6 +56,8 @@ function run(line) {
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit', 'pipe'],
     maxBuffer: 1 << 26,
+    timeout: TIMEOUT_MS,
+    killSignal: 'SIGKILL',
   });
   console.log(`${stdout}(${Math.round((performance.now() - began) / 1000)} s)\n`);
   assert.equal(status, Number(/# exit (\d+)$/.exec(line)?.[1] ?? 0), `the exit code of: ${line}`);
@@ -60,11 +79,12 @@ function follow(readme) {
   const [beforeCluster] = readme.split('```sh terminal');
   const [first, ...blocks] = beforeCluster.matchAll(/^```(\w+) ?(.*)\n([^`]*)```$/gm);
 
-  // The block's other line is `npm test`, which .ci/run calls in its own clean checkout.
-  const [fuzz] = first[3].split('\n');
+  const [fuzz, test] = first[3].split('\n');
   const [replay] = /\bnpx seedraft (run|replay) .*/.exec(run(fuzz)) ?? [];
   assert.ok(replay, `${fuzz} prints no line that replays a seed`);
-  let output = run(replay);
+  run(replay);
+  // Both lines begin with `npm ci`, which needs no second proof.
+  let output = run(test.replace(/^npm ci && /, ''));
 
   for (const [, language, name, text] of blocks) {
     const lines = text.trimEnd().split('\n');
@@ -75,9 +95,17 @@ function follow(readme) {
   }
 }
 
+mkdirSync(place, { recursive: true });
+if (readdirSync(place).length > 0) {
+  console.error(`${place} is not empty. Name a new folder, or none.`);
+  process.exit(64);
+}
 try {
-  execFileSync('git', ['clone', '--quiet', '-c', 'advice.detachedHead=false', root, clone]);
-  run('node --version && npm --version');
+  // With hard links, this repository's objects would get the clone's new owner too.
+  const flags = ['--quiet', '--no-hardlinks', '-c', 'advice.detachedHead=false'];
+  execFileSync('git', ['clone', ...flags, root, clone]);
+  if (process.getuid?.() === 0) dropPrivileges();
+  run('id -un && node --version && npm --version');
   follow(readFileSync(path.join(clone, 'README.md'), 'utf8'));
 } finally {
   if (kept === undefined) rmSync(place, { recursive: true, force: true });

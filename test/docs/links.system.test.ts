@@ -9,6 +9,7 @@ import { ROOT } from '../mutants/root.ts';
 import {
   MANUAL,
   POINT_IN_TIME,
+  README,
   RECIPES,
   RUNNABLE,
   read,
@@ -101,7 +102,15 @@ test('the samples of a page are run, wherever the page is moved', () => {
   const withSamples = pages.filter((page) =>
     (page.startsWith('docs/') ? /^```sh/m : /^```(text output|\w+ \S+\.\w+$)/m).test(read(page)),
   );
-  const run = [...RUNNABLE, ...RECIPES, ...TEMPLATE_RECIPES, SECURITY, POINT_IN_TIME, ...SOAKED];
+  const run = [
+    README,
+    ...RUNNABLE,
+    ...RECIPES,
+    ...TEMPLATE_RECIPES,
+    SECURITY,
+    POINT_IN_TIME,
+    ...SOAKED,
+  ];
   expect(new Set(run)).toEqual(new Set(withSamples));
   expect(pages.filter((page) => page.startsWith('docs/') && !MANUAL.includes(page))).toEqual([]);
 });

@@ -5,8 +5,11 @@ import { OUTPUT_BLOCK, TOP } from './run-page.ts';
 
 export const read = (file: string): string => readFileSync(path.join(TOP, file), 'utf8');
 
+/** readme.bookkeeping.test.ts runs this page, as a part of `npm run check`. */
+export const README = 'README.md';
+
 export const MANUAL = [
-  'README.md',
+  README,
   ...readdirSync(path.join(TOP, 'docs'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
     .map((name) => `docs/${name}`),
@@ -47,7 +50,7 @@ export const SOAKED = [GUIDE_TO_LIBRARIES, YJS_EXAMPLE];
 export const RUNNABLE = [
   ...MANUAL.filter(
     (page) =>
-      ![...RECIPES, ...TEMPLATE_RECIPES, SECURITY, POINT_IN_TIME].includes(page) &&
+      ![README, ...RECIPES, ...TEMPLATE_RECIPES, SECURITY, POINT_IN_TIME].includes(page) &&
       /^```sh/m.test(read(page)),
   ),
   ...EXAMPLES.filter((page) => read(page).match(OUTPUT_BLOCK)),

@@ -18,7 +18,7 @@ import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { EXAMPLES, MANUAL, RUNNABLE, read, SOAKED } from './manual.ts';
+import { EXAMPLES, MANUAL, README, RUNNABLE, read, SOAKED } from './manual.ts';
 import { OUTPUT_BLOCK, runPage, TOP } from './run-page.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-pages-'));
@@ -36,7 +36,7 @@ test.each(RUNNABLE)('%s', async (page) => {
 });
 
 test('no page shows output that is not compared', () => {
-  const compared = [...RUNNABLE, ...SOAKED];
+  const compared = [README, ...RUNNABLE, ...SOAKED];
   const uncompared = [...MANUAL, ...EXAMPLES].filter((page) =>
     hasPlainBlock(compared.includes(page) ? read(page).replaceAll(OUTPUT_BLOCK, '') : read(page)),
   );
@@ -45,7 +45,7 @@ test('no page shows output that is not compared', () => {
 
 test('getting-started.md has the same install commands as the README, where they are tested', () => {
   const [install] = /^```sh clone\n[^`]*```$/m.exec(read('docs/getting-started.md'));
-  expect(read('README.md')).toContain(install);
+  expect(read(README)).toContain(install);
 });
 
 test('the TypeScript samples compile under strict settings', () => {

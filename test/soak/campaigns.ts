@@ -225,6 +225,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('managers'),
     smoke: INSTALLS,
   },
+  readme: {
+    title: 'the README with each Node and npm, as a user who is not root',
+    command: program('readme'),
+    smoke: INSTALLS,
+  },
   site: {
     title: "the manual's site in Chromium",
     command: program('site'),

@@ -86,10 +86,12 @@ const STEPS: Readonly<Record<string, TourStep>> = {
 
 const report = new Report('managers', values.json);
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-managers-'));
-const tarball = tool(folder, 'npm', 'pack', '--silent', '--ignore-scripts', ROOT).trim();
+const tarball =
+  process.env.SEEDRAFT_TARBALL ??
+  tool(folder, 'npm', 'pack', '--silent', '--ignore-scripts', ROOT).trim();
 
 function sourceOf(from: string, { gitHost = '' }: Manager): string {
-  if (from === 'file') return `file:${path.join(folder, tarball)}`;
+  if (from === 'file') return `file:${path.resolve(folder, tarball)}`;
   const clone = path.join(folder, 'seedraft.git');
   if (!existsSync(clone)) tool(folder, 'git', 'clone', '--bare', ROOT, clone);
   return `git+file://${gitHost}${pathToFileURL(clone).pathname}#${tool(clone, 'git', 'rev-parse', 'HEAD').trim()}`;
