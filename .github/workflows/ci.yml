@@ -39,3 +39,5 @@ jobs:
       - run: npm run soak -- platforms --on host
       # The hashes of these seeds were recorded on Linux.
       - run: npm test -- test/known-answers
+      # That checks only the short runs. This program, which the soak has built, checks all.
+      - run: node test/dist/known-answers/main.js

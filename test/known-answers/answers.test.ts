@@ -1,7 +1,12 @@
-import { readFileSync } from 'node:fs';
+/**
+ * Proves that seeds give the recorded draws, plans and short runs. answers.sim.test.ts has the
+ * other runs.
+ */
 import { expect, test } from 'vitest';
-import { answers, FILE } from './answers.ts';
+import { answers, isShortRun, recordedAnswers } from './answers.ts';
 
 test('the random stream, plans and runs are the recorded ones (main.ts records new ones)', () => {
-  expect(answers()).toEqual(JSON.parse(readFileSync(FILE, 'utf8')));
+  const recorded = recordedAnswers(isShortRun);
+  expect(recorded.runs).not.toEqual({});
+  expect(answers(isShortRun)).toEqual(recorded);
 });

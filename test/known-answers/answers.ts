@@ -66,8 +66,22 @@ function scheduleAnswer({ cluster, steps, ...options }: Played, seed: string): s
   return runAnswer(run(plan, options));
 }
 
-export function answers(): Answers {
+/** These runs take little time: the first seed of everything but the swarm and the searches. */
+export const isShortRun = (name: string): boolean => /^(?!swarm|search).* 1$/.test(name);
+
+/** Returns the recorded answers, with the runs whose names are wanted. */
+export function recordedAnswers(isWanted: (run: string) => boolean): Answers {
+  const all = JSON.parse(readFileSync(FILE, 'utf8')) as Answers;
+  const runs = Object.entries(all.runs).filter(([name]) => isWanted(name));
+  return { ...all, runs: Object.fromEntries(runs) };
+}
+
+/** Computes the answers, with the runs whose names are wanted. */
+export function answers(isWanted: (run: string) => boolean = () => true): Answers {
   const result: Answers = { stream: {}, plans: {}, runs: {} };
+  const addRun = (name: string, answer: () => string): void => {
+    if (isWanted(name)) result.runs[name] = answer();
+  };
   for (const seed of SEEDS) result.stream[seed] = streamAnswer(seed);
   for (const name of SCENARIOS) {
     const file = path.join(ROOT, 'scenarios', `${name}.yaml`);
@@ -76,19 +90,19 @@ export function answers(): Answers {
     for (const seed of SEEDS) {
       const plan = scenarioToPlan(loaded.scenario, seed);
       result.plans[`${name} ${seed}`] = hex(hash64(new TextEncoder().encode(JSON.stringify(plan))));
-      result.runs[`${name} ${seed}`] = run(plan).hash;
+      addRun(`${name} ${seed}`, () => run(plan).hash);
     }
   }
   for (const seed of SEEDS) {
     for (const [name, create] of Object.entries(PROTOCOLS)) {
-      result.runs[`${name} ${seed}`] = protocolAnswer(create(), seed);
+      addRun(`${name} ${seed}`, () => protocolAnswer(create(), seed));
     }
     for (const [name, played] of Object.entries(SCHEDULES)) {
-      result.runs[`${name} ${seed}`] = scheduleAnswer(played, seed);
+      addRun(`${name} ${seed}`, () => scheduleAnswer(played, seed));
     }
   }
-  result.runs.search = searchAnswer(false, '1');
+  addRun('search', () => searchAnswer(false, '1'));
   for (const seed of SEEDS.slice(0, 2))
-    result.runs[`search with a bug ${seed}`] = searchAnswer(true, seed);
+    addRun(`search with a bug ${seed}`, () => searchAnswer(true, seed));
   return result;
 }
