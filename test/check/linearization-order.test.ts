@@ -1,20 +1,15 @@
 /**
- * Proves: the check of a claimed linearization order accepts only linearizations (its ok implies
- * the black-box ok), accepts the true order of a real object, and names the contradicting pair.
+ * Proves: the check of a claimed linearization order accepts the true order of a real object, and
+ * names the contradicting pair.
  */
-
-import fc from 'fast-check';
 import {
   checkClaimedOrder,
-  checkLinearizability,
   describe as describeOperation,
   kv,
-  type Model,
   type Operation,
   register,
 } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
-import { kvShape, operations } from './arbitraries.ts';
 
 const model = register();
 
@@ -110,28 +105,6 @@ describe('undecided, and never a pass', () => {
 test('an unfinished operation that claims a position took effect there', () => {
   const history = [operation('write', 1, [0, Infinity], 3), operation('read', 1, [5, 6], 3)];
   expect(checkClaimedOrder(history, model).verdict).toBe('ok');
-});
-
-test('ok implies that the black-box search says ok, whatever is claimed', () => {
-  const store = kv() as Model;
-  let passed = 0;
-  const claimed = fc.tuple(
-    operations(kvShape, 5),
-    fc.array(fc.nat(4), { minLength: 5, maxLength: 5 }),
-  );
-  fc.assert(
-    fc.property(claimed, ([history, indexes]) => {
-      const claims = history.map((one, at) => {
-        const witness = { index: indexes[at]!, read: one.f === 'get' };
-        return one.returned === Infinity ? one : { ...one, witness };
-      });
-      if (checkClaimedOrder(claims, store).verdict !== 'ok') return;
-      passed += 1;
-      expect(checkLinearizability(claims, store).verdict).toBe('ok');
-    }),
-    { numRuns: 4000, seed: 6 },
-  );
-  expect(passed).toBeGreaterThan(30);
 });
 
 test('operations are described in the words of the model', () => {

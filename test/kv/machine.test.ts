@@ -1,145 +1,18 @@
 /**
- * Proves: KvMachine answers like its reference model, command by command, over any history of
- * commands, expiry, snapshots read during applies, and restores; digests are equal exactly when
- * states are; malformed commands are answered and change nothing; commands that are declared not to
- * grow the state never do.
+ * Proves for KvMachine: digests are equal exactly when states are; malformed commands are answered
+ * and change nothing; commands that are declared not to grow the state never do.
+ * machine.sim.test.ts compares it with its reference model.
  */
 
 import fc from 'fast-check';
 import { decodeOrThrow, encode } from 'seedraft/codec';
-import {
-  get,
-  type KvCommand,
-  KvMachine,
-  type KvResult,
-  put,
-  remove,
-  ring,
-  scan,
-} from 'seedraft/kv';
+import { get, KvMachine, type KvResult, put, remove, scan } from 'seedraft/kv';
 import { describe, expect, test } from 'vitest';
-import { KvModel, show, withoutReasons } from '../../sim/src/properties/kv-model.ts';
 import { command, key, MALFORMED, space } from './commands.ts';
 import { countEntryVisits } from './entry-visits.ts';
-
-const at = (index: number, time = 0) => ({ index, time, sessionId: 0 });
-
-type MachineAction =
-  | { readonly do: 'apply'; readonly command: KvCommand; readonly elapsed: number }
-  | { readonly do: 'tick'; readonly elapsed: number }
-  | { readonly do: 'freeze' }
-  | { readonly do: 'pull'; readonly which: number; readonly times: number }
-  | { readonly do: 'restart' };
-const step: fc.Arbitrary<MachineAction> = fc.oneof(
-  {
-    weight: 20,
-    arbitrary: fc.record({ do: fc.constant('apply' as const), command, elapsed: fc.nat(4) }),
-  },
-  { weight: 2, arbitrary: fc.record({ do: fc.constant('tick' as const), elapsed: fc.nat(20) }) },
-  { weight: 3, arbitrary: fc.record({ do: fc.constant('freeze' as const) }) },
-  {
-    weight: 3,
-    arbitrary: fc.record({ do: fc.constant('pull' as const), which: fc.nat(2), times: fc.nat(7) }),
-  },
-  { weight: 1, arbitrary: fc.record({ do: fc.constant('restart' as const) }) },
-);
-
-/** Queries a machine for its state, in the form of the reference model. */
-function stateOf(machine: KvMachine): string {
-  const rows: string[] = [];
-  for (const chunk of drain(machine.snapshot()).slice(1)) {
-    for (const [namespace, key, bytes, revision, expires, type = 'value'] of chunk as [
-      string,
-      string,
-      Uint8Array,
-      number,
-      number,
-      string?,
-    ][]) {
-      const seen = type === 'ring' ? machine.query(ring(namespace, key)) : null;
-      const value = seen?.status === 'ring' ? seen.ring : decodeOrThrow(bytes);
-      rows.push(show({ namespace, key, type, value, revision, expires: expires || null }));
-    }
-  }
-  return show(rows.sort());
-}
-
-function drain(chunks: Iterator<unknown>): unknown[] {
-  const all: unknown[] = [];
-  for (let next = chunks.next(); !next.done; next = chunks.next()) all.push(next.value);
-  return all;
-}
-
-/** A machine restored from chunks that went over the wire. */
-function restored(chunks: readonly unknown[]): KvMachine {
-  const machine = new KvMachine({ chunkBytes: 1 });
-  machine.apply(put('old', 'state', 'must go', { ttl: 1 }), at(1));
-  machine.restore(chunks.map((chunk) => decodeOrThrow(encode(chunk))));
-  return machine;
-}
-
-const digestText = (m: KvMachine) => JSON.stringify(m.digest());
+import { at, digestText, drain, restored, stateOf } from './states.ts';
 
 describe('against the reference model', () => {
-  test('the same answers, deadlines and states over any history', () => {
-    fc.assert(
-      fc.property(fc.array(step, { minLength: 1, maxLength: 80, size: 'max' }), (steps) => {
-        // One row per chunk, so that commands are applied in the middle of a snapshot's iteration.
-        let machine = new KvMachine({ chunkBytes: 1 });
-        const twin = new KvModel();
-        const frozen: {
-          chunks: Iterator<unknown>;
-          got: unknown[];
-          expected: string;
-          digest: string;
-        }[] = [];
-        let index = 0;
-        let time = 0;
-
-        for (const s of steps) {
-          if (s.do === 'apply' || s.do === 'tick') {
-            time += s.elapsed;
-            index += 1;
-            machine.onTime(time, index);
-            twin.onTime(time);
-            if (s.do === 'apply') {
-              const before = machine.size();
-              const answer = machine.apply(s.command, at(index, time));
-              if (machine.neverGrows(s.command)) {
-                expect(machine.size()).toBeLessThanOrEqual(before);
-              }
-              expect(withoutReasons(answer)).toEqual(twin.apply(s.command, index, time));
-            }
-          } else if (s.do === 'freeze') {
-            frozen.push({
-              chunks: machine.snapshot(),
-              got: [],
-              expected: twin.state(),
-              digest: digestText(machine),
-            });
-          } else if (s.do === 'pull') {
-            const f = frozen[s.which];
-            for (let i = 0; f !== undefined && i < s.times; i += 1) {
-              const next = f.chunks.next();
-              if (!next.done) f.got.push(next.value);
-            }
-          } else {
-            machine = restored(drain(machine.snapshot()));
-          }
-          expect(machine.nextDeadline()).toBe(twin.nextDeadline());
-        }
-
-        expect(stateOf(machine)).toBe(twin.state());
-        for (const f of frozen) {
-          const back = restored([...f.got, ...drain(f.chunks)]);
-          expect(stateOf(back)).toBe(f.expected);
-          expect(digestText(back)).toBe(f.digest);
-        }
-      }),
-      { numRuns: 250 },
-    );
-  });
-
   test('digests and sizes are equal exactly when states are, whatever the histories', () => {
     const seen = new Map<string, string>();
     const few = fc.oneof(

@@ -1,7 +1,6 @@
 /** Proves: a value comes back equal from CBOR and from JSON, or is refused with its path. */
 import { deepStrictEqual } from 'node:assert';
 import { encode } from 'cbor-x';
-import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   decodeState,
@@ -12,61 +11,6 @@ import {
 import { digestOfState, unorderedDigest } from '../../packages/machine/src/values/digest.ts';
 import { fromJson, toJson } from '../../packages/machine/src/values/json.ts';
 import { sizeOf } from '../../packages/machine/src/values/size.ts';
-import { assertStorable, UnstorableError } from '../../packages/machine/src/values/storable.ts';
-import { anyCharacter } from '../tools/any-character.ts';
-
-const awkward = fc.string({
-  unit: fc.constantFrom('a', '\ud83d', '\ude00', '\ufeff', 'x'.repeat(70)),
-});
-const KEYS = ['$date', '$object', '__proto__', 'toJSON', '7', 'constructor', 'hasOwnProperty'];
-
-const anything = fc.anything({
-  values: [
-    fc.boolean(),
-    fc.maxSafeInteger(),
-    fc.double(),
-    fc.string({ unit: anyCharacter }),
-    awkward,
-    fc.constantFrom(null, undefined),
-  ],
-  withBigInt: true,
-  withDate: true,
-  withMap: true,
-  withSet: true,
-  withTypedArray: true,
-  withSparseArray: true,
-  withNullPrototype: true,
-  stringUnit: anyCharacter,
-  key: fc.oneof(fc.string(), awkward, fc.constantFrom(...KEYS)),
-});
-
-function isStorable(value) {
-  try {
-    assertStorable(value, 'value');
-    return true;
-  } catch (error) {
-    if (error instanceof UnstorableError) return false;
-    throw error;
-  }
-}
-
-test('a storable value comes back equal, in the same order, with the same digest', () => {
-  fc.assert(
-    fc.property(anything.filter(isStorable), (value) => {
-      const copies = [
-        decodeValue(encodeValue(value, 'value'), 'value'),
-        decodeState(encodeState(value)),
-        fromJson(JSON.parse(JSON.stringify(toJson(value))), 'value'),
-      ];
-      for (const copy of copies) {
-        deepStrictEqual(copy, value);
-        expect(toJson(copy)).toEqual(toJson(value));
-        expect(digestOfState(copy)).toEqual(digestOfState(value));
-      }
-    }),
-    { numRuns: 1500, examples: [[[-0, 1]], [new Map([[-1, -0]])], ['é'.repeat(500)]] },
-  );
-});
 
 test('values that a handler can tell apart have different digests', () => {
   const values = [
@@ -189,25 +133,6 @@ test.each([
   ['nothing', []],
 ])('refuses %s before decoding', (_, bytes) => {
   expect(() => decodeValue(Uint8Array.from(bytes), 'input')).toThrow(/not the CBOR/);
-});
-
-test('damaged bytes are refused or give a storable value, and leave the decoder intact', () => {
-  const probe = { a: new Map([[1, { b: 2 }]]) };
-  fc.assert(
-    fc.property(anything.filter(isStorable), fc.nat(), fc.nat(255), (value, at, byte) => {
-      const bytes = encodeValue(value, 'value');
-      bytes[at % bytes.length] = byte;
-      let decoded;
-      try {
-        decoded = decodeValue(bytes, 'value');
-      } catch (error) {
-        expect(error).toBeInstanceOf(Error);
-      }
-      expect(isStorable(decoded)).toBe(true);
-      deepStrictEqual(decodeValue(encodeValue(probe, 'value'), 'value'), probe);
-    }),
-    { numRuns: 3000 },
-  );
 });
 
 test.each([

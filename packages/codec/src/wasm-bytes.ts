@@ -1,4 +1,4 @@
-/** The assembled form of wasm.wat, in hexadecimal. Written by test/codec/wasm.test.ts. */
+/** The assembled form of wasm.wat, in hexadecimal. Written by test/codec/wasm.system.test.ts. */
 export const WASM_HEX = [
   '0061736d0100000001100260037f7f7f017f60047f7f7f7f017f0303020001050301000107170306',
   '6d656d6f7279020003637263000004666f6c6400010a850302940201047f03402000280000200273',

@@ -1,5 +1,6 @@
 ;; The inner loops of CRC32C (crc32c.ts) and of the 64-bit hash (hash64.ts). This file is the source
-;; of wasm-bytes.ts; test/codec/wasm.test.ts checks that the two agree and says how to update.
+;; of wasm-bytes.ts; test/codec/wasm.system.test.ts checks that the two agree and says how to
+;; update.
 ;;
 ;; Memory is one page, filled by wasm.ts:
 ;;   0 to 16383       16 CRC tables of 256 words each

@@ -1,89 +1,13 @@
 /** Proves: an effect runs after its commit until a run succeeds, and its result is taken once. */
-import { defineMachine, reject, table } from 'seedraft';
+import { defineMachine, table } from 'seedraft';
 import { encode } from 'seedraft/codec';
 import { afterEach, expect, test, vi } from 'vitest';
 import { z } from 'zod';
-import { encodeAnswer, encodeRequest, layoutOf } from '#machine';
-import { Alone, anything, Disk, handlers, resultOf, START } from './alone.ts';
+import { encodeRequest, layoutOf } from '#machine';
+import { anything, START } from './alone.ts';
+import { definitionOf, Leading } from './leading.ts';
 
 afterEach(() => vi.useRealTimers());
-
-const definitionOf = (effect = {}, outside = {}) =>
-  defineMachine({
-    state: () => ({ results: table(), alarm: null }),
-    effects: {
-      call: {
-        input: z.union([z.int(), z.string()]),
-        run() {},
-        onResult: 'called',
-        concurrency: 2,
-        ...effect,
-      },
-      other: { run() {} },
-    },
-    commands: {
-      ...handlers({
-        emit(_, inputs, { emit }) {
-          for (const input of inputs) emit.call(input);
-        },
-        other: (_, __, { emit }) => emit.other(),
-        refuse: (_, __, { emit }) => emit.call(0) ?? reject('NO'),
-        alarm(state, at) {
-          state.alarm = at;
-        },
-      }),
-      called: {
-        internal: true,
-        input: outside.resultSchema ?? anything,
-        run({ results }, { input, result }) {
-          if (outside.isBroken) throw new Error('a bug');
-          results.set(results.size, [input, result]);
-          return result === 'unwanted' ? reject('NO') : undefined;
-        },
-      },
-    },
-    queries: { results: ({ results }) => [...results.values()] },
-    timers: {
-      ring: {
-        at: ({ alarm }) => alarm ?? undefined,
-        run(state, { emit }) {
-          state.alarm = null;
-          emit.call('alarm');
-        },
-      },
-    },
-  });
-
-class Leading extends Alone {
-  constructor(definition = definitionOf(), isReal = false) {
-    super(definition, new Disk());
-    this.isReal = isReal;
-  }
-
-  /** Returns the runs that begin now. */
-  begin() {
-    const { effects, evaluation } = this.machine;
-    const runs = [];
-    if (!this.isReal) effects.perform = (run, done) => runs.push({ ...run, done });
-    if (evaluation.effects.dueAt() <= this.date) evaluation.effects.start(this.date);
-    return runs;
-  }
-
-  /** Ends a run, and commits what the machine proposes. */
-  end(run, ending) {
-    run?.done(ending);
-    for (const { command, done } of this.proposed.splice(0))
-      done(encodeAnswer(this.send(command) ?? null));
-  }
-
-  get status() {
-    return this.machine.evaluation.effects.status();
-  }
-
-  get listed() {
-    return resultOf(this.machine.query({ effects: ['list', ''] }, { time: 0 }));
-  }
-}
 
 const inputsOf = (runs) => runs.map(({ input }) => input).sort();
 const DOWN = { thrown: new Error('down') };
@@ -248,10 +172,6 @@ test('the backlog of one effect leaves room for another', () => {
     (name) => leader.command(name, [1])?.rejected,
   );
   expect(answers).toEqual([undefined, undefined, undefined, 'TOO_MANY_EFFECTS']);
-});
-
-test('one command may emit 10,000 effects', () => {
-  expect(new Leading().evaluate([['emit', Array(10_000).fill(1)]])).toEqual([[undefined]]);
 });
 
 test('a backlog is failing while all its runs fail, although no effect has failed twice', () => {

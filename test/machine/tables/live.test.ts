@@ -2,140 +2,11 @@
  * Proves: a subscriber has the current result of its own caller, and only a write to what a query
  * has read runs it.
  */
-import fc from 'fast-check';
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { encodeAnswer, encodeRequest, encodeState, LiveQuery } from '#machine';
-import { property } from '../../tools/property.ts';
-import { Alone, anything, handlers, resultOf } from './alone.ts';
-
-const definition = defineMachine({
-  state: () => ({
-    rows: table()
-      .index('value', (row) => row)
-      .multiIndex('divisor', (row) => [2, 3, 4].filter((one) => row % one === 0)),
-    other: table(),
-    isPrivate: false,
-  }),
-  commands: handlers({
-    set: ({ rows }, [key, value]) =>
-      void (value === null ? rows.delete(key) : rows.set(key, value)),
-    fill({ rows }, count) {
-      for (let key = 0; key < count; key += 1) rows.set(2 * key, key);
-    },
-    other: ({ other }, key) => void other.set(key, 1),
-    hide(state, isPrivate) {
-      state.isPrivate = isPrivate;
-    },
-  }),
-  queries: handlers({
-    get: ({ rows }, keys) => keys.map((key) => rows.get(key)),
-    range: ({ rows }, range) => [...rows.entries(range)],
-    byValue: ({ rows }, range) => [...rows.by.value.entries(range)],
-    count: ({ rows }, range) => rows.count(range),
-    byDivisor: ({ rows }, range) => [...rows.by.divisor.entries(range)],
-    countByDivisor: ({ rows }, range) => rows.by.divisor.count(range),
-    divisors: ({ rows }, range) => [...rows.by.divisor.indexKeys(range)],
-    size: ({ rows }) => rows.size,
-    large: ({ rows }) => rows.get(1).repeat(1 << 20),
-    who: (state, _, context) =>
-      state.isPrivate ? [context.caller?.id, state.rows.size] : state.rows.size,
-    time: (_, __, { time }) => time,
-  }),
-});
-
-class Serving extends Alone {
-  constructor() {
-    super(definition);
-    this.command('hide', false);
-  }
-
-  follow(name, input, id, after = 0) {
-    const request = {
-      call: encodeRequest(name, input),
-      ...(id && { caller: encodeState({ id }) }),
-    };
-    const results = [];
-    const end = this.machine.watch({ ...request, after }, (_, answer) =>
-      results.push(resultOf(answer)),
-    );
-    return { results, end, current: () => resultOf(this.machine.query(request, { time: 0 })) };
-  }
-
-  /** Returns the number of queries that have run. */
-  flush() {
-    const { live, head } = this.machine.evaluation;
-    this.reports.length = 0;
-    while (live.isDue(head().index)) live.run(head().index);
-    return this.reports.length;
-  }
-
-  runsAfter(name, input) {
-    this.command(name, input);
-    return this.flush();
-  }
-}
-
-const key = fc.oneof(
-  fc.integer({ min: 0, max: 9 }),
-  fc.constantFrom('a', 'ab', 'b'),
-  fc.constantFrom(['a', 1], ['a', 2], ['b']),
-);
-const range = fc
-  .record(
-    { from: key, after: key, to: key, before: key, reverse: fc.boolean(), limit: fc.nat(3) },
-    { requiredKeys: [] },
-  )
-  .map((one) => Object.fromEntries(Object.entries(one).slice(-3)));
-const step = fc.oneof(
-  {
-    weight: 5,
-    arbitrary: fc.tuple(fc.constant('set'), fc.tuple(key, fc.option(fc.nat(9), { freq: 3 }))),
-  },
-  fc.tuple(fc.constant('hide'), fc.boolean()),
-  {
-    weight: 2,
-    arbitrary: fc.tuple(
-      fc.constant('follow'),
-      fc.oneof(
-        fc.tuple(fc.constant('get'), fc.array(key, { maxLength: 2 })),
-        fc.tuple(fc.constantFrom('range', 'byValue'), range),
-        fc.tuple(fc.constantFrom('count', 'byDivisor', 'countByDivisor', 'divisors'), range),
-        fc.tuple(
-          fc.constantFrom('size', 'who', 'who'),
-          fc.constant(null),
-          fc.constantFrom('ada', 'bob', undefined),
-        ),
-      ),
-    ),
-  },
-  fc.tuple(fc.constant('end'), fc.nat()),
-  { weight: 3, arbitrary: fc.constant(['flush']) },
-);
-
-property([fc.array(step, { minLength: 20, maxLength: 60 })], { numRuns: 150 })(
-  'every subscriber has what its query answers now, and gets no result twice in a row',
-  (steps) => {
-    const member = new Serving();
-    const followed = [];
-    for (const [name, input] of [...steps, ['flush']]) {
-      if (name === 'follow') followed.push(member.follow(...input));
-      else if (name === 'end') followed.splice(input % followed.length, 1)[0]?.end();
-      else if (name !== 'flush') member.command(name, input);
-      else {
-        const counts = followed.map(({ results }) => results.length);
-        member.flush();
-        for (const [at, { results, current }] of followed.entries()) {
-          expect(results.at(-1)).toEqual(current());
-          expect(results.at(-1)).not.toEqual(results.at(-2));
-          expect(results.length - counts[at]).toBeLessThan(2);
-        }
-      }
-    }
-    for (const { end } of followed) end();
-    expect([member.machine.evaluation.live.size, member.runsAfter('fill', 5)]).toEqual([0, 0]);
-  },
-);
+import { encodeAnswer, encodeRequest, LiveQuery } from '#machine';
+import { Alone, anything, resultOf } from './alone.ts';
+import { Serving } from './serving.ts';
 
 test('a write runs only the queries that have read its row or its range', () => {
   const member = new Serving();
@@ -216,24 +87,6 @@ test('a subscriber waits for its index, and one that reads the time runs again a
   member.flush();
   member.tick(1000);
   expect([member.flush(), results[1] - results[0]]).toEqual([1, 1000]);
-});
-
-test('an input above 4 KiB, and a subscriber beyond 50,000, are refused', () => {
-  const member = new Serving();
-  const large = member.follow('get', ['x'.repeat(4096)]);
-  member.flush();
-  const query = { call: encodeRequest('size'), after: 0 };
-  for (let count = 1; count < 50_000; count += 1) member.machine.watch(query, () => {});
-  const [last, beyond] = [member.follow('size'), member.follow('size')];
-  member.flush();
-  expect([large, last, beyond].map(({ results }) => results[0].rejected ?? results[0])).toEqual([
-    'LIMIT_EXCEEDED',
-    0,
-    'TOO_MANY_LIVE_QUERIES',
-  ]);
-  expect(resultOf(member.machine.query(query, { time: 0 })).rejected).toBe('TOO_MANY_LIVE_QUERIES');
-  for (const wrong of [['size'], { call: query.call }, { ...query, after: NaN }, null])
-    expect(member.machine.watch(wrong, () => {})).toBe(null);
 });
 
 describe('the client', () => {

@@ -3,26 +3,8 @@ import { Script } from 'node:vm';
 import { defineMachine, table } from 'seedraft';
 import { encode } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
-import { Alone, Disk, handlers, START } from './alone.ts';
-
-const fill = ({ rows }, [from, count, value = 0]) => {
-  for (let n = from; n < from + count; n += 1) rows.set(n, { value });
-};
-
-function aloneWith(commands, more = {}) {
-  return new Alone(
-    defineMachine({
-      state: () => ({
-        rows: table().index('value', (row) => row.value?.length ?? row.value),
-        total: 0,
-      }),
-      commands: handlers({ fill, ...commands }),
-      queries: handlers({ size: ({ rows }) => rows.size, total: ({ total }) => total }),
-      ...more,
-    }),
-    new Disk(),
-  );
-}
+import { Alone, handlers, START } from './alone.ts';
+import { aloneWith, expiring, fill } from './alone-with.ts';
 
 describe('a command that fails changes nothing, and says why', () => {
   let kept;
@@ -304,11 +286,6 @@ test('the time never decreases, also across a restart', () => {
 });
 
 describe('timers', () => {
-  const expiring = (run) => ({
-    timers: {
-      expire: { at: ({ rows }) => rows.by.value.first()?.value, run },
-    },
-  });
   const expire = (state, { time }) => {
     state.rows.delete(state.rows.by.value.keys().next().value);
     state.total = time;
@@ -324,30 +301,6 @@ describe('timers', () => {
     expect(alone.query('size')).toBeGreaterThan(250);
     expect([alone.settle(), alone.query('size'), alone.query('total')]).toEqual([2, 0, alone.date]);
     expect(alone.machine.evaluation.dueAt()).toBe(Infinity);
-  });
-
-  test('a long backlog does not keep a command from running', () => {
-    const alone = aloneWith(
-      {},
-      expiring(({ rows }) => {
-        for (const key of rows.keys({ limit: 1100 })) rows.delete(key);
-      }),
-    );
-    alone.command('fill', [0, 2300, START + 10]);
-    alone.date += 10;
-    expect([alone.command('fill', [5000, 1, Infinity]), alone.query('size')]).toEqual([
-      undefined,
-      1201,
-    ]);
-  });
-
-  test('one that changes rows, but never its deadline, fails in the end', () => {
-    const alone = aloneWith(
-      {},
-      { timers: { spin: { at: () => 0, run: (state) => state.total++ } } },
-    );
-    alone.settle();
-    expect(alone.failures).toEqual([expect.stringContaining('stays due')]);
   });
 
   test('a new leader computes the deadlines at once', () => {

@@ -1,6 +1,6 @@
 /**
- * Proves what model.test.ts is too small for: counts across leaves and their cost, the limits and
- * the deployment of a multi-index, and what a log shows of a table.
+ * Proves what model.sim.test.ts is too small for: counts across leaves and their cost, the limits
+ * and the deployment of a multi-index, and what a log shows of a table.
  */
 import { inspect } from 'node:util';
 import fc from 'fast-check';

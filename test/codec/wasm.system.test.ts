@@ -13,7 +13,7 @@ test('wasm-bytes.ts holds exactly the bytes that wasm.wat assembles to', async (
   const hex = Buffer.from(module.toBinary({}).buffer).toString('hex');
 
   const lines = [
-    '/** The assembled form of wasm.wat, in hexadecimal. Written by test/codec/wasm.test.ts. */',
+    '/** The assembled form of wasm.wat, in hexadecimal. Written by test/codec/wasm.system.test.ts. */',
     'export const WASM_HEX = [',
     ...hex.match(/.{1,80}/g)!.map((line) => `  '${line}',`),
     "].join('');",

@@ -1,0 +1,8 @@
+/** Gives a cluster of bare cores its first leader. */
+import { expect } from 'vitest';
+import type { Node, World } from './world.ts';
+
+export function elect(world: World): Node {
+  expect(world.until(() => (world.leader()?.raft?.commitIndex ?? 0) > 0)).toBe(true);
+  return world.leader()!;
+}

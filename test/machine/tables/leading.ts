@@ -1,0 +1,82 @@
+/** A definition with effects, and a leader that runs them. */
+import { defineMachine, reject, table } from 'seedraft';
+import { z } from 'zod';
+import { encodeAnswer } from '#machine';
+import { Alone, anything, Disk, handlers, resultOf } from './alone.ts';
+
+export const definitionOf = (effect = {}, outside = {}) =>
+  defineMachine({
+    state: () => ({ results: table(), alarm: null }),
+    effects: {
+      call: {
+        input: z.union([z.int(), z.string()]),
+        run() {},
+        onResult: 'called',
+        concurrency: 2,
+        ...effect,
+      },
+      other: { run() {} },
+    },
+    commands: {
+      ...handlers({
+        emit(_, inputs, { emit }) {
+          for (const input of inputs) emit.call(input);
+        },
+        other: (_, __, { emit }) => emit.other(),
+        refuse: (_, __, { emit }) => emit.call(0) ?? reject('NO'),
+        alarm(state, at) {
+          state.alarm = at;
+        },
+      }),
+      called: {
+        internal: true,
+        input: outside.resultSchema ?? anything,
+        run({ results }, { input, result }) {
+          if (outside.isBroken) throw new Error('a bug');
+          results.set(results.size, [input, result]);
+          return result === 'unwanted' ? reject('NO') : undefined;
+        },
+      },
+    },
+    queries: { results: ({ results }) => [...results.values()] },
+    timers: {
+      ring: {
+        at: ({ alarm }) => alarm ?? undefined,
+        run(state, { emit }) {
+          state.alarm = null;
+          emit.call('alarm');
+        },
+      },
+    },
+  });
+
+export class Leading extends Alone {
+  constructor(definition = definitionOf(), isReal = false) {
+    super(definition, new Disk());
+    this.isReal = isReal;
+  }
+
+  /** Returns the runs that begin now. */
+  begin() {
+    const { effects, evaluation } = this.machine;
+    const runs = [];
+    if (!this.isReal) effects.perform = (run, done) => runs.push({ ...run, done });
+    if (evaluation.effects.dueAt() <= this.date) evaluation.effects.start(this.date);
+    return runs;
+  }
+
+  /** Ends a run, and commits what the machine proposes. */
+  end(run, ending) {
+    run?.done(ending);
+    for (const { command, done } of this.proposed.splice(0))
+      done(encodeAnswer(this.send(command) ?? null));
+  }
+
+  get status() {
+    return this.machine.evaluation.effects.status();
+  }
+
+  get listed() {
+    return resultOf(this.machine.query({ effects: ['list', ''] }, { time: 0 }));
+  }
+}
