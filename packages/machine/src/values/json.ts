@@ -54,8 +54,15 @@ export function fromJson(json: unknown, root: string, depth = 0): unknown {
   return value;
 }
 
+/** This does not use `mapValues`, whose frames could fill the stack before the limit of depth. */
 function recordFrom(json: object, root: string, depth: number): object {
-  return mapValues(json, (one, key) => fromJson(one, root + propertyStep(key), depth + 1));
+  const copy: Record<string, unknown> = { ...json };
+  const keys = Object.keys(copy);
+  for (let at = 0; at < keys.length; at += 1) {
+    const key = keys[at]!;
+    copy[key] = fromJson(copy[key], root + propertyStep(key), depth + 1);
+  }
+  return copy;
 }
 
 /** The copy has each key as its own first, so `__proto__` is assigned like any other. */
