@@ -297,6 +297,7 @@ export {
 } from './time/choices.ts';
 /** @internal */
 export { Clock } from './time/clock.ts';
+export { formatDuration } from './time/format-duration.ts';
 /** @internal */
 export { sampleLatency } from './time/latency.ts';
 /** @internal */
@@ -304,7 +305,7 @@ export { EventQueue } from './time/queue.ts';
 /** @internal */
 export { expandSeed, Randomness, type Root, Stream, scale } from './time/random.ts';
 /** @internal */
-export { formatDuration, formatRatio, parseDuration, parseRatio } from './time/units.ts';
+export { formatRatio, parseDuration, parseRatio } from './time/units.ts';
 export type { FindingIdentity, KnownFinding } from './violations/identity.ts';
 /** @internal */
 export { builtInSystem, isBuiltInSystem, isUsersSystem } from './workloads/built-in.ts';

@@ -127,8 +127,8 @@ export {
 } from './time/ambient.ts';
 export { ChoiceLog, EventKind } from './time/choices.ts';
 export { type DatedTimers, type FarDeadlines, TIMER_HORIZON } from './time/deadlines.ts';
+export { formatDuration } from './time/format-duration.ts';
 export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from './time/host.ts';
-export { formatDuration } from './time/units.ts';
 export {
   type Difference,
   differencesOf,

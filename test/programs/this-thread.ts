@@ -11,7 +11,7 @@ import { loadConfig } from 'seedraft';
 import { type Plan, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
 import { drive, ProgramRecorder, ProgramsSystem, Project, ProjectCode } from '#programs';
 import { Run } from '#simulator';
-import { withUntested } from '../../packages/testbed/src/campaign/untested.ts';
+import { withUntested } from '../../packages/testbed/src/campaign/exercised.ts';
 import { layoutOf } from '../../packages/testbed/src/programs/project.ts';
 import { findScenarios, loadScenario } from '../../packages/testbed/src/scenarios.ts';
 

@@ -1,6 +1,6 @@
 /** Progress of long commands on stderr. */
 import { afterEach, expect, test, vi } from 'vitest';
-import { campaignProgress } from '../../packages/testbed/src/reporters/campaign-text.ts';
+import { campaignProgress } from '../../packages/testbed/src/reporters/campaign-progress.ts';
 import { statusLine } from '../../packages/testbed/src/reporters/status-line.ts';
 
 afterEach(() => {

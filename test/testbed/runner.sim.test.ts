@@ -4,7 +4,8 @@
  */
 import { type Plan, type RunOptions, type RunResult, run } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import { splitUnit, UnitRunner } from '../../packages/testbed/src/campaign/runner.ts';
+import { UnitRunner } from '../../packages/testbed/src/campaign/runner.ts';
+import { splitUnit } from '../../packages/testbed/src/campaign/unit-numbers.ts';
 import { loadScenario } from '../../packages/testbed/src/scenarios.ts';
 
 const scenarios = [

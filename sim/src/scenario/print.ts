@@ -7,7 +7,8 @@
 import type { ZodType } from 'zod';
 import { faultNamed } from '../faults/index.ts';
 import type { FaultPlan, MixedSettings, Plan } from '../plan/plan.ts';
-import { formatBandwidth, formatDuration, formatRatio } from '../time/units.ts';
+import { formatDuration } from '../time/format-duration.ts';
+import { formatBandwidth, formatRatio } from '../time/units.ts';
 import { triggerSchema } from './fault-line.ts';
 import { type FaultLineInput, type ScenarioInput, scenarioSchema } from './schema.ts';
 import { fieldOf, metaOf } from './schema-walk.ts';

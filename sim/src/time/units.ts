@@ -5,7 +5,7 @@
  * plans count microseconds. `format*` are the exact inverses, used when a plan is printed as a
  * scenario.
  */
-import { MICROS, microsOf, TIME_FORM } from 'seedraft/codec';
+import { microsOf, TIME_FORM } from 'seedraft/codec';
 import { z } from 'zod';
 
 const RATIO = /^([+-]?\d+(?:\.\d+)?)(%|ppm)$/;
@@ -34,16 +34,6 @@ export function millisOfDate(date: string): number {
   const [year, month, day] = date.split('-').map(Number);
   // biome-ignore lint/style/noRestrictedGlobals: no clock is read.
   return Date.UTC(year!, month! - 1, day);
-}
-
-/** The shortest exact way to write it: 1500000 -> 1500ms, 2000000 -> 2s. */
-export function formatDuration(micros: number): string {
-  if (micros === 0) return '0s';
-  for (const unit of ['s', 'ms'] as const) {
-    const size = MICROS[unit] ?? 1;
-    if (micros % size === 0) return `${micros / size}${unit}`;
-  }
-  return `${micros}us`;
 }
 
 /** The shortest exact way to write it: 50000 -> 5%, 200 -> 200ppm. */

@@ -39,7 +39,7 @@ export class Project {
   /** Returns null unless the project has a config that imports the definition. */
   async buildConfig(): Promise<SavedConfig | null> {
     // This import loads the simulator, which a start without fuzzing does not need.
-    const { defaultConfigPaths, findDefaultConfig } = await import('#testbed/config/load');
+    const { defaultConfigPaths, findDefaultConfig } = await import('#testbed/config/locate');
     for (const one of defaultConfigPaths()) this.watcher.add(one);
     const file = findDefaultConfig(false);
     if (file === undefined || path.resolve(file) === path.resolve(this.#file)) return null;

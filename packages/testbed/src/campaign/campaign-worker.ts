@@ -1,10 +1,9 @@
 /** One worker thread of a campaign, as the main thread sees it. It has one task at a time. */
 
 import { describeEndless } from '../endless/endless-call.ts';
-import { failedUnit } from './runner.ts';
 import type { CampaignTask, CampaignWork } from './task.ts';
 import type { TaskThread } from './threads.ts';
-import { ENDLESS, type MeasuredResult } from './unit.ts';
+import { ENDLESS, failedUnit, type MeasuredResult } from './unit.ts';
 import type { UnitWatch, WatchedRun } from './watch.ts';
 
 export class CampaignWorker {

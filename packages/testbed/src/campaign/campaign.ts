@@ -14,13 +14,13 @@ import { loadScenario } from '../scenarios.ts';
 import { CampaignWorker } from './campaign-worker.ts';
 import type { Coverage } from './coverage.ts';
 import { type Estimate, estimateOf } from './order.ts';
-import { seedOf, splitUnit } from './runner.ts';
 import { type Job, Scheduler, type SchedulerAction, type SchedulerEvent } from './scheduler.ts';
 import type { SeedRange } from './seeds.ts';
 import type { CampaignTally } from './tally.ts';
 import type { CampaignTask, CampaignWork, ParsedWork, ScenarioSource } from './task.ts';
 import { programsThread, simulatorThread, type TaskThread } from './threads.ts';
 import type { UnitResult } from './unit.ts';
+import { seedOf, splitUnit } from './unit-numbers.ts';
 import { UnitWatch, type WatchOptions } from './watch.ts';
 
 /** Options of `runCampaign`. */

@@ -16,17 +16,18 @@ import {
 } from 'seedraft/sim';
 import { NO_SUCCESS, searchPlan, withCalls } from '#simulator';
 import type { CoverageMeter } from './coverage.ts';
-import { seedText } from './seeds.ts';
-import type { CampaignTask, CampaignWork, ParsedWork } from './task.ts';
+import { exercisedBy } from './exercised.ts';
+import type { CampaignTask, ParsedWork } from './task.ts';
 import { withKnown } from './tolerated.ts';
 import {
+  failedUnit,
   type MeasuredResult,
   notReproduced,
   type UnitResult,
-  type UnitVerdict,
   withUnrepeatableServer,
 } from './unit.ts';
-import { exercisedBy, withSearch } from './untested.ts';
+import { seedOf, splitUnit } from './unit-numbers.ts';
+import { withSearch } from './untested.ts';
 
 /** Enough for most services to show that they work, in µs. */
 const SHORT_RUN = 3_000_000;
@@ -158,16 +159,6 @@ function differenceOf(first: UnitResult, second: UnitResult, found: Divergence |
     : `${hashes}; they diverge where ${found.sentence}`;
 }
 
-/** Splits a unit number into its seed number and its scenario index. */
-export function splitUnit(work: CampaignWork, unit: number): { seed: number; scenario: number } {
-  const count = work.scenarios.length;
-  return { seed: Math.floor(unit / count), scenario: unit % count };
-}
-
-/** Returns the default seed of a unit. A guide may choose another. */
-export const seedOf = (work: CampaignWork, unit: number): string =>
-  seedText(work.root, splitUnit(work, unit).seed);
-
 function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
   const { verdict, rule, check, definition, hash } = result;
   const { events, simulatedMicros } = result.searched ?? result;
@@ -207,31 +198,4 @@ function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
     divergence: null,
   };
   return withUnrepeatableServer(unitResult, result);
-}
-
-/** Creates the result of a unit that has none, because seedraft failed or the unit timed out. */
-export function failedUnit(
-  work: CampaignWork,
-  { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>,
-  message: string,
-  verdict: UnitVerdict = 'error',
-): UnitResult {
-  return {
-    unit,
-    scenario: work.scenarios[splitUnit(work, unit).scenario]!.file,
-    seed,
-    verdict,
-    rule: null,
-    sentence: message,
-    hash: '',
-    events: 0,
-    simulatedMicros: 0,
-    acknowledged: 0,
-    faults: {},
-    rules: {},
-    messages: {},
-    sometimes: {},
-    twice: false,
-    divergence: null,
-  };
 }

@@ -20,10 +20,11 @@ import { runAlone, type SoloStep } from '../machine/replayed/run-alone.ts';
 import { loadScenario } from '../scenarios.ts';
 import { within } from '../testing/within.ts';
 import type { CampaignOptions, CampaignResult } from './campaign.ts';
-import { seedOf, UnitRunner } from './runner.ts';
+import { UnitRunner } from './runner.ts';
 import { CampaignTally } from './tally.ts';
 import type { ParsedWork } from './task.ts';
 import { isFailure, type UnitResult } from './unit.ts';
+import { seedOf } from './unit-numbers.ts';
 
 /**
  * In ms, for one plan alone and in a cluster. They take a twentieth of this, so the result does not

@@ -4,7 +4,8 @@
  * of the hashes of all units. It detects accidental differences, not forgery.
  */
 import { hash64, hexOf } from 'seedraft/codec';
-import { type OperationOutcomes, OutcomeSums } from '#simulator';
+import type { OperationOutcomes } from '#simulator';
+import { OutcomeSums } from '#simulator/results';
 import { type Tolerated, ToleratedSums, toleratedIn } from './tolerated.ts';
 import { isFailure, type UnitResult } from './unit.ts';
 import { type Exercised, ExercisedSums, type Untested, untestedOf } from './untested.ts';

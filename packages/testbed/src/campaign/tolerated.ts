@@ -3,7 +3,7 @@
  * those that a scenario expects. The totals do not depend on the order in which results arrive.
  */
 import type { FindingIdentity, KnownFinding, RunResult } from 'seedraft/sim';
-import { identityText, knownEntryOf } from '#simulator';
+import { identityText, knownEntryOf } from '#simulator/results';
 import { isFinding, type UnitResult } from './unit.ts';
 
 export interface Tolerated {

@@ -4,8 +4,10 @@
  * or in many shards.
  */
 import type { Divergence, RunResult } from 'seedraft/sim';
-import { identityText } from '#simulator';
+import { identityText } from '#simulator/results';
 import type { Coverage } from './coverage.ts';
+import type { CampaignWork } from './task.ts';
+import { splitUnit } from './unit-numbers.ts';
 import type { Exercised } from './untested.ts';
 
 /**
@@ -125,4 +127,31 @@ export function withUnrepeatableServer(unit: UnitResult, { unrepeatable }: RunRe
     return { ...unit, sentence: `${unit.sentence}. Besides, ${unrepeatable}` };
   }
   return { ...unit, verdict: 'nondeterminism', rule: 'determinism', sentence: unrepeatable };
+}
+
+/** Creates the result of a unit that has none, because seedraft failed or the unit timed out. */
+export function failedUnit(
+  work: CampaignWork,
+  { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>,
+  message: string,
+  verdict: UnitVerdict = 'error',
+): UnitResult {
+  return {
+    unit,
+    scenario: work.scenarios[splitUnit(work, unit).scenario]!.file,
+    seed,
+    verdict,
+    rule: null,
+    sentence: message,
+    hash: '',
+    events: 0,
+    simulatedMicros: 0,
+    acknowledged: 0,
+    faults: {},
+    rules: {},
+    messages: {},
+    sometimes: {},
+    twice: false,
+    divergence: null,
+  };
 }

@@ -4,14 +4,9 @@
  * and a protocol's moments that were never reached. Runs give counts, which add up in any order,
  * and a part is untested if its sum is zero.
  */
-import type { Plan, RunResult, Scenario } from 'seedraft/sim';
-import {
-  formatDuration,
-  type HandlerCount,
-  type MissedFault,
-  type SearchDepth,
-  writtenFaultsOf,
-} from '#simulator';
+import type { RunResult } from 'seedraft/sim';
+import type { HandlerCount, MissedFault, SearchDepth } from '#simulator';
+import { formatDuration } from '#simulator/results';
 
 /** A fault that is written in a scenario, with the runs in which it struck and those it missed. */
 export interface FaultCount extends Pick<MissedFault, 'id' | 'fault' | 'at'> {
@@ -34,27 +29,6 @@ export interface Untested {
   readonly name: string;
   /** For example `the command redeem was never accepted (482 rejected): UNKNOWN`. */
   readonly sentence: string;
-}
-
-/** Counts the handlers and faults that one run has exercised. */
-export function exercisedBy(scenario: Scenario, plan: Plan, result: RunResult): Exercised {
-  const { handlers, search, missedFaults = [] } = result;
-  const written = writtenFaultsOf(scenario, plan);
-  const endedEarly = result.verdict !== 'pass' || plan.expect !== 'pass';
-  const writtenFaults = written.flatMap(({ id, fault, at }): FaultCount[] => {
-    const reason = missedFaults.find((one) => one.id === id)?.reason;
-    if (endedEarly && (reason === 'not due' || reason === 'waiting')) return [];
-    const missed = Number(reason !== undefined);
-    const notDue = Number(reason === 'not due');
-    return [{ scenario: plan.scenario, id, fault, at, struck: 1 - missed, missed, notDue }];
-  });
-  // A run that expects a violation ends with it, and is not meant to reach every handler.
-  const hasHandlers = handlers !== undefined && plan.expect === 'pass';
-  return {
-    ...(written.length > 0 && { writtenFaults }),
-    ...(hasHandlers && { handlers }),
-    ...(search && { search }),
-  };
 }
 
 /** Adds the counts and warnings of a seed's search to those of its cluster. */
@@ -186,9 +160,3 @@ export function untestedSteps({ races }: Pick<RunResult, 'races'>): Untested[] {
 
 /** A result with what its run did not test. A run that did not pass claims nothing, so has none. */
 export type JudgedResult = RunResult & { readonly untested: readonly Untested[] };
-
-export function withUntested(scenario: Scenario, plan: Plan, result: RunResult): JudgedResult {
-  const isPass = result.verdict === 'pass';
-  const untested = [...untestedOf(exercisedBy(scenario, plan, result)), ...untestedSteps(result)];
-  return { ...result, untested: isPass ? untested : [] };
-}

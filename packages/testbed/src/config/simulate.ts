@@ -1,6 +1,7 @@
 /** Runs one scenario in this process, for tests. */
 import { run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
-import { type JudgedResult, withUntested } from '../campaign/untested.ts';
+import { withUntested } from '../campaign/exercised.ts';
+import type { JudgedResult } from '../campaign/untested.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { findScenarios, loadScenario } from '../scenarios.ts';
 import { type Config, configOf, planOptions, systemOf } from './define.ts';

@@ -7,7 +7,6 @@ export {
   defaultWorkers,
   runCampaign,
 } from '../campaign/campaign.ts';
-export { seedOf, splitUnit } from '../campaign/runner.ts';
 export {
   formatSeeds,
   HIGHEST_SEED,
@@ -23,3 +22,4 @@ export {
   type UnitResult,
   withoutRepeatsOfSearch,
 } from '../campaign/unit.ts';
+export { seedOf, splitUnit } from '../campaign/unit-numbers.ts';

@@ -13,15 +13,13 @@ export {
 } from '../config/define.ts';
 export {
   type ActiveConfig,
-  CONFIG_FILE,
   findConfig,
-  findDefaultConfig,
   loadConfig,
   NO_CONFIG,
   runBundle,
-  subjectOf,
   warningsOf,
 } from '../config/load.ts';
+export { CONFIG_FILE, findDefaultConfig, subjectOf } from '../config/locate.ts';
 export { simulate } from '../config/simulate.ts';
 export type { DefinitionConfig } from '../machine/config.ts';
 export { type FileProblem, parseScenario, type ScenarioFile } from '../scenario-file.ts';

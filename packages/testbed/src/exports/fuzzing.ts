@@ -20,8 +20,9 @@ export {
 export { type Merged, merge, missingFrom } from '../corpus/merge.ts';
 export { CorpusRecorder } from '../corpus/recorder.ts';
 export { campaignJson } from '../reporters/campaign-json.ts';
+export { brokenText, campaignProgress } from '../reporters/campaign-progress.ts';
 export type { CampaignReport } from '../reporters/campaign-report.ts';
-export { brokenText, campaignProgress, campaignText } from '../reporters/campaign-text.ts';
+export { campaignText } from '../reporters/campaign-text.ts';
 export { annotation, annotations, stepSummary } from '../reporters/github.ts';
 export { Learning } from '../steering/learning.ts';
 export { Steering } from '../steering/steering.ts';

@@ -1,6 +1,7 @@
 /** Presents a run as text or as a page. */
 
-export { ExercisedSums, untestedSteps, withUntested } from '../campaign/untested.ts';
+export { withUntested } from '../campaign/exercised.ts';
+export { ExercisedSums, untestedSteps } from '../campaign/untested.ts';
 export { historyEvents } from '../history-file.ts';
 export { recordFailure, recordRun } from '../report/record-run.ts';
 export { drawFailure, REPORT_FILE, type Written, writeReport } from '../report/write.ts';

@@ -2,19 +2,12 @@
 
 import pc from 'picocolors';
 import { VACUITY_RUNS } from 'seedraft/sim';
-import { identityText, isSoloSeed, NO_SUCCESS } from '#simulator';
-import { sanitizeBlock, sanitizeLine } from '#support/escape';
+import { identityText, isSoloSeed } from '#simulator';
+import { sanitizeLine } from '#support/escape';
 import { EXIT } from '#support/exit-codes';
 import { shellWord } from '#support/shell';
-import type { CampaignProgress } from '../campaign/campaign.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
-import {
-  byFinding,
-  isFinding,
-  isFoundBySearch,
-  kindOf,
-  type UnitResult,
-} from '../campaign/unit.ts';
+import { byFinding, isFinding, isFoundBySearch, kindOf } from '../campaign/unit.ts';
 import type { Vacuity } from '../campaign/vacuity.ts';
 import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
@@ -29,34 +22,6 @@ const SECONDS_PER_YEAR = 31_557_600;
 const REASONS_SHOWN = 5;
 /** Number of failures that `--verbose` describes in full. */
 const FAILURES_IN_FULL = 3;
-
-/**
- * Formats the progress line. `runs` is the total, or Infinity in an open-ended campaign. `least` is
- * the number of runs that complete regardless of the time limit.
- */
-export function campaignProgress(current: CampaignProgress, runs: number, least: number): string {
-  const { units, failed, wallSeconds } = current;
-  const atLeast = units < least ? ` of at least ${least}` : '';
-  const of = Number.isFinite(runs) ? ` of ${runs}` : atLeast;
-  return `${wallSeconds.toFixed(0)} s: ${units}${of} runs, ${failed} failed`;
-}
-
-/** Tells how programs failed in their run without faults. */
-export function brokenText({ rule, sentence, outcomes = [], warnings = [] }: UnitResult): string {
-  const [first = ''] = (sentence ?? '').split('\n');
-  const what = sanitizeBlock(rule === null ? first : `${first} (rule: ${rule})`);
-  const failing = outcomes.filter(({ ok, failed }) => ok === 0 || failed > 0);
-  // Otherwise a limit of the simulator, or a mistake in the config, has ended the run.
-  const isOfService = rule !== null || sentence === NO_SUCCESS;
-  const heading = pc.yellow(
-    isOfService
-      ? 'The service does not work even without faults:'
-      : 'The service cannot be simulated even without faults:',
-  );
-  return [`${heading} ${what}`, ...outcomeLines(failing, false), ...caveatLines({ warnings })].join(
-    '\n',
-  );
-}
 
 export function campaignText(report: CampaignReport, isVerbose: boolean): string {
   const { exit, message } = report.verdict;

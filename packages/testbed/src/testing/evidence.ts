@@ -6,7 +6,8 @@ import { commandLine, shellWord, shownPath } from '#support/shell';
 import { DETAILED_FAILURES } from '../campaign/failure-detail.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import type { Config } from '../config/define.ts';
-import { findDefaultConfig, loadedFrom } from '../config/load.ts';
+import { loadedFrom } from '../config/load.ts';
+import { findDefaultConfig } from '../config/locate.ts';
 import { writeRunFolder } from '../run-folder/write.ts';
 import { type ConfigFile, callingFiles, findConfigFile } from './config-file.ts';
 

@@ -13,13 +13,13 @@ import {
 import { knownEntryOf, searchPlan, withFound } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
+import { exercisedBy } from '../campaign/exercised.ts';
 import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import { isFailure, isFinding } from '../campaign/unit.ts';
 import {
   type Exercised,
   ExercisedSums,
-  exercisedBy,
   untestedOf,
   untestedSteps,
   withSearch,

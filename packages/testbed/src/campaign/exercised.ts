@@ -1,0 +1,37 @@
+/** Reads from one run the counts that untested.ts adds up. */
+import type { Plan, RunResult, Scenario } from 'seedraft/sim';
+import { writtenFaultsOf } from '#simulator';
+import {
+  type Exercised,
+  type FaultCount,
+  type JudgedResult,
+  untestedOf,
+  untestedSteps,
+} from './untested.ts';
+
+/** Counts the handlers and faults that one run has exercised. */
+export function exercisedBy(scenario: Scenario, plan: Plan, result: RunResult): Exercised {
+  const { handlers, search, missedFaults = [] } = result;
+  const written = writtenFaultsOf(scenario, plan);
+  const endedEarly = result.verdict !== 'pass' || plan.expect !== 'pass';
+  const writtenFaults = written.flatMap(({ id, fault, at }): FaultCount[] => {
+    const reason = missedFaults.find((one) => one.id === id)?.reason;
+    if (endedEarly && (reason === 'not due' || reason === 'waiting')) return [];
+    const missed = Number(reason !== undefined);
+    const notDue = Number(reason === 'not due');
+    return [{ scenario: plan.scenario, id, fault, at, struck: 1 - missed, missed, notDue }];
+  });
+  // A run that expects a violation ends with it, and is not meant to reach every handler.
+  const hasHandlers = handlers !== undefined && plan.expect === 'pass';
+  return {
+    ...(written.length > 0 && { writtenFaults }),
+    ...(hasHandlers && { handlers }),
+    ...(search && { search }),
+  };
+}
+
+export function withUntested(scenario: Scenario, plan: Plan, result: RunResult): JudgedResult {
+  const isPass = result.verdict === 'pass';
+  const untested = [...untestedOf(exercisedBy(scenario, plan, result)), ...untestedSteps(result)];
+  return { ...result, untested: isPass ? untested : [] };
+}

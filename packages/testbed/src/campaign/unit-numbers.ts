@@ -1,0 +1,13 @@
+/** Finds the scenario and the seed that the number of a unit stands for. */
+import { seedText } from './seeds.ts';
+import type { CampaignWork } from './task.ts';
+
+/** Splits a unit number into its seed number and its scenario index. */
+export function splitUnit(work: CampaignWork, unit: number): { seed: number; scenario: number } {
+  const count = work.scenarios.length;
+  return { seed: Math.floor(unit / count), scenario: unit % count };
+}
+
+/** Returns the default seed of a unit. A guide may choose another. */
+export const seedOf = (work: CampaignWork, unit: number): string =>
+  seedText(work.root, splitUnit(work, unit).seed);

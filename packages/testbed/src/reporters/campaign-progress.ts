@@ -1,0 +1,35 @@
+/** What a campaign prints while it goes on. */
+import pc from 'picocolors';
+import { NO_SUCCESS } from '#simulator/results';
+import { sanitizeBlock } from '#support/escape';
+import type { CampaignProgress } from '../campaign/campaign.ts';
+import type { UnitResult } from '../campaign/unit.ts';
+import { caveatLines, outcomeLines } from './outcomes.ts';
+
+/**
+ * Formats the progress line. `runs` is the total, or Infinity in an open-ended campaign. `least` is
+ * the number of runs that complete regardless of the time limit.
+ */
+export function campaignProgress(current: CampaignProgress, runs: number, least: number): string {
+  const { units, failed, wallSeconds } = current;
+  const atLeast = units < least ? ` of at least ${least}` : '';
+  const of = Number.isFinite(runs) ? ` of ${runs}` : atLeast;
+  return `${wallSeconds.toFixed(0)} s: ${units}${of} runs, ${failed} failed`;
+}
+
+/** Tells how programs failed in their run without faults. */
+export function brokenText({ rule, sentence, outcomes = [], warnings = [] }: UnitResult): string {
+  const [first = ''] = (sentence ?? '').split('\n');
+  const what = sanitizeBlock(rule === null ? first : `${first} (rule: ${rule})`);
+  const failing = outcomes.filter(({ ok, failed }) => ok === 0 || failed > 0);
+  // Otherwise a limit of the simulator, or a mistake in the config, has ended the run.
+  const isOfService = rule !== null || sentence === NO_SUCCESS;
+  const heading = pc.yellow(
+    isOfService
+      ? 'The service does not work even without faults:'
+      : 'The service cannot be simulated even without faults:',
+  );
+  return [`${heading} ${what}`, ...outcomeLines(failing, false), ...caveatLines({ warnings })].join(
+    '\n',
+  );
+}
