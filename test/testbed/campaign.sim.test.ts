@@ -8,6 +8,7 @@ import path from 'node:path';
 import { type CampaignOptions, runCampaign } from 'seedraft';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { FailureSaver } from '../../packages/testbed/src/campaign/failure-detail.ts';
+import { Threads } from '../../packages/testbed/src/campaign/threads.ts';
 import { NO_CONFIG } from '../../packages/testbed/src/config/load.ts';
 
 afterEach(() => void vi.restoreAllMocks());
@@ -85,12 +86,12 @@ test('after the time limit only the first failure of a kind is saved', async () 
   onTestFinished(() => rmSync(out, { recursive: true }));
   const failing = scenario('expect: violation S1\n');
   const { tally } = await campaign({ scenarios: [failing], seeds: { first: 1, last: 3 } });
-  const saved = (hasTime) =>
-    new FailureSaver(() => failing, out, NO_CONFIG)
-      .detail(tally.failures, () => hasTime)
-      .map(({ folder }) => folder !== null);
-  expect(saved(true)).toEqual([true, true, true]);
-  expect(saved(false)).toEqual([true, false, false]);
+  const saved = async (hasTime) => {
+    const saver = new FailureSaver(() => failing, out, NO_CONFIG, new Threads(false));
+    return (await saver.detail(tally.failures, () => hasTime)).map(({ folder }) => folder !== null);
+  };
+  expect(await saved(true)).toEqual([true, true, true]);
+  expect(await saved(false)).toEqual([true, false, false]);
 });
 
 test('a failure in the second run of a seed is told, counted, and ends the campaign', async () => {

@@ -26,11 +26,8 @@ import {
   type RunRecord,
   sha256,
 } from '../../packages/testbed/src/run-folder/record.ts';
-import {
-  assertWritable,
-  runFolderName,
-  writeRunFolder,
-} from '../../packages/testbed/src/run-folder/write.ts';
+import { assertWritable } from '../../packages/testbed/src/run-folder/writable.ts';
+import { runFolderName, writeRunFolder } from '../../packages/testbed/src/run-folder/write.ts';
 import { anyCharacter } from '../tools/any-character.ts';
 import { property } from '../tools/property.ts';
 

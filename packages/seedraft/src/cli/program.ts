@@ -157,8 +157,10 @@ export async function program(requested: string | undefined): Promise<CliCommand
     }
   }
 
-  // After the imports, since a changed flag makes Node compile its own modules anew.
-  if (isSimulating) (await import('#support/v8-flags')).setV8Flags(SIMULATOR_FLAGS);
+  // After the imports, since a changed flag makes Node compile its own modules anew. For that
+  // reason `fuzz` sets them itself, once its first worker has started.
+  if (isSimulating && requested !== 'fuzz')
+    (await import('#support/v8-flags')).setV8Flags(SIMULATOR_FLAGS);
 
   for (const command of root.commands) {
     command.allowExcessArguments(false);

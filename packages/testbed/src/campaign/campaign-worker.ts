@@ -1,21 +1,23 @@
 /** One worker thread of a campaign, as the main thread sees it. It has one task at a time. */
 
 import { describeEndless } from '../endless/endless-call.ts';
-import type { CampaignTask, CampaignWork } from './task.ts';
-import type { TaskThread } from './threads.ts';
+import type { CampaignTask, ParsedWork } from './task.ts';
+import type { TaskThread } from './task-thread.ts';
 import { ENDLESS, failedUnit, type MeasuredResult } from './unit.ts';
 import type { UnitWatch, WatchedRun } from './watch.ts';
 
 export class CampaignWorker {
   readonly #thread: TaskThread;
-  readonly #work: CampaignWork;
+  readonly #work: ParsedWork;
   readonly #watch: UnitWatch;
   #isLoaded = false;
+  #isBusy = false;
+  #lent: Promise<unknown> | undefined;
   isClosed = false;
   /** The duration of the last task. */
   milliseconds = 0;
 
-  constructor(thread: TaskThread, work: CampaignWork, watch: UnitWatch) {
+  constructor(thread: TaskThread, work: ParsedWork, watch: UnitWatch) {
     this.#thread = thread;
     this.#work = work;
     this.#watch = watch;
@@ -26,10 +28,13 @@ export class CampaignWorker {
    * result, or once the worker is closed.
    */
   async run(task: CampaignTask): Promise<MeasuredResult | null> {
+    await this.#lent;
+    if (this.isClosed) return null;
+    this.#isBusy = true;
     let watched: WatchedRun | undefined;
     try {
       // The time to load code is not that of a run.
-      if (!this.#isLoaded && !this.isClosed) await this.#thread.load();
+      if (!this.#isLoaded) await this.#thread.load(this.#work);
       if (this.isClosed) return null;
       this.#isLoaded = true;
 
@@ -56,13 +61,20 @@ export class CampaignWorker {
       const message = `it had not ended after ${watched.seconds} s of real time, and was aborted${at}${why}`;
       return failedUnit(campaign, task, message, 'unfinished');
     } finally {
+      this.#isBusy = false;
       this.milliseconds = watched === undefined ? 0 : this.#watch.end(watched);
     }
   }
 
-  /** Ends the thread, and abandons its run. */
-  close(): Promise<void> {
+  /** Lets `use` have the thread before the next run. */
+  async lend(use: (thread: TaskThread) => unknown): Promise<void> {
+    this.#lent = Promise.resolve(use(this.#thread));
+    await this.#lent;
+  }
+
+  /** Abandons the run that is under way, which ends its thread. */
+  async close(): Promise<void> {
     this.isClosed = true;
-    return this.#thread.close();
+    await (this.#isBusy ? this.#thread.close() : this.#lent);
   }
 }

@@ -1,22 +1,10 @@
-/**
- * Reruns a failure in this process before it is reported, to record its events and its run folder.
- * If it does not fail in the same way, it is reported as nondeterministic.
- */
-
-import { type Plan, type RunResult, scenarioToPlan } from 'seedraft/sim';
-import { withCalls, withFound } from '#simulator';
-import { commandLine, shownPath } from '#support/shell';
-import { planOptions, systemOf } from '../config/define.ts';
-import type { ActiveConfig } from '../config/load.ts';
-import type { RemotePrograms } from '../programs/remote.ts';
-import { recordFailure } from '../report/record-run.ts';
-import { drawFailure } from '../report/write.ts';
+import { commandLine } from '#support/shell';
+import type { BundledConfig } from '../config/locate.ts';
+import type { Saved } from '../errands/failures.ts';
 import type { Cause } from '../reporters/failure.ts';
-import { runWithStory } from '../reporters/recent-events.ts';
-import { testToKeep } from '../reporters/search.ts';
-import { writeRunFolder } from '../run-folder/write.ts';
-import { loadScenario } from '../scenarios.ts';
 import type { ScenarioSource } from './task.ts';
+import type { TaskThread } from './task-thread.ts';
+import type { Threads } from './threads.ts';
 import {
   byFinding,
   MAX_SAVED_FINDINGS,
@@ -48,7 +36,7 @@ export interface DetailedFailure {
 export function listFailure(
   source: ScenarioSource,
   unit: UnitResult,
-  { words }: ActiveConfig,
+  { words }: BundledConfig,
 ): DetailedFailure {
   const replay = commandLine('run', source.file, '--seed', unit.seed, ...words);
   return { unit, story: [], folder: null, replay, picture: null, note: null };
@@ -59,104 +47,86 @@ export function listFailure(
  */
 export const DETAILED_FAILURES = 10;
 
-interface Saved {
-  readonly plan: Plan;
-  readonly result: RunResult;
-  readonly story: readonly string[];
-  readonly folder: string;
-}
-
 /** Writes the run folders of one campaign, each of them once. No method throws. */
 export class FailureSaver {
   readonly #sourceOf: (unit: number) => ScenarioSource;
   readonly #out: string;
-  readonly #activeConfig: ActiveConfig;
+  readonly #config: BundledConfig;
+  readonly #threads: Threads;
   readonly #saved = new Map<number, Saved>();
-  /** A second thread for saving failed runs of programs, since the campaign occupies the first. */
-  readonly #spare: RemotePrograms | undefined;
+  #latest: Promise<unknown> = Promise.resolve();
 
-  constructor(sourceOf: (unit: number) => ScenarioSource, out: string, activeConfig: ActiveConfig) {
+  constructor(
+    sourceOf: (unit: number) => ScenarioSource,
+    out: string,
+    { bundle, words }: BundledConfig,
+    threads: Threads,
+  ) {
     this.#sourceOf = sourceOf;
     this.#out = out;
-    this.#activeConfig = activeConfig;
-    this.#spare = (activeConfig.bundle?.attachments as RemotePrograms | undefined)?.withOwnThread();
+    this.#config = { bundle, words };
+    this.#threads = threads;
   }
 
-  /** Saves a failure while the campaign goes on. Returns the command that replays it, or null. */
-  saveNow(unit: UnitResult): string | null {
-    try {
-      return canRunAgain(unit) ? this.#replayOf(this.#save(unit, this.#spare)) : null;
-    } catch {
+  /**
+   * Saves a failure in an idle thread while the campaign goes on. Returns the command that replays
+   * it, or null. Calls take turns, so that failures are printed in the order in which they came.
+   */
+  saveNow(unit: UnitResult, thread: TaskThread): Promise<string | null> {
+    const replay = this.#latest
+      .then(async () => (canRunAgain(unit) ? (await this.#save(unit, thread)).replay : null))
       // `detail` tries again, and reports the error.
-      return null;
-    }
-  }
-
-  async close(): Promise<void> {
-    await this.#spare?.close();
+      .catch(() => null);
+    this.#latest = replay;
+    return replay;
   }
 
   /**
    * Saves and explains the first failure of each finding. Then saves further failures, earliest
    * first, as long as `hasTime` allows.
    */
-  detail(units: readonly UnitResult[], hasTime: () => boolean): DetailedFailure[] {
+  async detail(units: readonly UnitResult[], hasTime: () => boolean): Promise<DetailedFailure[]> {
     const firsts = byFinding(units, (unit) => unit)
       .slice(0, MAX_SAVED_FINDINGS)
       .map(([first]) => first);
-    const detailed = new Map(firsts.map((unit) => [unit, this.#detailOf(unit, true)]));
+    const detailed = new Map<UnitResult, DetailedFailure>();
+    for (const unit of firsts) detailed.set(unit, await this.#detailOf(unit, true));
     for (const unit of units) {
       if (detailed.has(unit)) continue;
       if (detailed.size >= DETAILED_FAILURES || !hasTime()) break;
-      detailed.set(unit, this.#detailOf(unit, false));
+      detailed.set(unit, await this.#detailOf(unit, false));
     }
     return units.map((unit) => detailed.get(unit) ?? this.#list(unit));
   }
 
   #list(unit: UnitResult): DetailedFailure {
-    return listFailure(this.#sourceOf(unit.unit), unit, this.#activeConfig);
+    return listFailure(this.#sourceOf(unit.unit), unit, this.#config);
   }
 
-  #replayOf({ folder }: Saved): string {
-    return commandLine('replay', folder, ...this.#activeConfig.words);
-  }
-
-  #save(unit: UnitResult, programs?: RemotePrograms): Saved {
-    const known = this.#saved.get(unit.unit);
-    if (known !== undefined) return known;
-
-    const { config, bundle: own } = this.#activeConfig;
-    const source = this.#sourceOf(unit.unit);
-    const drawn = scenarioToPlan(loadScenario(source), unit.seed, planOptions(config));
-    const given = withCalls(drawn, unit);
-    const { result, story } = runWithStory(given, programs ?? systemOf(config));
-    const plan = withFound(given, result);
-    const bundle = programs ? { ...own!, attachments: programs } : own;
-    const folder = writeRunFolder(this.#out, { source: source.file, plan, result, bundle });
-    const saved = { plan, result, story, folder: shownPath(folder) };
+  async #save(unit: UnitResult, thread?: TaskThread): Promise<Saved> {
+    const failed = { ...this.#config, unit, source: this.#sourceOf(unit.unit), out: this.#out };
+    const saved = this.#saved.get(unit.unit) ?? (await this.#threads.ask('save', failed, thread));
     this.#saved.set(unit.unit, saved);
     return saved;
   }
 
-  #detailOf(unit: UnitResult, isFirst: boolean): DetailedFailure {
+  async #detailOf(unit: UnitResult, isFirst: boolean): Promise<DetailedFailure> {
     const plain = this.#list(unit);
     if (!canRunAgain(unit)) return plain;
 
     try {
-      const { config, bundle, words } = this.#activeConfig;
-      const saved = this.#save(unit);
-      const { plan, result, story, folder } = saved;
-      const [own, replay] = [systemOf(config), this.#replayOf(saved)];
-      const recording = isFirst ? recordFailure(plan, result, own) : undefined;
-      const runs = [{ name: 'raw', plan, replay, recording }] as const;
-      const picture = isFirst
-        ? drawFailure(folder, runs, result.events, own, words)
-        : commandLine('report', folder, ...words);
+      const saved = await this.#save(unit);
+      const { result, story, folder, replay } = saved;
+      const {
+        picture,
+        diagnosis: found,
+        test = null,
+      } = isFirst
+        ? await this.#threads.ask('explain', { ...this.#config, ...saved })
+        : { picture: commandLine('report', folder, ...this.#config.words) };
 
       const checked = checkReproduced(unit, result);
-      const found = recording?.header.diagnosis;
       const diagnosis = found && checked !== unit ? unrepeatable(found) : found;
-      const test = bundle && testToKeep(diagnosis, bundle.file);
       return { ...plain, unit: checked, story, folder, replay, picture, diagnosis, test };
     } catch (error) {
       // An error here must not hide the failure.
@@ -165,7 +135,7 @@ export class FailureSaver {
   }
 }
 
-/** A run that crashed or hung its worker would do the same to this process. */
+/** A run that crashed or hung its worker would do so again, with nothing to watch it. */
 const canRunAgain = ({ verdict }: UnitResult): boolean =>
   verdict !== 'error' && verdict !== 'unfinished';
 
@@ -176,7 +146,7 @@ function unrepeatable(cause: Cause): Cause {
   return { ...cause, details: [...cause.details, UNREPEATABLE] };
 }
 
-function checkReproduced(unit: UnitResult, again: RunResult): UnitResult {
+function checkReproduced(unit: UnitResult, again: Saved['result']): UnitResult {
   if (again.unrepeatable !== undefined) return withUnrepeatableServer(unit, again);
   if (unit.verdict === 'nondeterminism') return unit;
   if (again.hash === unit.hash && again.verdict === unit.verdict) return unit;

@@ -46,6 +46,18 @@ export interface OrderOptions {
   readonly estimateOf: (unit: number) => Estimate;
 }
 
+/** Lists the units that the opening and the closing sort, if the campaign goes on to `limit`. */
+export function sortedUnits(
+  { first, scenarios, workers }: Omit<OrderOptions, 'estimateOf'>,
+  limit: number,
+): number[] {
+  const range = (from: number, to: number): number[] =>
+    Array.from({ length: to - from }, (_, index) => from + index);
+  const opened = Math.min(limit, first + Math.max(OPENING_UNITS, scenarios));
+  const closing = workers > 1 ? Math.max(opened, limit - CLOSING_UNITS * workers) : limit;
+  return [...range(first, opened), ...range(closing, limit)];
+}
+
 export class UnitOrder {
   readonly #options: OrderOptions;
   /** Units before `#next` that have not been taken, in their order. */
@@ -62,6 +74,11 @@ export class UnitOrder {
   endOpening(): void {
     if (this.#isOpening) this.#waiting.sort((one, other) => one - other);
     this.#isOpening = false;
+  }
+
+  /** Counts the units below `limit` that have not been taken. */
+  countBelow(limit: number): number {
+    return this.#waiting.filter((unit) => unit < limit).length + Math.max(0, limit - this.#next);
   }
 
   /** Takes the next unit below `limit`, which must never rise. */

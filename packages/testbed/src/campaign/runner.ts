@@ -8,13 +8,14 @@ import {
   firstDivergence,
   type Plan,
   type PlanOptions,
+  planOptionsOf,
   type RunOptions,
   type RunResult,
   run,
   type Scenario,
   scenarioToPlan,
 } from 'seedraft/sim';
-import { NO_SUCCESS, searchPlan, withCalls } from '#simulator';
+import { NO_SUCCESS, notingSharedState, searchPlan, withCalls } from '#simulator';
 import type { CoverageMeter } from './coverage.ts';
 import { exercisedBy } from './exercised.ts';
 import type { CampaignTask, ParsedWork } from './task.ts';
@@ -150,6 +151,17 @@ export class UnitRunner {
   #scenarioOf(unit: number): Scenario {
     return this.#work.parsed[splitUnit(this.#work, unit).scenario]!;
   }
+}
+
+/** Returns the runner of a worker. `own` is the user's system, if there is one. */
+export function runnerOf(
+  work: ParsedWork,
+  own: RunOptions['own'],
+  meter: CoverageMeter | null = null,
+): UnitRunner {
+  const execute: Execute = (plan, options) =>
+    notingSharedState(own, (own) => run(plan, { ...options, own }));
+  return new UnitRunner(work, execute, planOptionsOf(own), meter);
 }
 
 function differenceOf(first: UnitResult, second: UnitResult, found: Divergence | null): string {

@@ -1,8 +1,9 @@
 /**
  * Decides which worker runs what, and when a campaign ends. It is pure: events go in, with the time
- * at which they occurred, and actions come out. campaign.ts drives it; README.md has the rules.
+ * at which they occurred, and actions come out. driver.ts drives it; README.md has the rules.
  */
 import type { Coverage } from './coverage.ts';
+import { workersRepaid } from './growth.ts';
 import { CampaignLedger, type CompleteSeed, type Totals } from './ledger.ts';
 import { type Estimate, UnitOrder } from './order.ts';
 import { type SeedRange, seedsIn } from './seeds.ts';
@@ -19,6 +20,8 @@ export interface SchedulerSettings {
   readonly seeds: SeedRange;
   readonly scenarios: number;
   readonly workers: number;
+  /** The time that a worker takes to start. If it is set, only those start that repay it. */
+  readonly startMilliseconds?: number;
   readonly forMilliseconds: number;
   readonly maxFailures: number;
   /** The number of failures that the caller runs again within the time limit, to save them. */
@@ -59,7 +62,9 @@ export type SchedulerEvent =
 
 export type SchedulerAction =
   | { readonly type: 'run'; readonly worker: number; readonly job: Job }
-  | { readonly type: 'broken' | 'first failure'; readonly result: UnitResult }
+  | { readonly type: 'broken'; readonly result: UnitResult }
+  /** It precedes the next job of its worker, which is therefore free to save the failure. */
+  | { readonly type: 'first failure'; readonly result: UnitResult; readonly worker: number }
   /** The final result of a unit: after its second run, if it has one. */
   | {
       readonly type: 'finished';
@@ -83,7 +88,7 @@ interface WorkerState {
 const OPENING_SHARE = 0.2;
 /** Each scenario runs twice for one seed in this many. */
 const TWICE_EVERY = 32;
-/** A failure is run again without a warm compiler, and with observers. */
+/** A failure is run again with observers, on a cold copy of the user's code. */
 const SAVING_FACTOR = 2;
 /** The first one is also recorded, explained and drawn, by code that has not run before. */
 const FIRST_SAVING_MILLISECONDS = 1_000;
@@ -100,7 +105,7 @@ export class Scheduler {
   readonly #settings: SchedulerSettings;
   readonly #first: number;
   readonly #order: UnitOrder;
-  readonly #workers: WorkerState[];
+  readonly #workers: WorkerState[] = [];
   /** The names of the findings whose first failure has been reported. */
   readonly #findings = new Set<string>();
 
@@ -122,11 +127,7 @@ export class Scheduler {
     this.#first = seeds.first * scenarios;
     this.#limit = (seeds.last + 1) * scenarios;
     this.#phase = settings.hasPrograms ? 'without faults' : 'running';
-    this.#workers = Array.from({ length: workers }, () => ({
-      job: null,
-      latest: null,
-      secondRuns: [],
-    }));
+    this.#addWorkers(settings.startMilliseconds === undefined ? workers : Math.min(workers, 1));
     this.ledger = new CampaignLedger(this.#first, scenarios);
 
     // Under a time limit, a unit that is put off would keep all later seeds from being counted.
@@ -172,7 +173,31 @@ export class Scheduler {
 
   // --- what runs next
 
+  #addWorkers(total: number): void {
+    while (this.#workers.length < total)
+      this.#workers.push({ job: null, latest: null, secondRuns: [] });
+  }
+
+  #grow(): void {
+    const { startMilliseconds: start, workers, forMilliseconds, maxFailures } = this.#settings;
+    if (start === undefined || this.workers >= workers) return;
+    const waiting = this.#order.countBelow(this.#limit);
+    const repaid = workersRepaid({
+      start,
+      elapsed: this.#elapsed,
+      timeLeft: forMilliseconds - this.#elapsed - this.#savingMilliseconds,
+      finished: this.ledger.totals.units,
+      failed: this.ledger.totals.failed,
+      maxFailures,
+      waiting,
+      waitingOfFirstSeed: this.#order.countBelow(this.#endOfSeed(this.#first)),
+    });
+    const busy = this.#workers.filter(({ job }) => job !== null).length;
+    this.#addWorkers(Math.min(workers, repaid, busy + waiting));
+  }
+
   #assignJobs(): void {
+    this.#grow();
     if (this.#isOpeningOver()) this.#order.endOpening();
     for (const [index, worker] of this.#workers.entries()) {
       if (worker.job !== null) continue;
@@ -231,7 +256,7 @@ export class Scheduler {
 
     worker.job = null;
     if (job.kind === 'without faults') this.#afterRunWithoutFaults(done.result);
-    else if (job.kind === 'second run') this.#afterSecondRun(done.result!, job.coverage);
+    else if (job.kind === 'second run') this.#afterSecondRun(worker, done.result!, job.coverage);
     else this.#afterFirstRun(worker, done.result!, done.milliseconds);
   }
 
@@ -250,23 +275,23 @@ export class Scheduler {
       if (failed === 0) this.#savingMilliseconds = FIRST_SAVING_MILLISECONDS;
       this.#savingMilliseconds += SAVING_FACTOR * milliseconds;
     }
-    if (isFailure(result)) this.#fail(result);
+    if (isFailure(result)) this.#fail(worker, result);
     if (this.#settings.endsWithSearch && isFailure(result) && isFoundBySearch(result))
       this.#limit = Math.min(this.#limit, this.#endOfSeed(result.unit));
     if (!this.#runsTwice(result)) this.#finish(result, coverage);
     else worker.secondRuns.push({ kind: 'second run', unit: result.unit, first: result, coverage });
   }
 
-  #afterSecondRun(result: UnitResult, coverage: Coverage | undefined): void {
-    if (isFailure(result)) this.#fail(result);
+  #afterSecondRun(worker: WorkerState, result: UnitResult, coverage: Coverage | undefined): void {
+    if (isFailure(result)) this.#fail(worker, result);
     this.#finish(result, coverage);
   }
 
-  #fail(result: UnitResult): void {
+  #fail(worker: WorkerState, result: UnitResult): void {
     const kind = kindOf(result);
     if (!this.#findings.has(kind) && this.#findings.size < MAX_SAVED_FINDINGS) {
       this.#findings.add(kind);
-      this.#actions.push({ type: 'first failure', result });
+      this.#actions.push({ type: 'first failure', result, worker: this.#workers.indexOf(worker) });
     }
     this.ledger.fail(result);
   }

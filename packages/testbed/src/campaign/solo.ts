@@ -3,8 +3,6 @@
  * without tables. It plays the operations of a few plans on one machine. Only a plan that fails so
  * is run in a cluster, so a finding is an ordinary run, which can be replayed, explained and
  * shrunk.
- *
- * It runs in the main thread, since a worker takes longer to start than the search.
  */
 import {
   type Plan,
@@ -28,7 +26,7 @@ import { seedOf } from './unit-numbers.ts';
 
 /**
  * In ms, for one plan alone and in a cluster. They take a twentieth of this, so the result does not
- * depend on the host. A machine that hangs is left to the workers, which can report it.
+ * depend on the host. A machine that hangs is left to the campaign, which can report it.
  */
 const LIMITS = { alone: 2_000, cluster: 10_000 };
 /** A failure may depend on what differs in a cluster, such as the ids of sessions. */

@@ -32,7 +32,8 @@ export interface ParsedWork extends CampaignWork {
 }
 
 export interface WorkerData {
-  readonly campaign: ParsedWork;
+  /** Whether the output of the process goes to a terminal. */
+  readonly isTTY: boolean;
   /** Whether results come with their coverage. */
   readonly measures: boolean;
   /** The worker keeps the name of its running handler here. */

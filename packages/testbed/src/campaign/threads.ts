@@ -1,82 +1,63 @@
-/** The two kinds of thread in which a campaign's tasks run. */
-
-import { type PlanOptions, run } from 'seedraft/sim';
-import { RunningHandler } from '../endless/running-handler.ts';
+/** The threads of one command. They begin before its campaign and outlast it, for its errands. */
+import type { Attachments } from '#support/bundle';
+import { UsageError } from '#support/exit-codes';
+import type { Errand, ErrandName, InputOf, OutputOf } from '../errands/errands.ts';
 import type { RemotePrograms } from '../programs/remote.ts';
-import { UnitRunner } from './runner.ts';
-import type { CampaignTask, ParsedWork, WorkerData } from './task.ts';
-import type { MeasuredResult } from './unit.ts';
+import { programsThread, simulatorThread, type TaskThread } from './task-thread.ts';
 
-/** Replaces its thread if that dies or is aborted. */
-export interface TaskThread {
-  readonly id: number | undefined;
-  /** The user's function that is running, or in which the thread has died. */
-  readonly running?: RunningHandler;
-  /** For programs: describes which hosts keep the run busy by exchanging messages. */
-  readonly exchange?: string | null;
-  /** Resolves once the thread has loaded its code. */
-  load(): Promise<unknown>;
-  /** Rejects if the thread dies, or the task is aborted. */
-  run(task: CampaignTask, signal: AbortSignal): Promise<MeasuredResult | null>;
-  close(): Promise<void>;
-}
+/** Loads the simulator into this thread. */
+export const loadErrands = (): Promise<typeof import('../errands/errands.ts')> =>
+  import('../errands/errands.ts');
 
-/** Runs worker.ts, in a pool of one. */
-export async function simulatorThread(data: Omit<WorkerData, 'running'>): Promise<TaskThread> {
-  const { Piscina } = await import('piscina');
-  const filename = new URL('./worker.js', import.meta.url).href;
-  const running = new RunningHandler();
-  const workerData = { ...data, running: running.memory };
-  const options = { filename, minThreads: 1, maxThreads: 1, workerData };
-  const pool = new Piscina<CampaignTask | null, MeasuredResult | null>(options);
-  return {
-    get id() {
-      return pool.threads[0]?.threadId;
-    },
-    running,
-    load: () => pool.run(null),
-    run: (task, signal) => pool.run(task, { signal }),
-    close() {
-      running.close();
-      return pool.destroy();
-    },
-  };
-}
+export class Threads {
+  readonly #measures: boolean;
+  readonly #threads: TaskThread[] = [];
+  readonly #replaced: TaskThread[] = [];
+  #programs: RemotePrograms | undefined;
 
-/**
- * Programs have a thread of their own. A worker in between would load the whole simulator only to
- * wait for it, so the plans are made here.
- */
-export function programsThread(
-  work: ParsedWork,
-  planned: PlanOptions,
-  own: RemotePrograms,
-): TaskThread {
-  const runner = new UnitRunner(work, (plan, options) => run(plan, { ...options, own }), planned);
-  const close = (): Promise<void> => own.close();
-  let isClosed = false;
-  return {
-    id: undefined,
-    get exchange() {
-      return own.exchange;
-    },
-    load: () => own.load(),
-    async run(task, signal) {
-      signal.addEventListener('abort', () => void close());
-      const steps = runner.stepsOf(task);
-      let step = steps.next();
-      while (!step.done) {
-        const [settled] = await Promise.allSettled([own.playLater(step.value)]);
-        signal.throwIfAborted();
-        if (isClosed) return null;
-        step =
-          settled.status === 'fulfilled' ? steps.next(settled.value) : steps.throw(settled.reason);
-      }
-      return step.value;
-    },
-    close() {
-      isClosed = true;
-      return close();
-    },
-  };
+  /** With `measures`, results come with their coverage. */
+  constructor(measures: boolean) {
+    this.#measures = measures;
+  }
+
+  /** From now on the threads are those of these programs. */
+  usePrograms(programs: Attachments): void {
+    this.#programs = programs as RemotePrograms;
+    this.#replaced.push(...this.#threads.splice(0));
+  }
+
+  /** Starts the thread if it is new. No index may be skipped. */
+  at(index: number): TaskThread {
+    this.#threads[index] ??= this.#start(index);
+    return this.#threads[index];
+  }
+
+  #start(index: number): TaskThread {
+    if (this.#programs === undefined || this.#measures) return simulatorThread(this.#measures);
+    // The thread that has set the servers up has already loaded its code.
+    return programsThread(index === 0 ? this.#programs : this.#programs.withOwnThread());
+  }
+
+  /**
+   * Runs an errand in a thread that is idle, or in this one if none is left or fit for it. During
+   * the campaign, the caller must name the thread.
+   */
+  async ask<Name extends ErrandName>(
+    name: Name,
+    input: InputOf<Name>,
+    thread: TaskThread | undefined = this.#threads.find(({ isClosed }) => !isClosed),
+  ): Promise<OutputOf<Name>> {
+    const errand: Errand = { name, input };
+    // Whatever has gone wrong there is reported if it recurs here.
+    const reply = await thread?.ask?.(errand).catch(() => null);
+    if (reply && 'usage' in reply) throw new UsageError(reply.usage);
+    if (reply) return reply.output as OutputOf<Name>;
+    const { runErrand } = await loadErrands();
+    return (await runErrand(errand, thread?.programs ?? this.#programs)) as OutputOf<Name>;
+  }
+
+  async close(): Promise<void> {
+    const open = [...this.#threads, ...this.#replaced].filter(({ isClosed }) => !isClosed);
+    await Promise.all(open.map((thread) => thread.close()));
+  }
 }

@@ -1,6 +1,6 @@
 /** Finds the scenario and the seed that the number of a unit stands for. */
 import { seedText } from './seeds.ts';
-import type { CampaignWork } from './task.ts';
+import type { CampaignWork, ScenarioSource } from './task.ts';
 
 /** Splits a unit number into its seed number and its scenario index. */
 export function splitUnit(work: CampaignWork, unit: number): { seed: number; scenario: number } {
@@ -11,3 +11,6 @@ export function splitUnit(work: CampaignWork, unit: number): { seed: number; sce
 /** Returns the default seed of a unit. A guide may choose another. */
 export const seedOf = (work: CampaignWork, unit: number): string =>
   seedText(work.root, splitUnit(work, unit).seed);
+
+export const sourceOf = (work: CampaignWork, unit: number): ScenarioSource =>
+  work.scenarios[splitUnit(work, unit).scenario]!;

@@ -121,7 +121,10 @@ export function notReproduced(
 }
 
 /** Names a real server that is not deterministic. A failure stays one: its run folder replays. */
-export function withUnrepeatableServer(unit: UnitResult, { unrepeatable }: RunResult): UnitResult {
+export function withUnrepeatableServer(
+  unit: UnitResult,
+  { unrepeatable }: Pick<RunResult, 'unrepeatable'>,
+): UnitResult {
   if (unrepeatable === undefined || unit.sentence?.endsWith(unrepeatable)) return unit;
   if (isFailure(unit) && unit.verdict !== 'nondeterminism') {
     return { ...unit, sentence: `${unit.sentence}. Besides, ${unrepeatable}` };

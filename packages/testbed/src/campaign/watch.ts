@@ -5,7 +5,7 @@
  */
 import { EndlessCall } from '../endless/endless-call.ts';
 import { probeWorker } from '../endless/workers.ts';
-import type { TaskThread } from './threads.ts';
+import type { TaskThread } from './task-thread.ts';
 
 /** Seconds after which a run is reported as slow: normally, and once the campaign is ending. */
 const SLOW_SECONDS = 60;

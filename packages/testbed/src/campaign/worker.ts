@@ -3,37 +3,51 @@
  * names makes tight loops many times slower. The work is in runner.ts.
  */
 import { workerData } from 'node:worker_threads';
+import { UsageError } from '#support/exit-codes';
 import { preload } from '#support/preload';
-import type { CampaignTask, WorkerData } from './task.ts';
+import type { Errand, Reply } from '../errands/errands.ts';
+import { globalState } from '../errands/global-state.ts';
+import type { UnitRunner } from './runner.ts';
+import type { CampaignTask, ParsedWork, WorkerData } from './task.ts';
 import type { MeasuredResult } from './unit.ts';
 
-const { campaign, measures, running } = workerData as WorkerData;
+const { measures, running, isTTY } = workerData as WorkerData;
+// This thread may format the report, and picocolors looks for a terminal when it is loaded.
+process.stdout.isTTY = isTTY;
 // The meter counts only in code that is loaded after it.
 const meter = measures ? new (await import('./coverage.ts')).CoverageMeter() : null;
 preload(new URL('./runner.js', import.meta.url));
-const { run } = await import('seedraft/sim');
-const { current, notingSharedState } = await import('#simulator');
-const { UnitRunner } = await import('./runner.ts');
+const { runnerOf } = await import('./runner.ts');
+(await import('../endless/probe.ts')).installProbe();
 
-async function loadSystem(bundle: NonNullable<typeof campaign.config>) {
-  (await import('../endless/probe.ts')).installProbe();
+const pristine = globalState();
+let runner: UnitRunner | undefined;
+
+async function loadSystem(bundle: NonNullable<ParsedWork['config']>) {
+  const { current } = await import('#simulator');
   (await import('../endless/published-handler.ts')).publishHandler(current, running);
-  const { systemOf, planOptions } = await import('../config/define.ts');
-  const config = await (await import('../config/load.ts')).runBundle(bundle);
-  return { own: systemOf(config), planned: planOptions(config) };
+  const { systemOf } = await import('../config/define.ts');
+  return systemOf(await (await import('../config/load.ts')).runBundle(bundle));
 }
 
-const { own, planned } = campaign.config ? await loadSystem(campaign.config) : {};
-const runner = new UnitRunner(
-  campaign,
-  (plan, options) => notingSharedState(own, (own) => run(plan, { ...options, own })),
-  planned,
-  meter,
-);
-// Do not credit the first run with the coverage of loading code.
-meter?.reset();
+export async function load(campaign: ParsedWork): Promise<void> {
+  runner = runnerOf(campaign, campaign.config && (await loadSystem(campaign.config)), meter);
+  // Do not credit the first run with the coverage of loading code.
+  meter?.reset();
+}
 
-/** Answers null with null, which shows that the code has been loaded. */
-export default function work(task: CampaignTask | null): MeasuredResult | null {
-  return task && runner.complete(runner.stepsOf(task));
+export default function work(task: CampaignTask): MeasuredResult | null {
+  return runner!.complete(runner!.stepsOf(task));
+}
+
+export async function answer(errand: Errand): Promise<Reply | null> {
+  if (globalState() !== pristine) return null;
+  preload(new URL('../errands/errands.js', import.meta.url));
+  const { runErrand } = await import('../errands/errands.ts');
+  try {
+    return { output: await runErrand(errand) };
+  } catch (error) {
+    if (error instanceof UsageError) return { usage: error.message };
+    throw error;
+  }
 }

@@ -5,7 +5,7 @@
 
 import { fileURLToPath } from 'node:url';
 import type { ProgramsConfig } from 'seedraft/programs';
-import { setTraps, type UserSystem } from 'seedraft/sim';
+import { type SimulatedPrograms, setTraps, type UserSystem } from 'seedraft/sim';
 import { HOSTS, type Host } from '#simulator';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
@@ -37,7 +37,10 @@ export async function findConfig(given: string | boolean | undefined): Promise<A
 }
 
 /** Runs and checks a bundled config, and completes the bundle of programs. Throws UsageError. */
-export async function activate({ bundle: own, words }: BundledConfig): Promise<ActiveConfig> {
+export async function activate(
+  { bundle: own, words }: BundledConfig,
+  mayHavePrograms = true,
+): Promise<ActiveConfig> {
   if (own === null) return { ...NO_CONFIG, words };
   const reads: Read[] = [];
   const config = await runBundle(own, '', HOSTS[0], reads);
@@ -45,8 +48,16 @@ export async function activate({ bundle: own, words }: BundledConfig): Promise<A
     'machine' in config ? await hostWarnings(config, own, reads) : ruleWarnings(config);
   loadWarnings.set(config, warnings);
   if (!('programs' in config)) return { config, bundle: own, words };
+  if (!mayHavePrograms) throw new Error('programs cannot be passed on to another thread');
   const { withPrograms } = await import('../programs/bundle.ts');
   return { config, bundle: await withPrograms(own, config, own.file), words };
+}
+
+/** Runs a config that `activate` has already checked, perhaps in another thread. */
+export async function reload({ bundle, words }: BundledConfig): Promise<ActiveConfig> {
+  const config = bundle && (await runBundle(bundle));
+  const system = bundle?.attachments as SimulatedPrograms | undefined;
+  return { config: system ? ({ ...config, system } as Config) : config, bundle, words };
 }
 
 /**

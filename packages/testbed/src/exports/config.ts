@@ -16,6 +16,7 @@ export {
   findConfig,
   loadConfig,
   NO_CONFIG,
+  reload,
   runBundle,
   warningsOf,
 } from '../config/load.ts';
@@ -23,4 +24,4 @@ export { CONFIG_FILE, findDefaultConfig, subjectOf } from '../config/locate.ts';
 export { simulate } from '../config/simulate.ts';
 export type { DefinitionConfig } from '../machine/config.ts';
 export { type FileProblem, parseScenario, type ScenarioFile } from '../scenario-file.ts';
-export { findScenarios, loadScenario, prefersSwarm, RACES } from '../scenarios.ts';
+export { findScenarios, loadScenario, RACES } from '../scenarios.ts';

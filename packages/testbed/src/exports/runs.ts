@@ -9,13 +9,12 @@ export {
   readRunFolder,
 } from '../run-folder/read.ts';
 export { CONFIG_FILE, RECORD_FILE } from '../run-folder/record.ts';
+export { assertWritable, unwritable } from '../run-folder/writable.ts';
 export {
-  assertWritable,
   createFolder,
   type KeptRun,
   runFolderName,
   SHRUNK,
-  unwritable,
   writeRunFolder,
   writeShrunkFolder,
 } from '../run-folder/write.ts';

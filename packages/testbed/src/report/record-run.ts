@@ -49,11 +49,19 @@ export function recordFailure(
   failed: RunResult,
   own: RunOptions['own'],
 ): Recording | undefined {
-  const { rule } = failed;
+  return recordPlan(withFound(plan, failed), failed.rule, own);
+}
+
+/** Like `recordFailure`, for a plan that already holds what its search has found. */
+export function recordPlan(
+  plan: Plan,
+  rule: string | null,
+  own: RunOptions['own'],
+): Recording | undefined {
   // A whole search for races is long, and its result has its findings.
   if (rule === null || plan.races === 'all') return undefined;
   try {
-    const { result, recording } = record(withFound(plan, failed), { own });
+    const { result, recording } = record(plan, { own });
     return result.rule === rule ? recording : undefined;
   } catch {
     // `explain` shows the error.

@@ -2,8 +2,11 @@
 import pc from 'picocolors';
 import { NO_SUCCESS } from '#simulator/results';
 import { sanitizeBlock } from '#support/escape';
+import { commandLine } from '#support/shell';
 import type { CampaignProgress } from '../campaign/campaign.ts';
+import type { CampaignWork } from '../campaign/task.ts';
 import type { UnitResult } from '../campaign/unit.ts';
+import { sourceOf } from '../campaign/unit-numbers.ts';
 import { caveatLines, outcomeLines } from './outcomes.ts';
 
 /**
@@ -32,4 +35,12 @@ export function brokenText({ rule, sentence, outcomes = [], warnings = [] }: Uni
   return [`${heading} ${what}`, ...outcomeLines(failing, false), ...caveatLines({ warnings })].join(
     '\n',
   );
+}
+
+/** Returns the command that repeats a run. */
+export function runCommand(
+  work: CampaignWork & { readonly words: readonly string[] },
+  { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>,
+): string {
+  return commandLine('run', sourceOf(work, unit).file, '--seed', seed, ...work.words);
 }

@@ -1,15 +1,6 @@
 /** Writes run folders. Each one is new, and is complete only when run.json exists. */
 
-import {
-  accessSync,
-  constants,
-  existsSync,
-  mkdirSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { printHistory } from 'seedraft/check';
 import { isUsersSystem, type Plan, type RunResult } from 'seedraft/sim';
@@ -52,28 +43,6 @@ export interface KeptRun {
 /** Returns a name like `scenario-seed-17`, with only characters that are safe in file names. */
 export function runFolderName(scenario: string, seed: string): string {
   return `${safeName(scenario)}-seed-${safeName(seed)}`;
-}
-
-/**
- * Checks before a long campaign whether folders can be created below `--out`. Creates nothing.
- * Throws UsageError.
- */
-export function assertWritable(parent: string): void {
-  const problem = unwritable(parent);
-  if (problem !== null) throw new UsageError(`--out ${parent}: ${problem}.`);
-}
-
-/** Explains why no folder can be created below `parent`, which need not exist. Null if one can. */
-export function unwritable(parent: string): string | null {
-  let nearest = path.resolve(parent);
-  while (!existsSync(nearest) && nearest !== path.dirname(nearest)) nearest = path.dirname(nearest);
-  if (!statSync(nearest).isDirectory()) return `${nearest} is not a folder`;
-  try {
-    accessSync(nearest, constants.W_OK | constants.X_OK);
-    return null;
-  } catch (error) {
-    return `${nearest} ${writeProblem(error)}`;
-  }
 }
 
 /**

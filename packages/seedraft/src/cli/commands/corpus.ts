@@ -17,12 +17,14 @@ import {
   type Merged,
   merge,
   missingFrom,
+  type PublishFlags,
   parseLine,
+  publicationOf,
   type SeedsLine,
 } from '#testbed/exports/fuzzing';
 import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
-import { type PublishFlags, prepareJunit, publish } from '../shared/publish.ts';
+import { prepareJunit, publish } from '../shared/publish.ts';
 import { addUntestedFlag, addVerboseFlag, type UntestedFlag } from '../shared/scenario-flags.ts';
 
 interface MergeFlags extends PublishFlags, UntestedFlag {
@@ -66,10 +68,8 @@ async function mergeFiles(files: readonly string[], flags: MergeFlags): Promise<
   if (!merging.ok) throw new UsageError(merging.message);
   prepareJunit(flags);
   if (flags.results !== undefined) writeMerged(flags.results, merging.merged);
-  return await publish(
-    reportOf(merging.merged, expected, await configArgsOf(merging.merged), flags),
-    flags,
-  );
+  const report = reportOf(merging.merged, expected, await configArgsOf(merging.merged), flags);
+  return publish(await publicationOf(report, flags));
 }
 
 /** Returns the arguments that select the campaign's config on this machine. */

@@ -6,7 +6,7 @@ import { withFound } from '#simulator';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';
-import { type ActiveConfig, systemOf } from '#testbed/exports/config';
+import { type ActiveConfig, reload, systemOf } from '#testbed/exports/config';
 import {
   drawFailure,
   importPath,
@@ -135,9 +135,10 @@ function assertSavable({ folder }: SelectedRun, flags: ShrinkFlags): void {
  */
 export async function shrinkFolder(
   folder: string,
-  activeConfig: ActiveConfig,
+  bundled: Omit<ActiveConfig, 'config'>,
   { json = false, verbose = false }: ScenarioFlags,
 ): Promise<string | null> {
+  const activeConfig = await reload(bundled);
   const { plan } = readRunFolder(folder, activeConfig.bundle);
   const result = run(plan, { own: systemOf(activeConfig.config) });
   const budget = budgetOf({ runs: DEFAULT_RUNS, for: DEFAULT_TIME });

@@ -1,19 +1,19 @@
 /** Parses values of flags. Errors name the flag and the expected values. */
 
+import { availableParallelism } from 'node:os';
 import { UsageError } from '#support/exit-codes';
 import { wholeNumber } from '#support/whole-number';
 import {
-  defaultWorkers,
   formatSeeds,
   HIGHEST_SEED,
   parseSeeds,
   type SeedRange,
   seedsIn,
   shardOf,
-} from '#testbed/exports/campaigns';
+} from '#testbed/exports/driving';
 
 export function parseWorkers(text: string | undefined): number {
-  return text === undefined ? defaultWorkers() : wholeNumber('--workers', text, 1, 256);
+  return text === undefined ? availableParallelism() : wholeNumber('--workers', text, 1, 256);
 }
 
 function parseShard(text: string): { index: number; count: number } {

@@ -1,11 +1,7 @@
 /** `--learn` and `--steer` of `fuzz`. */
 import path from 'node:path';
-import type { PlanOptions } from 'seedraft/sim';
 import { UsageError } from '#support/exit-codes';
-import type { CampaignWork } from '#testbed/exports/campaigns';
-import { Learning, Steering } from '#testbed/exports/fuzzing';
 import type { CliCommand } from '../command.ts';
-import { warn } from '../output.ts';
 
 export interface SteeringFlags {
   readonly learn?: string;
@@ -41,23 +37,4 @@ export function assertNoConflicts(flags: SteeringFlags): void {
     if (path.resolve(flags[flag] ?? '') !== path.resolve(file)) continue;
     throw new UsageError(`--${flag} ${file} would destroy the learned seeds. Name another file.`);
   }
-}
-
-/** Returns what chooses the seeds, or null without --learn and --steer. Throws UsageError. */
-export function guideOf(
-  { learn, steer }: SteeringFlags,
-  work: CampaignWork,
-  options: PlanOptions,
-): Learning | Steering | null {
-  if (learn !== undefined) return new Learning(learn, work, options);
-  if (steer === undefined) return null;
-  const steering = new Steering(steer, work, options);
-  const unknown = work.scenarios.filter((_, index) => steering.learned[index]!.length === 0);
-  if (unknown.length > 0) {
-    const more = unknown.length > 1 ? ` and ${unknown.length - 1} more` : '';
-    warn(
-      `--steer ${steer} has no seeds for ${unknown[0]!.file}${more}. To add them, use --learn in place of --steer.`,
-    );
-  }
-  return steering;
 }

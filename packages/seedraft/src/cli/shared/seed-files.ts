@@ -1,0 +1,48 @@
+/** Opens the files of `--learn`, `--steer` and `--results`, which needs the simulator. */
+import type { PlanOptions } from 'seedraft/sim';
+import type { CampaignWork } from '#testbed/exports/campaigns';
+import { planOptions, reload } from '#testbed/exports/config';
+import type { FuzzRequest } from '#testbed/exports/driving';
+import { CorpusRecorder, campaignLine, Learning, Steering } from '#testbed/exports/fuzzing';
+import { warn } from '../output.ts';
+import type { SteeringFlags } from './steering-flags.ts';
+
+export interface SeedFiles {
+  readonly guide?: Learning | Steering;
+  readonly learning?: Learning;
+  readonly recorder?: CorpusRecorder;
+}
+
+/** Throws UsageError. */
+export async function openSeedFiles(
+  request: FuzzRequest,
+  flags: SteeringFlags,
+): Promise<SeedFiles> {
+  const { scenarios, root, warnings } = request;
+  const active = await reload(request);
+  const guide = guideOf(flags, request, planOptions(active.config));
+  if (guide instanceof Learning) return { guide, learning: guide };
+  const steered = guide ? { guide } : {};
+  if (flags.results === undefined) return steered;
+  const campaign = campaignLine(scenarios, root, active, guide?.learned ?? []);
+  return { ...steered, recorder: new CorpusRecorder(flags.results, campaign, warnings) };
+}
+
+/** Returns what chooses the seeds, or null without --learn and --steer. Throws UsageError. */
+function guideOf(
+  { learn, steer }: SteeringFlags,
+  work: CampaignWork,
+  options: PlanOptions,
+): Learning | Steering | null {
+  if (learn !== undefined) return new Learning(learn, work, options);
+  if (steer === undefined) return null;
+  const steering = new Steering(steer, work, options);
+  const unknown = work.scenarios.filter((_, index) => steering.learned[index]!.length === 0);
+  if (unknown.length > 0) {
+    const more = unknown.length > 1 ? ` and ${unknown.length - 1} more` : '';
+    warn(
+      `--steer ${steer} has no seeds for ${unknown[0]!.file}${more}. To add them, use --learn in place of --steer.`,
+    );
+  }
+  return steering;
+}

@@ -1,0 +1,133 @@
+/** Has the clock of a campaign, and carries out on its threads what scheduler.ts decides. */
+import type { CampaignOptions, CampaignResult } from './campaign.ts';
+import { CampaignWorker } from './campaign-worker.ts';
+import type { Outline } from './outline.ts';
+import { type Job, Scheduler, type SchedulerAction, type SchedulerEvent } from './scheduler.ts';
+import type { CampaignTask, ParsedWork } from './task.ts';
+import type { Threads } from './threads.ts';
+import { seedOf } from './unit-numbers.ts';
+import { UnitWatch } from './watch.ts';
+
+const TICK_MILLISECONDS = 50;
+
+export class Driver {
+  readonly #began = performance.now();
+  readonly #options: CampaignOptions;
+  readonly #work: ParsedWork;
+  readonly #scheduler: Scheduler;
+  readonly #watch: UnitWatch;
+  readonly #threads: Threads;
+  readonly #workers: CampaignWorker[] = [];
+  /** They settle the wait of `run`. */
+  #stop = (): void => {};
+  #fail = (_error: unknown): void => {};
+
+  constructor(options: CampaignOptions, outline: Outline, threads: Threads) {
+    const { scenarios, guide, maxFailures = Infinity, savedFailures = 0 } = options;
+    const { work, hasSearch, hasPrograms, hasHandlers, estimates } = outline;
+    this.#options = options;
+    this.#work = work;
+    this.#scheduler = new Scheduler({
+      ...options,
+      scenarios: scenarios.length,
+      maxFailures,
+      savedFailures,
+      keepsOrder: guide !== undefined || hasSearch,
+      hasPrograms,
+      estimateOf: (unit) => estimates.get(unit) ?? { cost: 0, classes: 0 },
+    });
+    this.#watch = new UnitWatch({
+      ...options,
+      hasHandlers,
+      isOver: () => this.#scheduler.isOutOfTime,
+    });
+    this.#threads = threads;
+  }
+
+  /** The threads that are idle at the end stay open. */
+  async run(): Promise<CampaignResult> {
+    const { signal, seeds, scenarios } = this.#options;
+    const tick = (): void => this.#send({ type: 'tick', seemsToHang: this.#watch.hasSuspect });
+    const interrupt = (): void => this.#send({ type: 'interrupt' });
+    let clock: NodeJS.Timeout | undefined;
+    try {
+      clock = setInterval(tick, TICK_MILLISECONDS);
+      await new Promise<void>((resolve, reject) => {
+        [this.#stop, this.#fail] = [resolve, reject];
+        signal.addEventListener('abort', interrupt);
+        if (signal.aborted) interrupt();
+        tick();
+      });
+    } finally {
+      signal.removeEventListener('abort', interrupt);
+      clearInterval(clock);
+      this.#watch.close();
+      await Promise.all(this.#workers.map((worker) => worker.close()));
+    }
+
+    const { ledger, withoutFaults, workers } = this.#scheduler;
+    return {
+      tally: ledger.tally,
+      seeds: { first: seeds.first, last: ledger.counted / scenarios.length - 1 },
+      beyond: ledger.beyond,
+      ...(withoutFaults && { withoutFaults }),
+      interrupted: signal.aborted,
+      wallSeconds: this.#elapsed() / 1000,
+      workers,
+    };
+  }
+
+  #elapsed(): number {
+    return performance.now() - this.#began;
+  }
+
+  #send(event: SchedulerEvent): void {
+    const actions = this.#scheduler.step(event, this.#elapsed());
+    for (let index = this.#workers.length; index < this.#scheduler.workers; index += 1)
+      this.#workers.push(new CampaignWorker(this.#threads.at(index), this.#work, this.#watch));
+    for (const action of actions) this.#perform(action);
+  }
+
+  #perform(action: SchedulerAction): void {
+    const { guide, onBroken, onFirstFailure, onProgress, onSeed } = this.#options;
+    switch (action.type) {
+      case 'run':
+        this.#runJob(action.worker, action.job).catch(this.#fail);
+        break;
+      case 'broken':
+        onBroken?.(action.result);
+        break;
+      case 'first failure':
+        this.#workers[action.worker]!.lend((thread) =>
+          onFirstFailure?.(action.result, thread),
+        ).catch(this.#fail);
+        break;
+      case 'finished':
+        guide?.take?.(action.result, action.coverage);
+        break;
+      case 'seed':
+        onSeed?.(action.seed, action.results);
+        break;
+      case 'progress':
+        onProgress({ ...action.totals, wallSeconds: this.#elapsed() / 1000 });
+        break;
+      case 'stop':
+        this.#stop();
+    }
+  }
+
+  async #runJob(index: number, job: Job): Promise<void> {
+    const worker = this.#workers[index]!;
+    const result = await worker.run(this.#taskOf(job));
+    if (worker.isClosed) return;
+    this.#send({ type: 'done', worker: index, result, milliseconds: worker.milliseconds });
+  }
+
+  #taskOf(job: Job): CampaignTask {
+    const { unit } = job;
+    if (job.kind === 'second run') return { unit, seed: job.first.seed, first: job.first };
+    const seed = seedOf(this.#work, unit);
+    if (job.kind === 'without faults') return { unit, seed, isWithoutFaults: true };
+    return { unit, seed: this.#options.guide?.seedOf(unit) ?? seed };
+  }
+}

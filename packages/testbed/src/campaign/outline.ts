@@ -1,0 +1,59 @@
+/** Works out beforehand all that the driver of a campaign would need the simulator for. */
+import { scenarioToPlan } from 'seedraft/sim';
+import { hasSearch } from '#simulator';
+import { planOptions } from '../config/define.ts';
+import { runBundle } from '../config/load.ts';
+import { loadScenario } from '../scenarios.ts';
+import type { CampaignOptions } from './campaign.ts';
+import { type Estimate, estimateOf, sortedUnits } from './order.ts';
+import type { ParsedWork } from './task.ts';
+import { seedOf, splitUnit } from './unit-numbers.ts';
+
+export interface Outline {
+  readonly work: ParsedWork;
+  readonly hasSearch: boolean;
+  readonly hasPrograms: boolean;
+  readonly hasHandlers: boolean;
+  /** The keys are the units whose order is open. */
+  readonly estimates: ReadonlyMap<number, Estimate>;
+}
+
+export async function outlineOf(
+  options: Pick<
+    CampaignOptions,
+    'scenarios' | 'root' | 'config' | 'seeds' | 'workers' | 'forMilliseconds'
+  >,
+): Promise<Outline> {
+  const { scenarios, root, config: bundle, seeds, forMilliseconds } = options;
+  const config = bundle && (await runBundle(bundle));
+  const planned = planOptions(config);
+  const parsed = scenarios.map(loadScenario);
+  const work = {
+    scenarios,
+    parsed,
+    root,
+    known: config?.known,
+    ...(bundle && { config: { file: bundle.file, module: bundle.module } }),
+  };
+  const searches = parsed.some((one) => hasSearch(one, planned));
+
+  const { length } = scenarios;
+  const workers = forMilliseconds === Infinity ? options.workers : 1;
+  const order = { first: seeds.first * length, scenarios: length, workers };
+  const estimates = new Map<number, Estimate>();
+  for (const unit of searches ? [] : sortedUnits(order, (seeds.last + 1) * length)) {
+    const scenario = parsed[splitUnit(work, unit).scenario]!;
+    try {
+      estimates.set(unit, estimateOf(scenarioToPlan(scenario, seedOf(work, unit), planned)));
+    } catch {
+      // Its worker will report this.
+    }
+  }
+  return {
+    work,
+    hasSearch: searches,
+    hasPrograms: planned.programs !== undefined,
+    hasHandlers: planned.own === true || planned.protocol !== undefined,
+    estimates,
+  };
+}

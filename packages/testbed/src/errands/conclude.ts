@@ -1,0 +1,75 @@
+/** Judges a campaign of `fuzz` that has ended, and formats its report. */
+import { isMainThread } from 'node:worker_threads';
+import { vacuityGaps } from 'seedraft/sim';
+import { EXIT } from '#support/exit-codes';
+import type { CampaignResult } from '../campaign/campaign.ts';
+import type { DetailedFailure } from '../campaign/failure-detail.ts';
+import { formatSeeds, type SeedRange } from '../campaign/seeds.ts';
+import { CampaignTally, type TallyRecord } from '../campaign/tally.ts';
+import type { UnitResult } from '../campaign/unit.ts';
+import { checkVacuity } from '../campaign/vacuity.ts';
+import { campaignVerdict } from '../campaign/verdict.ts';
+import { runCommand } from '../reporters/campaign-progress.ts';
+import type { CampaignReport } from '../reporters/campaign-report.ts';
+import { type Publication, type PublishFlags, publicationOf } from '../reporters/publication.ts';
+import type { Survey } from './survey.ts';
+
+export interface FuzzRequest extends Survey {
+  readonly root: string;
+  readonly seeds: SeedRange;
+  readonly isOpenEnded: boolean;
+  readonly flags: PublishFlags &
+    Pick<CampaignReport, 'learn' | 'steer'> & { readonly failOnUntested?: boolean };
+}
+
+interface Ended {
+  readonly request: FuzzRequest;
+  readonly result: Omit<CampaignResult, 'tally'> & { readonly tally: TallyRecord };
+  readonly failures: readonly DetailedFailure[];
+  /** The run to offer for a replay if the campaign has passed. */
+  readonly example: UnitResult | undefined;
+  /** The width of the terminal, which a worker cannot see. */
+  readonly columns: number;
+}
+
+export function conclude(ended: Ended): Promise<Publication> {
+  if (!isMainThread) process.stdout.columns = ended.columns;
+  return publicationOf(reportOf(ended), ended.request.flags);
+}
+
+function reportOf({ request, result: sent, failures, example }: Ended): CampaignReport {
+  const { scenarios, randomScenarios, expected, flags, root, seeds, isOpenEnded } = request;
+  const tally = new CampaignTally();
+  tally.add(sent.tally);
+  tally.warn(request.warnings);
+  const result = { ...sent, tally };
+
+  const vacuity = checkVacuity(randomScenarios, scenarios.length, tally, expected);
+  const units = failures.map(({ unit }) => unit);
+  const verdict = campaignVerdict(result, units, vacuity, flags.failOnUntested);
+  const overview = isOpenEnded &&
+    verdict.exit === EXIT.pass &&
+    example && {
+      replay: runCommand(request, example),
+      gaps: randomScenarios > 0 ? vacuityGaps(tally, expected) : [],
+    };
+
+  const rest = { first: result.seeds.last + 1, last: seeds.last };
+  return {
+    result,
+    failures,
+    ...(request.bundle && { known: request.known }),
+    vacuity,
+    verdict,
+    scenarios: scenarios.length,
+    root,
+    ...(flags.learn !== undefined && { learn: flags.learn }),
+    ...(flags.steer !== undefined && { steer: flags.steer }),
+    seeds: formatSeeds(result.seeds),
+    // Without --seeds no range was requested, so none is missing.
+    missing: isOpenEnded ? null : formatSeeds(rest),
+    isOpenEnded,
+    ...(overview && { overview }),
+    lineOf: (run) => runCommand(request, run),
+  };
+}

@@ -1,0 +1,79 @@
+/** Runs a failure again, for its run folder, its diagnosis and its page. */
+import {
+  type Plan,
+  planOptionsOf,
+  type RunOptions,
+  type RunResult,
+  scenarioToPlan,
+} from 'seedraft/sim';
+import { withCalls, withFound } from '#simulator';
+import { commandLine, shownPath } from '#support/shell';
+import type { DetailedFailure } from '../campaign/failure-detail.ts';
+import type { ScenarioSource } from '../campaign/task.ts';
+import type { UnitResult } from '../campaign/unit.ts';
+import { systemOf } from '../config/define.ts';
+import { runBundle } from '../config/load.ts';
+import type { BundledConfig } from '../config/locate.ts';
+import type { RemotePrograms } from '../programs/remote.ts';
+import { recordPlan } from '../report/record-run.ts';
+import { drawFailure } from '../report/write.ts';
+import { runWithStory } from '../reporters/recent-events.ts';
+import { testToKeep } from '../reporters/search.ts';
+import { writeRunFolder } from '../run-folder/write.ts';
+import { loadScenario } from '../scenarios.ts';
+
+export interface Saved {
+  readonly plan: Plan;
+  readonly result: Pick<RunResult, 'verdict' | 'rule' | 'hash' | 'events' | 'unrepeatable'>;
+  readonly story: readonly string[];
+  readonly folder: string;
+  readonly replay: string;
+}
+
+interface Failed extends BundledConfig {
+  readonly unit: UnitResult;
+  readonly source: ScenarioSource;
+  readonly out: string;
+}
+
+/**
+ * The campaign's runs have not touched this evaluation of the config, so a failure that needs them
+ * does not recur. Programs need none, since each of their runs evaluates them anew.
+ */
+async function untouchedSystem(bundle: BundledConfig['bundle']): Promise<RunOptions['own']> {
+  return systemOf(bundle && (await runBundle(bundle, 'failures')));
+}
+
+/** Throws UsageError if the folder cannot be written. */
+export async function save(failed: Failed, programs?: RemotePrograms): Promise<Saved> {
+  const { unit, source, out, words } = failed;
+  const own = programs ?? (await untouchedSystem(failed.bundle));
+  const drawn = scenarioToPlan(loadScenario(source), unit.seed, planOptionsOf(own));
+  const given = withCalls(drawn, unit);
+  const { result, story } = runWithStory(given, own);
+  const plan = withFound(given, result);
+  const bundle = programs ? { ...failed.bundle!, attachments: programs } : failed.bundle;
+  const folder = shownPath(writeRunFolder(out, { source: source.file, plan, result, bundle }));
+
+  const { verdict, rule, hash, events, unrepeatable } = result;
+  return {
+    plan,
+    result: { verdict, rule, hash, events, ...(unrepeatable && { unrepeatable }) },
+    story,
+    folder,
+    replay: commandLine('replay', folder, ...words),
+  };
+}
+
+/** Diagnoses a saved failure, and draws its page. */
+export async function explain(
+  { plan, result, folder, replay, bundle, words }: Saved & BundledConfig,
+  programs?: RemotePrograms,
+): Promise<Pick<DetailedFailure, 'picture' | 'diagnosis' | 'test'>> {
+  const own = programs ?? (await untouchedSystem(bundle));
+  const recording = recordPlan(plan, result.rule, own);
+  const runs = [{ name: 'raw', plan, replay, recording }] as const;
+  const picture = drawFailure(folder, runs, result.events, own, words);
+  const diagnosis = recording?.header.diagnosis;
+  return { picture, diagnosis, test: bundle && testToKeep(diagnosis, bundle.file) };
+}

@@ -1,0 +1,30 @@
+/** Runs the search of campaign/solo.ts, if the config has a machine that needs it. */
+import type { UserSystem } from 'seedraft/sim';
+import type { CampaignOptions, CampaignResult } from '../campaign/campaign.ts';
+import { searchWithoutCluster } from '../campaign/solo.ts';
+import type { UnitResult } from '../campaign/unit.ts';
+import { planOptions, systemOf } from '../config/define.ts';
+import { runBundle } from '../config/load.ts';
+
+export interface Searched {
+  /** It is null if the search has found nothing. */
+  readonly ended: Omit<CampaignResult, 'tally'> | null;
+  /** The runs that have ended at a known finding. */
+  readonly known: readonly UnitResult[];
+}
+
+export async function searchAlone(
+  options: Pick<CampaignOptions, 'scenarios' | 'root' | 'seeds' | 'config'>,
+): Promise<Searched> {
+  const known: UnitResult[] = [];
+  const config = options.config && (await runBundle(options.config));
+  // With tables, each seed has a search of its own.
+  if (!config || !('machine' in config) || planOptions(config).hasTables)
+    return { ended: null, known };
+
+  // A run folder replays only if no earlier run has changed the variables of the module.
+  const load = async () => systemOf(await runBundle(options.config!, 'solo')) as UserSystem;
+  const onKnown = (result: UnitResult): void => void known.push(result);
+  const ended = await searchWithoutCluster({ ...options, known: config.known, onKnown }, load);
+  return { ended, known };
+}

@@ -1,0 +1,41 @@
+/** Loads the config and the scenarios of `fuzz`, and tells what the command must know of them. */
+import { isMainThread } from 'node:worker_threads';
+import type { Expected, KnownFinding } from 'seedraft/sim';
+import { isFullyRandom } from '#simulator';
+import type { ScenarioSource } from '../campaign/task.ts';
+import { expectedFrom } from '../campaign/vacuity.ts';
+import { systemOf } from '../config/define.ts';
+import { activate, warningsOf } from '../config/load.ts';
+import type { BundledConfig } from '../config/locate.ts';
+import { findScenarios, loadScenario, prefersSwarm } from '../scenarios.ts';
+
+export interface Survey extends BundledConfig {
+  readonly scenarios: readonly ScenarioSource[];
+  /** The number of scenarios that leave everything to the seed. */
+  readonly randomScenarios: number;
+  readonly expected: Expected;
+  readonly known: readonly KnownFinding[];
+  readonly warnings: readonly string[];
+  readonly suggestsMachine: boolean;
+}
+
+/** Throws UsageError. */
+export async function survey({
+  names,
+  ...bundled
+}: BundledConfig & { readonly names: readonly string[] }): Promise<Survey> {
+  const active = await activate(bundled, isMainThread);
+  const { config, bundle, words } = active;
+  bundle?.attachments?.prepareServers();
+  const scenarios = findScenarios(names, active);
+  return {
+    bundle,
+    words,
+    scenarios,
+    randomScenarios: scenarios.map(loadScenario).filter(isFullyRandom).length,
+    expected: expectedFrom(systemOf(config)),
+    known: config?.known ?? [],
+    warnings: warningsOf(config),
+    suggestsMachine: names.length === 0 && prefersSwarm(config),
+  };
+}
