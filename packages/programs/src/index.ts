@@ -1,4 +1,5 @@
 export { bundleProgram } from './loader/bundle.ts';
+export { cachedBundle } from './loader/cached-bundle.ts';
 export { withAddonsSummarized } from './loader/packages.ts';
 export { realPathOf } from './loader/paths.ts';
 export { Program, type ProjectProgram } from './loader/program.ts';

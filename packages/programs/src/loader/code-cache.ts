@@ -6,7 +6,9 @@ import { createHash, randomUUID } from 'node:crypto';
 import {
   lstatSync,
   mkdirSync,
+  readdirSync,
   readFileSync,
+  realpathSync,
   renameSync,
   rmSync,
   type Stats,
@@ -24,8 +26,11 @@ import { cacheFolder, PARTIAL, prune } from './cache-folder.ts';
 
 const MAX_BYTES = 256 * 1024 ** 2;
 const DIGEST_BYTES = 32;
+const MISSING = 'missing';
 /** The files of this folder that make the code. */
 const MAKERS = [
+  'bundle',
+  'cached-bundle',
   'code-cache',
   'compiler',
   'decorators',
@@ -40,6 +45,8 @@ export interface Made<T> {
   readonly code: T;
   /** Real files that the code was made from, and whose contents its key does not hold. */
   readonly files?: readonly string[];
+  /** Paths at which the making has found nothing. */
+  readonly missing?: readonly string[];
 }
 
 interface Entry<T> {
@@ -51,7 +58,15 @@ function digestOf(...parts: readonly (string | Uint8Array)[]): Buffer {
   return parts.reduce((hash, part) => hash.update(part), createHash('sha256')).digest();
 }
 
-const digestOfFile = (file: string): string => digestOf(readFileSync(file)).toString('hex');
+/** A folder counts by its real path and its names, since those decide where an import leads. */
+function digestOfFile(file: string): string {
+  const stats = statSync(file, { throwIfNoEntry: false });
+  if (stats === undefined) return MISSING;
+  const contents = stats.isDirectory()
+    ? [realpathSync(file), ...readdirSync(file)].join('\0')
+    : readFileSync(file);
+  return digestOf(contents).toString('hex');
+}
 
 let tools: string | undefined;
 const pruned = new Set<string>();
@@ -83,6 +98,20 @@ export function cachedCode<T>(key: readonly string[], make: () => Made<T>): T {
     attempt(() => write(fileOf(key), made, began));
     return made.code;
   });
+}
+
+/** Like `cachedCode`, for a `make` that has to wait. */
+export async function cachedCodeLater<T>(
+  key: readonly string[],
+  make: () => Promise<Made<T>>,
+): Promise<T> {
+  const known = knownCode<T>(key);
+  if (known !== null) return known;
+
+  const began = Date.now();
+  const made = await make();
+  attempt(() => write(fileOf(key), made, began));
+  return made.code;
 }
 
 /** Returns what `keepCode` has kept for `key`, or null. */
@@ -130,8 +159,14 @@ function read<T>(file: string): Entry<T> | null {
 }
 
 /** The file appears complete or not at all, so processes can share the cache without a lock. */
-function write<T>(file: string, { code, files = [] }: Made<T>, began: number): void {
-  const entry: Entry<T> = { code, digests: files.map((input) => [input, digestOfFile(input)]) };
+function write<T>(file: string, { code, files = [], missing = [] }: Made<T>, began: number): void {
+  const entry: Entry<T> = {
+    code,
+    digests: [
+      ...files.map((input) => [input, digestOfFile(input)] as const),
+      ...missing.map((input) => [input, MISSING] as const),
+    ],
+  };
   // The digest of a file that has changed meanwhile would vouch for the old code.
   if (files.some((input) => statSync(input).mtimeMs >= began)) return;
 

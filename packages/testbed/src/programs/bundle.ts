@@ -28,9 +28,6 @@ export interface Added {
 
 const EXPORT = '\nexport const seedraftPrograms = ';
 
-/** Bundling a member takes seconds, and gives the same text for each config of this process. */
-let ownMember: string | undefined;
-
 /** Completes the bundle of the config in `file`. Throws UsageError. */
 export async function withPrograms(
   bundle: Bundle,
@@ -50,16 +47,14 @@ export async function withPrograms(
   const texts: Record<string, string> = {};
   for (const { file: name, before, member } of machinesOf(config)) {
     if (member === undefined) continue;
-    const { bundleEarlierMember, bundleMember } = await import('./member-bundle.ts');
+    const { bundleEarlierMember, cachedMember } = await import('./member-bundle.ts');
     const { additions } = member.definition;
-    if (additions === undefined) {
-      ownMember ??= await bundleMember();
-      texts[name] = ownMember;
-    } else {
-      const preload = path.resolve(folder, additions.preload);
-      const s3 = path.resolve(folder, additions.s3);
-      texts[name] ??= await bundleMember({ additions: { preload, s3 } });
-    }
+    texts[name] ??= await cachedMember(
+      additions && {
+        preload: path.resolve(folder, additions.preload),
+        s3: path.resolve(folder, additions.s3),
+      },
+    );
     if (before === undefined) continue;
     texts[before] ??= await bundleEarlierMember(path.resolve(folder, before)).catch(
       (error: Error) => {

@@ -3,9 +3,11 @@ import { readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import type { BuildOptions, Plugin } from 'esbuild';
 import type { ClusterDefinition } from 'seedraft/programs';
-import { bundleProgram } from '#programs';
+import { bundleProgram, cachedBundle } from '#programs';
 import { NODE_STARTED } from '#server/serve/announce';
 import { TOP, version } from '#support/installation';
+
+const MAIN = path.join(TOP, 'packages/seedraft/dist/main.js');
 
 /** The files in which `serve` of 0.1.0 and 0.2.0, and of 0.3.0, calls `startNode`. */
 const RELEASED_CALLERS = /dist.(verbs.serve|server.serve.converted-settings)\.js$/;
@@ -76,7 +78,7 @@ export async function bundleMember(
     additions,
     ...options
   }: BuildOptions & { readonly additions?: ClusterDefinition['additions'] } = {},
-  main = path.join(TOP, 'packages/seedraft/dist/main.js'),
+  main = MAIN,
 ): Promise<string> {
   // 0.1.0 refuses variables that it does not know.
   const contents = `
@@ -93,6 +95,26 @@ export async function bundleMember(
   });
 }
 
+/** Like `bundleMember`, which takes seconds, but through the cache. The plugins are this file's. */
+export function cachedMember(
+  additions: ClusterDefinition['additions'],
+  main = MAIN,
+  plugins: readonly Plugin[] = [],
+): Promise<string> {
+  const entries = [TOP, main, ...Object.values(additions ?? {})];
+  const key = [
+    readFileSync(new URL(import.meta.url), 'utf8'),
+    version(),
+    NODE_STARTED,
+    ...plugins.map(({ name }) => name),
+    // The bundle names its files by their paths from the working directory.
+    ...entries.flatMap((one) => [one, path.relative('.', one)]),
+  ];
+  return cachedBundle(key, (watching) =>
+    bundleMember({ additions, plugins: [...plugins, watching] }, main),
+  );
+}
+
 /** Bundles the member of an earlier version, whose package is in `folder`. */
 export async function bundleEarlierMember(folder: string): Promise<string> {
   const manifest = readFileSync(path.join(folder, 'package.json'), 'utf8');
@@ -100,5 +122,5 @@ export async function bundleEarlierMember(folder: string): Promise<string> {
   if (bin?.seedraft === undefined) throw new Error('it is not the folder of the package seedraft');
   const main = path.join(folder, path.dirname(bin.seedraft), '../dist/main.js');
   // The folder may be a symbolic link, as under pnpm, and esbuild names files by their real paths.
-  return await bundleMember({ plugins: [ANNOUNCE_NODE] }, realpathSync(main));
+  return await cachedMember(undefined, realpathSync(main), [ANNOUNCE_NODE]);
 }
