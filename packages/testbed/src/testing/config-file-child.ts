@@ -3,9 +3,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { build } from 'esbuild';
-import { run } from 'seedraft/sim';
-import { systemOf } from '../config/define.ts';
-import { findConfig } from '../config/load.ts';
 import type { ConfigFile, Wanted } from './config-file.ts';
 
 const ANSWER = 3;
@@ -33,6 +30,10 @@ async function tryFile(file: string, wanted: Wanted): Promise<ConfigFile | null>
   const source = readFileSync(file, 'utf8');
   if (wanted.testFiles.includes(path.resolve(file)) || !SIGNS.every((one) => one.test(source)))
     return null;
+  // A test with an inline config often has no such file, and then needs no simulator.
+  const { run } = await import('seedraft/sim');
+  const { systemOf } = await import('../config/define.ts');
+  const { findConfig } = await import('../config/load.ts');
   const { config, bundle, words } = await findConfig(file);
   const { hash, verdict, rule } = run(wanted.plan, { own: systemOf(config) });
   if (hash !== wanted.hash || verdict !== wanted.verdict || rule !== wanted.rule) return null;

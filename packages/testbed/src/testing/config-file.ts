@@ -32,11 +32,27 @@ export function callingFiles(): string[] {
   return userFilesOf(error);
 }
 
+const answers = new WeakMap<object, Map<string, ConfigFile | null>>();
+
 /**
- * Returns the config file, or null. Uses a child process, since bundling is async and tests are
- * not.
+ * Returns the file of `config`, or null. A search takes seconds, so its answer also serves the other
+ * seeds of a finding. Another finding may come from a rule that the test has added to the config.
  */
 export function findConfigFile(
+  config: object,
+  testFiles: readonly string[],
+  plan: Plan,
+  result: RunResult,
+): ConfigFile | null {
+  const known = answers.get(config) ?? new Map<string, ConfigFile | null>();
+  answers.set(config, known);
+  const key = JSON.stringify([testFiles, result.verdict, result.rule, result.identity]);
+  if (!known.has(key)) known.set(key, search(testFiles, plan, result));
+  return known.get(key) ?? null;
+}
+
+/** Uses a child process, since bundling is async and tests are not. */
+function search(
   testFiles: readonly string[],
   plan: Plan,
   { hash, verdict, rule }: RunResult,

@@ -100,7 +100,9 @@ export class Evidence {
     if (!isUsersSystem(plan.workload.kind))
       return { bundle: null, words: findDefaultConfig(false) === undefined ? [] : ['--no-config'] };
     if (this.#config === undefined) return null;
-    return loadedFrom.get(this.#config) ?? findConfigFile(this.#testFiles, plan, result);
+    return (
+      loadedFrom.get(this.#config) ?? findConfigFile(this.#config, this.#testFiles, plan, result)
+    );
   }
 }
 
