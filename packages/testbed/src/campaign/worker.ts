@@ -5,8 +5,8 @@
 import { workerData } from 'node:worker_threads';
 import { UsageError } from '#support/exit-codes';
 import { preload } from '#support/preload';
+import { globalState } from '../config/global-state.ts';
 import type { Errand, Reply } from '../errands/errands.ts';
-import { globalState } from '../errands/global-state.ts';
 import type { UnitRunner } from './runner.ts';
 import type { CampaignTask, ParsedWork, WorkerData } from './task.ts';
 import type { MeasuredResult } from './unit.ts';

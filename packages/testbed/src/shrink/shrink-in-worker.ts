@@ -29,16 +29,17 @@ export async function shrinkInWorker(options: ShrinkInWorkerOptions): Promise<Sm
   const { raw, plan, runs, config, signal } = options;
   const work: ShrinkWork = { plan, runs, config, failure: failureOf(raw)! };
   const first = { plan: startOf(plan), planEvents: raw.events, runs: 1, finished: false };
-  const shrunk = await improved(first, work, options);
-  if (signal.aborted || shrunk.plan.calls !== undefined) return shrunk;
-  return await improved(shrunk, { ...work, shrunk }, options);
+  const { best: shrunk, hasSampled } = await improved(first, work, options);
+  if (hasSampled || signal.aborted || shrunk.plan.calls !== undefined) return shrunk;
+  // The first worker was terminated in the middle of a run, or the user's code has changed it.
+  return (await improved(shrunk, { ...work, shrunk }, options)).best;
 }
 
 function improved(
   first: Smallest,
   workerData: ShrinkWork,
   { milliseconds, signal, onProgress }: ShrinkInWorkerOptions,
-): Promise<Smallest> {
+): Promise<{ readonly best: Smallest; readonly hasSampled: boolean }> {
   const worker = new Worker(new URL('./worker.js', import.meta.url), {
     workerData,
     resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MEGABYTES },
@@ -54,10 +55,14 @@ function improved(
   if (signal.aborted) stop();
 
   let best = first;
-  worker.on('message', ({ progress, smallest, isLast }: ShrinkMessage) => {
+  let hasSampled = false;
+  worker.on('message', ({ progress, smallest, beginsSampling, isLast }: ShrinkMessage) => {
     best = { ...best, ...smallest };
     if (progress !== undefined) onProgress(progress);
     if (isLast) stop();
+    if (!beginsSampling || isOver) return;
+    hasSampled = true;
+    timer.refresh();
   });
   return new Promise((resolve, reject) => {
     worker.once('error', (error: NodeJS.ErrnoException) => {
@@ -67,7 +72,7 @@ function improved(
     worker.once('exit', (code) => {
       clearTimeout(timer);
       signal.removeEventListener('abort', stop);
-      if (isOver) resolve(best);
+      if (isOver) resolve({ best, hasSampled });
       else reject(new Error(`the shrinking thread exited (${code})`));
     });
   });

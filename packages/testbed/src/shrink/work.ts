@@ -7,7 +7,7 @@ export interface ShrinkWork {
   /** The plan of a run that broke a rule. */
   readonly plan: Plan;
   readonly failure: Failure;
-  /** The result of shrinking. If it is set, the thread samples seeds for the test instead. */
+  /** The result of shrinking. If it is set, the thread only samples seeds for the test. */
   readonly shrunk?: Pick<Smallest, 'plan' | 'timed'>;
   /** Maximum number of runs. */
   readonly runs: number;
@@ -19,5 +19,6 @@ export interface ShrinkMessage {
   readonly progress?: ShrinkProgress;
   /** The fields of the result that have changed. */
   readonly smallest: Partial<Smallest>;
+  readonly beginsSampling?: boolean;
   readonly isLast?: boolean;
 }

@@ -5,6 +5,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import type { ShrinkProgress } from 'seedraft/sim';
 import { systemOf } from '../config/define.ts';
+import { globalState } from '../config/global-state.ts';
 import { runBundle } from '../config/load.ts';
 import { findSmallest, samplesFor } from './shrink-run.ts';
 import type { ShrinkMessage, ShrinkWork } from './work.ts';
@@ -12,16 +13,28 @@ import type { ShrinkMessage, ShrinkWork } from './work.ts';
 const { plan, failure, runs, config, shrunk } = workerData as ShrinkWork;
 const post = (message: ShrinkMessage): void => parentPort?.postMessage(message);
 
+const pristine = globalState();
 const options = {
   own: systemOf(config === null ? null : await runBundle(config)),
   budget: { runs },
   onProgress: (progress: ShrinkProgress) => post({ progress, smallest: { runs: progress.runs } }),
 };
+
+function sampleSeeds(smallest: NonNullable<typeof shrunk>, own: typeof options.own): void {
+  post({ smallest: {}, beginsSampling: true });
+  for (const sample of samplesFor(smallest, plan, failure, own)) post({ smallest: { sample } });
+}
+
 if (shrunk === undefined) {
   const smallest = findSmallest(plan, failure, options, (smaller) => post({ smallest: smaller }));
-  post({ smallest: { timed: undefined, ...smallest }, isLast: true });
-} else {
-  for (const sample of samplesFor(shrunk, plan, failure, options.own))
-    post({ smallest: { sample } });
-  post({ smallest: {}, isLast: true });
-}
+  post({ smallest: { timed: undefined, ...smallest } });
+  // The test will not see what shrinking has left in the user's variables, so neither may its seeds.
+  if (smallest.plan.calls === undefined && globalState() === pristine) {
+    const keepsVariables = config !== null && plan.workload.kind !== 'programs';
+    sampleSeeds(
+      smallest,
+      keepsVariables ? systemOf(await runBundle(config, 'seeds')) : options.own,
+    );
+  }
+} else sampleSeeds(shrunk, options.own);
+post({ smallest: {}, isLast: true });
