@@ -124,7 +124,7 @@ test('a failure in the second run of a seed is told, counted, and ends the campa
     onFirstFailure,
   });
   const failure = { seed: '1', verdict: 'nondeterminism', twice: true };
-  expect(onFirstFailure.mock.calls).toMatchObject([[failure]]);
+  expect(onFirstFailure.mock.calls).toMatchObject([[failure, {}]]);
   expect(tally.failures).toMatchObject([failure]);
   expect(seeds.last).toBeLessThan(6);
 });

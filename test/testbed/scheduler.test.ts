@@ -4,6 +4,7 @@
  */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { sortedUnits } from '../../packages/testbed/src/campaign/order.ts';
 import {
   type Job,
   Scheduler,
@@ -98,6 +99,38 @@ describe('the order', () => {
   ])('goes by number %s', (_, world, jobs) => {
     expect(play(world).jobs).toBe(jobs);
   });
+});
+
+describe('without a given number of workers', () => {
+  const world = { workers: 4, startMilliseconds: 500, durationOf: () => 200 };
+  const seeds = (count: number) => ({ first: 2, last: count + 1 });
+  const [many, atOnce] = [{ seeds: seeds(1e9) }, { interruptAt: 1 }];
+
+  test.each([
+    ['a few seeds', { seeds: seeds(8) }, 1],
+    ['a few slow seeds', { seeds: seeds(8), durationOf: () => 2_000 }, 4],
+    ['two slow seeds', { seeds: seeds(2), durationOf: () => 9_000 }, 2],
+    ['many seeds, from the start', { seeds: seeds(1000), ...atOnce }, 4],
+    ['a long time, from the start', { ...many, forMilliseconds: 9_000, ...atOnce }, 4],
+    ['a short time', { ...many, forMilliseconds: 1_000 }, 1],
+    ['a long first seed', { scenarios: 50, forMilliseconds: 1 }, 4],
+    [
+      'a frequent bug',
+      { ...many, keepsOrder: true, maxFailures: 5, verdictOf: () => 'violation' },
+      1,
+    ],
+    ['no bug', { ...many, maxFailures: 5, interruptAt: 600 }, 4],
+  ])('as many start as are repaid by %s', (_, campaign, workers) => {
+    const runs = play({ ...world, ...campaign }).of('run');
+    expect(new Set(runs.map(({ worker }) => worker)).size).toBe(workers);
+  });
+});
+
+test.each([5, 50, 100])('the units that need an estimate among %i are known before', (last) => {
+  const asked = [];
+  const estimateOf = (unit) => ({ cost: asked.push(unit), classes: 0 });
+  play({ seeds: { first: 1, last }, workers: 3, estimateOf });
+  expect(asked).toEqual(sortedUnits({ first: 1, scenarios: 1, workers: 3 }, last + 1));
 });
 
 describe('a second run', () => {

@@ -13,7 +13,7 @@ function setFlags(flags) {
   for (const flag of flags) require('node:v8').setFlagsFromString(flag);
 }
 
-/** Each worker of `fuzz` compiles the simulator anew. A test that needs several gives --workers. */
+/** No CPU is free to repay a second worker of `fuzz`. A test that needs several gives --workers. */
 function useOneWorker() {
   require('node:os').availableParallelism = () => 1;
   require('node:module').syncBuiltinESMExports();

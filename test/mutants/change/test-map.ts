@@ -40,6 +40,7 @@ export const TEST_MAP: Readonly<Record<string, string>> = {
   'store/': 'store/ sim/disk/ node/rows/',
   'support/': 'support/ testbed/config seedraft/cli/',
   'testbed/': 'testbed/ seedraft/cli/command',
+  'testbed/errands/': 'testbed/warm-worker testbed/findings',
   'testbed/campaign/': 'testbed/campaign testbed/runner testbed/tally testbed/verdict',
   'testbed/config/': 'testbed/config',
   'testbed/corpus/': 'testbed/corpus deploy/campaigns',

@@ -1,4 +1,6 @@
 /** Runs a failure again, for its run folder, its diagnosis and its page. */
+
+import { isMainThread } from 'node:worker_threads';
 import {
   type Plan,
   planOptionsOf,
@@ -41,7 +43,8 @@ interface Failed extends BundledConfig {
  * does not recur. Programs need none, since each of their runs evaluates them anew.
  */
 async function untouchedSystem(bundle: BundledConfig['bundle']): Promise<RunOptions['own']> {
-  return systemOf(bundle && (await runBundle(bundle, 'failures')));
+  // The main thread runs no unit, and gets the configs that may not bear a second evaluation.
+  return systemOf(bundle && (await runBundle(bundle, isMainThread ? '' : 'failures')));
 }
 
 /** Throws UsageError if the folder cannot be written. */

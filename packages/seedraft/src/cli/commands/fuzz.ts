@@ -72,11 +72,9 @@ interface FuzzFlags extends PublishFlags, ScenarioFlags, SteeringFlags, Untested
 const DEFAULT_UNIT_TIMEOUT = '5m';
 /** Without --seeds and --for, somebody is waiting for the first bug. */
 const MAX_FAILURES = 10;
-/**
- * The time limit and Ctrl-C end the busy workers, and leave the report to this thread. So it loads
- * the simulator shortly before the limit, or once the campaign is too long for that to matter.
- */
+/** Loading the simulator takes no longer than this. */
 const LOADING_MILLISECONDS = 2_000;
+/** A campaign that has lasted this long hardly notices that cost. */
 const LONG_MILLISECONDS = 30_000;
 
 export function addFuzz(program: CliCommand): void {
@@ -308,8 +306,7 @@ function execute(
   return interruptible(async (signal) => {
     if (!quiet) remark(firstLine(request));
     if (!quiet && request.suggestsMachine) remark(machineHint(request));
-    const untilEnd = request.forMilliseconds - performance.now() - LOADING_MILLISECONDS;
-    const loading = setTimeout(loadErrands, Math.max(0, Math.min(untilEnd, LONG_MILLISECONDS)));
+    const loading = loadBeforeLimit(request);
     try {
       // A bug that needs no cluster ends the campaign, since most seeds would only find it again.
       // A file of results has a line for each seed, and no place for another failure.
@@ -326,6 +323,13 @@ function execute(
       if (!quiet && learning?.problem === null) note(`seeds kept in ${flags.learn}: ${kept}`);
     }
   });
+}
+
+/** The time limit ends the busy workers, and leaves the report to this thread. */
+function loadBeforeLimit({ forMilliseconds }: Request): NodeJS.Timeout | undefined {
+  if (forMilliseconds === Infinity) return undefined;
+  const latest = forMilliseconds - performance.now() - LOADING_MILLISECONDS;
+  return setTimeout(loadErrands, Math.max(0, Math.min(latest, LONG_MILLISECONDS)));
 }
 
 function firstLine(request: Request): string {

@@ -1,0 +1,96 @@
+/** Proves that a short command loads the simulator no more often than it must, at no risk. */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { expect, test } from 'vitest';
+import { ROOT } from '../mutants/root.ts';
+import { writeProject } from '../programs/project.ts';
+import { BIN, runProgram } from '../tools/command.ts';
+
+/** It tells whether the main thread has loaded the simulator, and makes its output a terminal. */
+const SPY = `if (require('node:worker_threads').isMainThread) {
+  Object.assign(process.stdout, { isTTY: true, columns: 60 });
+  process.on('exit', () => {
+    const session = new (require('node:inspector').Session)();
+    session.on('Debugger.scriptParsed', ({ params: { url } }) => {
+      if (/sim.dist.index|node_modules.zod/.test(url)) console.error('main has the simulator');
+    });
+    session.connect();
+    session.post('Debugger.enable');
+  });
+}`;
+
+/** The config notes each thread that evaluates it. `holder` keeps the number of its runs. */
+const configWith = (holder: string, firstFailing: number): string => `
+  import { appendFileSync } from 'node:fs';
+  import { threadId } from 'node:worker_threads';
+  import { defineProtocol } from 'seedraft';
+  appendFileSync('threads', process.pid + ':' + threadId + ' ');
+  const holder = ${holder};
+  if ('runs' in holder) throw new Error('evaluated twice');
+  holder.runs = 0;
+  function watch() {
+    const fails = ++holder.runs >= ${firstFailing};
+    return { check: () => !fails || 'a long sentence '.repeat(5) };
+  }
+  export default {
+    scenarios: [{ name: 'tiny', workload: { for: '100ms' } }],
+    protocol: defineProtocol({
+      name: 'idle', members: 1, messages: ['A'],
+      member: () => ({ step() {}, state: () => ({}) }),
+      rules: [{ name: 'early', definition: 'It is early.', watch }],
+    }),
+  };`;
+
+const TESTS = `import { scenarioTests } from 'seedraft';
+  import config from './seedraft.config.js';
+  for (const { run } of scenarioTests('tiny', { config, seeds: 3 }))
+    try { run(); } catch (error) { console.log(error.message); }`;
+
+async function node(words: string[], config = configWith('{}', 1)) {
+  const cwd = writeProject({
+    'package.json': '{ "type": "module" }',
+    node_modules: { link: path.join(ROOT, 'node_modules') },
+    'seedraft.config.js': config,
+    'spy.cjs': SPY,
+    'tests.js': TESTS,
+  });
+  const env = { NO_COLOR: '', FORCE_COLOR: undefined, CI: '', TERM: 'xterm', COLUMNS: '' };
+  const exited = await runProgram(process.execPath, words, { cwd, env });
+  const threads = new Set(readFileSync(path.join(cwd, 'threads'), 'utf8').trim().split(' ')).size;
+  return { ...exited, threads };
+}
+
+test('one worker finds, saves and explains a failure, and formats it for the terminal', async () => {
+  const words = ['-r', './spy.cjs', BIN, 'fuzz', '--seeds', '1', '--junit', 'junit.xml'];
+  const { code, stdout, stderr, threads } = await node(words);
+  expect({ code, threads }).toEqual({ code: 10, threads: 1 });
+  expect(stderr).not.toContain('main has the simulator');
+  expect(stdout).toContain('runs/tiny-seed-1/report.html');
+  expect(stdout).toContain('\u001b[31m');
+  expect(stdout).toContain('a long sentence '.repeat(2));
+  expect(stdout).not.toContain('a long sentence '.repeat(4));
+});
+
+test.each(['{}', 'globalThis', 'process.env'])(
+  'a failure that needs what earlier runs have left in %s is nondeterminism',
+  async (holder) => {
+    const words = [BIN, 'fuzz', '--seeds', '2..6', '--workers', '1', '--json'];
+    const { stdout } = await node(words, configWith(holder, 5));
+    expect(stdout).toMatch(/gave early with hash \w+ in a worker, and then pass/);
+    expect(JSON.parse(stdout).failures[0].verdict).toBe('nondeterminism');
+  },
+);
+
+test.each([
+  ['in its warm worker', '{}', 2],
+  ['in a new worker if the config has added a global', 'globalThis', 3],
+])('shrink finds the seeds of its test %s', async (_, holder, threads) => {
+  const words = [BIN, 'shrink', 'tiny', '--seed', '1', '--runs', '3', '--for', '1h'];
+  expect(await node(words, configWith(holder, 1))).toMatchObject({ code: 10, threads });
+});
+
+test('the failing seeds of a test look for its config once', async () => {
+  const { stdout, threads } = await node(['tests.js']);
+  expect(stdout.match(/Replay it: .* replay runs/g)).toHaveLength(3);
+  expect(threads).toBe(2);
+});
