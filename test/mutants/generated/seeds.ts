@@ -1,6 +1,6 @@
 /** The seeds that test mutations, as `seedraft fuzz swarm` runs them. */
 
-import { seedOf } from '#testbed/campaign/runner';
+import { seedOf } from '#testbed/campaign/unit-numbers';
 import { Steering } from '#testbed/steering/steering';
 import { targetOf } from '../hunt-process.ts';
 
