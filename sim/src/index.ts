@@ -297,6 +297,7 @@ export {
 } from './time/choices.ts';
 /** @internal */
 export { Clock } from './time/clock.ts';
+/** @internal */
 export { formatDuration } from './time/format-duration.ts';
 /** @internal */
 export { sampleLatency } from './time/latency.ts';
