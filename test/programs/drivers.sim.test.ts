@@ -28,6 +28,12 @@ const driverWith = (...edits) => inThisThread(configOf(...edits));
 const [CONFIG, MEMBER, STORAGE] = ['seedraft.config.ts', 'member.js', 'storage.js'];
 const NO_SYNC = [STORAGE, 'await this.#log.datasync();', ''];
 const CALM = { name: 'calm', workload: { for: '1s', clients: 2, rate: 20 } };
+/** A stuck member gets three minutes to recover, which fewer heartbeats make cheap. */
+const FEW_HEARTBEATS = [
+  CONFIG,
+  'stringify(RAFT)',
+  'stringify({ ...RAFT, electionTimeoutMin: 700, electionTimeoutMax: 1000, heartbeatInterval: 300 })',
+];
 
 /** The number is a seed that finds the mistake, at which the search begins to save time. */
 const MISTAKES = [
@@ -106,6 +112,7 @@ const MISTAKES = [
       'seq }), stop)',
       "seq }), ({ code }) => this.step({ type: 'PersistFailed', seq, code }))",
     ],
+    FEW_HEARTBEATS,
   ],
   ['tick', /has had no Tick/, 1, [MEMBER, "this.step({ type: 'Tick' })", '{}']],
   [
@@ -114,8 +121,14 @@ const MISTAKES = [
     1,
     [MEMBER, 'if (persist) this', 'if (persist?.entries.length) this'],
   ],
-  ['apply', /has not stepped Applied/, 1, [MEMBER, 'commits.length > 0', 'false']],
-  ['compact', /has not stepped Compact/, 3, [MEMBER, "=== 'SnapshotNeeded'", "=== 'Snapshot'"]],
+  ['apply', /has not stepped Applied/, 1, [MEMBER, 'commits.length > 0', 'false'], FEW_HEARTBEATS],
+  [
+    'compact',
+    /has not stepped Compact/,
+    3,
+    [MEMBER, "=== 'SnapshotNeeded'", "=== 'Snapshot'"],
+    FEW_HEARTBEATS,
+  ],
   [
     'send',
     /has no leader|has committed only/,
@@ -129,8 +142,8 @@ test('each duty has a mistake', () => {
   expect([...new Set(MISTAKES.map(([duty]) => `DRIVER.${duty}`))]).toEqual(duties);
 });
 
-test.each(MISTAKES)('DRIVER.%s: %s', async (duty, sentence, first, edit) => {
-  const driver = await driverWith(edit);
+test.each(MISTAKES)('DRIVER.%s: %s', async (duty, sentence, first, ...edits) => {
+  const driver = await driverWith(...edits);
   let result;
   let seed = first - 1;
   while (seed < first + 200 && !result?.rule) result = await driver.simulate('swarm', ++seed);
