@@ -12,6 +12,9 @@ import { z } from 'zod';
 import { until } from '../../tools/until.ts';
 import { ANY, deployment, PREFIX } from './deployment.ts';
 
+/** The number of random restores of each history. The soak makes more of them. */
+const MOMENTS = process.env.SEEDRAFT_PROPERTIES === undefined ? 5 : 20;
+
 /** Each version stores the sum under another name. */
 const bank = (version) => `import { defineMachine, table } from 'seedraft';
   export default defineMachine({
@@ -115,7 +118,7 @@ test('restores to random moments equal the model, also on the restored cluster',
     const moments = fc
       .integer({ min: 1, max: times.length - 1 })
       .chain((n) => fc.integer({ min: times[n - 1], max: times[n] - 1 }));
-    for (const date of fc.sample(fc.noBias(moments), { numRuns: 20, seed: version }))
+    for (const date of fc.sample(fc.noBias(moments), { numRuns: MOMENTS, seed: version }))
       await expectModel(`${source} --to ${new Date(date).toISOString()}`, version, date);
     await expectModel(`--backup ${PREFIX} --latest`, version, Infinity);
     const causes = (
