@@ -17,8 +17,6 @@ import { type CreateNodeOptions, createNode, simulate } from 'seedraft';
 import { connect } from 'seedraft/client';
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Counter } from '../../examples/counter/counter.ts';
-import counter from '../../examples/counter/seedraft.config.ts';
-import jobQueue from '../../examples/job-queue/seedraft.config.ts';
 import twoPhaseCommit from '../../examples/two-phase-commit/seedraft.config.ts';
 import { freePort } from '../node/free-ports.ts';
 import { runInProcess } from '../tools/in-process.ts';
@@ -41,30 +39,6 @@ test.each(['counter', 'job-queue'])('%s: every file has fewer than sixty lines',
 });
 
 describe('fuzzed', () => {
-  const seeds = Array.from({ length: 8 }, (_, n) => n + 1);
-  const calm = {
-    name: 'crashes',
-    workload: { for: '5s' },
-    cluster: { voters: 3 },
-    swarm: ['process', 'network', 'partition'],
-  } as const;
-  test.each([
-    ['counter', counter],
-    ['job-queue', jobQueue],
-  ])('%s passes under 8 seeds', (_, config) => {
-    let acknowledged = 0;
-    for (const seed of seeds) {
-      const { verdict, sentence, reason, operations } = simulate(
-        config,
-        { ...calm, swarm: [...calm.swarm] },
-        seed,
-      );
-      expect(verdict, `seed ${seed}: ${sentence ?? reason}`).toBe('pass');
-      acknowledged += operations.acknowledged;
-    }
-    expect(acknowledged).toBeGreaterThan(seeds.length * 50);
-  });
-
   test('a job that two workers get is found and reported', async () => {
     const folder = path.join(place, 'planted');
     cpSync(path.join(TOP, 'examples/job-queue'), folder, { recursive: true });

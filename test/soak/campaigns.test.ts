@@ -1,7 +1,8 @@
-/** Proves that no campaign can rot unnoticed: a system test runs it, or it cannot run in CI. */
+/** Proves that no campaign can rot unnoticed: a test runs it, or it cannot run in CI. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
+import { RUNNABLE } from '../docs/manual.ts';
 import { ROOT } from '../mutants/root.ts';
 import { CAMPAIGNS } from './campaigns.ts';
 
@@ -13,9 +14,14 @@ const smoked = readdirSync(path.join(ROOT, 'test'), { recursive: true, encoding:
 
 test.each(Object.entries(CAMPAIGNS))(
   '%s is documented, and has one smoke run or a valid reason for none',
-  (name, { command, smoke }) => {
+  (name, { command, smoke, provenBy }) => {
     expect(read('test/soak/README.md')).toContain(`\`${name}\``);
-    if (typeof smoke === 'string') expect(smoked.filter((one) => one === name)).toEqual([name]);
+    if (provenBy !== undefined) {
+      expect(smoked).not.toContain(name);
+      expect(provenBy + read(provenBy)).toMatch(new RegExp(`examples/${name}/|'fuzz', '${name}'`));
+      expect(provenBy.endsWith('.test.ts') || RUNNABLE.includes(provenBy)).toBe(true);
+    } else if (typeof smoke === 'string')
+      expect(smoked.filter((one) => one === name)).toEqual([name]);
     else if (smoke.none === 'is the test suite') expect(command).toMatch(/vitest\.mjs run/);
     else {
       const source = command.split(' ')[0].replace(/dist\/(.*)\.js$/, '$1.ts');

@@ -15,6 +15,8 @@ export interface Campaign {
    * test runs the campaign. No bound on real time may decide a smoke run.
    */
   readonly smoke: string | { readonly none: 'installs from the registry' | 'is the test suite' };
+  /** A test or a page of the manual that already fuzzes the same config, in place of a smoke run. */
+  readonly provenBy?: string;
 }
 
 const SEEDRAFT = 'packages/seedraft/bin/seedraft.js';
@@ -52,8 +54,12 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   },
   counter: example('counter'),
   driver: { ...example('driver'), full: '--seeds 1000' },
-  'job-queue': example('job-queue'),
-  'multi-paxos': { ...example('multi-paxos'), full: '--seeds 1000' },
+  'job-queue': { ...example('job-queue'), provenBy: 'examples/job-queue/job-queue.test.ts' },
+  'multi-paxos': {
+    ...example('multi-paxos'),
+    full: '--seeds 1000',
+    provenBy: 'examples/multi-paxos/README.md',
+  },
   'paxos-mistakes': {
     title: 'eight mistakes in examples/multi-paxos, each found and shrunk',
     command: program('paxos'),
@@ -64,7 +70,10 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('correct-protocols'),
     smoke: '--only lease --runs 50 --root smoke',
   },
-  'two-phase-commit': example('two-phase-commit'),
+  'two-phase-commit': {
+    ...example('two-phase-commit'),
+    provenBy: 'test/examples/examples.system.test.ts',
+  },
   tests: {
     title: `all tests, with SEEDRAFT_PROPERTIES=${PROPERTY_SEED}`,
     command: 'node_modules/vitest/vitest.mjs run -c .config/vitest.config.ts --project=!ci',
@@ -103,6 +112,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: `${FUZZ} members`,
     full: '--seeds 2000',
     smoke: `${SMOKE_SCENARIO} ${ONE_SEED}`,
+    provenBy: 'test/programs/findings.sim.test.ts',
   },
   level: {
     title: 'each major version of classic-level on the simulated LevelDB',

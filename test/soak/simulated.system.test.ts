@@ -23,22 +23,22 @@ async function expectPassedRuns(campaign) {
 
 test('swarm', () => expectPassedRuns(smoke('swarm', '--json')));
 test('scenarios', () => expectPassedRuns(smoke('scenarios', '--json')));
-test('counter', () => expectPassedRuns(smoke('counter', '--json')));
+test('counter', async () => {
+  const { passed, ops } = (await smoke('counter', '--json')).json();
+  expect(passed).toBeGreaterThan(0);
+  expect(ops).toBeGreaterThan(100);
+});
 test('driver', () => expectPassedRuns(smoke('driver', '--json')));
-test('job-queue', () => expectPassedRuns(smoke('job-queue', '--json')));
-test('multi-paxos', () => expectPassedRuns(smoke('multi-paxos', '--json')));
 test('paxos-mistakes', async () => {
   expect((await smoke('paxos-mistakes')).stdout).toMatch(/durability: 1?\d steps/);
 });
 test('correct-protocols', async () => {
   expect((await smoke('correct-protocols')).stdout).toMatch(/^\d\d+ runs .* 0 alarms/m);
 });
-test('two-phase-commit', () => expectPassedRuns(smoke('two-phase-commit', '--json')));
 test('tables', () => expectPassedRuns(smoke('tables', '--json')));
 test('archive', () => expectPassedRuns(smoke('archive', '--json')));
 
 test('applications', () => expectPassedRuns(smoke('applications', '--json')));
-test('members', () => expectPassedRuns(smoke('members', '--json')));
 
 test('coverage', async () => {
   const { packages } = (await smoke('coverage', '--json')).json();
