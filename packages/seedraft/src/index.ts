@@ -23,32 +23,6 @@ export {
   violation,
 } from 'seedraft/sim';
 export {
-  type Base,
-  type Calls,
-  type CommandContext,
-  type DefinedHandler,
-  defineBase,
-  defineMachine,
-  type EffectContext,
-  type Guarded,
-  type HandlerFactory,
-  type Index,
-  type Key,
-  type MachineDefinition,
-  type MachineOf,
-  type MigrationContext,
-  type QueryContext,
-  type Range,
-  RejectedError,
-  type Rejection,
-  reject,
-  type Table,
-  type TableDefinition,
-  type Timer,
-  type TimerContext,
-  table,
-} from '#machine';
-export {
   type ConnectProtocolOptions,
   connectProtocol,
   type ProtocolConnection,
@@ -56,17 +30,6 @@ export {
   type ServeProtocolOptions,
   serveProtocol,
 } from '#protocol';
-export {
-  type CreateNodeOptions,
-  createNode,
-  type NodeHandle,
-  NodeStartError,
-  type PeerAddress,
-  type RaftifyConfig,
-  type RaftifyOptions,
-  raftifyConfig,
-  type TypedNodeHandle,
-} from '#server/exports/node';
 export { EXIT, UsageError } from '#support/exit-codes';
 export {
   type CampaignOptions,
@@ -90,6 +53,7 @@ export {
   type ScenarioFile,
   simulate,
 } from '#testbed/exports/config';
+export * from '#testbed/exports/on-machines';
 export {
   type KeptRun,
   type RunFolder,
