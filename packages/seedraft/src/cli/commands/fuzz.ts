@@ -329,7 +329,7 @@ function execute(
 function loadBeforeLimit({ forMilliseconds }: Request): NodeJS.Timeout | undefined {
   if (forMilliseconds === Infinity) return undefined;
   const latest = forMilliseconds - performance.now() - LOADING_MILLISECONDS;
-  return setTimeout(loadErrands, Math.max(0, Math.min(latest, LONG_MILLISECONDS)));
+  return setTimeout(() => void loadErrands(), Math.max(0, Math.min(latest, LONG_MILLISECONDS)));
 }
 
 function firstLine(request: Request): string {
