@@ -41,7 +41,12 @@ export const NO_METRICS = {
     followerLagEntries: 0,
   },
   store: { persist: NO_TIMES, isDamaged: false, diskBytes: 0 },
-  transport: { peers: [], peerSockets: NO_BYTES, clientSockets: NO_BYTES },
+  transport: {
+    peers: [],
+    peerSockets: NO_BYTES,
+    clientSockets: NO_BYTES,
+    clients: { established: 0, maxEstablished: 4096, refused: 0 },
+  },
   process: {
     uptimeMilliseconds: 0,
     residentBytes: 0,

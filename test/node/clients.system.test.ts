@@ -274,7 +274,7 @@ test('connections beyond the limit are rejected, and closed ones free their slot
   const node = await alone({ limits: { maxClientConnections: 2 } });
   const first = await welcomed(node);
   await welcomed(node);
-  expect(await connect(node).message()).toMatchObject({ type: 'goodbye', code: 'OVERLOADED' });
+  expect(await connect(node).hello()).toMatchObject({ type: 'goodbye', code: 'OVERLOADED' });
   first.socket.end();
   await cluster.event('ClientDisconnected');
   await welcomed(node);

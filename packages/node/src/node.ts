@@ -113,7 +113,7 @@ export class Member implements RunningNode {
       if (storage.warning !== null) log({ type: 'StorageWarning', sentence: storage.warning });
       problems.watch('DAMAGED', () => this.#describeDamage());
       problems.watch('FOUNDING', () => this.#describeBootstrap());
-      this.#resources = watchResources(environment, machine, () => driver);
+      this.#resources = watchResources(environment, machine, () => driver, this.#wiring.clients);
       const request = (change: ClientRequest): Promise<ClientReply> => this.request(change);
       this.#monitor = new Monitor({ environment, replica, peers, incarnation, request });
 

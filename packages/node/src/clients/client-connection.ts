@@ -45,6 +45,7 @@ import type { ClientContext } from './clients.ts';
 import { WriteForwarding } from './write-forwarding.ts';
 
 const TOO_LARGE = `its result is larger than the ${MAX_PAYLOAD_BYTES / 2 ** 20} MiB of a reply`;
+export const TOO_MANY_CONNECTIONS = 'too many connections';
 const NO_TOKEN =
   'This member requires a token, and none was given. Set SEEDRAFT_TOKEN for a command, or the option `token` in a program.';
 
@@ -237,6 +238,10 @@ export class ClientConnection implements SocketOwner, Asker {
     const role = credentials.roleOf(hello.token);
     if (role === 'none') {
       this.#refuse('UNAUTHORIZED', hello.token === '' ? NO_TOKEN : refusalMessage('UNAUTHORIZED'));
+      return;
+    }
+    if (!this.#context.admit(hello.client)) {
+      this.#refuse('OVERLOADED', TOO_MANY_CONNECTIONS);
       return;
     }
 

@@ -6,12 +6,20 @@ import type { Entry, MemberId } from 'seedraft/core';
 import type { AskedRequest, Definition, Replica, Sender } from 'seedraft/replica';
 import { encodeClient } from 'seedraft/wire';
 import type { Asker } from '../driver/driver.ts';
+import { PROBLEM_MS } from '../net/connection-limit.ts';
 import { type SocketContext, turnAway } from '../net/frame-socket.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import type { Credentials } from '../settings/credentials.ts';
 import type { NodeLimits } from '../settings/options.ts';
-import { ClientConnection } from './client-connection.ts';
+import { ClientConnection, TOO_MANY_CONNECTIONS } from './client-connection.ts';
+
+/**
+ * The CLI gives this name in its hello. It may exceed the limit by a few connections, so that an
+ * operator can still ask a full member. The name grants nothing else.
+ */
+const CLI_NAME = 'seedraft command';
+const RESERVED_FOR_CLI = 32;
 
 export type Notify = (index: number, change: unknown) => void;
 
@@ -39,6 +47,8 @@ export interface ClientContext {
   ask(request: AskedRequest['request'], asker: Asker, tag: number): void;
   beginBackup(): boolean;
   endBackup(): void;
+  /** Returns whether the port has room for a client of this name, and counts a refusal. */
+  admit(name: string): boolean;
   onEstablished(connection: ClientConnection): void;
   closed(connection: ClientConnection): void;
   readonly definition?: Definition | undefined;
@@ -48,38 +58,47 @@ export interface ClientContext {
 
 export interface ClientMetrics {
   connections: number;
+  /** The connections that were welcomed, and their limit. */
+  established: number;
+  readonly maxEstablished: number;
   accepted: number;
   refused: number;
   badFrames: number;
   slowClients: number;
 }
 
-type OwnFields = 'metrics' | 'onEstablished' | 'closed' | 'beginBackup' | 'endBackup';
+type OwnFields = 'metrics' | 'admit' | 'onEstablished' | 'closed' | 'beginBackup' | 'endBackup';
 
 export class ClientConnections {
   readonly #context: ClientContext;
   readonly #established = new Set<ClientConnection>();
   readonly #handshaking = new Set<ClientConnection>();
   readonly #unsubscribe: () => void;
-  readonly metrics: ClientMetrics = {
-    connections: 0,
-    accepted: 0,
-    refused: 0,
-    badFrames: 0,
-    slowClients: 0,
-  };
+  readonly metrics: ClientMetrics;
+  #fullAt = -Infinity;
   #isDraining = false;
   /** Only one backup at a time, since each makes the state machine record changes. */
   #isBackingUp = false;
   #onEmpty: () => void = () => {};
 
   constructor(parts: Omit<ClientContext, OwnFields>) {
+    this.metrics = {
+      connections: 0,
+      established: 0,
+      maxEstablished: parts.limits.maxClientConnections,
+      accepted: 0,
+      refused: 0,
+      badFrames: 0,
+      slowClients: 0,
+    };
     this.#context = {
       ...parts,
       metrics: this.metrics,
+      admit: (name) => this.#admit(name),
       onEstablished: (connection) => {
         this.#handshaking.delete(connection);
         this.#established.add(connection);
+        this.metrics.established = this.#established.size;
         if (this.#isDraining) connection.drain();
       },
       closed: (connection) => this.#onClosed(connection),
@@ -107,13 +126,10 @@ export class ClientConnections {
 
   accept(socket: Socket): void {
     const { limits, log } = this.#context;
-    const isFull =
-      this.#established.size >= limits.maxClientConnections ||
-      this.#handshaking.size >= limits.maxHandshakes * 4;
-    if (isFull) {
+    if (this.#handshaking.size >= limits.maxHandshakes * 4) {
       this.metrics.refused += 1;
       const address = `${socket.remoteAddress ?? '?'}:${socket.remotePort ?? 0}`;
-      const reason = 'too many connections';
+      const reason = TOO_MANY_CONNECTIONS;
       log({ type: 'ConnectionRefused', from: 'client', address, reason });
       turnAway(socket, encodeClient({ type: 'goodbye', code: 'OVERLOADED', reason }));
       return;
@@ -122,6 +138,22 @@ export class ClientConnections {
     this.metrics.accepted += 1;
     this.metrics.connections += 1;
     this.#handshaking.add(new ClientConnection(socket, this.#context));
+  }
+
+  #admit(name: string): boolean {
+    const { limits, clock } = this.#context;
+    const reserve = name === CLI_NAME ? RESERVED_FOR_CLI : 0;
+    if (this.#established.size < limits.maxClientConnections + reserve) return true;
+    this.metrics.refused += 1;
+    this.#fullAt = clock.now();
+    return false;
+  }
+
+  /** Describes recent refusals by a full port for an operator. Returns null if there were none. */
+  problem(): string | null {
+    const { limits, clock } = this.#context;
+    if (clock.now() - this.#fullAt > PROBLEM_MS) return null;
+    return `New clients are refused: the client port has reached its limit of ${limits.maxClientConnections} connections. Close unused clients, and share one client within each process.`;
   }
 
   /**
@@ -160,6 +192,7 @@ export class ClientConnections {
     this.#established.delete(connection);
     this.#handshaking.delete(connection);
     this.metrics.connections -= 1;
+    this.metrics.established = this.#established.size;
     if (this.#established.size + this.#handshaking.size === 0) this.#onEmpty();
   }
 }

@@ -5,6 +5,7 @@
 import type { Raft } from 'seedraft/core';
 import type { StateMachine } from 'seedraft/replica';
 import { freeBytesOf, RESERVE_BYTES } from 'seedraft/store/level';
+import type { ClientConnections } from '../clients/clients.ts';
 import type { ReplicaDriver } from '../driver/driver.ts';
 import { type ConnectionMetrics, connectionLimit } from '../net/connection-limit.ts';
 import type { NodeEnvironment } from '../node-environment.ts';
@@ -34,7 +35,7 @@ export interface Resources {
   readonly maxHeapBytes: number;
   /** Returns sentences that describe what the state holds besides the user's data. */
   describeState?(): readonly string[];
-  /** Describes recent refusals of clients for lack of file descriptors, or returns null. */
+  /** Describes recent refusals of clients at a limit of connections, or returns null. */
   refusesClients(): string | null;
 }
 
@@ -70,6 +71,7 @@ export function watchResources(
   environment: NodeEnvironment,
   machine: StateMachine,
   driver: () => ReplicaDriver,
+  clients: ClientConnections,
 ): ResourceWatch {
   const { options, settings, clock, problems } = environment;
   const isNearlyFull = watchHeadroom(environment);
@@ -83,7 +85,7 @@ export function watchResources(
     stateBytes: () => machine.size?.() ?? 0,
     heapBytes: () => machine.heapBytes?.() ?? 0,
     describeState: () => describeBuiltInSize(machine),
-    refusesClients: () => connectionLimit().problem(),
+    refusesClients: () => connectionLimit().problem() ?? clients.problem(),
   });
 
   return {

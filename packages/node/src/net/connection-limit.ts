@@ -13,7 +13,7 @@ import type { Socket } from 'node:net';
 const RESERVED_SHARE = 0.4;
 const MAX_RESERVED = 352;
 /** How long a refusal is reported as a problem, ms. */
-const PROBLEM_MS = 10_000;
+export const PROBLEM_MS = 10_000;
 
 export interface OpenFiles {
   readonly limit: number;

@@ -34,7 +34,7 @@ export async function metricsText(
   );
   raft(page, metrics.raft);
   store(page, metrics.store);
-  resources(page, metrics.resources);
+  resources(page, metrics.resources, metrics.transport.clients);
   transport(page, metrics.transport);
   processMetrics(page, metrics.process);
   if (backups !== null) backupMetrics(page, backups);
@@ -253,7 +253,11 @@ function store(page: Page, { isDamaged, diskBytes }: NodeMetrics['store']): void
   });
 }
 
-function resources(page: Page, metrics: NodeMetrics['resources']): void {
+function resources(
+  page: Page,
+  metrics: NodeMetrics['resources'],
+  clients: NodeMetrics['transport']['clients'],
+): void {
   const { diskFreeBytes, places } = metrics;
   page.add({
     ...(diskFreeBytes !== null && {
@@ -270,13 +274,18 @@ function resources(page: Page, metrics: NodeMetrics['resources']): void {
       'Maximum number of client connections, derived from the limit of open files.',
       places.mostConnections,
     ],
+    client_port_connections: ['Clients that the native client port serves.', clients.established],
+    client_port_connections_limit: [
+      'Number of them at which it refuses more.',
+      clients.maxEstablished,
+    ],
     open_files_limit: [
       'Maximum number of file descriptors that the process may open.',
       places.openFilesLimit,
     ],
     client_connections_refused_total: [
-      'Connections of clients refused because too few file descriptors were left.',
-      places.refusedTotal,
+      'Connections of clients refused because the native client port was full, or too few file descriptors were left.',
+      places.refusedTotal + clients.refused,
     ],
   });
 }

@@ -1,0 +1,54 @@
+/** Proves that an operator sees a full client port, and can still ask its member. */
+import { encodeClient, WIRE_VERSION } from 'seedraft/wire';
+import { expect, onTestFinished, test } from 'vitest';
+import { metricsText } from '../../packages/server/src/serve/metrics.ts';
+import { runInProcess } from '../tools/in-process.ts';
+import { NodeCluster } from '../tools/members.ts';
+import { RawClient } from './raw.ts';
+
+const REFUSED = { type: 'goodbye', code: 'OVERLOADED' };
+
+async function fullPort() {
+  const cluster = await NodeCluster.start(1, { limits: { maxClientConnections: 1 } });
+  const node = await cluster.leader();
+  const open = [];
+  onTestFinished(async () => {
+    for (const { socket } of open) socket.destroy();
+    await cluster.stop();
+  });
+  const greet = (client) => {
+    const raw = new RawClient(node.clientAddress);
+    open.push(raw);
+    raw.send(
+      encodeClient({ type: 'hello', version: WIRE_VERSION, clusterId: '', client, token: '' }),
+    );
+    return raw.message();
+  };
+  expect(await greet('first')).toMatchObject({ type: 'welcome' });
+  expect(await greet('second')).toMatchObject(REFUSED);
+  return { node, greet };
+}
+
+test('the metrics and `status` show the limit and the refusal', async () => {
+  const { node } = await fullPort();
+  expect((await metricsText(await node.metrics(), null)).split('\n')).toEqual(
+    expect.arrayContaining([
+      'seedraft_client_port_connections 1',
+      'seedraft_client_port_connections_limit 1',
+      'seedraft_client_connections_refused_total 1',
+      'seedraft_problem{code="CLIENTS_REFUSED",subject=""} 1',
+    ]),
+  );
+
+  const flags = ['--endpoints', node.clientAddress, '--timeout', '60s'];
+  const { code, stdout } = await runInProcess({}, 'status', ...flags);
+  expect(stdout.replace(/\s+/g, ' ')).toContain('the client port has reached its limit');
+  expect(code).toBe(0);
+});
+
+test('the reserve for commands has a limit too', async () => {
+  const { greet } = await fullPort();
+  for (let count = 0; count < 32; count += 1)
+    expect(await greet('seedraft command')).toMatchObject({ type: 'welcome' });
+  expect(await greet('seedraft command')).toMatchObject(REFUSED);
+});
