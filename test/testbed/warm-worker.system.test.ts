@@ -26,8 +26,8 @@ const configWith = (holder: string, firstFailing: number): string => `
   import { defineProtocol } from 'seedraft';
   appendFileSync('threads', process.pid + ':' + threadId + ' ');
   const holder = ${holder};
-  if ('runs' in holder) throw new Error('evaluated twice');
-  holder.runs = 0;
+  if (holder === ${UNWATCHED} && 'runs' in holder) throw new Error('evaluated twice');
+  holder.runs ??= 0;
   function watch() {
     const fails = ++holder.runs >= ${firstFailing};
     return { check: () => !fails || 'a long sentence '.repeat(5) };
@@ -41,6 +41,10 @@ const configWith = (holder: string, firstFailing: number): string => `
     }),
   };`;
 
+const REQUIRED = "process.getBuiltinModule('module').createRequire(import.meta.url)('./empty.cjs')";
+/** Nothing watches this object, so only the second evaluation's error tells of the first. */
+const UNWATCHED = 'Atomics';
+
 const TESTS = `import { scenarioTests } from 'seedraft';
   import config from './seedraft.config.js';
   for (const { run } of scenarioTests('tiny', { config, seeds: 3 }))
@@ -51,13 +55,14 @@ async function node(words: string[], config = configWith('{}', 1)) {
     'package.json': '{ "type": "module" }',
     node_modules: { link: path.join(ROOT, 'node_modules') },
     'seedraft.config.js': config,
+    'empty.cjs': '',
     'spy.cjs': SPY,
     'tests.js': TESTS,
   });
   const env = { NO_COLOR: '', FORCE_COLOR: undefined, CI: '', TERM: 'xterm', COLUMNS: '' };
   const exited = await runProgram(process.execPath, words, { cwd, env });
-  const threads = new Set(readFileSync(path.join(cwd, 'threads'), 'utf8').trim().split(' ')).size;
-  return { ...exited, threads };
+  const noted = readFileSync(path.join(cwd, 'threads'), 'utf8').trim().split(' ');
+  return { ...exited, threads: new Set(noted).size, noted };
 }
 
 test('one worker finds, saves and explains a failure, and formats it for the terminal', async () => {
@@ -71,7 +76,7 @@ test('one worker finds, saves and explains a failure, and formats it for the ter
   expect(stdout).not.toContain('a long sentence '.repeat(4));
 });
 
-test.each(['{}', 'globalThis', 'process.env'])(
+test.each(['{}', 'globalThis', 'process.env', 'Math', REQUIRED, UNWATCHED])(
   'a failure that needs what earlier runs have left in %s is nondeterminism',
   async (holder) => {
     const words = [BIN, 'fuzz', '--seeds', '2..6', '--workers', '1', '--json'];
@@ -84,9 +89,19 @@ test.each(['{}', 'globalThis', 'process.env'])(
 test.each([
   ['in its warm worker', '{}', 2],
   ['in a new worker if the config has added a global', 'globalThis', 3],
+  ['in a new worker if the config cannot be evaluated twice', UNWATCHED, 3],
 ])('shrink finds the seeds of its test %s', async (_, holder, threads) => {
   const words = [BIN, 'shrink', 'tiny', '--seed', '1', '--runs', '3', '--for', '1h'];
-  expect(await node(words, configWith(holder, 1))).toMatchObject({ code: 10, threads });
+  const { noted, ...exited } = await node(words, configWith(holder, 1));
+  expect(exited).toMatchObject({ code: 10, threads });
+  // The seeds have another evaluation than the shrinking.
+  expect(noted.filter((thread) => !thread.endsWith(':0')).length).toBeGreaterThan(1);
+});
+
+test('a rejection that the config leaves unhandled is no pass', async () => {
+  const config = `${configWith('{}', 99)} Promise.reject(new Error('the setup failed'));`;
+  const stderr = expect.stringContaining('the setup failed');
+  expect(await node([BIN, 'fuzz', '--seeds', '1'], config)).toMatchObject({ code: 70, stderr });
 });
 
 test('the failing seeds of a test look for its config once', async () => {

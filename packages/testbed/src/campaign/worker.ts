@@ -2,10 +2,11 @@
  * The entry point of worker threads. It runs only as compiled code, since a loader that rewrites
  * names makes tight loops many times slower. The work is in runner.ts.
  */
+import { setImmediate } from 'node:timers/promises';
 import { workerData } from 'node:worker_threads';
 import { UsageError } from '#support/exit-codes';
 import { preload } from '#support/preload';
-import { globalState } from '../config/global-state.ts';
+import { globalState, loadsOtherModules } from '../config/global-state.ts';
 import type { Errand, Reply } from '../errands/errands.ts';
 import type { UnitRunner } from './runner.ts';
 import type { CampaignTask, ParsedWork, WorkerData } from './task.ts';
@@ -21,9 +22,11 @@ const { runnerOf } = await import('./runner.ts');
 (await import('../endless/probe.ts')).installProbe();
 
 const pristine = globalState();
+let sharesModules = false;
 let runner: UnitRunner | undefined;
 
 async function loadSystem(bundle: NonNullable<ParsedWork['config']>) {
+  sharesModules = loadsOtherModules(bundle);
   const { current } = await import('#simulator');
   (await import('../endless/published-handler.ts')).publishHandler(current, running);
   const { systemOf } = await import('../config/define.ts');
@@ -41,13 +44,17 @@ export default function work(task: CampaignTask): MeasuredResult | null {
 }
 
 export async function answer(errand: Errand): Promise<Reply | null> {
-  if (globalState() !== pristine) return null;
+  if (sharesModules || globalState() !== pristine) return null;
   preload(new URL('../errands/errands.js', import.meta.url));
   const { runErrand } = await import('../errands/errands.ts');
   try {
-    return { output: await runErrand(errand) };
+    const output = await runErrand(errand);
+    // Node reports a rejection that the config has left unhandled only in the next turn.
+    await setImmediate();
+    return { output };
   } catch (error) {
-    if (error instanceof UsageError) return { usage: error.message };
+    // Later errands evaluate the config again, which may succeed only in another thread.
+    if (error instanceof UsageError && errand.name === 'survey') return { usage: error.message };
     throw error;
   }
 }

@@ -5,7 +5,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import type { ShrinkProgress } from 'seedraft/sim';
 import { systemOf } from '../config/define.ts';
-import { globalState } from '../config/global-state.ts';
+import { globalState, loadsOtherModules } from '../config/global-state.ts';
 import { runBundle } from '../config/load.ts';
 import { findSmallest, samplesFor } from './shrink-run.ts';
 import type { ShrinkMessage, ShrinkWork } from './work.ts';
@@ -25,16 +25,22 @@ function sampleSeeds(smallest: NonNullable<typeof shrunk>, own: typeof options.o
   for (const sample of samplesFor(smallest, plan, failure, own)) post({ smallest: { sample } });
 }
 
+/**
+ * The test will not see what shrinking has left in the user's variables, so neither may its seeds.
+ * If they cannot be reset in this thread, it samples nothing, and a new thread does.
+ */
+async function sampleAfresh(smallest: NonNullable<typeof shrunk>): Promise<void> {
+  if (globalState() !== pristine) return;
+  if (config === null || plan.workload.kind === 'programs') sampleSeeds(smallest, options.own);
+  else if (!loadsOtherModules(config)) {
+    const fresh = await runBundle(config, 'seeds').catch(() => null);
+    if (fresh !== null) sampleSeeds(smallest, systemOf(fresh));
+  }
+}
+
 if (shrunk === undefined) {
   const smallest = findSmallest(plan, failure, options, (smaller) => post({ smallest: smaller }));
   post({ smallest: { timed: undefined, ...smallest } });
-  // The test will not see what shrinking has left in the user's variables, so neither may its seeds.
-  if (smallest.plan.calls === undefined && globalState() === pristine) {
-    const keepsVariables = config !== null && plan.workload.kind !== 'programs';
-    sampleSeeds(
-      smallest,
-      keepsVariables ? systemOf(await runBundle(config, 'seeds')) : options.own,
-    );
-  }
+  if (smallest.plan.calls === undefined) await sampleAfresh(smallest);
 } else sampleSeeds(shrunk, options.own);
 post({ smallest: {}, isLast: true });

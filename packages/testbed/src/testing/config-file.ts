@@ -46,7 +46,13 @@ export function findConfigFile(
 ): ConfigFile | null {
   const known = answers.get(config) ?? new Map<string, ConfigFile | null>();
   answers.set(config, known);
-  const key = JSON.stringify([testFiles, result.verdict, result.rule, result.identity]);
+  const key = JSON.stringify([
+    testFiles,
+    plan.scenario,
+    result.verdict,
+    result.rule,
+    result.identity,
+  ]);
   if (!known.has(key)) known.set(key, search(testFiles, plan, result));
   return known.get(key) ?? null;
 }

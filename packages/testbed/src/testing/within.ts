@@ -1,4 +1,4 @@
-/** A time limit for users' code outside of a worker. */
+/** A time limit for users' code that no other thread watches. */
 import { withHandlerLogs, withoutAmbient, withSubstitutes } from '#simulator';
 import { timeLimit } from '#support/time-limit';
 
