@@ -3,7 +3,7 @@
 // an empty project. There `seedraft init` must write tests that pass, types that check and a config
 // that fuzzes; shipped scenarios must be found; and a program with a member must run. Needs a
 // registry, or npm's cache, for the dependencies. pnpm, yarn and Jest are tried too.
-// SEEDRAFT_TARBALL names a package file of this checkout, which is then not packed again.
+// PACKED_TARBALL names a package file of this checkout, which is then not packed again.
 //
 //   --keep DIR         keeps the tested tarballs, for publishing
 //   --with PACKAGE...  tests only the tools, in these versions (give it last)
@@ -156,8 +156,8 @@ function after(flag) {
 
 function pack() {
   const folders = writeOldNames(root, path.join(scratch, 'names'));
-  if (process.env.SEEDRAFT_TARBALL === undefined) folders.push(root);
-  else cpSync(process.env.SEEDRAFT_TARBALL, mainTarball);
+  if (process.env.PACKED_TARBALL === undefined) folders.push(root);
+  else cpSync(process.env.PACKED_TARBALL, mainTarball);
   run(root, 'npm', 'pack', '--pack-destination', tarballs, ...folders);
 }
 

@@ -87,7 +87,7 @@ const STEPS: Readonly<Record<string, TourStep>> = {
 const report = new Report('managers', values.json);
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-managers-'));
 const tarball =
-  process.env.SEEDRAFT_TARBALL ??
+  process.env.PACKED_TARBALL ??
   tool(folder, 'npm', 'pack', '--silent', '--ignore-scripts', ROOT).trim();
 
 function sourceOf(from: string, { gitHost = '' }: Manager): string {
