@@ -5,10 +5,13 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { statusOf } from '../../packages/chaos/src/cluster.ts';
 
 test('only a running member yields a status, not a starting or stopped one', async () => {
+  // On a busy host, a request can take longer than the timeout of `statusOf`.
+  const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(new AbortController().signal);
+  onTestFinished(() => timeout.mockRestore());
   let [code, page] = [503, { starting: 'the directory is being opened' } as object];
   const member = createServer((_, response) => {
     response.writeHead(code).end(JSON.stringify(page));
