@@ -100,6 +100,11 @@ describe('JUnit XML', () => {
     expect(campaign).toMatchObject({ name: 'campaign', tests: '1', failures: '0' });
   });
 
+  test("a failed run that a search's finding has replaced does not count as passed", () => {
+    const [, story] = suitesOf({ ...mixed, failures: [] });
+    expect(story!.testcase[0]!.name).toBe('seeds 1..4: 31 of 33 runs passed');
+  });
+
   test('escapes any text', () => {
     const failure = suitesOf(mixed)[1]!.testcase[2]!.failure!;
     expect(failure.type).toBe('S5');

@@ -39,7 +39,7 @@ export function junitXml(report: CampaignReport): string {
   const root = testSuites().att({ time: result.wallSeconds.toFixed(3) });
   for (const name of [...names].sort()) {
     const failed = failures.filter(({ unit }) => unit.scenario === name);
-    addScenarioSuite(root, name, result.tally.scenarios[name], failed, report.seeds);
+    addScenarioSuite(root, name, result.tally.scenarios[name], failed, report);
   }
   addCampaignSuite(root, report);
   return `${root.end({ pretty: true })}\n`;
@@ -50,9 +50,11 @@ function addScenarioSuite(
   name: string,
   counts: ScenarioCounts = { runs: 0, inconclusive: 0, simulatedMicros: 0 },
   failed: readonly DetailedFailure[],
-  seeds: string | null,
+  { seeds, result }: CampaignReport,
 ): void {
-  const counted = Math.min(failed.length, counts.runs);
+  // The report omits the failed runs that a search's finding has replaced.
+  const tallied = result.tally.failures.filter(({ scenario }) => scenario === name).length;
+  const counted = Math.min(Math.max(failed.length, tallied), counts.runs);
   const passed = counts.runs - counts.inconclusive - (counts.known ?? 0) - counted;
   const skipped = counts.inconclusive > 0 ? 1 : 0;
   const tests = (passed > 0 ? 1 : 0) + skipped + failed.length;
