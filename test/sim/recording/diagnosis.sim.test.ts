@@ -94,7 +94,7 @@ test('a broken invariant has the state before and after its command', () => {
 test('an exception of a class has its command and its line', () => {
   const { headline } = recordingOf(queueWith((jobs) => jobs.first.id)).header.diagnosis;
   expect(headline).toMatch(
-    /^apply\(\{"op":"take"\}\) threw TypeError: .* \(at diagnosis\.test\.ts:\d+:\d+\)$/,
+    /^apply\(\{"op":"take"\}\) threw TypeError: .* \(at diagnosis\.sim\.test\.ts:\d+:\d+\)$/,
   );
 });
 
