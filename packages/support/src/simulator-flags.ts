@@ -25,8 +25,8 @@ export const SIMULATOR_FLAGS: V8Flags = [
   ['--interrupt-budget=250000', [20]],
   ['--ticks-before-optimization=1', [20]],
   ['--bytecode-size-allowance-per-tick=100000', [20]],
-  // Compiles smaller graphs.
-  ['--max-inlined-bytecode-size=120', [20, 22, 24]],
+  // Compiles smaller graphs. --max-inlined-bytecode-size must stay as it is: V8 aborts the process
+  // if that limit falls while another thread compiles.
   ['--max-inlined-bytecode-size-cumulative=200', [20, 22, 24]],
   ['--no-turbo-loop-peeling', [20, 22, 24]],
   // The other cores are busy with other runs.
