@@ -35,6 +35,8 @@ export const NO_METRICS = {
     electionsTotal: 0,
     requestsTotal: 0,
     openRequests: 0,
+    watchesEndedBehindTotal: 0,
+    watchesRefusedBehindTotal: 0,
     refusedPeerMessagesTotal: 0,
     stateBytes: 0,
     clusterTimeMilliseconds: 0,

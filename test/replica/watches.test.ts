@@ -70,7 +70,12 @@ test("a client's watch ends with one reply, whatever ends it", () => {
     },
     reply: (requestId, reply) => frames.push(`${requestId} ${reply.code ?? reply.type}`),
   };
-  const replica = { watches, appliedIndex: 0, raft: { leader: 1 } };
+  const replica = {
+    watches,
+    lag: { admitWatch: () => true },
+    appliedIndex: 0,
+    raft: { leader: 1 },
+  };
   const client = new ClientWatches(replica, connection, 3);
 
   client.begin(1, ['get', '', '']);

@@ -211,7 +211,7 @@ export class Member implements RunningNode {
         uptime,
         stateDigest,
       ),
-      leaderCommitIndex: this.#wiring.driver.leaderCommitIndex,
+      leaderCommitIndex: this.#replica.lag.leaderCommitIndex,
       ...rowsStatus(this.#environment, this.#replica),
       ...archived,
       backupSchedule: options.scheduledBackups?.status(archived) ?? null,

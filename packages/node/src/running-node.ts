@@ -32,8 +32,8 @@ export interface RunningNode {
   backup(): Promise<LocalBackup>;
   /**
    * Watches changes, and returns a function that cancels the watch, or null if the state machine
-   * does not know the query. `onLost` is called if changes were missed or the member stopped; no
-   * more follow.
+   * does not know the query. `onLost` is called if changes were missed, or the member stays behind
+   * the cluster or has stopped; no more follow.
    */
   watch(query: unknown, notify: Notify, onLost: () => void): (() => void) | null;
   /**

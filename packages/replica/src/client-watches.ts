@@ -18,6 +18,7 @@ export interface WatchConnection {
 
 const UNKNOWN_WATCH =
   'The state machine does not support this watch. To follow a query of a definition with tables, use client.live.NAME(input).';
+const BEHIND = 'This member is behind the cluster, so a watch would be stale. Ask another member.';
 
 /** @internal */
 export class ClientWatches {
@@ -39,6 +40,10 @@ export class ClientWatches {
   begin(requestId: number, query: unknown): void {
     if (this.#open.size >= this.#maxWatches) {
       this.#refuse(requestId, 'OVERLOADED');
+      return;
+    }
+    if (!this.#replica.lag.admitWatch()) {
+      this.#end(requestId, { ...this.#refusal('NOT_READY'), reason: BEHIND });
       return;
     }
 

@@ -19,6 +19,7 @@ import type {
 import { Tables } from './evaluation/tables.ts';
 import { ReplayCheck } from './guards/replay-check.ts';
 import { StateComparison } from './guards/state-comparison.ts';
+import { Lag } from './lag.ts';
 import { Member } from './member.ts';
 import { Bootstrap } from './membership/bootstrap.ts';
 import { IndexJump } from './membership/index-jump.ts';
@@ -97,6 +98,7 @@ export interface Components {
   readonly replay: ReplayCheck | null;
   readonly comparison: StateComparison;
   readonly archiver: Archiver | null;
+  readonly lag: Lag;
 }
 
 export function createComponents(options: ReplicaOptions): Components {
@@ -157,6 +159,7 @@ export function createComponents(options: ReplicaOptions): Components {
     replay,
     comparison,
     archiver,
+    lag: new Lag(member),
   };
 }
 

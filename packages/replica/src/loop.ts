@@ -63,7 +63,7 @@ export class Loop {
   }
 
   #handle(input: Input): void {
-    const { member, tables } = this.#components;
+    const { member, tables, lag } = this.#components;
     if (input.at > member.now) member.now = input.at;
     const isTaken =
       tables !== null &&
@@ -71,6 +71,7 @@ export class Loop {
       tables.takes(input);
     if (!isTaken) this.#dispatch(input);
     tables?.afterInput();
+    lag.afterInput(input);
   }
 
   #dispatch(input: Input): void {

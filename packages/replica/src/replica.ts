@@ -19,6 +19,7 @@ import type { AskedRequest, ClientRequest, Switch } from './contract/request.ts'
 import type { Row } from './contract/rows.ts';
 import { writeFailed } from './contract/stopped.ts';
 import type { Difference } from './guards/state-comparison.ts';
+import type { Lag } from './lag.ts';
 import { Loop } from './loop.ts';
 import type { BootstrapStatus } from './membership/bootstrap.ts';
 import type { KnownPeers } from './membership/known-peers.ts';
@@ -61,6 +62,11 @@ export class Replica {
   /** The watches of the state machine. They bypass the loop, and begin and end at once. */
   get watches(): Watches {
     return this.#state.watches;
+  }
+
+  /** @internal Whether the member stays behind committed entries, and what that did to watches. */
+  get lag(): Lag {
+    return this.#components.lag;
   }
 
   /**

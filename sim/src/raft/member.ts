@@ -60,6 +60,7 @@ import { SnapshotAudit } from './snapshot-audit.ts';
 import { StateAudit } from './state-audit.ts';
 import { throughOldWire, type Versions } from './versions.ts';
 import { WakeUps } from './wake-ups/wake-ups.ts';
+import { WatchAge } from './watch-age.ts';
 import type { World } from './world.ts';
 
 /** An operator's request to this member. */
@@ -132,6 +133,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   #snapshotAudit: SnapshotAudit | null = null;
   #stateAudit: StateAudit | null = null;
   #wakeUps: WakeUps | null = null;
+  #watchAge: WatchAge | null = null;
   /** Null unless its machine has tables. */
   #host: MemberHost | null = null;
   readonly #connections = new MemberConnections(this, (submitted) =>
@@ -231,6 +233,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     const isOn = (rule: string): boolean => this.#world.rules?.includes(rule) ?? true;
     this.#stateAudit = isOn('S22') ? new StateAudit(this) : null;
     this.#wakeUps = isOn('S23') ? new WakeUps(this, this.#host) : null;
+    this.#watchAge = isOn('S23') && this.#world.plan.workload.watchers ? new WatchAge(this) : null;
     this.busyUntil = this.#world.now;
     for (const observer of this.#world.observers.boot) observer.onBoot(this, recovered);
     this.rearm();
@@ -298,6 +301,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
 
   #afterInput(at: number): void {
     this.#wakeUps?.check(at, this.#snapshotAudit!.isInstalling);
+    this.#watchAge?.check(!this.#connections.watches.isEmpty);
     this.#stateAudit?.checkIfDue();
   }
 
@@ -502,6 +506,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     }
     this.#snapshotAudit?.onStep(effects);
     this.#wakeUps?.onStep(message, effects);
+    this.#watchAge?.onStep(message);
     if (effects.commits.length > 0) this.#world.committed(effects.commits);
     if (message.type === 'ChangeMembership') this.#checkChange(message);
     else if (message.type === 'Receive' && message.rpc.type === 'ForwardProposal') {

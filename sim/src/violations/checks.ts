@@ -29,6 +29,8 @@ export const BOUNDS = {
   snapshotTimeouts: 20,
   /** Longest election timeouts for which a read may wait for another member. */
   readTimeouts: 2,
+  /** Longest election timeouts for which a watch may lack an entry known to be committed. */
+  watchTimeouts: 5,
   /** The ms for which a member with tables may put off work that could run, to do it in steps. */
   wakeUpDelay: 20,
   /** Sends of the same data within a heartbeat, or within an election timeout for a snapshot. */
@@ -143,6 +145,9 @@ const DEFINITIONS = {
   ),
   'S23.read-timeout': efficiency(
     `A read waits for another member for at most ${BOUNDS.readTimeouts} election timeouts.`,
+  ),
+  'S23.watch-age': efficiency(
+    `A member that hears its leader serves no watch once it has left a committed entry unapplied for ${BOUNDS.watchTimeouts} election timeouts, unless a large message is arriving.`,
   ),
   'S23.leaderless': efficiency('A member that knows no leader lets no request wait.'),
   'S23.wake-up': efficiency(

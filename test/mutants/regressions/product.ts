@@ -206,4 +206,9 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'this.#tracer?.onReset?.();',
     replace: '',
   },
+  'watches-beside-a-full-disk': {
+    file: 'packages/replica/src/loop.ts',
+    find: 'lag.afterInput(input);',
+    replace: '',
+  },
 };

@@ -393,6 +393,11 @@ export const RULE_PROOFS = {
     in: scenario({ workload: { ...BUSY, watchers: '100%' } }),
     onlyStore: ITS_COMMANDS,
   },
+  'S23.watch-age': {
+    bug: patch('replica/src/lag.ts', 'watches.loseAll();', ''),
+    in: 'regressions/watches-beside-a-full-disk',
+    onlyStore: ITS_COMMANDS,
+  },
   'S23.read-timeout': {
     bug: patch(
       'core/src/read.ts',

@@ -103,7 +103,6 @@ export class ReplicaDriver implements Transport, Tracer {
   readonly #pending = new Map<number, Pending>();
   readonly #issued: { readonly seq: number; readonly at: number }[] = [];
   #messages: Input[] = [];
-  #leaderCommitIndex = 0;
   /** What the last turn has left of its messages. */
   #leftMessages: Input[] = [];
   readonly #requests = new RequestQueue();
@@ -145,18 +144,7 @@ export class ReplicaDriver implements Transport, Tracer {
 
   // --- inputs
 
-  /** The core forgets the leader's commit index where that is beyond its own log. */
-  get leaderCommitIndex(): number {
-    return this.#leaderCommitIndex;
-  }
-
   receive(incarnation: string, message: MemberMessage): void {
-    if (message.type === 'AppendEntries') this.#leaderCommitIndex = message.leaderCommit;
-    else if (message.type === 'InstallSnapshot')
-      this.#leaderCommitIndex = Math.max(
-        this.#leaderCommitIndex,
-        message.snapshot.lastIncludedIndex,
-      );
     this.#messages.push((replica, at) => replica.receive(at, incarnation, message));
     this.#wake();
   }

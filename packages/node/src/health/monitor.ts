@@ -31,6 +31,9 @@ import { describeTooOld } from './upgrade.ts';
 /** How often the commit index is saved. It is only a hint, so it may lag by this much. */
 const CHECKPOINT_INTERVAL_MS = 1000;
 
+const WATCHES_REFUSED =
+  'This member ends and refuses watches and live queries, since it stays behind committed entries. Clients go on at other members. Check its disk, and its link to the leader.';
+
 export interface MonitorContext {
   readonly environment: NodeEnvironment;
   readonly replica: Replica;
@@ -69,6 +72,7 @@ export class Monitor {
       'COMMITS_STALLED',
       watchCommits(raft, clock, settings.raft.electionTimeoutMax, links),
     );
+    problems.watch('WATCHES_REFUSED', () => (replica.lag.affectsWatches ? WATCHES_REFUSED : null));
     problems.watch('ADDRESS_DOUBTFUL', () => doubtfulAddresses(raft.configuration));
     problems.watch('MEMBER_TOO_OLD', () => describeTooOld(replica));
     problems.watch('STATE_DIVERGED', () => describeDifferences(replica));

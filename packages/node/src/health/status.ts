@@ -185,6 +185,8 @@ function raftMetrics({ driver, machine }: MetricSources) {
     electionsTotal: metrics.elections,
     requestsTotal: metrics.requests,
     openRequests: driver.openRequests,
+    watchesEndedBehindTotal: replica.lag.endedWatches,
+    watchesRefusedBehindTotal: replica.lag.refusedWatches,
     refusedPeerMessagesTotal: replica.refusedMessages,
     stateBytes: machine.size?.() ?? 0,
     clusterTimeMilliseconds: replica.clusterTime,

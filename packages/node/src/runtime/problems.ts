@@ -60,6 +60,10 @@ export const PROBLEMS = {
     meaning: 'no leader has been known for longer than an election takes',
   },
   COMMITS_STALLED: { level: 'error', meaning: "no majority stores the leader's entries" },
+  WATCHES_REFUSED: {
+    level: 'warn',
+    meaning: 'this member stays behind committed entries, and so serves no watches',
+  },
   // Each attempt was already logged.
   BACKUP_FAILED: { level: 'debug', meaning: 'the last scheduled backup failed' },
   // A new cluster has this problem until its first backup is made.

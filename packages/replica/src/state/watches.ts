@@ -39,6 +39,11 @@ export class Watches {
     this.#progress = progress;
   }
 
+  /** @internal */
+  get size(): number {
+    return this.#open.size;
+  }
+
   /** Starts a watch. Returns null if the state machine does not know the query. */
   begin(query: unknown, watcher: Watcher): Watch | null {
     // An entry that waits for rows has made some of its changes already, so the watch skips it.
@@ -61,8 +66,8 @@ export class Watches {
   }
 
   /**
-   * Ends all watches as lost, when the state is replaced or the member stops. They may restart at
-   * once.
+   * Ends all watches as lost, when the state is replaced, or the member stays behind or stops. They
+   * may restart at once.
    */
   loseAll(): void {
     for (const [watch, watcher] of [...this.#open]) {

@@ -144,6 +144,14 @@ function raft(page: Page, raft: NodeMetrics['raft']): void {
     ],
     requests_total: ['Requests of clients.', raft.requestsTotal],
     requests_open: ['Requests of clients that are not answered yet.', raft.openRequests],
+    watches_ended_behind_total: [
+      'Watches and live queries ended because this member stayed behind committed entries.',
+      raft.watchesEndedBehindTotal,
+    ],
+    watches_refused_behind_total: [
+      'Watches and live queries refused because this member stayed behind committed entries.',
+      raft.watchesRefusedBehindTotal,
+    ],
     state_bytes: ['Size of the replicated state.', raft.stateBytes],
     cluster_time_seconds: [
       'Cluster time, by which keys and sessions expire.',

@@ -1,0 +1,108 @@
+/** Proves when a member that is behind committed entries ends its watches, and when it must not. */
+import { KvMachine, put, watch } from 'seedraft/kv';
+import { ClientWatches } from 'seedraft/replica';
+import { expect, test } from 'vitest';
+import { CONFIG, incarnationOf, TestCluster } from './cluster.ts';
+
+const TIMEOUT = CONFIG.electionTimeoutMax;
+
+/** Starts a cluster with a client's watch at a follower. `ends` collects the reply codes. */
+function watched() {
+  const cluster = new TestCluster({ machine: () => new KvMachine() });
+  cluster.settle();
+  const [leader, id] = [cluster.leader(), cluster.follower()];
+  const [replica, member] = [cluster.replica(id), cluster.member(id)];
+  const ends = [];
+  const connection = { event: () => null, reply: (_, { code }) => ends.push(code) };
+  const client = new ClientWatches(replica, connection, 10);
+  client.begin(1, watch(''));
+
+  const session = { sessionId: 0, sequence: 0, firstIncomplete: 0 };
+  const write = () => {
+    cluster.call(leader, { type: 'Command', ...session, command: put('', 'a', 1) });
+    cluster.run(2 * CONFIG.heartbeatInterval);
+  };
+  const lag = () => cluster.replica(leader).appliedIndex - replica.appliedIndex;
+  const dropEntries = () => {
+    cluster.passes = ({ to, entries = [] }) => to !== id || entries.length === 0;
+  };
+  const receiveSlowly = (ms) => {
+    const { passes } = cluster;
+    cluster.passes = ({ to }) => to !== id;
+    for (let elapsed = 10; elapsed <= ms; elapsed += 10) {
+      cluster.run(10);
+      replica.arriving(cluster.clockOf(member), incarnationOf(leader), leader, elapsed * 1000);
+    }
+    cluster.passes = passes;
+    cluster.run(2 * CONFIG.heartbeatInterval);
+  };
+  return { cluster, replica, member, client, ends, write, lag, dropEntries, receiveSlowly };
+}
+
+test.each(['a full disk', 'lost entries'])(
+  'with %s it serves no watch until it is back',
+  (fault) => {
+    const { cluster, member, client, ends, write, lag, dropEntries } = watched();
+    if (fault === 'a full disk') member.disk.full = true;
+    else dropEntries();
+    write();
+    cluster.run(TIMEOUT);
+    expect([lag(), ends]).toEqual([1, []]);
+
+    cluster.run(2 * TIMEOUT);
+    client.begin(2, watch(''));
+    expect(ends).toEqual(['WATCH_LOST', 'NOT_READY']);
+
+    member.disk.full = false;
+    cluster.passes = () => true;
+    cluster.settle();
+    client.begin(3, watch(''));
+    expect(client.has(3)).toBe(true);
+  },
+);
+
+test('a watcher in the process that begins again at once is told again', () => {
+  const { cluster, replica, member, write } = watched();
+  let begun = 0;
+  const begin = () => {
+    begun += 1;
+    replica.watches.begin(watch(''), { onChange: () => {}, onLost: begin });
+  };
+  begin();
+  member.disk.full = true;
+  write();
+  cluster.run(5 * TIMEOUT);
+
+  expect(begun).toBe(3);
+});
+
+test('an idle cluster ends no watch, even at a member with a full disk', () => {
+  const { cluster, member, ends } = watched();
+  member.disk.full = true;
+  cluster.run(10 * TIMEOUT);
+
+  expect(ends).toEqual([]);
+});
+
+test('one large message may take any time, but a member that stays behind after it may not', () => {
+  const { ends, write, lag, dropEntries, receiveSlowly } = watched();
+  dropEntries();
+  write();
+  receiveSlowly(10 * TIMEOUT);
+  expect([lag(), ends]).toEqual([1, []]);
+
+  receiveSlowly(3 * TIMEOUT);
+  expect(ends).toEqual(['WATCH_LOST']);
+});
+
+test('a member that was paused gets the time to catch up', () => {
+  const { cluster, member, ends, write, lag, dropEntries } = watched();
+  dropEntries();
+  write();
+  expect(lag()).toBe(1);
+  member.clock += 10 * TIMEOUT;
+  cluster.passes = () => true;
+  cluster.settle();
+
+  expect(ends).toEqual([]);
+});
