@@ -21,6 +21,28 @@ test('every flag is one that this V8 knows; a version that was not tried gets no
   expect(flagsFor(all, '99.0.0')).toEqual([]);
 });
 
+test("the simulator's flags can change while another thread compiles", () => {
+  const options = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
+  const limits = flagsFor(SIMULATOR_FLAGS, process.versions.node).filter((one) => /=/.test(one));
+  const defaults = limits.map((one) => options.match(`default: (${one.split('=')[0]}=\\d+)`)[1]);
+  // The inner function has a size for which the limits decide whether it is inlined.
+  const code = `
+    const { setFlagsFromString } = require('node:v8');
+    for (let n = 0; n < 200; n += 1) {
+      const inner = 'function inner(x) {' + 'x = (x * 3 + 1) & 255;'.repeat(12) + 'return x; }';
+      const [outer, callee] = Function(inner + 'return [(x) => inner(x) + ' + n + ', inner];')();
+      for (const one of [outer, callee]) %PrepareFunctionForOptimization(one);
+      outer(1);
+      %OptimizeFunctionOnNextCall(outer, 'concurrent');
+      outer(2);
+      for (let turn = 0; turn < 50; turn += 1)
+        for (const flag of ${JSON.stringify([...limits, ...defaults])}) setFlagsFromString(flag);
+    }
+    console.log('survived');`;
+  const printed = execFileSync(process.execPath, ['--allow-natives-syntax', '--eval', code]);
+  expect(String(printed)).toBe('survived\n');
+});
+
 test('with --log-format json every line is JSON, also what a library warns of', async () => {
   const warning = 'process.on("SIGUSR2", () => process.emitWarning("of a library"))';
   vi.stubEnv('NODE_OPTIONS', `--import data:text/javascript,${encodeURIComponent(warning)}`);
