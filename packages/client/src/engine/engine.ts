@@ -391,6 +391,7 @@ export class Engine {
   #onWritten(at: number, unit: Unit, index: number, value: unknown): void {
     unit.session?.touch(at, unit.firstSentAt);
     this.#outbox.retire(unit);
+    this.#outbox.refused.onWritten(unit);
     const { calls } = unit;
     if (calls.length === 1) {
       this.#ledger.answer(calls[0]!, index, value);
@@ -422,7 +423,7 @@ export class Engine {
     if (unit.kind !== 'probe') this.#ledger.note(connection.address, `${code}: ${reason}`);
     if (unit.address !== null || verdict === 'final') this.#onFinal(at, unit, code, reason);
     else if (verdict === 'session') this.#onSessionGone(at, unit, reason);
-    else {
+    else if (!this.#outbox.refused.hold(unit, code, connection)) {
       if (verdict === 'elsewhere') this.#links.leave(at, connection, unit, leaderAddress);
       else if (verdict === 'later') this.#links.pause(at, connection, unit);
       else unit.isDowngraded = true;

@@ -263,7 +263,8 @@ export class Links {
   /** Backs off from a member that is the right one but must be asked later. */
   pause(at: number, connection: Connection, unit: Unit): void {
     if (unit.isLocal) connection.unfitUntil = at + this.#options.backoff.initial;
-    if (unit.epoch !== this.epoch) return;
+    // A watch beyond the member's limit is refused again and again, and would hold up all calls.
+    if (unit.epoch !== this.epoch || unit.kind === 'watch') return;
     this.epoch += 1;
     this.#failures = Math.max(this.#failures, IMMEDIATE_SWITCHES) + 1;
     this.#block(at);

@@ -11,6 +11,7 @@ import type { Ledger } from './ledger.ts';
 import { LARGE_BYTES } from './link-meter.ts';
 import type { Links } from './links.ts';
 import type { Port } from './port.ts';
+import { RefusedWrites } from './refused-writes.ts';
 import type { Session } from './session.ts';
 import type { SessionKeeper } from './session-keeper.ts';
 import { Unit } from './unit.ts';
@@ -40,6 +41,7 @@ export class Outbox {
   readonly #units = new Fifo<Unit>();
   /** Requests for any member. */
   readonly #locals = new Fifo<Unit>();
+  readonly refused = new RefusedWrites();
   #greetings: Call[] = [];
   /**
    * During the search for a leader only this one request is sent, since the others would be refused
@@ -80,6 +82,7 @@ export class Outbox {
     return (
       this.#writes.length > 0 ||
       this.#units.length > 0 ||
+      this.refused.waiting.length > 0 ||
       this.#greetings.length > 0 ||
       this.#sessions.dueAt <= at
     );
@@ -116,7 +119,7 @@ export class Outbox {
   sweep(): void {
     this.#writes.sweep((call) => call.open);
     this.#greetings = this.#greetings.filter((call) => call.open);
-    for (const waiting of [this.#units, this.#locals]) {
+    for (const waiting of [this.#units, this.#locals, this.refused.waiting]) {
       waiting.sweep((unit) => {
         if (!unit.isWanted) this.retire(unit);
         return unit.isWanted;
@@ -219,12 +222,13 @@ export class Outbox {
 
     if (this.#links.isSearching) this.#searchCheaply(at, connection);
     this.#resumeAll(at, connection);
+    this.#resumeRefused(at, connection);
     while (this.#writes.length > 0 && this.#mayAsk(connection)) {
       if (!this.#begin(at, connection)) break;
     }
     // Commands that have to be sent alone may have been queued meanwhile.
     this.#resumeAll(at, connection);
-    if (this.#hasUrgent && !connection.hasCredit) this.#resumeUrgent(at, connection);
+    if (this.#hasUrgent && !this.#mayAsk(connection)) this.#resumeUrgent(at, connection);
     const keepAlive = this.#mayAsk(connection, true) ? this.#sessions.due(at) : null;
     if (keepAlive !== null) this.#askLeader(at, connection, keepAlive);
   }
@@ -267,7 +271,9 @@ export class Outbox {
   }
 
   #mayAsk(connection: Connection, isUrgent = false): boolean {
-    if (this.#links.isSearching && this.#searchRequest?.connection === connection) return false;
+    // A busy leader keeps room for renewals, so they do not wait for the answer to another request.
+    const isHeld = this.#links.isSearching && !(isUrgent && this.refused.isLeaderBusy);
+    if (isHeld && this.#searchRequest?.connection === connection) return false;
     return isUrgent ? connection.hasUrgentCredit : connection.hasCredit;
   }
 
@@ -291,6 +297,14 @@ export class Outbox {
   #resumeAll(at: number, connection: Connection): void {
     for (let n = this.#units.length; n > 0 && this.#mayAsk(connection); n -= 1) {
       this.#resume(at, connection, this.#units.shift()!);
+    }
+  }
+
+  #resumeRefused(at: number, connection: Connection): void {
+    while (this.#mayAsk(connection)) {
+      const unit = this.refused.next(connection);
+      if (unit === undefined) return;
+      this.#resume(at, connection, unit);
     }
   }
 

@@ -1,0 +1,54 @@
+/** Proves, with scripted members, that a request which is refused for now holds up no other call. */
+import { expect, test } from 'vitest';
+import { Script } from './script.ts';
+
+const VALUE = 'x'.repeat(100_000);
+
+/** Writes `count` values, of which the leader's queue takes the first `taken`. */
+function overloading(count, taken) {
+  const s = new Script();
+  const connection = s.withSession(64);
+  const calls = Array.from({ length: count }, () => s.command(VALUE));
+  const sent = s.news();
+  for (const refused of sent.slice(taken)) s.refuse(refused, 'UNCOMMITTED_LIMIT');
+  return { s, calls, sent, connection };
+}
+
+test('refused values are uploaded again only as earlier ones succeed, and small writes go on', () => {
+  const { s, calls, sent } = overloading(20, 1);
+  s.command('small');
+  s.ok(s.next(), null);
+  s.wait(2000);
+  expect(s.news()).toEqual([]);
+
+  const rounds = [];
+  for (let open = [sent[0]]; open.length > 0; open = s.news()) {
+    rounds.push(open.length);
+    for (const request of open) s.ok(request, null);
+  }
+  expect(rounds).toEqual([1, 2, 4, 8, 5]);
+  expect(calls.every(({ outcome }) => outcome.ok)).toBe(true);
+});
+
+test('refused values go on if the write that they wait for fails', () => {
+  const { s, sent } = overloading(3, 1);
+  s.refuse(sent[0], 'STATE_LIMIT');
+  expect(s.next().request.sequence).toBe(sent[1].request.sequence);
+});
+
+test("a renewal does not wait while the client waits for room in the leader's queue", () => {
+  const { s } = overloading(1, 0);
+  s.wait(20);
+  expect(s.next().request).toMatchObject({ type: 'Batch', commands: [] });
+  s.ask({ type: 'command', command: 'renew', apart: null, isUrgent: true });
+  expect(s.next().request.command).toBe('renew');
+});
+
+test("a watch beyond the member's limit holds up no write", () => {
+  const s = new Script();
+  s.withSession();
+  s.ask({ type: 'watch', query: 'all', onEvent: () => {} });
+  s.refuse(s.next(), 'OVERLOADED');
+  s.command('small');
+  expect(s.next().request.command).toBe('small');
+});
