@@ -35,6 +35,8 @@ export const NO_METRICS = {
     electionsTotal: 0,
     requestsTotal: 0,
     openRequests: 0,
+    overloadHandoversTotal: 0,
+    writesRefusedTotal: 0,
     watchesEndedBehindTotal: 0,
     watchesRefusedBehindTotal: 0,
     refusedPeerMessagesTotal: 0,

@@ -106,3 +106,17 @@ test('a member that was paused gets the time to catch up', () => {
 
   expect(ends).toEqual([]);
 });
+
+test('changes of leader do not put off the end', () => {
+  const { cluster, member, replica, ends, write, dropEntries } = watched();
+  dropEntries();
+  write();
+  const before = replica.raft.currentTerm;
+  for (let n = 0; n < 3; n += 1) {
+    const leader = cluster.leader();
+    cluster.call(leader, { type: 'TransferLeadership', target: 6 - leader - member.id });
+    cluster.run(TIMEOUT);
+  }
+
+  expect([replica.raft.currentTerm - before, ends]).toEqual([3, ['WATCH_LOST']]);
+});

@@ -6,6 +6,7 @@ import type { Configuration } from './configuration.ts';
 import { entrySize } from './log.ts';
 import type { Entry, Index } from './message.ts';
 import { event } from './outbox.ts';
+import { noteQueued } from './overload.ts';
 import type { RaftState } from './state.ts';
 import { popConfigurations, pushConfiguration } from './tracker.ts';
 
@@ -29,6 +30,7 @@ export function appendOwnEntry(
   const entry: Entry = { index, term: raft.currentTerm, kind, data, checksum, configuration };
   raft.uncommittedBytes += entrySize(entry);
   appendEntry(raft, entry);
+  noteQueued(raft, entrySize(entry));
   noteHighWater(raft);
   return index;
 }

@@ -5,6 +5,7 @@
  */
 import type { Index } from './message.ts';
 import { event } from './outbox.ts';
+import { noteCommitted } from './overload.ts';
 import type { RaftState } from './state.ts';
 import { configurationIndexInForce, quorumOf, refreshElectable } from './tracker.ts';
 
@@ -31,6 +32,7 @@ export function advanceCommitIndex(raft: RaftState, index: Index): void {
 
 function releaseUncommittedBytes(raft: RaftState, index: Index): void {
   raft.uncommittedBytes -= raft.log.bytesBetween(raft.commitIndex + 1, index);
+  noteCommitted(raft, index);
   if (!raft.aboveHighWater || raft.uncommittedBytes * 2 > raft.config.maxUncommittedBytes) return;
   raft.aboveHighWater = false;
   event(raft, { type: 'LowWater', uncommittedBytes: raft.uncommittedBytes });

@@ -14,6 +14,7 @@ import type {
   Term,
 } from './message.ts';
 import { hold, send } from './outbox.ts';
+import { isBackingOff } from './overload.ts';
 import {
   becomeCandidate,
   becomeFollower,
@@ -26,6 +27,12 @@ import {
 import type { RaftState } from './state.ts';
 import { configurationInForce, isQuorumGranted, isVoterInForce } from './tracker.ts';
 
+/**
+ * A member with slow links leaves this many election timeouts to the others. Then it campaigns,
+ * since it may be the only one that can win.
+ */
+const DEFERRED_TIMEOUTS = 2;
+
 /** F2 RS.F.2 and F2 RS.C.4: the election timeout elapsed without a leader or a decision. */
 export function onElectionTimeout(raft: RaftState): void {
   raft.leaderlessTimeouts += 1;
@@ -35,7 +42,8 @@ export function onElectionTimeout(raft: RaftState): void {
     resetElectionTimer(raft);
     return;
   }
-  if (!mayCampaign(raft)) {
+  const defers = isBackingOff(raft) && raft.leaderlessTimeouts <= DEFERRED_TIMEOUTS;
+  if (defers || !mayCampaign(raft)) {
     becomeFollower(raft, raft.currentTerm, 0, 'the leader fell silent');
     resetElectionTimer(raft);
     return;

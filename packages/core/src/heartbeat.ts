@@ -4,22 +4,25 @@
  * term alive.
  */
 
+import { checkOverload } from './overload.ts';
 import { beginRound, confirmRounds } from './read.ts';
 import { broadcastBeat } from './replication.ts';
 import { becomeFollower } from './role.ts';
 import type { RaftState } from './state.ts';
 import { quorumOf } from './tracker.ts';
-import { considerPreferredLeader } from './transfer.ts';
+import { considerPreferredLeader, onLastingOverload } from './transfer.ts';
 
 /**
  * F2 RS.L.1: heartbeats during idle periods prevent election timeouts. First checks whether this
- * leader still has a quorum.
+ * leader still has a quorum, and links that carry its load.
  */
 export function onHeartbeatTimeout(raft: RaftState): void {
   if (raft.config.checkQuorum && hasLostQuorum(raft)) {
     becomeFollower(raft, raft.currentTerm, 0, 'a majority fell silent');
     return;
   }
+  if (checkOverload(raft)) onLastingOverload(raft);
+  if (raft.role !== 'leader') return;
   raft.heartbeatDeadline = raft.now + raft.config.heartbeatInterval;
   beginRound(raft);
   broadcastBeat(raft, 'heartbeat');

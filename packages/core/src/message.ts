@@ -500,6 +500,11 @@ export type Event =
     }
   | { readonly type: 'SnapshotInstalled'; readonly snapshot: SnapshotMetadata }
   | { readonly type: 'SnapshotNeeded'; readonly reason: 'bytes' | 'lagging follower' }
+  /**
+   * The leader steps down, since its links cannot carry the load. Before the driver sends the
+   * messages of this step, it should discard earlier ones that still wait for a link.
+   */
+  | { readonly type: 'LinksOverloaded'; readonly uncommittedBytes: number }
   | { readonly type: 'HighWater'; readonly uncommittedBytes: number }
   | { readonly type: 'LowWater'; readonly uncommittedBytes: number };
 

@@ -19,6 +19,7 @@ import type {
 } from './message.ts';
 import { MIN_BANDWIDTH, requestTimeout } from './options.ts';
 import { replyToProposal, send } from './outbox.ts';
+import { admit } from './overload.ts';
 import { isLogSmall, requestSnapshot } from './snapshot.ts';
 import { type OpenProposal, type RaftState, REQUESTS_PER_BOOT } from './state.ts';
 
@@ -72,6 +73,7 @@ function refusalFor(raft: RaftState, length: number): RefusalCode | null {
   if (raft.uncommittedBytes > 0 && raft.uncommittedBytes + size > config.maxUncommittedBytes) {
     return 'UNCOMMITTED_LIMIT';
   }
+  if (!admit(raft, size)) return 'UNCOMMITTED_LIMIT';
   // A snapshot may free nothing of a small log, so a large command would be refused for ever.
   if (raft.log.bytes + size > config.maxLogBytes && !isLogSmall(raft)) {
     requestSnapshot(raft, 'bytes');

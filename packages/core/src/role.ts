@@ -6,6 +6,7 @@ import { appendNoop } from './append.ts';
 import { type MemberId, memberOf } from './configuration.ts';
 import type { Role, Term } from './message.ts';
 import { event } from './outbox.ts';
+import { forgetQueue } from './overload.ts';
 import { PURPOSE_ELECTION, uniform } from './random.ts';
 import type { RaftState } from './state.ts';
 import { adoptPeers, configurationInForce } from './tracker.ts';
@@ -100,6 +101,7 @@ function leaveRole(raft: RaftState): void {
   raft.incomingSlots = [];
   raft.outgoingSlots = [];
   raft.votesGranted = [];
+  forgetQueue(raft);
 }
 
 function announce(raft: RaftState, role: Role, reason: string): void {

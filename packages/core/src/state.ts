@@ -19,6 +19,7 @@ import type {
   Term,
 } from './message.ts';
 import type { RaftConfig } from './options.ts';
+import type { Backoff, Overload, QueueSample } from './overload.ts';
 import type { Progress } from './progress.ts';
 import { mix, PURPOSE_REQUEST_IDS, type Seed } from './random.ts';
 
@@ -212,6 +213,11 @@ export class RaftState {
   snapshotRequested = false;
   /** Size of the log in bytes after the last compaction. */
   compactedBytes = 0;
+
+  // ---- overload (overload.ts). Like `forwardQueued`, the fields are absent until they are needed.
+  declare overload?: Overload | undefined;
+  declare queueSample?: QueueSample | undefined;
+  declare backoff?: Backoff;
 
   // ---- open outcomes
   proposals: OpenProposal[] = [];

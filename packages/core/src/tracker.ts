@@ -157,10 +157,17 @@ export function isQuorumGranted(raft: RaftState, granted: readonly MemberId[]): 
 }
 
 /**
- * The values that quorums are computed for: matched index, answered round, last contact, and the
- * end of the promise.
+ * The values that quorums are computed for: matched index, answered round, last contact, the end
+ * of the promise, and the rate of the link.
  */
-export type Measure = 'matchIndex' | 'ackedRound' | 'lastContact' | 'promisedUntil';
+export type Measure = 'matchIndex' | 'ackedRound' | 'lastContact' | 'promisedUntil' | 'linkRate';
+
+/** The rate of a link that has not been slow. Infinity would make V8 box all values of quorums. */
+export const UNLIMITED_RATE = 0x2000_0000;
+
+export function isResponsive(raft: RaftState, progress: Progress): boolean {
+  return raft.now < progress.lastContact + raft.config.electionTimeoutMax;
+}
 
 /** The largest value that a majority of each half reaches. */
 export function quorumOf(raft: RaftState, measure: Measure): number {
@@ -174,7 +181,7 @@ function quorumOfHalf(raft: RaftState, slots: readonly number[], measure: Measur
   for (let i = 0; i < slots.length; i += 1) {
     const slot = slots[i]!;
     if (slot === SELF) scratch[i] = ownValue(raft, measure);
-    else scratch[i] = slot < raft.peers.length ? peerValue(raft.peers[slot]!, measure) : 0;
+    else scratch[i] = slot < raft.peers.length ? peerValue(raft, raft.peers[slot]!, measure) : 0;
   }
   return quorumValue(slots.length);
 }
@@ -183,12 +190,15 @@ function quorumOfHalf(raft: RaftState, slots: readonly number[], measure: Measur
 function ownValue(raft: RaftState, measure: Measure): number {
   if (measure === 'matchIndex') return raft.durableIndex;
   if (measure === 'ackedRound') return raft.round;
+  if (measure === 'linkRate') return UNLIMITED_RATE;
   // A leader votes for nobody else.
   return measure === 'lastContact' ? raft.now : raft.now + 1;
 }
 
-function peerValue(progress: Progress, measure: Measure): number {
+function peerValue(raft: RaftState, progress: Progress, measure: Measure): number {
   if (measure === 'matchIndex') return progress.matchIndex;
   if (measure === 'ackedRound') return progress.ackedRound;
+  if (measure === 'linkRate')
+    return isResponsive(raft, progress) ? (progress.link?.rate ?? UNLIMITED_RATE) : 0;
   return measure === 'lastContact' ? progress.lastContact : progress.promisedUntil;
 }

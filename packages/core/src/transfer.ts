@@ -1,19 +1,20 @@
 /**
  * Leadership transfer (dissertation 3.10): lets the target catch up, then tells it to start an
  * election, or gives up in bounded time. Also how a leader that must step down (removed, stuck
- * disk) hands over. Invariants: a transfer sends TimeoutNow only to a target with the whole log,
- * and the leader appends nothing from then on; the lease ends before TimeoutNow is sent;
- * `transferred` is only reported when the target leads.
+ * disk, overloaded links) hands over. Invariants: a transfer sends TimeoutNow only to a target with
+ * the whole log, and the leader appends nothing from then on; the lease ends before TimeoutNow is
+ * sent; `transferred` is only reported when the target leads.
  */
 import type { MemberId } from './configuration.ts';
 import { isDiskSlow } from './durability.ts';
 import { campaign } from './election.ts';
 import type { RefusalCode, TimeoutNow, TimeoutNowReply, TransferLeadership } from './message.ts';
-import { reply, send } from './outbox.ts';
+import { event, reply, send } from './outbox.ts';
+import { beginBackoff, isBackingOff } from './overload.ts';
 import type { Progress } from './progress.ts';
 import { becomeFollower } from './role.ts';
 import type { RaftState } from './state.ts';
-import { configurationInForce, findProgress } from './tracker.ts';
+import { configurationInForce, findProgress, isQuorumGranted, isResponsive } from './tracker.ts';
 
 export function handleTransferLeadership(raft: RaftState, order: TransferLeadership): void {
   if (raft.role !== 'leader') {
@@ -124,6 +125,8 @@ function refusalOfTimeoutNow(raft: RaftState, rpc: TimeoutNow): RefusalCode | nu
   if (!raft.electable) return 'NOT_VOTER';
   if (raft.leader !== 0 && raft.leader !== rpc.from) return 'NOT_LEADER';
   if (raft.repairUntil > 0 || isDiskSlow(raft)) return 'NOT_READY';
+  const isPreferred = priorityOf(raft, raft.id) > priorityOf(raft, rpc.from);
+  if (isPreferred && isBackingOff(raft)) return 'NOT_READY';
   return raft.diskFull ? 'NO_SPACE' : null;
 }
 
@@ -146,10 +149,6 @@ export function handleTimeoutNowReply(raft: RaftState, rpc: TimeoutNowReply): vo
 
 function isVoter(raft: RaftState, id: MemberId): boolean {
   return raft.incomingVoters.includes(id);
-}
-
-function isResponsive(raft: RaftState, progress: Progress): boolean {
-  return raft.now < progress.lastContact + raft.config.electionTimeoutMax;
 }
 
 function priorityOf(raft: RaftState, id: MemberId): number {
@@ -181,8 +180,11 @@ function bestSuccessor(raft: RaftState): Progress | null {
  * timeout. If its log lacks the last entries, it loses the election to a member that has them, like
  * any candidate.
  */
-export function handOver(raft: RaftState, reason: string): void {
-  const successor = bestSuccessor(raft);
+export function handOver(
+  raft: RaftState,
+  reason: string,
+  successor: Progress | null = bestSuccessor(raft),
+): void {
   if (successor !== null) sendTimeoutNow(raft, successor.id);
   becomeFollower(raft, raft.currentTerm, 0, reason);
 }
@@ -201,6 +203,24 @@ export function onSlowDisk(raft: RaftState): void {
   }
   const successor = raft.transfer === null ? bestSuccessor(raft) : null;
   if (successor?.matchIndex === raft.log.lastIndex) beginTransfer(raft, 0, successor.id);
+}
+
+/**
+ * A leader whose links stay overloaded steps down, since a transfer would wait for the whole queue.
+ * Its log is the longest, so the others must be able to elect a successor without its vote.
+ */
+export function onLastingOverload(raft: RaftState): void {
+  if (raft.transfer !== null || isBackingOff(raft)) return;
+  const responsive = raft.peers.filter((progress) => isResponsive(raft, progress));
+  const ids = responsive.map(({ id }) => id);
+  if (!isQuorumGranted(raft, ids)) return;
+  // The voters take turns by their ids, so that two slow ones do not hand over to each other.
+  const able = responsive.filter(
+    ({ id, matchIndex }) => isVoter(raft, id) && matchIndex >= raft.commitIndex,
+  );
+  beginBackoff(raft);
+  event(raft, { type: 'LinksOverloaded', uncommittedBytes: raft.uncommittedBytes });
+  handOver(raft, 'its links cannot carry the load', able.find(({ id }) => id > raft.id) ?? able[0]);
 }
 
 /**

@@ -23,6 +23,7 @@ import { describeBootstrap } from './driver/bootstrap-progress.ts';
 import { describeDamage } from './health/damage.ts';
 import { withRemedy } from './health/machine-guards.ts';
 import { Monitor } from './health/monitor.ts';
+import { watchOverload } from './health/overload.ts';
 import { type ResourceWatch, watchResources } from './health/resources.ts';
 import { metricsOf, type NodeMetrics, statusOf } from './health/status.ts';
 import { StatusDigest } from './health/status-digest.ts';
@@ -114,6 +115,7 @@ export class Member implements RunningNode {
       problems.watch('DAMAGED', () => this.#describeDamage());
       problems.watch('FOUNDING', () => this.#describeBootstrap());
       this.#resources = watchResources(environment, machine, () => driver, this.#wiring.clients);
+      watchOverload(problems, environment.clock, driver.metrics);
       const request = (change: ClientRequest): Promise<ClientReply> => this.request(change);
       this.#monitor = new Monitor({ environment, replica, peers, incarnation, request });
 

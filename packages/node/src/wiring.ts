@@ -189,6 +189,7 @@ export class Wiring {
         send: (message) => {
           if (!this.isIsolated) this.peers.send(message);
         },
+        discard: () => this.peers.discard(),
         onConfiguration: () => {
           this.peers.reconfigure();
           this.clients.broadcastCluster();

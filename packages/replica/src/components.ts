@@ -159,7 +159,7 @@ export function createComponents(options: ReplicaOptions): Components {
     replay,
     comparison,
     archiver,
-    lag: new Lag(member),
+    lag: new Lag(member, () => clients.onLag()),
   };
 }
 

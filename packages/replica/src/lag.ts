@@ -1,6 +1,7 @@
 /**
  * Ends the watches of a member that stays behind committed entries, whatever holds it up. It still
  * hears its leader and answers probes, so its watchers would take it for an idle cluster.
+ * Requests that wait for those entries are sent to other members too.
  *
  * One committed entry is timed at a time, so a lag is noticed within twice the limit. No timer is
  * needed, since heartbeats or election timeouts keep arriving as inputs.
@@ -20,6 +21,7 @@ export class Lag {
   /** Whether the member is behind, and has ended or refused a watch for it. */
   affectsWatches = false;
   readonly #member: Member;
+  readonly #onOverdue: () => void;
   #leaderTerm: Term = 0;
   #isBehind = false;
   /** The committed entry that is timed, and for how many ms it has waited. */
@@ -30,7 +32,8 @@ export class Lag {
   /** One slow message may take any time. With more, a slow link could lag without a limit. */
   #slowMessage: 'none' | 'arriving' | 'arrived' = 'none';
 
-  constructor(member: Member) {
+  constructor(member: Member, onOverdue: () => void) {
+    this.#onOverdue = onOverdue;
     this.#member = member;
   }
 
@@ -45,8 +48,7 @@ export class Lag {
   afterInput(input: Input): void {
     const { raft, state, now, config } = this.#member;
     if (input.type === 'Receive' && input.rpc.from === raft.leader) this.#onLeader(input.rpc);
-    const reported = this.#leaderTerm === raft.currentTerm ? this.leaderCommitIndex : 0;
-    const committed = Math.max(raft.commitIndex, reported);
+    const committed = Math.max(raft.commitIndex, this.leaderCommitIndex);
     // A pause of the process does not reach the limit alone, since the member may catch up at once.
     this.#waited += Math.min(now - this.#checkedAt, config.electionTimeoutMax);
     this.#checkedAt = now;
@@ -89,5 +91,6 @@ export class Lag {
     this.endedWatches += watches.size;
     this.affectsWatches ||= watches.size > 0;
     watches.loseAll();
+    this.#onOverdue();
   }
 }

@@ -156,6 +156,8 @@ export class Loop {
 
     const { persist, messages, snapshotChunk, replies, commits, events } = effects;
     if (persist !== null) this.#persist(persist, message.at);
+    if (events.length > 0 && events.some(({ type }) => type === 'LinksOverloaded'))
+      member.transport.discard?.();
     for (let i = 0; i < messages.length; i += 1) this.#send(messages[i]!);
     if (snapshotChunk !== null) snapshots.store(snapshotChunk);
     for (let i = 0; i < replies.length; i += 1) this.#onReply(replies[i]!);

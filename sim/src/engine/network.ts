@@ -385,6 +385,19 @@ export class Network {
   #evictOne(link: Link, key: number): void {
     const victim = link.flights[scale(link.evict.at(key), link.flights.length)];
     if (victim === undefined || this.#wire.isSpared?.(victim.message, link.knobs.capacity)) return;
+    this.#evict(victim);
+  }
+
+  /** @internal Drops what a member has sent to its peers, as closing its connections does. */
+  discard(from: MemberId): void {
+    for (const to of this.#members) {
+      const link = this.link(from, to);
+      for (const flight of link?.flights.slice() ?? []) this.#evict(flight);
+      link?.transmitter?.flush(this.#host.now);
+    }
+  }
+
+  #evict(victim: Flight): void {
     this.counts.evicted += 1;
     victim.evicted = true;
     this.trace?.onLost(victim, 'evicted');

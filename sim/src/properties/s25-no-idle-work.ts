@@ -40,6 +40,8 @@ export class NoIdleWork extends Rule implements Hooks {
     definition: 'Members and clients do no needless work, and do not wait without a reason.',
     antecedent: 'snapshots that a leader began to send',
     catches: [
+      'SLOW-LEADER-STAYS',
+      'QUEUE-UNBOUNDED',
       'IDLE-SESSION',
       'SNAPSHOT-LOOP',
       'LATE-ANSWER',

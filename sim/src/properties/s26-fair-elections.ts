@@ -66,6 +66,9 @@ export class FairElections extends Rule implements Hooks {
       'RECEIPT-UNHEARD',
       'FORWARD-UNHEARD',
       'BYTES-OF-THE-DEAD',
+      'SLOW-LEADER-RETURNS',
+      'HANDOVER-LOOP',
+      'HANDOVER-FOR-ONE',
     ],
   };
   readonly #electors: Elector[] = [];

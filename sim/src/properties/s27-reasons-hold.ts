@@ -5,6 +5,7 @@
  */
 
 import { type Event, entrySize, type Index, type Raft, type Reply } from 'seedraft/core';
+import { BOUNDS } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -105,6 +106,9 @@ export class ReasonsHold extends Rule implements Hooks {
           return used + size > maxLogBytes && 2 * used > maxLogBytes;
         }
         const waiting = bytesAfter(raft, shadow.commit);
+        // Slow links lower the limit, but not below what the slowest supported one carries.
+        const { electionTimeoutMin } = member.settings ?? this.ledger.config;
+        if (waiting - size > BOUNDS.leastBandwidth * electionTimeoutMin) return true;
         return waiting > 0 && waiting + size > maxUncommittedBytes;
       }
       default:

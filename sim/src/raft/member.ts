@@ -86,7 +86,9 @@ export type MemberWorld = ProcessWorld &
     | 'plan'
     | 'scheduleDisk'
   > &
-  Partial<Pick<World, 'rules'>> & { readonly network: Pick<Network, 'sendPeer' | 'sendReply'> };
+  Partial<Pick<World, 'rules'>> & {
+    readonly network: Pick<Network, 'sendPeer' | 'sendReply'> & Partial<Pick<Network, 'discard'>>;
+  };
 
 export class SimMember extends Process implements MemberView, Transport, Tracer, DiskHost {
   readonly #world: MemberWorld;
@@ -469,6 +471,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#world.hosting += 1;
     this.#world.network.sendPeer(this.id, this.incarnation, this.#inOwnVersion(message));
     this.#world.hosting -= 1;
+  }
+
+  discard(): void {
+    this.#world.network.discard?.(this.id);
   }
 
   #inOwnVersion(message: MemberMessage): MemberMessage {

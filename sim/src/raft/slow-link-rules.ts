@@ -2,7 +2,7 @@
  * Checks a cluster's guarantees when its links have low bandwidth or high latency, and nothing else
  * is wrong: it keeps its leader (S26.link), completes what the links can carry (S25.link-wait), and
  * sends the payload only a few times (S25.link-bytes). The checks begin once all members know one
- * leader.
+ * leader. They end when an overloaded leader hands over, which discards what it had queued.
  */
 
 import { tryEncode } from 'seedraft/codec';
@@ -11,13 +11,12 @@ import { CLIENT_BASE, endpointRef, type Link } from '../engine/link.ts';
 import { transmissionTime } from '../engine/transmitter.ts';
 import type { ClientOperation, MemberView, Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
-import { largestDrift } from '../plan/settings.ts';
 import { seconds } from '../properties/rule.ts';
 import type { Micros } from '../time/clock.ts';
-import type { LatencyKnobs } from '../time/latency.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
+import { isSound, longestRoundTrip } from './sound-plan.ts';
 import type { World } from './world.ts';
 
 /** An upper bound on a message's bytes without payload, and so on a whole heartbeat or reply. */
@@ -47,6 +46,9 @@ export class SlowLinkRules implements Observer {
   /** The largest value of each key, which a read may return. */
   readonly #sizes = new Map<unknown, number>();
   #phase: 'electing' | 'checking' | 'ended' = 'electing';
+  /** The sizes of the writes that have not succeeded, by operation. */
+  readonly #writes = new Map<number, number>();
+  #wasOverloaded = false;
   #payload = 0;
   /**
    * The total transfer time allowed for all operations so far, and when the links should be idle.
@@ -80,6 +82,7 @@ export class SlowLinkRules implements Observer {
       return;
     }
     for (const event of events) {
+      if (event.type === 'LinksOverloaded' && this.#wasOverloaded) this.#phase = 'ended';
       if (event.type !== 'BecameRole' || !this.#isChecked('S26')) continue;
       throw violated(
         'S26.link',
@@ -98,6 +101,15 @@ export class SlowLinkRules implements Observer {
     this.#payload += bytes;
     this.#work += work;
     this.#busyUntil = now + backlog + work;
+    if (!operation.readOnly && !this.#wasOverloaded) this.#onWrite(operation.id, bytes);
+  }
+
+  /** The links are overloaded if the writes beside the largest take half an election timeout. */
+  #onWrite(id: number, bytes: number): void {
+    const sizes = [...this.#writes.set(id, bytes).values()];
+    const others = sizes.reduce((sum, size) => sum + size) - Math.max(...sizes);
+    const timeout = this.#world.plan.raft.electionTimeoutMin * 1000;
+    this.#wasOverloaded = transmissionTime(others, this.#bandwidth) >= timeout / 2;
   }
 
   #bytesOf({ input, readOnly }: ClientOperation): number {
@@ -113,6 +125,7 @@ export class SlowLinkRules implements Observer {
   onComplete({ id, outcome }: ClientOperation): void {
     const begun = this.#open.get(id);
     this.#open.delete(id);
+    if (outcome === 'ok') this.#writes.delete(id);
     if (begun !== undefined && outcome !== 'ok') this.#checkWait(begun);
   }
 
@@ -166,42 +179,12 @@ function payloadOn({ transmitter }: Link): number {
     : Math.max(0, transmitter.bytes - OVERHEAD * transmitter.messages);
 }
 
-/**
- * The maximum latency. Infinity unless the distribution is uniform, since others have long tails.
- */
-function longest({ distribution, minimum, mean }: LatencyKnobs): Micros {
-  return distribution === 'uniform' || mean <= minimum ? 2 * mean - minimum : Infinity;
-}
-
-/** The longest round trip, including one disk write and the members' processing delays. */
-function longestRoundTrip({ network, disk, turn }: Plan): Micros {
-  const latency = Math.ceil((longest(network.latency) * network.asymmetry) / 1_000_000);
-  return 2 * latency + longest(disk.write) + longest(disk.fsync) + 3 * turn;
-}
-
 /** Whether slow links are the plan's only difficulty, within the limits that the manual states. */
 function isOnlySlow(plan: Plan): boolean {
-  const { network, raft, workload } = plan;
-  const { bandwidth = 0, drop, duplicate, reorder, corrupt, truncate } = network;
-  const isLossless =
-    drop + duplicate + reorder + corrupt + truncate === 0 &&
-    network.capacity >= 1_000 &&
-    network.queueBytes === undefined;
-  const hasTime =
-    longestRoundTrip(plan) + raft.heartbeatInterval * 1000 < raft.electionTimeoutMin * 1000 &&
-    raft.electionTimeoutMin >= 3 * raft.heartbeatInterval &&
-    raft.heartbeatInterval >= 50 &&
-    largestDrift(plan) <= 10_000;
-  const isPlain =
-    plan.faults.length === 0 &&
-    plan.schedule === undefined &&
-    plan.mixed === undefined &&
-    plan.memberLimits === undefined &&
-    plan.members.every(({ priority }) => !priority);
-  const isServed =
-    (workload.kind === 'kv' || workload.kind === 'register') &&
-    workload.duplicates + (workload.strangers ?? 0) + (workload.mix.any ?? 0) === 0;
   return (
-    bandwidth >= 2 * 8_000 * BOUNDS.leastBandwidth && isLossless && hasTime && isPlain && isServed
+    (plan.network.bandwidth ?? 0) >= 2 * 8_000 * BOUNDS.leastBandwidth &&
+    plan.faults.length === 0 &&
+    plan.members.every(({ priority }) => !priority) &&
+    isSound(plan)
   );
 }

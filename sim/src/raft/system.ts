@@ -2,6 +2,7 @@
 
 import type { MemberId } from 'seedraft/core';
 import { Clients } from '../clients/clients.ts';
+import { hasBandwidth } from '../clients/flows.ts';
 import { createByteDisk } from '../disk/byte.ts';
 import { createObjectDisk } from '../disk/object.ts';
 import { LINK_TYPES } from '../engine/link.ts';
@@ -26,7 +27,9 @@ import { Drill } from './drill/drill.ts';
 import { WorkBounds } from './drill/work.ts';
 import { livenessPhase } from './liveness.ts';
 import { LivenessImpossible } from './liveness-core.ts';
+import { MajorityService } from './majority-service.ts';
 import { Nemesis } from './nemesis.ts';
+import { OverloadRules } from './overload-rules.ts';
 import { REPLAYED_ROLLOUT, Rollout, TABLES_ROLLOUT } from './rollout.ts';
 import { SlowLinkRules } from './slow-link-rules.ts';
 import { Trace } from './trace.ts';
@@ -104,8 +107,9 @@ export class RaftSystem implements System {
 
   start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
     const trace = this.trace === null ? [] : [this.trace];
-    const slowLinks = SlowLinkRules.of(this.world);
-    const rules = [this.#rulebook, this.#states, this.#work, this.#archive, slowLinks].filter(
+    const overload = hasBandwidth(this.world.plan) ? new OverloadRules(this.world) : null;
+    const service = [SlowLinkRules.of(this.world), MajorityService.of(this.world), overload];
+    const rules = [this.#rulebook, this.#states, this.#work, this.#archive, ...service].filter(
       (one) => one !== null,
     );
     this.world.start([this.clients, ...trace, ...earlyObservers, ...rules, ...observers]);

@@ -32,7 +32,9 @@ export class WatchAge {
     const { raft, settings } = this.#member;
     if (term !== raft!.currentTerm) return;
     // A member that was paused or cut off gets the time to catch up.
-    if (term !== this.#term || at - this.#heardAt > settings.electionTimeoutMax) this.#commits = [];
+    if (at - this.#heardAt > settings.electionTimeoutMax) this.#commits = [];
+    if (term !== this.#term)
+      this.#commits = this.#commits.filter(({ index }) => index <= leaderCommit);
     this.#term = term;
     this.#heardAt = at;
     if (leaderCommit > (this.#commits.at(-1)?.index ?? 0))

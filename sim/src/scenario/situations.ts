@@ -14,6 +14,7 @@ import type { Micros } from '../time/clock.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import type { Draw, Randomness } from '../time/random.ts';
 import { CALM_DISK, CALM_RAFT } from './defaults.ts';
+import { withLongFault } from './long-fault.ts';
 import { atADistance, withSlowLinks } from './slow-links.ts';
 
 type Fault = Omit<FaultPlan, 'id'>;
@@ -59,12 +60,17 @@ const EXCLUSIVE_SHARE = 700_000;
 /** How many seeds get slow links, in ppm: among fault-free seeds, and among those with faults. */
 const SLOW_CALM_SHARE = 300_000;
 const SLOW_SHARE = 50_000;
+/** The share of the seeds with faults that have one long fault and no other, in ppm. */
+const LONG_FAULT_SHARE = 80_000;
 
 export function withSituations(plan: Plan, randomness: Randomness, isCalm: boolean): Plan {
   const draw = randomness.draw('plan.slow links', 0);
   const isSlow =
     !isUserMachine(plan) && draw.chance('included', isCalm ? SLOW_CALM_SHARE : SLOW_SHARE);
   if (isSlow && isCalm) return atADistance(plan, draw);
+  const long = randomness.draw('plan.long fault', 0);
+  if (!isCalm && !isUserMachine(plan) && long.chance('included', LONG_FAULT_SHARE))
+    return withLongFault(plan, long);
   const situated = withOtherSituations(plan, randomness, isCalm);
   return isSlow ? withSlowLinks(situated, draw) : situated;
 }

@@ -31,6 +31,11 @@ export const BOUNDS = {
   readTimeouts: 2,
   /** Longest election timeouts for which a watch may lack an entry known to be committed. */
   watchTimeouts: 5,
+  /** Longest election timeouts, and slow entries, for which one member may hold up a client. */
+  serviceTimeouts: 8,
+  serviceEntries: 3,
+  /** Longest election timeouts for which a member backs off after an overload of its links. */
+  backoffTimeouts: 30,
   /** The ms for which a member with tables may put off work that could run, to do it in steps. */
   wakeUpDelay: 20,
   /** Sends of the same data within a heartbeat, or within an election timeout for a snapshot. */
@@ -186,6 +191,12 @@ const DEFINITIONS = {
   'S25.link-bytes': efficiency(
     `On slow links without faults, a client or a member sends at most ${BOUNDS.workFactor} times the bytes of all operations.`,
   ),
+  'S25.link-queue': efficiency(
+    `A leader that knows the rate of its links appends no entry behind more entries of that size than ${BOUNDS.workFactor}, plus what the links carry in ${BOUNDS.workFactor} election timeouts.`,
+  ),
+  'S25.majority': efficiency(
+    `With PreVote and CheckQuorum, while one member has a fault and the others are a healthy majority, a client waits for a success at most ${BOUNDS.serviceTimeouts} election timeouts, twice its own timeout, and the transfer of ${BOUNDS.serviceEntries} values besides its own.`,
+  ),
   'S25.client-retry': efficiency(
     `A client retries what is safe to retry. It tries a refused operation at most ${BOUNDS.refusedAttempts} times, and sends a member at most ${BOUNDS.requestsPerSecond} unsuccessful requests a second.`,
   ),
@@ -207,7 +218,10 @@ const DEFINITIONS = {
     `Nothing delays an election: a follower waits one election timeout (at most ${BOUNDS.outrankedTimeouts} if others have priority), voters grant what they may, a quorum takes effect at once, and so does a handover. A leadership transfer ends by its timeout.`,
   ),
   'S26.link': efficiency(
-    'On links that have low bandwidth or high latency but no faults, no election begins.',
+    'On links that have low bandwidth or high latency but no faults, no election begins, unless several writes at once overload the leader.',
+  ),
+  'S26.overload': efficiency(
+    `For ${BOUNDS.backoffTimeouts} election timeouts after a member has handed over because of its links, it neither does so again nor returns by its priority.`,
   ),
 
   'S30.commit': safety(

@@ -1,4 +1,4 @@
-/** Planted bugs in the handling of partly received messages and their receipts. */
+/** Planted bugs in the handling of partly received messages, their receipts, and overload. */
 
 import type { Mutant } from '../mutant.ts';
 
@@ -92,5 +92,55 @@ export const slowLinks: readonly Mutant[] = [
     expectedRule: 'S25',
     scenarios: ['links/busy-client'],
     source: 'seedraft 0.6.0: control traffic shared the credits of the requests',
+  },
+  {
+    id: 'SLOW-LEADER-STAYS',
+    title: 'a leader stays although its links cannot carry the load',
+    file: 'packages/core/src/heartbeat.ts',
+    find: 'if (checkOverload(raft))',
+    replace: 'if (checkOverload(raft) && raft.id < 0)',
+    expectedRule: 'S25',
+    scenarios: ['links/slow-uplink'],
+    source: 'seedraft 0.7.0: 295 writes in a row failed behind a slow uplink',
+  },
+  {
+    id: 'QUEUE-UNBOUNDED',
+    title: 'a leader queues more than its links carry in any useful time',
+    file: 'packages/core/src/proposal.ts',
+    find: 'if (!admit(raft, size))',
+    replace: 'if (!admit(raft, size) && raft.id < 0)',
+    expectedRule: 'S25',
+    scenarios: ['links/slow-uplink'],
+    source: 'seedraft 0.7.0: 38 s of load blocked writes for 109 s afterwards',
+  },
+  {
+    id: 'SLOW-LEADER-RETURNS',
+    title: 'a member with slow links returns by its priority',
+    file: 'packages/core/src/transfer.ts',
+    find: 'if (isPreferred && isBackingOff(raft))',
+    replace: 'if (isPreferred && raft.id < 0)',
+    expectedRule: 'S26',
+    scenarios: ['links/slow-uplink'],
+    source: 'dissertation, section 3.10: a transfer to the most suitable member',
+  },
+  {
+    id: 'HANDOVER-LOOP',
+    title: 'overloaded members hand over to each other without end',
+    file: 'packages/core/src/transfer.ts',
+    find: 'if (raft.transfer !== null || isBackingOff(raft))',
+    replace: 'if (raft.transfer !== null)',
+    expectedRule: 'S26',
+    scenarios: ['links/overloaded-cluster'],
+    source: 'elections add to the load that has caused them',
+  },
+  {
+    id: 'HANDOVER-FOR-ONE',
+    title: 'a leader hands over because of one large value',
+    file: 'packages/core/src/overload.ts',
+    find: 'overload.committedBytes >= OVERLOAD_ENTRIES *',
+    replace: 'overload.committedBytes >= 0 * OVERLOAD_ENTRIES *',
+    expectedRule: 'S26',
+    scenarios: ['links/large-value'],
+    source: 'seedraft 0.6.0: one value of 3.9 MB caused eight elections at 20 Mbit/s',
   },
 ];

@@ -206,6 +206,11 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'this.#tracer?.onReset?.();',
     replace: '',
   },
+  'writes-at-a-stalled-disk': {
+    file: 'packages/replica/src/lag.ts',
+    find: 'this.#onOverdue();',
+    replace: '',
+  },
   'watches-beside-a-full-disk': {
     file: 'packages/replica/src/loop.ts',
     find: 'lag.afterInput(input);',

@@ -536,6 +536,9 @@ export const RULE_PROOFS = {
     in: slowValue('5s'),
     onlyStore: ITS_COMMANDS,
   },
+  'S25.link-queue': { bug: 'QUEUE-UNBOUNDED', in: 'links/slow-uplink', onlyStore: ITS_COMMANDS },
+  'S25.majority': { bug: 'SLOW-LEADER-STAYS', in: 'links/slow-uplink', onlyStore: ITS_COMMANDS },
+  'S26.overload': { bug: 'SLOW-LEADER-RETURNS', in: 'links/slow-uplink', onlyStore: ITS_COMMANDS },
   'S26.link': { bug: 'RECEIPT-UNHEARD', in: slowValue('5s'), onlyStore: ITS_COMMANDS },
   'S26.delay': {
     bug: patch(

@@ -30,8 +30,8 @@ export function subscribe(
 }
 
 /**
- * Publishes the changes of a namespace. If a snapshot replaces the state, changes are missed: the
- * subscriber gets `Lost`, and the watch starts again.
+ * Publishes the changes of a namespace. If a snapshot replaces the state, or the member stays
+ * behind the cluster, the subscriber gets `Lost`, and the watch starts again.
  */
 function watchKeys(
   gateway: Gateway,

@@ -36,6 +36,8 @@ type MemberRole = Replica['raft']['role'];
 /** Events that the driver reports. */
 export interface ReplicaDriverHost {
   send(message: MemberMessage): void;
+  /** See `Transport.discard`. */
+  discard(): void;
   /** Members were added, removed or changed. */
   onConfiguration(): void;
   /** The known leader changed, or was lost. */
@@ -65,6 +67,8 @@ export interface DriverMetrics {
   requests: number;
   commits: number;
   elections: number;
+  refusedWrites: number;
+  overloadHandovers: number;
 }
 
 export type ReplicaDriverOptions = Omit<ReplicaOptions, 'at' | 'transport' | 'tracer'> & {
@@ -88,6 +92,8 @@ export class ReplicaDriver implements Transport, Tracer {
     requests: 0,
     commits: 0,
     elections: 0,
+    refusedWrites: 0,
+    overloadHandovers: 0,
   };
   /** Durations of writes until they are durable, and of turns. */
   readonly persistTimes = new Histogram();
@@ -307,7 +313,13 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#host.send(message);
   }
 
+  discard(): void {
+    this.#host.discard();
+  }
+
   reply(requestId: number, reply: ClientReply): void {
+    if (reply.type === 'Refused' && reply.code === 'UNCOMMITTED_LIMIT')
+      this.metrics.refusedWrites += 1;
     const { asker, tag } = this.#pending.get(requestId)!;
     this.#pending.delete(requestId);
     asker.answered(tag, reply);
@@ -326,6 +338,7 @@ export class ReplicaDriver implements Transport, Tracer {
         if (event.role === 'candidate') this.metrics.elections += 1;
         this.#host.onRole(event.role);
       }
+      if (event.type === 'LinksOverloaded') this.metrics.overloadHandovers += 1;
       if (event.type === 'ConfigurationInForce') this.#isConfigurationNew = true;
       this.#log({ type: 'Raft', event });
     }

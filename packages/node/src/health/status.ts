@@ -183,6 +183,8 @@ function raftMetrics({ driver, machine }: MetricSources) {
     stepsTotal: metrics.steps,
     commitsTotal: metrics.commits,
     electionsTotal: metrics.elections,
+    overloadHandoversTotal: metrics.overloadHandovers,
+    writesRefusedTotal: metrics.refusedWrites,
     requestsTotal: metrics.requests,
     openRequests: driver.openRequests,
     watchesEndedBehindTotal: replica.lag.endedWatches,

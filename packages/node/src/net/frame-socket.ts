@@ -166,6 +166,12 @@ export class FrameSocket implements Flushable {
     this.#socket.destroy();
   }
 
+  /** Like `destroy`, but the kernel drops its unsent bytes too. Node cannot do that under TLS. */
+  reset(): void {
+    if (!('encrypted' in this.#socket) && this.#socket.writable) this.#socket.resetAndDestroy();
+    this.destroy();
+  }
+
   readonly #onProgress = (): void => {
     this.#progressAt = this.#clock.now();
     if (this.backlog === 0 && !this.#isClosing) this.#owner.onDrained();

@@ -84,6 +84,10 @@ const UPGRADED: CloseCause = {
   reason: 'it now speaks a newer version of the peer protocol',
   isRedial: true,
 };
+const DISCARDED: CloseCause = {
+  reason: 'the entries on it would have delayed the next leader',
+  isRedial: true,
+};
 
 export class PeerLink implements SocketOwner, Flushable {
   readonly id: MemberId;
@@ -300,7 +304,7 @@ export class PeerLink implements SocketOwner, Flushable {
   flush(): void {
     this.#isFlushing = false;
     const socket = this.#socket;
-    if (!this.#isOpen || socket === null) return;
+    if (!this.#isOpen || socket === null || this.#cause === DISCARDED) return;
     if (socket.backlog >= SOCKET_BYTES) return;
 
     for (const queued of this.#queue.takeUrgent()) {
@@ -323,6 +327,13 @@ export class PeerLink implements SocketOwner, Flushable {
   /** Sends an address update, if the connection's protocol version has them (2 or later). */
   sendAddressUpdate(update: AddressUpdate): void {
     if (this.#isOpen && this.#version > 1) this.#socket?.send(encodeAddressUpdate(update));
+  }
+
+  /** Replaces the connection, which is the only way to take back what the kernel has buffered. */
+  discard(): void {
+    if (!this.#isOpen) return;
+    this.#socket?.reset();
+    this.#fail(DISCARDED);
   }
 
   stop(): void {
@@ -396,7 +407,8 @@ export class PeerLink implements SocketOwner, Flushable {
       return;
     }
 
-    this.#queue.clear();
+    // What was queued since `discard` is meant for the next connection.
+    if (this.#cause !== DISCARDED) this.#queue.clear();
     const cause = this.#cause ?? (error === '' ? CLOSED : { reason: error, code: error });
     this.#cause = null;
     if (this.#isStopped) return;
@@ -409,7 +421,7 @@ export class PeerLink implements SocketOwner, Flushable {
     if (wasOpen) {
       const address = this.#address;
       this.#context.log({ type: 'PeerDisconnected', id: this.id, address, reason: cause.reason });
-      if (this.#age >= MIN_LIFETIME_MS) this.#pause = IMMEDIATE_MS;
+      if (this.#age >= MIN_LIFETIME_MS || cause === DISCARDED) this.#pause = IMMEDIATE_MS;
       this.#retryLater();
     } else if (cause.isRedial) this.#retryLater();
     else this.#onFailed(cause);

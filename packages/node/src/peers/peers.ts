@@ -178,6 +178,10 @@ export class Peers {
     this.#linkTo(message.to).send(message);
   }
 
+  discard(): void {
+    for (const link of this.#links.values()) link.discard();
+  }
+
   healthOf(id: MemberId): LinkHealth {
     return this.#links.get(id)?.health ?? null;
   }

@@ -41,6 +41,11 @@ export const PROBLEMS = {
     patience: 5000,
   },
   LINK_SLOW: { level: 'warn', meaning: 'a follower stores nothing, because its link is too slow' },
+  WRITES_REFUSED: { level: 'warn', meaning: 'too many writes wait for a majority' },
+  LINKS_OVERLOADED: {
+    level: 'warn',
+    meaning: 'this member has handed over, because its links could not carry the writes',
+  },
   ADDRESS_DOUBTFUL: {
     level: 'warn',
     meaning: 'a member has an address at which others cannot reach it',

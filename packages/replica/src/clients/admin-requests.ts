@@ -39,7 +39,7 @@ export class AdminRequests {
   /** Requested membership changes, by proposal id. */
   readonly #changes = new Map<number, readonly MemberChange[]>();
   /** Requests to transfer leadership, by their id in the core. */
-  readonly #transfers = new Map<number, number>();
+  readonly #transfers = new Map<number, { requestId: number; target: MemberId }>();
   /** Requests that wait for the snapshot being taken. */
   #snapshotRequests: number[] = [];
 
@@ -89,21 +89,36 @@ export class AdminRequests {
 
   transfer(at: number, requestId: number, target: MemberId): null {
     const id = this.#member.nextId();
-    this.#transfers.set(id, requestId);
+    this.#transfers.set(id, { requestId, target });
     this.#member.put({ type: 'TransferLeadership', at, id, target });
     return null;
   }
 
   onTransferReply(id: number, result: TransferOutcome): void {
-    const requestId = this.#transfers.get(id)!;
+    const { requestId, target } = this.#transfers.get(id)!;
     this.#transfers.delete(id);
     const { commitIndex } = this.#member.raft;
     this.#answer(
       requestId,
       result.outcome === 'rejected'
-        ? refusal(this.#member, result.code, result.leader)
+        ? {
+            ...refusal(this.#member, result.code, result.leader),
+            ...(result.code === 'TRANSFER_TIMEOUT' && this.#whyLate(target)),
+          }
         : { type: 'Ok', index: commitIndex, value: result.to },
     );
+  }
+
+  /** Names the link on which a transfer has waited for entries. A `target` of 0 is any follower. */
+  #whyLate(target: MemberId): { readonly reason: string } | null {
+    const { id, followers } = this.#member.raft.status();
+    const [nearest] = followers
+      .filter((follower) => target === 0 || follower.id === target)
+      .sort((one, other) => other.matchIndex - one.matchIndex);
+    if (nearest === undefined || nearest.inflightBytes === 0) return null;
+    return {
+      reason: `The target did not take over in time: it needs the whole log, and has not stored ${nearest.inflightBytes} bytes that were sent on the link from member ${id} to member ${nearest.id}. Check that link and the target's disk, and try again under less load.`,
+    };
   }
 
   takeSnapshot(requestId: number): ClientReply | null {

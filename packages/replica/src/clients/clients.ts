@@ -38,6 +38,9 @@ export interface ClientLimits {
   readonly replayLog?: ReplayLog;
 }
 
+const BEHIND =
+  'This member stays behind the cluster; ask another one, and check its disk and links.';
+
 export class Clients {
   readonly queries: Queries;
   readonly admin: AdminRequests;
@@ -202,6 +205,16 @@ export class Clients {
       this.#answer(requestId, reply);
     }
     this.queries.refuseBeyond(Math.max(state.index, raft.durableIndex));
+  }
+
+  /** Answers requests that wait for committed entries which a slow disk or link holds up here. */
+  onLag(): void {
+    const { state, raft, isLeader } = this.#member;
+    if (isLeader) return;
+    const stored = Math.max(state.index, raft.deliveredIndex);
+    for (const { requestId, reply } of this.#proposals.beyond(stored))
+      this.#answer(requestId, reply);
+    this.queries.refuseBeyond(stored, BEHIND);
   }
 
   /** Answers requests that depend on rows which a full disk has refused. */

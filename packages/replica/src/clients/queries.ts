@@ -171,16 +171,16 @@ export class Queries {
   }
 
   /**
-   * Refuses the reads that wait for entries after `index`, which cannot be applied while the disk
-   * is full.
+   * Refuses the reads that wait for entries after `index`, which cannot be applied for now. By
+   * default, the reason is a full disk.
    */
-  refuseBeyond(index: Index): void {
-    this.#refuseForFullDisk(this.#reads.beyond(index));
+  refuseBeyond(index: Index, reason: string = DISK_FULL): void {
+    this.#refuseAsNotReady(this.#reads.beyond(index), reason);
   }
 
   /** Refuses all waiting reads, since a full disk keeps the state from being loaded. */
   refuseAll(): void {
-    this.#refuseForFullDisk([...this.#reads.beyond(-1), ...this.#captures.splice(0)]);
+    this.#refuseAsNotReady([...this.#reads.beyond(-1), ...this.#captures.splice(0)], DISK_FULL);
   }
 
   /**
@@ -191,10 +191,10 @@ export class Queries {
     for (const read of this.#captures.splice(0)) this.#answer(read.requestId, this.#serve(read)!);
   }
 
-  #refuseForFullDisk(reads: readonly OpenRead[]): void {
+  #refuseAsNotReady(reads: readonly OpenRead[], reason: string): void {
     const { leader } = this.#member.raft;
     for (const { requestId } of reads) {
-      this.#answer(requestId, { type: 'Refused', code: 'NOT_READY', leader, reason: DISK_FULL });
+      this.#answer(requestId, { type: 'Refused', code: 'NOT_READY', leader, reason });
     }
   }
 

@@ -28,6 +28,8 @@ export type MemberMessage = PeerMessage | Meet | About | StateDigest;
 export interface Transport {
   /** Sends to the peer `message.to`. An InstallSnapshot already contains its bytes. */
   send(message: MemberMessage): void;
+  /** Discards the messages to peers that have not arrived, so that the next ones do not wait. */
+  discard?(): void;
   /** Sends the one final answer to `request(at, requestId, …)`. */
   reply(requestId: number, reply: ClientReply): void;
 }

@@ -136,6 +136,8 @@ function describeRaft(event: RaftEvent): string {
       return `installed a snapshot up to entry ${event.snapshot.lastIncludedIndex}`;
     case 'SnapshotNeeded':
       return `needs a snapshot (${event.reason})`;
+    case 'LinksOverloaded':
+      return `hands over, with ${event.uncommittedBytes} bytes that still wait for its links`;
     case 'HighWater':
       return `refuses writes until fewer bytes are uncommitted: now ${event.uncommittedBytes}`;
     case 'LowWater':

@@ -144,6 +144,14 @@ function raft(page: Page, raft: NodeMetrics['raft']): void {
     ],
     requests_total: ['Requests of clients.', raft.requestsTotal],
     requests_open: ['Requests of clients that are not answered yet.', raft.openRequests],
+    writes_refused_total: [
+      "Attempts to write at this member for which the leader's queue had no room.",
+      raft.writesRefusedTotal,
+    ],
+    overload_handovers_total: [
+      'Times that this member handed over because its links could not carry the writes.',
+      raft.overloadHandoversTotal,
+    ],
     watches_ended_behind_total: [
       'Watches and live queries ended because this member stayed behind committed entries.',
       raft.watchesEndedBehindTotal,

@@ -1,0 +1,196 @@
+/**
+ * A leader whose links cannot carry its load. Moving bytes keep its followers from an election
+ * (receipts.ts), so it must act by itself: it bounds its queue of uncommitted entries by time, and
+ * hands over if the overload lasts.
+ *
+ * Invariants: nothing here affects a queue that the slowest supported link carries in an election
+ * timeout, and one entry alone is neither refused nor a reason to hand over.
+ */
+import { entrySize } from './log.ts';
+import type { Index } from './message.ts';
+import { MIN_BANDWIDTH } from './options.ts';
+import type { RaftState } from './state.ts';
+import { quorumOf, UNLIMITED_RATE } from './tracker.ts';
+
+/**
+ * Small, medium and large entries each have their own room in the queue. So values cannot keep out
+ * the renewals and ticks, which are small, and other writes can wait behind a large value.
+ */
+type SizeClass = 'small' | 'medium' | 'large';
+const SMALL_BYTES = 512;
+const MEDIUM_BYTES = 64 * 1024;
+
+/** For how many of the longest election timeouts an overload must last before a handover. */
+const OVERLOAD_TIMEOUTS = 1.5;
+/** How many times its largest entry it must commit meanwhile: two entries of a similar size. */
+const OVERLOAD_ENTRIES = 1.75;
+/** The first and the longest backoff after a handover, in longest election timeouts. */
+const FIRST_BACKOFF = 60;
+const MAX_BACKOFF = 480;
+
+/** A time in which the queue is too long for the links. Each size class has its queued bytes. */
+export interface Overload extends Readonly<Record<SizeClass, number>> {
+  readonly since: number;
+  /** The queue was last seen at more than half of its limit at this time. */
+  readonly busyAt: number;
+  readonly hasRefused: boolean;
+  readonly committedBytes: number;
+  readonly largestEntry: number;
+}
+
+/** Times how the queue of one moment is committed, since only large messages cause receipts. */
+export interface QueueSample {
+  readonly at: number;
+  readonly lastIndex: Index;
+  readonly bytes: number;
+  /** This round waits behind the entries on the links, but does not wait for a disk. */
+  readonly round: number;
+  /** The heartbeats for which it stayed unanswered. A pause of the leader counts as one. */
+  readonly heartbeats: number;
+  /** The results of the two samples before, in bytes per ms. One alone may have met a hiccup. */
+  readonly rates: readonly [number, number];
+}
+
+export interface Backoff {
+  readonly until: number;
+  readonly length: number;
+}
+
+function classOf(size: number): SizeClass {
+  if (size <= SMALL_BYTES) return 'small';
+  return size <= MEDIUM_BYTES ? 'medium' : 'large';
+}
+
+function isQueueShort({ uncommittedBytes, config }: RaftState): boolean {
+  return uncommittedBytes <= MIN_BANDWIDTH * config.electionTimeoutMax;
+}
+
+/** The bytes that the links to the quickest majority carry in the longest election timeout. */
+function queueLimit(raft: RaftState): number {
+  const sampled = raft.queueSample ? Math.max(...raft.queueSample.rates) : UNLIMITED_RATE;
+  // A majority that is silent has no rate. CheckQuorum deals with it.
+  const rate = Math.min(sampled, quorumOf(raft, 'linkRate') || UNLIMITED_RATE);
+  return Math.max(rate, MIN_BANDWIDTH) * raft.config.electionTimeoutMax;
+}
+
+/** Returns the overload, which begins when the queue exceeds its limit. */
+function detectOverload(raft: RaftState): Overload | undefined {
+  if (raft.overload !== undefined) return raft.overload;
+  if (isQueueShort(raft) || raft.uncommittedBytes <= queueLimit(raft)) return undefined;
+  const { now, log } = raft;
+  raft.overload = {
+    since: now,
+    busyAt: now,
+    hasRefused: false,
+    committedBytes: 0,
+    largestEntry: 0,
+    small: 0,
+    medium: 0,
+    large: 0,
+  };
+  for (let index = raft.commitIndex + 1; index <= log.lastIndex; index += 1)
+    noteQueued(raft, log.bytesBetween(index, index));
+  return raft.overload;
+}
+
+/**
+ * Decides whether the queue has room for an entry. The limit grows by the entry's own size. So a
+ * value is admitted amid smaller ones, and the links do not idle between two large ones.
+ */
+export function admit(raft: RaftState, size: number): boolean {
+  const overload = detectOverload(raft);
+  if (overload === undefined || overload[classOf(size)] <= queueLimit(raft) + size) return true;
+  raft.overload = { ...overload, hasRefused: true };
+  return false;
+}
+
+export function noteQueued(raft: RaftState, size: number): void {
+  if (raft.overload === undefined) return;
+  const overload = { ...raft.overload };
+  overload[classOf(size)] += size;
+  overload.largestEntry = Math.max(overload.largestEntry, size);
+  raft.overload = overload;
+}
+
+/** Call this before commitIndex moves to `index`, with `uncommittedBytes` already reduced. */
+export function noteCommitted(raft: RaftState, index: Index): void {
+  if (raft.overload === undefined) return;
+  const overload = { ...raft.overload };
+  for (const entry of raft.log.slice(raft.commitIndex + 1, index)) {
+    const size = entrySize(entry);
+    overload[classOf(size)] -= size;
+    overload.committedBytes += size;
+  }
+  // After a refusal, a short queue may only mean that the clients are about to retry.
+  raft.overload = isBusy(raft) || overload.hasRefused ? overload : undefined;
+}
+
+function isBusy(raft: RaftState): boolean {
+  return 2 * raft.uncommittedBytes > queueLimit(raft);
+}
+
+/** Runs before each heartbeat, and returns whether an overload has lasted too long. */
+export function checkOverload(raft: RaftState): boolean {
+  sampleQueue(raft);
+  const overload = detectOverload(raft);
+  if (overload === undefined) return false;
+  const { now, config } = raft;
+  if (!isBusy(raft)) {
+    if (now - overload.busyAt >= config.electionTimeoutMax) raft.overload = undefined;
+    return false;
+  }
+  raft.overload = { ...overload, busyAt: now };
+  return (
+    now - overload.since >= OVERLOAD_TIMEOUTS * config.electionTimeoutMax &&
+    overload.committedBytes >= OVERLOAD_ENTRIES * overload.largestEntry
+  );
+}
+
+function sampleQueue(raft: RaftState): void {
+  const { queueSample: sample, now, config } = raft;
+  if (sample !== undefined && raft.commitIndex < sample.lastIndex) {
+    if (raft.confirmedRound < sample.round)
+      raft.queueSample = { ...sample, heartbeats: sample.heartbeats + 1 };
+    return;
+  }
+  if (isQueueShort(raft)) {
+    if (sample !== undefined) raft.queueSample = undefined;
+    return;
+  }
+
+  const wasDelayed =
+    sample !== undefined &&
+    sample.heartbeats * config.heartbeatInterval >= config.electionTimeoutMin;
+  const rate = wasDelayed ? Math.floor(sample.bytes / (now - sample.at)) : UNLIMITED_RATE;
+  raft.queueSample = {
+    at: now,
+    lastIndex: raft.log.lastIndex,
+    bytes: raft.uncommittedBytes,
+    round: raft.round + 1,
+    heartbeats: 0,
+    rates: [rate, sample?.rates[0] ?? UNLIMITED_RATE],
+  };
+}
+
+export function forgetQueue(raft: RaftState): void {
+  if (raft.overload !== undefined) raft.overload = undefined;
+  if (raft.queueSample !== undefined) raft.queueSample = undefined;
+}
+
+/**
+ * Whether this member has lately handed over because of its links. It then leaves the leadership to
+ * others. If it leads all the same, it stays, since all members may be equally overloaded.
+ */
+export function isBackingOff({ backoff, now }: RaftState): boolean {
+  return backoff !== undefined && now < backoff.until;
+}
+
+/** The backoff doubles if the overload has come back soon after the last one. */
+export function beginBackoff(raft: RaftState): void {
+  const { backoff: last, now, config } = raft;
+  const length =
+    last !== undefined && now < last.until + last.length
+      ? Math.min(2 * last.length, MAX_BACKOFF * config.electionTimeoutMax)
+      : FIRST_BACKOFF * config.electionTimeoutMax;
+  raft.backoff = { until: now + length, length };
+}

@@ -1,0 +1,40 @@
+/** The conditions under which rules may demand service before anything is healed. */
+
+import type { Plan } from '../plan/plan.ts';
+import { largestDrift } from '../plan/settings.ts';
+import type { Micros } from '../time/clock.ts';
+import type { LatencyKnobs } from '../time/latency.ts';
+
+/**
+ * The maximum latency. Infinity unless the distribution is uniform, since others have long tails.
+ */
+function longest({ distribution, minimum, mean }: LatencyKnobs): Micros {
+  return distribution === 'uniform' || mean <= minimum ? 2 * mean - minimum : Infinity;
+}
+
+/** The longest round trip, including one disk write and the members' processing delays. */
+export function longestRoundTrip({ network, disk, turn }: Plan): Micros {
+  const latency = Math.ceil((longest(network.latency) * network.asymmetry) / 1_000_000);
+  return 2 * latency + longest(disk.write) + longest(disk.fsync) + 3 * turn;
+}
+
+/** Whether the plan has no difficulty besides its faults and its bandwidth. */
+export function isSound(plan: Plan): boolean {
+  const { network, raft, workload } = plan;
+  const { drop, duplicate, reorder, corrupt, truncate } = network;
+  const isLossless =
+    drop + duplicate + reorder + corrupt + truncate === 0 &&
+    network.capacity >= 1_000 &&
+    network.queueBytes === undefined;
+  const hasTime =
+    longestRoundTrip(plan) + raft.heartbeatInterval * 1000 < raft.electionTimeoutMin * 1000 &&
+    raft.electionTimeoutMin >= 3 * raft.heartbeatInterval &&
+    raft.heartbeatInterval >= 50 &&
+    largestDrift({ ...plan, faults: [] }) <= 10_000;
+  const isPlain =
+    plan.schedule === undefined && plan.mixed === undefined && plan.memberLimits === undefined;
+  const isServed =
+    (workload.kind === 'kv' || workload.kind === 'register') &&
+    workload.duplicates + (workload.strangers ?? 0) + (workload.mix.any ?? 0) === 0;
+  return isLossless && hasTime && isPlain && isServed;
+}

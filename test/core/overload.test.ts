@@ -1,0 +1,202 @@
+/**
+ * Proves what a leader does when its links cannot carry the load: which entries it refuses, when it
+ * hands over and when it must not, and how it backs off afterwards.
+ */
+import { defaultConfig, entrySize } from 'seedraft/core';
+import { describe, expect, test } from 'vitest';
+import { append, Subject } from './subject.ts';
+
+/** Bytes per ms, so the queue's limit is 200 kB. */
+const RATE = 100;
+const FAST = 1e6;
+const STEP = 50;
+
+/** A leader whose two followers answer each message once their link has carried it. */
+class Leader {
+  subject;
+  sent = [];
+  refused = 0;
+  #queues = [];
+  #id = 0;
+
+  constructor({ rates = [RATE, RATE], hasReceipts = true, priority = 0 } = {}) {
+    const { configuration } = new Subject().raft;
+    const members = configuration.members.map((one) => (one.id === 1 ? { ...one, priority } : one));
+    const config = { ...defaultConfig, preVote: false };
+    this.subject = new Subject({ config, configuration: { ...configuration, members } });
+    Object.assign(this, { rates, hasReceipts, raft: this.subject.raft });
+    this.elect();
+  }
+
+  elect() {
+    this.#queues = [[], []];
+    this.subject.step({ type: 'Campaign' });
+    this.subject.elect(2);
+    for (const id of [2, 3]) this.subject.acknowledge(id, this.raft.log.lastIndex);
+  }
+
+  /** Returns whether the write was appended. */
+  write(bytes) {
+    const { lastIndex } = this.raft.log;
+    const proposals = [{ id: ++this.#id, data: new Uint8Array(bytes) }];
+    this.#take(this.subject.step({ type: 'Propose', proposals }));
+    return this.raft.log.lastIndex > lastIndex;
+  }
+
+  /** Returns after how many ms it stepped down, or null if it still leads. */
+  run(ms, load = () => {}) {
+    for (let elapsed = 0; elapsed < ms; elapsed += STEP) {
+      load(elapsed);
+      this.#take(this.subject.wait(STEP));
+      if (this.raft.role !== 'leader') return elapsed;
+      for (const from of [2, 3]) this.#carry(from, this.rates[from - 2], this.#queues[from - 2]);
+    }
+    return null;
+  }
+
+  every(interval, bytes) {
+    return (elapsed) => elapsed % interval === 0 && this.write(bytes);
+  }
+
+  #take({ messages, replies }) {
+    this.refused += replies.filter(({ result }) => result.code === 'UNCOMMITTED_LIMIT').length;
+    this.sent = messages;
+    for (const rpc of messages.filter(({ type }) => type === 'AppendEntries')) {
+      const left = rpc.entries.reduce((sum, entry) => sum + entrySize(entry), 1);
+      this.#queues[rpc.to - 2].push({ ...rpc, left });
+    }
+  }
+
+  #carry(from, rate, queue) {
+    let budget = rate * STEP;
+    while (queue[0]?.left <= budget) {
+      const { left, prevLogIndex, entries, round } = queue.shift();
+      budget -= left;
+      const matchIndex = prevLogIndex + entries.length;
+      const zeros = { rejectedIndex: 0, conflictIndex: 0, conflictTerm: 0, promise: 0 };
+      const reply = { success: true, matchIndex, lastIndex: matchIndex, round, ...zeros };
+      this.#take(this.subject.hear({ type: 'AppendEntriesReply', from, ...reply }));
+    }
+    if (queue.length === 0 || rate === 0) return;
+    queue[0].left -= budget;
+    if (this.hasReceipts) this.#take(this.subject.hear({ type: 'Receipt', from, rate }));
+  }
+}
+
+describe('the queue', () => {
+  function filledWith(bytes) {
+    const leader = new Leader();
+    leader.write(10_000);
+    leader.run(STEP);
+    while (leader.write(bytes));
+    return leader;
+  }
+
+  test.each([100, 20_000, 500_000])(
+    'of %i-byte values holds two seconds and two values',
+    (bytes) => {
+      const { uncommittedBytes } = filledWith(bytes).raft.status();
+      expect(uncommittedBytes).toBeGreaterThan(200_000 + bytes);
+      expect(uncommittedBytes).toBeLessThan(211_000 + 2 * bytes);
+    },
+  );
+
+  test.each([
+    ['a renewal', 100, 20_000],
+    ['a renewal', 100, 500_000],
+    ['a medium value', 20_000, 500_000],
+    ['the largest value', defaultConfig.maxEntryBytes, 100],
+    ['the largest value', defaultConfig.maxEntryBytes, 100_000],
+  ])('has room for %s of %i bytes when it is full of %i-byte values', (_, bytes, others) => {
+    expect(filledWith(others).write(bytes)).toBe(true);
+  });
+
+  test('has room again when it is committed', () => {
+    const leader = filledWith(20_000);
+    leader.run(500);
+    expect(leader.write(20_000)).toBe(true);
+  });
+});
+
+describe('a leader hands over', () => {
+  test.each([
+    [20_000, 100],
+    [500_000, 2000],
+  ])('within five timeouts and two entries, with %i bytes every %i ms', (bytes, interval) => {
+    const leader = new Leader();
+    const took = leader.run(60_000, leader.every(interval, bytes));
+    expect(took).toBeGreaterThan(3000);
+    expect(took).toBeLessThan(5000 + (2 * bytes) / RATE);
+    expect(leader.sent).toMatchObject([{ type: 'TimeoutNow', to: 2 }]);
+  });
+
+  test('also if its messages are too small for receipts', () => {
+    const leader = new Leader({ hasReceipts: false });
+    expect(leader.run(30_000, leader.every(STEP, 8000))).not.toBeNull();
+    expect(leader.raft.status().reason).toBe('its links cannot carry the load');
+  });
+
+  test('also if refused clients let its queue run empty before they retry', () => {
+    const leader = new Leader();
+    const bursts = (elapsed) => {
+      if (elapsed === 0) leader.write(20_000);
+      if (elapsed % 2800 === STEP) while (leader.write(20_000));
+    };
+    expect(leader.run(10_000, bursts)).not.toBeNull();
+  });
+});
+
+describe('a leader stays and refuses nothing', () => {
+  const besideSmall = (leader) => (elapsed) => leader.write(elapsed === 1000 ? 4_000_000 : 100);
+  const inTurn = (leader) => () => leader.raft.status().uncommittedBytes || leader.write(500_000);
+  test.each([
+    ['at 90 % of what its links carry', [RATE, RATE], (leader) => leader.every(5000, 450_000)],
+    ['with one large value amid small ones', [RATE, RATE], besideSmall],
+    ['with large values one after the other', [RATE, RATE], inTurn],
+    ['with a slow minority', [RATE, FAST], (leader) => leader.every(1000, 500_000)],
+  ])('%s', (_, rates, load) => {
+    const leader = new Leader({ rates });
+    expect([leader.run(60_000, load(leader)), leader.refused]).toEqual([null, 0]);
+  });
+});
+
+test('a leader without which there is no majority stays, and refuses', () => {
+  const leader = new Leader({ rates: [RATE, 0] });
+  expect(leader.run(30_000, leader.every(100, 20_000))).toBeNull();
+  expect(leader.refused).toBeGreaterThan(0);
+});
+
+describe('after a handover', () => {
+  function handedOver(options) {
+    const leader = new Leader(options);
+    expect(leader.run(10_000, leader.every(100, 20_000))).not.toBeNull();
+    return leader;
+  }
+
+  test('it campaigns only if the others elect nobody', () => {
+    const { subject, raft } = handedOver();
+    const roles = [1, 2, 3].map(() => subject.wait(2000) && raft.role);
+    expect(roles).toEqual(['follower', 'follower', 'candidate']);
+  });
+
+  test.each([
+    [1, 0, 'follower'],
+    [1, 120_000, 'candidate'],
+    [0, 0, 'candidate'],
+  ])('with priority %i, TimeoutNow after %i ms leaves it a %s', (priority, ms, role) => {
+    const { subject, raft } = handedOver({ priority });
+    subject.now += ms;
+    subject.ask(append([1, 1], [], { term: 2 }));
+    subject.ask({ type: 'TimeoutNow' });
+    expect(raft.role).toBe(role);
+  });
+
+  test('it stays if it leads again, for twice as long each time', () => {
+    const leader = handedOver();
+    const minutes = [1, 2].map(() => {
+      leader.elect();
+      return Math.round(leader.run(300_000, leader.every(100, 20_000)) / 60_000);
+    });
+    expect(minutes).toEqual([2, 4]);
+  });
+});
