@@ -6,12 +6,21 @@ import type { Bundle } from './bundle.ts';
 import { UsageError } from './exit-codes.ts';
 import { importBundle } from './link-bundle.ts';
 
-/** Returns the default export of a bundle. Throws UsageError if its code throws. */
+/** A top-level await that never ends would keep a worker waiting, and end a main thread silently. */
+const LOAD_TIMEOUT_MS = 120_000;
+
+/** Returns the default export of a bundle. Throws UsageError if its code throws or never ends. */
 export function importDefault(
   { file, module }: Pick<Bundle, 'file' | 'module'>,
   instance = '',
 ): Promise<unknown> {
-  return loading(file, async () => defaultOf(await importBundle(module, instance)));
+  return new Promise((resolve, reject) => {
+    const message = `${file} has not finished loading in ${LOAD_TIMEOUT_MS / 1000} s. Remove the top-level await that waits, in it or in a file that it imports.`;
+    const timer = setTimeout(() => reject(new UsageError(message)), LOAD_TIMEOUT_MS);
+    loading(file, async () => defaultOf(await importBundle(module, instance)))
+      .finally(() => clearTimeout(timer))
+      .then(resolve, reject);
+  });
 }
 
 /**
