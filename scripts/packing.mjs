@@ -374,11 +374,32 @@ function cloneWithoutTests() {
   return clone;
 }
 
+const TYPED = `import { defineMachine } from 'seedraft';
+import { Raft } from 'seedraft/core';
+export const term: number = Raft.create({ id: 1, voters: [1] }).currentTerm;
+// @ts-expect-error Without declarations, this would be accepted.
+defineMachine(1);
+`;
+
 async function testFromGit(program, install) {
   await step(`${program} builds it from a repository without test/`, () => {
     const folder = emptyProject(`${program}-from-git`);
     install(folder, `git+file://${cloneWithoutTests()}`);
-    expectText(run(folder, 'seedraft', 'run', 'calm', '--seed', '1'), /^PASS /);
+    expectText(run(folder, 'seedraft', 'fuzz', 'calm', '--seeds', '1'), /^PASS /m);
+    // The folder stays without other packages, so the compiler is that of the first project.
+    const tsc = path.join(project, 'node_modules/.bin/tsc');
+    writeFileSync(path.join(folder, 'program.mts'), TYPED);
+    run(
+      folder,
+      tsc,
+      '--strict',
+      '--noEmit',
+      '--skipLibCheck',
+      '--module',
+      'nodenext',
+      'program.mts',
+    );
+    rmSync(path.join(folder, 'program.mts'));
   });
 }
 
