@@ -58,6 +58,10 @@ class Leader {
     return (elapsed) => elapsed % interval === 0 && this.write(bytes);
   }
 
+  burst(count, bytes) {
+    return (elapsed) => elapsed === 0 && Array.from({ length: count }, () => this.write(bytes));
+  }
+
   #take({ messages, replies }) {
     this.refused += replies.filter(({ result }) => result.code === 'UNCOMMITTED_LIMIT').length;
     this.sent = messages;
@@ -111,6 +115,13 @@ describe('the queue', () => {
     expect(filledWith(others).write(bytes)).toBe(true);
   });
 
+  test('is not bounded by a rate of minutes ago', () => {
+    const leader = filledWith(20_000);
+    leader.rates = [FAST, FAST];
+    leader.run(120_000);
+    expect(leader.burst(100, 20_000)(0)).not.toContain(false);
+  });
+
   test('has room again when it is committed', () => {
     const leader = filledWith(20_000);
     leader.run(500);
@@ -128,6 +139,11 @@ describe('a leader hands over', () => {
     expect(took).toBeGreaterThan(3000);
     expect(took).toBeLessThan(5000 + (2 * bytes) / RATE);
     expect(leader.sent).toMatchObject([{ type: 'TimeoutNow', to: 2 }]);
+  });
+
+  test('also if one burst would block it for long', () => {
+    const leader = new Leader();
+    expect(leader.run(5000, leader.burst(200, 20_000))).not.toBeNull();
   });
 
   test('also if its messages are too small for receipts', () => {
@@ -153,6 +169,13 @@ describe('a leader stays and refuses nothing', () => {
     ['at 90 % of what its links carry', [RATE, RATE], (leader) => leader.every(5000, 450_000)],
     ['with one large value amid small ones', [RATE, RATE], besideSmall],
     ['with large values one after the other', [RATE, RATE], inTurn],
+    [
+      'with a large value beside 60 % of load',
+      [RATE, RATE],
+      (leader) => (elapsed) => leader.write(elapsed === 1000 ? 300_000 : 3000),
+    ],
+    ['with a burst of three large values', [RATE, RATE], (leader) => leader.burst(3, 200_000)],
+    ['with a burst of five seconds', [RATE, RATE], (leader) => leader.burst(25, 20_000)],
     ['with a slow minority', [RATE, FAST], (leader) => leader.every(1000, 500_000)],
   ])('%s', (_, rates, load) => {
     const leader = new Leader({ rates });
@@ -164,6 +187,14 @@ test('a leader without which there is no majority stays, and refuses', () => {
   const leader = new Leader({ rates: [RATE, 0] });
   expect(leader.run(30_000, leader.every(100, 20_000))).toBeNull();
   expect(leader.refused).toBeGreaterThan(0);
+});
+
+test('a leader that must go passes over a preferred member that has declined', () => {
+  const { subject } = new Leader({ priority: -1 });
+  const transfer = (id) => subject.step({ type: 'TransferLeadership', id, target: 0 }).messages;
+  expect(transfer(1)).toMatchObject([{ type: 'TimeoutNow', to: 2 }]);
+  subject.hear({ type: 'TimeoutNowReply', from: 2, reason: 'NOT_READY' });
+  expect(transfer(2)).toMatchObject([{ type: 'TimeoutNow', to: 3 }]);
 });
 
 describe('after a handover', () => {

@@ -219,7 +219,8 @@ describe('a leader', () => {
 
   it('shrinks batches and the window to fit a slow link, and lets both grow again', () => {
     expect(batchesOf(proposeMany(leader(), 100))).toEqual([100]);
-    const subject = leader();
+    // The queue is not bounded by this link, since the third voter may have a quick one.
+    const subject = leader({}, { voters: [1, 2, 3] });
     receipt(subject);
     expect(batchesOf(proposeMany(subject, 100))).toEqual([3, 3, 3, 3]);
     expect(batchesOf(subject.acknowledge(2, 1 + 6))).toEqual([3, 3]);

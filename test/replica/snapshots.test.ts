@@ -5,7 +5,7 @@
 import type { RaftConfig } from 'seedraft/core';
 import { MemberStopped } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
-import { NEVER, TestCluster } from './cluster.ts';
+import { CONFIG, NEVER, TestCluster } from './cluster.ts';
 import type { FakeDisk } from './fake-disk.ts';
 import type { Ledger } from './ledger.ts';
 
@@ -488,8 +488,8 @@ describe('between members', () => {
       command: { add: 1, to: 'x' },
     });
     // The leader says it is committed; the entry itself does not come, and is gone when the
-    // follower hears again.
-    cluster.run(1000);
+    // follower hears again. After much longer, the follower would end the request for its lag.
+    cluster.run(CONFIG.electionTimeoutMax * 1.2);
     cluster.call(leader, SNAPSHOT);
     expect(cluster.replies.has(asked)).toBe(false);
     deaf = false;

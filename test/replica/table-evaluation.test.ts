@@ -220,3 +220,11 @@ test('a command may neither exceed an entry nor add to a full state', () => {
   expect(cluster.command('store', 20_000)).toBe(1);
   expect(cluster.command('store', 1000).rejected).toBe('STATE_LIMIT');
 });
+
+test.each([1, 2])('while values are refused, a command behind one succeeds at member %i', (id) => {
+  const { cluster } = start({ raft: { maxUncommittedBytes: 30_000 } });
+  const value = command('store', 20_000);
+  const ids = [...cluster.askAll(1, [value, value]), ...cluster.askAll(id, [value, ADD])];
+  cluster.run(50);
+  expect(cluster.answers(ids)).toEqual([1, 'UNCOMMITTED_LIMIT', 'UNCOMMITTED_LIMIT', 2]);
+});

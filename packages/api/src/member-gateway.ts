@@ -43,6 +43,8 @@ const BRIEF = { digest: false } as const;
 
 const MIN_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 100;
+/** While the leader's queue is full, each retry may send a large value over a slow link. */
+const MAX_OVERLOAD_BACKOFF_MS = 1000;
 /** The limit for extending a timeout: long enough to send the largest entry at MIN_BANDWIDTH. */
 const LONGEST_WAIT_MS = 300_000;
 /** A slow transfer between members counts as over once it has made no progress for this many ms. */
@@ -84,15 +86,15 @@ class Deadline {
   }
 
   /** Waits before the next attempt. Returns false if the deadline has passed. */
-  async wait(isLeaderKnown: boolean): Promise<boolean> {
+  async wait(isLeaderKnown: boolean, longest: number): Promise<boolean> {
     const now = performance.now();
     if (isLeaderKnown) this.#leaderlessSince = Infinity;
     else this.#leaderlessSince = Math.min(this.#leaderlessSince, now);
     const end = Math.min(now + this.left(), this.#leaderlessSince + this.#limits.leaderless);
     if (now >= end) return false;
 
-    const pause = Math.min(this.#pause, end - now);
-    this.#pause = Math.min(2 * this.#pause, MAX_BACKOFF_MS);
+    const pause = Math.min(this.#pause, longest, end - now);
+    this.#pause = Math.min(2 * this.#pause, longest);
     await new Promise((resolve) => setTimeout(resolve, pause));
     return true;
   }
@@ -217,7 +219,7 @@ export class MemberGateway implements Gateway {
           sequence = 0;
           continue;
         } else if (!isTransient(reply.code)) return unknownReply ?? reply;
-        if (!(await this.#backOff(deadline))) return unknownReply ?? reply;
+        if (!(await this.#backOff(deadline, reply))) return unknownReply ?? reply;
       }
     } finally {
       if (sequence > 0) session!.complete(sequence);
@@ -300,8 +302,10 @@ export class MemberGateway implements Gateway {
   }
 
   /** Returns false if no attempt follows. Retries at a stopped member would keep its process up. */
-  async #backOff(deadline: Deadline): Promise<boolean> {
-    return !this.#isStopped && (await deadline.wait(this.#knowsLeader()));
+  async #backOff(deadline: Deadline, reply?: ClientReply): Promise<boolean> {
+    const isOverload = reply?.type === 'Refused' && reply.code === 'UNCOMMITTED_LIMIT';
+    const longest = isOverload ? MAX_OVERLOAD_BACKOFF_MS : MAX_BACKOFF_MS;
+    return !this.#isStopped && (await deadline.wait(this.#knowsLeader(), longest));
   }
 
   #knowsLeader(): boolean {

@@ -33,8 +33,9 @@ export interface Overload extends Readonly<Record<SizeClass, number>> {
   readonly since: number;
   /** The queue was last seen at more than half of its limit at this time. */
   readonly busyAt: number;
-  readonly hasRefused: boolean;
   readonly committedBytes: number;
+  /** The value of `committedBytes` at the last refusal, or -1. */
+  readonly refusedAfter: number;
   readonly largestEntry: number;
 }
 
@@ -81,7 +82,7 @@ function detectOverload(raft: RaftState): Overload | undefined {
   raft.overload = {
     since: now,
     busyAt: now,
-    hasRefused: false,
+    refusedAfter: -1,
     committedBytes: 0,
     largestEntry: 0,
     small: 0,
@@ -100,7 +101,7 @@ function detectOverload(raft: RaftState): Overload | undefined {
 export function admit(raft: RaftState, size: number): boolean {
   const overload = detectOverload(raft);
   if (overload === undefined || overload[classOf(size)] <= queueLimit(raft) + size) return true;
-  raft.overload = { ...overload, hasRefused: true };
+  raft.overload = { ...overload, refusedAfter: overload.committedBytes };
   return false;
 }
 
@@ -122,7 +123,7 @@ export function noteCommitted(raft: RaftState, index: Index): void {
     overload.committedBytes += size;
   }
   // After a refusal, a short queue may only mean that the clients are about to retry.
-  raft.overload = isBusy(raft) || overload.hasRefused ? overload : undefined;
+  raft.overload = isBusy(raft) || overload.refusedAfter >= 0 ? overload : undefined;
 }
 
 function isBusy(raft: RaftState): boolean {
@@ -142,8 +143,18 @@ export function checkOverload(raft: RaftState): boolean {
   raft.overload = { ...overload, busyAt: now };
   return (
     now - overload.since >= OVERLOAD_TIMEOUTS * config.electionTimeoutMax &&
-    overload.committedBytes >= OVERLOAD_ENTRIES * overload.largestEntry
+    overload.committedBytes >= OVERLOAD_ENTRIES * overload.largestEntry &&
+    !isEnding(raft, overload)
   );
+}
+
+/**
+ * Whether the leader only works off a burst, which an election would discard: it has refused nothing
+ * in the last quarter of the overload, and has committed about as much as is left.
+ */
+function isEnding(raft: RaftState, { committedBytes, refusedAfter }: Overload): boolean {
+  const isRefusing = 4 * refusedAfter >= 3 * committedBytes;
+  return !isRefusing && raft.uncommittedBytes <= committedBytes + queueLimit(raft);
 }
 
 function sampleQueue(raft: RaftState): void {

@@ -198,7 +198,15 @@ function ownValue(raft: RaftState, measure: Measure): number {
 function peerValue(raft: RaftState, progress: Progress, measure: Measure): number {
   if (measure === 'matchIndex') return progress.matchIndex;
   if (measure === 'ackedRound') return progress.ackedRound;
-  if (measure === 'linkRate')
-    return isResponsive(raft, progress) ? (progress.link?.rate ?? UNLIMITED_RATE) : 0;
+  if (measure === 'linkRate') return linkRate(raft, progress);
   return measure === 'lastContact' ? progress.lastContact : progress.promisedUntil;
+}
+
+/** For how many of the longest election timeouts the rate in a receipt bounds the queue. */
+const RATE_TIMEOUTS = 30;
+
+function linkRate(raft: RaftState, progress: Progress): number {
+  if (!isResponsive(raft, progress)) return 0;
+  const isRecent = raft.now < progress.sentAt + RATE_TIMEOUTS * raft.config.electionTimeoutMax;
+  return isRecent && progress.link !== undefined ? progress.link.rate : UNLIMITED_RATE;
 }

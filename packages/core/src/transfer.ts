@@ -142,6 +142,9 @@ export function refuseTimeoutNow(raft: RaftState, rpc: TimeoutNow, reason: Refus
 
 export function handleTimeoutNowReply(raft: RaftState, rpc: TimeoutNowReply): void {
   if (raft.role !== 'leader' || raft.transfer?.target !== rpc.from) return;
+  const isPreferred = priorityOf(raft, rpc.from) > priorityOf(raft, raft.id);
+  const progress = findProgress(raft, rpc.from);
+  if (isPreferred && rpc.reason === 'NOT_READY' && progress !== null) progress.hasDeclined = true;
   if (raft.transfer.sentAt >= 0) failTransfer(raft, rpc.reason);
 }
 
@@ -158,11 +161,16 @@ function priorityOf(raft: RaftState, id: MemberId): number {
 
 /**
  * The responsive voter with the highest matchIndex; if equal, the preferred one, then the lowest
- * id.
+ * id. One that has declined may do so for minutes, and comes last.
  */
 function bestSuccessor(raft: RaftState): Progress | null {
+  const willing = raft.peers.filter(({ hasDeclined }) => !hasDeclined);
+  return bestAmong(raft, willing) ?? bestAmong(raft, raft.peers);
+}
+
+function bestAmong(raft: RaftState, peers: readonly Progress[]): Progress | null {
   let best: Progress | null = null;
-  for (const progress of raft.peers) {
+  for (const progress of peers) {
     if (!isVoter(raft, progress.id) || !isResponsive(raft, progress)) continue;
     if (best === null || progress.matchIndex > best.matchIndex) best = progress;
     else if (

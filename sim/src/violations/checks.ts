@@ -195,7 +195,7 @@ const DEFINITIONS = {
     `A leader that knows the rate of its links appends no entry behind more entries of that size than ${BOUNDS.workFactor}, plus what the links carry in ${BOUNDS.workFactor} election timeouts.`,
   ),
   'S25.majority': efficiency(
-    `With PreVote and CheckQuorum, while one member has a fault and the others are a healthy majority, a client waits for a success at most ${BOUNDS.serviceTimeouts} election timeouts, twice its own timeout, and the transfer of ${BOUNDS.serviceEntries} values besides its own.`,
+    `With PreVote and CheckQuorum, while one member has a fault and the others are a healthy majority, a client waits for a success at most ${BOUNDS.serviceTimeouts} of the longest election timeouts, twice its own timeout, and the transfer of ${BOUNDS.serviceEntries} values besides its own.`,
   ),
   'S25.client-retry': efficiency(
     `A client retries what is safe to retry. It tries a refused operation at most ${BOUNDS.refusedAttempts} times, and sends a member at most ${BOUNDS.requestsPerSecond} unsuccessful requests a second.`,
@@ -221,7 +221,7 @@ const DEFINITIONS = {
     'On links that have low bandwidth or high latency but no faults, no election begins, unless several writes at once overload the leader.',
   ),
   'S26.overload': efficiency(
-    `For ${BOUNDS.backoffTimeouts} election timeouts after a member has handed over because of its links, it neither does so again nor returns by its priority.`,
+    `For ${BOUNDS.backoffTimeouts} of the longest election timeouts after a member has handed over because of its links, it neither does so again nor returns by its priority.`,
   ),
 
   'S30.commit': safety(

@@ -33,6 +33,13 @@ import type { Member } from '../member.ts';
 import type { Budget } from './budget.ts';
 import { commandsOf, groupsOf, ProposalQueue, type Queued } from './proposal-queue.ts';
 
+/**
+ * A refused entry spoils those that were evaluated together with it and after it. So for some
+ * election timeouts after an entry of this size was refused, each proposal is evaluated alone.
+ */
+const VALUE_BYTES = 512;
+const CAUTIOUS_TIMEOUTS = 10;
+
 /** An evaluated entry that is not applied. */
 interface Pending {
   readonly index: Index;
@@ -69,6 +76,8 @@ export class Evaluator {
   #term = 0;
   /** After much work, proposals wait until this time of the local clock. */
   #notBefore = 0;
+  /** When the core last refused a value, on the local clock. */
+  #refusedAt = -Infinity;
   /**
    * The log indexes at which this leader has proposed a pause or resume. The core may have refused
    * the proposal, so the entry at such an index must be checked.
@@ -163,7 +172,8 @@ export class Evaluator {
   run(output: Output): void {
     const { now, config } = this.#member;
     const ordered = this.#queue.inOrder(this.#machine.usageOf, now - config.electionTimeoutMin);
-    for (const group of groupsOf(ordered)) {
+    const mayBeRefused = now < this.#refusedAt + CAUTIOUS_TIMEOUTS * config.electionTimeoutMax;
+    for (const group of mayBeRefused ? ordered.map((one) => [one]) : groupsOf(ordered)) {
       const date = this.#date();
       if (date === null) return;
       const known = this.#pending.length;
@@ -207,6 +217,7 @@ export class Evaluator {
   #discardRefused(added: readonly Pending[]): void {
     const { log } = this.#member.raft;
     const refused = added.find(({ index, data }) => log.entryAt(index)?.data !== data);
+    if ((refused?.data.length ?? 0) >= VALUE_BYTES) this.#refusedAt = this.#member.now;
     if (refused !== undefined && this.#pending.includes(refused))
       this.#discard(this.#pending.indexOf(refused));
   }
