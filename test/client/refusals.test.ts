@@ -52,3 +52,16 @@ test("a watch beyond the member's limit holds up no write", () => {
   s.command('small');
   expect(s.next().request.command).toBe('small');
 });
+
+test('a repeated write does not wait behind reads that have no credit', () => {
+  const s = new Script();
+  s.withSession(64);
+  s.command('repeated');
+  const write = s.next();
+  for (let n = 0; n < 90; n += 1) s.ask({ type: 'query', mode: 'linearizable', query: n });
+  const [read] = s.news();
+  s.refuse(write, 'TRANSFERRING');
+  s.ok(read, null);
+  s.wait(20);
+  expect(s.news().map(({ request }) => request.type)).toEqual(['Query', 'Command']);
+});

@@ -237,3 +237,13 @@ test.each([
   s.welcome({ id: 0, address: '' });
   expect(s.next().request.command === command).toBe(isSent);
 });
+
+test.each(['linearizable', 'stale'])('%s reads leave credits for commands', (mode) => {
+  const s = new Script({ timeouts });
+  s.withSession(64);
+  for (let n = 0; n < 80; n += 1) s.ask({ type: 'query', mode, query: n });
+  expect(s.news()).toHaveLength(59);
+  s.ask({ type: 'command', command: 'plain', apart: null });
+  s.ask({ type: 'command', command: 'urgent', apart: null, isUrgent: true });
+  expect(s.news().map(({ request }) => request.command)).toEqual(['plain', 'urgent']);
+});

@@ -34,6 +34,8 @@ const WATCHING_FACTOR = 2;
  * locks would expire, and the member would seem unresponsive.
  */
 const RESERVE = 16;
+/** Reads leave another one in this many credits to commands, since a member may defer reads. */
+const FOR_COMMANDS = 64;
 
 export class Connection {
   readonly id: number;
@@ -76,6 +78,7 @@ export class Connection {
   #probedAt = -1;
   #nextRequestId = 1;
   #watches = 0;
+  #reads = 0;
 
   constructor(id: number, address: string, at: number, estimates: Estimates) {
     this.meter = new LinkMeter(estimates);
@@ -87,6 +90,12 @@ export class Connection {
 
   get hasCredit(): boolean {
     return this.used < this.credits - Math.floor(this.credits / RESERVE);
+  }
+
+  get hasReadCredit(): boolean {
+    const { credits } = this;
+    const reserved = Math.floor(credits / RESERVE) + Math.floor(credits / FOR_COMMANDS);
+    return this.hasCredit && this.#reads < credits - reserved;
   }
 
   get hasUrgentCredit(): boolean {
@@ -145,6 +154,7 @@ export class Connection {
     this.open.set(requestId, unit);
     unit.connection = this;
     this.used += 1;
+    if (unit.kind === 'query') this.#reads += 1;
     return requestId;
   }
 
@@ -163,6 +173,7 @@ export class Connection {
     if (unit.connection === this) unit.connection = null;
     if (unit.isWatching) this.#watches -= 1;
     else this.used -= 1;
+    if (unit.kind === 'query') this.#reads -= 1;
     return unit;
   }
 

@@ -39,6 +39,8 @@ export class Outbox {
   readonly #writes = new Fifo<Call>();
   /** Requests for the leader: all others, and repeated writes. */
   readonly #units = new Fifo<Unit>();
+  /** Reads that have had their turn in `#units`, but no credit. Repeated writes pass them. */
+  readonly #reads = new Fifo<Unit>();
   /** Requests for any member. */
   readonly #locals = new Fifo<Unit>();
   readonly refused = new RefusedWrites();
@@ -82,6 +84,7 @@ export class Outbox {
     return (
       this.#writes.length > 0 ||
       this.#units.length > 0 ||
+      this.#reads.length > 0 ||
       this.refused.waiting.length > 0 ||
       this.#greetings.length > 0 ||
       this.#sessions.dueAt <= at
@@ -119,7 +122,7 @@ export class Outbox {
   sweep(): void {
     this.#writes.sweep((call) => call.open);
     this.#greetings = this.#greetings.filter((call) => call.open);
-    for (const waiting of [this.#units, this.#locals, this.refused.waiting]) {
+    for (const waiting of [this.#units, this.#reads, this.#locals, this.refused.waiting]) {
       waiting.sweep((unit) => {
         if (!unit.isWanted) this.retire(unit);
         return unit.isWanted;
@@ -207,6 +210,7 @@ export class Outbox {
         this.#links.steer(at);
         return;
       }
+      if (this.#locals.first()!.kind === 'query' && !connection.hasReadCredit) return;
       const unit = this.#locals.shift()!;
       if (unit.isWanted) this.submit(at, connection, unit);
     }
@@ -295,8 +299,12 @@ export class Outbox {
   }
 
   #resumeAll(at: number, connection: Connection): void {
+    while (this.#reads.length > 0 && connection.hasReadCredit && this.#mayAsk(connection))
+      this.#resume(at, connection, this.#reads.shift()!);
     for (let n = this.#units.length; n > 0 && this.#mayAsk(connection); n -= 1) {
-      this.#resume(at, connection, this.#units.shift()!);
+      const unit = this.#units.shift()!;
+      if (unit.kind === 'query' && !connection.hasReadCredit) this.#reads.push(unit);
+      else this.#resume(at, connection, unit);
     }
   }
 
