@@ -49,7 +49,16 @@ export const NO_METRICS = {
     peers: [],
     peerSockets: NO_BYTES,
     clientSockets: NO_BYTES,
-    clients: { established: 0, maxEstablished: 4096, refused: 0 },
+    clients: {
+      established: 0,
+      maxEstablished: 4096,
+      refused: 0,
+      replyBytes: 0,
+      eventBytes: 0,
+      deferredReads: 0,
+      slowWatches: 0,
+      slowClients: 0,
+    },
   },
   process: {
     uptimeMilliseconds: 0,

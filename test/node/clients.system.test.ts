@@ -249,13 +249,14 @@ test('a watch delivers every change after its index, in order, until it is cance
 });
 
 test('a client that does not read is disconnected without affecting others', async () => {
-  const node = await alone({ limits: { clientQueueBytes: 256 * 1024 } });
+  const node = await alone({ limits: { clientQueueBytes: 256 * 1024, stall: 500 } });
   await cluster.put('big', 'x'.repeat(100_000));
   const slow = await welcomed(node);
   slow.socket.pause();
   const stale = { type: 'Query', mode: 'stale', query: get('', 'big') } as const;
+  let id = 0;
   const ask = () => {
-    for (let id = 1; id <= 100; id += 1) slow.ask(id, stale);
+    for (let n = 0; n < 100; n += 1) slow.ask(++id, stale);
   };
   ask();
   const client = await welcomed(node);

@@ -6,8 +6,10 @@ import { connect, type Socket } from 'node:net';
 import {
   type ClientFrame,
   encodeClient,
+  FLOW_OFFER,
   type Frame,
   FrameDecoder,
+  PartDecoder,
   readClientFrame,
   WIRE_VERSION,
 } from 'seedraft/wire';
@@ -92,5 +94,39 @@ export class RawClient extends Raw {
     const read = readClientFrame(frame);
     if (!read.ok) throw new Error(read.reason);
     return read.message;
+  }
+}
+
+/** Agrees on flow control, and sends receipts only in `receive`. Otherwise its link seems busy. */
+export class SlowClient extends RawClient {
+  readonly #parts = new PartDecoder();
+
+  static async connect(address: string): Promise<SlowClient> {
+    const client = new SlowClient(address);
+    await client.hello();
+    client.send(encodeClient(FLOW_OFFER));
+    return client;
+  }
+
+  /** Returns the next whole event or reply. */
+  async take(beforeFrame = (): void => {}): Promise<ClientFrame> {
+    for (;;) {
+      beforeFrame();
+      const message = await this.message();
+      if (message === null) throw new Error('the member has closed the connection');
+      if (message.type === 'receipt') continue;
+      if (message.type !== 'part') return message;
+      const joined = this.#parts.push(message);
+      if (!joined.ok) throw new Error(joined.reason);
+      this.frames.unshift(...joined.frames);
+    }
+  }
+
+  async receive(count: number): Promise<ClientFrame[]> {
+    const confirm = (): void =>
+      this.send(encodeClient({ type: 'receipt', bytes: this.socket.bytesRead }));
+    const messages: ClientFrame[] = [];
+    while (messages.length < count) messages.push(await this.take(confirm));
+    return messages;
   }
 }

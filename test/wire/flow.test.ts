@@ -114,6 +114,17 @@ test.each([
   },
 );
 
+test('at 512 kbit/s, an urgent frame soon overtakes the first upload', () => {
+  for (const delay of [10, 300]) {
+    const { link, send, runUntil, events } = linked(64, delay);
+    const began = link.now;
+    send(1, 1_000_000, 0);
+    send(2, 10, null);
+    runUntil(() => events.length === 1);
+    expect(events[0].at - began).toBeLessThan(1100 + 3 * delay);
+  }
+});
+
 test('a reader counts as stalled only if it is below the minimum bandwidth', () => {
   const { link, send, runUntil, flow } = linked(20, 10);
   send(1, 2_000_000, 1);

@@ -27,6 +27,8 @@ export interface ApiAddress {
  */
 export interface Gate {
   accept(socket: Socket): void;
+  /** The port has refused a connection, because it has `limit` of them. */
+  onFull?(port: number, limit: number): void;
   /** Closes the connections that have not been passed on. */
   close(): void;
 }
@@ -90,6 +92,7 @@ export async function listen(
   });
 
   const { port } = server.address() as { port: number };
+  server.on('drop', () => gate?.onFull?.(port, limits.maxConnections));
   return {
     host: address.host,
     port,

@@ -155,6 +155,8 @@ export class Wiring {
       whyNoLeader,
       definition: environment.machine.definedMachine,
       senderOf: environment.machine.evaluation?.senderOf,
+      isKeyValueStore: environment.machine.isKeyValueStore === true,
+      resumeReads: () => this.driver.resumeReads(),
       entries: (range) => entriesOf(this.driver.replica.raft.log, range),
       ask: (request, asker, tag) => this.requests.request(request, asker, tag),
     });

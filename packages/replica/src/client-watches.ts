@@ -68,6 +68,18 @@ export class ClientWatches {
     this.#end(requestId, { type: 'Ok', index: this.#replica.appliedIndex, value: null });
   }
 
+  /** The applied index if the latest result of this live query is still current, or else 0. */
+  currentIndex(requestId: number): Index {
+    return this.#open.get(requestId)?.isCurrent() ? this.#replica.appliedIndex : 0;
+  }
+
+  /** Ends all watches as lost, and returns their number. */
+  loseAll(): number {
+    const { size } = this.#open;
+    for (const requestId of this.#open.keys()) this.#refuse(requestId, 'WATCH_LOST');
+    return size;
+  }
+
   /** Cancels all watches without replies, because the connection has ended. */
   close(): void {
     for (const watch of this.#open.values()) watch.cancel();

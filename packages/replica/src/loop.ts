@@ -133,6 +133,7 @@ export class Loop {
 
   #tick(input: Tick): void {
     const { bootstrap, tasks, comparison, tables, archiver } = this.#components;
+    this.#components.clients.queries.runDue(input.at);
     if (bootstrap.isUnderWay) {
       if (bootstrap.dueAt <= input.at) bootstrap.introduce(input.at);
       return;

@@ -118,8 +118,10 @@ export class Replica {
   /** When to call `tick` next, on the local clock in ms; Infinity if never. */
   get deadline(): number {
     const { bootstrap, tasks, comparison, tables, archiver } = this.#components;
-    if (bootstrap.isUnderWay) return bootstrap.dueAt;
+    const readsAt = this.#components.clients.queries.dueAt;
+    if (bootstrap.isUnderWay) return Math.min(bootstrap.dueAt, readsAt);
     const dueAt = Math.min(
+      readsAt,
       this.raft.deadline,
       tasks.dueAt,
       comparison.dueAt,
@@ -288,6 +290,16 @@ export class Replica {
    */
   requestAll(at: number, asked: readonly AskedRequest[]): void {
     this.#loop.enter({ type: 'Request', at, asked });
+  }
+
+  /** @internal Reports that a connection whose reads may be waiting has room again, or is closed. */
+  resumeReads(at: number): void {
+    this.#loop.run(at, () => this.#components.clients.queries.resume());
+  }
+
+  /** @internal How many reads have waited for room in their connection, or for their turn. */
+  get deferredReads(): number {
+    return this.#components.clients.queries.deferredTotal;
   }
 
   // --- the archive of the log

@@ -25,7 +25,13 @@ const RECEIPT_INTERVAL = 50;
 
 /** The minimum window must fit a new part even while up to RECEIPT_BYTES remain unacknowledged. */
 const MIN_WINDOW = 2 * RECEIPT_BYTES;
-const FIRST_WINDOW = 256 * 1024;
+/** A link that was measured earlier keeps at most this window while it is idle. */
+const IDLE_WINDOW = 256 * 1024;
+/**
+ * Until a link is measured, it may carry only the manual's minimum of this many bytes per ms.
+ * Nothing overtakes what is in transit, so a larger first window could cost a lock.
+ */
+const SLOW_LINK = 64;
 const MIN_PART = 8 * 1024;
 const MAX_PART = 256 * 1024;
 /** The send window covers one round trip plus this many ms of the link's throughput. */
@@ -68,6 +74,12 @@ export function bytePort(
   };
 }
 
+/** How far a queued frame has been written. */
+export interface Progress {
+  readonly size: number;
+  readonly written: number;
+}
+
 interface Waiting<T> {
   readonly frame: T;
   readonly size: number;
@@ -86,7 +98,7 @@ export class Flow<T> {
   #turn: Lane = 0;
   #sent = 0;
   #confirmed = 0;
-  #window = FIRST_WINDOW;
+  #window = MIN_WINDOW;
   #startedAt = 0;
   /** The time from the first frame to the first receipt, or -1 until then. */
   #roundTrip = -1;
@@ -125,19 +137,22 @@ export class Flow<T> {
     this.#report(this.#port.now());
   }
 
-  /** Queues a frame behind the others in its lane. With `lane` null, sends it at once. */
-  send(frame: T, size: number, lane: Lane | null): void {
+  /**
+   * Queues a frame behind the others in its lane. With `lane` null, sends it at once. Returns null
+   * if all of it was written.
+   */
+  send(frame: T, size: number, lane: Lane | null): Progress | null {
     if (this.#sent === 0) this.#startedAt = this.#port.now();
     const hasRoom = this.unconfirmed + size <= MIN_WINDOW && this.backlog === 0;
     if (hasRoom || lane === null || !this.isAgreed) {
       this.#count(size);
       this.#port.write(frame);
-      return;
+      return null;
     }
 
     // The link may have become slower since it was last measured.
     const isStale = this.#port.now() - this.#sampledAt > 2 * this.#horizon();
-    if (isStale) this.#window = Math.min(this.#window, FIRST_WINDOW);
+    if (isStale) this.#window = Math.min(this.#window, IDLE_WINDOW);
     const waiting = { frame, size, written: 0, next: null };
     const last = this.#last[lane];
     if (last) last.next = waiting;
@@ -145,6 +160,7 @@ export class Flow<T> {
     this.#last[lane] = waiting;
     this.backlog += size;
     this.#pump(this.#window);
+    return waiting.written < size ? waiting : null;
   }
 
   /** Writes everything that waits, before the connection is closed. */
@@ -166,6 +182,7 @@ export class Flow<T> {
     const now = this.#port.now();
     if (this.#roundTrip < 0) {
       this.#roundTrip = now - this.#startedAt;
+      this.#window = Math.min(IDLE_WINDOW, MIN_WINDOW + Math.floor(SLOW_LINK * this.#roundTrip));
       this.#sampledAt = now;
       this.agree();
     }
@@ -195,7 +212,7 @@ export class Flow<T> {
     if (elapsed < RECEIPT_INTERVAL) return;
     this.#sampledAt = now;
     this.#sampledBytes = this.#confirmed;
-    const least = this.backlog > 0 ? MIN_WINDOW : Math.min(this.#window, FIRST_WINDOW);
+    const least = this.backlog > 0 ? MIN_WINDOW : Math.min(this.#window, IDLE_WINDOW);
     this.#window = Math.max(least, needed, Math.floor((this.#window * 7) / 8));
   }
 

@@ -63,11 +63,16 @@ export interface Frame {
  * Returns `frame`.
  */
 export function sealFrame(kind: number, frame: Uint8Array): Uint8Array {
+  return sealHead(kind, frame, frame.length);
+}
+
+/** Like `sealFrame`, for the start of a frame of `length` bytes. The checksum covers only that. */
+export function sealHead(kind: number, frame: Uint8Array, length: number): Uint8Array {
   frame[0] = MAGIC;
   frame[1] = WIRE_VERSION;
   frame[2] = kind;
   frame[3] = 0;
-  writeUint32(frame, 4, frame.length - HEADER_BYTES);
+  writeUint32(frame, 4, length - HEADER_BYTES);
   writeUint32(frame, 8, checksum(frame, 0, frame.length));
   return frame;
 }

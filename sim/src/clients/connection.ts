@@ -135,6 +135,8 @@ export class MemberConnections {
   #hellos: Submission[] = [];
   readonly #watches = new Map<Connection, Watching>();
   readonly watches = new ServedWatches();
+  /** The connections whose reads wait for room. */
+  readonly #full = new Set<Flows>();
   #leader: MemberId = 0;
   #configurationIndex: Index = 0;
 
@@ -148,7 +150,7 @@ export class MemberConnections {
     const { connection, request } = submission;
     if (connection === null) return false;
     if (request.type === 'hello' || connection.epoch === this.#member.epoch)
-      connection.flows?.member.onMessage(submission);
+      connection.flows?.onSubmission(submission);
     if (request.type === 'hello') this.reply(submission, this.#welcome(submission, request));
     else if (connection.epoch !== this.#member.epoch) this.reply(submission, { type: 'reset' });
     else if (request.type === 'Status') this.reply(submission, this.#status());
@@ -173,6 +175,10 @@ export class MemberConnections {
     const credits = connection.flows ? SLOW_LINK_CREDITS : CREDITS[(id + epoch) % CREDITS.length]!;
     connection.epoch = epoch;
     connection.credits = credits;
+    connection.flows?.accept(
+      this.#member.hasTables,
+      (requestId) => this.#watches.get(connection)?.watches.currentIndex(requestId) ?? 0,
+    );
     this.#hellos.push(hello);
     const { leader } = raft!;
     const leaderAddress = addressOf(leader);
@@ -252,6 +258,7 @@ export class MemberConnections {
   /** Drops all connections when the member stops. */
   close(): void {
     this.#hellos = [];
+    this.#full.clear();
     for (const { submissions } of this.#watches.values()) {
       for (const submission of submissions.values()) this.watches.ended(submission);
     }
@@ -262,5 +269,13 @@ export class MemberConnections {
     const flows = submission.connection?.flows;
     if (flows) flows.reply({ submission, reply });
     else this.#sendReply({ submission, reply });
+    if (flows?.isFull) this.#full.add(flows);
+  }
+
+  /** Whether a full connection has got room or has broken since the last call. */
+  takeRoom(): boolean {
+    const { size } = this.#full;
+    if (size > 0) for (const flows of this.#full) if (!flows.isFull) this.#full.delete(flows);
+    return this.#full.size < size;
   }
 }

@@ -5,7 +5,8 @@
  */
 
 import { CodecError } from 'seedraft/codec';
-import { type ClientFrame, encodeClient, Flow, type Lane, laneOf } from 'seedraft/wire';
+import { type ClientFrame, encodeClient, Flow, type Lane, type RequestFrame } from 'seedraft/wire';
+import { replyKindOf, SendQueue } from '#wire';
 import type { Network } from '../engine/network.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
@@ -22,6 +23,15 @@ const PART_HEADER =
  * malformed request.
  */
 const UNFRAMED = 40;
+
+/** With this many bytes of unsent replies, reads wait. A real member allows far more. */
+const ROOM = 16 * 1024;
+
+interface QueuedEvent {
+  readonly submission: Submission;
+  readonly value: unknown;
+  readonly size: number;
+}
 
 export function hasBandwidth({ network, faults }: Plan): boolean {
   const limits = ({ parameters }: Plan['faults'][number]) => parameters.bandwidth !== undefined;
@@ -104,6 +114,9 @@ class End<M extends Message> {
 export class Flows {
   readonly client: End<Submission>;
   readonly member: End<Submitted>;
+  readonly #connection: Connection;
+  /** Null until the member has accepted the connection. */
+  #queue: SendQueue<Submitted, QueuedEvent> | null = null;
 
   constructor(
     world: { readonly now: Micros; readonly network: Network },
@@ -111,6 +124,7 @@ export class Flows {
     connection: Connection,
   ) {
     const { network } = world;
+    this.#connection = connection;
     const now = (): number => Math.floor(world.now / 1000);
     const submitting = (request: FlowFrame): Submission => {
       return {
@@ -135,17 +149,54 @@ export class Flows {
     );
   }
 
-  /**
-   * Sends a member's reply or event to the client. As in production, large replies and the events
-   * of watches wait in separate queues (lanes), and small replies are sent at once.
-   */
+  get room(): number {
+    return ROOM - (this.#queue?.replyBytes ?? 0);
+  }
+
+  /** A member notices a broken connection only when it waits for that. */
+  get isClosed(): boolean {
+    return this.room <= 0 && this.#connection.isBroken;
+  }
+
+  get isFull(): boolean {
+    return this.room <= 0 && !this.#connection.isBroken;
+  }
+
+  accept(hasTables: boolean, currentIndex: (requestId: number) => number): void {
+    this.#queue ??= new SendQueue<Submitted, QueuedEvent>(
+      this.member.flow,
+      {
+        sizeOf: (message) => (message.size ??= sizeOf(message)),
+        eventFrame: (requestId, index, { submission, value }) => ({
+          submission,
+          reply: { type: 'event', requestId, index, value },
+        }),
+        currentIndex,
+      },
+      hasTables,
+    );
+  }
+
+  /** Notes that a message has reached the member. */
+  onSubmission(submission: Submission): void {
+    this.member.onMessage(submission);
+    if (submission.request.type === 'receipt') this.#queue?.advance();
+  }
+
+  /** Sends a member's reply or event to the client, through the queue of a real member. */
   reply(submitted: Submitted): void {
     const { submission, reply } = submitted;
-    const isFirstEvent = reply.type === 'event' && reply.value === null;
-    const isOfWatch = submission.request.type === 'Watch' && !isFirstEvent;
-    this.member.send(submitted, (size) =>
-      reply.type === 'reset' ? null : laneOf(size, isOfWatch),
-    );
+    const { request, requestId, isMalformed } = submission;
+    if (reply.type === 'event' && reply.value !== null) {
+      const event = { submission, value: reply.value, size: sizeOf(submitted) };
+      this.#queue!.event(requestId, reply.index, event);
+    } else if (reply.type !== 'Ok' && reply.type !== 'Refused' && reply.type !== 'Unknown')
+      this.member.send(submitted, () => null);
+    else if (request.type === 'Watch') this.#queue!.end(requestId, submitted);
+    else {
+      const kind = isMalformed ? 'other' : replyKindOf(request as RequestFrame['request']);
+      this.#queue!.reply(submitted, reply, kind);
+    }
     if (reply.type === 'welcome') this.member.flow.agree();
   }
 }

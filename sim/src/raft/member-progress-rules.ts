@@ -42,7 +42,7 @@ export class MemberProgressRules {
   #checkWaiting({ raft, appliedIndex }: Replica, open: Iterable<Submission | Order>): void {
     if (raft.leader !== 0 || appliedIndex < raft.commitIndex) return;
     for (const asked of open) {
-      if (!('client' in asked)) continue;
+      if (!('client' in asked) || this.#member.readWork.mayDefer(asked)) continue;
       const what = `the ${asked.request.type} of client ${asked.client}`;
       throw violated('S23.leaderless', msg`${this.#member} knows no leader, and lets ${what} wait`);
     }

@@ -56,6 +56,7 @@ import { Limits } from './limits.ts';
 import { MemberHost } from './member-host.ts';
 import { MemberProgressRules } from './member-progress-rules.ts';
 import { checkOrderedChange } from './ordered-changes.ts';
+import { ReadWork } from './read-work.ts';
 import { SnapshotAudit } from './snapshot-audit.ts';
 import { StateAudit } from './state-audit.ts';
 import { throughOldWire, type Versions } from './versions.ts';
@@ -131,6 +132,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   #bootedAt = 0;
   readonly #requests = new Map<number, Submission | Order>();
   #progressRules: MemberProgressRules | null = null;
+  readonly readWork: ReadWork = new ReadWork(this);
   #limits: Limits | null = null;
   #snapshotAudit: SnapshotAudit | null = null;
   #stateAudit: StateAudit | null = null;
@@ -288,7 +290,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       if (message.type === 'About') this.#host?.noteAnnouncement(message, at);
     } else if (kind === EventKind.Tick) {
       this.#host?.runDue(at);
+      this.readWork.beforeTick(at);
       replica.tick(at);
+      this.#resumeReads(at);
       this.#progressRules!.check(replica, this.#requests);
     } else if (kind === EventKind.Persisted) {
       this.store!.persisted(ordinal);
@@ -301,7 +305,13 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#afterInput(at);
   }
 
+  #resumeReads(at: number): void {
+    while (this.#connections.takeRoom()) this.replica!.resumeReads(at);
+  }
+
   #afterInput(at: number): void {
+    this.#resumeReads(at);
+    this.readWork.afterInput();
     this.#wakeUps?.check(at, this.#snapshotAudit!.isInstalling);
     this.#watchAge?.check(!this.#connections.watches.isEmpty);
     this.#stateAudit?.checkIfDue();
@@ -317,7 +327,13 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       if (opened !== null) asked.push(opened);
     }
 
-    if (asked.length === 0) return;
+    if (asked.length === 0) {
+      if (!this.#connections.takeRoom()) return;
+      world.acting = this;
+      this.replica!.resumeReads(this.clock());
+      this.#afterInput(this.clock());
+      return;
+    }
     const requests = asked.map(({ request }) => request);
     for (const observer of world.observers.requests) observer.onRequests(this, requests);
     world.acting = this;
@@ -384,7 +400,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       case EventKind.ClientRequest:
       case EventKind.Operator: {
         const asked = this.#open(this.#askedBy(kind, item));
-        if (asked !== null) replica.request(at, asked.requestId, asked.request);
+        if (asked !== null) replica.requestAll(at, [asked]);
         return;
       }
       case EventKind.ArchiveAnswered:
@@ -448,7 +464,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     if ('client' in asked && this.#connections.tryHandle(asked)) return null;
     const requestId = this.#world.nextRequestId();
     this.#requests.set(requestId, asked);
-    this.#wakeUps?.asked(requestId, asked.request as ClientRequest);
+    this.#wakeUps?.asked(requestId, asked);
     this.#limits!.asked(requestId, asked.request, this.#requests.size);
     if (asked.request.type === 'Query')
       for (const observer of this.#world.observers.query) observer.onQuery(this, requestId);
@@ -456,7 +472,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       if (asked.request.type === 'Capture') this.rows?.wanted();
       for (const observer of this.#world.observers.order) observer.onOrder(this, asked.request);
     }
-    return { requestId, request: asked.request as ClientRequest };
+    const connection = ('client' in asked && asked.connection?.flows) || undefined;
+    return { requestId, request: asked.request as ClientRequest, connection };
   }
 
   // --- Transport, Tracer
@@ -487,6 +504,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       throw violated('S22.output', msg`${this} answers request ${requestId}, which is not open`);
     }
 
+    if ('client' in asked) this.readWork.onReply(asked, reply);
     this.#limits!.answered(requestId, reply, this.#requests.size);
     this.#world.hosting += 1;
     this.#requests.delete(requestId);

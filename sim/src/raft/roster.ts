@@ -20,6 +20,7 @@ import {
   type StateMachine,
   VALIDATION_LEVEL,
 } from 'seedraft/replica';
+import { hasBandwidth } from '../clients/flows.ts';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
 import type { Network } from '../engine/network.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
@@ -288,6 +289,7 @@ export class Roster {
         archive: this.archive.optionsOf(member),
         wallClock: this.#wallClockOf(member),
       }),
+      stopwatch: hasBandwidth(this.#world.plan) ? member.readWork.stopwatch : undefined,
       transport: member,
       store: member.store,
       ...(member.rows && { rows: { store: member.rows, isUsed, ...ROWS } }),

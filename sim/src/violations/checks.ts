@@ -38,6 +38,8 @@ export const BOUNDS = {
   backoffTimeouts: 30,
   /** The ms for which a member with tables may put off work that could run, to do it in steps. */
   wakeUpDelay: 20,
+  /** The ms for which a member may serve reads before it handles its other work. */
+  readTime: 20,
   /** Sends of the same data within a heartbeat, or within an election timeout for a snapshot. */
   resends: 10,
   /** How many times the necessary work a member may do. */
@@ -117,6 +119,12 @@ const DEFINITIONS = {
   'S22.store-batch': efficiency(
     'The store compacts at most twice the configured number of chunks at once.',
   ),
+  'S22.read-room': efficiency(
+    'A member answers no read while earlier replies fill its connection.',
+  ),
+  'S22.read-time': efficiency(
+    `A member begins no read after it has spent ${BOUNDS.readTime} ms on reads without a pause.`,
+  ),
   'S22.page': efficiency('A state on disk reads at most one page of values at once.'),
   'S22.rows-space': efficiency(
     `A state on disk releases views that nobody reads, starts to delete dropped rows within ${BOUNDS.writesUntilDeleted} writes, and leaves none behind. At rest its values take at most ${BOUNDS.contentsFactor} times their size and the spare space.`,
@@ -154,7 +162,9 @@ const DEFINITIONS = {
   'S23.watch-age': efficiency(
     `A member that hears its leader serves no watch once it has left a committed entry unapplied for ${BOUNDS.watchTimeouts} election timeouts, unless a large message is arriving.`,
   ),
-  'S23.leaderless': efficiency('A member that knows no leader lets no request wait.'),
+  'S23.leaderless': efficiency(
+    'A member that knows no leader lets no request wait, except for a deferred read.',
+  ),
   'S23.wake-up': efficiency(
     `After each input, a member leaves nothing waiting that could run, unless its timer is due at once, or with tables within ${BOUNDS.wakeUpDelay} ms.`,
   ),

@@ -5,6 +5,7 @@
 import type { ProgramMutant } from '../mutant.ts';
 import { APPLICATIONS } from './applications.ts';
 import { ARCHIVE } from './archive.ts';
+import { GREEDY_CLIENTS } from './greedy-clients.ts';
 import { HANDLERS } from './handlers.ts';
 import { MOMENTS } from './moments.ts';
 import { STATUS } from './status.ts';
@@ -534,6 +535,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   ...TABLES,
   ...APPLICATIONS,
   ...ARCHIVE,
+  ...GREEDY_CLIENTS,
   ...HANDLERS,
   ...MOMENTS,
   ...STATUS,

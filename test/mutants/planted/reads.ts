@@ -69,8 +69,8 @@ export const reads: readonly Mutant[] = [
     id: 'FOLLOWER-READ',
     title: 'a follower answers a read before it has applied up to the read index',
     file: 'packages/replica/src/clients/reads.ts',
-    find: '    return first !== undefined && first.readIndex <= applied ? this.#waiting.shift() : undefined;',
-    replace: '    return first !== undefined && applied > 0 ? this.#waiting.shift() : undefined;',
+    find: 'this.#waiting[0]!.readIndex <= applied;',
+    replace: 'applied > 0;',
     expectedRule: 'S17',
     scenarios: ['reads/new-leader'],
     source: 'dissertation, section 6.4, step 4: wait for the state machine to advance to readIndex',
@@ -155,10 +155,9 @@ export const reads: readonly Mutant[] = [
     id: 'SHARED-READ-INDEX',
     title: 'of the reads that share a request to the core, only the first gets its index',
     file: 'packages/replica/src/clients/queries.ts',
-    find: '        this.#reads.wait(read);\n        this.serveReads();\n',
+    find: '        this.#reads.wait(read);\n      }\n',
     replace:
-      '        this.#reads.wait(read);\n        this.serveReads();\n' +
-      '        result = { ...result, index: 0 };\n',
+      '        this.#reads.wait(read);\n        result = { ...result, index: 0 };\n      }\n',
     expectedRule: 'S17',
     scenarios: ['reads/shared-index'],
     source: 'dissertation, section 6.4: one round of heartbeats may serve many reads',

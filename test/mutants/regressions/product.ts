@@ -129,7 +129,7 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
   },
   'promised-and-removed': {
     file: 'packages/replica/src/clients/queries.ts',
-    find: 'this.#reads.beyond(isArriving ? -1 : commitIndex)',
+    find: 'isArriving ? this.#takeAll() : this.#reads.beyond(commitIndex)',
     replace: '[]',
   },
   'reads-beside-half-a-snapshot': [

@@ -50,7 +50,23 @@ const slowValue = (length) =>
     workload: { clients: 1, rate: 10, largeValues: [50_000], timeout: '2s', for: length },
   });
 
+const readBurst = (callers) =>
+  scenario({
+    cluster: { raft: { electionTimeout: [300, 600] } },
+    network: { latency: '20ms', bandwidth: '100Mbit/s' },
+    workload: {
+      clients: 8,
+      callers,
+      rate: 400,
+      keys: 1,
+      valueBytes: 300_000,
+      mix: { get: 8, put: 1 },
+      timeout: '2s',
+    },
+  });
+
 const ITS_COMMANDS = 'it knows the commands of the store';
+const LARGE_ANSWERS = 'it needs large answers, which the other machines of these proofs lack';
 const ROWS = 'it needs a state on disk';
 
 export const RULE_PROOFS = {
@@ -310,6 +326,20 @@ export const RULE_PROOFS = {
       'run.length',
     ),
     in: SMALL_CHUNKS,
+  },
+  'S22.read-room': {
+    bug: patch(
+      'replica/src/clients/deferred-reads.ts',
+      'connection.room > 0',
+      'connection.room > -Infinity',
+    ),
+    in: readBurst(8),
+    onlyStore: LARGE_ANSWERS,
+  },
+  'S22.read-time': {
+    bug: patch('replica/src/clients/queries.ts', 'now: stopwatch,', 'now: () => 0 * stopwatch(),'),
+    in: readBurst(1),
+    onlyStore: LARGE_ANSWERS,
   },
   'S22.page': {
     bug: patch(

@@ -45,12 +45,14 @@ export class Queries {
               ({ query }) => query,
               supervisor.now(),
             )) {
-              const { query } = one;
+              const { query, room = { bytes: Infinity } } = one;
+              if (room.bytes <= 0) continue;
               if (this.#refusalOf(query) !== null || shared.get(query) !== undefined) continue;
               const run = new QueryRun(executor.spec, query, rows.date);
               runs.set(one, run);
               run.result = job.run(run.task, () => executor.run(run.task, rows, catalog), query);
               shared.add(query, run);
+              room.bytes -= run.result.outcome.answer?.[0].length ?? 0;
               if (!job.hasBudget) return;
             }
           })

@@ -1,8 +1,7 @@
 /**
  * One client connection (docs/reference/wire-protocol.md): a hello, then watches and pipelined
  * requests within the client's credits. Each request gets one reply, in any order. Open requests,
- * watches and unread bytes are limited, so a slow or faulty client is disconnected without
- * affecting others.
+ * watches and unread bytes are limited, so a slow or faulty client does not affect others.
  */
 import type { Socket } from 'node:net';
 import { CodecError, encode } from 'seedraft/codec';
@@ -14,18 +13,14 @@ import {
   refusalMessage,
 } from 'seedraft/replica';
 import {
-  bytePort,
   type ClientFrame,
   encodeClient,
   FLOW_OFFER,
-  Flow,
   FRAME_KIND,
   type Frame,
   type FrameError,
   HEADER_BYTES,
   type Hello,
-  type Lane,
-  laneOf,
   MAX_PAYLOAD_BYTES,
   type Part,
   PartDecoder,
@@ -33,6 +28,7 @@ import {
   readClientFrame,
   WIRE_VERSION,
 } from 'seedraft/wire';
+import { type ReplyKind, replyKindOf } from '#wire';
 import { operationsOf } from '../driver/callers.ts';
 import type { Asker } from '../driver/driver.ts';
 import { FrameSocket, type SocketOwner } from '../net/frame-socket.ts';
@@ -41,6 +37,7 @@ import { VERSION } from '../runtime/version.ts';
 import { isAllowed } from '../settings/client-roles.ts';
 import type { ClientRole } from '../settings/options.ts';
 import { BackupStream } from './backup-stream.ts';
+import { ClientOutput } from './client-output.ts';
 import type { ClientContext } from './clients.ts';
 import { WriteForwarding } from './write-forwarding.ts';
 
@@ -59,18 +56,20 @@ const WRITES: readonly RequestFrame['request']['type'][] = [
   'Batch',
 ];
 
+interface OpenRequest {
+  readonly type: RequestFrame['request']['type'];
+  readonly kind: ReplyKind;
+  /** Only a query is kept, since it may have to be asked again. */
+  readonly query: Extract<RequestFrame['request'], { type: 'Query' }> | null;
+}
+
 export class ClientConnection implements SocketOwner, Asker {
+  readonly output: ClientOutput;
   readonly #context: ClientContext;
   readonly #socket: FrameSocket;
-  readonly #flow: Flow<Uint8Array>;
   #parts: PartDecoder | null = null;
-  /**
-   * Cancels the timer that checks for a stalled client while frames are queued. A timer is needed
-   * because a client that stops reading triggers no event.
-   */
-  #cancelCheck: Cancel | null = null;
   readonly #cancelHello: Cancel;
-  readonly #open = new Map<number, RequestFrame['request']['type']>();
+  readonly #open = new Map<number, OpenRequest>();
   readonly #watches: ClientWatches;
   /**
    * The id of the watch that is starting. Its first event returns a flow-control credit to the
@@ -90,12 +89,6 @@ export class ClientConnection implements SocketOwner, Asker {
     const { limits, socketContext, clock } = context;
     this.#context = context;
     this.#socket = new FrameSocket(socket, this, socketContext);
-    this.#flow = new Flow(
-      bytePort(
-        () => clock.now(),
-        (frame) => this.#socket.send(frame),
-      ),
-    );
     this.#watches = new ClientWatches(
       context.replica(),
       {
@@ -103,6 +96,9 @@ export class ClientConnection implements SocketOwner, Asker {
         reply: (requestId, reply) => this.#endWatch(requestId, reply),
       },
       context.senderOf === undefined ? limits.maxWatches : MAX_LIVE_QUERIES,
+    );
+    this.output = new ClientOutput(context, this.#socket, this.#watches, () =>
+      this.#disconnectSlow(),
     );
     this.#cancelHello = clock.after(limits.handshake, () => {
       this.#refuse('BAD_FRAME', 'the client sent no hello in time');
@@ -124,27 +120,33 @@ export class ClientConnection implements SocketOwner, Asker {
   /** Sends the last frame. The outcome of open requests is then unknown. */
   goodbye(code: string, reason: string): void {
     this.#reason = reason;
-    this.#flow.flush();
+    this.output.flush();
     this.#socket.close(encodeClient({ type: 'goodbye', code, reason }));
   }
 
   /** Sends an encoded frame that goes to all clients. */
   sendEncoded(frame: Uint8Array): void {
-    if (!this.#socket.isClosing) this.#deliver(frame, null);
+    if (!this.#socket.isClosing) this.output.send(frame);
   }
 
   answered(requestId: number, reply: ClientReply): void {
-    const type = this.#open.get(requestId);
-    if (type === undefined || this.#socket.isClosing) return;
+    const open = this.#open.get(requestId);
+    if (open === undefined || this.#socket.isClosing) return;
+    const frame = this.#encodeReply(requestId, reply, open.type);
+    if (open.query !== null && !this.output.admitsAnswer(frame.length)) {
+      this.#context.ask(open.query, this, requestId);
+      return;
+    }
     this.#open.delete(requestId);
-    this.#reply(requestId, reply, type);
+    if (open.type === 'Backup') this.output.send(frame);
+    else this.output.reply(frame, reply, open.kind);
     if (this.#isDraining) this.#endIfDrained();
   }
 
   // --- socket events
 
   onBytes(count: number): void {
-    this.#flow.onBytes(count);
+    this.output.flow.onBytes(count);
   }
 
   onFrame(frame: Frame): void {
@@ -169,13 +171,15 @@ export class ClientConnection implements SocketOwner, Asker {
   }
 
   onDrained(): void {
+    this.output.check();
     this.#backup?.sendNext();
   }
 
   onClosed(error: string): void {
     this.#cancelHello();
-    this.#cancelCheck?.();
+    this.output.onClosed();
     this.#watches.close();
+    if (this.#open.size > 0) this.#context.resumeReads();
     this.#open.clear();
     this.#backup?.end();
     this.#context.closed(this);
@@ -192,18 +196,15 @@ export class ClientConnection implements SocketOwner, Asker {
         break;
       case 'cancel':
         if (message.requestId === FLOW_OFFER.requestId && !this.#watches.has(message.requestId))
-          this.#flow.agree();
+          this.output.flow.agree();
         else this.#watches.cancel(message.requestId);
         break;
       case 'receipt':
       case 'part':
-        if (!this.#flow.isAgreed)
+        if (!this.output.flow.isAgreed)
           this.#refuse('BAD_FRAME', `a ${message.type} came before the offer`);
         else if (message.type === 'part') this.#onPart(message);
-        else {
-          this.#flow.onReceipt(message.bytes);
-          this.#checkReader();
-        }
+        else this.output.onReceipt(message.bytes);
         break;
       case 'hello':
         if (this.#isEstablished) this.#refuse('BAD_FRAME', 'the client sent a second hello');
@@ -282,7 +283,9 @@ export class ClientConnection implements SocketOwner, Asker {
     else if (this.#mustRedirect(request.type)) {
       this.#reply(requestId, this.#refused('NOT_LEADER'));
     } else {
-      this.#open.set(requestId, request.type);
+      const kind = this.#context.senderOf === undefined ? 'other' : replyKindOf(request);
+      const query = request.type === 'Query' ? request : null;
+      this.#open.set(requestId, { type: request.type, kind, query });
       this.#context.ask(request, this, requestId);
     }
   }
@@ -330,13 +333,13 @@ export class ClientConnection implements SocketOwner, Asker {
       return;
     }
 
-    this.#open.set(requestId, 'Backup');
+    this.#open.set(requestId, { type: 'Backup', kind: 'other', query: null });
     this.#backup = new BackupStream({
       from: { clusterId, member: id, version: VERSION },
       requestId,
       clock,
       stall: limits.stall,
-      stalledFor: () => this.#stalledFor(),
+      stalledFor: () => this.output.stalledFor,
       send: (frame) => this.#send(frame),
       reply: (reply) => this.answered(requestId, reply),
       disconnect: () => this.#disconnectSlow(),
@@ -348,22 +351,15 @@ export class ClientConnection implements SocketOwner, Asker {
     this.#context.ask({ type: 'Capture', mode }, this.#backup, requestId);
   }
 
-  /**
-   * Sends a watch event, or returns why it cannot be sent. Runs while an entry is applied, so it
-   * must not throw.
-   */
   #sendEvent(requestId: number, index: number, value: unknown): ClientRefusalCode | null {
-    if (this.#socket.isClosing) return null;
-    if (this.#backlog() > this.#context.limits.clientQueueBytes / 2) return 'WATCH_LOST';
-    const frame = encodeOrNull({ type: 'event', requestId, index, value });
-    if (frame === null) return 'MACHINE_ERROR';
-    this.#deliver(frame, laneOf(frame.length, requestId !== this.#beginning || value !== null));
+    if (requestId !== this.#beginning || value !== null)
+      return this.output.event(requestId, index, value);
+    this.#send({ type: 'event', requestId, index, value });
     return null;
   }
 
   #endWatch(requestId: number, reply: ClientReply): void {
-    const frame = encodeClient(this.#frameOf(requestId, reply));
-    this.#deliver(frame, laneOf(frame.length, true));
+    this.output.endWatch(requestId, encodeClient(this.#frameOf(requestId, reply)));
     if (this.#isDraining) this.#endIfDrained();
   }
 
@@ -373,11 +369,15 @@ export class ClientConnection implements SocketOwner, Asker {
 
   // --- replies
 
-  #reply(requestId: number, reply: ClientReply, type?: RequestFrame['request']['type']): void {
-    const frame =
+  #reply(requestId: number, reply: ClientReply): void {
+    this.output.reply(this.#encodeReply(requestId, reply), reply, 'other');
+  }
+
+  #encodeReply(requestId: number, reply: ClientReply, type?: OpenRequest['type']): Uint8Array {
+    return (
       encodeOrNull(this.#frameOf(requestId, reply)) ??
-      encodeClient(this.#frameOf(requestId, this.#unsendable(reply, type)));
-    this.#deliver(frame, type === 'Backup' ? null : laneOf(frame.length, false));
+      encodeClient(this.#frameOf(requestId, this.#unsendable(reply, type)))
+    );
   }
 
   /** Replaces a reply whose result cannot be encoded, or is too large for a frame. */
@@ -417,50 +417,12 @@ export class ClientConnection implements SocketOwner, Asker {
   }
 
   #send(frame: ClientFrame): void {
-    this.#deliver(encodeClient(frame), null);
-  }
-
-  #deliver(frame: Uint8Array, lane: Lane | null): void {
-    this.#flow.send(frame, frame.length, lane);
-    this.#checkReader();
-  }
-
-  /** The bytes that this member holds for the client. */
-  #backlog(): number {
-    return this.#flow.backlog + this.#socket.backlog;
-  }
-
-  /**
-   * For how many ms the client has not read, or Infinity if it sends no receipts. If its receipts
-   * are up to date, the socket decides, since a client could acknowledge bytes that it never read.
-   */
-  #stalledFor(): number {
-    if (!this.#flow.isAgreed) return Infinity;
-    return this.#flow.isOwedReceipt ? this.#flow.stalledFor : this.#socket.stalledFor;
-  }
-
-  /**
-   * Disconnects a client that has stopped reading. The client's receipts show that more reliably
-   * than the socket does, since the kernel accepts bytes in bursts.
-   */
-  #checkReader(): void {
-    const backlog = this.#backlog();
-    if (backlog === 0) return;
-    const { clientQueueBytes, stall } = this.#context.limits;
-    const isHeldUp = this.#flow.backlog > 0 || this.#socket.stalledFor > stall;
-    const isStalled = isHeldUp && this.#stalledFor() > stall;
-    if (backlog > clientQueueBytes || isStalled) this.#disconnectSlow();
-    else if (this.#flow.backlog > 0 && !this.#socket.isClosing) {
-      this.#cancelCheck ??= this.#context.clock.after(Math.ceil(stall / 4), () => {
-        this.#cancelCheck = null;
-        this.#checkReader();
-      });
-    }
+    this.output.send(encodeClient(frame));
   }
 
   #disconnectSlow(): void {
     if (this.#socket.isClosing) return;
-    this.#context.metrics.slowClients += 1;
+    this.#context.onCutOff(this.#socket.remoteHost);
     this.#reason = 'the client does not read its replies, or its link is too slow for them';
     this.#socket.destroy();
   }

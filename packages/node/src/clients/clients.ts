@@ -13,6 +13,8 @@ import type { EventLog } from '../runtime/events.ts';
 import type { Credentials } from '../settings/credentials.ts';
 import type { NodeLimits } from '../settings/options.ts';
 import { ClientConnection, TOO_MANY_CONNECTIONS } from './client-connection.ts';
+import { EventMemory } from './event-memory.ts';
+import { ReplyMemory } from './reply-memory.ts';
 
 /**
  * The CLI gives this name in its hello. It may exceed the limit by a few connections, so that an
@@ -20,6 +22,8 @@ import { ClientConnection, TOO_MANY_CONNECTIONS } from './client-connection.ts';
  */
 const CLI_NAME = 'seedraft command';
 const RESERVED_FOR_CLI = 32;
+/** The budget for all waiting events, as a multiple of `clientQueueBytes`. */
+const EVENT_BUDGET = 2;
 
 export type Notify = (index: number, change: unknown) => void;
 
@@ -33,6 +37,9 @@ export interface ClientContext {
   readonly socketContext: SocketContext;
   readonly metrics: ClientMetrics;
   readonly log: EventLog;
+  readonly events: EventMemory;
+  readonly replies: ReplyMemory;
+  readonly isKeyValueStore: boolean;
   leader(): MemberId;
   /** Whether the leader sent a message within the last two heartbeat intervals. */
   isLeaderAlive(): boolean;
@@ -45,6 +52,10 @@ export interface ClientContext {
   /** Returns as many log entries of the range as fit into one reply. */
   entries(range: { readonly from: number; readonly to: number }): readonly Entry[];
   ask(request: AskedRequest['request'], asker: Asker, tag: number): void;
+  resumeReads(): void;
+  /** These two report what a client at `host` has lost by reading too slowly. */
+  onCutOff(host: string): void;
+  onWatchesLost(host: string, count: number): void;
   beginBackup(): boolean;
   endBackup(): void;
   /** Returns whether the port has room for a client of this name, and counts a refusal. */
@@ -65,9 +76,30 @@ export interface ClientMetrics {
   refused: number;
   badFrames: number;
   slowClients: number;
+  /** The watches that were ended because their clients were too far behind. */
+  slowWatches: number;
+  readonly deferredReads: number;
+  /** The memory of the replies and of the events that wait for clients. */
+  readonly replyBytes: number;
+  readonly eventBytes: number;
 }
 
-type OwnFields = 'metrics' | 'admit' | 'onEstablished' | 'closed' | 'beginBackup' | 'endBackup';
+type OwnFields =
+  | 'metrics'
+  | 'events'
+  | 'replies'
+  | 'onCutOff'
+  | 'onWatchesLost'
+  | 'admit'
+  | 'onEstablished'
+  | 'closed'
+  | 'beginBackup'
+  | 'endBackup';
+
+interface Incident {
+  readonly at: number;
+  readonly message: string;
+}
 
 export class ClientConnections {
   readonly #context: ClientContext;
@@ -75,13 +107,18 @@ export class ClientConnections {
   readonly #handshaking = new Set<ClientConnection>();
   readonly #unsubscribe: () => void;
   readonly metrics: ClientMetrics;
-  #fullAt = -Infinity;
+  #refusal: Incident | null = null;
+  #slowness: Incident | null = null;
   #isDraining = false;
   /** Only one backup at a time, since each makes the state machine record changes. */
   #isBackingUp = false;
   #onEmpty: () => void = () => {};
 
   constructor(parts: Omit<ClientContext, OwnFields>) {
+    const { clientQueueBytes } = parts.limits;
+    const isBuiltIn = parts.isKeyValueStore || parts.senderOf !== undefined;
+    const events = new EventMemory(EVENT_BUDGET * clientQueueBytes, parts.clock, isBuiltIn);
+    const replies = new ReplyMemory(clientQueueBytes, parts.resumeReads);
     this.metrics = {
       connections: 0,
       established: 0,
@@ -90,10 +127,34 @@ export class ClientConnections {
       refused: 0,
       badFrames: 0,
       slowClients: 0,
+      slowWatches: 0,
+      get deferredReads(): number {
+        return parts.replica().deferredReads;
+      },
+      get replyBytes(): number {
+        return replies.bytes;
+      },
+      get eventBytes(): number {
+        return events.bytes;
+      },
     };
     this.#context = {
       ...parts,
       metrics: this.metrics,
+      events,
+      replies,
+      onCutOff: (host) => {
+        this.metrics.slowClients += 1;
+        this.#slowness = this.#incident(
+          `A client at ${host} was disconnected, since it did not read its replies. Check that its process is not blocked, and that its link works.`,
+        );
+      },
+      onWatchesLost: (host, count) => {
+        this.metrics.slowWatches += count;
+        this.#slowness = this.#incident(
+          `A client at ${host} lost watches or live queries, since too many events waited to be sent. Watch less data, or give it a faster link.`,
+        );
+      },
       admit: (name) => this.#admit(name),
       onEstablished: (connection) => {
         this.#handshaking.delete(connection);
@@ -128,6 +189,9 @@ export class ClientConnections {
     const { limits, log } = this.#context;
     if (this.#handshaking.size >= limits.maxHandshakes * 4) {
       this.metrics.refused += 1;
+      this.#refusal = this.#incident(
+        `New clients are refused: ${this.#handshaking.size} connections to the client port have not sent their hello yet. Start fewer clients at once, and check that no other program connects to this port.`,
+      );
       const address = `${socket.remoteAddress ?? '?'}:${socket.remotePort ?? 0}`;
       const reason = TOO_MANY_CONNECTIONS;
       log({ type: 'ConnectionRefused', from: 'client', address, reason });
@@ -141,19 +205,35 @@ export class ClientConnections {
   }
 
   #admit(name: string): boolean {
-    const { limits, clock } = this.#context;
+    const { limits } = this.#context;
     const reserve = name === CLI_NAME ? RESERVED_FOR_CLI : 0;
     if (this.#established.size < limits.maxClientConnections + reserve) return true;
     this.metrics.refused += 1;
-    this.#fullAt = clock.now();
+    this.#refusal = this.#incident(
+      `New clients are refused: the client port has reached its limit of ${limits.maxClientConnections} connections. Close unused clients, and share one client within each process.`,
+    );
     return false;
   }
 
   /** Describes recent refusals by a full port for an operator. Returns null if there were none. */
   problem(): string | null {
-    const { limits, clock } = this.#context;
-    if (clock.now() - this.#fullAt > PROBLEM_MS) return null;
-    return `New clients are refused: the client port has reached its limit of ${limits.maxClientConnections} connections. Close unused clients, and share one client within each process.`;
+    return this.#ifRecent(this.#refusal);
+  }
+
+  /** Describes what slow clients have lately lost, or made others wait for. */
+  slowness(): string | null {
+    const cut = this.#ifRecent(this.#slowness);
+    if (cut !== null || !this.#context.replies.isFull) return cut;
+    return 'Large reads wait, since the replies that clients have not read yet fill their budget of memory. Read less at once, or give the clients faster links.';
+  }
+
+  #incident(message: string): Incident {
+    return { at: this.#context.clock.now(), message };
+  }
+
+  #ifRecent(incident: Incident | null): string | null {
+    const isRecent = incident !== null && this.#context.clock.now() - incident.at <= PROBLEM_MS;
+    return isRecent ? incident.message : null;
   }
 
   /**

@@ -28,6 +28,8 @@ import { StoreOutbox } from './store-outbox.ts';
 
 /** The sender of a request. `tag` is its own id for the request. */
 export interface Asker {
+  /** Present if its reads are to wait while it has unsent replies. */
+  readonly output?: AskedRequest['connection'];
   answered(tag: number, reply: ClientReply): void;
 }
 
@@ -113,6 +115,7 @@ export class ReplicaDriver implements Transport, Tracer {
   #leftMessages: Input[] = [];
   readonly #requests = new RequestQueue();
   #lastRequest = 0;
+  #resumesReads = false;
   #leader: MemberId = 0;
   #isFollowing = false;
   /** The last logged progress of the bootstrap, or null if none is in progress. */
@@ -136,6 +139,7 @@ export class ReplicaDriver implements Transport, Tracer {
     this.replica = new Replica({
       ...options,
       at: clock.now(),
+      stopwatch: () => performance.now(),
       transport: this,
       store: this.#disk.store,
       tracer: this,
@@ -177,7 +181,13 @@ export class ReplicaDriver implements Transport, Tracer {
   request(request: AskedRequest['request'], asker: Asker, tag: number): void {
     const requestId = ++this.#lastRequest;
     this.#pending.set(requestId, { asker, tag });
-    this.#requests.add({ requestId, request }, asker);
+    this.#requests.add({ requestId, request, connection: asker.output }, asker);
+    this.#wake();
+  }
+
+  /** See `Replica.resumeReads`. */
+  resumeReads(): void {
+    this.#resumesReads = true;
     this.#wake();
   }
 
@@ -286,6 +296,10 @@ export class ReplicaDriver implements Transport, Tracer {
   }
 
   #deliverRequests(): void {
+    if (this.#resumesReads) {
+      this.#resumesReads = false;
+      this.replica.resumeReads(this.#clock.now());
+    }
     const write = this.#isFollowing ? undefined : this.#issued[0];
     const requests = this.#requests.take(performance.now(), write?.at);
     if (requests.length === 0) return;

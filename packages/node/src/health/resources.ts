@@ -87,6 +87,13 @@ export function watchResources(
     describeState: () => describeBuiltInSize(machine),
     refusesClients: () => connectionLimit().problem() ?? clients.problem(),
   });
+  problems.watch(
+    'CLIENTS_SLOW',
+    debounced(
+      clock,
+      withFirstMessage(() => clients.slowness()),
+    ),
+  );
 
   return {
     whyFull: () => diskFull(space()),

@@ -33,6 +33,8 @@ export class ConnectionLimit {
   #taken = 0;
   #refused = 0;
   #refusedAt = -Infinity;
+  /** Describes the latest refusal, unless that was for lack of descriptors. */
+  #fullPort: string | null = null;
 
   /** Without `files` (the system does not report them), only the settings limit connections. */
   constructor(files: OpenFiles | null) {
@@ -49,6 +51,7 @@ export class ConnectionLimit {
     if (this.#taken >= this.#maxConnections) {
       this.#refused += 1;
       this.#refusedAt = performance.now();
+      this.#fullPort = null;
       socket.on('error', () => {});
       socket.destroy();
       return false;
@@ -58,6 +61,13 @@ export class ConnectionLimit {
       this.#taken -= 1;
     });
     return true;
+  }
+
+  /** Counts a connection that a port has refused at its own limit. */
+  noteFullPort(port: number, limit: number): void {
+    this.#refused += 1;
+    this.#refusedAt = performance.now();
+    this.#fullPort = `New clients are refused: port ${port} has reached its limit of ${limit} connections. Close unused connections, or spread them over the members.`;
   }
 
   /** @deprecated Use `metrics`. */
@@ -77,6 +87,7 @@ export class ConnectionLimit {
   /** Describes recent refusals for an operator. Returns null if there were none. */
   problem(): string | null {
     if (performance.now() - this.#refusedAt > PROBLEM_MS) return null;
+    if (this.#fullPort !== null) return this.#fullPort;
     return (
       `New clients are refused: ${this.#maxConnections} connections are open, and the rest of the ${this.#limit} files that this process may open is reserved for ` +
       'its disk, its peers and /metrics. Close unused connections, or raise the limit (LimitNOFILE= of systemd, ulimits of Docker, ulimit -n).'

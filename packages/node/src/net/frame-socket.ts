@@ -113,11 +113,16 @@ export class FrameSocket implements Flushable {
     this.#decoder.limit(maxPayload);
   }
 
-  /** Queues a frame until the end of the turn. */
-  send(frame: Uint8Array): void {
+  /** Queues a frame until the end of the turn. With `tail`, it consists of two pieces. */
+  send(frame: Uint8Array, tail?: Uint8Array): void {
     if (this.#isClosing) return;
     this.#frames.push(frame);
     this.#frameBytes += frame.length;
+    this.#metrics.framesSent += 1;
+    if (tail !== undefined) {
+      this.#frames.push(tail);
+      this.#frameBytes += tail.length;
+    }
     if (this.#isFlushing) return;
     this.#isFlushing = true;
     this.#turn.flushLater(this);
@@ -133,7 +138,6 @@ export class FrameSocket implements Flushable {
     this.#frameBytes = 0;
 
     this.#metrics.writes += 1;
-    this.#metrics.framesSent += frames.length;
     this.#metrics.bytesSent += bytes;
     if (this.#socket.writableLength === 0) this.#progressAt = this.#clock.now();
 

@@ -142,9 +142,10 @@ export const PROBLEMS = {
   EFFECTS_PAUSED: { level: 'warn', meaning: 'effects wait until they are resumed' },
   TIMER_FAILS: { level: 'error', meaning: 'a timer of a definition with tables keeps failing' },
   TIME_AHEAD: { level: 'warn', meaning: "the time of the tables is ahead of this member's clock" },
+  CLIENTS_SLOW: { level: 'warn', meaning: 'clients read their replies or events too slowly' },
   CLIENTS_REFUSED: {
     level: 'warn',
-    meaning: 'the client port is full, or file descriptors are short',
+    meaning: 'a client port is full, or file descriptors are short',
   },
   // Members that start together find each other within a second.
   FOUNDING: {

@@ -136,7 +136,7 @@ export interface NodeLimits {
   readonly maxClientConnections: number;
   /** The maximum number of open requests per client connection. */
   readonly credits: number;
-  /** How many bytes of replies may be queued for one client. Beyond that it is disconnected. */
+  /** The limits for clients' unsent replies and events are fractions and multiples of this. */
   readonly clientQueueBytes: number;
   /** The maximum number of watches per client connection. */
   readonly maxWatches: number;

@@ -36,6 +36,8 @@ export interface ClientLimits {
   readonly maxOpenRequests: number;
   /** @internal With it, the member stops if a replay differs from what it has recorded. */
   readonly replayLog?: ReplayLog;
+  /** @internal A clock in ms that also advances during an input. With it, reads have a budget. */
+  readonly stopwatch?: (() => number) | undefined;
 }
 
 const BEHIND =
@@ -71,7 +73,7 @@ export class Clients {
     const proposals = this.#proposals;
     const answer: SendReply = (requestId, reply) => this.#answer(requestId, reply);
     const checksReplay = limits.replayLog !== undefined;
-    this.queries = new Queries(member, snapshots, jump, answer, tables);
+    this.queries = new Queries(member, snapshots, jump, answer, tables, limits.stopwatch);
     this.admin = new AdminRequests(
       member,
       proposals,
@@ -114,16 +116,15 @@ export class Clients {
     if (proposals.length > 0) this.#member.put({ type: 'Propose', at, proposals });
   }
 
-  #start(at: number, { requestId, request }: AskedRequest, proposals: Proposal[]): void {
-    const reply = this.#begin(at, requestId, request, proposals);
-    if (reply !== null) this.#answer(requestId, reply);
+  #start(at: number, asked: AskedRequest, proposals: Proposal[]): void {
+    const reply = this.#begin(at, asked, proposals);
+    if (reply !== null) this.#answer(asked.requestId, reply);
   }
 
   /** Starts a request. Returns its reply if that is immediate, and null if it is answered later. */
   #begin(
     at: number,
-    requestId: number,
-    request: AskedRequest['request'],
+    { requestId, request, connection }: AskedRequest,
     proposals: Proposal[],
   ): ClientReply | null {
     const isRead = request.type === 'Query' || request.type === 'Capture';
@@ -131,7 +132,7 @@ export class Clients {
 
     switch (request.type) {
       case 'Query':
-        return this.queries.begin(at, requestId, request.mode, request.query);
+        return this.queries.begin(at, requestId, request.mode, request.query, connection);
       case 'Capture':
         return this.queries.begin(at, requestId, request.mode, WHOLE_STATE);
       case 'ChangeMembership':

@@ -1,18 +1,21 @@
 /**
  * Serves queries, and requests for the whole state. A read may have to wait until the log is
  * applied up to its read index, until rows are loaded from disk, or until cluster time has been
- * brought up to date (query-time.ts).
+ * brought up to date (query-time.ts). It also waits for room in its connection, and for the budget
+ * of time (deferred-reads.ts).
  */
 import type { Index, ProposalOutcome, ReadOutcome, RefusalCode } from 'seedraft/core';
 import type { ReadMode } from '../contract/ports.ts';
-import type { ClientReply } from '../contract/request.ts';
+import type { ClientReply, ReplyRoom } from '../contract/request.ts';
 import { MachineError, MemberStopped } from '../contract/stopped.ts';
+import { Budget, type Work } from '../evaluation/budget.ts';
 import type { Tables } from '../evaluation/tables.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
 import { Capture } from '../state/capture.ts';
 import { describe } from '../state/machine-calls.ts';
+import { DeferredReads } from './deferred-reads.ts';
 import { QueryTime } from './query-time.ts';
 import { type OpenRead, Reads, WHOLE_STATE } from './reads.ts';
 import { refusal, type SendReply } from './reply.ts';
@@ -42,6 +45,10 @@ export class Queries {
   readonly #answer: SendReply;
   readonly #queryTime: QueryTime;
   readonly #reads = new Reads();
+  readonly #deferred = new DeferredReads();
+  /** Tables have their own, which reads share with the other code of the user. */
+  readonly #budget: Budget;
+  readonly #work: Work[] = [{ isDue: () => this.#isDue(), run: () => this.#serveAll() }];
   /** The read whose rows are being loaded (state on disk only). */
   #held: OpenRead | null = null;
   /** Requests for the whole state, which wait until it is saved (state on disk only). */
@@ -53,14 +60,16 @@ export class Queries {
     jump: IndexJump,
     answer: SendReply,
     tables: Tables | null,
+    stopwatch: () => number = () => 0,
   ) {
+    this.#budget = new Budget(member.config, { now: stopwatch, isReloading: () => false });
     this.#member = member;
     this.#snapshots = snapshots;
     this.#jump = jump;
     this.#answer = answer;
     this.tableReads =
       tables &&
-      new TableReads(member, tables, this.#reads, {
+      new TableReads(member, tables, this.#reads, this.#deferred, {
         defers: (read) => !jump.isPending && this.#queryTime.defers(read),
         capture: (read) => this.#serveDue(read),
         answer,
@@ -68,13 +77,39 @@ export class Queries {
     this.#queryTime = new QueryTime(member, tables);
   }
 
+  /** When `runDue` is needed, on the local clock. */
+  get dueAt(): number {
+    return this.#budget.dueAt;
+  }
+
+  get deferredTotal(): number {
+    return this.#deferred.total;
+  }
+
+  runDue(at: number): void {
+    if (at < this.#budget.dueAt) return;
+    this.#budget.onTick(at);
+    this.serveReads();
+  }
+
+  /** See `Replica.resumeReads`. */
+  resume(): void {
+    this.#deferred.resume();
+    this.serveReads();
+  }
+
   /** Returns the reply if that is immediate, and null if it is sent later. */
-  begin(at: number, requestId: number, mode: ReadMode, query: unknown): ClientReply | null {
-    const read = { requestId, mode, query, readIndex: 0 };
+  begin(
+    at: number,
+    requestId: number,
+    mode: ReadMode,
+    query: unknown,
+    connection?: ReplyRoom,
+  ): ClientReply | null {
+    const read = { requestId, mode, query, connection, readIndex: 0 };
     if (mode === 'stale') {
       if (!this.#snapshots.hasLoaded) return refusal(this.#member, 'NOT_READY');
       if (!this.#hasState()) return { ...refusal(this.#member, 'NOT_READY'), ...NO_STATE };
-      if (this.#member.state.disk === null && this.tableReads === null) return this.#serve(read);
       this.#reads.wait(read);
       this.serveReads();
       return null;
@@ -98,9 +133,9 @@ export class Queries {
       } else {
         read.readIndex = result.index;
         this.#reads.wait(read);
-        this.serveReads();
       }
     }
+    if (result.outcome !== 'rejected') this.serveReads();
   }
 
   /**
@@ -123,7 +158,7 @@ export class Queries {
   }
 
   /**
-   * Answers the reads whose index has been applied, in order. With the state on disk, a read that
+   * Answers the reads whose index has been applied. With the state on disk, a read that
    * needs rows blocks the others until they are loaded.
    */
   serveReads(): void {
@@ -131,20 +166,54 @@ export class Queries {
     if (state.disk !== null) this.serveHeld();
     if (this.#held !== null || state.isHeld || this.tableReads !== null) return;
 
-    for (let read = this.#reads.next(state.index); read; read = this.#reads.next(state.index)) {
-      this.#serveDue(read);
-      if (this.#held !== null) return;
+    this.#budget.spendOn(this.#work, this.#member.now);
+    if (this.#budget.isSpent) this.#deferDue();
+  }
+
+  #deferDue(): void {
+    const { index } = this.#member.state;
+    for (let read = this.#reads.next(index); read; read = this.#reads.next(index)) {
+      this.#deferred.add(read);
     }
+  }
+
+  #isDue(): boolean {
+    return this.#deferred.hasReady || this.#reads.hasDue(this.#member.state.index);
+  }
+
+  #serveAll(): void {
+    for (let read = this.#nextDue(); read; read = this.#nextDue()) {
+      const { requestId, connection } = read;
+      if (connection?.isClosed) this.#answer(requestId, refusal(this.#member, 'NOT_READY'));
+      else this.#serveDue(read);
+      if (this.#held !== null) return;
+      if (!this.#isDue() || this.#budget.left < 0) return;
+    }
+  }
+
+  /** Reads run in order, until some have been deferred. Then their connections take turns. */
+  #nextDue(): OpenRead | undefined {
+    const { index } = this.#member.state;
+    const deferred = this.#deferred;
+    for (let read = this.#reads.next(index); read; read = this.#reads.next(index)) {
+      if (!deferred.hasReady && !deferred.blocks(read)) return read;
+      deferred.add(read);
+    }
+    return deferred.next();
   }
 
   /** Answers the held read if its rows are loaded. */
   serveHeld(): void {
     const held = this.#held;
     if (held === null || this.#member.state.isHeld) return;
-    const reply = this.#serve(held);
-    if (reply === null) return;
-    this.#held = null;
-    if (reply !== LATER) this.#answer(held.requestId, reply);
+    // Connections take turns at the disk too.
+    if (held.connection !== undefined) this.#deferDue();
+    this.#budget.charge(this.#member.now, () => {
+      const reply = this.#serve(held);
+      if (reply === null) return;
+      this.#held = null;
+      if (reply !== LATER) this.#answer(held.requestId, reply);
+    });
   }
 
   /** Answers requests for the whole state, which has now been saved up to `index`. */
@@ -165,7 +234,7 @@ export class Queries {
       this.#reads.wait(this.#held);
       this.#held = null;
     }
-    for (const { requestId } of this.#reads.beyond(isArriving ? -1 : commitIndex)) {
+    for (const { requestId } of isArriving ? this.#takeAll() : this.#reads.beyond(commitIndex)) {
       this.#answer(requestId, refusal(this.#member, 'NO_LEADER'));
     }
   }
@@ -180,7 +249,7 @@ export class Queries {
 
   /** Refuses all waiting reads, since a full disk keeps the state from being loaded. */
   refuseAll(): void {
-    this.#refuseAsNotReady([...this.#reads.beyond(-1), ...this.#captures.splice(0)], DISK_FULL);
+    this.#refuseAsNotReady([...this.#takeAll(), ...this.#captures.splice(0)], DISK_FULL);
   }
 
   /**
@@ -189,6 +258,10 @@ export class Queries {
    */
   serveUnsavedCaptures(): void {
     for (const read of this.#captures.splice(0)) this.#answer(read.requestId, this.#serve(read)!);
+  }
+
+  #takeAll(): OpenRead[] {
+    return [...this.#deferred.takeAll(), ...this.#reads.beyond(-1)];
   }
 
   #refuseAsNotReady(reads: readonly OpenRead[], reason: string): void {

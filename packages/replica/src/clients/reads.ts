@@ -1,10 +1,11 @@
 /**
  * Open reads (dissertation 6.4). First the core finds an index that covers everything acknowledged
  * before the read began. The read then waits until the state machine has applied that index, and is
- * answered at once.
+ * answered at once, unless it is deferred (deferred-reads.ts).
  */
 import type { Index } from 'seedraft/core';
 import type { ReadMode } from '../contract/ports.ts';
+import type { ReplyRoom } from '../contract/request.ts';
 
 /** The query that requests the whole state. */
 export const WHOLE_STATE: unique symbol = Symbol('the whole state');
@@ -14,12 +15,14 @@ export interface OpenRead {
   readonly mode: ReadMode;
   /** A query for the state machine, or WHOLE_STATE. */
   readonly query: unknown;
+  readonly connection: ReplyRoom | undefined;
+  wasDeferred?: true;
   /** The index to wait for; 0 until the core has found it. */
   readIndex: Index;
   /** True once it has waited for an entry that brings cluster time up to date. */
   hasTicked?: true;
   /** With tables: the local time at which the read became ready to run. */
-  dueSince?: number;
+  dueSince?: number | undefined;
 }
 
 const NONE: readonly OpenRead[] = [];
@@ -80,8 +83,7 @@ export class Reads {
 
   /** Removes and returns the next read that can be answered at `applied`, if any. */
   next(applied: Index): OpenRead | undefined {
-    const first = this.#waiting[0];
-    return first !== undefined && first.readIndex <= applied ? this.#waiting.shift() : undefined;
+    return this.hasDue(applied) ? this.#waiting.shift() : undefined;
   }
 
   /** Removes and returns all reads that can be answered at `applied`. */

@@ -2,10 +2,12 @@
  * The queries of a definition with tables run together, within the budget of the user's code. Until
  * they run, they stay among the open reads, so that they are refused whenever the open reads are.
  */
-import type { ClientReply } from '../contract/request.ts';
+import type { ClientReply, ReplyRoom } from '../contract/request.ts';
 import type { Tables, WaitingReads } from '../evaluation/tables.ts';
 import type { Member } from '../member.ts';
+import { type DeferredReads, hasRoom } from './deferred-reads.ts';
 import { type OpenRead, type Reads, WHOLE_STATE } from './reads.ts';
+import { refusal } from './reply.ts';
 
 interface Replies {
   /** Returns true if a read of the time has to wait for an entry, and is then served again. */
@@ -18,25 +20,33 @@ export class TableReads implements WaitingReads {
   readonly #member: Member;
   readonly #tables: Tables;
   readonly #reads: Reads;
+  readonly #deferred: DeferredReads;
   readonly #replies: Replies;
 
-  constructor(member: Member, tables: Tables, reads: Reads, replies: Replies) {
+  constructor(
+    member: Member,
+    tables: Tables,
+    reads: Reads,
+    deferred: DeferredReads,
+    replies: Replies,
+  ) {
     this.#member = member;
     this.#tables = tables;
     this.#reads = reads;
+    this.#deferred = deferred;
     this.#replies = replies;
   }
 
   get isDue(): boolean {
     const { state } = this.#member;
-    return this.#reads.hasDue(state.index) && !state.isHeld;
+    return (this.#reads.hasDue(state.index) || this.#deferred.hasReady) && !state.isHeld;
   }
 
   serve(budget: number): void {
     const { state, raft, config, tracer, now } = this.#member;
     const { index } = state;
     const { leader } = raft;
-    const all = this.#reads.takeDue(index);
+    const all = this.#takeDue();
     for (const read of all) if (read.query === WHOLE_STATE) this.#replies.capture(read);
     const due = all.filter(({ query }) => query !== WHOLE_STATE);
     const reason = this.#tables.whyNoQueries;
@@ -48,21 +58,60 @@ export class TableReads implements WaitingReads {
 
     // Stale reads have the lowest index, and must not overtake the others for ever.
     for (const read of due) read.dueSince ??= now;
-    const ordered = due.toSorted((one, other) => one.dueSince! - other.dueSince!);
+    const ordered = inTurns(due.toSorted((one, other) => one.dueSince! - other.dueSince!));
     // A member without a leader lets no request wait, so that its client can try another.
     const overdueAt = leader === 0 ? now : now - config.electionTimeoutMin;
-    const waiting = ordered.map(({ query, dueSince }) => ({
-      query,
-      isOverdue: dueSince! <= overdueAt,
-    }));
+    const rooms = new Map<ReplyRoom | undefined, { bytes: number }>();
+    const waiting = ordered.map(({ query, dueSince, connection }) => {
+      if (!rooms.has(connection)) rooms.set(connection, { bytes: connection?.room ?? Infinity });
+      return { query, isOverdue: dueSince! <= overdueAt, room: rooms.get(connection)! };
+    });
     const results = this.#tables.machine.query(waiting, budget);
-    this.#reads.putBack(ordered.filter((_, at) => results[at] === null));
     for (const [at, read] of ordered.entries()) {
       const result = results[at];
-      if (result && !(result.readsTime && this.#replies.defers(read))) {
+      if (!result) continue;
+      if (!hasRoom(read.connection)) this.#defer(read);
+      else if (!(result.readsTime && this.#replies.defers(read))) {
         tracer?.onRead?.(read.requestId, read.mode, read.readIndex, index);
         this.#replies.answer(read.requestId, { type: 'Ok', index, value: result.answer });
       }
     }
+    this.#reads.putBack(ordered.filter((read, at) => results[at] === null && this.#admits(read)));
   }
+
+  #takeDue(): OpenRead[] {
+    const resumed: OpenRead[] = [];
+    for (let read = this.#deferred.next(); read; read = this.#deferred.next()) resumed.push(read);
+    const due = resumed.concat(this.#reads.takeDue(this.#member.state.index));
+    return due.filter((read) => this.#admits(read));
+  }
+
+  /** Refuses the read of a closed connection, and defers that of a full one. */
+  #admits(read: OpenRead): boolean {
+    if (read.connection?.isClosed)
+      this.#replies.answer(read.requestId, refusal(this.#member, 'NOT_READY'));
+    else if (this.#deferred.blocks(read)) this.#defer(read);
+    else return true;
+    return false;
+  }
+
+  /** The wait for its own connection does not make a read overdue. */
+  #defer(read: OpenRead): void {
+    read.dueSince = undefined;
+    this.#deferred.add(read);
+  }
+}
+
+/** Puts the first read of each connection before the second of any, and so on. */
+function inTurns(reads: OpenRead[]): OpenRead[] {
+  if (reads.every(({ connection }) => connection === reads[0]!.connection)) return reads;
+  const counts = new Map<ReplyRoom | undefined, number>();
+  const rounds: OpenRead[][] = [];
+  for (const read of reads) {
+    const round = counts.get(read.connection) ?? 0;
+    counts.set(read.connection, round + 1);
+    if (round === rounds.length) rounds.push([]);
+    rounds[round]!.push(read);
+  }
+  return rounds.flat();
 }

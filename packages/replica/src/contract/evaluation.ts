@@ -75,6 +75,8 @@ export interface WaitingQuery {
   readonly query: unknown;
   /** An overdue query is not deferred again. Its client is told to retry instead. */
   readonly isOverdue: boolean;
+  /** The queries of one connection share this. Each answer lowers it, and none runs without it. */
+  readonly room?: { bytes: number };
 }
 
 /** @internal */
@@ -99,6 +101,8 @@ export interface LiveQueries {
   readonly readsTime: boolean;
   /** `index` is the last applied one. */
   isDue(index: Index): boolean;
+  /** Tells whether the watch with this query has delivered the result for `index`. */
+  readonly progress: { isCurrent(query: object, index: Index): boolean };
   /** Runs some of those that are due, and returns the ms that this took. */
   run(index: Index, budget?: number): number;
 }

@@ -75,10 +75,19 @@ export interface SwitchRequest {
   readonly switches: readonly Switch[];
 }
 
+/** @internal The connection that carries a read's answer. */
+export interface ReplyRoom {
+  /** How many more bytes it takes. At 0 or less, its reads wait for `Replica.resumeReads`. */
+  readonly room: number;
+  readonly isClosed: boolean;
+}
+
 /** A request with the id that its answer will carry. */
 export interface AskedRequest {
   readonly requestId: number;
   readonly request: ClientRequest | CaptureRequest | RaiseLevelRequest | SwitchRequest;
+  /** @internal */
+  readonly connection?: ReplyRoom | undefined;
 }
 
 /** Refusal codes, including the core's. `refusalMessage(code)` explains each. */

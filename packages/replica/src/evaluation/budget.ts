@@ -1,6 +1,7 @@
 /**
  * The user's code shares a thread with Raft, so it gets a budget of time. Once that is spent, all
  * of it waits until the member has handled its messages, and then another kind of work goes first.
+ * Without tables, only reads have such a budget.
  * The budget also counts as spent while the definition is reloaded after a hard stop.
  */
 import type { RaftConfig } from 'seedraft/core';
@@ -66,6 +67,12 @@ export class Budget {
       break;
     }
     return hasRun;
+  }
+
+  /** Counts work that must not wait, since entries would wait behind it. */
+  charge(at: number, run: () => void): void {
+    if (this.isSpent) run();
+    else this.spendOn([{ isDue: () => true, run }], at);
   }
 
   #advance(rate: number): void {

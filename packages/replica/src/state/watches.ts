@@ -18,6 +18,8 @@ export interface Watcher {
 export interface Watch {
   /** Every change after this index is reported. */
   readonly index: Index;
+  /** @internal Whether it is a live query whose latest result holds at the applied index. */
+  isCurrent(): boolean;
   /** Further calls have no effect. */
   cancel(): void;
 }
@@ -57,6 +59,9 @@ export class Watches {
 
     const watch: Watch = {
       index,
+      isCurrent: () =>
+        this.#machine.evaluation?.live.progress.isCurrent(query as object, this.#progress.index) ===
+        true,
       cancel: () => {
         if (this.#open.delete(watch)) stop();
       },

@@ -15,6 +15,7 @@ export function connectionGate(inner?: OpenGate): OpenGate {
         if (gate === undefined) next(socket);
         else gate.accept(socket);
       },
+      onFull: (port, limit) => connectionLimit().noteFullPort(port, limit),
       close: () => gate?.close(),
     };
   };

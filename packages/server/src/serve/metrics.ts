@@ -295,12 +295,26 @@ function resources(
       'Number of them at which it refuses more.',
       clients.maxEstablished,
     ],
+    client_reply_bytes: ['Bytes of replies that wait for native clients.', clients.replyBytes],
+    client_event_bytes: ['Memory of the events that wait for native clients.', clients.eventBytes],
+    reads_deferred_total: [
+      'Reads that waited for earlier replies of their connection, or for their turn.',
+      clients.deferredReads,
+    ],
+    slow_watches_ended_total: [
+      'Watches and live queries of native clients ended because too many events waited.',
+      clients.slowWatches,
+    ],
+    slow_clients_disconnected_total: [
+      'Native clients disconnected because they did not read their replies.',
+      clients.slowClients,
+    ],
     open_files_limit: [
       'Maximum number of file descriptors that the process may open.',
       places.openFilesLimit,
     ],
     client_connections_refused_total: [
-      'Connections of clients refused because the native client port was full, or too few file descriptors were left.',
+      'Connections of clients refused because a port was full, or too few file descriptors were left.',
       places.refusedTotal + clients.refused,
     ],
   });

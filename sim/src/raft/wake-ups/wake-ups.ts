@@ -8,15 +8,17 @@
 
 import type { Effects, Index, Message, Reply } from 'seedraft/core';
 import type { AskedRequest, ReadMode, Replica } from 'seedraft/replica';
+import type { Submission } from '../../clients/connection.ts';
 import type { HostedMachine } from '../../machine/application.ts';
 import { BOUNDS } from '../../violations/checks.ts';
 import { msg, ref } from '../../violations/text.ts';
 import { violated } from '../../violations/violation.ts';
-import type { SimMember } from '../member.ts';
+import type { Order, SimMember } from '../member.ts';
 import type { MemberHost } from '../member-host.ts';
 import { CoreWork } from './core-work.ts';
 
 interface OpenRead {
+  readonly asked: Submission | Order;
   readonly isBackup: boolean;
   readonly mode: ReadMode;
   /** The index that it waits for. It is Infinity until the core has found one. */
@@ -56,12 +58,18 @@ export class WakeUps {
     this.#core = new CoreWork(this.#replica.raft);
   }
 
-  asked(requestId: number, request: AskedRequest['request']): void {
+  asked(requestId: number, asked: Submission | Order): void {
+    const request = asked.request as AskedRequest['request'];
     if ('switches' in request) this.#switches.add(requestId);
     if (request.type === 'Query' || request.type === 'Capture') {
       const isStale = request.mode === 'stale';
       const isBackup = request.type === 'Capture';
-      this.#reads.set(requestId, { isBackup, mode: request.mode, index: isStale ? 0 : Infinity });
+      this.#reads.set(requestId, {
+        asked,
+        isBackup,
+        mode: request.mode,
+        index: isStale ? 0 : Infinity,
+      });
       if (!isStale) this.#unasked.add(requestId);
     } else (request.type === 'Snapshot' ? this.#snapshots : this.#writes).add(requestId);
   }
@@ -204,10 +212,11 @@ export class WakeUps {
 
   #ofReads(isTicking: boolean, awaitsDisk: boolean): string | null {
     if (this.#reads.size === 0) return null;
-    for (const { isBackup, mode, index } of this.#reads.values()) {
+    for (const { asked, isBackup, mode, index } of this.#reads.values()) {
       // A backup waits until the rows are saved, and a read of the time waits for a tick.
       const mayWait = isBackup ? awaitsDisk : isTicking && mode !== 'stale';
-      if (!mayWait && index <= this.#replica.appliedIndex) return isBackup ? 'a backup' : 'a read';
+      if (mayWait || index > this.#replica.appliedIndex) continue;
+      if (!this.#member.readWork.mayDefer(asked)) return isBackup ? 'a backup' : 'a read';
     }
     return this.#unasked.size > 0 ? 'a new read' : null;
   }

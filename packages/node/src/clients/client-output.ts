@@ -1,0 +1,199 @@
+/**
+ * What a member holds for one client until that has read it. It counts towards the member's
+ * budgets of memory, and tells when the client's reads must wait, or when it has stopped reading.
+ */
+import type { ClientRefusalCode, ClientReply, ClientWatches } from 'seedraft/replica';
+import { Flow } from 'seedraft/wire';
+import { eventFrame, type OutgoingFrame, type ReplyKind, SendQueue, sharingPort } from '#wire';
+import type { FrameSocket } from '../net/frame-socket.ts';
+import type { Cancel } from '../runtime/clock.ts';
+import type { ClientContext } from './clients.ts';
+import type { EventValue, Watcher } from './event-memory.ts';
+import { SMALL_BACKLOG } from './reply-memory.ts';
+
+/**
+ * A client whose socket stays overfull for this many replies ignores its credits. Tiny replies take
+ * far more memory than their bytes, so the member's budget would stop it too late.
+ */
+const MAX_EXCESS = 16_384;
+
+export class ClientOutput implements Watcher {
+  readonly flow: Flow<OutgoingFrame>;
+  readonly #context: ClientContext;
+  readonly #socket: FrameSocket;
+  readonly #watches: ClientWatches;
+  readonly #disconnect: () => void;
+  readonly #queue: SendQueue<OutgoingFrame, EventValue>;
+  /** The bytes that are counted in the member's ReplyMemory. */
+  #unsent = 0;
+  #excess = 0;
+  /** Whether an answer was too large for the member's memory, and none has fitted since. */
+  #awaitsMemory = false;
+  /** A timer checks for a stalled client, since one that stops reading triggers no event. */
+  #cancelCheck: Cancel | null = null;
+
+  constructor(
+    context: ClientContext,
+    socket: FrameSocket,
+    watches: ClientWatches,
+    disconnect: () => void,
+  ) {
+    this.#context = context;
+    this.#socket = socket;
+    this.#watches = watches;
+    this.#disconnect = disconnect;
+    this.flow = new Flow(
+      sharingPort(
+        () => context.clock.now(),
+        (head, tail) => socket.send(head, tail),
+      ),
+    );
+    this.#queue = new SendQueue<OutgoingFrame, EventValue>(
+      this.flow,
+      {
+        sizeOf: (frame) => frame.length,
+        eventFrame: (requestId, index, { bytes }) => eventFrame(requestId, index, bytes),
+        currentIndex: (requestId) => watches.currentIndex(requestId),
+        release: (value) => context.events.release(value),
+      },
+      context.senderOf !== undefined,
+    );
+  }
+
+  /** How many more bytes of answers this connection takes before its reads wait. */
+  get room(): number {
+    const { replies } = this.#context;
+    return this.#awaitsMemory && replies.isFull ? 0 : replies.share - this.#unsent;
+  }
+
+  get isClosed(): boolean {
+    return this.#socket.isClosing;
+  }
+
+  get eventBytes(): number {
+    return this.#queue.eventBytes;
+  }
+
+  /**
+   * For how many ms the client has not read, or Infinity if it sends no receipts. If its receipts
+   * are up to date, the socket decides, since a client could acknowledge bytes that it never read.
+   */
+  get stalledFor(): number {
+    if (!this.flow.isAgreed) return Infinity;
+    return this.flow.isOwedReceipt ? this.flow.stalledFor : this.#socket.stalledFor;
+  }
+
+  /** Sends a frame ahead of all that wait. */
+  send(frame: Uint8Array): void {
+    this.flow.send(frame, frame.length, null);
+    this.#excess += 1;
+    this.check();
+  }
+
+  /** If this returns false, ask the read again. It then waits until the member has memory. */
+  admitsAnswer(size: number): boolean {
+    const { isFull } = this.#context.replies;
+    const isTooLarge = isFull && size > SMALL_BACKLOG;
+    this.#awaitsMemory = isTooLarge || (isFull && this.#awaitsMemory);
+    return !isTooLarge;
+  }
+
+  reply(frame: Uint8Array, reply: ClientReply, kind: ReplyKind): void {
+    this.#queue.reply(frame, reply, kind);
+    this.#excess += 1;
+    this.check();
+  }
+
+  /** Sends an event, or returns why it cannot. It must not throw, since an entry is applied. */
+  event(requestId: number, index: number, change: unknown): ClientRefusalCode | null {
+    if (this.isClosed) return null;
+    const { events } = this.#context;
+    const value = events.encode(change);
+    if (value === null) return 'MACHINE_ERROR';
+    if (this.#isTooFarBehind() || !events.hold(value)) {
+      this.#context.onWatchesLost(this.#socket.remoteHost, 1);
+      return 'WATCH_LOST';
+    }
+    this.#queue.event(requestId, index, value);
+    events.enforce(this);
+    this.check();
+    return null;
+  }
+
+  endWatch(requestId: number, frame: Uint8Array): void {
+    this.#queue.end(requestId, frame);
+    this.#excess += 1;
+    this.check();
+  }
+
+  loseWatches(): void {
+    this.#queue.dropEvents();
+    this.#context.onWatchesLost(this.#socket.remoteHost, this.#watches.loseAll());
+  }
+
+  onReceipt(bytes: number): void {
+    this.flow.onReceipt(bytes);
+    this.#queue.advance();
+    this.check();
+  }
+
+  /** Writes everything that waits, before the connection is closed. */
+  flush(): void {
+    this.#queue.flush();
+  }
+
+  onClosed(): void {
+    this.#cancelCheck?.();
+    this.#queue.close();
+    this.#context.events.forget(this);
+    this.#count(0);
+  }
+
+  /**
+   * Counts the unsent bytes anew, and disconnects a client that has stopped reading. Its receipts
+   * show that more reliably than the socket does, since the kernel accepts bytes in bursts.
+   */
+  check(): void {
+    if (this.isClosed) return;
+    const inSocket = this.#socket.backlog;
+    const unsent = this.#queue.replyBytes + inSocket;
+    this.#count(unsent);
+    const { limits, replies } = this.#context;
+    const isQueued = this.flow.backlog > 0;
+    const isHeldUp = isQueued || this.#socket.stalledFor > limits.stall;
+    const isStalled = isHeldUp && this.stalledFor > limits.stall;
+    if (inSocket <= limits.clientQueueBytes) this.#excess = 0;
+    const isTooMuch =
+      unsent > limits.clientQueueBytes && (replies.isExhausted || this.#excess > MAX_EXCESS);
+    if (isStalled || isTooMuch) this.#disconnect();
+    else if (isQueued || unsent >= SMALL_BACKLOG) this.#checkLater();
+  }
+
+  #checkLater(): void {
+    const { clock, limits } = this.#context;
+    this.#cancelCheck ??= clock.after(Math.ceil(limits.stall / 4), () => {
+      this.#cancelCheck = null;
+      // Without receipts a slow download looks like a stall, so it goes on while there is room.
+      if (this.flow.isAgreed || this.room <= 0 || this.#unsent === 0) this.check();
+      else this.#checkLater();
+    });
+  }
+
+  #count(unsent: number): void {
+    const { replies } = this.#context;
+    const wasFull = unsent < this.#unsent && this.#unsent >= replies.share;
+    replies.add(unsent - this.#unsent);
+    this.#unsent = unsent;
+    if (wasFull && unsent < replies.share) this.#context.resumeReads();
+  }
+
+  /**
+   * Waiting live results do not count, since each query has only one. The events of a client without
+   * receipts wait in its socket, where they cannot be dropped, so it gets less when memory is full.
+   */
+  #isTooFarBehind(): boolean {
+    const { limits, replies, senderOf } = this.#context;
+    const behind = this.#socket.backlog + (senderOf === undefined ? this.eventBytes : 0);
+    return behind > limits.clientQueueBytes / (replies.isFull && !this.flow.isAgreed ? 16 : 2);
+  }
+}

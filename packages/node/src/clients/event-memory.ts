@@ -1,0 +1,114 @@
+/**
+ * The events that wait for all clients of a member. A value is encoded and counted once, however
+ * many watch it. Above the budget, the connections that are furthest behind lose their watches.
+ */
+import { CodecError } from 'seedraft/codec';
+import { encodeEventValue } from '#wire';
+import type { HostClock } from '../runtime/clock.ts';
+
+export interface EventValue {
+  readonly bytes: Uint8Array;
+  readonly size: number;
+  /** How many events hold it. */
+  holders: number;
+}
+
+export interface Watcher {
+  /** The size of the events that `loseWatches` would drop. */
+  readonly eventBytes: number;
+  loseWatches(): void;
+}
+
+/** What a waiting event takes beside its value, in bytes. */
+const OVERHEAD = 96;
+/** A change of the built-in store has two forms: with the previous value, and without. */
+const RECENT_VALUES = 2;
+const FORGET_AFTER_MS = 1000;
+/** Neither a value nor a backlog of up to this many bytes costs a watch. */
+const SMALL = 4096;
+
+export class EventMemory {
+  bytes = 0;
+  readonly #budget: number;
+  readonly #clock: HostClock;
+  readonly #areValuesImmutable: boolean;
+  readonly #behind = new Set<Watcher>();
+  #recent: { source: unknown; readonly value: EventValue }[] = [];
+  #willForget = false;
+
+  /** A user's class may report one object with changing contents, which is then encoded anew. */
+  constructor(budget: number, clock: HostClock, areValuesImmutable: boolean) {
+    this.#budget = budget;
+    this.#clock = clock;
+    this.#areValuesImmutable = areValuesImmutable;
+  }
+
+  /** Returns null if the value cannot be encoded, or is too large for a frame. */
+  encode(source: unknown): EventValue | null {
+    if (this.#areValuesImmutable) {
+      for (const recent of this.#recent) if (recent.source === source) return recent.value;
+    }
+    try {
+      const bytes = encodeEventValue(source);
+      return bytes && this.#share(source, bytes);
+    } catch (thrown) {
+      if (thrown instanceof CodecError) return null;
+      throw thrown;
+    }
+  }
+
+  /** Returns false if the events that are leaving, which cannot be dropped, fill the budget. */
+  hold(value: EventValue): boolean {
+    if (value.holders === 0) {
+      if (this.bytes > this.#budget && value.size > SMALL) return false;
+      this.bytes += value.size;
+    }
+    value.holders += 1;
+    this.bytes += OVERHEAD;
+    return true;
+  }
+
+  release(value: EventValue): void {
+    value.holders -= 1;
+    this.bytes -= OVERHEAD + (value.holders === 0 ? value.size : 0);
+  }
+
+  /** Call this after a connection has queued an event. Any connection may lose its watches. */
+  enforce(latest: Watcher): void {
+    if (latest.eventBytes > SMALL) this.#behind.add(latest);
+    if (this.bytes <= this.#budget) return;
+    for (const watcher of [...this.#behind].sort((a, b) => b.eventBytes - a.eventBytes)) {
+      this.#behind.delete(watcher);
+      if (watcher.eventBytes > SMALL) watcher.loseWatches();
+      if (this.bytes <= this.#budget) return;
+    }
+  }
+
+  forget(watcher: Watcher): void {
+    this.#behind.delete(watcher);
+  }
+
+  /** A live query with many subscribers runs several times, and gives equal bytes each time. */
+  #share(source: unknown, bytes: Uint8Array): EventValue {
+    if (bytes.length > SMALL) {
+      this.#forgetValuesLater();
+      const equal = this.#recent.find(({ value }) => Buffer.compare(value.bytes, bytes) === 0);
+      if (equal !== undefined) {
+        equal.source = source;
+        return equal.value;
+      }
+    }
+    const value: EventValue = { bytes, size: bytes.length, holders: 0 };
+    if (this.#recent.push({ source, value }) > RECENT_VALUES) this.#recent.shift();
+    return value;
+  }
+
+  #forgetValuesLater(): void {
+    if (this.#willForget) return;
+    this.#willForget = true;
+    this.#clock.after(FORGET_AFTER_MS, () => {
+      this.#willForget = false;
+      this.#recent = [];
+    });
+  }
+}

@@ -1,0 +1,50 @@
+/**
+ * The unsent replies of all clients of a member, which decide whose reads may run. The size of an
+ * answer is known only afterwards, so a connection may exceed its room by one.
+ */
+
+/** These are multiples of `clientQueueBytes`. */
+const ROOM_OF_CONNECTION = 1 / 4;
+const SCARCE = 2;
+const FULL = 4;
+const EXHAUSTED = 8;
+
+/** Each connection may always have this many unsent bytes, so that small reads go on. */
+export const SMALL_BACKLOG = 32 * 1024;
+
+export class ReplyMemory {
+  bytes = 0;
+  readonly #unit: number;
+  readonly #onRoom: () => void;
+
+  /** `onRoom` is called when all connections have got more room. */
+  constructor(clientQueueBytes: number, onRoom: () => void) {
+    this.#unit = clientQueueBytes;
+    this.#onRoom = onRoom;
+  }
+
+  /** With this many unsent bytes, a connection's reads wait. */
+  get share(): number {
+    return this.bytes < SCARCE * this.#unit ? ROOM_OF_CONNECTION * this.#unit : SMALL_BACKLOG;
+  }
+
+  /** Whether all reads with large answers wait. */
+  get isFull(): boolean {
+    return this.bytes >= FULL * this.#unit;
+  }
+
+  /** Only replies that cannot be deferred, such as the results of commands, get this far. */
+  get isExhausted(): boolean {
+    return this.bytes >= EXHAUSTED * this.#unit;
+  }
+
+  add(change: number): void {
+    if (change >= 0) {
+      this.bytes += change;
+      return;
+    }
+    const { share, isFull } = this;
+    this.bytes += change;
+    if (this.share > share || (isFull && !this.isFull)) this.#onRoom();
+  }
+}

@@ -1,0 +1,3 @@
+/** What a member's end of a client connection needs, in the node and in the simulator. */
+export { type ReplyKind, replyKindOf, SendQueue } from './send-queue.ts';
+export { encodeEventValue, eventFrame, type OutgoingFrame, sharingPort } from './shared-frames.ts';

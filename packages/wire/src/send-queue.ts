@@ -1,0 +1,236 @@
+/**
+ * Orders what a member sends to one client. Events enter flow control one at a time, so that those
+ * which wait can still be dropped, or replaced if they are results of live queries.
+ *
+ * A client discards a live result whose index is below that of its last answered command. So the
+ * reply to a command stays behind a result that is leaving. It passes those that wait, which get
+ * their index only when they leave.
+ */
+import type { ClientReply } from 'seedraft/replica';
+import type { RequestFrame } from './client.ts';
+import { type Flow, laneOf, type Progress } from './client-flow.ts';
+
+/** A connection whose frames have the type `T`, and whose events have values of the type `V`. */
+interface SendPort<T, V> {
+  sizeOf(frame: T): number;
+  eventFrame(requestId: number, index: number, value: V): T;
+  /** The applied index if the latest result of this live query is still current, or else 0. */
+  currentIndex(requestId: number): number;
+  /** Called once for each event, when it is written, replaced or dropped. */
+  release?(value: V): void;
+}
+
+/** What a reply means to live queries. A `result` is the answer to the read that begins one. */
+export type ReplyKind = 'command' | 'result' | 'other';
+
+export function replyKindOf(request: RequestFrame['request']): ReplyKind {
+  if (request.type === 'Command') return 'command';
+  // An empty batch renews a session.
+  if (request.type === 'Batch') return request.commands.length > 0 ? 'command' : 'other';
+  return request.type === 'Query' && 'after' in Object(request.query) ? 'result' : 'other';
+}
+
+/** An event, or the reply that ends a watch. With neither, it was dropped. */
+interface Queued<T, V> {
+  readonly requestId: number;
+  index: number;
+  value: V | null;
+  readonly end: T | null;
+  next: Queued<T, V> | null;
+}
+
+interface Result {
+  readonly index: number;
+}
+
+interface Leaving extends Result {
+  readonly progress: Progress;
+}
+
+interface HeldReply<T> {
+  readonly frame: T;
+  readonly index: number;
+  /** The number of the last result for which it may wait. */
+  readonly lastResult: number;
+}
+
+/** Commands wait for a live query's read only if at most this many bytes are ahead of it. */
+const MAX_AHEAD = 64 * 1024;
+
+export class SendQueue<T, V extends { readonly size: number }> {
+  /** The size of the events that have not begun to leave. */
+  eventBytes = 0;
+  readonly #flow: Flow<T>;
+  readonly #port: SendPort<T, V>;
+  readonly #isLive: boolean;
+  #first: Queued<T, V> | null = null;
+  #last: Queued<T, V> | null = null;
+  /** The waiting result of each live query, by its request id. */
+  readonly #results = new Map<number, Queued<T, V>>();
+  #event: (Leaving & { readonly value: V | null }) | null = null;
+  /** Counts the frames that have been `#event`. */
+  #eventNumber = 0;
+  #read: Leaving | null = null;
+  readonly #held: HeldReply<T>[] = [];
+  #heldBytes = 0;
+
+  /** `isLive` means that all watches are live queries, as in a definition with tables. */
+  constructor(flow: Flow<T>, port: SendPort<T, V>, isLive: boolean) {
+    this.#flow = flow;
+    this.#port = port;
+    this.#isLive = isLive;
+  }
+
+  /** The bytes of replies that are not written yet. */
+  get replyBytes(): number {
+    return this.#flow.backlog - unwritten(this.#event) + this.#heldBytes;
+  }
+
+  reply(frame: T, reply: ClientReply, kind: ReplyKind): void {
+    if (!this.#isLive || kind === 'other' || reply.type !== 'Ok') this.#sendReply(frame);
+    else if (kind === 'command') {
+      // The next result may have to leave before its query has run again for this command.
+      const held = { frame, index: reply.index, lastResult: this.#eventNumber + 1 };
+      this.#sendOrHold(held, this.#event, this.#eventNumber);
+    } else {
+      const isNext = unwritten(this.#read) === 0 && this.replyBytes <= MAX_AHEAD;
+      const progress = this.#sendReply(frame);
+      if (isNext) this.#read = progress && { progress, index: reply.index };
+    }
+  }
+
+  /** A live result takes the place of one that waits, so that frequent changes starve no query. */
+  event(requestId: number, index: number, value: V): void {
+    if (this.#event === null) {
+      this.#begin(this.#port.eventFrame(requestId, index, value), index, value);
+      return;
+    }
+    const queued = this.#results.get(requestId) ?? this.#append(requestId, null);
+    this.#drop(queued);
+    queued.index = index;
+    queued.value = value;
+    this.eventBytes += value.size;
+    if (this.#isLive) this.#results.set(requestId, queued);
+  }
+
+  /** Sends the reply that ends a watch, behind its events. */
+  end(requestId: number, frame: T): void {
+    const result = this.#results.get(requestId);
+    if (result !== undefined) this.#drop(result);
+    this.#append(requestId, frame);
+    this.#heldBytes += this.#port.sizeOf(frame);
+    this.advance();
+  }
+
+  /** Drops the events that wait. The caller must end all watches, since they now have a gap. */
+  dropEvents(): void {
+    let queued = this.#first;
+    this.#first = null;
+    this.#last = null;
+    for (; queued !== null; queued = queued.next) {
+      if (queued.end === null) this.#drop(queued);
+      else this.#append(queued.requestId, queued.end);
+    }
+  }
+
+  /** Call this after flow control has got a receipt. */
+  advance(): void {
+    if (unwritten(this.#read) === 0) this.#read = null;
+    while (unwritten(this.#event) === 0) {
+      this.#endEvent();
+      const queued = this.#first;
+      if (queued === null) break;
+      this.#first = queued.next;
+      if (queued.next === null) this.#last = null;
+      this.#beginQueued(queued);
+    }
+    this.#releaseReplies(this.#event, this.#eventNumber);
+  }
+
+  /** Writes everything that waits, before the connection is closed. */
+  flush(): void {
+    do {
+      this.#flow.flush();
+      this.advance();
+    } while (this.#flow.backlog > 0);
+  }
+
+  /** Releases all events, because the connection has ended. */
+  close(): void {
+    this.dropEvents();
+    this.#endEvent();
+  }
+
+  #sendReply(frame: T): Progress | null {
+    const size = this.#port.sizeOf(frame);
+    return this.#flow.send(frame, size, laneOf(size, false));
+  }
+
+  /** Sends the replies that need not wait for this result, which is leaving or about to. */
+  #releaseReplies(result: Result | null, number: number): void {
+    if (this.#held.length === 0) return;
+    for (const held of this.#held.splice(0)) {
+      this.#heldBytes -= this.#port.sizeOf(held.frame);
+      this.#sendOrHold(held, result, number);
+    }
+  }
+
+  #sendOrHold(reply: HeldReply<T>, result: Result | null, number: number): void {
+    const event = number <= reply.lastResult ? result : null;
+    if (isOutdatedBy(event, reply.index) || isOutdatedBy(this.#read, reply.index)) {
+      this.#held.push(reply);
+      this.#heldBytes += this.#port.sizeOf(reply.frame);
+    } else this.#sendReply(reply.frame);
+  }
+
+  #append(requestId: number, end: T | null): Queued<T, V> {
+    const queued: Queued<T, V> = { requestId, index: 0, value: null, end, next: null };
+    if (this.#last === null) this.#first = queued;
+    else this.#last.next = queued;
+    this.#last = queued;
+    return queued;
+  }
+
+  #drop(queued: Queued<T, V>): void {
+    if (queued.value === null) return;
+    this.eventBytes -= queued.value.size;
+    this.#results.delete(queued.requestId);
+    this.#port.release?.(queued.value);
+    queued.value = null;
+  }
+
+  #beginQueued({ requestId, index, value, end }: Queued<T, V>): void {
+    if (end !== null) {
+      this.#heldBytes -= this.#port.sizeOf(end);
+      this.#begin(end, Infinity, null);
+    } else if (value !== null) {
+      this.eventBytes -= value.size;
+      this.#results.delete(requestId);
+      const current = this.#isLive ? Math.max(index, this.#port.currentIndex(requestId)) : index;
+      this.#releaseReplies({ index: current }, this.#eventNumber + 1);
+      this.#begin(this.#port.eventFrame(requestId, current, value), current, value);
+    }
+  }
+
+  #begin(frame: T, index: number, value: V | null): void {
+    const size = this.#port.sizeOf(frame);
+    const progress = this.#flow.send(frame, size, laneOf(size, true));
+    if (progress !== null) {
+      this.#event = { progress, index, value };
+      this.#eventNumber += 1;
+    } else if (value !== null) this.#port.release?.(value);
+  }
+
+  #endEvent(): void {
+    if (this.#event?.value) this.#port.release?.(this.#event.value);
+    this.#event = null;
+  }
+}
+
+function unwritten(leaving: Leaving | null): number {
+  return leaving === null ? 0 : leaving.progress.size - leaving.progress.written;
+}
+
+function isOutdatedBy(leaving: Result | null, index: number): boolean {
+  return leaving !== null && leaving.index < index;
+}

@@ -1,0 +1,100 @@
+/**
+ * Frames that share the bytes of an event's value. Each watcher needs a frame of its own, with its
+ * request id and checksum, but a large value is not copied for it.
+ */
+import { allocate, copyInto, crc32c, crc32cChange, encode, encodeAfter } from 'seedraft/codec';
+import type { Lane } from './client.ts';
+import { bytePort, type FlowPort } from './client-flow.ts';
+import {
+  FRAME_KIND,
+  HEADER_BYTES,
+  MAX_PAYLOAD_BYTES,
+  readChecksum,
+  sealFrame,
+  sealHead,
+  writeChecksum,
+} from './frame.ts';
+
+interface SplitFrame {
+  readonly head: Uint8Array;
+  readonly tail: Uint8Array;
+  readonly length: number;
+}
+
+export type OutgoingFrame = Uint8Array | SplitFrame;
+
+/** A value of up to this many bytes is cheaper to copy than to write separately. */
+const COPY_BYTES = 4096;
+/** The most that an event's list, request id and index take. */
+const MAX_EVENT_HEAD = 19;
+/** In CBOR, this bit turns a number into the head of that many bytes. */
+const BYTE_STRING = 0x40;
+
+/** Throws a CodecError for a value that an event cannot hold. Returns null if it is too large. */
+export function encodeEventValue(value: unknown): Uint8Array | null {
+  // The list stands for the event's own, which counts towards the limit of nesting.
+  const bytes = encode([value]);
+  return bytes.length + MAX_EVENT_HEAD > MAX_PAYLOAD_BYTES ? null : bytes;
+}
+
+const checksums = new WeakMap<Uint8Array, number>();
+
+/** `value` comes from `encodeEventValue`. */
+export function eventFrame(requestId: number, index: number, value: Uint8Array): OutgoingFrame {
+  const head = encodeAfter(HEADER_BYTES, [requestId, index, null]);
+  // The value, without the byte of its list, takes the place of the null.
+  if (value.length <= COPY_BYTES) {
+    const frame = allocate(head.length + value.length - 2);
+    frame.set(value, head.length - 2);
+    copyInto(frame, 0, head, 0, head.length - 1);
+    return sealFrame(FRAME_KIND.event, frame);
+  }
+  const checksum = checksums.get(value) ?? crc32c(value, 0, 1);
+  checksums.set(value, checksum);
+  return splitFrame(FRAME_KIND.event, head.subarray(0, -1), value.subarray(1), checksum);
+}
+
+/** Like `bytePort`. `write` gets a frame in one piece or in two. */
+export function sharingPort(
+  now: () => number,
+  write: (head: Uint8Array, tail?: Uint8Array) => void,
+): FlowPort<OutgoingFrame> {
+  const whole = bytePort(now, write);
+  return {
+    now,
+    write: (frame) => (ArrayBuffer.isView(frame) ? write(frame) : write(frame.head, frame.tail)),
+    writePart(frame, lane, from, to) {
+      if (ArrayBuffer.isView(frame)) return whole.writePart(frame, lane, from, to);
+      const part = partOf(frame, lane, from, to);
+      write(part.head, part.tail);
+      return part.length;
+    },
+    writeReceipt: whole.writeReceipt,
+  };
+}
+
+function partOf({ head, tail }: SplitFrame, lane: Lane, from: number, to: number): SplitFrame {
+  const start = encodeAfter(HEADER_BYTES, [lane, to - from]);
+  start[HEADER_BYTES + 2]! |= BYTE_STRING;
+  const shared = tail.subarray(Math.max(0, from - head.length), Math.max(0, to - head.length));
+  const own = joined(start, head.subarray(from, to));
+  return splitFrame(FRAME_KIND.part, own, shared, crc32c(shared));
+}
+
+function splitFrame(kind: number, head: Uint8Array, tail: Uint8Array, ofTail: number): SplitFrame {
+  const length = head.length + tail.length;
+  const ofHead = readChecksum(sealHead(kind, head, length));
+  // To continue a checksum is to XOR it into the next four bytes, so the tail need not be read.
+  let sum = ofTail;
+  if (tail.length < 4) sum = crc32c(tail, ofHead);
+  else for (let n = 0; n < 4; n += 1) sum ^= crc32cChange(ofHead >>> (8 * n), tail.length - 1 - n);
+  writeChecksum(head, sum >>> 0);
+  return { head, tail, length };
+}
+
+function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
+  const bytes = allocate(first.length + second.length);
+  bytes.set(first);
+  bytes.set(second, first.length);
+  return bytes;
+}

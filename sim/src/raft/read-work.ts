@@ -1,0 +1,72 @@
+/**
+ * Counts the work of reads, in runs with limited bandwidth, where their answers have sizes. It
+ * checks S22.read-room and S22.read-time, and tells other rules when a read may wait.
+ */
+
+import type { ClientReply } from 'seedraft/replica';
+import type { Submission } from '../clients/connection.ts';
+import { sizeOf } from '../clients/flows.ts';
+import { BOUNDS } from '../violations/checks.ts';
+import { msg } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
+import type { Order, SimMember } from './member.ts';
+
+/** A real member needs about a ms for this many bytes of a scan. */
+const BYTES_PER_MS = 25_000;
+
+export class ReadWork {
+  readonly #member: SimMember;
+  /** In ms. */
+  #total = 0;
+  #ofInput = 0;
+  /** A pause begins at the first tick after the work, and ends at a tick by this time. */
+  #pauseEnd: number | null = null;
+
+  constructor(member: SimMember) {
+    this.#member = member;
+  }
+
+  readonly stopwatch = (): number => this.#member.clock() + this.#total;
+
+  /** Call this before the reply is sent. */
+  onReply(submission: Submission, reply: ClientReply): void {
+    const flows = submission.connection?.flows;
+    if (!flows || submission.request.type !== 'Query' || reply.type !== 'Ok') return;
+    // A read that has begun to load rows is finished, even if its connection has filled meanwhile.
+    if (flows.isFull && !this.#member.rows?.isUsed) {
+      throw violated(
+        'S22.read-room',
+        msg`${this.#member} answers a read of client ${submission.client}, whose earlier replies still fill its connection`,
+      );
+    }
+    // The queries of tables take the time of their handlers (member-host.ts).
+    if (this.#member.hasTables) return;
+    if (this.#ofInput > BOUNDS.readTime) {
+      throw violated(
+        'S22.read-time',
+        msg`${this.#member} goes on answering reads after ${this.#ofInput} ms, without handling its messages`,
+      );
+    }
+    const work = Math.floor(sizeOf({ submission, reply }) / BYTES_PER_MS);
+    this.#total += work;
+    this.#ofInput += work;
+    if (work > 0) this.#pauseEnd = Infinity;
+  }
+
+  beforeTick(at: number): void {
+    if (this.#pauseEnd === Infinity) this.#pauseEnd = at + this.#member.settings.heartbeatInterval;
+    else if (this.#pauseEnd !== null && at >= this.#pauseEnd) this.#pauseEnd = null;
+  }
+
+  afterInput(): void {
+    this.#ofInput = 0;
+  }
+
+  /** Whether this is a read that may wait for the budget of time, or for its connection. */
+  mayDefer(asked: Submission | Order): boolean {
+    if (asked.request.type !== 'Query' && asked.request.type !== 'Capture') return false;
+    return (
+      this.#pauseEnd !== null || ('client' in asked && asked.connection?.flows?.isFull === true)
+    );
+  }
+}
