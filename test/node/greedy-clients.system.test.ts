@@ -103,13 +103,14 @@ test('slow reads leave the thread to other work, and connections take turns', as
 test('large answers of many connections wait for memory, while small ones go on', async () => {
   const { asked, write, slow, metrics, page } = await member();
   await write('large', 900_000);
+  await write('medium', 40_000);
   const clients = await Promise.all(times(12, slow));
   for (const client of clients) client.ask(1, read('large'));
   await poll(() => asked.length).toBeGreaterThanOrEqual(12);
   await poll(page).toContain('seedraft_problem{code="CLIENTS_SLOW"');
   const modest = await slow();
-  modest.ask(1, read('absent'));
-  expect(await modest.take()).toMatchObject({ reply: { type: 'Ok' } });
+  modest.ask(1, read('medium'));
+  expect(await modest.receive(1)).toMatchObject([{ reply: { type: 'Ok' } }]);
   expect((await metrics()).replyBytes).toBeLessThan(5_000_000);
 
   const replies = await Promise.all(clients.map((client) => client.receive(1)));

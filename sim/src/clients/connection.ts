@@ -145,6 +145,13 @@ export class MemberConnections {
     this.#sendReply = sendReply;
   }
 
+  /** Whether any client has an open watch or live query. */
+  hasWatches(): boolean {
+    return [...this.#watches.values()].some(({ watches, submissions }) =>
+      [...submissions.keys()].some((requestId) => watches.has(requestId)),
+    );
+  }
+
   /** Handles a request that does not need the replica. Returns false if it is for the replica. */
   tryHandle(submission: Submission): boolean {
     const { connection, request } = submission;

@@ -237,7 +237,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     const isOn = (rule: string): boolean => this.#world.rules?.includes(rule) ?? true;
     this.#stateAudit = isOn('S22') ? new StateAudit(this) : null;
     this.#wakeUps = isOn('S23') ? new WakeUps(this, this.#host) : null;
-    this.#watchAge = isOn('S23') && this.#world.plan.workload.watchers ? new WatchAge(this) : null;
+    const isWatched = this.#host !== null || (this.#world.plan.workload.watchers ?? 0) > 0;
+    this.#watchAge = isOn('S23') && isWatched ? new WatchAge(this) : null;
     this.busyUntil = this.#world.now;
     for (const observer of this.#world.observers.boot) observer.onBoot(this, recovered);
     this.rearm();
@@ -313,7 +314,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#resumeReads(at);
     this.readWork.afterInput();
     this.#wakeUps?.check(at, this.#snapshotAudit!.isInstalling);
-    this.#watchAge?.check(!this.#connections.watches.isEmpty);
+    this.#watchAge?.check(this.#connections);
     this.#stateAudit?.checkIfDue();
   }
 

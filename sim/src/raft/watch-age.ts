@@ -4,6 +4,7 @@
  */
 
 import type { AppendEntries, Index, Message, Term } from 'seedraft/core';
+import type { MemberConnections } from '../clients/connection.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
@@ -41,15 +42,16 @@ export class WatchAge {
       this.#commits.push({ index: leaderCommit, at });
   }
 
-  check(hasWatches: boolean): void {
+  check(connections: MemberConnections): void {
     const commits = this.#commits;
     const member = this.#member;
     while (commits.length > 0 && commits[0]!.index <= member.replica!.appliedIndex) commits.shift();
-    if (!hasWatches || commits.length === 0 || member.raft!.currentTerm !== this.#term) return;
+    if (commits.length === 0 || member.raft!.currentTerm !== this.#term) return;
 
     const { index, at } = commits[0]!;
     const age = this.#heardAt - at;
     if (age <= BOUNDS.watchTimeouts * member.settings.electionTimeoutMax) return;
+    if (!connections.hasWatches()) return;
     throw violated(
       'S23.watch-age',
       msg`${member} serves a watch, but has not applied index ${ref.index(index)}, which it has known for ${age} ms to be committed`,

@@ -160,7 +160,7 @@ const DEFINITIONS = {
     `A read waits for another member for at most ${BOUNDS.readTimeouts} election timeouts.`,
   ),
   'S23.watch-age': efficiency(
-    `A member that hears its leader serves no watch once it has left a committed entry unapplied for ${BOUNDS.watchTimeouts} election timeouts, unless a large message is arriving.`,
+    `A member that hears its leader serves no watch or live query once it has left a committed entry unapplied for ${BOUNDS.watchTimeouts} election timeouts, unless a large message is arriving.`,
   ),
   'S23.leaderless': efficiency(
     'A member that knows no leader lets no request wait, except for a deferred read.',

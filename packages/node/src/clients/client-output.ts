@@ -93,7 +93,7 @@ export class ClientOutput implements Watcher {
   /** If this returns false, ask the read again. It then waits until the member has memory. */
   admitsAnswer(size: number): boolean {
     const { isFull } = this.#context.replies;
-    const isTooLarge = isFull && size > SMALL_BACKLOG;
+    const isTooLarge = !this.#context.replies.fits(size);
     this.#awaitsMemory = isTooLarge || (isFull && this.#awaitsMemory);
     return !isTooLarge;
   }
@@ -110,7 +110,8 @@ export class ClientOutput implements Watcher {
     const { events } = this.#context;
     const value = events.encode(change);
     if (value === null) return 'MACHINE_ERROR';
-    if (this.#isTooFarBehind() || !events.hold(value)) {
+    const leavesAtOnce = this.flow.backlog === 0 && value.size <= SMALL_BACKLOG;
+    if (this.#isTooFarBehind() || !events.hold(value, leavesAtOnce)) {
       this.#context.onWatchesLost(this.#socket.remoteHost, 1);
       return 'WATCH_LOST';
     }

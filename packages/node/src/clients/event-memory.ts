@@ -58,9 +58,9 @@ export class EventMemory {
   }
 
   /** Returns false if the events that are leaving, which cannot be dropped, fill the budget. */
-  hold(value: EventValue): boolean {
+  hold(value: EventValue, leavesAtOnce: boolean): boolean {
     if (value.holders === 0) {
-      if (this.bytes > this.#budget && value.size > SMALL) return false;
+      if (this.bytes > this.#budget && value.size > SMALL && !leavesAtOnce) return false;
       this.bytes += value.size;
     }
     value.holders += 1;

@@ -7,10 +7,13 @@
 const ROOM_OF_CONNECTION = 1 / 4;
 const SCARCE = 2;
 const FULL = 4;
+const FULL_FOR_MEDIUM = 6;
 const EXHAUSTED = 8;
 
 /** Each connection may always have this many unsent bytes, so that small reads go on. */
 export const SMALL_BACKLOG = 32 * 1024;
+/** Answers of up to this size have some room left when slow readers of larger ones fill it. */
+const MEDIUM_ANSWER = 256 * 1024;
 
 export class ReplyMemory {
   bytes = 0;
@@ -31,6 +34,11 @@ export class ReplyMemory {
   /** Whether all reads with large answers wait. */
   get isFull(): boolean {
     return this.bytes >= FULL * this.#unit;
+  }
+
+  fits(answer: number): boolean {
+    if (answer <= SMALL_BACKLOG) return true;
+    return this.bytes < (answer <= MEDIUM_ANSWER ? FULL_FOR_MEDIUM : FULL) * this.#unit;
   }
 
   /** Only replies that cannot be deferred, such as the results of commands, get this far. */

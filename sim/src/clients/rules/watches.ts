@@ -87,10 +87,6 @@ export class ServedWatches {
   readonly #open = new Map<Submission, Watch>();
   readonly #cancelled = new Set<Submission>();
 
-  get isEmpty(): boolean {
-    return this.#open.size === 0;
-  }
-
   sent(submission: Submission, index: Index, value: unknown): void {
     const { client, request } = submission;
     if (value === null) {
