@@ -1,6 +1,6 @@
 /**
- * `npm run soak -- coverage`: the lines of client, node, api and kv that `seedraft fuzz swarm` and
- * `seedraft fuzz members` reach together, and what they never reach.
+ * `npm run soak -- coverage`: the lines of client, node, api, kv and the browser client that
+ * `seedraft fuzz swarm` and `seedraft fuzz members` reach together, and what they never reach.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -9,7 +9,7 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { ROOT } from '../mutants/root.ts';
 import { coverageOf, type Reached, reachedIn } from './lines/reached.ts';
-import { PACKAGES } from './lines/tokens.ts';
+import { FOLDERS } from './lines/tokens.ts';
 
 const COMMAND = 'packages/seedraft/bin/seedraft.js';
 const PRELOAD = new URL('./lines/preload.js', import.meta.url).href;
@@ -43,14 +43,14 @@ function fuzz(name: 'swarm' | 'members', folder: string): boolean {
 }
 
 function packageCoverage(name: string, reached: Reached) {
-  const folder = path.join(checkout, 'packages', name, 'src');
+  const folder = path.join(checkout, 'packages', FOLDERS[name]!);
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
   const files = names
     .filter((file) => file.endsWith('.ts'))
     .sort()
     .map((file) => {
       const text = readFileSync(path.join(folder, file), 'utf8');
-      return { file, ...coverageOf(text, reached.get(`${name}/src/${file}`) ?? []) };
+      return { file, ...coverageOf(text, reached.get(`${FOLDERS[name]}/${file}`) ?? []) };
     });
   const lines = files.reduce((sum, file) => sum + file.lines, 0);
   const missed = files.reduce((sum, file) => sum + file.missedLines.length, 0);
@@ -63,7 +63,7 @@ function print(packages: readonly ReturnType<typeof packageCoverage>[]): void {
     for (const { file, missedFunctions, calledFunctions } of files) {
       if (missedFunctions.length === 0) continue;
       const what = calledFunctions === 0 ? 'the whole file' : missedFunctions.join(', ');
-      console.log(`  ${name}/src/${file}: ${what}`);
+      console.log(`  ${FOLDERS[name]}/${file}: ${what}`);
     }
   }
 
@@ -86,6 +86,9 @@ if (!hasPassed) process.exit(1);
 
 const reached = reachedIn(folder);
 rmSync(folder, { recursive: true });
-const packages = PACKAGES.map((name) => packageCoverage(name, reached));
+const packages = Object.keys(FOLDERS)
+  // Early releases have no browser client.
+  .filter((name) => existsSync(path.join(checkout, 'packages', FOLDERS[name]!)))
+  .map((name) => packageCoverage(name, reached));
 if (values.json) console.log(JSON.stringify({ packages }));
 else print(packages);

@@ -42,7 +42,7 @@ test('applications', () => expectPassedRuns(smoke('applications', '--json')));
 
 test('coverage', async () => {
   const { packages } = (await smoke('coverage', '--json')).json();
-  expect(packages).toHaveLength(4);
+  expect(packages).toHaveLength(5);
   for (const { name, lines, reached } of packages) {
     expect(reached, name).toBeGreaterThan(lines / 10);
     expect(reached, name).toBeLessThan(lines);

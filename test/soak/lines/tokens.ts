@@ -9,7 +9,15 @@ import path from 'node:path';
  */
 export type Token = readonly [offset: number, place: string];
 
-export const PACKAGES = ['client', 'node', 'api', 'kv'] as const;
+/** The measured folders below `packages`, by their names in the report. */
+export const FOLDERS: Readonly<Record<string, string>> = {
+  client: 'client/src',
+  node: 'node/src',
+  api: 'api/src',
+  kv: 'kv/src',
+  browser: 'machine/src/browser',
+};
+export const PACKAGES: readonly string[] = Object.values(FOLDERS).map((one) => one.split('/')[0]!);
 
 /** esbuild begins the code of each file in a bundle with this comment. */
 const FILE_COMMENT = /^\/\/ (\S+\.[cm]?[jt]s)$/;
