@@ -4,7 +4,18 @@ import { connect } from 'node:net';
 import path from 'node:path';
 import { MemberProcess } from '../../tools/members/process.ts';
 import { call, decode, type Message, openSession } from './grpc.ts';
-import { FOUNDERS, HOST, JOINER, observe, type Site, type System } from './system.ts';
+import {
+  type Caller,
+  FOUNDERS,
+  HOST,
+  JOINER,
+  leaderOf,
+  observe,
+  type Site,
+  type System,
+} from './system.ts';
+
+const LEADER_POLL_MS = 500;
 
 export function etcd({ folder, portsOf }: Site): System {
   const url = (port: number): string => `http://${HOST}:${port}`;
@@ -54,6 +65,9 @@ export function etcd({ folder, portsOf }: Site): System {
     async put(key, value) {
       await ask('KV/Put', { 1: Buffer.from(key), 2: value });
     },
+    caller() {
+      return followLeader(this, portsOf);
+    },
     async backup() {
       await ask('Maintenance/Snapshot', {});
     },
@@ -67,6 +81,34 @@ export function etcd({ folder, portsOf }: Site): System {
     },
     async removeJoiner() {
       await ask('Cluster/MemberRemove', { 1: joiner });
+    },
+  };
+}
+
+/** etcd's own client takes the members in turn, and so would keep calling a slow one. */
+async function followLeader(system: System, portsOf: Site['portsOf']): Promise<Caller> {
+  const sessions = new Map<number, ClientHttp2Session>();
+  let leader = FOUNDERS[0]!;
+  const poll = async (): Promise<void> => {
+    leader = (await leaderOf(system)) ?? leader;
+  };
+  await poll();
+  setInterval(poll, LEADER_POLL_MS);
+
+  const ask = (method: string, request: Message, timeout: number): Promise<Message> => {
+    let session = sessions.get(leader);
+    if (session === undefined || session.closed || session.destroyed) {
+      session = openSession(connect({ host: HOST, port: portsOf(leader).dialledClient }));
+      sessions.set(leader, session);
+    }
+    return call(session, method, request, timeout);
+  };
+  return {
+    put: (key, value, timeout) => ask('KV/Put', { 1: Buffer.from(key), 2: value }, timeout),
+    get: (key, timeout) => ask('KV/Range', { 1: Buffer.from(key) }, timeout),
+    scan(prefix, limit, timeout) {
+      const range = { 1: Buffer.from(prefix), 2: Buffer.from(`${prefix}\uffff`), 3: BigInt(limit) };
+      return ask('KV/Range', range, timeout);
     },
   };
 }

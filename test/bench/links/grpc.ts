@@ -1,5 +1,5 @@
 /** A minimal gRPC and protobuf client for etcd, whose JSON API would send more bytes. */
-import { type ClientHttp2Session, connect } from 'node:http2';
+import { type ClientHttp2Session, connect, constants } from 'node:http2';
 import type { Socket } from 'node:net';
 
 /** Node's default HTTP/2 window of 64 KiB would throttle downloads at high latency. */
@@ -61,6 +61,7 @@ export function call(
   session: ClientHttp2Session,
   method: string,
   request: Message,
+  timeout?: number,
 ): Promise<Message> {
   return new Promise((resolve, reject) => {
     const stream = session.request({
@@ -69,6 +70,13 @@ export function call(
       'content-type': 'application/grpc',
       te: 'trailers',
     });
+    if (timeout !== undefined) {
+      const timer = setTimeout(() => {
+        reject(new Error(`no answer within ${timeout} ms`));
+        stream.close(constants.NGHTTP2_CANCEL);
+      }, timeout);
+      stream.on('close', () => clearTimeout(timer));
+    }
     const parts: Buffer[] = [];
     const outcome: Record<string, unknown> = {};
     const note = (headers: object): unknown => Object.assign(outcome, headers);

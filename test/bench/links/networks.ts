@@ -27,7 +27,7 @@ const CLIENT = 0;
 export async function proxies(
   { megabits, roundTrip, bufferBytes }: Setting,
   { portsOf }: Site,
-): Promise<Network> {
+): Promise<Network & { readonly uplinks: readonly SlowLink[] }> {
   const ids = [...FOUNDERS, JOINER];
   const uplinks = [CLIENT, ...ids].map(() => new SlowLink(Infinity, roundTrip / 2, bufferBytes));
   for (const id of ids) {
@@ -43,6 +43,7 @@ export async function proxies(
   }
   return {
     roundTrip,
+    uplinks,
     limit(isLimited) {
       for (const uplink of uplinks) uplink.megabits = isLimited ? megabits : Infinity;
     },

@@ -2,16 +2,18 @@
 import { get, type IncomingMessage } from 'node:http';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
+import { pathToFileURL } from 'node:url';
 import { type Client, connect, openBackup } from 'seedraft/client';
 import type { MemberStatus } from 'seedraft/wire';
-import { BIN } from '../../tools/command.ts';
+import { ROOT } from '../../mutants/root.ts';
 import { MemberProcess } from '../../tools/members/process.ts';
 import { FOUNDERS, HOST, JOINER, OBSERVER, type Site, type System } from './system.ts';
 
 /** Effectively no timeout, since the benchmark has its own limit for each job. */
 const CALL_TIMEOUT_MS = 3_600_000;
 
-export function ours({ folder, portsOf }: Site): System {
+/** The members and `caller` are those of the build in this folder. */
+export function ours({ folder, portsOf }: Site, build = ROOT): System {
   const at = (port: number): string => `${HOST}:${port}`;
   const clientOf = (id: number): string => at(portsOf(id).dialledClient);
   const all = FOUNDERS.map((id) => `${id}=${at(portsOf(id).dialledPeer)}/${clientOf(id)}`);
@@ -36,7 +38,7 @@ export function ours({ folder, portsOf }: Site): System {
       const words = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
       return new MemberProcess({
         file: process.execPath,
-        args: [BIN, 'serve', ...start, ...words],
+        args: [path.join(build, 'packages/seedraft/bin/seedraft.js'), 'serve', ...start, ...words],
       });
     },
     async progress(id) {
@@ -53,6 +55,16 @@ export function ours({ folder, portsOf }: Site): System {
     },
     async put(key, value) {
       await client!.kv().put(key, value);
+    },
+    async caller() {
+      const entry = pathToFileURL(path.join(build, 'packages/client/dist/index.js'));
+      const own: { connect: typeof connect } = await import(entry.href);
+      const kv = (await own.connect({ endpoints: FOUNDERS.map(clientOf) })).kv();
+      return {
+        put: (key, value, timeout) => kv.put(key, value, { timeout }),
+        get: (key, timeout) => kv.get(key, { timeout }),
+        scan: (prefix, limit, timeout) => kv.scan(prefix, { limit, timeout }),
+      };
     },
     async backup() {
       const { chunks } = await openBackup({ endpoints: [clientOf(leader)] });

@@ -6,7 +6,7 @@ import { etcd } from './etcd.ts';
 import { type Job, Jobs, type Result } from './jobs.ts';
 import { kernel, proxies, type Setting } from './networks.ts';
 import { ours } from './ours.ts';
-import { FOUNDERS, PORTS_PER_MEMBER, type Ports } from './system.ts';
+import { FOUNDERS, siteAt } from './system.ts';
 
 export interface Order extends Setting {
   readonly system: 'ours' | 'etcd';
@@ -20,15 +20,9 @@ export interface Order extends Setting {
 const order = JSON.parse(process.argv[2]!) as Order;
 const { folder, firstPort, usesKernel } = order;
 
-function portsOf(id: number): Ports {
-  const peer = firstPort + (id - 1) * PORTS_PER_MEMBER;
-  const dialledPeer = usesKernel ? peer : peer + 3;
-  return { peer, client: peer + 1, http: peer + 2, dialledPeer, dialledClient: dialledPeer + 1 };
-}
-
 // The members are killed when this process exits.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
-const site = { folder, portsOf };
+const site = siteAt(folder, firstPort, !usesKernel);
 const members = new Map<number, MemberProcess>();
 const network = usesKernel ? kernel(order) : await proxies(order, site);
 const system = { ours, etcd }[order.system](site);

@@ -9,7 +9,7 @@ export const FOUNDERS = [1, 2, 3];
 export const JOINER = 4;
 export const PORTS_PER_MEMBER = 5;
 
-export interface Ports {
+interface Ports {
   readonly peer: number;
   readonly client: number;
   readonly http: number;
@@ -30,6 +30,30 @@ export interface Site {
   portsOf(id: number): Ports;
 }
 
+export function siteAt(folder: string, firstPort: number, hasProxies: boolean): Site {
+  return {
+    folder,
+    portsOf(id) {
+      const peer = firstPort + (id - 1) * PORTS_PER_MEMBER;
+      const dialledPeer = hasProxies ? peer + 3 : peer;
+      return {
+        peer,
+        client: peer + 1,
+        http: peer + 2,
+        dialledPeer,
+        dialledClient: dialledPeer + 1,
+      };
+    },
+  };
+}
+
+/** A client that follows the leader. Timeouts are in ms. */
+export interface Caller {
+  put(key: string, value: Uint8Array, timeout: number): Promise<unknown>;
+  get(key: string, timeout: number): Promise<unknown>;
+  scan(prefix: string, limit: number, timeout: number): Promise<object>;
+}
+
 /**
  * A system under test: seedraft or etcd, with default settings. All requests go through the slowed
  * links, except those of `progress`.
@@ -42,11 +66,20 @@ export interface System {
   /** Makes the client talk to this member. */
   connect(leader: number): Promise<void>;
   put(key: string, value: Uint8Array): Promise<void>;
+  /** Opens a further client, which stays open until its thread ends. */
+  caller(): Promise<Caller>;
   backup(): Promise<void>;
   /** The operator's steps: add the joining member before it starts, then promote it to a voter. */
   announceJoiner(): Promise<void>;
   promoteJoiner(): Promise<void>;
   removeJoiner(): Promise<void>;
+}
+
+/** Resolves with the first member that says that it leads, without waiting for a slow one. */
+export function leaderOf(system: System): Promise<number | null> {
+  const ifLeader = async (id: number): Promise<number> =>
+    (await system.progress(id))?.isLeader ? id : Promise.reject();
+  return Promise.any(FOUNDERS.map(ifLeader)).catch(() => null);
 }
 
 export const observe = (port: number): Socket =>

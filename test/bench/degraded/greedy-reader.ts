@@ -1,0 +1,15 @@
+/** The greedy reader has its own thread, so that its answers do not delay the measured calls. */
+import { parentPort, workerData } from 'node:worker_threads';
+import { SCANS } from './cases.ts';
+import { type Order, systemOf } from './order.ts';
+
+const caller = await systemOf(workerData as Order).caller();
+
+async function keepScanning(): Promise<never> {
+  for (;;) {
+    const scan = caller.scan(SCANS.prefix, SCANS.keys, SCANS.timeout);
+    parentPort!.postMessage(await scan.then(Boolean, () => false));
+  }
+}
+
+await Promise.all(Array.from({ length: SCANS.atOnce }, keepScanning));

@@ -1,0 +1,21 @@
+/** Describes one run of the benchmark: a case for a system. */
+import { etcd } from '../links/etcd.ts';
+import { ours } from '../links/ours.ts';
+import { type Site, type System, siteAt } from '../links/system.ts';
+
+export interface Order {
+  readonly name: string;
+  /** The folder of a build of seedraft, or null for etcd. */
+  readonly build: string | null;
+  readonly folder: string;
+  readonly firstPort: number;
+  readonly hasProxies: boolean;
+  /** The factor for the duration of the fault. */
+  readonly scale: number;
+}
+
+export const siteOf = ({ folder, firstPort, hasProxies }: Order): Site =>
+  siteAt(folder, firstPort, hasProxies);
+
+export const systemOf = (order: Order): System =>
+  order.build === null ? etcd(siteOf(order)) : ours(siteOf(order), order.build);
