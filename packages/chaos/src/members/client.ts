@@ -1,6 +1,6 @@
 /**
- * A client of `seedraft fuzz members`. It speaks one of the members' protocols, and all clients use
- * the same few keys.
+ * The client of `seedraft fuzz members`. It reads and writes a few keys that all clients share, in
+ * one of the members' protocols. Beside that it does rounds of tasks that its seed combines.
  */
 
 import { hostname } from 'node:os';
@@ -10,12 +10,15 @@ import { exchange } from '../clients/http.ts';
 import { type Store, UnexpectedAnswer } from '../store.ts';
 import { serveBucket } from './bucket.ts';
 import { CHECKS } from './checks.ts';
-import { coordinate, exposeWatched } from './coordination.ts';
+import { coordinate, exposeWatched } from './client/coordination.ts';
+import { pick } from './client/draw.ts';
+import { pipelinedQuery } from './client/pipelining.ts';
+import { drawRound, type Round, roundOf, runTasks, titleOf, withClients } from './client/round.ts';
+import { costOf } from './client/task.ts';
+import { drawTimedRounds } from './client/timed-rounds.ts';
 import { askRedis, PAGES } from './guarantees.ts';
 import { control } from './inspect.ts';
-import { pipelineQuery } from './pipelining.ts';
-import { BUCKET, HTTP_PORT, MEMBERS, PIPELINING, PORTS, SLOW_LINKS } from './ports.ts';
-import { storeLargeValue } from './slow-links.ts';
+import { BUCKET, HTTP_PORT, isTimed, MEMBERS, PIPELINING, PORTS } from './ports.ts';
 
 const KEYS = ['a', 'b', 'c', 'd'];
 /** Redis writes bytes, which are not equal to text. */
@@ -26,10 +29,11 @@ const NATIVE_SHARE = 0.4;
 const PROBE_ONE_IN = 20;
 /** The shortest time between two jobs of a client, in ms. */
 const JOB_INTERVAL = 2500;
+/** The same for its rounds under faults. */
+const ROUND_INTERVAL = 4000;
 /** The time after the faults in which clients must get all that they ask for, in ms. */
 const SERVED_WITHIN = 30_000;
 
-const pick = <T>(list: readonly T[]): T => list[Math.floor(list.length * Math.random())]!;
 const api: ChaosApi = Math.random() < NATIVE_SHARE ? 'native' : pick(CHAOS_APIS);
 const own = api === 'redis' ? BYTES : KEYS;
 const readable = api === 'native' ? [...KEYS, ...BYTES] : own;
@@ -37,6 +41,7 @@ let store: Store | null = null;
 /** What this client last saw of each key. */
 const seen = new Map<string, string | null>();
 let nextJobAt = 0;
+let nextRoundAt = (ROUND_INTERVAL / 2) * Math.random();
 
 if (hostname() === BUCKET.host) serveBucket();
 
@@ -68,9 +73,23 @@ export default async function iterate({
   client,
   visit: iteration,
 }: ClientIteration): Promise<void> {
-  if (process.env.SCENARIO === SLOW_LINKS) return iteration === 1 ? storeLargeValue() : undefined;
-  if (process.env.SCENARIO === PIPELINING)
-    return pipelineQuery(pick(MEMBERS), pick(['linearizable', 'lease', 'stale']));
+  const scenario = process.env.SCENARIO ?? '';
+  if (isTimed(scenario)) {
+    // No other traffic may share the links of a timed round.
+    if (iteration > 1) return;
+    const runRounds = drawTimedRounds(scenario);
+    // A campaign begins with a short run, in which some operation must succeed.
+    await readOrWrite(client, iteration);
+    return runRounds();
+  }
+
+  if (scenario === PIPELINING) await runAmidFaults(roundOf(pipelinedQuery));
+  if (performance.now() >= nextRoundAt) {
+    nextRoundAt = Infinity;
+    void runAmidFaults(drawRound(isSmall)).then(() => {
+      nextRoundAt = performance.now() + ROUND_INTERVAL * (1 + Math.random());
+    });
+  }
   coordinate(client, iteration);
   if (performance.now() >= nextJobAt) {
     nextJobAt = performance.now() + JOB_INTERVAL * (1 + Math.random());
@@ -80,7 +99,23 @@ export default async function iterate({
     await probe(pick(MEMBERS), pick(PAGES));
     await probeRedis(pick(MEMBERS));
   }
+  await readOrWrite(client, iteration);
+}
 
+/** Under faults the members' state has a low limit, and several clients share the CPU time. */
+function isSmall({ tasks }: Round): boolean {
+  const { written, read, messages } = costOf(tasks);
+  return written <= 12_000 && read <= 200_000 && messages <= 30;
+}
+
+async function runAmidFaults(round: Round | null): Promise<void> {
+  if (round === null) return;
+  await withClients(round.target, titleOf(round), (clients) =>
+    runTasks(round, { ...clients, isFaultless: false, writeDelay: 0 }),
+  );
+}
+
+async function readOrWrite(client: number, iteration: number): Promise<void> {
   store ??= await open(api);
   if (store === null) return;
 

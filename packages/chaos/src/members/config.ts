@@ -14,7 +14,16 @@ import { BACKUPS } from './background-checks.ts';
 import { CHECKS } from './checks.ts';
 import * as coordination from './coordination-rules.ts';
 import { STATE_LIMIT } from './guarantees.ts';
-import { BUCKET, JOBS_PORT, MEMBERS, PEER_PORTS, PIPELINING, PORTS, SLOW_LINKS } from './ports.ts';
+import {
+  BUCKET,
+  isTimed,
+  JOBS_PORT,
+  MEMBERS,
+  PEER_PORTS,
+  PIPELINING,
+  PORTS,
+  TIMED_RUNS,
+} from './ports.ts';
 
 const isAnswered = (operation: SeenOperation): boolean =>
   operation.outcome === 'ok' && !coordination.isCoordination(operation);
@@ -39,11 +48,11 @@ const holds =
     return typeof violation === 'string' ? violation : violation === null;
   };
 
-/** Makes a rule that fails if the first client has exposed a problem named `finding`. */
+/** Makes a rule that fails if a client has exposed a problem named `finding`. */
 const lacks =
   (finding: string) =>
   ({ exposed }: Seen): boolean | string =>
-    (exposed['client-1']?.[finding] as string | undefined) ?? true;
+    (Object.values(exposed).find((one) => finding in one)?.[finding] as string | undefined) ?? true;
 
 /** `settles` is long for the sake of the checks. These rules get only the client's shorter time. */
 const inTime = (rules: ServiceRules): ServiceRules =>
@@ -85,7 +94,7 @@ export default defineConfig({
         members: MEMBERS.length,
         api,
         settings: ({ machine, start, pick, scenario }) =>
-          scenario === SLOW_LINKS
+          isTimed(scenario)
             ? {}
             : {
                 'election-timeout': pick(['300ms', '500ms', '1s']),
@@ -117,13 +126,12 @@ export default defineConfig({
     ...coordination.always,
     'a slow link causes no election': lacks('election'),
     'a value crosses each link about once': lacks('flood'),
-    'a write succeeds if its links can carry it in time': lacks('failedWrite'),
+    "without a fault, calls end within a multiple of their bytes' time": lacks('late'),
+    'a client that keeps reading is not cut off': lacks('cut'),
+    'after an overload the cluster is soon as quick as before': lacks('backlog'),
+    'calls have the right results, and fail only under faults': lacks('wrongResult'),
     "no query overtakes its connection's commands": lacks('overtaking'),
-    'every answer is one of its protocol': ({ exposed }) =>
-      Object.values(exposed).every(({ badAnswer }) => badAnswer === undefined) ||
-      Object.values(exposed)
-        .map(({ badAnswer }) => badAnswer)
-        .join(' '),
+    'every answer is one of its protocol': lacks('badAnswer'),
   },
   settles: 90_000,
   eventually: {
@@ -170,9 +178,11 @@ export default defineConfig({
       workload: { clients: 3, rate: 10, for: '10500ms' },
       faults: [{ at: '500ms', crash: 'n2', disk: 'kept', restart: '500ms' }, ...HALF_OPEN],
     },
-    // The scenario lists no faults, since its client (slow-links.ts) slows the links down. The 100
-    // s exceed the sum of that client's timeouts.
-    { name: SLOW_LINKS, workload: { clients: 1, rate: 5, for: '100s' }, liveness: false },
+    ...Object.entries(TIMED_RUNS).map(([name, { lasts }]) => ({
+      name,
+      workload: { clients: 1, rate: 5, for: `${lasts}ms` },
+      liveness: false,
+    })),
     {
       name: PIPELINING,
       // The network is much faster than the disk, so that the client can inspect the leader's log

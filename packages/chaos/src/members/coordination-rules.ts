@@ -1,4 +1,4 @@
-/** Checks the documented guarantees of locks, ttls and watches (coordination.ts) in true time. */
+/** Checks the documented guarantees of locks, ttls and watches in true time. */
 import type { Model, Operation } from 'seedraft/check';
 import type { Seen, SeenOperation, ServiceRules } from 'seedraft/programs';
 
@@ -30,10 +30,11 @@ interface Inputs {
   hold: Hold;
   'fenced write': FencedWrite;
   ttl: TtlRequest;
+  round: { readonly title: string };
 }
 type Typed<Name extends keyof Inputs> = SeenOperation & { readonly input: Inputs[Name] };
 
-const NAMES: readonly (keyof Inputs)[] = ['hold', 'lock', 'ttl', 'fenced write'];
+const NAMES: readonly (keyof Inputs)[] = ['hold', 'lock', 'ttl', 'fenced write', 'round'];
 export const isCoordination = ({ name }: Pick<SeenOperation, 'name'>): boolean =>
   NAMES.includes(name as keyof Inputs);
 

@@ -1,4 +1,7 @@
-/** An application with tables. A job waits for a timer, then for an effect, and is then deleted. */
+/**
+ * An application with tables. A job waits for a timer, then for an effect, and is then deleted.
+ * Clients also keep texts of any size in it.
+ */
 import { setTimeout as wait } from 'node:timers/promises';
 import { defineMachine, table } from '#machine';
 
@@ -20,11 +23,25 @@ const unchecked = <T>() => ({
 const failed = new Set<string>();
 
 export const jobs = defineMachine({
-  state: () => ({ waiting: table<string, number>(), running: table<string, true>() }),
+  state: () => ({
+    waiting: table<string, number>(),
+    running: table<string, true>(),
+    texts: table<string, string>(),
+  }),
   commands: {
     add: {
       input: unchecked<string>(),
       run: ({ waiting }, id, { time }) => void waiting.set(id, time + DELAY),
+    },
+    write: {
+      input: unchecked<[key: string, text: string]>(),
+      run: ({ texts }, [key, text]) => void texts.set(key, text),
+    },
+    erase: {
+      input: unchecked<string>(),
+      run({ texts }, prefix) {
+        for (const key of [...texts.keys({ prefix })]) texts.delete(key);
+      },
     },
     finish: {
       internal: true,
@@ -33,6 +50,11 @@ export const jobs = defineMachine({
     },
   },
   queries: {
+    text: { input: unchecked<string>(), run: ({ texts }, key) => texts.get(key) },
+    texts: {
+      input: unchecked<string>(),
+      run: ({ texts }, prefix) => [...texts.values({ prefix })],
+    },
     open: ({ waiting, running }) => [
       ...[...waiting.keys()].map((id) => `${id} waits for its timer`),
       ...[...running.keys()].map((id) => `${id} waits for its effect`),

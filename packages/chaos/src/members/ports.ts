@@ -1,13 +1,22 @@
 /** Where the members of `seedraft fuzz members` serve each protocol. */
 export const MEMBERS = ['store-1', 'store-2', 'store-3'];
-/** The name of the scenario in slow-links.ts. Programs compare it with `process.env.SCENARIO`. */
-export const SLOW_LINKS = 'slow-links';
-/** The name of the scenario in pipelining.ts. */
+/**
+ * The scenarios without faults, by their names in `process.env.SCENARIO`. The client sets their
+ * links, and begins only what must end within `lasts` ms.
+ */
+export const TIMED_RUNS: Readonly<Record<string, { areSlow: boolean; lasts: number }>> = {
+  'slow-links': { areSlow: true, lasts: 75_000 },
+  'fast-links': { areSlow: false, lasts: 12_000 },
+};
+export const isTimed = (scenario = ''): boolean => Object.hasOwn(TIMED_RUNS, scenario);
+/** The scenario in which the client often sends a query directly behind a command. */
 export const PIPELINING = 'pipelining';
 export const HTTP_PORT = 7002;
 export const PEER_PORTS = [7000, 7010];
-/** The ports of preload.ts: for the peers of its cluster, and for the checks. */
+/** The ports of preload.ts: for the peers and clients of its cluster, and for the checks. */
 export const JOBS_PORT = 7100;
+export const JOBS_CLIENT_PORT = 7101;
+export const JOBS_HTTP_PORT = 7103;
 export const CONTROL_PORT = 7102;
 /** The first client serves the bucket, so that no further machine draws faults to itself. */
 export const BUCKET = { host: 'client-1', port: 9000 } as const;

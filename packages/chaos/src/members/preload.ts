@@ -11,7 +11,14 @@ import { createNode, type NodeHandle } from '#server/exports/node';
 import { NODE_STARTED } from '#server/serve/announce';
 import { jobs } from './jobs.ts';
 import { serveCalls } from './json-calls.ts';
-import { CONTROL_PORT, JOBS_PORT, MEMBERS, SLOW_LINKS } from './ports.ts';
+import {
+  CONTROL_PORT,
+  isTimed,
+  JOBS_CLIENT_PORT,
+  JOBS_HTTP_PORT,
+  JOBS_PORT,
+  MEMBERS,
+} from './ports.ts';
 
 declare const MACHINE: {
   sockets(): HeldSocket[];
@@ -31,7 +38,7 @@ export interface Inspection {
   readonly snapshotEntries: number;
 }
 
-export interface LinkLimit {
+interface LinkLimit {
   readonly hosts: readonly string[];
   readonly bandwidth: number;
   readonly queueBytes: number;
@@ -41,6 +48,8 @@ export interface LinkLimit {
 
 export interface Observation {
   readonly term: number;
+  /** How many clients were disconnected because they did not read their replies. */
+  readonly slowClients: number;
   /** The bytes that all hosts together have written to their connections. */
   readonly writtenBytes: number;
 }
@@ -53,7 +62,11 @@ async function accompany(store: Node): Promise<void> {
   // This turns off the time limit of handlers, which uses real time.
   process.env.SEEDRAFT_SIMULATION = '1';
 
-  const all = MEMBERS.map((name, at) => ({ id: at + 1, address: `${name}:${JOBS_PORT}` }));
+  const all = MEMBERS.map((name, at) => ({
+    id: at + 1,
+    address: `${name}:${JOBS_PORT}`,
+    clientAddress: `${name}:${JOBS_CLIENT_PORT}`,
+  }));
   const self = all[MEMBERS.indexOf(hostname())]!;
   const node = await createNode({
     ...self,
@@ -62,8 +75,11 @@ async function accompany(store: Node): Promise<void> {
     data: '/jobs',
     machine: jobs,
     insecure: true,
-    config: { heartbeatInterval: 200, electionTimeoutMin: 600, electionTimeoutMax: 1200 },
-    snapshot: { everyEntries: snapshotEntries, keep: 5 },
+    apis: { http: `${hostname()}:${JOBS_HTTP_PORT}` },
+    ...(!isTimed(process.env.SCENARIO) && {
+      config: { heartbeatInterval: 200, electionTimeoutMin: 600, electionTimeoutMax: 1200 },
+      snapshot: { everyEntries: snapshotEntries, keep: 5 },
+    }),
   });
 
   let isStopping = false;
@@ -92,17 +108,6 @@ async function accompany(store: Node): Promise<void> {
       ),
     advanceDate: (to: number) => MACHINE.stepDate(Math.max(0, to - Date.now())),
     live: () => live,
-  });
-  for await (const open of node.live.open())
-    Object.assign(live, { results: live.results + 1, open });
-}
-
-/**
- * Runs instead of `accompany` in the slow-links scenario, so that the links carry only the
- * key-value store's traffic.
- */
-function serveSlowLinks(store: Node): void {
-  serveCalls(CONTROL_PORT, {
     limitLinks: ({ hosts, roundTrip, ...limits }: LinkLimit) => {
       const mean = roundTrip * 500;
       MACHINE.tuneLinks(hosts, {
@@ -110,11 +115,14 @@ function serveSlowLinks(store: Node): void {
         latency: { distribution: 'uniform', minimum: mean, mean },
       });
     },
-    observe: (): Observation => ({
-      term: store.status({ digest: false }).term,
+    observe: async (name: ClusterName): Promise<Observation> => ({
+      slowClients: (await nodes[name].metrics()).transport.clients.slowClients,
+      term: nodes[name].status({ digest: false }).term,
       writtenBytes: MACHINE.writtenBytes(),
     }),
   });
+  for await (const open of node.live.open())
+    Object.assign(live, { results: live.results + 1, open });
 }
 
 /** The simulator accepts this end only after a fault of the disk. */
@@ -124,6 +132,5 @@ function exit(reason: unknown): never {
 }
 
 (process as EventEmitter).once(NODE_STARTED, (store: Node) => {
-  if (process.env.SCENARIO === SLOW_LINKS) serveSlowLinks(store);
-  else accompany(store).catch(exit);
+  accompany(store).catch(exit);
 });

@@ -12,7 +12,7 @@ import {
   readPage,
   within,
 } from './inspect.ts';
-import { JOBS_PORT, MEMBERS, PEER_PORTS, PORTS } from './ports.ts';
+import { JOBS_CLIENT_PORT, JOBS_HTTP_PORT, JOBS_PORT, MEMBERS, PEER_PORTS, PORTS } from './ports.ts';
 import type { Inspection } from './preload.ts';
 
 type Status = Inspection['status'];
@@ -117,7 +117,8 @@ function checkConnections(who: string, { status, metrics, sockets }: Inspection)
 
   const acceptedAt = (ports: readonly number[]): Inspection['sockets'] =>
     sockets.filter(({ isDialed, port }) => !isDialed && ports.includes(port));
-  const accepted = acceptedAt(Object.values(PORTS));
+  // The members of a process count their connections together.
+  const accepted = acceptedAt([...Object.values(PORTS), JOBS_CLIENT_PORT, JOBS_HTTP_PORT]);
   const dead = accepted.find(({ isWorking }) => !isWorking);
   if (dead !== undefined)
     throw new Error(`${who} keeps a dead connection from ${dead.peer} to port ${dead.port}`);

@@ -80,9 +80,10 @@ const OPTIONAL: Plugin = {
 /** Matches the export list at the end of a bundle, before its source map. */
 const EXPORTS = /export ?\{[^{}]*\};?(?=\s*(\n\/\/# sourceMappingURL=\S+\s*)?$)/;
 
+/** `sharesApi` also shares `seedraft/api` between machines, whose Lua must then be external. */
 export async function bundleProgram(
   file: string,
-  given: BuildOptions = {},
+  { sharesApi = false, ...given }: BuildOptions & { readonly sharesApi?: boolean } = {},
   starting: readonly string[] = [],
 ): Promise<string> {
   const { external = [], plugins = [], ...options } = given;
@@ -107,7 +108,7 @@ export async function bundleProgram(
     supported: { 'dynamic-import': false },
     plugins: [
       ...plugins,
-      ...(starting.length === 0 ? [sharing(external, shared)] : []),
+      ...(starting.length === 0 ? [sharing(sharesApi, shared)] : []),
       provided(external),
       OPTIONAL,
       threads(given, starting),

@@ -137,12 +137,10 @@ export function loadOwnModule(
  * options.
  */
 export function sharing(
-  external: readonly string[],
+  withApi: boolean,
   bundle: (options: BuildOptions) => Promise<string>,
 ): Plugin {
-  const names = [...PACKAGES, ...(external.includes(LUA) ? WITH_LUA : [])].map(
-    (name) => `seedraft/${name}`,
-  );
+  const names = [...PACKAGES, ...(withApi ? WITH_LUA : [])].map((name) => `seedraft/${name}`);
 
   return {
     name: 'shared modules',

@@ -90,6 +90,8 @@ export async function bundleMember(
     entryPoints: [],
     stdin: { contents, resolveDir: path.dirname(main) },
     external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'],
+    // The api knows a definition by its class, and a shared api has its own copy of that class.
+    sharesApi: additions === undefined,
     ...options,
     plugins: [...plugins, serveOnly(main), ...(additions ? [replaceSdk(additions.s3)] : [])],
   });

@@ -15,9 +15,11 @@ import {
   readClientFrame,
   WIRE_VERSION,
 } from 'seedraft/wire';
-import { dial, withTimeout } from '../clients/dial.ts';
-import { OperationError } from '../store.ts';
-import { PORTS } from './ports.ts';
+import { dial, withTimeout } from '../../clients/dial.ts';
+import { OperationError } from '../../store.ts';
+import { MEMBERS, PORTS } from '../ports.ts';
+import { pick } from './draw.ts';
+import type { DrawTask } from './task.ts';
 
 type Request = RequestFrame['request'];
 type Ask = (request: Request) => Promise<ClientReply>;
@@ -35,7 +37,18 @@ const PUT: Request = {
   command: ['put', 'default', KEY, ''],
 };
 
-export async function pipelineQuery(member: string, mode: ReadMode): Promise<void> {
+export const pipelinedQuery: DrawTask = () => {
+  const mode = pick<ReadMode>(['linearizable', 'lease', 'stale']);
+  return {
+    title: `a ${mode} query directly behind a command`,
+    cost: { messages: 10, steps: 4 },
+    async run() {
+      await Promise.all(MEMBERS.map((member) => pipelineQuery(member, mode)));
+    },
+  };
+};
+
+async function pipelineQuery(member: string, mode: ReadMode): Promise<void> {
   try {
     const socket = await dial(`${member}:${PORTS.native}`, TIMEOUT_MS);
     await withTimeout(TIMEOUT_MS, socket, checkOrder(greet(socket), mode));

@@ -5,10 +5,11 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, type Kv, type Lock, SeedraftError } from 'seedraft/client';
 import { expose, operation } from 'seedraft/programs';
-import { tryConnect } from '../clients/native.ts';
-import type { Attempt, FencedWrite, Hold, LockRequest, TtlRequest } from './coordination-rules.ts';
-import { askRedis } from './guarantees.ts';
-import { MEMBERS, PORTS } from './ports.ts';
+import { tryConnect } from '../../clients/native.ts';
+import type { Attempt, FencedWrite, Hold, LockRequest, TtlRequest } from '../coordination-rules.ts';
+import { askRedis } from '../guarantees.ts';
+import { MEMBERS, PORTS } from '../ports.ts';
+import { pick } from './draw.ts';
 
 const LOCKS = ['north', 'south'];
 const ELECTION = 'chair';
@@ -18,8 +19,6 @@ const COUNTER = 'counter';
 const WATCHERS = 3;
 /** Longer than the ttl of locks, so that an answer can come after it; shorter than long waits. */
 const CALL_TIMEOUT = 5000;
-
-const pick = <T>(list: readonly T[]): T => list[Math.floor(list.length * Math.random())]!;
 
 let client: Client | null = null;
 const running = new Set<unknown>();

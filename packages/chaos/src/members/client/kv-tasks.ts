@@ -1,0 +1,113 @@
+/** The tasks that need the key-value store. */
+import { around, pick, sizeAmong } from './draw.ts';
+import type { KvConnection } from './targets.ts';
+import { atOnce, check, type DrawTask, textOf } from './task.ts';
+
+/** The default size of a scan's page. */
+const PAGE = 1000;
+/** A member's limit for the watches of a connection. */
+const MAX_WATCHES = 1024;
+/** What an item takes besides its value, in bytes. */
+const ITEM_BYTES = 80;
+const SHORTEST_TTL = 3000;
+
+/** A page also ends at 8 MiB, which nine of the largest values exceed. */
+export const scans: DrawTask<KvConnection> = () => {
+  const keys = sizeAmong([3, 8, 9], around(PAGE));
+  const size = keys < 10 ? sizeAmong([10, 500], [50_000, 1_000_000]) : 10;
+  const count = pick([1, 2, 6]);
+  const bytes = keys * (size + ITEM_BYTES);
+  return {
+    title: `${count} scans of ${keys} values of ${size} bytes`,
+    cost: { written: bytes, largest: size, read: count * bytes, messages: count, steps: 5 },
+    async run({ connection: { kv } }) {
+      const names = Array.from({ length: keys }, (_, at) => `scans/${at}`).sort();
+      await Promise.all(names.map((key) => kv.put(key, textOf(size))));
+      await atOnce(count, async () => {
+        const found: string[] = [];
+        for (let hasMore = true; hasMore; ) {
+          const { items, more } = await kv.scan('scans/', { after: found.at(-1) ?? '' });
+          found.push(...items.map(({ key }) => key));
+          hasMore = more;
+        }
+        check(found.join() === names.join(), `a scan has other keys, ${found.length} in all`);
+      });
+    },
+  };
+};
+
+/** The largest sizes leave the watches over 16 MiB behind, so that they must read again. */
+export const watches: DrawTask<KvConnection> = () => {
+  const count = sizeAmong([1, 3], [10, 40, 40, pick(around(MAX_WATCHES))]);
+  const size = count > 40 ? 10 : sizeAmong([10, 1000], [50_000, 500_000]);
+  const changes = pick([1, 3]);
+  return {
+    title: `${count} watches of ${changes} changes of ${size} bytes`,
+    cost: {
+      written: changes * size,
+      largest: size,
+      read: count * (changes + 1) * size,
+      messages: count * (changes + 3),
+      steps: changes + 4 + count / 100,
+    },
+    async run({ connection: { kv } }) {
+      let begin = (): void => {};
+      const writing = new Promise<void>((resolve) => {
+        begin = resolve;
+      }).then(async () => {
+        for (let at = 1; at <= changes; at += 1) await kv.put('watched', textOf(size, at));
+      });
+      const watching = atOnce(count, async () => {
+        let shown = 0;
+        for await (const event of kv.watch('watched')) {
+          begin();
+          if (event.type === 'delete') throw new Error('a watch reported a deletion');
+          const item = event.type === 'put' ? event.item : event.items[0];
+          const next = Number.parseInt(`${item?.value ?? 0}`, 10);
+          const isInOrder = event.type === 'put' ? next === shown + 1 : next >= shown;
+          check(isInOrder, `a watch reported change ${next} after ${shown}`);
+          if (next === changes) return;
+          shown = next;
+        }
+        throw new Error('a watch ended by itself');
+      });
+      await Promise.all([writing, watching]);
+    },
+  };
+};
+
+/** Renewals wait behind log entries, but not behind their client's other traffic. */
+export const lock: DrawTask<KvConnection> = () => ({
+  title: 'a lock',
+  cost: { steps: 3 },
+  isBackground: true,
+  async run({ connection: { client, kv }, writeDelay, ended, isFaultless }) {
+    const ttl = Math.ceil(SHORTEST_TTL + 3 * writeDelay);
+    const held = await client.lock(kv.namespace, { ttl });
+    await ended;
+    check(held.isHeld || !isFaultless, `it was lost, with a ttl of ${ttl} ms`);
+    await held.release();
+  },
+});
+
+/** None of these results is right if a retried command is applied twice. */
+export const dataTypes: DrawTask<KvConnection> = () => ({
+  title: 'counters, sketches and a transaction',
+  cost: { messages: 10, steps: 4 },
+  async run({ connection: { kv } }) {
+    const written = await Promise.all([
+      kv.increment('count', 2),
+      kv.append('text', 'abc'),
+      kv.hllAdd('distinct', ['a', 'b']),
+      kv.bloomAdd('filter', ['a']),
+      kv.transact([['once', ['absent']]], [['put', 'once', 1]]).then(({ status }) => status),
+    ]);
+    const read = await Promise.all([
+      kv.getMany(['text', 'once']).then((items) => items.map((item) => item?.value)),
+      kv.hllCount('distinct'),
+      kv.bloomHas('filter', ['a']),
+    ]);
+    const results = [...written, ...read, await kv.deleteMany(['count', 'text'])].join();
+    check(results === '2,3,true,true,done,abc,1,2,true,2', `the results are ${results}`);
+  },
+});

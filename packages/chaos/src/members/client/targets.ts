@@ -1,0 +1,123 @@
+/** The three public clients behind one interface, so that a task can run on any of them. */
+import { connect as connectBrowser, RejectedError, RequestError } from 'seedraft/browser';
+import { type Client, connect, type Kv, SeedraftError } from 'seedraft/client';
+import { defaultConfig } from 'seedraft/core';
+import { jobs } from '../jobs.ts';
+import { JOBS_CLIENT_PORT, JOBS_HTTP_PORT, MEMBERS, PORTS } from '../ports.ts';
+import type { ClusterName } from '../preload.ts';
+
+/** A connected client. It keeps its data under a name that no other one has. */
+export interface Connection {
+  put(key: string, text: string, options?: { readonly timeout: number }): Promise<unknown>;
+  get(key: string): Promise<unknown>;
+  /** Deletes its data. */
+  clear(): Promise<unknown>;
+  close(): unknown;
+}
+
+export interface KvConnection extends Connection {
+  readonly client: Client;
+  readonly kv: Kv;
+}
+
+export interface TablesConnection extends Connection {
+  /** Follows the texts whose keys have this prefix. */
+  live(prefix: string): AsyncIterable<readonly string[]>;
+}
+
+export interface Target<Opened extends Connection = Connection> {
+  readonly name: string;
+  readonly cluster: ClusterName;
+  /** The cluster's port for `seedraft/client`. */
+  readonly port: number;
+  /** The sizes of a value that just fits, and of one that does not. */
+  readonly largest: number;
+  readonly tooLarge: number;
+  /** How often a log entry holds a written value. */
+  readonly copies: number;
+  /** How many calls the client has under way at a time. */
+  readonly concurrency: number;
+  open(name: string): Promise<Opened>;
+}
+
+/** Calls outlast the faults, so that it is the rules that decide what is late. In ms. */
+export const CALL_TIMEOUT = 600_000;
+const timeouts = { connect: CALL_TIMEOUT, call: CALL_TIMEOUT };
+/** A member's limit for the open requests of a connection. */
+export const CREDITS = 256;
+const MAX_HTTP_BODY = 1024 * 1024;
+const { maxEntryBytes } = defaultConfig;
+
+export const endpointsAt = (port: number): string[] => MEMBERS.map((host) => `${host}:${port}`);
+
+/** Whether a client has reported this error in its documented way. */
+export const isClientError = (error: unknown): error is Error & { readonly code: string } =>
+  error instanceof SeedraftError || error instanceof RequestError || error instanceof RejectedError;
+
+export const KV: Target<KvConnection> = {
+  name: 'the key-value client',
+  cluster: 'store',
+  port: PORTS.native,
+  // This leaves room for the key and the session.
+  largest: maxEntryBytes - 1024,
+  tooLarge: maxEntryBytes + 1,
+  copies: 1,
+  concurrency: CREDITS,
+  async open(name) {
+    const client = await connect({ endpoints: endpointsAt(PORTS.native), timeouts });
+    const kv = client.kv(name);
+    return {
+      client,
+      kv,
+      put: (key, text, options) => kv.put(key, text, options),
+      get: async (key) => (await kv.get(key))?.value,
+      clear: () => kv.flush(),
+      close: () => client.close(),
+    };
+  },
+};
+
+export const TABLES: Target<TablesConnection> = {
+  name: 'the client of tables',
+  cluster: 'jobs',
+  port: JOBS_CLIENT_PORT,
+  largest: maxEntryBytes / 2 - 20 * 1024,
+  tooLarge: maxEntryBytes / 2 + 1,
+  // An entry holds the input and the changed row.
+  copies: 2,
+  concurrency: CREDITS,
+  open: async (name) =>
+    onTables(
+      name,
+      await connect({ endpoints: endpointsAt(JOBS_CLIENT_PORT), timeouts, machine: jobs }),
+    ),
+};
+
+export const BROWSER: Target<TablesConnection> = {
+  ...TABLES,
+  name: 'the browser client',
+  largest: MAX_HTTP_BODY - 1024,
+  tooLarge: MAX_HTTP_BODY + 1,
+  // A follower forwards the input to the leader.
+  copies: 3,
+  concurrency: 1,
+  async open(name) {
+    const urls = endpointsAt(JOBS_HTTP_PORT).map((endpoint) => `http://${endpoint}`);
+    return onTables(name, connectBrowser<typeof jobs>({ urls, timeout: CALL_TIMEOUT }));
+  },
+};
+
+type Calls = Pick<
+  ReturnType<typeof connectBrowser<typeof jobs>>,
+  'commands' | 'queries' | 'live' | 'close'
+>;
+
+function onTables(name: string, client: Calls): TablesConnection {
+  return {
+    put: (key, text, options) => client.commands.write([`${name}/${key}`, text], options),
+    get: (key) => client.queries.text(`${name}/${key}`),
+    live: (prefix) => client.live.texts(`${name}/${prefix}`),
+    clear: () => client.commands.erase(`${name}/`),
+    close: () => client.close(),
+  };
+}

@@ -1,0 +1,64 @@
+/** A task is one use of the public calls, with drawn sizes. It checks its own results. */
+import type { Connection, Target } from './targets.ts';
+
+/** What a task asks of the links. Sizes are in bytes. */
+export interface Cost {
+  readonly written: number;
+  /** The largest of the written values. */
+  readonly largest: number;
+  readonly read: number;
+  /** The number of requests and events. */
+  readonly messages: number;
+  /** How many calls it makes one after another. */
+  readonly steps: number;
+}
+
+export interface Context<Opened extends Connection> {
+  readonly connection: Opened;
+  /** Connects another client to the same data. It is closed with the round. */
+  open(): Promise<Opened>;
+  /** Whether the run has no faults. */
+  readonly isFaultless: boolean;
+  /** How long the round's writes may delay a small one, in ms. */
+  readonly writeDelay: number;
+  /** Resolves when all tasks of the round have ended, except those in the background. */
+  readonly ended: Promise<unknown>;
+}
+
+export interface Task<Opened extends Connection = Connection> {
+  readonly title: string;
+  readonly cost: Partial<Cost>;
+  /** Whether it waits for `ended`. */
+  readonly isBackground?: boolean;
+  /** Whether it rightly sends more than its cost if the links have room for that. */
+  readonly isElastic?: boolean;
+  run(context: Context<Opened>): Promise<void>;
+}
+
+/** Draws a task. `written` is what the tasks that were drawn before it write. */
+export type DrawTask<Opened extends Connection = Connection> = (
+  target: Target,
+  written: number,
+) => Task<Opened>;
+
+export function costOf(tasks: readonly Pick<Task, 'cost'>[]): Cost {
+  const all = (field: keyof Cost): number[] => tasks.map(({ cost }) => cost[field] ?? 0);
+  const sum = (field: keyof Cost): number => all(field).reduce((a, b) => a + b, 0);
+  return {
+    written: sum('written'),
+    largest: Math.max(0, ...all('largest')),
+    read: sum('read'),
+    messages: sum('messages'),
+    steps: sum('steps'),
+  };
+}
+
+/** Returns a text of this size from which `Number.parseInt` reads the number. */
+export const textOf = (size: number, number = 0): string => `${number} `.padEnd(size, 'x');
+
+export const atOnce = <T>(count: number, act: (at: number) => Promise<T>): Promise<T[]> =>
+  Promise.all(Array.from({ length: count }, (_, at) => act(at)));
+
+export function check(holds: boolean, otherwise: string): void {
+  if (!holds) throw new Error(otherwise);
+}

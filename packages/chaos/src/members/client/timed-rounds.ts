@@ -1,0 +1,166 @@
+/**
+ * Rounds in a run without faults, on links whose rates the client has set. It therefore knows how
+ * long each may take, and exposes what is late or wasteful to the rules in ../config.ts.
+ */
+import { setTimeout as wait } from 'node:timers/promises';
+import { expose } from 'seedraft/programs';
+import { control } from '../inspect.ts';
+import { MEMBERS, TIMED_RUNS } from '../ports.ts';
+import type { ClusterName, Observation } from '../preload.ts';
+import { largeValue } from './common-tasks.ts';
+import { pick } from './draw.ts';
+import {
+  allowanceOf,
+  describeLinks,
+  drawLinks,
+  type Links,
+  limitLinks,
+  RECOVERY_MS,
+  stepTime,
+} from './links.ts';
+import {
+  type Clients,
+  drawRound,
+  type Round,
+  roundOf,
+  runTasks,
+  titleOf,
+  withClients,
+} from './round.ts';
+import { isClientError, KV, TABLES, type Target } from './targets.ts';
+import { costOf, textOf } from './task.ts';
+
+const ROUNDS = 4;
+/** These bound the CPU time of a round. */
+const MAX_READ_BYTES = 45_000_000;
+const MAX_STEPS = 100;
+/** An allowance for heartbeats, receipts, renewals and the checks' own calls. */
+const OTHER_BYTES = { once: 100_000, perMs: 10 };
+/** Connecting, a first write and cleaning up take at most this many small calls. */
+const SETUP_STEPS = 8;
+/** An overload offers `factor` times what the members' links carry. Times are in ms. */
+const OVERLOAD = { factor: 10, lasts: 3000, timeout: 2000, share: 0.6, sizes: [20_000, 200_000] };
+
+/**
+ * Draws the links and the rounds, and returns a function that runs them. The clients' libraries draw
+ * from `Math.random` too, so only what is drawn first stays the same when they change.
+ */
+export function drawTimedRounds(scenario: string): () => Promise<void> {
+  const { areSlow, lasts } = TIMED_RUNS[scenario]!;
+  const links = drawLinks(areSlow);
+  const timeOf = (round: Round): number => allowanceOf(round, links).time + setupTime(links);
+  const fits = (round: Round): boolean => {
+    const { read, steps } = costOf(round.tasks);
+    return timeOf(round) < 0.8 * lasts && read <= MAX_READ_BYTES && steps <= MAX_STEPS;
+  };
+  const first = areSlow ? roundOf(largeValue) : null;
+  // Only a client whose link is the faster one can overload the members' links.
+  const overloads = areSlow && links.ofClient > links.ofMembers && Math.random() < OVERLOAD.share;
+  const [target, size] = [pick<Target>([KV, TABLES]), pick(OVERLOAD.sizes)];
+  const rounds = Array.from({ length: ROUNDS }, () => drawRound(fits));
+
+  return async () => {
+    await limitLinks(links);
+    if (first !== null) await timeRound(first, links);
+    if (overloads) await overload(target, size, links);
+    for (const round of rounds)
+      if (round !== null && performance.now() + timeOf(round) < lasts)
+        await timeRound(round, links);
+  };
+}
+
+/** The two clusters share the links, so a round of one can cause an election in the other. */
+const setupTime = (links: Links): number => RECOVERY_MS + SETUP_STEPS * stepTime(links);
+
+type Report = (finding: string, what: string) => void;
+
+/** Runs `act`, which takes at most `time` ms, with a client that has found the leader. */
+async function withReadyClients(
+  { target, title, time }: { target: Target; title: string; time: number },
+  links: Links,
+  act: (clients: Clients, report: Report) => Promise<void>,
+): Promise<void> {
+  const conditions = `${title}; ${describeLinks(links)}`;
+  const report: Report = (finding, what) => expose(finding, `${what} (${conditions})`);
+  const limit = time + setupTime(links);
+  const timer = setTimeout(() => report('late', `the round is not over after ${limit} ms`), limit);
+  await withClients(target, conditions, (clients) =>
+    clients.connection
+      .put('small', '')
+      .then(() => act(clients, report))
+      .catch((error: Error) => report('wrongResult', error.message)),
+  );
+  clearTimeout(timer);
+}
+
+function timeRound(round: Round, links: Links): Promise<void> {
+  const { target } = round;
+  const { time, bytes, writeDelay, isOverload } = allowanceOf(round, links);
+  const title = titleOf(round);
+  return withReadyClients({ target, title, time }, links, async (clients, report) => {
+    const before = await observe(target.cluster);
+    const began = performance.now();
+    const open = new Set(round.tasks);
+    const context = { ...clients, isFaultless: true, writeDelay };
+    await Promise.race([runTasks(round, context, (task) => open.delete(task)), wait(time)]);
+    const late = [...open].map((task) => task.title).join(' and ');
+
+    // An election, a cut or excess traffic would explain a delay, so those are reported first.
+    const after = await observe(target.cluster).catch((error: unknown) => {
+      if (late === '') throw error;
+      return before;
+    });
+    const sent = after.writtenBytes - before.writtenBytes;
+    const allowed = bytes + OTHER_BYTES.once + OTHER_BYTES.perMs * (performance.now() - began);
+    if (after.term > before.term && !isOverload)
+      report('election', `the term rose from ${before.term} to ${after.term}`);
+    else if (after.slowClients > before.slowClients)
+      report('cut', 'a member has disconnected it as too slow');
+    else if (sent > allowed)
+      report('flood', `${sent} bytes were sent, where ${Math.round(allowed)} are enough`);
+    else if (late !== '') report('late', `not done after ${time} ms: ${late}`);
+  });
+}
+
+async function observe(cluster: ClusterName): Promise<Observation> {
+  const all = await Promise.all(
+    MEMBERS.map((one) => control<Observation>(one, 'observe', cluster)),
+  );
+  return {
+    ...all[0]!,
+    term: Math.max(...all.map(({ term }) => term)),
+    slowClients: all.reduce((sum, one) => sum + one.slowClients, 0),
+  };
+}
+
+/** The writes of an overload may fail. Soon after the last has ended, a small one must be quick. */
+function overload(target: Target, size: number, links: Links): Promise<void> {
+  const { factor, lasts, timeout } = OVERLOAD;
+  const entryTime = (size * target.copies) / links.ofMembers;
+  const interval = Math.max(entryTime / factor, size / links.ofClient);
+  const recovery = RECOVERY_MS + 2 * entryTime;
+  const quick = 2 * stepTime(links);
+  const title = `${target.name} with a write of ${size} bytes every ${interval} ms for ${lasts} ms`;
+  const time = lasts + timeout + recovery + quick;
+
+  return withReadyClients({ target, title, time }, links, async ({ connection }, report) => {
+    const tryPut = (key: string, text: string, timeout: number): Promise<boolean> =>
+      connection.put(key, text, { timeout }).then(
+        () => true,
+        (error: unknown) => (isClientError(error) ? false : Promise.reject(error)),
+      );
+    const writes: Promise<boolean>[] = [];
+    for (let at = 0; at * interval < lasts; at += 1) {
+      writes.push(tryPut(`load/${at % 8}`, textOf(size, at), timeout));
+      await wait(interval);
+    }
+    await Promise.all(writes);
+
+    // These writes let the client find a new leader.
+    const until = performance.now() + recovery;
+    while (!(await tryPut('small', '', quick))) {
+      if (performance.now() < until) await wait(quick);
+      else return report('backlog', `${recovery} ms later, a small write takes over ${quick} ms`);
+    }
+  });
+}
