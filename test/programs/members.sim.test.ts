@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import members from '../../packages/chaos/src/members/config.ts';
 import { membersWith } from '../mutants/members.ts';
 import { PROGRAMS } from '../mutants/planted/programs.ts';
+import { seedsToTry } from '../tools/seeds.ts';
 import { isForgotten } from './forgotten.ts';
 import { membersWithAnyOf } from './planted-members.ts';
 
@@ -18,6 +19,8 @@ const BUGS = [
   'TTL-FROM-ANSWER',
   'OLD-CLOSE',
   'BACKUPS-ONCE',
+  'BURST-CUT-OFF',
+  'REPLY-PASSES-RESULT',
 ];
 const playWith = membersWithAnyOf(PROGRAMS.filter(({ id }) => BUGS.includes(id)));
 const apart = members.scenarios.find(({ name }) => name === 'apart');
@@ -105,6 +108,22 @@ test("no query overtakes its connection's commands, and a bug that lets one do s
 
   const bug = PROGRAMS.find(({ id }) => id === 'QUERY-OVERTAKES');
   expect((await playWith(bug.id, pipelining, 1)).result.rule).toBe(bug.rule);
+});
+
+test.each([
+  ['BURST-CUT-OFF', 'fast-links', 1, /\d{3} reads of \d{6} bytes/],
+  ['REPLY-PASSES-RESULT', 'slow-links', 4, /^not done after \d+ ms: a live query/],
+])('a drawn round finds %s, and passes without it', async (wanted, name, pinned, sentence) => {
+  const bug = PROGRAMS.find(({ id }) => id === wanted);
+  const scenario = members.scenarios.find((one) => one.name === name);
+  for (const seed of seedsToTry(pinned, 10).map(Number)) {
+    const { result } = await playWith(bug.id, scenario, seed);
+    if (result.verdict === 'pass') continue;
+    expect(result).toMatchObject({ rule: bug.rule, sentence: expect.stringMatching(sentence) });
+    expect((await play(scenario, seed)).result).toMatchObject({ verdict: 'pass', sentence: null });
+    return;
+  }
+  expect.unreachable(`no seed of ${name} finds ${wanted}`);
 });
 
 const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };

@@ -15,6 +15,22 @@ export const GREEDY_CLIENTS: readonly ProgramMutant[] = [
     test: { file, name: 'reads wait for earlier replies, while commands and probes do not' },
   },
   {
+    id: 'BURST-CUT-OFF',
+    title: 'a member answers a burst of reads at once, and cuts the client off for the backlog',
+    file: 'packages/replica/src/clients/deferred-reads.ts',
+    find: 'connection.room > 0',
+    replace: 'connection.room > -Infinity',
+    also: [
+      {
+        file: 'packages/node/src/clients/client-output.ts',
+        find: 'this.#excess > MAX_EXCESS',
+        replace: 'this.#excess > -MAX_EXCESS',
+      },
+    ],
+    rule: 'a client that keeps reading is not cut off',
+    test: { file, name: 'reads wait for earlier replies, while commands and probes do not' },
+  },
+  {
     id: 'READS-HOLD-THREAD',
     title: 'reads have no budget of time',
     file: 'packages/replica/src/clients/queries.ts',
@@ -44,6 +60,7 @@ export const GREEDY_CLIENTS: readonly ProgramMutant[] = [
     file: QUEUE,
     find: 'leaving.index < index;',
     replace: 'leaving.index < -index;',
+    rule: "without a fault, calls end within a multiple of their bytes' time",
     test: { file: LIVE, name: 'stays behind a result that is leaving' },
   },
   {
