@@ -93,7 +93,7 @@ async function followLeader(system: System, portsOf: Site['portsOf']): Promise<C
     leader = (await leaderOf(system)) ?? leader;
   };
   await poll();
-  setInterval(poll, LEADER_POLL_MS);
+  setInterval(() => void poll(), LEADER_POLL_MS);
 
   const ask = (method: string, request: Message, timeout: number): Promise<Message> => {
     let session = sessions.get(leader);

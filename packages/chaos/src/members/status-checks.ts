@@ -12,7 +12,14 @@ import {
   readPage,
   within,
 } from './inspect.ts';
-import { JOBS_CLIENT_PORT, JOBS_HTTP_PORT, JOBS_PORT, MEMBERS, PEER_PORTS, PORTS } from './ports.ts';
+import {
+  JOBS_CLIENT_PORT,
+  JOBS_HTTP_PORT,
+  JOBS_PORT,
+  MEMBERS,
+  PEER_PORTS,
+  PORTS,
+} from './ports.ts';
 import type { Inspection } from './preload.ts';
 
 type Status = Inspection['status'];
