@@ -1,5 +1,6 @@
 /** Proves: text fits the terminal without losing a character, and commands can still be copied. */
 import { execFileSync } from 'node:child_process';
+import { stripVTControlCharacters } from 'node:util';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sanitize } from '../../packages/support/src/escape.ts';
@@ -24,6 +25,25 @@ property([parts, fc.integer({ min: 30, max: 120 })])('any text fits', (some, wid
 test('code loses its backticks, unless a runner would then obey it', () => {
   expect(withCode('`take()` failed')).not.toContain('`');
   expect(withCode('`::error::x` failed')).toBe('`::error::x` failed');
+});
+
+test("the backticks of a user's values and messages stay", () => {
+  expect(withCode('`add()` wrote "a `b` c"')).toMatch(/^[^`]+ wrote "a `b` c"$/);
+  expect(withCode('add() threw: no `id`', 'add() threw: no `id`.')).toContain('`id`');
+});
+
+test.each([
+  ['a coloured label', '\x1b[1mReplay it:\x1b[22m  COMMAND'],
+  ['a question', '\x1b[1mFixed it?\x1b[22m   COMMAND'],
+  ['a coloured line', '\x1b[31m  COMMAND\x1b[39m'],
+  ['backticks', 'The folder is old, so run `COMMAND`, and then look at it again.'],
+  ['parentheses', 'Write one (COMMAND), or name it with --config.'],
+])('a command with %s can be pasted at any width', (_, line) => {
+  const command = commandLine('replay', `runs/${'long-'.repeat(9)}`, '--config', 'a, b/c.ts');
+  for (let width = 30; width < 200; width += 1) {
+    const wrapped = stripVTControlCharacters(wrap(line.replace('COMMAND', command), width));
+    expect(wrapped.replaceAll(/\\\n */g, '')).toContain(command);
+  }
 });
 
 test('words are not broken', () => {

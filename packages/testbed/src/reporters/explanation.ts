@@ -62,7 +62,7 @@ export function explanationText(explanation: Explanation, isVerbose = false): st
     void sections.push(`${pc.bold(title)}\n${body}`);
 
   if (isVerbose) {
-    const summary = withCode(sanitize(paragraph(explanation)));
+    const summary = withCode(sanitize(paragraph(explanation)), header.sentence);
     add(sanitizeLine(`${check ?? rule}: ${scenario}, seed ${seed}`), wrap(summary, width, 0));
   }
   if (waiting.length > 0) add('State of each member and client:', waitingTable(waiting, width));

@@ -93,11 +93,12 @@ export function causeLines({
 }: Pick<FailureReport, 'sentence' | 'diagnosis'>): string[] {
   const { headline = sentence ?? NO_REASON, details = [], calls = [] } = diagnosis ?? {};
   // The message of a user's rule keeps its backticks.
-  const first = headline === sentence ? sanitizeBlock(headline) : withCode(sanitizeBlock(headline));
+  const first =
+    headline === sentence ? sanitizeBlock(headline) : withCode(sanitizeBlock(headline), sentence);
   return [
     `${pc.red(pc.bold('FAIL'))} ${first}`,
     ...calls.map(indented),
-    ...details.map((detail) => `  ${withCode(sanitizeBlock(detail))}`),
+    ...details.map((detail) => `  ${withCode(sanitizeBlock(detail), sentence)}`),
   ];
 }
 

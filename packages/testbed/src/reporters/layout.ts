@@ -25,7 +25,7 @@ const WIDE =
 
 /**
  * Wraps each line between words. Its continuations are indented by `hang` more than itself. A
- * command of seedraft at the end of a line still works when it is copied.
+ * command still works when it is copied.
  */
 export function wrap(text: string, width = terminalWidth(), hang = 2): string {
   return text
@@ -44,21 +44,37 @@ function wrapLine(line: string, width: number, hang: number): string[] {
   if (line.startsWith(NO_WRAP)) return [line.slice(NO_WRAP.length)];
   if (widthOf(line) <= width) return [line];
   const indent = ' '.repeat(Math.min(line.search(/\S|$/) + hang, width / 2));
-  const at = line.search(new RegExp(`(?<=^ *|: +)${escapeRegExp(commandLine())} `));
+  const at = line.search(new RegExp(`(?<=(?:^|[:?](?:${COLOUR})* )(?: |${COLOUR})*)${program()} `));
   if (at < 0) return wrapWords(line, width, indent);
 
   const [before, command] = [line.slice(0, at), line.slice(at)];
-  if (before.trim() === '') return wrapCommand(command, width, before);
+  if (stripVTControlCharacters(before).trim() === '') return wrapCommand(command, width, before);
   return [...wrapWords(before.trimEnd(), width, indent), ...wrapCommand(command, width, indent)];
 }
 
 const escapeRegExp = (text: string): string => text.replaceAll(/[^\w ]/g, '\\$&');
 
+const COLOUR = `${String.fromCharCode(27)}\\[[0-9;]*m`;
+
+/** A word of a shell, which may have quoted blanks. */
+const SHELL_WORD = /(?:'[^']*'|"[^"]*"|\\.|[^ ])+/g;
+
+/** The pattern for the first words of a command that runs or installs something. */
+const program = (): string =>
+  `(?:${escapeRegExp(commandLine())}|npx seedraft|(?:npm|pnpm|yarn|bun) (?:install|add|rebuild|run))`;
+
+/** The pattern for a command within a sentence. It ends at its backtick, or else with its clause. */
+const inlineCommand = (): string =>
+  `\\(?(?:\`[\\w./-]+ [^\`]+\`[^ ]*|(?:${COLOUR})*${program()}(?:(?<![.,;)]) ${SHELL_WORD.source})+)`;
+
+/** A command stays whole, however long it is. The terminal then folds it without a line break. */
 function wrapWords(text: string, width: number, indent: string): string[] {
   const lines: string[] = [];
   let line = '';
-  for (const [, gap = '', word = ''] of text.matchAll(/( *)([^ ]+)/g)) {
-    for (const [at, piece] of piecesOf(word, width - indent.length).entries()) {
+  const words = new RegExp(`( *)(?:(${inlineCommand()})|([^ ]+))`, 'g');
+  for (const [, gap = '', command, word = ''] of text.matchAll(words)) {
+    const pieces = command === undefined ? piecesOf(word, width - indent.length) : [command];
+    for (const [at, piece] of pieces.entries()) {
       const longer = line + (at === 0 ? gap : '') + piece;
       const isFull = line !== '' && widthOf(longer) > width;
       if (isFull) lines.push(line);
@@ -79,14 +95,12 @@ function piecesOf(word: string, width: number): string[] {
     .flatMap((piece) => (widthOf(piece) <= width ? [piece] : (piece.match(CHARACTERS) ?? [])));
 }
 
-const CHARACTERS = new RegExp(`(?:${String.fromCharCode(27)}\\[[0-9;]*m|.):*`, 'gsu');
-
-/** A word of a shell, which may have quoted blanks. */
-const SHELL_WORD = /(?:'[^']*'|"[^"]*"|\\.|[^ ])+/g;
+const CHARACTERS = new RegExp(`(?:${COLOUR}|.):*`, 'gsu');
 
 /** Continues a command with backslashes. A word that is too long stays whole. */
 function wrapCommand(command: string, width: number, indent: string): string[] {
-  if (widthOf(indent + command) <= width) return [indent + command];
+  // cmd.exe and PowerShell have no continuation in common.
+  if (widthOf(indent + command) <= width || process.platform === 'win32') return [indent + command];
   const lines: string[] = [];
   for (const word of command.match(SHELL_WORD) ?? []) {
     const last = lines.at(-1);
@@ -99,14 +113,18 @@ function wrapCommand(command: string, width: number, indent: string): string[] {
 
 /**
  * Removes the backticks around code, and colours it. They stay if the text would otherwise become a
- * command for a CI runner (escape.ts).
+ * command for a CI runner (escape.ts). Those of the user stay too: in a quoted value, or in the
+ * failure's own `message`.
  */
-export function withCode(text: string): string {
-  if (/(^|\s)::|##\[/.test(text.replaceAll(CODE, '$1'))) return text;
-  return text.replaceAll(CODE, (_, code: string) => pc.cyan(code));
+export function withCode(text: string, message: string | null = null): string {
+  const replaced = (style: (code: string) => string): string =>
+    text.replaceAll(QUOTED_OR_CODE, (whole, code?: string) =>
+      code === undefined || message?.includes(whole) ? whole : style(code),
+    );
+  return /(^|\s)::|##\[/.test(replaced(String)) ? text : replaced(pc.cyan);
 }
 
-const CODE = /`([^`]+)`/g;
+const QUOTED_OR_CODE = /"(?:[^"\\]|\\.)*"|`([^`]+)`/g;
 
 /** Formats a count as `12,345`. */
 export const number = (count: number): string => Math.round(count).toLocaleString('en');

@@ -342,7 +342,7 @@ function firstLine(request: Request): string {
 }
 
 const machineHint = ({ words }: Request): string =>
-  `tip: ${commandLine('fuzz', 'machine', ...words)} tests your machine faster than swarm`;
+  `tip: this tests your machine faster than swarm: ${commandLine('fuzz', 'machine', ...words)}`;
 
 /** Tells of a run while the campaign goes on, with the command that repeats it. */
 function runLine(
