@@ -10,6 +10,7 @@ export type { KeyCoding } from './disk/level-format.ts';
 export { type LevelFiles, SimulatedLevel } from './disk/leveldb.ts';
 export { Engine, LimitReached } from './engine/engine.ts';
 export type { HandlerFault } from './engine/fault.ts';
+export { HeldFinding, RunFindings, seeking, soughtBy } from './engine/findings.ts';
 export { Injector } from './engine/injector.ts';
 export type { Link } from './engine/link.ts';
 export { linkWaitText } from './engine/link-wait.ts';
@@ -17,6 +18,7 @@ export { NO_SUCCESS, type OperationOutcomes, OutcomeSums } from './engine/outcom
 export { Process } from './engine/process.ts';
 export { type HandlerCount, type MissedFault, rangeOf } from './engine/result.ts';
 export {
+  errorText,
   expected,
   inconclusive,
   locationOf,

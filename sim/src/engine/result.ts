@@ -5,7 +5,7 @@ import type { FaultPlan } from '../plan/plan.ts';
 import type { PlannedCall, SearchDepth } from '../plan/search.ts';
 import type { Checkpoint } from '../time/choices.ts';
 import type { LogConflict } from '../violations/conflict.ts';
-import type { FindingIdentity } from '../violations/identity.ts';
+import type { FindingIdentity, Sought } from '../violations/identity.ts';
 import type { ImpossibleHistory } from '../violations/impossible.ts';
 import type { MachineFinding } from '../violations/machine.ts';
 import type { ViolationSubject } from '../violations/text.ts';
@@ -29,6 +29,8 @@ export interface Debugging {
 export interface PlayOptions {
   /** @internal */
   readonly debugging?: Debugging;
+  /** @internal The default is that of the user's system. */
+  readonly sought?: Sought | undefined;
   /** Observers that are called before the rules, and so also see the step that breaks one. */
   readonly earlyObservers?: (world: WorldView) => readonly Observer[];
   /** @deprecated Use `earlyObservers`. */
@@ -77,10 +79,7 @@ export interface RunResult {
   readonly finding?: MachineFinding;
   /** Identifies the violation. A passing run has it too if its scenario expected a violation. */
   readonly identity?: FindingIdentity;
-  /**
-   * Set by a search that tests a state machine without a cluster: the bugs that it found but did
-   * not stop at, because the config lists them as `known`.
-   */
+  /** The findings that the run has met besides `identity`, and that the config lists as `known`. */
   readonly known?: readonly FindingIdentity[];
   /** Describes the violation. */
   readonly sentence: string | null;

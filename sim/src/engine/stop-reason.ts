@@ -5,6 +5,7 @@
 
 import { isError } from 'seedraft/codec';
 import type { Plan } from '../plan/plan.ts';
+import { shown } from '../values/show.ts';
 import { LogsDiffer } from '../violations/conflict.ts';
 import { NotLinearizable } from '../violations/impossible.ts';
 import { BrokenMachine, identityOfFinding, MachineViolation } from '../violations/machine.ts';
@@ -98,11 +99,22 @@ export class UserMistake extends Error {
   }
 }
 
+/** A chain of causes may be a cycle. */
+const MAX_CAUSES = 4;
+
+/** Formats an error as `Error: no price, caused by RangeError: no such currency`. */
+export function errorText(thrown: unknown, causes = MAX_CAUSES): string {
+  if (!isError(thrown)) return shown(thrown);
+  const { name, message, cause } = thrown;
+  const isLast = cause === undefined || causes === 0;
+  return `${name}: ${message}${isLast ? '' : `, caused by ${errorText(cause, causes - 1)}`}`;
+}
+
 /** Formats an error as `TypeError: no such job (at machine.ts:12:3)`. */
 export function describeThrown(thrown: unknown): string {
   if (!isError(thrown)) return String(thrown);
   const location = locationOf(thrown);
-  return `${thrown.name}: ${thrown.message}${location === null ? '' : ` (at ${location})`}`;
+  return `${errorText(thrown)}${location === null ? '' : ` (at ${location})`}`;
 }
 
 /** The name of a file may have spaces, and that of a folder may be `trap`. */

@@ -63,6 +63,10 @@ export interface System {
   heal(): Phase<RunOutcome>;
   /** Checks the results that clients received. */
   checkHistory(): RunOutcome;
+  /** Checks a run that has ended early against the model only. Open calls have unknown outcomes. */
+  checkHistorySoFar?(): void;
+  /** For each of the user's checks that needs a complete run and has no other count: whether it ran. */
+  finalChecks?(): Readonly<Record<string, boolean>>;
   /** Converts an error thrown by an event or a check to an outcome. */
   outcomeOfError(thrown: unknown): RunOutcome;
   /** The definition of a broken rule, if it is the user's own. */

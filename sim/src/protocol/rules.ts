@@ -5,6 +5,7 @@
  */
 
 import { isError } from 'seedraft/codec';
+import { HeldFinding } from '../engine/findings.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { askRule } from '../engine/user-rule.ts';
 import type { HostUses } from '../machine/host-uses.ts';
@@ -36,6 +37,7 @@ interface ActiveRule {
 export class ProtocolRules {
   readonly #rules: readonly ActiveRule[];
   readonly #view: ProtocolView;
+  readonly #held = new HeldFinding();
 
   constructor({ rules = [] }: Protocol, world: RulesWorld, only: readonly string[] | undefined) {
     this.#rules = rules
@@ -66,10 +68,16 @@ export class ProtocolRules {
     for (const active of this.#rules) {
       const { name, watcher, title } = active;
       if (watcher.check === undefined) continue;
-      const answer = askRule(title, () => watcher.check?.(this.#view, event));
-      if (answer !== undefined && typeof answer !== 'boolean') assertNoComplaint(name, answer);
-      if (answer !== false) active.checks += 1;
+      try {
+        const answer = askRule(title, () => watcher.check?.(this.#view, event));
+        if (answer !== undefined && typeof answer !== 'boolean') assertNoComplaint(name, answer);
+        if (answer !== false) active.checks += 1;
+      } catch (thrown) {
+        this.#held.hold(thrown);
+        active.checks += 1;
+      }
     }
+    this.#held.release();
   }
 
   end(uses: HostUses): void {
@@ -77,8 +85,11 @@ export class ProtocolRules {
       const { name, watcher } = active;
       if (watcher.end === undefined) continue;
       active.checks += 1;
-      assertHolds(name, `the rule ${name}`, uses, () => watcher.end?.(this.#view));
+      this.#held.attempt(() =>
+        assertHolds(name, `the rule ${name}`, uses, () => watcher.end?.(this.#view)),
+      );
     }
+    this.#held.release();
   }
 
   finish(): void {

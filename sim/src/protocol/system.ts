@@ -54,6 +54,7 @@ export class ProtocolSystem implements System {
   readonly #classes: ReadonlySet<string>;
   #checkedOperations = 0;
   #recovered = 0;
+  #isComplete = false;
 
   constructor(
     plan: Plan,
@@ -180,11 +181,21 @@ export class ProtocolSystem implements System {
   }
 
   checkHistory(): RunOutcome {
-    const { model, history } = this.#protocol;
+    const { history } = this.#protocol;
+    this.#isComplete = true;
     const seen = this.clients.history();
     assertHolds('history', 'history', this.world.uses, () => history?.(seen));
     const { invoked, acknowledged } = this.clients.counts;
     if (invoked > 0 && acknowledged === 0 && !this.player) return inconclusive(NO_SUCCESS);
+    return this.checkHistorySoFar(seen);
+  }
+
+  finalChecks(): Record<string, boolean> {
+    return this.#protocol.history ? { history: this.#isComplete } : {};
+  }
+
+  checkHistorySoFar(seen = this.clients.history()): RunOutcome {
+    const { model } = this.#protocol;
     if (model === undefined) return PASS;
     this.#checkedOperations = seen.length;
     const { served } = this.world;

@@ -19,6 +19,7 @@ import type { Plan } from '../plan/plan.ts';
 import { Rulebook } from '../properties/rulebook.ts';
 import { identityOf } from '../violations/identity.ts';
 import { BrokenMachine } from '../violations/machine.ts';
+import { upToLastAnswer } from '../workloads/history.ts';
 import type { Subject } from '../workloads/kv.ts';
 import { subjectOf } from '../workloads/subject.ts';
 import { ApplicationEnd } from './application-end.ts';
@@ -186,6 +187,14 @@ export class RaftSystem implements System {
     this.#checked = history.length;
     const verdict = check(history, this.world.plan.blackBox);
     return verdict.outcome === 'inconclusive' ? inconclusive(verdict.reason) : PASS;
+  }
+
+  checkHistorySoFar(): void {
+    this.#subject.check?.(upToLastAnswer(this.clients.history()), false);
+  }
+
+  finalChecks(): Record<string, boolean> {
+    return this.#user?.settled ? { settled: 'settled' in this.#live } : {};
   }
 
   outcomeOfError(thrown: unknown): RunOutcome {

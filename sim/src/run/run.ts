@@ -7,6 +7,7 @@
  * history is `inconclusive`, and a failure of the simulator itself is an `error`.
  */
 
+import { RunFindings, soughtBy } from '../engine/findings.ts';
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import { expected, mistake, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
@@ -59,10 +60,12 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
         return result;
       });
     }
-    case 'without cluster':
+    case 'without cluster': {
+      const findings = findingsOf(plan, options);
       return withHandlerLogs(options.debugging?.onLog, () =>
-        chosen.runner.run(plan, options.record),
+        findings.listedIn(findings.during(() => chosen.runner.run(plan, options.record))),
       );
+    }
     case 'search by steps': {
       const removeTraps = setRunTraps(own !== undefined);
       try {
@@ -77,10 +80,15 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
       }
     }
     case 'programs':
-      return chosen.programs.play(plan, playOptions);
+      return chosen.programs.play(plan, { sought: soughtBy(own), ...playOptions });
     case 'refused':
       return { ...mistake(chosen.reason), ...NO_COUNTS };
   }
+}
+
+/** A plan that expects a violation ends at its first finding, known or not. */
+export function findingsOf(plan: Plan, { own, sought = soughtBy(own) }: RunOptions): RunFindings {
+  return new RunFindings(plan.expect === 'pass' ? sought : {});
 }
 
 function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
@@ -156,6 +164,7 @@ export class Run {
   readonly #plan: Plan;
   readonly #options: RunOptions;
   readonly #create: () => System;
+  readonly #findings: RunFindings;
   /**
    * The system under test. Null before the first step, or if the plan does not fit the user's
    * system.
@@ -173,6 +182,7 @@ export class Run {
     this.#plan = plan;
     this.#options = options;
     this.#create = create;
+    this.#findings = findingsOf(plan, options);
   }
 
   /** @internal The current event and time, for a log line. */
@@ -199,8 +209,21 @@ export class Run {
    * reach the host's time and randomness.
    */
   step(): RunResult | null {
-    const outcome = this.#attempt(() => this.#step());
-    return outcome === null ? null : this.#conclude(outcome);
+    const outcome = this.#findings.during(() => this.#attempt(() => this.#step()));
+    return outcome && this.#findings.listedIn(this.#conclude(this.#withHistorySoFar(outcome)));
+  }
+
+  /** A wrong answer shows only in the history, so a known finding after it would hide it. */
+  #withHistorySoFar(ended: RunOutcome): RunOutcome {
+    const [{ identity, rule }, findings] = [ended, this.#findings];
+    if (identity === undefined || rule === 'LIN' || !findings.goesOnAfter(identity)) return ended;
+    const checked = this.#attempt(() => {
+      this.#system?.checkHistorySoFar?.();
+      return PASS;
+    });
+    if (checked.identity === undefined) return ended;
+    findings.goesOnAfter(checked.identity);
+    return findings.prefers(checked.identity, identity) ? checked : ended;
   }
 
   #attempt<T extends RunOutcome | null>(action: () => T): T | RunOutcome {
@@ -254,6 +277,15 @@ export class Run {
     const choices = world.choices.words();
     const definition = system.definitionOf?.(outcome.rule);
     const counts = system.counts();
+    // Only with known findings can a campaign pass without one complete run.
+    const final = Object.entries(
+      (soughtBy(this.#options.own)?.known && system.finalChecks?.()) ?? {},
+    ).map(([name, hasRun]) => ({
+      kind: 'rule' as const,
+      name,
+      accepted: Number(hasRun),
+      rejected: 0,
+    }));
     const faults = { ...counts.faults };
     for (const name of knobClassesOf(this.#plan)) {
       if (system.supports(name)) faults[name] = (faults[name] ?? 0) + 1;
@@ -267,6 +299,7 @@ export class Run {
       simulatedMicros: world.now,
       operations: { ...clients.counts },
       ...counts,
+      ...(final.length > 0 && { handlers: [...(counts.handlers ?? []), ...final] }),
       faults,
       notes: Object.fromEntries(world.notes),
       checkpoints: world.choices.checkpoints,

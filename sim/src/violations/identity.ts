@@ -28,6 +28,13 @@ export interface KnownFinding extends Partial<FindingIdentity> {
   readonly reason: string;
 }
 
+/** Decides which finding a run reports if it has several. */
+export interface Sought {
+  readonly known?: readonly KnownFinding[] | undefined;
+  /** The finding of a run folder or a regression test. */
+  readonly wanted?: FindingIdentity | undefined;
+}
+
 export const IDENTITY_FIELDS = [
   'rule',
   'invariant',

@@ -62,6 +62,18 @@ export function historyOf(
 }
 
 /**
+ * Leaves out what the log places after the last answered operation. No answer depends on it, and a
+ * finding may have ended the run in the middle of its entry.
+ */
+export function upToLastAnswer(history: readonly Operation[]): Operation[] {
+  const indexOf = ({ witness }: Operation): number => witness?.index ?? 0;
+  const last = history
+    .filter(({ returned }) => returned < Infinity)
+    .reduce((most, one) => Math.max(most, indexOf(one)), 0);
+  return history.filter((one) => indexOf(one) <= last);
+}
+
+/**
  * Whether `batch` means a batch of the key-value store. A user's operation of that name has its own
  * meaning.
  */

@@ -6,6 +6,7 @@ import { hash64 } from 'seedraft/codec';
 import { type OperationCounts, Violation } from 'seedraft/sim';
 import {
   askRule,
+  HeldFinding,
   largestDrift,
   type OperationOutcomes,
   OutcomeSums,
@@ -262,11 +263,15 @@ export class RuleSet {
 
   /** Checks the rules in order, and throws a Violation for the first that is broken. */
   assertAll(seen: Seen): void {
+    const held = new HeldFinding();
     for (const [name, rule] of Object.entries(this.#rules)) {
       this.counts[name]! += 1;
-      const message = checkRule(name, rule, seen);
-      if (message !== null) throw new Violation(name, message);
+      held.attempt(() => {
+        const message = checkRule(name, rule, seen);
+        if (message !== null) throw new Violation(name, message);
+      });
     }
+    held.release();
   }
 
   /**

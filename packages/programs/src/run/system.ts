@@ -427,9 +427,12 @@ export class ProgramsSystem implements System {
     if (this.#isBroken) return inconclusive(NO_SUCCESS);
     if (this.#config.client === undefined && hasRules(this.#config) && this.seen.isEmpty)
       return inconclusive(NOTHING_SEEN);
+    return this.checkHistorySoFar();
+  }
 
+  checkHistorySoFar(): RunOutcome {
     const { model } = this.#config;
-    if (model === undefined) return PASS;
+    if (model === undefined || this.races !== null) return PASS;
     const history = this.seen.history();
     this.#checkedOperations = history.length;
     return this.#unlessLimited(checkAgainstModel(model, history));

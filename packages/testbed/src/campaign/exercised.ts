@@ -1,6 +1,6 @@
 /** Reads from one run the counts that untested.ts adds up. */
-import type { Plan, RunResult, Scenario } from 'seedraft/sim';
-import { writtenFaultsOf } from '#simulator';
+import type { KnownFinding, Plan, RunResult, Scenario } from 'seedraft/sim';
+import { knownEntryOf, writtenFaultsOf } from '#simulator';
 import {
   type Exercised,
   type FaultCount,
@@ -10,16 +10,34 @@ import {
 } from './untested.ts';
 
 /** Counts the handlers and faults that one run has exercised. */
-export function exercisedBy(scenario: Scenario, plan: Plan, result: RunResult): Exercised {
+export function exercisedBy(
+  scenario: Scenario,
+  plan: Plan,
+  result: RunResult,
+  known?: readonly KnownFinding[],
+): Exercised {
   const { handlers, search, missedFaults = [] } = result;
   const written = writtenFaultsOf(scenario, plan);
-  const endedEarly = result.verdict !== 'pass' || plan.expect !== 'pass';
+  const isKnown = knownEntryOf(known, result.identity) !== undefined;
+  const endedEarly = (result.verdict !== 'pass' && !isKnown) || plan.expect !== 'pass';
   const writtenFaults = written.flatMap(({ id, fault, at }): FaultCount[] => {
     const reason = missedFaults.find((one) => one.id === id)?.reason;
-    if (endedEarly && (reason === 'not due' || reason === 'waiting')) return [];
+    const isAhead = reason === 'not due' || reason === 'waiting';
+    if (endedEarly && isAhead) return [];
     const missed = Number(reason !== undefined);
     const notDue = Number(reason === 'not due');
-    return [{ scenario: plan.scenario, id, fault, at, struck: 1 - missed, missed, notDue }];
+    return [
+      {
+        scenario: plan.scenario,
+        id,
+        fault,
+        at,
+        struck: 1 - missed,
+        missed,
+        notDue,
+        ...(isKnown && isAhead && { isAfterKnown: true }),
+      },
+    ];
   });
   // A run that expects a violation ends with it, and is not meant to reach every handler.
   const hasHandlers = handlers !== undefined && plan.expect === 'pass';

@@ -98,9 +98,13 @@ export class UnitRunner {
       const isFound = searched !== null && searched.verdict !== 'pass';
       const plan = isFound ? search! : withCalls(this.#planOf(unit, seed), first ?? {});
       const ran = isFound ? searched : yield plan;
-      const own = { ...unitResultOf(unit, plan, ran), ...exercisedBy(scenario, plan, ran) };
+      const own = {
+        ...unitResultOf(unit, plan, ran),
+        ...exercisedBy(scenario, plan, ran, this.#work.known),
+      };
       const both = isFound ? own : withSearch(own, searched);
-      const result = withKnown(both, searched ?? ran, this.#work.known);
+      const known = [searched, ran].flatMap((one) => one?.known ?? []);
+      const result = withKnown(both, { known }, this.#work.known);
       return this.#meter === null ? result : { ...result, coverage: this.#meter.take(result) };
     } catch (error) {
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);

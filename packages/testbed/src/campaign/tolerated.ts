@@ -18,11 +18,11 @@ export interface Tolerated {
 /** Gives a run the verdict `known` if it hit known findings and nothing else is wrong with it. */
 export function withKnown<Unit extends Pick<UnitResult, 'verdict' | 'rule' | 'identity'>>(
   unit: Unit,
-  searched: Pick<RunResult, 'known'> | null,
+  passed: Pick<RunResult, 'known'> | null,
   known: readonly KnownFinding[] | undefined,
 ): Unit & Pick<UnitResult, 'known'> {
   const isKnown = isFinding(unit) && knownEntryOf(known, unit.identity) !== undefined;
-  const met = [...(searched?.known ?? []), ...(isKnown ? [unit.identity!] : [])];
+  const met = [...(passed?.known ?? []), ...(isKnown ? [unit.identity!] : [])];
   if (met.length === 0) return unit;
   const distinct = [...new Map(met.map((one) => [identityText(one), one])).values()];
   const verdict = isKnown || unit.verdict === 'pass' ? 'known' : unit.verdict;

@@ -15,6 +15,8 @@ export interface FaultCount extends Pick<MissedFault, 'id' | 'fault' | 'at'> {
   readonly missed: number;
   /** Of the missed ones: the runs that ended before its time. */
   readonly notDue: number;
+  /** A known finding has ended some run before the fault could strike. */
+  readonly isAfterKnown?: true;
 }
 
 export interface Exercised {
@@ -54,7 +56,8 @@ export class ExercisedSums {
     if (search !== undefined) this.#search = this.#search ? deeper(this.#search, search) : search;
     for (const one of writtenFaults) {
       const key = `${one.scenario} ${one.id} ${one.fault} ${one.at}`;
-      this.#faults.set(key, sumOf(one, this.#faults.get(key), ['struck', 'missed', 'notDue']));
+      const other = this.#faults.get(key);
+      this.#faults.set(key, sumOf({ ...other, ...one }, other, ['struck', 'missed', 'notDue']));
     }
     for (const one of handlers) {
       const key = `${one.kind} ${one.name}`;
@@ -125,7 +128,7 @@ function untestedFault(count: FaultCount, namesScenario: boolean): Untested {
   const where = namesScenario ? ` in ${scenario}` : '';
   const why =
     notDue === missed ? 'the workload ended before' : 'it had no target, or its moment never came';
-  const sentence = `the fault ${fault} at ${formatDuration(at)}${where} never struck: ${why}`;
+  const sentence = `the fault ${fault} at ${formatDuration(at)}${where} never struck: ${count.isAfterKnown ? 'a known finding ended the run before' : why}`;
   return { kind: 'fault', name: fault, sentence };
 }
 

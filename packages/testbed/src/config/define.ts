@@ -7,6 +7,7 @@ import type { Model } from 'seedraft/check';
 import type { ProgramsConfig } from 'seedraft/programs';
 import type { StateMachine } from 'seedraft/replica';
 import {
+  type FindingIdentity,
   type KnownFinding,
   type PlanOptions,
   type Protocol,
@@ -21,7 +22,7 @@ import {
   validateProtocol,
 } from 'seedraft/sim';
 import { isMachineDefinition } from '#machine';
-import { rosterOf, sizesOf } from '#simulator';
+import { rosterOf, seeking, sizesOf } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
 import { definedSystem } from '../machine/system.ts';
@@ -124,9 +125,26 @@ export function machineSystemOf(
   return hasDefinition(config) ? definedSystem(config) : config;
 }
 
-/** Returns the system under test, or undefined for the built-in key-value store. */
-export function systemOf(config: Config | null | undefined): RunOptions['own'] {
+const withKnown = new WeakMap<Config, RunOptions['own']>();
+
+/**
+ * Returns the system under test, or undefined for the built-in key-value store. Of several findings
+ * in one run it reports the `wanted` one, or else one that is not known.
+ */
+export function systemOf(
+  config: Config | null | undefined,
+  wanted?: FindingIdentity,
+): RunOptions['own'] {
   if (config === null || config === undefined) return undefined;
+  const [own, { known }] = [plainSystemOf(config), config];
+  if (wanted !== undefined) return seeking(own, { known, wanted });
+  // Programs run in a thread that reads the config itself.
+  if (known === undefined || 'programs' in config) return own;
+  if (!withKnown.has(config)) withKnown.set(config, seeking(own, { known }));
+  return withKnown.get(config);
+}
+
+function plainSystemOf(config: Config): NonNullable<RunOptions['own']> {
   if ('programs' in config) {
     if (config.system !== undefined) return config.system;
     throw new UsageError(

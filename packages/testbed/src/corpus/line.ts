@@ -109,6 +109,7 @@ const exercised = {
       z.strictObject({
         ...each(['scenario', 'fault'] as const, z.string()),
         ...each(['id', 'at', 'struck', 'missed', 'notDue'] as const, count),
+        isAfterKnown: z.literal(true).exactOptional(),
       }),
     )
     .exactOptional(),

@@ -18,6 +18,7 @@ import {
   outcomeOfError,
   PASS,
   type PlannedCall,
+  RunFindings,
   type RunOutcome,
   searchBudget,
   shown,
@@ -91,7 +92,8 @@ export class RunsWithoutCluster implements WithoutCluster {
 
   searchFor(plan: Plan, wanted: FindingIdentity): readonly PlannedCall[] | undefined {
     const isOther = (one: FindingIdentity): boolean => !isSameFinding(wanted, one);
-    return withoutAmbient(() => this.#search(plan, {}, isOther, BUDGET_FOR_ONE), true).result.calls;
+    const search = (): Played => this.#search(plan, {}, isOther, BUDGET_FOR_ONE);
+    return new RunFindings({ wanted }).during(() => withoutAmbient(search, true)).result.calls;
   }
 
   #play(plan: Plan, asked: Asked): Played {

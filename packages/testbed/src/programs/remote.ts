@@ -62,8 +62,11 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   }
 
   /** Runs a plan. Observers receive its faults in order, but only after the run has ended. */
-  play(plan: Plan, { record, stopAt, observers, onProgress, debugging }: PlayOptions): RunResult {
-    const options = { ...(record && { record }), ...(stopAt !== undefined && { stopAt }) };
+  play(
+    plan: Plan,
+    { record, stopAt, observers, onProgress, debugging, sought }: PlayOptions,
+  ): RunResult {
+    const options = { sought, ...(record && { record }), ...(stopAt !== undefined && { stopAt }) };
     const wantsProgress = onProgress !== undefined;
     const trace: string[] = [];
     const answer = this.#run({ plan, options, isRecorded: false, wantsProgress }, (progress) => {
@@ -106,8 +109,8 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
     await this.#started?.close();
   }
 
-  record(plan: Plan): Recorded {
-    const options = { record: { choices: true, history: true } };
+  record(plan: Plan, { sought }: PlayOptions = {}): Recorded {
+    const options = { sought, record: { choices: true, history: true } };
     const { result, recording } = this.#run({ plan, options, isRecorded: true });
     return { result, recording: recording! };
   }

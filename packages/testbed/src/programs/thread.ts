@@ -131,7 +131,8 @@ async function execute(request: RunRequest): Promise<RunAnswer> {
   const earlyObservers = () => recorder?.observers() ?? [];
   const observers = () => [{ onFault }];
 
-  const run = new Run(plan, { ...options, earlyObservers, observers }, () => system);
+  const sought = options.sought ?? { known: loaded.config.known };
+  const run = new Run(plan, { ...options, sought, earlyObservers, observers }, () => system);
   let toldAt = performance.now();
   const ran = await drive(world, () => {
     countStep();

@@ -17,7 +17,7 @@ export function notify(signal: Int32Array): void {
 export interface RunRequest {
   readonly plan: Plan;
   /** The options that can be sent to another thread. */
-  readonly options: Pick<PlayOptions, 'record' | 'stopAt'>;
+  readonly options: Pick<PlayOptions, 'record' | 'stopAt' | 'sought'>;
   readonly isRecorded: boolean;
   readonly wantsProgress?: boolean;
   /** Take the place of real servers. */

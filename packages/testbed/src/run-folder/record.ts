@@ -6,7 +6,7 @@
  * files do not match it, is incomplete, and is refused.
  */
 import { createHash } from 'node:crypto';
-import type { RunResult } from 'seedraft/sim';
+import type { FindingIdentity, RunResult } from 'seedraft/sim';
 import type { BuildIdentity } from '#support/build-identity';
 
 export const RUN_FOLDER_FORMAT = 1;
@@ -41,6 +41,8 @@ export interface RunRecord extends Pick<RunResult, 'verdict' | 'rule' | 'hash' |
   readonly configFile?: string;
   /** The version of Node that ran the programs. Absent if the run does not depend on it. */
   readonly node?: string;
+  /** Which of the run's findings was saved. Folders of 0.7.0 and earlier lack it. */
+  readonly finding?: FindingIdentity;
   readonly sentence: string | null;
   readonly simulatedMicros: number;
   /** SHA-256 of each other file, by name. */

@@ -144,6 +144,7 @@ function writeParts(folder: string, { source, plan, result, bundle }: KeptRun): 
     ...(plan.workload.kind === 'programs' && { node: process.version }),
     verdict: result.verdict,
     rule: result.rule,
+    ...(result.identity && { finding: result.identity }),
     sentence: result.sentence ?? result.reason,
     hash: result.hash,
     events: result.events,

@@ -26,8 +26,8 @@ const MAX_HEAP_MEGABYTES = 768;
  * with the worker's error, unless it ran out of memory.
  */
 export async function shrinkInWorker(options: ShrinkInWorkerOptions): Promise<Smallest> {
-  const { raw, plan, runs, config, signal } = options;
-  const work: ShrinkWork = { plan, runs, config, failure: failureOf(raw)! };
+  const { raw, plan, runs, config, wanted, signal } = options;
+  const work: ShrinkWork = { plan, runs, config, wanted, failure: failureOf(raw)! };
   const first = { plan: startOf(plan), planEvents: raw.events, runs: 1, finished: false };
   const { best: shrunk, hasSampled } = await improved(first, work, options);
   if (hasSampled || signal.aborted || shrunk.plan.calls !== undefined) return shrunk;

@@ -22,7 +22,14 @@ import {
   startOf,
   type UserSystem,
 } from 'seedraft/sim';
-import { shrinkProtocol, withEveryCheck, withFound, withoutClusterFor } from '#simulator';
+import {
+  RunFindings,
+  shrinkProtocol,
+  soughtBy,
+  withEveryCheck,
+  withFound,
+  withoutClusterFor,
+} from '#simulator';
 import { runWithStory } from '../reporters/recent-events.ts';
 import { type Artifacts, artifactsOf, type Origin } from './artifacts.ts';
 import {
@@ -111,7 +118,7 @@ export function findSmallest(
   const { own } = options;
   const runner = withoutClusterFor(plan, own);
   if (runner !== undefined) {
-    const { calls, finished } = runner.shrink(plan);
+    const { calls, finished } = new RunFindings(soughtBy(own)).during(() => runner.shrink(plan));
     return { plan: { ...plan, calls }, planEvents: 1 + calls.length, runs: 1, finished };
   }
   const user = plan.workload.kind === 'own' ? (own as UserSystem) : undefined;

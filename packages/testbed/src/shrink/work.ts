@@ -7,6 +7,8 @@ export interface ShrinkWork {
   /** The plan of a run that broke a rule. */
   readonly plan: Plan;
   readonly failure: Failure;
+  /** The finding to look for among those of each run, if another one comes before it. */
+  readonly wanted?: Failure['identity'];
   /** The result of shrinking. If it is set, the thread only samples seeds for the test. */
   readonly shrunk?: Pick<Smallest, 'plan' | 'timed'>;
   /** Maximum number of runs. */

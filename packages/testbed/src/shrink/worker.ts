@@ -10,12 +10,12 @@ import { runBundle } from '../config/load.ts';
 import { findSmallest, samplesFor } from './shrink-run.ts';
 import type { ShrinkMessage, ShrinkWork } from './work.ts';
 
-const { plan, failure, runs, config, shrunk } = workerData as ShrinkWork;
+const { plan, failure, runs, config, shrunk, wanted } = workerData as ShrinkWork;
 const post = (message: ShrinkMessage): void => parentPort?.postMessage(message);
 
 const pristine = globalState();
 const options = {
-  own: systemOf(config === null ? null : await runBundle(config)),
+  own: systemOf(config === null ? null : await runBundle(config), wanted),
   budget: { runs },
   onProgress: (progress: ShrinkProgress) => post({ progress, smallest: { runs: progress.runs } }),
 };
@@ -34,7 +34,7 @@ async function sampleAfresh(smallest: NonNullable<typeof shrunk>): Promise<void>
   if (config === null || plan.workload.kind === 'programs') sampleSeeds(smallest, options.own);
   else if (!loadsOtherModules(config)) {
     const fresh = await runBundle(config, 'seeds').catch(() => null);
-    if (fresh !== null) sampleSeeds(smallest, systemOf(fresh));
+    if (fresh !== null) sampleSeeds(smallest, systemOf(fresh, wanted));
   }
 }
 

@@ -57,7 +57,7 @@ export function assertFixed(kept: {
   const results: RunResult[] = [];
   const drawn = new Set<string>();
   for (const one of runs) {
-    for (const { execute } of seedRuns(one, config)) {
+    for (const { execute } of seedRuns(one, finding, config)) {
       const { result, details } = execute();
       const isOther = isFinding(result) && knownEntryOf(tolerated, result.identity) !== undefined;
       if (result.verdict !== 'pass' && result.verdict !== 'inconclusive' && !isOther) {
@@ -74,7 +74,7 @@ export function assertFixed(kept: {
   assertStillDrawn(runs, drawn);
   if (runs.length > 0) assertEnoughPassed(results, finding);
   for (const further of [original, searched(config, finding)])
-    for (const { execute } of further ? seedRuns(further, config) : []) {
+    for (const { execute } of further ? seedRuns(further, finding, config) : []) {
       const { result, details } = execute();
       const isSame = isFinding(result) && isSameFinding(finding, result.identity);
       if (isSame || result.verdict === 'mistake' || result.verdict === 'error')
@@ -83,9 +83,14 @@ export function assertFixed(kept: {
   for (const note of new Set(results.flatMap(notesOf))) console.warn(`note: ${sanitizeLine(note)}`);
 }
 
-function seedRuns({ scenario, seed, seeds = 0 }: KeptRuns, config?: Config): readonly SeedRun[] {
+function seedRuns(
+  { scenario, seed, seeds = 0 }: KeptRuns,
+  finding: FindingIdentity,
+  config?: Config,
+): readonly SeedRun[] {
   const all = [seed ?? [], Array.from({ length: seeds }, (_, at) => String(at + 1))].flat();
-  return scenarioRuns({ ...scenario, seeds: all }, { ...(config && { config }) }, true)[0]!.seeds;
+  return scenarioRuns({ ...scenario, seeds: all }, { ...(config && { config }) }, finding)[0]!
+    .seeds;
 }
 
 /** With tables: searches for the finding, and returns the calls that reproduce it, if any. */

@@ -35,7 +35,7 @@ async function tryFile(file: string, wanted: Wanted): Promise<ConfigFile | null>
   const { systemOf } = await import('../config/define.ts');
   const { findConfig } = await import('../config/load.ts');
   const { config, bundle, words } = await findConfig(file);
-  const { hash, verdict, rule } = run(wanted.plan, { own: systemOf(config) });
+  const { hash, verdict, rule } = run(wanted.plan, { own: systemOf(config, wanted.identity) });
   if (hash !== wanted.hash || verdict !== wanted.verdict || rule !== wanted.rule) return null;
   return { bundle: { file: bundle!.file, text: bundle!.text, hash: bundle!.hash }, words };
 }

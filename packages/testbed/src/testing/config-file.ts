@@ -17,6 +17,7 @@ export interface ConfigFile {
 export interface Wanted extends Pick<RunResult, 'hash' | 'verdict' | 'rule'> {
   readonly testFiles: readonly string[];
   readonly plan: Plan;
+  readonly identity: RunResult['identity'];
 }
 
 const MAX_FRAMES = 50;
@@ -61,9 +62,9 @@ export function findConfigFile(
 function search(
   testFiles: readonly string[],
   plan: Plan,
-  { hash, verdict, rule }: RunResult,
+  { hash, verdict, rule, identity }: RunResult,
 ): ConfigFile | null {
-  const wanted: Wanted = { testFiles, plan, hash, verdict, rule };
+  const wanted: Wanted = { testFiles, plan, hash, verdict, rule, identity };
   const child = fileURLToPath(new URL('./config-file-child.js', import.meta.url));
   const { status, output } = spawnSync(process.execPath, [child], {
     input: JSON.stringify(wanted),

@@ -6,7 +6,7 @@
 import * as fc from 'fast-check';
 import { checkLinearizability, explain, type Operation } from 'seedraft/check';
 import type { UserDraw, UserSystem } from 'seedraft/sim';
-import { knownEntryOf, MachineFailure, withHandlerLogs } from '#simulator';
+import { knownEntryOf, MachineFailure, RunFindings, withHandlerLogs } from '#simulator';
 import { configOf, type MachineConfig, machineSystemOf } from '../config/define.ts';
 import { withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
@@ -77,10 +77,11 @@ export function runCommands(
 ): Operation[] {
   const user = machineSystemOf(config);
   const limit = { subject: configOf(config), lookAfter: LOOK_AFTER };
+  const { known } = limit.subject;
   const ended = withTestLimit(limit, () =>
     withHandlerLogs(
       (line) => console.log(line),
-      () => play(user, commands, limit.subject.known),
+      () => new RunFindings({ known }).during(() => play(user, commands, known)),
     ),
   );
   if ('problem' in ended) throw new SimulationFailure(ended.problem);
@@ -103,18 +104,20 @@ function play(
   });
   const onOperation = (f: string, input: unknown): void =>
     void transcript.push(user.view?.call(f, input) ?? `${f}(${fc.stringify(input)})`);
-  let history: Operation[];
+  const history: Operation[] = [];
+  let isComplete = true;
   try {
     if (user.withoutCluster instanceof RunsWithoutCluster)
       return playDrawnSteps(user.withoutCluster, steps, onOperation);
-    history = runAlone(user, steps, {
+    runAlone(user, steps, {
+      history,
       onOperation,
       onRestore: () => transcript.push('snapshot and restore'),
     });
   } catch (thrown) {
     if (!(thrown instanceof MachineFailure)) throw thrown;
-    if (knownEntryOf(known, thrown.identity())) return [];
-    throw new SimulationFailure(thrown.sentence);
+    if (!knownEntryOf(known, thrown.identity())) throw new SimulationFailure(thrown.sentence);
+    isComplete = false;
   }
 
   const verdict = checkLinearizability(history, user.model);
@@ -124,7 +127,7 @@ function play(
   )
     return [];
   if (verdict.verdict !== 'ok') throw new SimulationFailure(explain(verdict, user.model));
-  return history;
+  return isComplete ? history : [];
 }
 
 const UNITS = 0x1_0000;

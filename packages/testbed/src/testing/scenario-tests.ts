@@ -4,6 +4,9 @@
  */
 
 import {
+  type FindingIdentity,
+  planOptionsOf,
+  type RunOptions,
   type RunResult,
   run,
   type Scenario,
@@ -16,7 +19,7 @@ import { UsageError } from '#support/exit-codes';
 import { exercisedBy } from '../campaign/exercised.ts';
 import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
-import { isFailure, isFinding } from '../campaign/unit.ts';
+import { isFailure, isFinding, type UnitResult } from '../campaign/unit.ts';
 import {
   type Exercised,
   ExercisedSums,
@@ -24,7 +27,7 @@ import {
   untestedSteps,
   withSearch,
 } from '../campaign/untested.ts';
-import { type Config, configOf, planOptions, systemOf } from '../config/define.ts';
+import { type Config, configOf, systemOf } from '../config/define.ts';
 import { warningsOf } from '../config/load.ts';
 import { type Limited, withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition } from '../machine/config.ts';
@@ -128,10 +131,11 @@ const DEFAULT_SEEDS = 10;
 /** Without a `timeout`: after how many ms to check for a hanging handler. */
 export const LOOK_AFTER = 30_000;
 
+/** With the `wanted` finding of a regression test, nothing is printed about untested parts. */
 export function scenarioRuns(
   scenario: string | ScenarioInput,
   { seeds, root = '', config: tested, failOnUntested, out = 'runs', timeout }: ScenarioRunOptions,
-  isSilent = false,
+  wanted?: FindingIdentity,
 ): readonly ScenarioRuns[] {
   const config = configOf(tested);
   return sourcesOf(scenario, config).map((source) => {
@@ -147,7 +151,8 @@ export function scenarioRuns(
       Array.from({ length: seedsIn(range) }, (_, at) => seedText(root, range.first + at));
     const runs = [...new Set(chosen)].map((seed): SeedRun => {
       const execute: SeedRun['execute'] = (again) => {
-        const ended = limited(config, timeout, () => runSeed(parsed, seed, config));
+        const own = systemOf(config, wanted);
+        const ended = limited(config, timeout, () => runSeed(parsed, seed, own));
         if ('problem' in ended) {
           const lines = [sanitizeLine(`${file}, seed ${seed}: ${ended.problem}`)];
           throw new SimulationFailure([...lines, ...evidence.ofEndless(again)].join('\n'));
@@ -155,7 +160,10 @@ export function scenarioRuns(
         const { plan, story, searched } = ended.value;
         // Drop the recorded events, or the test runner would print them all with the error.
         const { choices: _, history: __, ...result } = ended.value.result;
-        const { verdict, races } = result;
+        const { races } = result;
+        const isKnown =
+          isFinding(result) && knownEntryOf(config?.known, result.identity) !== undefined;
+        const verdict = isKnown ? 'known' : result.verdict;
         const known = [searched, result].flatMap((one) =>
           one ? knownNotes(config?.known, one) : [],
         );
@@ -163,20 +171,23 @@ export function scenarioRuns(
         results.set(
           seed,
           withSearch(
-            { verdict, warnings, ...(races && { races }), ...exercisedBy(parsed, plan, result) },
+            {
+              verdict,
+              warnings,
+              ...(races && { races }),
+              ...exercisedBy(parsed, plan, result, config?.known),
+            },
             searched,
           ),
         );
-        if (results.size === runs.length && !isSilent)
+        if (results.size === runs.length && wanted === undefined)
           warnOf(file, [...results.values()], !failOnUntested);
 
         const details = (): FailureDetails => {
-          const diagnosis = recordFailure(plan, result, systemOf(config))?.header.diagnosis;
+          const diagnosis = recordFailure(plan, result, own)?.header.diagnosis;
           const lines = evidence.keep(ended.value, again);
           return { scenario: file, seed: plan.seed, diagnosis, story, lines };
         };
-        const isKnown =
-          isFinding(result) && knownEntryOf(config?.known, result.identity) !== undefined;
         return { result, details, known: isKnown ? known.at(-1)! : null };
       };
       return { seed, execute };
@@ -208,8 +219,8 @@ interface Ran extends FailedRun {
   readonly searched: RunResult | null;
 }
 
-function runSeed(scenario: Scenario, seed: string, config: Config | undefined): Ran {
-  const [own, options] = [systemOf(config), planOptions(config)];
+function runSeed(scenario: Scenario, seed: string, own: RunOptions['own']): Ran {
+  const options = planOptionsOf(own);
   const debugging = options.own ? { onLog: (line: string) => console.log(line) } : {};
   const search = searchPlan(scenario, seed, options);
   const searched = search && run(search, { own });
@@ -228,7 +239,7 @@ function runSeed(scenario: Scenario, seed: string, config: Config | undefined): 
 
 type SeedResult = Exercised &
   Pick<RunResult, 'races'> &
-  Required<Pick<RunResult, 'verdict' | 'warnings'>>;
+  Required<Pick<UnitResult, 'verdict' | 'warnings'>>;
 
 /** A seed that failed has a failing test of its own, and ended before it got to everything. */
 function untestedIn(results: readonly SeedResult[]): string[] {

@@ -8,7 +8,7 @@ import {
   type Result,
   resultOf,
 } from '#machine';
-import { MachineFailure, withoutAmbient } from '#simulator';
+import { MachineFailure, RunFindings, withoutAmbient } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { configOf, hasDefinition } from '../config/define.ts';
 import type { AnyCaller, AnyDefinition, DefinitionConfig } from '../machine/config.ts';
@@ -199,7 +199,8 @@ function createRunner(tested: AnyDefinition | DefinitionConfig, startsEarlier: b
 
 function checked<T>(runner: Runner, action: () => T): T {
   try {
-    return withoutAmbient(action, true);
+    const { known } = runner.session.application.config;
+    return new RunFindings({ known }).during(() => withoutAmbient(action, true));
   } catch (thrown) {
     if (!(thrown instanceof MachineFailure)) throw thrown;
     const cause = runner.last.transactions.at(-1)?.outcome.failure?.thrown;

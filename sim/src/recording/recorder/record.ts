@@ -3,8 +3,9 @@
  * step that breaks a rule is recorded. It changes nothing: the run keeps its hash.
  */
 
+import { soughtBy } from '../../engine/findings.ts';
 import type { SimulatedPrograms } from '../../engine/programs.ts';
-import type { RunResult } from '../../engine/result.ts';
+import type { PlayOptions, RunResult } from '../../engine/result.ts';
 import { withHandlerLogs } from '../../machine/handler-logs.ts';
 import { type UserSystem, withoutClusterFor } from '../../machine/system.ts';
 import type { Observer } from '../../plan/observer.ts';
@@ -12,7 +13,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { ProtocolWorld } from '../../protocol/world.ts';
 import type { World } from '../../raft/world.ts';
 import { withFound } from '../../run/found.ts';
-import { type RunOptions, run } from '../../run/run.ts';
+import { findingsOf, type RunOptions, run } from '../../run/run.ts';
 import { ScheduleWorld } from '../../steps/world.ts';
 import { decodeChoices } from '../../time/choices.ts';
 import { showableJson } from '../../values/show.ts';
@@ -41,7 +42,7 @@ export interface Recorded {
 
 /** Programs that can also record a run. */
 export interface RecordingPrograms extends SimulatedPrograms {
-  record(plan: Plan): Recorded;
+  record(plan: Plan, options?: PlayOptions): Recorded;
 }
 
 type AnyWorld = World | ScheduleWorld | ProtocolWorld;
@@ -62,14 +63,18 @@ function recorded(
 ): Recorded {
   const { own } = options;
   const withoutCluster = withoutClusterFor(given, own);
-  if (withoutCluster !== undefined) return withoutCluster.record(given, options.record) as Recorded;
+  if (withoutCluster !== undefined)
+    return findingsOf(given, options).during(() =>
+      withoutCluster.record(given, options.record),
+    ) as Recorded;
   const { observers: _observers, debugging: _debugging, ...plain } = options;
   // How closely a protocol's states are followed depends on the distance to the end.
   const first = given.workload.kind === 'protocol' ? run(given, { ...plain, record: {} }) : null;
   const plan = first === null ? given : withFound(given, first);
   const recorder = new RunRecorder(plan, new ProtocolLog(first?.events ?? 0));
   if (plan.workload.kind === 'programs' && own !== undefined && 'record' in own) {
-    return asJson(diagnosed((own as RecordingPrograms).record(plan), plan, options, recorder));
+    const ran = (own as RecordingPrograms).record(plan, { sought: soughtBy(own) });
+    return asJson(diagnosed(ran, plan, options, recorder));
   }
 
   const { trace: _, ...asked } = options.record ?? {};

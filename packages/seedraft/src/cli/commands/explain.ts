@@ -67,7 +67,7 @@ async function explainRun(name: string, flags: ExplainFlags): Promise<number> {
   // A scenario that documents a known-bad configuration is explained like any other failure.
   const { result, recording } = record(
     { ...plan, expect: 'pass' },
-    { record: { history: true }, own: systemOf(activeConfig.config) },
+    { record: { history: true }, own: systemOf(activeConfig.config, one.finding) },
   );
   compareWithRecorded(one, result);
 

@@ -62,7 +62,7 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const { config, bundle, words } = activeConfig;
   const kept = readRunFolder(path, bundle);
 
-  const own = systemOf(config);
+  const own = systemOf(config, kept.record.finding);
   const breakAt = breakpointOf(flags.breakAt, kept);
   if (breakAt !== undefined) awaitDebugger();
   const { result, story } = followRun(kept.plan, own, flags, breakAt);

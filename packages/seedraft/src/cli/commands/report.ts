@@ -72,7 +72,10 @@ function folderRuns(name: string, { bundle, config, words }: ActiveConfig): Repo
   for (const [folder, runName] of folders) {
     const { plan, record, otherBuild } = readRecordedRun(folder, bundle, 'report');
     const replay = commandLine('replay', shownPath(folder), ...words);
-    const { run, result } = recordRun({ name: runName, plan, replay }, systemOf(config));
+    const { run, result } = recordRun(
+      { name: runName, plan, replay },
+      systemOf(config, record.finding),
+    );
     if (otherBuild !== null) {
       compareWithRecorded({ recordedElsewhere: { plan, record, otherBuild } }, result);
     } else if (result.hash !== record.hash) {

@@ -1,8 +1,15 @@
 /** `seedraft shrink`: reduces a failed run to the smallest one that has the same finding. */
 
 import path from 'node:path';
-import { failureOf, type Plan, type RunResult, run, type ShrinkProgress } from 'seedraft/sim';
-import { withFound } from '#simulator';
+import {
+  type FindingIdentity,
+  failureOf,
+  type Plan,
+  type RunResult,
+  run,
+  type ShrinkProgress,
+} from 'seedraft/sim';
+import { isSameFinding, withFound } from '#simulator';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';
@@ -101,13 +108,17 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
   activeConfig.bundle?.attachments?.prepareServers();
 
   const record = { choices: true, history: true };
-  const result = run(plan, { record, own: systemOf(activeConfig.config) });
+  const first = run(plan, { record, own: systemOf(activeConfig.config) });
+  // Unless another finding hides it already, the shrunk scenario is to show this one by itself.
+  const isHidden = one.finding && first.identity && !isSameFinding(one.finding, first.identity);
+  const wanted = isHidden ? one.finding : undefined;
+  const result = wanted ? run(plan, { record, own: systemOf(activeConfig.config, wanted) }) : first;
   compareWithRecorded(one, result);
   if (failureOf(result) === null) return refuseUnbroken(name, one, result, 'shrunk');
 
   const folder =
     one.folder ?? writeRunFolder(flags.out, { ...one, result, bundle: activeConfig.bundle });
-  const raw = { plan: withFound(plan, result), result, folder, activeConfig };
+  const raw = { plan: withFound(plan, result), result, folder, activeConfig, wanted };
   const report = await shrinkAndSave(raw, budget, flags.quiet === true);
   if (flags.json) outObject(shrunkJson(report));
   else out(shrunkText(report, { isVerbose: flags.verbose === true, isTold: false }));
@@ -154,11 +165,12 @@ interface RawRun {
   readonly result: RunResult;
   readonly folder: string;
   readonly activeConfig: ActiveConfig;
+  readonly wanted?: FindingIdentity | undefined;
 }
 
 /** Shrinks with a progress line. On Ctrl-C or timeout it saves the best result so far. */
 async function shrinkAndSave(raw: RawRun, budget: Budget, quiet: boolean): Promise<ShrunkReport> {
-  const { plan, result, folder, activeConfig } = raw;
+  const { plan, result, folder, activeConfig, wanted } = raw;
   const { bundle, config } = activeConfig;
   const began = performance.now();
   const status = statusLine(quiet);
@@ -168,13 +180,14 @@ async function shrinkAndSave(raw: RawRun, budget: Budget, quiet: boolean): Promi
       plan,
       raw: result,
       config: bundle,
+      wanted,
       signal,
       onProgress: (progress) => status.update(() => progressText(progress)),
     }).finally(status.stop);
 
     const imported = bundle && { config: importPath(path.join(folder, SHRUNK), bundle.file) };
     const origin = { scenario: plan.scenario, seed: plan.seed, ...imported };
-    const shrunk = shrunkRunOf(smallest, result, { own: systemOf(config), origin });
+    const shrunk = shrunkRunOf(smallest, result, { own: systemOf(config, wanted), origin });
     const interrupted = signal.aborted && !shrunk.finished;
     return { shrunk, seconds: (performance.now() - began) / 1000, interrupted };
   });
@@ -186,16 +199,17 @@ type Saved = Pick<ShrunkReport, 'folder' | 'replay' | 'picture' | 'note' | 'diag
 /** Saves the shrunk run and its page. A write error becomes a note beside the result. */
 function saveShrunk(shrunk: ShrunkRun, raw: RawRun): Saved {
   const { bundle, words, config } = raw.activeConfig;
+  const own = systemOf(config, raw.wanted);
   try {
     const folder = shownPath(writeShrunkFolder(raw.folder, shrunk, bundle));
-    const recording = recordFailure(shrunk.plan, shrunk.result, systemOf(config));
+    const recording = recordFailure(shrunk.plan, shrunk.result, own);
     const replay = commandLine('replay', folder, ...words);
     const rawReplay = commandLine('replay', shownPath(raw.folder), ...words);
     const runs = [
       { name: 'shrunk', plan: shrunk.plan, replay, recording },
       { name: 'raw', plan: raw.plan, replay: rawReplay },
     ] as const;
-    const picture = drawFailure(raw.folder, runs, shrunk.rawEvents, systemOf(config), words);
+    const picture = drawFailure(raw.folder, runs, shrunk.rawEvents, own, words);
     return { folder, replay, picture, note: null, diagnosis: recording?.header.diagnosis };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { type Plan, type RunResult, run } from 'seedraft/sim';
+import { type FindingIdentity, type Plan, type RunResult, run } from 'seedraft/sim';
 import { sanitizeBlock } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
 import { type ActiveConfig, findConfig, systemOf } from '#testbed/exports/config';
@@ -36,6 +36,8 @@ export interface SelectedRun {
   readonly source: string;
   /** The run folder, or null if a scenario was given. */
   readonly folder: string | null;
+  /** The finding that the folder was saved for. */
+  readonly finding?: FindingIdentity | undefined;
   /** Set if another build recorded the folder. */
   readonly recordedElsewhere: RecordedRun | null;
 }
@@ -57,13 +59,20 @@ export async function selectRun(
     if (otherBuild !== null) {
       note(`${name} was recorded by ${otherBuild}: its plan runs with the code of this build.`);
     } else if (lacksConfig(recorded)) {
-      const { hash, rule } = run(plan, { own: systemOf(activeConfig.config) });
+      const { hash, rule } = run(plan, { own: systemOf(activeConfig.config, record.finding) });
       if (hash !== record.hash || rule !== record.rule)
         throw configNeeded(name, command, activeConfig.bundle?.file);
     } else if (record.config && record.config !== activeConfig.bundle?.hash) {
       note(`${name} was recorded with other code: its plan runs with the current protocol.`);
     }
-    return { activeConfig, plan, source: record.source, folder: name, recordedElsewhere };
+    return {
+      activeConfig,
+      plan,
+      source: record.source,
+      folder: name,
+      finding: record.finding,
+      recordedElsewhere,
+    };
   }
 
   if (seed === undefined || seed === '') {

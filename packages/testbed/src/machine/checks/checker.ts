@@ -1,7 +1,7 @@
 /** Calls the checks of a run. It tracks which handler is running, to attribute exceptions to it. */
 import { isError } from 'seedraft/codec';
 import { type Operation, Rejection, SnapshotError, type Spec, UnstorableError } from '#machine';
-import { locationOf, MachineFailure } from '#simulator';
+import { HeldFinding, locationOf, MachineFailure } from '#simulator';
 import { type MachineStep, restored, stepText } from '../step.ts';
 import { MACHINE_CHECKS } from './checks.ts';
 import type { HookArguments, Hooks, Thrown } from './hooks.ts';
@@ -30,16 +30,51 @@ export class Checker {
   /** The current step, or null while a machine is being created. */
   #step: MachineStep | null = null;
   #timerRuns = 0;
+  readonly #held = new HeldFinding();
+  #isTogether = false;
+  /** A finding was held when the state of the current step was last checked. */
+  #isBroken = false;
 
   constructor(kind: CheckedKind) {
     this.#kind = kind;
   }
 
   call<Hook extends keyof HookArguments>(hook: Hook, given: HookArguments[Hook]): void {
+    // Module state explains any mismatch that follows it.
+    if (hook === 'onMismatch' && this.#held.finding?.check === 'MACHINE.module-state') return;
     for (const check of MACHINE_CHECKS) {
       const finding = (check as Hooks)[hook]?.(given, this.#kind);
-      if (finding) throw new MachineFailure(this.index, check.id, finding);
+      if (!finding) continue;
+      const failure = new MachineFailure(this.index, check.id, finding);
+      // The checks of these two hooks are rival explanations of one failure.
+      if (hook === 'onThrow') throw failure;
+      this.#held.hold(failure);
+      if (hook === 'onMismatch') break;
     }
+    if (!this.#isTogether) this.#held.release();
+  }
+
+  /**
+   * Runs the checks of one step. A known finding is thrown only after the others, and after
+   * `postponed`, which makes the checks that would have waited for a later step.
+   */
+  together(checks: () => void, postponed?: () => void): void {
+    const isNested = this.#isTogether;
+    this.#isTogether = true;
+    try {
+      this.#held.attempt(checks);
+      if (postponed !== undefined && this.#held.finding !== null) this.#held.attempt(postponed);
+    } finally {
+      this.#isTogether = isNested;
+    }
+    if (!isNested) this.#held.release();
+  }
+
+  /** Checks each of the user's invariants or rules, also after one with a known finding. */
+  each(names: Iterable<string>, check: (name: string) => void): void {
+    this.together(() => {
+      for (const name of names) this.#held.attempt(() => check(name));
+    });
   }
 
   /** Declares which step runs next. Null stands for `state()`. */
@@ -48,6 +83,7 @@ export class Checker {
     this.timer = timer;
     this.#timerRuns = 0;
     this.watch.failedTimer = null;
+    this.#isBroken = false;
   }
 
   /** Runs user code, and attributes any exception to the step given to `begin`. */
@@ -86,6 +122,7 @@ export class Checker {
     const checkState = (state: object): void => this.checkState(spec, state, access);
     const commands = Array.from(spec.commands, ([name, command]) => {
       const run: Operation['run'] = (state, input, context) => {
+        if (this.#isBroken) this.#held.release();
         const returned = command.run(state, input, context);
         if (!(returned instanceof Rejection)) checkState(state);
         return returned;
@@ -94,6 +131,8 @@ export class Checker {
     });
     const timers = Array.from(spec.timers, ([name, timer]) => {
       const run: typeof timer.run = (state, context) => {
+        // A later handler must not be blamed for an invariant that is broken already.
+        if (this.#isBroken) this.#held.release();
         this.timer = name;
         timer.run(state, context);
         this.#timerRuns += 1;
@@ -109,21 +148,24 @@ export class Checker {
    */
   checkState({ invariants }: Spec, state: object, access: 'copy' | 'in place'): void {
     let given = access === 'copy' ? null : state;
-    this.call('onState', {
-      operation: this.#running,
-      state: () => state,
-      invariants: [...invariants.keys()],
-      evaluate: (name) => {
-        given ??= restored(state);
-        try {
-          return this.watch.anywhere(`the invariant "${name}"`, () =>
-            invariants.get(name)!(given!),
-          );
-        } catch (thrown) {
-          this.blame(`the invariant "${name}" after ${this.#running()}`, thrown);
-        }
-      },
-    });
+    this.each(invariants.keys(), (name) =>
+      this.call('onState', {
+        operation: this.#running,
+        state: () => state,
+        invariant: name,
+        evaluate: () => {
+          given ??= restored(state);
+          try {
+            return this.watch.anywhere(`the invariant "${name}"`, () =>
+              invariants.get(name)!(given!),
+            );
+          } catch (thrown) {
+            this.blame(`the invariant "${name}" after ${this.#running()}`, thrown);
+          }
+        },
+      }),
+    );
+    this.#isBroken = this.#held.finding !== null;
   }
 
   readonly #running = (): string => stepText(this.#step, this.timer);

@@ -1,11 +1,12 @@
 /**
  * The checks for a machine made by `defineMachine`. Each implements hooks from hooks.ts, and words
- * its own finding. Checks run in the order of this list, and the first finding ends the run.
+ * its own finding. Checks run in the order of this list, and the first finding that is not known
+ * is reported.
  */
-import { isError } from 'seedraft/codec';
 import {
   AmbientAccess,
   type Difference,
+  errorText,
   exceptionOf,
   firstDifferingPart,
   HOSTS,
@@ -27,39 +28,35 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   {
     id: 'MACHINE.invariant',
     onState(given) {
-      for (const invariant of given.invariants) {
-        const returned = given.evaluate(invariant);
-        if (returned) continue;
-        const operation = given.operation();
-        const problem = `${operation} broke the invariant "${invariant}".`;
-        const advice = `An invariant must return true or false, and this one returned ${shown(returned)}.`;
-        const state = shown(given.state());
-        const finding = { problem, operation, invariant, state };
-        if (returned !== false) return { ...finding, advice };
-        const read = given.readLast?.(invariant);
-        if (!read) return finding;
-        return { ...finding, advice: `The invariant read last: ${read.text}.`, rows: read.rows };
-      }
-      return null;
+      const { invariant } = given;
+      const returned = given.evaluate();
+      if (returned) return null;
+      const operation = given.operation();
+      const problem = `${operation} broke the invariant "${invariant}".`;
+      const advice = `An invariant must return true or false, and this one returned ${shown(returned)}.`;
+      const state = shown(given.state());
+      const finding = { problem, operation, invariant, state };
+      if (returned !== false) return { ...finding, advice };
+      const read = given.readLast?.();
+      if (!read) return finding;
+      return { ...finding, advice: `The invariant read last: ${read.text}.`, rows: read.rows };
     },
   },
   {
     id: 'MACHINE.rule',
     onStep(step) {
-      for (const rule of step.rules) {
-        const returned = step.evaluate(rule);
-        if (returned) continue;
-        const [operation, answer] = [step.operation(), step.answer()];
-        const finding = { problem: `${operation} broke the rule "${rule}".`, operation, rule };
-        if (returned !== false) {
-          const advice = `A rule must return true or false for every step, and this one returned ${shown(returned)}.`;
-          return { ...finding, advice };
-        }
-        return answer === null || answer === 'undefined'
-          ? finding
-          : { ...finding, advice: `Its answer: ${answer}.` };
+      const { rule } = step;
+      const returned = step.evaluate();
+      if (returned) return null;
+      const [operation, answer] = [step.operation(), step.answer()];
+      const finding = { problem: `${operation} broke the rule "${rule}".`, operation, rule };
+      if (returned !== false) {
+        const advice = `A rule must return true or false for every step, and this one returned ${shown(returned)}.`;
+        return { ...finding, advice };
       }
-      return null;
+      return answer === null || answer === 'undefined'
+        ? finding
+        : { ...finding, advice: `Its answer: ${answer}.` };
     },
   },
   {
@@ -392,7 +389,7 @@ function differs(
 
 function blamedForThrow(given: Thrown): MachineFinding {
   const { thrown } = given;
-  const what = isError(thrown) ? `${thrown.name}: ${thrown.message}` : shown(thrown);
+  const what = errorText(thrown);
   return { ...blamed(given, `threw ${what}${placeText(given)}`), exception: exceptionOf(thrown) };
 }
 

@@ -74,24 +74,24 @@ export interface ReferenceStep extends Repeatable {
 export interface State {
   operation(): string;
   state(): object;
-  /** The names of the user's invariants. */
-  readonly invariants: readonly string[];
-  /** Returns what an invariant returns for this state. */
-  evaluate(invariant: string): unknown;
+  /** The name of one of the user's invariants. */
+  readonly invariant: string;
+  /** Returns what the invariant returns for this state. */
+  evaluate(): unknown;
   /**
    * With tables: the rows that a failed invariant read last, or null if the state is clear enough.
    */
-  readLast?(invariant: string): { readonly text: string; readonly rows: readonly Path[] } | null;
+  readLast?(): { readonly text: string; readonly rows: readonly Path[] } | null;
 }
 
 export interface RuledStep {
   operation(): string;
   /** Returns the step's result or rejection as text, or null for a timer. */
   answer(): string | null;
-  /** The names of the user's rules. */
-  readonly rules: readonly string[];
-  /** Returns what a rule returns for this step. */
-  evaluate(rule: string): unknown;
+  /** The name of one of the user's rules. */
+  readonly rule: string;
+  /** Returns what the rule returns for this step. */
+  evaluate(): unknown;
 }
 
 export interface Taken {

@@ -99,7 +99,19 @@ export class Reference {
   }
 
   /** Checks a step of a member, which `take` carries out. */
-  check(step: MachineStep, { machine, digest, isEarlier }: Before, take: () => Outcome): Outcome {
+  check(step: MachineStep, before: Before, take: () => Outcome): Outcome {
+    let outcome!: Outcome;
+    this.#checker.together(() => {
+      outcome = this.#compare(step, before, take);
+    });
+    return outcome;
+  }
+
+  #compare(
+    step: MachineStep,
+    { machine, digest, isEarlier }: Before,
+    take: () => Outcome,
+  ): Outcome {
     const checker = this.#checker;
     checker.index = step.index;
     const from = machine.digest();

@@ -26,6 +26,8 @@ export type SoloStep = { readonly time: number; readonly draw: UserDraw } | 'res
 interface Options {
   /** Begins with the earlier version of the machine, if the config names one. */
   readonly startsEarlier?: boolean;
+  /** Gets each operation as it ends, for a caller that needs them after a failure too. */
+  readonly history?: Operation[];
   /** Called before the machine runs. */
   onOperation?(f: string, input: unknown): void;
   onRestore?(): void;
@@ -49,7 +51,7 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
   const create = (): StateMachine => (isUpgraded ? current : (checked?.before ?? current))();
 
   const clients = new Map<number, UserClient>();
-  const history: Operation[] = [];
+  const { history = [] } = options;
   let machine = create();
   for (const step of steps) {
     if (typeof step === 'string') {

@@ -294,6 +294,13 @@ export class Runner {
   }
 
   #follow(task: Task, outcome: Outcome, seed: Seed, isBehind: boolean): void {
+    this.session.parts.checker.together(
+      () => this.#apply(task, outcome, seed, isBehind),
+      () => this.checkInvariants(),
+    );
+  }
+
+  #apply(task: Task, outcome: Outcome, seed: Seed, isBehind: boolean): void {
     const { version, rows, last } = this;
     const [judge, { kind }] = [this.#judge, task];
     const isOwn = !isBuiltIn(task);

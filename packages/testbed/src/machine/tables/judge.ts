@@ -264,17 +264,19 @@ export class Judge {
     // Until the version switch, the rows do not have the shape that the current invariants expect.
     if (writer.spec.version !== current.spec.version) return;
 
-    this.#checker.call('onState', {
-      operation,
-      state: () => this.stateOf(rows),
-      invariants: checkedOf(current),
-      readLast: (name) => readLast(current, name, rows, date, this.stateOf(rows)),
-      evaluate: (name) => {
-        const view = rowsFor(name);
-        const subject = (): string => `the invariant "${name}" after ${operation()}`;
-        return view === null || this.#returnedBy(evaluate(current, name, view), subject);
-      },
-    });
+    this.#checker.each(checkedOf(current), (name) =>
+      this.#checker.call('onState', {
+        operation,
+        state: () => this.stateOf(rows),
+        invariant: name,
+        readLast: () => readLast(current, name, rows, date, this.stateOf(rows)),
+        evaluate: () => {
+          const view = rowsFor(name);
+          const subject = (): string => `the invariant "${name}" after ${operation()}`;
+          return view === null || this.#returnedBy(evaluate(current, name, view), subject);
+        },
+      }),
+    );
   }
 
   /** Rules apply only to the current version, and only to steps in which a handler has run. */
@@ -283,16 +285,19 @@ export class Judge {
     if (rules.size === 0 || version.isEarlier || !hasRunHandler(version, step)) return;
     const { task, outcome } = step;
     const operation = (): string => taskText(task);
-    this.#checker.call('onStep', {
-      operation,
-      answer: () => (task.kind === 'timer' ? null : showReturned(decodeAnswer(answerOf(outcome)))),
-      rules: [...rules.keys()],
-      evaluate: (name) =>
-        this.#returnedBy(
-          evaluateRule(version, name, rules.get(name)!, step),
-          () => `the rule "${name}" for ${operation()}`,
-        ),
-    });
+    this.#checker.each(rules.keys(), (name) =>
+      this.#checker.call('onStep', {
+        operation,
+        answer: () =>
+          task.kind === 'timer' ? null : showReturned(decodeAnswer(answerOf(outcome))),
+        rule: name,
+        evaluate: () =>
+          this.#returnedBy(
+            evaluateRule(version, name, rules.get(name)!, step),
+            () => `the rule "${name}" for ${operation()}`,
+          ),
+      }),
+    );
   }
 
   #returnedBy({ failure, returned }: Outcome, subject: () => string): unknown {

@@ -153,7 +153,7 @@ export class TableReference {
     const written = new Map<string, Uint8Array | null>();
     let operation = (): string => named('state()', version);
     let timerRuns = 0;
-    for (const { ran, kept } of steps) {
+    const take = ({ ran, kept }: Evaluated['steps'][number]): void => {
       const { task } = ran;
       this.#repeat(version, ran, this.#rows.position);
       if (kept.failure !== null) judge.checkFailure(version, task, kept.failure, operation);
@@ -167,7 +167,7 @@ export class TableReference {
       const before = this.#rows.at();
       this.#rows.write(kept.writes);
       for (const [name, value] of kept.writes) written.set(name, value);
-      if (isBuiltIn(task)) continue;
+      if (isBuiltIn(task)) return;
 
       const after = this.#rows.at();
       if (kept.writes.length > 0) {
@@ -179,7 +179,10 @@ export class TableReference {
         guided.follow(task, kept);
       }
       judge.checkStep(version, { task, outcome: kept, seed: ran.seed, before, after });
-    }
+    };
+    const checkWritten = (): void =>
+      judge.checkRows(version, this.#rows.at(), date, operation, [...written.keys()]);
+    for (const step of steps) this.#checker.together(() => take(step), checkWritten);
     const rows = this.#rows.at();
     if (timerRuns > CHECKED_TIMER_RUNS) judge.checkState(version, rows, date, operation);
     assertChange(index, change as unknown[], written);
@@ -204,14 +207,16 @@ export class TableReference {
     const { position, date, rows } = this.headAt(index);
     // The task is rebuilt with a fixed time, since the member may have applied more entries by now.
     const again = callTask(version.spec, 'query', task.call ?? task.subject, { time: date });
-    this.#repeat(version, { ...ran, task: again }, position);
-    if (outcome.failure !== null) this.judge.checkFailure(version, task, outcome.failure);
-    this.judge.checkStep(version, {
-      task: again,
-      outcome,
-      seed: ran.seed,
-      before: rows,
-      after: rows,
+    this.#checker.together(() => {
+      this.#repeat(version, { ...ran, task: again }, position);
+      if (outcome.failure !== null) this.judge.checkFailure(version, task, outcome.failure);
+      this.judge.checkStep(version, {
+        task: again,
+        outcome,
+        seed: ran.seed,
+        before: rows,
+        after: rows,
+      });
     });
     this.#parts.progress.answered(
       { kind: 'query', request: task.subject as Request, index, time: date },

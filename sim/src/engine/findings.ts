@@ -1,0 +1,115 @@
+/**
+ * Chooses among the findings of one run. A run ends in the step of its first finding. If that one
+ * is known, or another is wanted, the step's remaining checks still run, so that it hides no other.
+ */
+import { isRecord } from 'seedraft/codec';
+import {
+  type FindingIdentity,
+  identityText,
+  isSameFinding,
+  knownEntryOf,
+  type Sought,
+} from '../violations/identity.ts';
+import { MachineFailure } from '../violations/machine.ts';
+import { Violation } from '../violations/violation.ts';
+import { UserMistake } from './stop-reason.ts';
+
+/** A symbol survives copies of a system, and is not taken for an option of a protocol. */
+const SOUGHT = Symbol('sought');
+
+/** Returns a view of a user's system, all of whose runs choose their finding by `sought`. */
+export function seeking<Own extends object>(own: Own, sought: Sought): Own {
+  if (isRecord(own)) return { ...own, [SOUGHT]: sought };
+  // A copy of a class instance would lack its methods and private fields.
+  return new Proxy(own, {
+    get(_, key) {
+      const value: unknown = key === SOUGHT ? sought : Reflect.get(own, key);
+      return typeof value === 'function' && !Object.hasOwn(own, key) ? value.bind(own) : value;
+    },
+  });
+}
+
+export const soughtBy = (own: object | undefined): Sought | undefined =>
+  (own as { [SOUGHT]?: Sought } | undefined)?.[SOUGHT];
+
+export class RunFindings {
+  readonly #sought: Sought;
+  readonly #known = new Map<string, FindingIdentity>();
+
+  constructor(sought: Sought = {}) {
+    this.#sought = sought;
+  }
+
+  /** Applies this choice to the checks that run within `action`. */
+  during<T>(action: () => T): T {
+    const outer = active;
+    active = this;
+    try {
+      return action();
+    } finally {
+      active = outer;
+    }
+  }
+
+  /** Notes a finding, and returns whether further checks are to run. */
+  goesOnAfter(identity: FindingIdentity): boolean {
+    const { known, wanted } = this.#sought;
+    if (knownEntryOf(known, identity) === undefined)
+      return wanted !== undefined && !isSameFinding(wanted, identity);
+    this.#known.set(identityText(identity), identity);
+    return true;
+  }
+
+  /** The wanted finding comes first, then a new one, and among equals the earlier. */
+  prefers(later: FindingIdentity, earlier: FindingIdentity): boolean {
+    const { known, wanted } = this.#sought;
+    const rank = (one: FindingIdentity): number =>
+      wanted && isSameFinding(wanted, one) ? 0 : knownEntryOf(known, one) ? 2 : 1;
+    return rank(later) < rank(earlier);
+  }
+
+  /** Lists in a result the known findings that its run has met besides the reported one. */
+  listedIn<Result extends { readonly identity?: FindingIdentity }>(result: Result): Result {
+    const reported = identityText(result.identity ?? {});
+    const known = [...this.#known].flatMap(([text, one]) => (text === reported ? [] : one));
+    return known.length === 0 ? result : { ...result, known };
+  }
+}
+
+let active = new RunFindings();
+
+type Finding = Violation | MachineFailure;
+
+/** Holds a finding back until the other checks of its step have run. */
+export class HeldFinding {
+  finding: Finding | null = null;
+
+  /** Takes what a check has thrown, and throws it again unless further checks are to run. */
+  hold(thrown: unknown): void {
+    const held = this.finding;
+    // A user's rule or model may rely on what the held finding has broken.
+    if (held !== null && thrown instanceof UserMistake) return;
+    const isFinding = thrown instanceof Violation || thrown instanceof MachineFailure;
+    if (!isFinding || !active.goesOnAfter(thrown.identity())) {
+      this.finding = null;
+      throw thrown;
+    }
+    if (held === null || active.prefers(thrown.identity(), held.identity())) this.finding = thrown;
+  }
+
+  attempt(check: () => void): void {
+    try {
+      check();
+    } catch (thrown) {
+      this.hold(thrown);
+    }
+  }
+
+  /** Throws the finding, if one is held. */
+  release(): void {
+    const { finding } = this;
+    if (finding === null) return;
+    this.finding = null;
+    throw finding;
+  }
+}

@@ -1,0 +1,182 @@
+/** Proves that a known finding hides no other finding of its step, and no wrong answer before it. */
+import {
+  assertFixed,
+  defineMachine,
+  defineProtocol,
+  scenarioTests,
+  simulate,
+  table,
+} from 'seedraft';
+import { defineModel } from 'seedraft/check';
+import { runCommands } from 'seedraft/fast-check';
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { runInProcess } from '../../tools/in-process.ts';
+import { withoutFile } from '../without-file.ts';
+import { Project } from './project.ts';
+
+const project = new Project();
+afterAll(() => project.remove());
+
+const SHORT = { name: 'short', cluster: { voters: 1 }, workload: { clients: 1, for: '1s' } };
+const CALLS = { name: 'calls', calls: Array(3).fill({ f: 'add' }) };
+const FINDINGS = {
+  first: { invariant: 'first' },
+  throws: { invariant: 'throws', error: 'RangeError' },
+  last: { invariant: 'last' },
+  module: { rule: 'MACHINE.module-state' },
+  rule: { rule: 'rule' },
+  other: { rule: 'other' },
+  model: { rule: 'LIN' },
+  host: { rule: 'MACHINE.host' },
+  exception: { error: 'RangeError' },
+};
+
+function fail(): never {
+  throw new RangeError('full', { cause: new TypeError('no room') });
+}
+
+/** Each bug strikes in the third command, except that `early` gives a wrong answer before it. */
+function counter(hasTables: boolean, bugs: string[], known: string[]) {
+  const strikes = (bug, { count }) => count >= 3 && bugs.includes(bug);
+  let runs = 0;
+  const machine = defineMachine({
+    state: () => ({ count: 0, note: 0, ...(hasTables && { rows: table() }) }),
+    commands: {
+      add(state) {
+        state.count += 1;
+        if (strikes('exception', state)) fail();
+        if (strikes('module', state)) state.note = ++runs;
+        if (strikes('host', state)) state.note = new Date(0).getHours();
+        return strikes('model', state) || bugs.includes('early') ? -1 : state.count;
+      },
+    },
+    invariants: {
+      first: (state) => !strikes('first', state),
+      throws: (state) => !strikes('throws', state) || fail(),
+      last: (state) => !strikes('last', state),
+    },
+  });
+  const rules = {
+    rule: ({ after }) => !strikes('rule', after),
+    other: ({ after }) => !strikes('other', after),
+  };
+  return {
+    machine,
+    ...(hasTables && { rules }),
+    workload: () => ({ next: () => ({ f: 'add' }) }),
+    model: { state: () => ({ count: 0 }), commands: { add: (state) => ++state.count } },
+    known: known.map((bug) => ({ ...FINDINGS[bug], reason: 'later' })),
+  };
+}
+
+const COMMON = ['first', 'throws', 'last', 'module'];
+
+describe.each([
+  ['calls on tables', true, CALLS, [...COMMON, 'rule', 'other', 'model']],
+  ['a cluster with tables', true, SHORT, [...COMMON, 'rule', 'other']],
+  ['a replayed machine', false, SHORT, [...COMMON, 'host']],
+  ['sampled checks', false, { ...SHORT, checks: 'sampled' }, ['first', 'last']],
+])('in %s', (_, hasTables, scenario, bugs) => {
+  const found = (old, fresh) => simulate(counter(hasTables, [old, fresh], [old]), scenario, 1);
+
+  test.each(bugs)('the known bug "%s" hides no other of its step', (old) => {
+    // Module state makes any two runs differ, so hosts cannot be compared beside it.
+    const isIndependent = (one) => [one, old].sort().join() !== 'host,module';
+    for (const fresh of bugs.filter(isIndependent))
+      expect(found(old, fresh).identity, fresh).toMatchObject(FINDINGS[fresh]);
+  });
+
+  test.each([...bugs, 'exception'])('the known bug "%s" hides no earlier answer', (old) => {
+    expect(found(old, 'early').rule).toBe('LIN');
+  });
+
+  test('a known exception is the only finding of its run, and shows its cause', () => {
+    expect(found('exception', 'exception').sentence).toContain(
+      'full, caused by TypeError: no room',
+    );
+  });
+});
+
+test('a search finds the second invariant, and counts both once they are known', () => {
+  const search = (...known) => simulate(counter(true, ['first', 'last'], known), SHORT, '1+search');
+  expect(search('first').identity).toMatchObject(FINDINGS.last);
+  expect(search('first', 'last')).toMatchObject({
+    verdict: 'pass',
+    known: [FINDINGS.first, FINDINGS.last],
+  });
+});
+
+test('runCommands checks the answers before a known finding', () => {
+  const play = (...bugs) =>
+    runCommands(counter(false, bugs, ['first']), Array(3).fill({ ask: 0, draws: [] }));
+  expect(play('first')).toEqual([]);
+  expect(() => play('first', 'early')).toThrow('not linearizable');
+});
+
+test('a regression test finds its bug behind another, even if both are known', () => {
+  const before = process.cwd();
+  process.chdir(project.write('fixed', { 'package.json': '{}' }));
+  onTestFinished(() => process.chdir(before));
+  const config = withoutFile(counter(true, ['first', 'last'], ['first', 'last']));
+  const finding = { rule: 'MACHINE.invariant', invariant: 'last', operation: 'add' };
+  for (const runs of [[], [{ scenario: SHORT, seeds: 1 }]])
+    expect(() => assertFixed({ config, finding, runs })).toThrow('broke the invariant "last"');
+});
+
+test('what lies behind a known finding in every run counts as not tested', () => {
+  const config = { ...counter(true, ['first'], ['first']), settled() {} };
+  const scenario = { ...SHORT, faults: [{ at: '990ms', snapshot: 'all' }] };
+  expect(scenarioTests(scenario, { config, seeds: 1, failOnUntested: true }).at(-1).run).toThrow(
+    /snapshot at 990ms never struck: a known finding.*\n.*the rule settled/,
+  );
+});
+
+test("a protocol's history so far meets its model, but no rule about the end", () => {
+  const protocol = defineProtocol({
+    name: 'wrong',
+    members: 1,
+    messages: ['None'],
+    member: () => ({
+      step: (input) =>
+        input.type === 'Request'
+          ? { replies: [{ request: input.request.id, output: 1 }] }
+          : undefined,
+      state: () => null,
+    }),
+    workload: () => ({ next: () => ({ f: 'get', input: null }) }),
+    model: defineModel({
+      name: 'zero',
+      initial: 0,
+      operations: { get: { apply: () => ({ state: 0, output: 0 }) } },
+    }),
+    rules: [
+      {
+        name: 'old',
+        definition: 'None.',
+        watch: () => ({ check: ({ now }) => now < 500_000 || 'late' }),
+      },
+    ],
+    history: () => 'the run was not complete',
+  });
+  expect(simulate({ protocol }, SHORT, 1).rule).toBe('old');
+  expect(simulate({ protocol, known: [{ rule: 'old', reason: 'later' }] }, SHORT, 1).rule).toBe(
+    'LIN',
+  );
+});
+
+test('replay, explain and shrink keep to the finding of their folder when known changes', async () => {
+  const write = (known: string) =>
+    project.write('protocol', {
+      'short.json': JSON.stringify({ name: 'short', workload: { for: '1s' } }),
+      'seedraft.config.ts': `
+        const rules = ['old', 'new'].map((name) => ({ name, definition: 'None.', watch: () => ({ check: () => name + ' is broken' }) }));
+        const member = () => ({ step() {}, state: () => null });
+        export default { protocol: { name: 'two', members: 1, messages: ['None'], member, rules }, known: [${known}] };`,
+    });
+  const cwd = write("{ rule: 'old', reason: 'later' }");
+  const failure = { code: 10, stdout: expect.stringContaining('new is broken') };
+  expect(await runInProcess({ cwd }, 'run', 'short.json', '--seed', '1')).toMatchObject(failure);
+  write('');
+  for (const command of ['replay', 'explain', 'shrink'])
+    expect(await runInProcess({ cwd }, command, 'runs/short-seed-1')).toMatchObject(failure);
+});
