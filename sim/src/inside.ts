@@ -45,6 +45,7 @@ export { isNamed } from './faults/target.ts';
 export type {
   Application,
   Backlog,
+  ClockReading,
   HandlerTime,
   HostedMachine,
   InternalCommand,
@@ -95,6 +96,7 @@ export { Outbox, type OutboxHost } from './protocol/outbox.ts';
 export { type Roster, roleOf, rosterOf, sizesOf } from './protocol/roster.ts';
 export { parseProtocolStep } from './protocol/schedule/step.ts';
 export { notingSharedState } from './protocol/shared-state.ts';
+export { USE_TIME } from './recording/diagnosis/clock-skew.ts';
 export { userPatch } from './recording/format/user-state.ts';
 export { EventNotes } from './recording/recorder/event-notes.ts';
 export { eventRecorder, messageLine } from './recording/recorder/events.ts';

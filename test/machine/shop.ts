@@ -1,6 +1,6 @@
 /**
  * A definition with tables in two versions, and a model of it that has neither tables nor indexes.
- * It has timers, an exception, randomness, the clock, and a migration that changes an index.
+ * It has timers, an exception, randomness, dates, and a migration that changes an index.
  */
 import { defineMachine, reject, table } from 'seedraft';
 import * as z from 'zod';
@@ -43,11 +43,11 @@ function shop(version: 1 | 2) {
     state.accounts.get(name)[field] += DEPOSIT * unit;
   };
   const run = {
-    open(state, { name, email }) {
+    open(state, { name, email }, { time }) {
       const account = state.accounts.get(name);
       if (account) account.email = email;
       else {
-        state.accounts.set(name, { email, [field]: GIFT * unit, since: Date.now(), terms: TERMS });
+        state.accounts.set(name, { email, [field]: GIFT * unit, since: time, terms: TERMS });
         state.issued += GIFT;
       }
       return state.accounts.size;

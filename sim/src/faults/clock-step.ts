@@ -18,6 +18,9 @@ const MAX_HOURS = 1_000;
 
 const LENGTH = `expected a duration with its unit, such as 2s, of at most ${MAX_HOURS}h; or deadline`;
 
+const NOT_BACK =
+  'clock-step moves a monotonic clock, which only goes forward. To set a date back, write wall-clock-step in its place';
+
 export const clockStep = memberFault({
   name: 'clock-step',
   group: 'clock',
@@ -27,7 +30,9 @@ export const clockStep = memberFault({
   parameters: {
     /** `deadline` is as far as a timer of the machine needs to fall due. */
     by: z
-      .union([duration(MAX_HOURS), z.literal('deadline')], { error: LENGTH })
+      .union([duration(MAX_HOURS, NOT_BACK), z.literal('deadline')], {
+        error: ({ input }) => (String(input).startsWith('-') ? NOT_BACK : LENGTH),
+      })
       .meta({ unit: 'duration' satisfies Unit }),
   },
   draw: (draw) => ({ by: draw.pick('by', [1_000, 50_000, 500_000, 5_000_000, 60_000_000]) }),

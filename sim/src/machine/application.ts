@@ -18,6 +18,16 @@ export interface HandlerTime {
   spend(milliseconds: number): void;
 }
 
+/** What a member's clocks show to a handler, in whole ms. */
+export interface ClockReading {
+  readonly date: number;
+  /** The monotonic time since the member's boot. */
+  readonly uptime: number;
+}
+
+/** The note of a run that counts the handlers which have read a clock. */
+export const CLOCK_READ = 'handler read a clock';
+
 /** What a member gives its machine, from its boot to its crash. */
 export interface MachineHost {
   readonly name: string;
@@ -26,6 +36,8 @@ export interface MachineHost {
   readonly paused?: readonly string[] | undefined;
   /** Without a cluster, handlers take no time. */
   readonly time?: HandlerTime;
+  /** A host that runs no handlers has no clocks. */
+  readClocks?(): ClockReading;
   /** Runs `action` as an input of the member, after these ms of its clock. */
   after(milliseconds: number, action: () => void): void;
   /** Requests a command without a session. `done` gets its answer, or undefined for none. */

@@ -126,6 +126,8 @@ export interface RunSetting {
   readonly root: Root;
   readonly latestDate: () => number;
   readonly limits?: Plan['tables'];
+  /** Handlers read `time` from every clock, to tell whether a finding needs skew. */
+  readonly isWithoutSkew?: boolean;
   /** The calls that the scenario lists in `workload.calls`, and how many clients send them. */
   readonly written?:
     | { readonly calls: readonly WrittenCall[]; readonly clients: number }
@@ -136,6 +138,7 @@ export interface RunSetting {
 export interface PlacedOperation {
   readonly f: string;
   readonly input: unknown;
+  readonly output: unknown;
   readonly readOnly: boolean;
   readonly trailing: number;
 }

@@ -5,7 +5,10 @@ import type { Plan } from './plan.ts';
  * One step, with its values in their JSON forms. docs/applications/fuzzing-machines.md describes
  * them.
  */
-export type PlannedCall = { readonly seed?: number | undefined } & (
+export type PlannedCall = {
+  readonly seed?: number | undefined;
+  readonly skew?: number | undefined;
+} & (
   | {
       readonly f: string;
       readonly input?: unknown;

@@ -1,10 +1,12 @@
 /**
  * The dates on the members with tables or an archive. Each clock is a little wrong, and in some
- * runs one is a year ahead. Apart from that they follow true time, whatever monotonic clocks do.
+ * runs one is a year ahead. Apart from that and from `wall-clock-step` they follow true time,
+ * whatever monotonic clocks do.
  */
-import type { MemberId } from 'seedraft/core';
+import { isVoterIn, type MemberId } from 'seedraft/core';
 import type { Micros } from '../time/clock.ts';
 import type { Randomness } from '../time/random.ts';
+import type { MemberView } from './observer.ts';
 import type { Plan } from './plan.ts';
 import { largestDrift } from './settings.ts';
 
@@ -24,16 +26,43 @@ interface Setting {
 
 export class WallClocks {
   readonly #world: Setting;
+  readonly #members: readonly MemberView[];
   #skipped = 0;
+  /** By how many ms faults have moved each clock: now, and at most so far. */
+  readonly #steps = new Map<MemberId, { readonly now: number; readonly most: number }>();
+  /** The furthest that the clocks of a majority have been ahead, in ms. `time` never goes back. */
+  #reached = 0;
+  /** After healing, every clock has been moved by at least these ms. */
+  #leastStep = -Infinity;
 
-  constructor(world: Setting) {
+  constructor(world: Setting, members: readonly MemberView[]) {
+    this.#members = members;
     this.#world = world;
   }
 
   /** Half of the runs with an archive have right clocks, by which its dates can be judged. */
   get areExact(): boolean {
     const { randomness, plan } = this.#world;
-    return plan.archive !== undefined && randomness.own('exact clocks', 0, 0).chance(500_000);
+    return (
+      plan.archive !== undefined &&
+      !this.areStepped &&
+      randomness.own('exact clocks', 0, 0).chance(500_000)
+    );
+  }
+
+  get areStepped(): boolean {
+    return this.#world.plan.faults.some(({ fault }) => fault === 'wall-clock-step');
+  }
+
+  step(id: MemberId, by: Micros): void {
+    const { now: before = 0, most = 0 } = this.#steps.get(id) ?? {};
+    const now = before + Math.round(by / 1000);
+    this.#steps.set(id, { now, most: Math.max(most, now) });
+  }
+
+  /** Sets late clocks forward, since `time` and its timers stand still until they have caught up. */
+  heal(): void {
+    this.#leastStep = this.#majorityStep();
   }
 
   /** A jump of a monotonic clock stands for time that has passed, so all dates follow it. */
@@ -44,10 +73,34 @@ export class WallClocks {
   /** A member that is the only voter trusts its clock, so that one is never a year ahead. */
   of(id: MemberId, isOnlyVoter: () => boolean): () => number {
     if (this.areExact) return () => this.date();
+    const error = this.#world.randomness.own('wall clock', id, 0).between(-MAX_ERROR, MAX_ERROR);
+    const isAhead = this.#isYearAhead(id);
+    const step = (): number => Math.max(this.#leastStep, this.#steps.get(id)?.now ?? 0);
+    return () => this.date() + error + step() + (isAhead && !isOnlyVoter() ? YEAR : 0);
+  }
+
+  #isYearAhead(id: MemberId): boolean {
     const { randomness, plan } = this.#world;
-    const error = randomness.own('wall clock', id, 0).between(-MAX_ERROR, MAX_ERROR);
-    const isAhead = randomness.own('wall clock', 0, 0).between(1, 3 * plan.members.length) === id;
-    return () => this.date() + error + (isAhead && !isOnlyVoter() ? YEAR : 0);
+    return randomness.own('wall clock', 0, 0).between(1, 3 * plan.members.length) === id;
+  }
+
+  /** A leader may have heard each clock at its highest, and counts itself while it is removed. */
+  #majorityStep(): number {
+    if (this.#steps.size === 0) return 0;
+    for (const { id: self, raft } of this.#members) {
+      if (raft?.role !== 'leader') continue;
+      const { configuration } = raft;
+      const voters = configuration.members.filter(({ id }) => isVoterIn(configuration, id));
+      const ids = [...new Set([self, ...voters.map(({ id }) => id)])];
+      const steps = ids
+        .map(
+          (id) =>
+            (ids.length > 1 && this.#isYearAhead(id) ? YEAR : 0) + (this.#steps.get(id)?.most ?? 0),
+        )
+        .sort((one, other) => other - one);
+      this.#reached = Math.max(this.#reached, steps[steps.length >> 1]!);
+    }
+    return this.#reached;
   }
 
   /** The latest date that a leader may give a command. It follows other clocks by its own. */
@@ -55,7 +108,14 @@ export class WallClocks {
     const { now, plan } = this.#world;
     const faults = plan.faults.filter(({ fault }) => fault === 'clock-drift');
     const drift = largestDrift({ members: plan.members, faults }) / 1e6 + plan.raft.clockDriftBound;
-    return this.date() + MAX_ERROR + PROMISED + Math.ceil((drift * now) / 1000) + 1;
+    return (
+      this.date() +
+      this.#majorityStep() +
+      MAX_ERROR +
+      PROMISED +
+      Math.ceil((drift * now) / 1000) +
+      1
+    );
   }
 
   /** The true date. */

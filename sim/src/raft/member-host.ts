@@ -1,7 +1,7 @@
 /** The timers and proposals of a member's machine, in one boot. They run in its ticks. */
 import { isVoterIn, type MemberId } from 'seedraft/core';
 import type { About } from 'seedraft/replica';
-import type { MachineHost } from '../machine/application.ts';
+import { CLOCK_READ, type ClockReading, type MachineHost } from '../machine/application.ts';
 import { allVoters } from '../properties/quorum.ts';
 import { MemberHandlerTime } from './handler-time.ts';
 import type { MemberWorld, SimMember } from './member.ts';
@@ -18,6 +18,7 @@ export class MemberHost implements MachineHost {
   readonly #member: SimMember;
   readonly #world: MemberWorld;
   readonly #epoch: number;
+  readonly #bootedAt: number;
   /** In the order in which they are due. */
   readonly #timers: Timer[] = [];
   /** When an announcement of each member has last arrived, on this member's clock. */
@@ -30,6 +31,7 @@ export class MemberHost implements MachineHost {
     this.#member = member;
     this.#world = world;
     this.#epoch = member.epoch;
+    this.#bootedAt = member.clock();
   }
 
   get isUp(): boolean {
@@ -42,6 +44,12 @@ export class MemberHost implements MachineHost {
 
   get paused(): readonly string[] | undefined {
     return this.#member.replica?.paused;
+  }
+
+  readClocks(): ClockReading {
+    this.#world.note!(CLOCK_READ);
+    const date = this.#world.roster!.wallClockOf(this.#member)();
+    return { date, uptime: this.#member.clock() - this.#bootedAt };
   }
 
   /** The role is sampled at each tick, and a whole term may lie between two samples. */

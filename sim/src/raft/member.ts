@@ -87,7 +87,7 @@ export type MemberWorld = ProcessWorld &
     | 'plan'
     | 'scheduleDisk'
   > &
-  Partial<Pick<World, 'rules'>> & {
+  Partial<Pick<World, 'note' | 'roster' | 'rules'>> & {
     readonly network: Pick<Network, 'sendPeer' | 'sendReply'> & Partial<Pick<Network, 'discard'>>;
   };
 

@@ -213,6 +213,10 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     super.clockStep(id, forward);
   }
 
+  wallClockStep(id: MemberId, by: Micros): void {
+    this.#world.roster.wallClocks.step(id, by);
+  }
+
   revive(id: MemberId): boolean {
     const member = this.#world.member(id);
     if (member.gone || member.hasAmnesia) return false;

@@ -110,7 +110,7 @@ export class Roster {
     this.#world = world;
     this.createMachine = machine;
     this.#disk = disk;
-    this.wallClocks = new WallClocks(world);
+    this.wallClocks = new WallClocks(world, this.members);
     // Clocks never show a negative time, however far apart their offsets are.
     let earliest = 0;
     for (const { clock } of world.plan.members) earliest = Math.min(earliest, clock.offset);
@@ -287,7 +287,7 @@ export class Roster {
       ...(machine.evaluation && this.#forTables(member)),
       ...(this.archive && {
         archive: this.archive.optionsOf(member),
-        wallClock: this.#wallClockOf(member),
+        wallClock: this.wallClockOf(member),
       }),
       stopwatch: hasBandwidth(this.#world.plan) ? member.readWork.stopwatch : undefined,
       transport: member,
@@ -316,11 +316,11 @@ export class Roster {
       .join('');
     return {
       facts: () => ({ process, version: '', name: '', peerAddress: '', clientAddress: '' }),
-      wallClock: this.#wallClockOf(member),
+      wallClock: this.wallClockOf(member),
     };
   }
 
-  #wallClockOf(member: SimMember): () => number {
+  wallClockOf(member: SimMember): () => number {
     return this.wallClocks.of(member.id, () => isOnlyVoter(member));
   }
 

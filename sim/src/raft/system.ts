@@ -128,6 +128,7 @@ export class RaftSystem implements System {
     if (!this.world.plan.liveness) return PASS;
     const application = this.#run?.application;
     application?.heal();
+    this.world.roster.wallClocks.heal();
     const verdict = yield* livenessPhase(this.#nemesis, this.#rulebook.ledger);
     if (verdict.outcome === 'inconclusive') return inconclusive(verdict.reason);
     this.#live = verdict.checks;

@@ -254,7 +254,8 @@ export const SWARM_GROUPS = [
 ] as const;
 export type SwarmGroup = (typeof SWARM_GROUPS)[number];
 
-const seed = z.int().optional();
+/** Any step may fix its random values, and by how many ms its handlers' clocks differ from `time`. */
+const ambient = { seed: z.int().optional(), skew: z.int().min(-1e12).max(1e12).optional() };
 const json = z.unknown().optional();
 /** A wait is in ms, up to a hundred years. */
 const callSchema = z.union(
@@ -264,11 +265,16 @@ const callSchema = z.union(
       input: json,
       caller: json,
       client: z.int().min(0).optional(),
-      seed,
+      ...ambient,
     }),
-    z.strictObject({ effect: z.string(), result: json, fails: z.literal(true).optional(), seed }),
-    z.strictObject({ wait: z.int().min(0).max(3.2e12), seed }),
-    z.strictObject({ upgrade: z.literal(true), seed }),
+    z.strictObject({
+      effect: z.string(),
+      result: json,
+      fails: z.literal(true).optional(),
+      ...ambient,
+    }),
+    z.strictObject({ wait: z.int().min(0).max(3.2e12), ...ambient }),
+    z.strictObject({ upgrade: z.literal(true), ...ambient }),
   ],
   { error: 'expected { f, input, caller }, { effect, result }, { wait: ms } or { upgrade: true }' },
 );
@@ -278,6 +284,9 @@ const callSchema = z.union(
  * which works for only 69 years.
  */
 const EXPECTED_DATE = 'expected a day from 2026 to 2089, such as 2027-01-01';
+
+const NO_CLOCK_BEHIND =
+  'an offset cannot be negative, since it moves a monotonic clock: put the other members ahead. To set a date back, use the fault { wall-clock-step: n1, by: -200ms }';
 
 export const scenarioSchema = z.strictObject({
   name: z.string().min(1),
@@ -295,7 +304,13 @@ export const scenarioSchema = z.strictObject({
   network: networkSchema.default({}),
   disk: diskSchema.default({}),
   clocks: z
-    .record(name, z.strictObject({ offset: duration().default(0), drift: drift().default(0) }))
+    .record(
+      name,
+      z.strictObject({
+        offset: duration(1, NO_CLOCK_BEHIND).default(0),
+        drift: drift().default(0),
+      }),
+    )
     .default({}),
   /** Members archive their log (see ArchivePlan). The seed draws the settings that are left out. */
   archive: archiveSchema.optional(),

@@ -44,13 +44,16 @@ export function formatRatio(ppm: number): string {
 /** A field's unit, kept in the schema's metadata: the printer of plans finds it there. */
 export type Unit = 'duration' | 'signed-duration' | 'ratio' | 'bandwidth';
 
+const isNegative = (written: unknown): boolean =>
+  typeof written === 'string' && written.startsWith('-') && TIME_FORM.test(written.slice(1));
+
 /** A duration in microseconds, written with its unit. */
-export function duration(maxHours = 1) {
+export function duration(maxHours = 1, ifNegative = 'a duration cannot be negative') {
+  const error = ({ input }: { readonly input?: unknown }): string =>
+    isNegative(input) ? ifNegative : EXPECTED_DURATION;
   const longest = maxHours === 1 ? 'one hour (1h)' : `${maxHours}h`;
   return z
-    .union([z.literal(0), z.string().regex(TIME_FORM, EXPECTED_DURATION)], {
-      error: EXPECTED_DURATION,
-    })
+    .union([z.literal(0), z.string().regex(TIME_FORM, { error })], { error })
     .transform((written, context) => {
       const micros = written === 0 ? 0 : parseUpTo(written, maxHours * HOUR);
       if (micros !== null) return micros;

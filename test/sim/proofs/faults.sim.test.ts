@@ -86,7 +86,8 @@ describe.each(KINDS)('in a run of a %s', (kind) => {
     expect(proof.effect(controlOf(kind, scenarioOf(proof), seed)), 'without the fault').toBe(false);
   });
 
-  test.each(OTHERS.map((fault) => [fault.name, fault]))('%s is refused', (name, fault) => {
+  const refused = OTHERS.filter(({ name }) => name !== 'wall-clock-step' || kind === 'protocol');
+  test.each(refused.map((fault) => [fault.name, fault]))('%s is refused', (name, fault) => {
     const drawn = fault.draw(new Randomness([1, 2, 3, 4]).draw('proof', 0));
     const given =
       name === 'wall-clock-step' ? { by: '1s' } : drawn.target ? { target: drawn.target } : {};

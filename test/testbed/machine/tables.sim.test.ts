@@ -104,9 +104,8 @@ test('the clock, randomness and the host are harmless, and follow from the seed'
   const ids = new Set();
   const machine = named(({ time }) => {
     if (
-      Date.now() !== time ||
-      new Date().toISOString() !== new Date(time).toISOString() ||
-      new Date().getFullYear() !== 2030
+      Date.parse(new Date().toISOString()) !== Date.now() ||
+      Math.abs(Date.now() - time) > 366 * 86_400_000
     )
       throw new Error('no date');
     const id = randomUUID();

@@ -22,6 +22,7 @@ import {
   type RunOutcome,
   searchBudget,
   shown,
+  USE_TIME,
   UserMistake,
   type WithoutCluster,
   withHandlerLogs,
@@ -29,13 +30,19 @@ import {
 } from '#simulator';
 import { isValidCaller } from './callers.ts';
 import { recordingOf } from './findings/recording.ts';
-import { type Replayed, replay, trailingUpgrade } from './findings/replay.ts';
+import { needsRepeats, type Replayed, replay, trailingUpgrade } from './findings/replay.ts';
 import { shrinkSteps } from './findings/shrink.ts';
 import { describeStep } from './findings/transcript.ts';
 import { historyOf } from './runner/model-state.ts';
 import { ALL_CHECKS, type Runner } from './runner/runner.ts';
 import { Session } from './runner/session.ts';
-import { fromPlanned, type RunnerStep, type Taken, toPlanned } from './runner/steps.ts';
+import {
+  fromPlanned,
+  type RunnerStep,
+  type Taken,
+  toPlanned,
+  withoutSkew,
+} from './runner/steps.ts';
 import { Search } from './search/search.ts';
 import type { TableApplication } from './tables/application.ts';
 import type { Workload } from './workload.ts';
@@ -102,7 +109,7 @@ export class RunsWithoutCluster implements WithoutCluster {
       return withoutAmbient(
         () =>
           calls
-            ? playedOf(plan, this.#replay(plan, stepsOf(calls)), asked)
+            ? playedOf(plan, this.#diagnosed(plan, stepsOf(calls)), asked)
             : this.#search(plan, asked),
         true,
       );
@@ -156,7 +163,7 @@ export class RunsWithoutCluster implements WithoutCluster {
     const { steps, isFinished } = quietly(() =>
       shrinkSteps(this.application, given, found, plan.tables),
     );
-    const again = this.#replay(plan, steps);
+    const again = this.#diagnosed(plan, steps);
     if (!isFinished && again.taken.length > 1)
       session.parts.checker.watch.warn(
         'shrinking',
@@ -167,6 +174,21 @@ export class RunsWithoutCluster implements WithoutCluster {
       again.failure ??
       new MachineFailure(0, found.check, { ...found.finding, advice: NOT_REPEATED });
     return { ...again, failure };
+  }
+
+  /** Replays the steps, and names the remedy if they fail only with their skew. */
+  #diagnosed(plan: Plan, steps: readonly RunnerStep[]): Replayed {
+    const replayed = this.#replay(plan, steps);
+    const { failure } = replayed;
+    if (failure === null || needsRepeats(failure) || !steps.some(({ skew }) => skew))
+      return replayed;
+    const exact = quietly(() => this.#replay(plan, steps.map(withoutSkew))).failure;
+    if (isSameFinding(failure.identity(), exact?.identity())) return replayed;
+    const advice = [USE_TIME, failure.finding.advice ?? []].flat().join(' ');
+    return {
+      ...replayed,
+      failure: new MachineFailure(0, failure.check, { ...failure.finding, advice }),
+    };
   }
 
   #replay(plan: Plan, steps: readonly RunnerStep[]): Replayed {

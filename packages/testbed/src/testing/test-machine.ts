@@ -74,6 +74,8 @@ export interface TestMachine<State = Any, Commands = Any, Queries = Any>
   time: number;
   /** The random values of the next step follow from this. Each step adds 1. */
   seed: number;
+  /** By how many ms `Date` and the other clocks in handlers are ahead of `time`. At first 0. */
+  skew: number;
   /** With the option `before`: migrates the rows, and goes on with the current version. */
   upgrade(): void;
   /**
@@ -113,7 +115,9 @@ export function testMachine(
 ): TestMachine {
   const runner = createRunner(tested, before);
   const { application, parts } = runner.session;
-  const take = (step: RunnerStep): Taken => checked(runner, () => runner.take(step, CHECKS));
+  let skew = 0;
+  const take = (step: RunnerStep): Taken =>
+    checked(runner, () => runner.take({ skew, ...step }, CHECKS));
   const specs = [application.spec, ...(before ? [application.earlier!] : [])];
 
   function callsBy(requester: 'server' | 'user', caller?: unknown): TestCalls<Any, Any> {
@@ -156,7 +160,8 @@ export function testMachine(
           fail: () => void take({ effect: key, fails: true }),
         }));
     },
-    advance: (milliseconds) => checked(runner, () => advance(runner, assertForward(milliseconds))),
+    advance: (milliseconds) =>
+      checked(runner, () => advance(runner, assertForward(milliseconds), skew)),
     get time() {
       return runner.time;
     },
@@ -169,6 +174,13 @@ export function testMachine(
     set seed(seed) {
       if (!Number.isSafeInteger(seed)) throw new UsageError(`seed must be an integer, not ${seed}`);
       runner.seed = seed;
+    },
+    get skew() {
+      return skew;
+    },
+    set skew(given) {
+      if (!Number.isSafeInteger(given)) throw new UsageError(`skew must be whole ms, not ${given}`);
+      skew = given;
     },
     upgrade() {
       if (runner.version === parts.current)
@@ -215,7 +227,7 @@ function assertForward(milliseconds: number): number {
   );
 }
 
-function advance(runner: Runner, milliseconds: number): void {
+function advance(runner: Runner, milliseconds: number, skew: number): void {
   const end = runner.time + milliseconds;
   for (let steps = 0; steps === 0 || runner.time < end; steps += 1) {
     if (steps === MAX_TIMER_STEPS)
@@ -224,6 +236,7 @@ function advance(runner: Runner, milliseconds: number): void {
       );
     runner.take(
       {
+        skew,
         wait: Math.min(end - runner.time, runner.dueAt === Infinity ? Infinity : runner.untilTimer),
       },
       CHECKS,

@@ -1,5 +1,6 @@
-/** The faults that only programs can suffer. */
+/** The faults that a seed draws only for programs. A cluster accepts a written `wall-clock-step`. */
 import type { Fault } from '../../engine/fault.ts';
+import { wallClockStep } from '../wall-clock-step.ts';
 import { commitCut } from './commit-cut.ts';
 import { connectionDrop, connectionReset } from './connection.ts';
 import { crashAgain } from './crash-again.ts';
@@ -10,7 +11,6 @@ import { failover } from './failover.ts';
 import { hang } from './hang.ts';
 import { rollingRestart } from './rolling-restart.ts';
 import { trafficCut } from './traffic-cut.ts';
-import { wallClockStep } from './wall-clock-step.ts';
 import { onlyForPrograms } from './world.ts';
 
 export const PROGRAM_FAULTS: readonly Fault[] = [
@@ -27,4 +27,4 @@ export const PROGRAM_FAULTS: readonly Fault[] = [
   electionCut,
   crashAgain,
   rollingRestart,
-].map(onlyForPrograms);
+].map((fault) => (fault === wallClockStep ? fault : onlyForPrograms(fault)));

@@ -57,7 +57,7 @@ export class Moments {
       largestDrift(plan),
       ...members.map(({ time }) => Math.abs(time.initialDrift)),
     );
-    if (drift === Infinity || this.#segments.length === 0) return;
+    if (drift === Infinity || roster.wallClocks.areStepped || this.#segments.length === 0) return;
     const { areExact } = roster.wallClocks;
     // Clocks are read in whole ms, so cluster time can gain one in each term (S29).
     const error =

@@ -2,6 +2,7 @@
 import { identityText } from '../../violations/identity.ts';
 import type { ImpossibleHistory } from '../../violations/impossible.ts';
 import type { Diagnosis, RecordingHeader } from '../format/recording.ts';
+import { USE_TIME } from './clock-skew.ts';
 import { clusterFailure } from './cluster-failure.ts';
 import { divergence } from './divergence.ts';
 import { withEffects } from './effects.ts';
@@ -21,7 +22,10 @@ const OF_DIVERGENCE: ReadonlySet<string> = new Set(['S5', 'S18', 'S19', 'S20']);
  */
 export function diagnose(evidence: Evidence): { diagnosis: Diagnosis; cause?: string } {
   const { summary, sentence, violation } = evidence.recording.header;
-  const findings = withEffects(evidence, findingsOf(evidence));
+  const findings = {
+    ...withEffects(evidence, findingsOf(evidence)),
+    ...(evidence.needsSkew && { likelyCause: USE_TIME }),
+  };
   const { likelyCause, ...found } = withTrace(findings, evidence.recording.header);
   const diagnosis: Diagnosis = {
     headline: summary ?? sentence!,

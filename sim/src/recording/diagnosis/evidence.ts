@@ -13,6 +13,8 @@ export type Watch = (world: { readonly choices: Pick<ChoiceLog, 'events'> }) => 
 export interface Evidence {
   readonly result: RunResult;
   readonly recording: Recording;
+  /** The finding vanishes if handlers read `time` from every clock. */
+  readonly needsSkew: boolean;
   /** The built-in key-value store, or what the user wrote. Programs count as a protocol. */
   readonly system: 'store' | 'class' | 'definition' | 'protocol';
   readonly inspector: Inspector;

@@ -17,6 +17,7 @@ import { findingsOf, type RunOptions, run } from '../../run/run.ts';
 import { ScheduleWorld } from '../../steps/world.ts';
 import { decodeChoices } from '../../time/choices.ts';
 import { showableJson } from '../../values/show.ts';
+import { needsSkew } from '../diagnosis/clock-skew.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
 import type { Evidence } from '../diagnosis/evidence.ts';
 import { definitionInspector, PLAIN_INSPECTOR, storeInspector } from '../diagnosis/inspector.ts';
@@ -113,6 +114,7 @@ function diagnosed(
     recording,
     machines,
     protocol,
+    needsSkew: needsSkew(result, options.own as UserSystem, (own) => run(plan, { own })),
     again: (watch) =>
       run(plan, { ...options, record: {}, earlyObservers: (world) => watch(world as AnyWorld) }),
   };

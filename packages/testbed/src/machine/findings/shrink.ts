@@ -7,7 +7,7 @@ import { ddmin, isSame, type MachineFailure, shown, UserMistake } from '#simulat
 import { isValidCaller, listedCallers } from '../callers.ts';
 import { ALL_CHECKS, type Checks, type Runner } from '../runner/runner.ts';
 import { Session } from '../runner/session.ts';
-import { hasWritten, type RunnerStep, type Taken } from '../runner/steps.ts';
+import { hasWritten, type RunnerStep, type Taken, withoutSkew } from '../runner/steps.ts';
 import type { Leaf } from '../search/leaves.ts';
 import { mapStep, type Product, productsOf } from '../search/products.ts';
 import { MAX_PACE, ReadSet, sliceOf, type Trace, traceOf, trimmed } from '../search/trace.ts';
@@ -99,6 +99,7 @@ class Shrinker {
   run(): Shrunk {
     const fails = (steps: readonly LinkedStep[]): boolean => this.#fails(steps);
     if (!fails(this.#linked())) return { steps: this.#best, isFinished: false };
+    this.#removeSkew();
     this.#slice();
     fails(
       this.#linked().filter((step) => !('wait' in step) || step.afterTimer || step.wait > MAX_PACE),
@@ -117,6 +118,7 @@ class Shrinker {
     const isFinished = this.#hasBudget;
     if (this.#best.length <= SHORT) {
       this.#limit = this.#session.cost + BUDGET;
+      this.#removeSkew();
       this.#simplify();
       ddmin(this.#linked(), fails);
     }
@@ -124,6 +126,15 @@ class Shrinker {
     this.#limit = Infinity;
     fails(this.#linked().map((step) => ({ ...step, seed: undefined })));
     return { steps: this.#best, isFinished };
+  }
+
+  #removeSkew(): void {
+    if (!this.#best.some(({ skew }) => skew) || this.#fails(this.#linked().map(withoutSkew)))
+      return;
+    for (let at = 0; at < this.#best.length && this.#best.length <= SHORT; at += 1) {
+      const steps = this.#linked();
+      if (steps[at]!.skew) this.#fails(steps.with(at, withoutSkew(steps[at]!)));
+    }
   }
 
   /**

@@ -15,22 +15,26 @@ export function testBody({ taken, startsEarlier, runner }: Replayed): string[] {
     // A rejection before the last step must not end the test.
     const isRejected = 'f' in one.step && one.answer?.[1] !== undefined && at < taken.length - 1;
     const text = isRejected ? `app.replay((app) => ${statement})` : statement;
+    const { skew = 0 } = one.step;
     return {
       text,
       variables: generated.add(one, at + 1),
-      seed: one.seed === (taken[at - 1]?.seed ?? 0) + 1 ? [] : [`app.seed = ${one.seed};`],
+      settings: [
+        ...(one.seed === (taken[at - 1]?.seed ?? 0) + 1 ? [] : [`app.seed = ${one.seed};`]),
+        ...(skew === (taken[at - 1]?.step.skew ?? 0) ? [] : [`app.skew = ${skew};`]),
+      ],
     };
   });
   // The lines are written backwards, since reading a row may use the variable that holds its key.
   const lines: string[] = [];
-  for (const { text, variables, seed } of statements.toReversed()) {
+  for (const { text, variables, settings } of statements.toReversed()) {
     for (const { name, isUsed, read } of variables.toReversed()) {
       if (isUsed) lines.unshift(`const ${name} = ${read?.() ?? text};`);
       else if (read === undefined) lines.unshift(`${text};`);
     }
     lines.unshift(
       ...variables.flatMap(({ isUsed, preparation }) => (isUsed && preparation) || []),
-      ...seed,
+      ...settings,
     );
   }
   return [

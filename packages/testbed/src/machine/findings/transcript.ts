@@ -34,7 +34,7 @@ export function describeStep(taken: Taken): StateComparison {
   }));
   const all = [...rows, ...emitted];
   return {
-    title: withDates(actionText(taken) + resultText(taken)) + timersText(taken),
+    title: withDates(actionText(taken) + resultText(taken)) + timersText(taken) + skewText(taken),
     labels: ['before', 'after'],
     rows: all.slice(0, MAX_ROWS.report),
     leftOut: Math.max(0, all.length - MAX_ROWS.report),
@@ -68,6 +68,9 @@ function resultText({ transactions }: Taken): string {
   const returned = decodeAnswer(answer);
   return returned === undefined ? '' : ` -> ${showReturned(returned)}`;
 }
+
+const skewText = ({ step: { skew } }: Taken): string =>
+  skew ? `; the member's clock is ${Math.abs(skew)} ms ${skew < 0 ? 'behind' : 'ahead'}` : '';
 
 function timersText({ transactions }: Taken): string {
   const names = transactions

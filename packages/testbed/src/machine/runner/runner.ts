@@ -23,10 +23,16 @@ import {
   type RowView,
   type Task,
 } from '#machine';
-import { ENTRY_BYTES, FIRST_DATE, firstExecution, TIMER_HORIZON } from '#simulator';
+import {
+  type ClockReading,
+  ENTRY_BYTES,
+  FIRST_DATE,
+  firstExecution,
+  TIMER_HORIZON,
+} from '#simulator';
 import { decodeRow, type Written, writtenOver } from '../tables/changes.ts';
 import { Judge } from '../tables/judge.ts';
-import type { Seed } from '../tables/seeded.ts';
+import { clocksAt, type Seed, withReading } from '../tables/seeded.ts';
 import { countTask, isBuiltIn, isDeferred, named, taskText } from '../tables/tasks.ts';
 import { type Conditions, NO_CONDITIONS, type Version } from '../tables/version.ts';
 import { showEffect } from '../view.ts';
@@ -79,6 +85,8 @@ export class Runner {
   /** Handlers read the rows through this view. */
   #view!: RowView;
   #isReadingDeadline = false;
+  /** What the tasks of the current step have read from skewed clocks. */
+  #readings: Map<Task, ClockReading> | undefined;
 
   /** Copies another runner, or creates an empty one for a version, which then needs `start`. */
   constructor(session: Session, from: Version | Runner) {
@@ -194,6 +202,7 @@ export class Runner {
     this.#view = this.rows;
     this.#isReadingDeadline = false;
     this.#timerRuns = 0;
+    this.#readings = undefined;
   }
 
   #finish(): Taken {
@@ -217,7 +226,10 @@ export class Runner {
       return;
     }
     const task = callTask(version.spec, 'query', call, { time });
-    const conditions = this.#conditions([this.last.seed, 0]);
+    const conditions = {
+      clocks: () => this.#readClocks(task),
+      ...this.#conditions([this.last.seed, 0]),
+    };
     const outcome = this.#judge.guarded(task, () => version.run(task, this.#view, conditions));
     this.#follow(task, outcome, conditions.seed, this.dueAt <= time);
   }
@@ -277,7 +289,10 @@ export class Runner {
     session.around = (task, run) => {
       const ordinal = task.kind === 'timer' ? ++timerRuns : 0;
       this.#isReadingDeadline = task.kind === 'deadline';
-      return this.#judge.guarded(task, () => version.around(task, [seed, ordinal], run));
+      const clocks = (): ClockReading => this.#readClocks(task);
+      return this.#judge.guarded(task, () =>
+        version.around(task, [seed, ordinal], run, { clocks }),
+      );
     };
     const context = { time, changedIndexes: this.#changedIndexes };
     const entry = session.leader(version).evaluate(this.#view, commands, context, dueAt);
@@ -293,9 +308,17 @@ export class Runner {
     return entry.steps.some(({ outcome }) => outcome!.writes.length > 0);
   }
 
+  #readClocks(task: Task): ClockReading {
+    const { skew = 0 } = this.last.step;
+    const reading = clocksAt(task.time + skew);
+    this.session.readsClocks = true;
+    if (skew !== 0) this.#readings = (this.#readings ?? new Map()).set(task, reading);
+    return reading;
+  }
+
   #follow(task: Task, outcome: Outcome, seed: Seed, isBehind: boolean): void {
     this.session.parts.checker.together(
-      () => this.#apply(task, outcome, seed, isBehind),
+      () => this.#apply(task, outcome, withReading(seed, this.#readings?.get(task)), isBehind),
       () => this.checkInvariants(),
     );
   }

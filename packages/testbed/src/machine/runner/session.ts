@@ -28,6 +28,8 @@ export class Session {
   operations = 0;
   /** Other work, in units of an operation. */
   overhead = 0;
+  /** Whether any handler has read a clock. Until then, skew can make no difference. */
+  readsClocks = false;
   /** This hook wraps each task. The runner that is taking a step sets it. */
   around: Around = (_, run) => run();
   readonly #leaders = new Map<Version, LocalLeader>();

@@ -38,6 +38,8 @@ export type RunnerStep = (CallStep | EffectStep | WaitStep | UpgradeStep) & {
    * them. The default is the previous step's seed plus one.
    */
   readonly seed?: number | undefined;
+  /** By how many ms the clocks that its handlers read are ahead of `time`. The default is 0. */
+  readonly skew?: number | undefined;
 };
 
 export interface WaitingEffect {
@@ -72,6 +74,11 @@ export interface Taken {
 export const hasUpgrade = (steps: readonly RunnerStep[]): boolean =>
   steps.some((step) => 'upgrade' in step);
 
+export const withoutSkew = <Step extends RunnerStep>(step: Step): Step => ({
+  ...step,
+  skew: undefined,
+});
+
 export const hasWritten = ({ transactions }: Taken): boolean =>
   transactions.some(({ written }) => written.length > 0);
 
@@ -85,7 +92,7 @@ function convert(step: object, convertValue: (value: unknown, key: string) => un
 }
 
 export function toPlanned({ step, seed, waited }: Taken): PlannedCall {
-  const exact = 'wait' in step ? { wait: waited } : step;
+  const exact = 'wait' in step ? { wait: waited, skew: step.skew } : step;
   return convert({ ...exact, seed }, (value) => toJson(value)) as PlannedCall;
 }
 

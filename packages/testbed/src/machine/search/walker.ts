@@ -65,6 +65,10 @@ const RUNS_IN_WAIT = { usual: 30, most: 1500 };
 /** Copying this many rows costs about one operation. */
 const COPIED_ROWS = 200;
 
+/** In ms. Any step may run on a new leader, whose clocks differ from those of the last. */
+const SKEWS = [-30_000, -1_500, -200, 200, 1_500, 30_000];
+const SKEWED_SHARE = 0.25;
+
 export class Walker implements Situation {
   runner!: Runner;
   known!: Known;
@@ -276,7 +280,10 @@ export class Walker implements Situation {
   #take(unseeded: RunnerStep, drawn?: DrawnCall): Taken {
     const { session, random, log, guide, features } = this.#parts;
     const seed = random.seed();
-    const step = { seed, ...unseeded };
+    // The calls of a burst stay alike, so that they print as a loop.
+    const maySkew = session.readsClocks && this.#burst === undefined;
+    const skew = maySkew ? SKEWS[seed % (SKEWS.length / SKEWED_SHARE)] : undefined;
+    const step = skew === undefined ? { seed, ...unseeded } : { seed, skew, ...unseeded };
     const { accepted = Infinity, rejected = 0 } =
       (drawn && session.parts.progress.countOf(drawn.call.f)) ?? {};
     const [isAlone, isEarly] = [this.#burst === undefined, accepted < WATCHED_CALLS];

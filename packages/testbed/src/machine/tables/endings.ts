@@ -4,7 +4,7 @@ import { parseInput, type Schema, type Spec } from '#machine';
 import { FIRST_DATE, isRecord, withSubstitutes } from '#simulator';
 import type { Draw, Sources } from '../inputs/dice.ts';
 import { type Inputs, inputsOf } from '../inputs/inputs.ts';
-import { seeded } from './seeded.ts';
+import { clocksAt, seeded } from './seeded.ts';
 import { mayUseKey } from './uses-key.ts';
 
 export interface RunPlan {
@@ -48,7 +48,7 @@ export function planFaultyRun(stream: Stream, timeout: number, untilTimer: () =>
 
 const withFixedValues = <T>(run: () => T): T =>
   withSubstitutes(
-    seeded([0, 0], () => FIRST_DATE),
+    seeded([0, 0], () => clocksAt(FIRST_DATE)),
     run,
   );
 

@@ -74,7 +74,8 @@ export class LiveClients {
     }
 
     const { results, versions } = this.#parts;
-    if (versions.some((one) => isSameAnswer(results.at(index, one, call).answer, value))) return;
+    if (versions.some((one) => isSameAnswer(results.at(index, one, call, value).answer, value)))
+      return;
     const { answer } = results.at(index, versions[0]!, call);
     throw violated('S32.result', msg`${gets()}, where its result is ${shown(answer)}`);
   }

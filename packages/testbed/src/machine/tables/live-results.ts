@@ -1,7 +1,17 @@
 /** Computes the expected result of a live query on the committed rows, and what the query reads. */
-import { type Answer, answerOf, type Call, callTask, type RowView } from '#machine';
+import {
+  type Answer,
+  answerOf,
+  type Call,
+  callTask,
+  decodeAnswer,
+  decodeWritten,
+  type RowView,
+} from '#machine';
+import type { ClockReading } from '#simulator';
+import type { QueryReadings } from './query-readings.ts';
 import type { Head } from './reference.ts';
-import type { Seeds } from './seeded.ts';
+import { type Seeds, withReading } from './seeded.ts';
 import { requestKey } from './timeline.ts';
 import { NO_CONDITIONS, type Version } from './version.ts';
 
@@ -22,20 +32,35 @@ const MAX_CACHED = 200;
 export class LiveResults {
   readonly #headAt: (index: number) => Head;
   readonly #seeds: Seeds;
+  readonly #readings: QueryReadings;
   readonly #cache = new Map<string, LiveResult>();
 
-  constructor(headAt: (index: number) => Head, seeds: Seeds) {
+  constructor(headAt: (index: number) => Head, seeds: Seeds, readings: QueryReadings) {
     this.#headAt = headAt;
     this.#seeds = seeds;
+    this.#readings = readings;
   }
 
+  /** If a member has `sent` an answer, the query gets the clocks that it read there. */
   at(
     index: number,
     version: Version,
     call: Call,
+    sent?: Answer,
     changedIndexes = NO_CONDITIONS.changedIndexes,
   ): LiveResult {
     const head = this.#headAt(index);
+    if (sent !== undefined && !this.#readings.isEmpty) {
+      const caller = call.caller && decodeWritten(call.caller);
+      const returned = decodeAnswer(sent);
+      const reading = this.#readings.find({
+        request: call.call,
+        index: head.index,
+        caller,
+        returned,
+      });
+      if (reading !== undefined) return this.#run(head, version, call, changedIndexes, reading);
+    }
     const text = requestKey(call.call);
     const key = `${head.index} ${version.isEarlier} ${changedIndexes.size} ${text} ${call.caller?.join()}`;
     if (!this.#cache.has(key)) {
@@ -45,7 +70,13 @@ export class LiveResults {
     return this.#cache.get(key)!;
   }
 
-  #run(head: Head, version: Version, call: Call, changedIndexes: ReadonlySet<string>): LiveResult {
+  #run(
+    head: Head,
+    version: Version,
+    call: Call,
+    changedIndexes: ReadonlySet<string>,
+    reading?: ClockReading,
+  ): LiveResult {
     const names = new Set<string>();
     const ranges: ((name: string) => boolean)[] = [];
     const view: RowView = {
@@ -72,7 +103,7 @@ export class LiveResults {
         return head.date;
       },
     });
-    const seed = this.#seeds.at(requestKey(call.call), head.index);
+    const seed = withReading(this.#seeds.at(requestKey(call.call), head.index), reading);
     const canRead = version.executor.catalogOf(view).version <= version.spec.version;
     const outcome = canRead
       ? version.run(task, view, { seed, maxBytes: Infinity, changedIndexes, onAmbient })

@@ -22,6 +22,7 @@ import {
 } from '#machine';
 import {
   BrokenRule,
+  type ClockReading,
   type DatedTimers,
   firstExecution,
   type HostedMachine,
@@ -33,8 +34,10 @@ import { DueWork } from './due-work.ts';
 import type { Effects, Place } from './effects.ts';
 import type { Ran } from './judge.ts';
 import type { LiveResults } from './live-results.ts';
+import type { QueryReadings } from './query-readings.ts';
 import type { TableReference } from './reference.ts';
 import { wrongRow } from './rows-audit.ts';
+import { clocksAt, withReading } from './seeded.ts';
 import { SlowHandlers } from './slow-handlers.ts';
 import { Subscribers } from './subscribers.ts';
 import { checkUniqueIndexes } from './unique-indexes.ts';
@@ -51,6 +54,8 @@ interface Parts {
   readonly reference: TableReference;
   readonly effects: Effects;
   readonly results: LiveResults;
+  readonly readings: QueryReadings;
+  readonly isWithoutSkew: boolean;
   /** Counts the tasks, on all members, that a fault has slowed down. */
   readonly slowTasks: { checks: number };
 }
@@ -62,6 +67,8 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   readonly #effects: Effects;
   readonly #subscribers: Subscribers;
   readonly #due: DueWork;
+  readonly #readings: QueryReadings;
+  readonly #isWithoutSkew: boolean;
   /** `connect` sets this before the machine takes any step. */
   #host!: MachineHost;
   #slow: SlowHandlers | undefined;
@@ -77,11 +84,16 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   /** For how many ms the member had led at the last change. */
   #ledAtChange = 0;
 
-  constructor({ reference, effects, results, slowTasks }: Parts, version: Version) {
+  constructor(
+    { reference, effects, results, readings, isWithoutSkew, slowTasks }: Parts,
+    version: Version,
+  ) {
     super(version.spec, version.spec.state(), version.tuning);
     this.#reference = reference;
     this.#effects = effects;
     this.#version = version;
+    this.#readings = readings;
+    this.#isWithoutSkew = isWithoutSkew;
     this.#slowTasks = slowTasks;
     const { liveReads, allLiveReads, fewLiveReads } = version.tuning;
     this.#subscribers = new Subscribers({
@@ -89,7 +101,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
       maxExactReads:
         allLiveReads < TUNING.allLiveReads ? Math.min(liveReads, fewLiveReads) : liveReads,
       name: () => this.#host.name,
-      resultAt: (index, call) => results.at(index, version, call, this.#changedIndexes),
+      resultAt: (index, call, sent) => results.at(index, version, call, sent, this.#changedIndexes),
       suspect: () => this.#checkQueries(),
     });
     this.#due = new DueWork(this.evaluation, effects);
@@ -275,11 +287,22 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     return this.#reference.untilFarDeadline();
   }
 
+  #readClocks(task: Task): ClockReading {
+    if (!this.#isWithoutSkew) return this.#host.readClocks!();
+    // A member notices when a query's `time` is read, and would then take other steps.
+    return clocksAt(task.kind === 'query' ? this.rows.head.date : task.time);
+  }
+
   #around(task: Task, run: () => Outcome): Outcome {
     const reference = this.#reference;
-    const seed = reference.seedOf(task, this.rows.head.index);
+    const drawn = reference.seedOf(task, this.rows.head.index);
+    let reading: ClockReading | undefined;
+    const clocks = (): ClockReading => {
+      reading ??= this.#readClocks(task);
+      return reading;
+    };
     const outcome = reference.judge.guarded(task, () =>
-      firstExecution(() => this.#version.around(task, seed, run), this.#host?.name),
+      firstExecution(() => this.#version.around(task, drawn, run, { clocks }), this.#host?.name),
     );
     if (outcome.failure?.thrown === TIME_IS_OVER) return outcome;
     if (task.kind === 'dry run') {
@@ -293,6 +316,9 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     if (task.kind === 'catalog' && task.name === '')
       checkUniqueIndexes(this.#host, this.rows, outcome.writes, this.#ledFor() - this.#ledAtChange);
 
+    if (reading && task.kind === 'query')
+      this.#readings.add(task, this.rows.head.index, outcome, reading);
+    const seed = withReading(drawn, reading);
     const changedIndexes = this.#changedIndexes;
     this.#ran.set(task, { task, outcome, seed, maxBytes: this.#maxBytes, changedIndexes });
     if (outcome.failure !== null && (task.kind === 'timer' || task.kind === 'deadline')) {

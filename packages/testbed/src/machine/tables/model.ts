@@ -33,7 +33,7 @@ import {
   outputFromJson,
   outputToJson,
 } from '../view.ts';
-import { seeded } from './seeded.ts';
+import { clocksAt, seeded } from './seeded.ts';
 import { hadNoTime } from './slow-handlers.ts';
 import type { EntryInput, Moment } from './timeline.ts';
 
@@ -62,7 +62,7 @@ function at<T>({ seed = [0, 0], time }: Partial<Moment> & Pick<Moment, 'time'>, 
   return withoutAmbient(
     () =>
       withSubstitutes(
-        seeded(seed, () => time),
+        seeded(seed, () => clocksAt(time)),
         run,
       ),
     true,

@@ -10,6 +10,7 @@ import { LiveClients } from './live-clients.ts';
 import { LiveResults } from './live-results.ts';
 import { TableMember } from './member.ts';
 import { hasNotRunWith } from './model.ts';
+import { QueryReadings } from './query-readings.ts';
 import { TableReference } from './reference.ts';
 import { Seeds } from './seeded.ts';
 import { Timeline } from './timeline.ts';
@@ -19,11 +20,12 @@ export function tableRuns(
   application: TableApplication,
   workload: Workload,
 ): (setting: RunSetting) => CheckedRun {
-  return ({ isUpgraded, root, latestDate, limits }) => {
+  return ({ isUpgraded, root, latestDate, limits, isWithoutSkew = false }) => {
     const parts = application.forRun(limits);
     const { checker, current, before, progress } = parts;
     const [randomness, seeds] = [new Randomness(root), new Seeds(root)];
-    const timeline = new Timeline(application.spec, seeds);
+    const readings = new QueryReadings();
+    const timeline = new Timeline(application.spec, seeds, readings);
     const guided = new GuidedCalls(application, parts, randomness.stream('guide'));
     const slowTasks = { checks: 0 };
     const keys = new Keys();
@@ -44,7 +46,7 @@ export function tableRuns(
       latestDate,
       hasNotRun: hasNotRunWith(application.earlier),
     });
-    const results = new LiveResults((index) => reference.headAt(index), seeds);
+    const results = new LiveResults((index) => reference.headAt(index), seeds, readings);
     const clients = new LiveClients({
       randomness,
       results,
@@ -54,7 +56,11 @@ export function tableRuns(
     const start = (version: Version): TableMember =>
       reference.judge.start(
         version,
-        () => new TableMember({ reference, effects, results, slowTasks }, version),
+        () =>
+          new TableMember(
+            { reference, effects, results, readings, isWithoutSkew, slowTasks },
+            version,
+          ),
       );
 
     return {

@@ -1,10 +1,20 @@
 /** The clock and the random values of one run of a handler. The same seed gives the same ones. */
 import { hash64 } from 'seedraft/codec';
 import { Randomness, type Root } from 'seedraft/sim';
-import { FIRST_DATE, type Substitutes } from '#simulator';
+import { type ClockReading, FIRST_DATE, type Substitutes } from '#simulator';
 import { noteCall } from './library-state.ts';
 
-export type Seed = readonly [hi: number, lo: number];
+/** If the handler has read a clock, the reading is part of its seed, so every repetition gets it. */
+export type Seed = readonly [hi: number, lo: number, reading?: ClockReading];
+
+export const withReading = (seed: Seed, reading: ClockReading | undefined): Seed =>
+  reading === undefined ? seed : [seed[0], seed[1], reading];
+
+/** The clocks at this date of a member that has booted when the run began. */
+export const clocksAt = (date: number): ClockReading => ({
+  date,
+  uptime: Math.max(0, date - FIRST_DATE),
+});
 
 /**
  * A seed depends only on the operation and on how often it has run before. So the seed stays the
@@ -31,13 +41,13 @@ export class Seeds {
 }
 
 interface Source {
-  date(): number;
+  clocks(): ClockReading;
   word(): number;
 }
 
 const fraction = ({ word }: Source): number =>
   ((word() >>> 5) * 2 ** 26 + (word() >>> 6)) / 2 ** 53;
-const uptime = ({ date }: Source): number => Math.max(0, date() - FIRST_DATE);
+const uptime = ({ clocks }: Source): number => clocks().uptime;
 
 function filled<View extends ArrayBufferView | ArrayBuffer>(
   { word }: Source,
@@ -69,13 +79,14 @@ function randomInt(source: Source, first: number, second?: number): number {
 
 function hrtime(source: Source, [seconds, nanoseconds] = [0, 0]): [number, number] {
   const since = uptime(source) - seconds * 1000 - nanoseconds / 1e6;
-  return [Math.floor(since / 1000), (since % 1000) * 1e6];
+  const whole = Math.floor(since / 1000);
+  return [whole, (since - whole * 1000) * 1e6];
 }
 
 /** The replacement for each intercepted function. Time stands still while a handler runs. */
 const SUBSTITUTES = new Map<string, (source: Source, ...given: never[]) => unknown>([
-  ['Date', ({ date }) => date()],
-  ['Date.now', ({ date }) => date()],
+  ['Date', ({ clocks }) => clocks().date],
+  ['Date.now', ({ clocks }) => clocks().date],
   ['performance.now', uptime],
   ['process.uptime', (source) => uptime(source) / 1000],
   ['process.hrtime', hrtime],
@@ -88,7 +99,13 @@ const SUBSTITUTES = new Map<string, (source: Source, ...given: never[]) => unkno
   ['crypto.randomInt', randomInt],
 ]);
 
-export function seeded([hi, lo]: Seed, date: () => number, onUse?: () => void): Substitutes {
+/** `read` gives the clocks if the seed has no reading. */
+export function seeded(
+  [hi, lo, reading]: Seed,
+  read: () => ClockReading,
+  onUse?: () => void,
+): Substitutes {
+  const clocks = (): ClockReading => reading ?? read();
   let stream: { uint32(): number } | undefined;
   const word = (): number => {
     stream ??= new Randomness([hi, lo, hi, lo]).own('handler', hi, lo);
@@ -100,7 +117,7 @@ export function seeded([hi, lo]: Seed, date: () => number, onUse?: () => void): 
     if (substitute === undefined) return undefined;
     return (...given) => {
       noteCall(name);
-      return substitute({ date, word }, ...given);
+      return substitute({ clocks, word }, ...given);
     };
   };
 }

@@ -17,7 +17,7 @@ import { withSubstitutes } from '#simulator';
 import { operationNamed } from '../view.ts';
 import { rowChanges, writtenOver } from './changes.ts';
 import { seededSchema } from './endings.ts';
-import { type Seed, seeded } from './seeded.ts';
+import { clocksAt, type Seed, seeded } from './seeded.ts';
 import type { Version } from './version.ts';
 
 export type Rules = ReadonlyMap<string, (step: object) => unknown>;
@@ -73,7 +73,7 @@ function describeCall({ spec }: Version, { task, outcome, seed }: CommittedStep)
   const { name, subject, call } = task;
   // The handler's own seed gives the schema the same random defaults.
   const parsed = withSubstitutes(
-    seeded(seed, () => task.time),
+    seeded(seed, () => clocksAt(task.time)),
     () => parseInput(operationNamed(spec, name)!.input, inputOf(subject as Request)),
   );
   const returned = decodeAnswer(answerOf(outcome));

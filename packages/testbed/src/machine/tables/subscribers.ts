@@ -25,7 +25,7 @@ interface Member {
    */
   readonly maxExactReads: number;
   name(): string;
-  resultAt(index: number, call: Call): LiveResult;
+  resultAt(index: number, call: Call, sent?: Answer): LiveResult;
   /** Checks whether the user's code explains a mismatch, and throws that finding if it does. */
   suspect(): void;
 }
@@ -80,7 +80,7 @@ export class Subscribers {
       subscriber.sent = answer;
       subscriber.isOutdated ||= isTimeout(answer);
       if (isTimeout(answer)) continue;
-      const expected = this.#member.resultAt(index, subscriber.call).answer;
+      const expected = this.#member.resultAt(index, subscriber.call, answer).answer;
       if (isSameAnswer(answer, expected)) continue;
       this.#member.suspect();
       throw new BrokenRule(

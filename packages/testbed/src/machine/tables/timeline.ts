@@ -11,8 +11,17 @@ import {
   toJson,
 } from '#machine';
 import type { InternalCommand, PlacedOperation } from '#simulator';
-import { inputFromJson, inputToJson, outputToJson, type Sent, sentFromJson } from '../view.ts';
-import type { Seed, Seeds } from './seeded.ts';
+import {
+  callerFromJson,
+  inputFromJson,
+  inputToJson,
+  outputFromJson,
+  outputToJson,
+  type Sent,
+  sentFromJson,
+} from '../view.ts';
+import type { QueryReadings } from './query-readings.ts';
+import { type Seed, type Seeds, withReading } from './seeded.ts';
 
 /** The time and random seed of a handler. If `isBehind` is set, due timers may not have run. */
 export interface Moment {
@@ -62,11 +71,13 @@ export class Timeline {
   readonly internalCommands: InternalCommand[] = [];
   readonly #spec: Spec;
   readonly #seeds: Seeds;
+  readonly #readings: QueryReadings;
   readonly #entries: Entry[] = [FIRST];
 
-  constructor(spec: Spec, seeds: Seeds) {
+  constructor(spec: Spec, seeds: Seeds, readings: QueryReadings) {
     this.#spec = spec;
     this.#seeds = seeds;
+    this.#readings = readings;
   }
 
   get #last(): Entry {
@@ -101,15 +112,25 @@ export class Timeline {
     entry.timers = [];
   }
 
-  inputAt({ f, input, readOnly, trailing }: PlacedOperation, index: number): EntryInput {
+  inputAt({ f, input, output, readOnly, trailing }: PlacedOperation, index: number): EntryInput {
     const entry = this.#entries.findLast((one) => one.index <= index)!;
     const { time, isBehind, results } = entry;
-    const text = requestKey(encodeRequest(f, inputFromJson(this.#spec, f, input)));
+    const request = encodeRequest(f, inputFromJson(this.#spec, f, input));
+    const sent = sentFromJson(input);
+    const reading =
+      readOnly && !this.#readings.isEmpty
+        ? this.#readings.find({
+            request,
+            index: entry.index,
+            caller: callerFromJson(sent.caller),
+            returned: outputFromJson(output),
+          })
+        : undefined;
     const unrun = {
-      ...sentFromJson(input),
+      ...sent,
       time,
       isBehind,
-      seed: this.#seeds.at(text, entry.index),
+      seed: withReading(this.#seeds.at(requestKey(request), entry.index), reading),
       timers: entry.timers,
     };
     // Before the first entry no timer has run, and the initial rows are not there yet.

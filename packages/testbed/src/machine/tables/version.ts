@@ -11,10 +11,10 @@ import {
   type Task,
   type Tuning,
 } from '#machine';
-import { FIRST_DATE, withSubstitutes } from '#simulator';
+import { type ClockReading, FIRST_DATE, withSubstitutes } from '#simulator';
 import type { Watch } from '../checks/watch.ts';
 import type { DrawnEffects } from './endings.ts';
-import { type Seed, seeded } from './seeded.ts';
+import { clocksAt, type Seed, seeded } from './seeded.ts';
 
 /** Everything besides the rows on which the outcome of a task depends. */
 export interface Conditions {
@@ -23,6 +23,8 @@ export interface Conditions {
   readonly changedIndexes: ReadonlySet<string>;
   /** This is called when the task uses the clock or randomness. */
   readonly onAmbient?: () => void;
+  /** The clocks for the task's first run. By default they show its `time`. */
+  readonly clocks?: () => ClockReading;
 }
 
 export const NO_CONDITIONS: Conditions = {
@@ -67,7 +69,7 @@ export class Version {
       watch.anywhere('state()', () =>
         withPureIndexes(
           withSubstitutes(
-            seeded(NO_CONDITIONS.seed, () => FIRST_DATE),
+            seeded(NO_CONDITIONS.seed, () => clocksAt(FIRST_DATE)),
             spec.state,
           ),
         ),
@@ -93,8 +95,13 @@ export class Version {
   }
 
   /** Every task runs through this, on a member and in the reference. */
-  around(task: Task, seed: Seed, run: () => Outcome, onAmbient?: () => void): Outcome {
-    const substitutes = SEEDED.has(task.kind) ? seeded(seed, () => task.time, onAmbient) : null;
+  around(
+    task: Task,
+    seed: Seed,
+    run: () => Outcome,
+    { onAmbient, clocks = () => clocksAt(task.time) }: Partial<Conditions> = {},
+  ): Outcome {
+    const substitutes = SEEDED.has(task.kind) ? seeded(seed, clocks, onAmbient) : null;
     const handler =
       task.mode === 'inspect'
         ? task.name
@@ -107,9 +114,9 @@ export class Version {
   }
 
   run(task: Task, view: RowView, conditions: Conditions): Outcome {
-    const { seed, maxBytes, changedIndexes, onAmbient } = conditions;
+    const { seed, maxBytes, changedIndexes } = conditions;
     const run = (): Outcome => this.executor.run(task, { view, maxBytes, changedIndexes });
-    return this.around(task, seed, run, onAmbient);
+    return this.around(task, seed, run, conditions);
   }
 
   /**

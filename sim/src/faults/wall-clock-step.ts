@@ -1,9 +1,16 @@
 /** The date of a machine is set, as by NTP or an operator. Its timers and monotonic clock go on. */
-import { described } from '../../engine/fault.ts';
-import { signedDuration } from '../../time/units.ts';
-import { msg } from '../../violations/text.ts';
-import { memberFault } from '../define.ts';
-import type { ProgramFaultWorld } from './world.ts';
+
+import type { MemberId } from 'seedraft/core';
+import { described, type FaultWorld } from '../engine/fault.ts';
+import type { Micros } from '../time/clock.ts';
+import { signedDuration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
+import { memberFault } from './define.ts';
+
+/** The members of a protocol have only a monotonic clock. */
+interface DatedWorld extends FaultWorld {
+  wallClockStep(id: MemberId, by: Micros): void;
+}
 
 const STEPS = [5_000, 50_000, 500_000, 5_000_000, 60_000_000];
 
@@ -16,7 +23,7 @@ export const wallClockStep = memberFault({
   variants: ['forward', 'back'],
   parameters: { by: signedDuration() },
   draw: (draw, variant) => ({ by: draw.pick('by', STEPS) * (variant === 'back' ? -1 : 1) }),
-  hit(world: ProgramFaultWorld, { id, name }, { by }) {
+  hit(world: DatedWorld, { id, name }, { by }) {
     world.wallClockStep(id, by);
     const direction = by < 0 ? 'back' : 'forward';
     return {
