@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { isUsersSystem, type Scenario } from 'seedraft/sim';
+import { isUsersSystem, type Scenario, type ScenarioInput } from 'seedraft/sim';
 import type { OwnOperations } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { TOP } from '#support/installation';
@@ -226,4 +226,14 @@ export function loadScenario(source: ScenarioSource): Scenario {
   const loaded = parse(source);
   if (loaded.ok) return loaded.scenario;
   throw new UsageError(problemsOf(source, true).join('\n'));
+}
+
+/** Finds the scenario of a test, which may be an object. Throws UsageError. */
+export function sourcesOf(scenario: string | ScenarioInput, config?: Config): ScenarioSource[] {
+  const isNamed = typeof scenario === 'string';
+  const scenarios = isNamed ? (config?.scenarios ?? []) : [scenario];
+  // Inline scenarios are looked up in a config, so a stub is needed if there is none.
+  const holder = { ...(config ?? ({} as Config)), scenarios };
+  const activeConfig = { config: config || !isNamed ? holder : null, bundle: null, words: [] };
+  return findScenarios([isNamed ? scenario : scenario.name], activeConfig);
 }

@@ -17,7 +17,7 @@ import { join, msg } from '../violations/text.ts';
 import { defineFault, together } from './define.ts';
 import { isNamed, memberName, names, resolve, target } from './target.ts';
 
-const SHAPES = [
+export const SHAPES = [
   'split',
   'half',
   'isolate',

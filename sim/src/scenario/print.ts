@@ -9,8 +9,9 @@ import { faultNamed } from '../faults/index.ts';
 import type { FaultPlan, MixedSettings, Plan } from '../plan/plan.ts';
 import { formatDuration } from '../time/format-duration.ts';
 import { formatBandwidth, formatRatio } from '../time/units.ts';
+import type { FaultLineInput } from './fault-input.ts';
 import { triggerSchema } from './fault-line.ts';
-import { type FaultLineInput, type ScenarioInput, scenarioSchema } from './schema.ts';
+import { type ScenarioInput, scenarioSchema } from './schema.ts';
 import { fieldOf, metaOf } from './schema-walk.ts';
 import { hasMembershipFault } from './swarm.ts';
 

@@ -13,6 +13,7 @@ import { TABLE_LIMITS } from '../plan/table-limits.ts';
 import { MAX_MEMBERS } from '../protocol/roster.ts';
 import { range } from '../time/range.ts';
 import { drift, duration, factor, ratio } from '../time/units.ts';
+import type { FaultLineInput } from './fault-input.ts';
 import { type FaultLine, faultLine, type WrittenLine } from './fault-line.ts';
 
 const name = z.string().regex(MEMBER_NAME, 'expected a member: n1, n2, ...');
@@ -391,21 +392,6 @@ export const scenarioSchema = z.strictObject({
 /** A scenario as people write it, in YAML, JSON or TypeScript. */
 export type ScenarioInput = Omit<z.input<typeof scenarioSchema>, 'faults'> & {
   readonly faults?: readonly FaultLineInput[];
-};
-/**
- * One fault: its time, its duration, and one key with its name. Its parameters are siblings of that
- * key, or nested in it. A time may be a range such as `1s..3s`, and a target may be a list.
- */
-export type FaultLineInput = {
-  readonly at?: string | 0;
-  readonly for?: string | 0;
-  /** Repeats the line with this period, at most `times` times, and only before `until`. */
-  readonly every?: string;
-  readonly times?: number;
-  readonly until?: string;
-  readonly id?: number;
-} & {
-  readonly [key: string]: unknown;
 };
 /** A valid scenario, in the plan's units. */
 export type Scenario = Omit<z.output<typeof scenarioSchema>, 'faults' | 'workload'> & {

@@ -3,14 +3,14 @@ import { run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
 import { withUntested } from '../campaign/exercised.ts';
 import type { JudgedResult } from '../campaign/untested.ts';
 import type { AnyDefinition } from '../machine/config.ts';
-import { findScenarios, loadScenario } from '../scenarios.ts';
+import { loadScenario, sourcesOf } from '../scenarios.ts';
 import { type Config, configOf, planOptions, systemOf } from './define.ts';
 
 /**
  * Runs one scenario with one seed in this process, and returns the result. The same arguments
  * always give the same run. `scenario` is an object, a file, the name of a scenario in the config,
  * or that of a shipped one. `untested` lists what a run that passed did not test. Throws UsageError
- * if there is no such scenario.
+ * if there is no such scenario. With `undefined` for `tested`, it tests the key-value store.
  *
  * @example
  * ```ts
@@ -20,15 +20,12 @@ import { type Config, configOf, planOptions, systemOf } from './define.ts';
  * ```
  */
 export function simulate(
-  tested: Config | AnyDefinition,
+  tested: Config | AnyDefinition | undefined,
   scenario: string | ScenarioInput,
   seed: string | number,
 ): JudgedResult {
   const config = configOf(tested);
-  const isNamed = typeof scenario === 'string';
-  const scenarios = isNamed ? (config.scenarios ?? []) : [scenario];
-  const activeConfig = { config: { ...config, scenarios }, bundle: null, words: [] };
-  const [source] = findScenarios([isNamed ? scenario : scenario.name], activeConfig);
+  const [source] = sourcesOf(scenario, config);
   const parsed = loadScenario(source!);
   const plan = scenarioToPlan(parsed, String(seed), planOptions(config));
   const result = run(plan, {

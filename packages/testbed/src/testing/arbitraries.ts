@@ -1,11 +1,19 @@
 /**
  * A fast-check arbitrary for small scenarios. They are plain data, and shrink to fewer faults,
- * fewer members and a reliable network.
+ * fewer members, no clock skew and a reliable network.
  */
 import * as fc from 'fast-check';
-import type { ScenarioInput } from 'seedraft/sim';
+import { type Protocol, type ScenarioInput, validateProtocol } from 'seedraft/sim';
+import { classesFor, maxDriftOf, sizesOf } from '#simulator';
+import { UsageError } from '#support/exit-codes';
+import type { Config } from '../config/define.ts';
+import type { AnyDefinition } from '../machine/config.ts';
 
 export interface ScenarioConstraints {
+  /** What will be tested. A protocol needs this, to get only its own sizes and faults. */
+  readonly config?: Config | AnyDefinition | undefined;
+  /** Whether clocks get offsets, drift and steps. Default true. */
+  readonly skew?: boolean;
   /** Maximum number of voters. Default 5. */
   readonly maxVoters?: number;
   /** Maximum number of faults. Default 6. */
@@ -20,76 +28,179 @@ const milliseconds = (least: number, most: number): fc.Arbitrary<string> =>
   fc.integer({ min: least, max: most }).map((time) => `${time}ms`);
 
 /**
- * Random scenarios that a correct cluster passes. Each fault ends before the run does.
+ * Random scenarios with partitions, dropped messages, clock skew and crashes, which a correct
+ * cluster passes. Each fault ends before the run does.
  *
  * @example
  * ```ts
  * await fc.assert(
- *   fc.property(scenarios(), fc.nat(), (scenario, seed) => {
+ *   fc.property(scenarios({ config, seconds: 2 }), fc.nat(), (scenario, seed) => {
  *     assertPass(simulate(config, scenario, seed));
  *   }),
+ *   { numRuns: 20 },
  * );
  * ```
  */
 export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<ScenarioInput> {
-  const { maxVoters = 5, maxFaults = 6, seconds = 6 } = constraints;
+  const { config, maxVoters, maxFaults = 6, seconds = 6, skew = true } = constraints;
   if (!(seconds >= 2)) throw new RangeError(`seconds: ${seconds}: give at least 2.`);
+  const tested =
+    config && 'protocol' in config ? ofProtocol(config.protocol, maxVoters) : ofCluster(maxVoters);
+  const kinds = faultKinds(tested, seconds * 1000, skew);
 
   return fc
     .record({
-      voters: fc.integer({ min: 1, max: maxVoters }),
-      network: fc.option(lossyNetwork(), { nil: undefined }),
+      voters: tested.voters,
+      network: fc.option(lossyNetwork(tested), { nil: undefined }),
       clients: fc.integer({ min: 1, max: 6 }),
       rate: fc.constantFrom(20, 60, 120),
       keys: fc.integer({ min: 1, max: 5 }),
-      faults: fc.array(fault(seconds * 1000), { maxLength: maxFaults }),
+      faults:
+        kinds.length === 0
+          ? fc.constant([])
+          : fc.array(fc.oneof(...kinds), { maxLength: maxFaults }),
+      clocks: skew ? fc.array(skewedClock(tested), { maxLength: MAX_VOTERS }) : fc.constant([]),
     })
-    .map(({ voters, network, clients, rate, keys, faults }) => ({
-      name: 'generated',
-      cluster: { voters },
-      ...(network && { network }),
-      workload: { clients, rate, keys, for: `${seconds}s` },
-      faults,
-    }));
+    .map(({ voters, network, clients, rate, keys, faults, clocks }) => {
+      const skewed = clocks
+        .slice(0, voters)
+        .flatMap((clock, at) =>
+          Object.keys(clock).length > 0 ? [[`n${at + 1}`, clock] as const] : [],
+        );
+      return {
+        name: 'generated',
+        cluster: { voters },
+        ...(network && { network }),
+        ...(skewed.length > 0 && { clocks: Object.fromEntries(skewed) }),
+        workload: { ...(tested.hasClients && { clients, rate, keys }), for: `${seconds}s` },
+        faults,
+      };
+    });
 }
 
-function lossyNetwork(): fc.Arbitrary<ScenarioInput['network']> {
-  const percent = (most: number) => fc.integer({ min: 0, max: most }).map((n) => `${n}%`);
-  return fc.record({ drop: percent(20), duplicate: percent(20) });
+/** What a system can run, and claims to survive. */
+interface Tested {
+  readonly voters: fc.Arbitrary<number>;
+  readonly targets: readonly string[];
+  readonly hasClients: boolean;
+  /** In ppm. */
+  readonly maxDrift: number;
+  /** Takes a fault or one of its classes, such as `crash` or `crash:torn`. */
+  allows(name: string): boolean;
 }
 
-const TARGETS = ['leader', 'follower', 'random'] as const;
+const MAX_VOTERS = 5;
+const MAX_DRIFT = 10_000;
+const TARGETS = ['leader', 'follower', 'random'];
 
-/** One fault that begins and ends within `length` ms. */
-function fault(length: number): fc.Arbitrary<Fault> {
-  const who = fc.constantFrom(...TARGETS);
+const ofCluster = (maxVoters = MAX_VOTERS): Tested => ({
+  voters: fc.integer({ min: 1, max: maxVoters }),
+  targets: TARGETS,
+  hasClients: true,
+  maxDrift: MAX_DRIFT,
+  // In a cluster all dates follow that fault, so it makes no skew.
+  allows: (name) => name !== 'clock-step',
+});
+
+function ofProtocol(protocol: Protocol, maxVoters?: number): Tested {
+  const problem = validateProtocol(protocol);
+  if (problem !== null) throw new UsageError(problem);
+  const all = sizesOf(protocol);
+  const sizes = all.filter((size) => size <= (maxVoters ?? Math.max(MAX_VOTERS, all[0]!)));
+  if (sizes.length === 0)
+    throw new RangeError(`maxVoters: ${maxVoters}: give at least ${all[0]} for ${protocol.name}.`);
+  const classes = [...classesFor(protocol)];
+  return {
+    voters: fc.nat(sizes.length - 1).map((at) => sizes[at]!),
+    targets: protocol.leads ? TARGETS : ['random'],
+    hasClients: protocol.workload !== undefined,
+    maxDrift: protocol.clockDriftBound === undefined ? MAX_DRIFT : maxDriftOf(protocol),
+    allows: (name) => classes.some((one) => one === name || one.startsWith(`${name}:`)),
+  };
+}
+
+function lossyNetwork({ allows }: Tested): fc.Arbitrary<ScenarioInput['network']> {
+  const percent = (name: string) =>
+    fc.integer({ min: 0, max: allows(name) ? 20 : 0 }).map((n) => `${n}%`);
+  return fc.record({ drop: percent('drop'), duplicate: percent('duplicate') });
+}
+
+/** Few values keep shrinking short, where each attempt is a whole run. */
+function skewedClock({
+  allows,
+  maxDrift,
+}: Tested): fc.Arbitrary<{ offset?: string; drift?: string }> {
+  const offsets = allows('clock-offset') ? ['20ms', '200ms', '1500ms', '10s'] : [];
+  const drifts = allows('clock-skew') ? [`${maxDrift}ppm`, `-${maxDrift}ppm`] : [];
+  return fc
+    .tuple(fc.constantFrom(null, ...offsets), fc.constantFrom(null, ...drifts))
+    .map(([offset, drift]) => ({ ...(offset && { offset }), ...(drift && { drift }) }));
+}
+
+const CLOCK_STEPS = ['200ms', '1500ms', '30s'];
+/** A member that only receives, or only sends, fails differently from an isolated one. */
+const ISOLATIONS: Readonly<Record<string, string>> = {
+  isolate: 'around',
+  inbound: 'into',
+  outbound: 'from',
+};
+
+/** The faults, each of which begins and ends within `length` ms. */
+function faultKinds(
+  { targets, allows }: Tested,
+  length: number,
+  hasSkew: boolean,
+): fc.Arbitrary<Fault>[] {
+  const who = fc.constantFrom(...targets);
   const at = milliseconds(200, length - 1_500);
   const window = milliseconds(50, 1_000);
-  const windowed = (name: string, what: fc.Arbitrary<unknown>) =>
-    fc.record({ at, what, for: window }).map(({ what: value, ...when }) => ({
-      ...when,
-      [name]: value,
-    }));
-  return fc.oneof(
-    fc.record({
-      at,
-      crash: who,
-      disk: fc.constantFrom('kept', 'dropped', 'torn'),
-      restart: milliseconds(20, 800),
-    }),
-    windowed('partition', fc.constantFrom('isolate-leader', 'half', 'majorities-ring')),
-    windowed(
-      'partition',
-      fc.record({ around: who }).chain(({ around }) =>
-        // A member that only receives, or only sends, fails differently from an isolated one.
-        fc.constantFrom<object>({ around }, { into: around }, { from: around }),
+  const instant = (
+    name: string,
+    what: fc.Arbitrary<unknown>,
+    parameters = {},
+  ): fc.Arbitrary<Fault>[] =>
+    allows(name) ? [fc.record({ at, [name]: what, ...parameters }) as fc.Arbitrary<Fault>] : [];
+  const windowed = (name: string, what: fc.Arbitrary<unknown>): fc.Arbitrary<Fault>[] =>
+    allows(name)
+      ? [
+          fc
+            .record({ at, what, for: window })
+            .map(({ what: value, ...when }) => ({ ...when, [name]: value })),
+        ]
+      : [];
+  /** Returns one arbitrary for the allowed variants, or none. */
+  const variants = (name: string, all: readonly string[]): fc.Arbitrary<string>[] => {
+    const allowed = all.filter((one) => allows(`${name}:${one}`));
+    return allowed.length === 0 ? [] : [fc.constantFrom(...allowed)];
+  };
+  const clockStep = (name: string, sign: string): fc.Arbitrary<Fault>[] =>
+    hasSkew
+      ? instant(name, who, { by: fc.constantFrom(...CLOCK_STEPS.map((by) => sign + by)) })
+      : [];
+
+  return [
+    variants('crash', ['kept', 'dropped', 'torn']).flatMap((disk) =>
+      instant('crash', who, { disk, restart: milliseconds(20, 800) }),
+    ),
+    variants('partition', ['isolate-leader', 'half', 'majorities-ring']).flatMap((shape) =>
+      windowed('partition', shape),
+    ),
+    variants('partition', Object.keys(ISOLATIONS)).flatMap((way) =>
+      windowed(
+        'partition',
+        fc
+          .record({ target: who })
+          .chain(({ target }) => way.map((one) => ({ [ISOLATIONS[one]!]: target }))),
       ),
     ),
     windowed('pause', who),
     windowed('swizzle', fc.constant({ fraction: '50%', spread: '200ms' })),
     windowed('clock-freeze', who),
-    fc.record({ at, transfer: fc.constant('follower') }),
-    fc.record({ at, snapshot: fc.constant('all') }),
-    fc.record({ at, campaign: fc.constant('n1') }),
-  );
+    instant('transfer', fc.constant('follower')),
+    instant('snapshot', fc.constant('all')),
+    instant('campaign', fc.constant('n1')),
+    clockStep('wall-clock-step', '-'),
+    clockStep('wall-clock-step', ''),
+    clockStep('clock-step', ''),
+  ].flat();
 }

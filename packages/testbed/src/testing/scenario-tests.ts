@@ -18,7 +18,6 @@ import { sanitizeLine } from '#support/escape';
 import { UsageError } from '#support/exit-codes';
 import { exercisedBy } from '../campaign/exercised.ts';
 import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';
-import type { ScenarioSource } from '../campaign/task.ts';
 import { isFailure, isFinding, type UnitResult } from '../campaign/unit.ts';
 import {
   type Exercised,
@@ -36,7 +35,7 @@ import { knownNotes } from '../reporters/known.ts';
 import { caveatLines } from '../reporters/outcomes.ts';
 import { runWithStory } from '../reporters/recent-events.ts';
 import { untestedText } from '../reporters/untested.ts';
-import { findScenarios, loadScenario } from '../scenarios.ts';
+import { loadScenario, sourcesOf } from '../scenarios.ts';
 import { Evidence, type FailedRun } from './evidence.ts';
 import { assertPass, type FailureDetails, SimulationFailure } from './failure-message.ts';
 
@@ -261,13 +260,4 @@ function rangeOf(seeds: number | string): SeedRange {
     throw new UsageError(`seeds: ${seeds}: give a number of seeds (20), or which (100..120).`);
   }
   return range;
-}
-
-function sourcesOf(scenario: string | ScenarioInput, config?: Config): ScenarioSource[] {
-  const isNamed = typeof scenario === 'string';
-  const scenarios = isNamed ? (config?.scenarios ?? []) : [scenario];
-  // Inline scenarios are looked up in a config, so a stub is needed if there is none.
-  const holder = { ...(config ?? ({} as Config)), scenarios };
-  const activeConfig = { config: config || !isNamed ? holder : null, bundle: null, words: [] };
-  return findScenarios([isNamed ? scenario : scenario.name], activeConfig);
 }

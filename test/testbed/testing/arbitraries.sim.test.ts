@@ -1,0 +1,79 @@
+/** Proves that `scenarios()` draws skew, shrinks each cause away, fits a protocol, and is typed. */
+import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import path from 'node:path';
+import * as fc from 'fast-check';
+import { simulate } from 'seedraft';
+import { scenarios } from 'seedraft/fast-check';
+import { expect, onTestFinished, test } from 'vitest';
+import paxos from '../../../examples/multi-paxos/seedraft.config.ts';
+import commit from '../../../examples/two-phase-commit/seedraft.config.ts';
+import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
+import { COMMON_KEYS, STEPS } from '../../../sim/src/scenario/fault-line.ts';
+import { keysOf } from '../../../sim/src/scenario/schema-walk.ts';
+import { TOP } from '../../docs/run-page.ts';
+import { Project } from '../kept/project.ts';
+
+const sample = (constraints: object, numRuns: number) =>
+  fc.sample(scenarios(constraints), { seed: 1, numRuns });
+
+test('without skew, a seed draws the values of 0.7.0', () => {
+  const drawn = JSON.stringify(
+    fc.sample(fc.tuple(scenarios({ skew: false }), fc.nat()), { seed: 1, numRuns: 500 }),
+  );
+  expect(createHash('sha256').update(drawn).digest('hex').slice(0, 16)).toBe('9e2d9d433e07fb39');
+});
+
+const CAUSES = ['partition', 'drop', 'offset', 'drift', 'wall-clock-step'];
+
+test.each(CAUSES)('a failure that needs only %s shrinks to that', (cause) => {
+  const has = (scenario, key) => JSON.stringify(scenario).includes(`"${key}"`);
+  for (let seed = 1; seed <= 20; seed += 1) {
+    const { counterexample } = fc.check(
+      fc.property(scenarios(), (one) => !has(one, cause)),
+      { seed },
+    );
+    expect(CAUSES.filter((one) => has(counterexample, one))).toEqual([cause]);
+  }
+});
+
+test.each([
+  ['the key-value store', undefined],
+  ['Multi-Paxos', paxos],
+  ['two-phase commit', commit],
+])('%s passes its scenarios', (_, config) => {
+  for (const scenario of sample({ config, seconds: 2 }, 8))
+    expect(simulate(config, scenario, 1)).toMatchObject({ sentence: null, reason: null });
+});
+
+test('a protocol gets nothing that it rules out', () => {
+  const protocol = { ...paxos.protocol, without: ['crash:torn', 'drop'], clockDriftBound: 0.001 };
+  const drawn = JSON.stringify(sample({ config: { protocol } }, 200));
+  expect(drawn).not.toMatch(/torn|"drop":"[1-9]|clock-|10000ppm/);
+  expect(drawn).toMatch(/kept.*-1000ppm/);
+  expect(() => scenarios({ config: paxos, maxVoters: 1 })).toThrow('give at least');
+});
+
+test('every key of a fault compiles, and a misspelt one does not', () => {
+  const project = new Project();
+  onTestFinished(() => project.remove());
+  const keys = [...NAMED_FAULTS, ...STEPS].flatMap(({ name, schema }) => [name, ...keysOf(schema)]);
+  const cwd = project.write('types', {
+    'faults.mts': `import { simulate } from 'seedraft';
+import type { ScenarioInput } from 'seedraft/sim';
+type Key = keyof NonNullable<ScenarioInput['faults']>[number];
+const all: Record<Key, 0> = ${JSON.stringify(Object.fromEntries([...keys, ...COMMON_KEYS, 'isolate'].map((key) => [key, 0])))};
+const widened = [{ at: '1s', partition: 'half' }, { crash: ['n1'], restart: '1s' }];
+declare const [name, value, line]: [string, unknown, Record<string, unknown>];
+simulate(undefined, { name, faults: [...widened, line, { at: '1s', [name]: value }, { crash: value }, { partition: { into: 'n1' } }] }, 1);
+// @ts-expect-error
+simulate(undefined, { name, faults: [{ at: '1s', partiton: 'leeder' }] }, 1);`,
+  });
+  const tsc = path.join(TOP, 'node_modules/@typescript/native/bin/tsc');
+  const flags =
+    '--ignoreConfig --noEmit --strict --skipLibCheck --module nodenext faults.mts'.split(' ');
+  expect(spawnSync(process.execPath, [tsc, ...flags], { cwd, encoding: 'utf8' })).toMatchObject({
+    status: 0,
+    stdout: '',
+  });
+});
