@@ -51,7 +51,6 @@ export {
   type ProtocolConfig,
   parseScenario,
   type ScenarioFile,
-  simulate,
 } from '#testbed/exports/config';
 export * from '#testbed/exports/on-machines';
 export {
@@ -74,6 +73,7 @@ export {
   type ScenarioTest,
   SimulationFailure,
   scenarioTests,
+  simulate,
   type TestCalls,
   type TestEffect,
   type TestMachine,

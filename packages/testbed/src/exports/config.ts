@@ -21,7 +21,6 @@ export {
   warningsOf,
 } from '../config/load.ts';
 export { CONFIG_FILE, findDefaultConfig, subjectOf } from '../config/locate.ts';
-export { simulate } from '../config/simulate.ts';
 export type { DefinitionConfig } from '../machine/config.ts';
 export { type FileProblem, parseScenario, type ScenarioFile } from '../scenario-file.ts';
 export { findScenarios, loadScenario, RACES } from '../scenarios.ts';

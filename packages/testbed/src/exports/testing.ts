@@ -13,6 +13,7 @@ export {
   type ScenarioTest,
   scenarioTests,
 } from '../testing/scenario-tests.ts';
+export { simulate } from '../testing/simulate.ts';
 export {
   type TestCalls,
   type TestEffect,

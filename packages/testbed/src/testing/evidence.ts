@@ -1,4 +1,6 @@
 /** Saves the failed runs of a test, and gives the commands that repeat them. */
+
+import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { isUsersSystem, type Plan, type RunResult } from 'seedraft/sim';
 import { sanitizeLine } from '#support/escape';
@@ -20,9 +22,12 @@ export interface FailedRun {
 const NO_FILE =
   'No file that this test imports has its config as the default export. The command line needs such a file';
 
+/** The folder that a matcher has last saved in each test. */
+const latestFolders = new WeakMap<object, string>();
+
 /**
- * Saves one scenario's failures. Create it while the test file declares its tests, and not inside a
- * test, since the constructor finds that file on the call stack.
+ * Saves one scenario's failures. Create it in a call from the test file, since the constructor finds
+ * that file on the call stack.
  */
 export class Evidence {
   readonly #source: ScenarioSource;
@@ -30,6 +35,7 @@ export class Evidence {
   readonly #out: string;
   readonly #testFiles = callingFiles();
   #kept = 0;
+  #folder: string | undefined;
 
   constructor(source: ScenarioSource, config: Config | undefined, out: string) {
     this.#source = source;
@@ -52,6 +58,21 @@ export class Evidence {
     }
   }
 
+  /** Like `keep`, but in place of this test's earlier folder, since a property fails as it shrinks. */
+  replace(run: FailedRun, test: object = {}): string[] {
+    const earlier = latestFolders.get(test);
+    latestFolders.delete(test);
+    try {
+      if (earlier !== undefined) rmSync(earlier, { recursive: true, force: true });
+    } catch {
+      // A folder that stays must not hide the failure.
+    }
+    this.#folder = undefined;
+    const lines = this.keep(run);
+    if (this.#folder !== undefined) latestFolders.set(test, this.#folder);
+    return lines;
+  }
+
   /** Like `keep`, for a run that was aborted for hanging, and so has no run folder. */
   ofEndless(again?: string): string[] {
     return command('Replay it', again);
@@ -68,6 +89,7 @@ export class Evidence {
       if (result.verdict !== 'inconclusive' && result.verdict !== 'mistake') {
         const bundle = found?.bundle ?? null;
         folder = shownPath(writeRunFolder(this.#out, { source, plan, result, bundle }));
+        this.#folder = path.resolve(folder);
       }
     } catch (error) {
       lines.push(line('No run folder', (error as Error).message));

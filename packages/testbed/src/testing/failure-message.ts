@@ -81,9 +81,42 @@ export function describeRun(result: RunResult, details: FailureDetails = {}): st
   return lines.join('\n');
 }
 
-/** Asserts that the verdict is `pass`. Any other, even `inconclusive`, throws SimulationFailure. */
+/** Diagnoses and saves a failed run. Its folder replaces an earlier one of the same `test`. */
+export type LaterDetails = (test?: object) => FailureDetails;
+
+const remembered = new WeakMap<RunResult, LaterDetails>();
+
+export function rememberDetails(result: RunResult, details: LaterDetails): void {
+  remembered.set(result, details);
+}
+
+/** Like `describeRun`. A failure of `simulate` also gets its cause, a run folder and commands. */
+export const describeAndSave = (result: RunResult, test?: object, given?: FailureDetails): string =>
+  describeRun(result, { ...remembered.get(result)?.(test), ...given });
+
+/**
+ * Asserts that the verdict is `pass`. Any other, even `inconclusive`, throws SimulationFailure. A
+ * result of `simulate` is diagnosed and saved in `runs` when the error's message or stack is first
+ * read, so a property saves only its last counterexample.
+ */
 export function assertPass(result: RunResult, details: FailureDetails = {}): void {
-  if (result.verdict !== 'pass') throw new SimulationFailure(describeRun(result, details), result);
+  if (result.verdict === 'pass') return;
+  if (!remembered.has(result)) throw new SimulationFailure(describeRun(result, details), result);
+
+  const error = new SimulationFailure('', result);
+  const frames = error.stack?.replace(/^.*/, '') ?? '';
+  defineLazy(error, 'message', () => describeAndSave(result, undefined, details));
+  defineLazy(error, 'stack', () => `${error.name}: ${error.message}${frames}`);
+  // A test runner would print the whole history below the commands.
+  throw Object.defineProperty(error, 'result', { enumerable: false });
+}
+
+function defineLazy(error: Error, key: 'message' | 'stack', compute: () => string): void {
+  const set = (value: string): string => {
+    Object.defineProperty(error, key, { value, writable: true, configurable: true });
+    return value;
+  };
+  Object.defineProperty(error, key, { get: () => set(compute()), set, configurable: true });
 }
 
 /** Asserts that the verdict is `ok`. Any other, even `unknown`, throws SimulationFailure. */

@@ -4,7 +4,13 @@
  */
 import { checkLinearizability, explain, type Model, type Operation } from 'seedraft/check';
 import type { RunResult } from 'seedraft/sim';
-import { describeRun } from './failure-message.ts';
+import { describeAndSave } from './failure-message.ts';
+
+interface MatcherState {
+  readonly isNot?: boolean;
+  /** The running test. */
+  readonly task?: object | undefined;
+}
 
 interface Matched {
   readonly pass: boolean;
@@ -14,32 +20,28 @@ interface Matched {
 /** The three matchers. `seedraft/vitest` has already registered them. */
 export const matchers = {
   /** Matches a result of `simulate` or `run` whose verdict is pass. */
-  toPass(this: { readonly isNot?: boolean }, result: RunResult): Matched {
+  toPass(this: MatcherState, result: RunResult): Matched {
     const isDecided = result.verdict !== 'inconclusive';
     const pass = isDecided ? result.verdict === 'pass' : this.isNot === true;
-    return { pass, message: () => describeRun(result) };
+    return { pass, message: () => describeAndSave(result, this.task) };
   },
 
   /**
    * Matches a run that breaks this rule (S1..S29, L1..L9, LIN or a sub-id). With `.not`, the run
    * must be decided and not break it.
    */
-  toBreak(this: { readonly isNot?: boolean }, result: RunResult, rule: string): Matched {
+  toBreak(this: MatcherState, result: RunResult, rule: string): Matched {
     const undecided = result.verdict === 'inconclusive' || result.verdict === 'error';
     const pass = undecided ? this.isNot === true : result.rule === rule || result.check === rule;
     const wanted = this.isNot === true ? `anything but ${rule}` : rule;
     return {
       pass,
-      message: () => `expected ${wanted} to be broken; ${describeRun(result)}`,
+      message: () => `expected ${wanted} to be broken; ${describeAndSave(result, this.task)}`,
     };
   },
 
   /** Matches a history that is linearizable with respect to the model. */
-  toBeLinearizable(
-    this: { readonly isNot?: boolean },
-    history: readonly Operation[],
-    model: Model,
-  ): Matched {
+  toBeLinearizable(this: MatcherState, history: readonly Operation[], model: Model): Matched {
     const verdict = checkLinearizability(history, model);
     const pass = verdict.verdict === 'unknown' ? this.isNot === true : verdict.verdict === 'ok';
     return { pass, message: () => explain(verdict, model) };

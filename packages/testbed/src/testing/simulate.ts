@@ -1,10 +1,16 @@
 /** Runs one scenario in this process, for tests. */
 import { run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
+import { withFound } from '#simulator';
 import { withUntested } from '../campaign/exercised.ts';
+import type { ScenarioSource } from '../campaign/task.ts';
 import type { JudgedResult } from '../campaign/untested.ts';
+import { type Config, configOf, planOptions, systemOf } from '../config/define.ts';
 import type { AnyDefinition } from '../machine/config.ts';
+import { recordFailure } from '../report/record-run.ts';
+import { runWithStory } from '../reporters/recent-events.ts';
 import { loadScenario, sourcesOf } from '../scenarios.ts';
-import { type Config, configOf, planOptions, systemOf } from './define.ts';
+import { Evidence, type FailedRun } from './evidence.ts';
+import { type LaterDetails, rememberDetails } from './failure-message.ts';
 
 /**
  * Runs one scenario with one seed in this process, and returns the result. The same arguments
@@ -30,8 +36,26 @@ export function simulate(
   const plan = scenarioToPlan(parsed, String(seed), planOptions(config));
   const result = run(plan, {
     own: systemOf(config),
-    record: { history: true },
+    record: { history: true, choices: true },
     debugging: { onLog: (line) => console.log(line) },
   });
-  return withUntested(parsed, plan, result);
+  const { choices: _, ...judged } = withUntested(parsed, plan, result);
+  if (result.verdict !== 'pass')
+    rememberDetails(judged, detailsOf({ plan: withFound(plan, result), result }, source!, config));
+  return judged;
+}
+
+function detailsOf(failed: FailedRun, source: ScenarioSource, config?: Config): LaterDetails {
+  const evidence = new Evidence(source, config, 'runs');
+  return (test) => {
+    const [{ plan, result }, own] = [failed, systemOf(config)];
+    const recording = recordFailure(plan, result, own);
+    return {
+      scenario: source.file,
+      seed: plan.seed,
+      diagnosis: recording?.header.diagnosis,
+      story: recording ? runWithStory(plan, own).story : [],
+      lines: evidence.replace(failed, test),
+    };
+  };
 }
