@@ -109,6 +109,7 @@ export { changeOf, wholeState } from './recording/recorder/raft-state.ts';
 export { StateLog } from './recording/recorder/state-log.ts';
 export { withSubject } from './recording/subject/about.ts';
 export { fieldsIn, fieldValue, mentions, wordsOf } from './recording/subject/matcher.ts';
+export { stopInDebugger } from './run/breakpoint.ts';
 export { withFound } from './run/found.ts';
 export { NO_COUNTS, Run } from './run/run.ts';
 export { withEveryCheck } from './run/sampled.ts';

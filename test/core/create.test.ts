@@ -1,6 +1,8 @@
 /**
  * Proves: a driver's mistakes are refused with their cause, instead of leaving it without a leader.
  */
+
+import { inspect } from 'node:util';
 import { defaultConfig, firstConfiguration, newMember, Raft } from 'seedraft/core';
 import { expect, test } from 'vitest';
 
@@ -75,4 +77,8 @@ test('a SnapshotNeeded that comes before anything is applied is repeated once', 
   expect(() => raft.snapshotMetadata(1)).toThrow(/Skip SnapshotNeeded unless/);
   expect([1, 2].map((seq) => asks({ type: 'Persisted', seq }))).toEqual([false, false]);
   expect([1, 2].map((index) => asks({ type: 'Applied', index }))).toEqual([true, false]);
+});
+
+test('console.log shows the status of a member', () => {
+  expect(inspect(Raft.create({ id: 1, voters: [1, 2, 3] }))).toContain("role: 'follower'");
 });

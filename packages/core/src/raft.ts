@@ -198,6 +198,10 @@ export class Raft {
   status(): Status {
     return statusOf(this.#raft);
   }
+  /** @internal Node's `console.log` cannot see private fields, so it gets the summary. */
+  [Symbol.for('nodejs.util.inspect.custom')](): Status {
+    return this.status();
+  }
 }
 
 // --- input messages

@@ -145,7 +145,7 @@ export interface PlacedOperation {
 
 /** @internal Runs a search, or the `calls` of a plan. */
 export interface WithoutCluster {
-  run(plan: Plan, asked?: PlayOptions['record']): RunResult;
+  run(plan: Plan, asked?: PlayOptions['record'], breakAt?: number): RunResult;
   /** Returns `Recorded`, which this layer cannot name. */
   record(plan: Plan, asked?: PlayOptions['record']): unknown;
   /** The fewest calls that fail as this plan does. */

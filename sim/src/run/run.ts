@@ -25,6 +25,7 @@ import { StepsSystem } from '../steps/system.ts';
 import { setRunTraps, withoutAmbient } from '../time/ambient.ts';
 import { seconds } from '../time/clock.ts';
 import { isUsersSystem } from '../workloads/built-in.ts';
+import { stopInDebugger } from './breakpoint.ts';
 import { runSampled } from './sampled.ts';
 import { searchBySteps } from './search-by-steps.ts';
 
@@ -63,7 +64,11 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
     case 'without cluster': {
       const findings = findingsOf(plan, options);
       return withHandlerLogs(options.debugging?.onLog, () =>
-        findings.listedIn(findings.during(() => chosen.runner.run(plan, options.record))),
+        findings.listedIn(
+          findings.during(() =>
+            chosen.runner.run(plan, options.record, options.debugging?.breakAt),
+          ),
+        ),
       );
     }
     case 'search by steps': {
@@ -248,6 +253,9 @@ export class Run {
   *#begin(system: System): Phase<RunOutcome> {
     const { world } = system;
     const { stopAt, witnesses, earlyObservers = witnesses, observers } = this.#options;
+    const breakAt = system instanceof ProtocolSystem ? undefined : this.#options.debugging?.breakAt;
+    if (breakAt !== undefined)
+      world.choices.breakAt(breakAt, () => stopInDebugger(breakAt, world.members));
     system.start(earlyObservers?.(world) ?? [], observers?.(world) ?? []);
     const isMet = stopAt === undefined ? null : () => world.choices.events >= stopAt;
     const isStopped = system.work

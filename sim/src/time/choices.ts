@@ -108,6 +108,8 @@ export class ChoiceLog {
   #words = new Int32Array(0);
   #events = 0;
   #time = 0;
+  #breakAt = -1;
+  #onBreak: (() => void) | null = null;
 
   constructor(keep: boolean) {
     this.#keep = keep;
@@ -138,8 +140,15 @@ export class ChoiceLog {
     hash.add(b);
     hash.add(ordinal);
     if (this.#keep) this.#store(kind | (a << 8), delta, b, ordinal);
+    if (this.#events === this.#breakAt) this.#onBreak!();
     this.#events += 1;
     return this.#events % CHECKPOINT_EVERY === 0;
+  }
+
+  /** @internal Calls `action` when this event begins. */
+  breakAt(event: number, action: () => void): void {
+    this.#breakAt = event;
+    this.#onBreak = action;
   }
 
   /**

@@ -5,6 +5,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import WebSocket from 'ws';
+import { Project } from '../../testbed/kept/project.ts';
 import { BIN } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { temporaryFolder } from '../../tools/members.ts';
@@ -68,11 +69,11 @@ test('replay accepts changed code while the events are equal, and names the firs
   expect((await seedraft('replay runs/calm-seed-1 --break-at 5')).code).toBe(64);
 });
 
-test('a debugger stops once at a statement, and once before the chosen event', async () => {
-  const { cwd } = await failedRun({ line: 'debugger;' });
+/** Replays under a debugger, and returns the value of `expression` at each stop. */
+async function stopsOf(cwd: string, event: number, expression: string) {
   const child = spawn(
     process.execPath,
-    ['--inspect-port=0', BIN, 'replay', 'runs/calm-seed-1', '--break-at', '3'],
+    ['--inspect-port=0', BIN, 'replay', 'runs/calm-seed-1', '--break-at', String(event)],
     { cwd },
   );
   onTestFinished(() => void child.kill('SIGKILL'));
@@ -92,7 +93,7 @@ test('a debugger stops once at a statement, and once before the chosen event', a
     const [{ callFrameId }] = params.callFrames;
     send('Debugger.evaluateOnCallFrame', {
       callFrameId,
-      expression: 'typeof input === "object" ? input.at : at',
+      expression,
     });
     send('Debugger.resume');
   });
@@ -101,5 +102,31 @@ test('a debugger stops once at a statement, and once before the chosen event', a
   await until('the verdict', () => output.includes('replayed:'));
   socket.close();
   await once(socket, 'close');
-  expect(stops).toEqual([200, 300]);
+  return stops;
+}
+
+test('a debugger stops once at a statement, and once before the chosen event', async () => {
+  const { cwd } = await failedRun({ line: 'debugger;' });
+  expect(await stopsOf(cwd, 3, 'typeof input === "object" ? input.at : at')).toEqual([200, 300]);
 });
+
+test.each([
+  ['in a cluster', '{}', 'checks: sampled', 9],
+  ['without a cluster', '{ rows: table() }', 'calls: [{ wait: 1 }, { f: fail }]', 2],
+])(
+  'a debugger stops once before the chosen event of a machine %s',
+  async (_, state, line, event) => {
+    const project = new Project();
+    onTestFinished(() => project.remove());
+    const cwd = project.write('.', {
+      'calm.yaml': `name: calm\n${line}`,
+      'seedraft.config.ts': `import { defineMachine, table } from 'seedraft';
+      export default defineMachine({ state: () => (${state}), commands: { fail() { debugger; throw new Error('no'); } } });`,
+    });
+    await runInProcess({ cwd }, 'run', 'calm.yaml', '--seed', '1');
+    expect(await stopsOf(cwd, event, 'typeof _event === "number" ? _event : "handler"')).toEqual([
+      event,
+      'handler',
+    ]);
+  },
+);

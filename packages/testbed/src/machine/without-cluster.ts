@@ -22,6 +22,7 @@ import {
   type RunOutcome,
   searchBudget,
   shown,
+  stopInDebugger,
   USE_TIME,
   UserMistake,
   type WithoutCluster,
@@ -73,8 +74,8 @@ export class RunsWithoutCluster implements WithoutCluster {
     this.workload = workload;
   }
 
-  run(plan: Plan, asked: Asked = {}): RunResult {
-    return this.#play(plan, asked).result;
+  run(plan: Plan, asked: Asked = {}, breakAt?: number): RunResult {
+    return this.#play(plan, asked, breakAt).result;
   }
 
   record(plan: Plan, asked: Asked = {}): Recorded {
@@ -103,13 +104,13 @@ export class RunsWithoutCluster implements WithoutCluster {
     return new RunFindings({ wanted }).during(() => withoutAmbient(search, true)).result.calls;
   }
 
-  #play(plan: Plan, asked: Asked): Played {
+  #play(plan: Plan, asked: Asked, breakAt?: number): Played {
     const { calls } = plan;
     try {
       return withoutAmbient(
         () =>
           calls
-            ? playedOf(plan, this.#diagnosed(plan, stepsOf(calls)), asked)
+            ? playedOf(plan, this.#diagnosed(plan, stepsOf(calls), breakAt), asked)
             : this.#search(plan, asked),
         true,
       );
@@ -177,8 +178,9 @@ export class RunsWithoutCluster implements WithoutCluster {
   }
 
   /** Replays the steps, and names the remedy if they fail only with their skew. */
-  #diagnosed(plan: Plan, steps: readonly RunnerStep[]): Replayed {
-    const replayed = this.#replay(plan, steps);
+  #diagnosed(plan: Plan, steps: readonly RunnerStep[], breakAt?: number): Replayed {
+    const replayed = this.#replay(plan, steps, breakAt);
+    if (breakAt !== undefined) return replayed;
     const { failure } = replayed;
     if (failure === null || needsRepeats(failure) || !steps.some(({ skew }) => skew))
       return replayed;
@@ -191,8 +193,11 @@ export class RunsWithoutCluster implements WithoutCluster {
     };
   }
 
-  #replay(plan: Plan, steps: readonly RunnerStep[]): Replayed {
+  #replay(plan: Plan, steps: readonly RunnerStep[], breakAt?: number): Replayed {
+    // Event 0 is the initial state, so event n is step n.
+    if (breakAt === 0) stopInDebugger(breakAt, null);
     return replay(new Session(this.application, plan.tables), steps, (runner, step, at) => {
+      if (breakAt === at + 1) stopInDebugger(breakAt, step);
       if (isTakable(runner, step, at)) runner.take(step, ALL_CHECKS);
     });
   }

@@ -4,6 +4,7 @@
  */
 
 import pc from 'picocolors';
+import { withEveryCheck } from '#simulator';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';
@@ -39,7 +40,7 @@ export function addReplay(program: CliCommand): void {
     )
     .argument('<folder>', 'a run folder')
     .option('--trace', 'print every event')
-    .option('--break-at <event>', "for a protocol: stop in a debugger before this event's step")
+    .option('--break-at <event>', 'stop in a debugger before this event')
     .use(addVerboseFlag)
     .use(addScenarioFlags)
     .examples(
@@ -52,8 +53,10 @@ export function addReplay(program: CliCommand): void {
 /** Parses `--break-at`, and throws UsageError if the run has no such event. */
 function breakpointOf(text: string | undefined, { plan, record }: RunFolder): number | undefined {
   if (text === undefined) return undefined;
-  if (plan.workload.kind !== 'protocol')
-    throw new UsageError('--break-at needs the run of a protocol; leave it out.');
+  if (plan.workload.kind === 'programs')
+    throw new UsageError(
+      '--break-at does not work for programs, which run in another thread; leave it out.',
+    );
   return wholeNumber('--break-at', text.replace(/^#/, ''), 0, record.events - 1);
 }
 
@@ -65,7 +68,14 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const own = systemOf(config, kept.record.finding);
   const breakAt = breakpointOf(flags.breakAt, kept);
   if (breakAt !== undefined) awaitDebugger();
-  const { result, story } = followRun(kept.plan, own, flags, breakAt);
+  // Sampled checks would run a failure up to three times, and stop at each breakpoint in all.
+  const runsOnce = isInDebugger(kept.plan) && kept.record.rule !== null;
+  const { result, story } = followRun(
+    runsOnce ? withEveryCheck(kept.plan) : kept.plan,
+    own,
+    flags,
+    breakAt,
+  );
   const isChanged = Boolean(kept.record.config) && kept.record.config !== bundle?.hash;
   if (isChanged) assertNoMistake(result);
   const { agrees, message } = agreementOf(kept, result, { own, isChanged });

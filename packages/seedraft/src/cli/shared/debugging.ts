@@ -1,4 +1,4 @@
-/** Lets a person follow one run of a protocol, by its log lines or in a debugger. */
+/** Lets a person follow one run, by its log lines or in a debugger. */
 import inspector from 'node:inspector';
 import type { Plan, RunOptions } from 'seedraft/sim';
 import { sanitizeLine } from '#support/escape';
@@ -15,7 +15,7 @@ export function logLines({
 
 /** A diagnosis repeats the run, and would stop at each breakpoint again. */
 export const isInDebugger = ({ workload }: Plan): boolean =>
-  workload.kind === 'protocol' && inspector.url() !== undefined;
+  workload.kind !== 'programs' && inspector.url() !== undefined;
 
 export function awaitDebugger(): void {
   if (inspector.url() !== undefined) return;
