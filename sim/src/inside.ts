@@ -70,6 +70,7 @@ export {
   withoutClusterFor,
   withTimeOf,
 } from './machine/system.ts';
+export { UNSENT, unsentNotes } from './machine/written-calls.ts';
 export type { WrittenCall } from './plan/plan.ts';
 export {
   isSearchSeed,

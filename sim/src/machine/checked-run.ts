@@ -3,16 +3,18 @@ import { withContractChecks } from './checked-class.ts';
 import { HostUses } from './host-uses.ts';
 import { clientInMix } from './in-mix.ts';
 import type { CheckedRun, RunSetting, UserSystem } from './system.ts';
+import { writtenWorkload } from './written-calls.ts';
 
 export function checkedRunOf(system: UserSystem, run: RunSetting): CheckedRun {
   if (system.forRun !== undefined) return system.forRun(run);
 
   const uses = new HostUses();
   const machine = withContractChecks(system.machine, run.sampling, uses);
+  const written = run.written && writtenWorkload(run.written);
   return {
     machine,
     replay: machine,
-    workload: (client) => clientInMix(system.workload(client)),
-    observed: () => ({ warnings: uses.warnings }),
+    workload: written?.client ?? ((client) => clientInMix(system.workload(client))),
+    observed: () => ({ warnings: [...uses.warnings, ...(written?.notes() ?? [])] }),
   };
 }

@@ -66,6 +66,9 @@ export interface WrittenCall {
   readonly f: string;
   readonly input?: unknown;
   readonly caller?: unknown;
+  /** For a class: what its `apply` or its `query` gets. */
+  readonly command?: unknown;
+  readonly query?: unknown;
   /** The idempotency key of a command. */
   readonly key?: string | undefined;
   /** The consistency mode, if the call is a query. Default: random, by the weights in `reads`. */

@@ -14,7 +14,7 @@ import { expected, mistake, outcomeOfError, PASS, type RunOutcome } from '../eng
 import type { Phase, System, Wait } from '../engine/system.ts';
 import { withHandlerLogs } from '../machine/handler-logs.ts';
 import { type UserSystem, type WithoutCluster, withoutClusterFor } from '../machine/system.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan, WrittenCall } from '../plan/plan.ts';
 import { isProtocol } from '../protocol/contract.ts';
 import { validateProtocol } from '../protocol/options.ts';
 import type { Protocol } from '../protocol/protocol.ts';
@@ -102,8 +102,13 @@ function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
   if (plan.calls !== undefined)
     return refused('calls needs a definition with tables: name its file with --config');
   const isDefinition = plan.workload.kind === 'own' && (own as UserSystem | undefined)?.view;
-  if (plan.workload.calls !== undefined && !isDefinition)
-    return refused('workload.calls needs a machine of defineMachine: name its file with --config');
+  const { calls, kind } = plan.workload;
+  const fitsClass = ({ command, query }: WrittenCall): boolean =>
+    (command === undefined) !== (query === undefined);
+  if (calls !== undefined && !isDefinition && !(kind === 'own' && calls.every(fitsClass)))
+    return refused(
+      'workload.calls needs a machine of defineMachine, or a class and a command or query in each call: name its file with --config',
+    );
   const unfit = plan.workload.kind === 'protocol' ? null : onlyForProtocols(plan);
   if (unfit !== null) return refused(unfit);
 

@@ -220,7 +220,7 @@ const workloadSchema = z.strictObject({
   /** For a protocol: share of the operations that begin at a random member. */
   roaming: ratio().optional(),
   sessionTimeout: duration().optional(),
-  /** For a `defineMachine` machine: a fixed list of calls to send instead of random ones. */
+  /** For a user's machine: a fixed list of calls to send instead of random ones. */
   calls: z
     .array(
       z.strictObject({
@@ -229,6 +229,8 @@ const workloadSchema = z.strictObject({
         f: z.string(),
         input: z.unknown().optional(),
         caller: z.unknown().optional(),
+        command: z.unknown().optional(),
+        query: z.unknown().optional(),
         key: z.string().optional(),
         mode: z.enum(['linearizable', 'lease', 'stale']).optional(),
       }),

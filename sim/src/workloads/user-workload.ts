@@ -19,6 +19,7 @@ import {
   type UserSystem,
   withTimeOf,
 } from '../machine/system.ts';
+import { NO_CALL } from '../machine/written-calls.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import { assertHistory } from '../properties/history.ts';
 import type { Randomness, Stream } from '../time/random.ts';
@@ -45,6 +46,16 @@ interface UserIntent extends Intent {
   readonly output: (answer: unknown) => unknown;
   readonly logged?: unknown;
 }
+
+const emptyWrite = (): UserIntent => ({
+  f: 'write nothing',
+  input: null,
+  readOnly: false,
+  mode: 'write',
+  isChecked: false,
+  ask: { type: 'batch', commands: [] },
+  output: (answer) => answer,
+});
 
 /** The operations of clients for a user's state machine. */
 export function userSubject(
@@ -73,15 +84,7 @@ export function userSubject(
     },
     // The user's commands may not tolerate being repeated outside a session, so this is a write
     // that the state machine never sees.
-    fresh: (): UserIntent => ({
-      f: 'write nothing',
-      input: null,
-      readOnly: false,
-      mode: 'write',
-      isChecked: false,
-      ask: { type: 'batch', commands: [] },
-      output: (answer) => answer,
-    }),
+    fresh: emptyWrite,
     readsBack,
     claimsOf,
     withTime: withTimeOf(user),
@@ -196,7 +199,7 @@ class UserWorkload implements ClientWorkload {
     for (let n = 1; n < QUERY_TRIES && this.#onlyReads && operation.query === undefined; n += 1) {
       operation = this.#ask();
     }
-    return this.#intentFor(operation);
+    return operation === NO_CALL ? emptyWrite() : this.#intentFor(operation);
   }
 
   nextAt(): number | undefined {

@@ -5,16 +5,20 @@
  */
 import type { UserClient } from 'seedraft/sim';
 import { fromJson, mayCall, parseInput, type Spec } from '#machine';
-import { type CheckedRun, type RunSetting, shown, UserMistake, type WrittenCall } from '#simulator';
+import {
+  type CheckedRun,
+  type RunSetting,
+  shown,
+  UserMistake,
+  unsentNotes,
+  type WrittenCall,
+} from '#simulator';
 import { simulatedCaller } from './callers.ts';
 import type { Sending } from './keyed-calls.ts';
 import { isReshaped, isReshapedCaller, strippedField } from './reshaped.ts';
 import type { CallStep } from './runner/steps.ts';
 import { callerFromJson, operationNamed } from './view.ts';
 import { EMPTY_READ, operationNames, operationOf, understands } from './workload.ts';
-
-/** The ending of the note for a run that did not send all of its scripted calls. */
-export const UNSENT = 'of workload.calls were sent';
 
 export const goneText = (spec: Spec, f: string): string =>
   `the operation ${f} is gone; the definition has ${operationNames(spec).join(', ') || 'none'}. Rename the call, or remove it`;
@@ -98,8 +102,7 @@ export function withWrittenCalls(
   };
   const observed: CheckedRun['observed'] = () => {
     const { warnings = [], ...counts } = run.observed();
-    const late = unsent > 0 ? [`the run has ended before ${unsent} ${UNSENT}`] : [];
-    return { ...counts, warnings: [...notes, ...late, ...warnings] };
+    return { ...counts, warnings: [...notes, ...unsentNotes(unsent), ...warnings] };
   };
   return { ...run, workload, observed };
 }

@@ -27,6 +27,12 @@ export function operationsOf(plan: Plan, own: UserSystem): ClientOperation[] {
   return operations.filter(isCall);
 }
 
+/** Sorts by the log index in each answer, and puts unanswered commands last. */
+export const inLogOrder = (operations: readonly ClientOperation[]): ClientOperation[] =>
+  operations
+    .filter(({ outcome }) => outcome !== 'fail')
+    .toSorted((one, other) => (one.index || Infinity) - (other.index || Infinity) || 0);
+
 function callOf({ f, input: sent }: ClientOperation, own: UserSystem): Omit<WrittenCall, 'at'> {
   const { input, caller, key } = sentFromJson(sent);
   // The history records null for "no input", so check whether the operation takes an input.
@@ -58,12 +64,8 @@ export function withoutCluster(
   const failing = (calls: readonly PlannedCall[] | undefined): Plan | null =>
     calls !== undefined && isFailure(failure, run(planOf(calls), { own })) ? planOf(calls) : null;
 
-  // Sort by the log index in each answer, and put unanswered commands last.
-  const inOrder = operations
-    .filter(({ outcome }) => outcome !== 'fail')
-    .toSorted((one, other) => (one.index || Infinity) - (other.index || Infinity) || 0);
   let now = 0;
-  const recorded = inOrder.flatMap((operation): PlannedCall[] => {
+  const recorded = inLogOrder(operations).flatMap((operation): PlannedCall[] => {
     const { key: _, ...call } = callOf(operation, own);
     const wait = Math.max(0, Math.floor(operation.invokedAt / 1000) - now);
     now += wait;

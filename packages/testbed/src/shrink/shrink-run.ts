@@ -39,6 +39,7 @@ import {
   withoutCluster,
   withSentCalls,
 } from './calls.ts';
+import { shrunkAlone } from './class-calls.ts';
 import { type SeedSample, sampleSearches, sampleSeeds } from './seeds.ts';
 
 export interface ShrunkRun {
@@ -122,9 +123,15 @@ export function findSmallest(
     return { plan: { ...plan, calls }, planEvents: 1 + calls.length, runs: 1, finished };
   }
   const user = plan.workload.kind === 'own' ? (own as UserSystem) : undefined;
-  if (user?.view === undefined) return smallestInTime(plan, failure, options, onSmaller);
+  if (user === undefined) return smallestInTime(plan, failure, options, onSmaller);
 
   const start = startOf(withEveryCheck(plan));
+  if (user.view === undefined) {
+    const few = shrunkAlone(start, failure, user, options.budget);
+    return few === null
+      ? smallestInTime(plan, failure, options, onSmaller)
+      : smallestWithCalls(few, failure, options, onSmaller);
+  }
   const operations = operationsOf(start, user);
   const alone = withoutCluster(start, operations, failure, user);
   if (alone !== null) {
@@ -160,6 +167,14 @@ function smallestWithCalls(
     onSmaller(smaller);
   };
   const fewerCalls = (limit: number): void => {
+    const [faults, members] = [best.plan.faults.length, best.plan.members.length];
+    options.onProgress({
+      runs: Math.max(1, runs),
+      events: best.planEvents,
+      faults,
+      members,
+      trying: 'calls',
+    });
     runs += shrinkCalls(
       { plan: best.plan, events: best.planEvents },
       sameFailureAs(failure, { own }),

@@ -6,7 +6,7 @@ import {
   type ScenarioInput,
   scenarioToPlan,
 } from 'seedraft/sim';
-import { identityText, isSameFinding, knownEntryOf, parseProtocolStep } from '#simulator';
+import { identityText, isSameFinding, knownEntryOf, parseProtocolStep, UNSENT } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { isFinding } from '../campaign/unit.ts';
 import {
@@ -18,7 +18,6 @@ import {
 } from '../config/define.ts';
 import { withTestLimit } from '../endless/in-test.ts';
 import type { AnyDefinition } from '../machine/config.ts';
-import { UNSENT } from '../machine/written-calls.ts';
 import { assertPass, SimulationFailure } from './failure-message.ts';
 import { LOOK_AFTER, type SeedRun, scenarioRuns } from './scenario-tests.ts';
 

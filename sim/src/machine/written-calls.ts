@@ -1,0 +1,32 @@
+/** Sends the `workload.calls` of a scenario to a class, in place of its own workload. */
+import type { RunSetting, UserClient, UserOperation } from './system.ts';
+
+/** The ending of the note for a run that did not send all of its scripted calls. */
+export const UNSENT = 'of workload.calls were sent';
+
+export const unsentNotes = (count: number): string[] =>
+  count > 0 ? [`the run has ended before ${count} ${UNSENT}`] : [];
+
+/** What a client returns once it has no call left. No query is valid for every class. */
+export const NO_CALL: UserOperation = { f: 'no call', command: null };
+
+export function writtenWorkload({ calls, clients }: NonNullable<RunSetting['written']>): {
+  readonly client: (number: number) => UserClient;
+  notes(): string[];
+} {
+  let unsent = calls.length;
+  return {
+    notes: () => unsentNotes(unsent),
+    client(number) {
+      const left = calls.filter(({ client = 0 }) => client % clients === number);
+      return {
+        nextAt: () => left[0]?.at ?? Infinity,
+        next() {
+          if (left.length === 0) return NO_CALL;
+          unsent -= 1;
+          return left.shift() as UserOperation;
+        },
+      };
+    },
+  };
+}
