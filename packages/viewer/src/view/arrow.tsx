@@ -26,6 +26,8 @@ const LOST_AFTER = 0.55;
 const GAP = 6;
 /** Length of an arrowhead, in pixels. */
 const HEAD = 7;
+/** A label stands this far above its event, and so clears the label of a role that begins there. */
+const LABEL_RISE = 8;
 
 export function Arrow({ arrow, geometry, hue, isNow, setTooltip, onSelect }: Props) {
   const { message, from, to, delivery, isPast } = arrow;
@@ -68,7 +70,7 @@ export function Arrow({ arrow, geometry, hue, isNow, setTooltip, onSelect }: Pro
         <text
           class="arrow-label"
           x={end.x + (start.x < end.x ? -9 : 9)}
-          y={end.y - 4}
+          y={isStub ? end.y - 4 : goal.y - LABEL_RISE}
           text-anchor={start.x < end.x ? 'end' : 'start'}
         >
           {message.type.replace(/^ClientRe/, 're')}
