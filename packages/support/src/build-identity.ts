@@ -53,7 +53,12 @@ function buildHash(): string {
 function git(folder: string, ...args: string[]): string {
   try {
     const stdio = ['ignore', 'pipe', 'ignore'] as ('ignore' | 'pipe')[];
-    return execFileSync('git', args, { cwd: folder, encoding: 'utf8', stdio }).trim();
+    // Otherwise `git status` locks the index, and leaves the lock behind if it is killed.
+    return execFileSync('git', ['--no-optional-locks', ...args], {
+      cwd: folder,
+      encoding: 'utf8',
+      stdio,
+    }).trim();
   } catch {
     return '';
   }
