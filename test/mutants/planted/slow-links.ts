@@ -128,7 +128,7 @@ export const slowLinks: readonly Mutant[] = [
     title: 'overloaded members hand over to each other without end',
     file: 'packages/core/src/transfer.ts',
     find: 'if (raft.transfer !== null || isBackingOff(raft))',
-    replace: 'if (raft.transfer !== null)',
+    replace: 'if (raft.transfer !== null || raft.id < 0)',
     expectedRule: 'S26',
     scenarios: ['links/overloaded-cluster'],
     source: 'elections add to the load that has caused them',
