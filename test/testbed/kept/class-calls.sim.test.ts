@@ -34,7 +34,7 @@ const ids = (bug: string, more = {}) => ({
   }),
 });
 
-function shrunk(own) {
+function shrunk(own, runs = 2) {
   const faults = [
     { at: '600ms', snapshot: 'all' },
     { at: '900ms', 'crash-all': true, restart: '100ms' },
@@ -42,7 +42,7 @@ function shrunk(own) {
   const scenario = defineScenario({ name: 'ids', workload: { for: '2s' }, faults });
   return withSomeSeed('a failure', 1, (seed) => {
     const plan = scenarioToPlan(scenario, seed, planOptionsOf(own));
-    const options = { own, origin: plan, budget: { runs: 2 }, onProgress() {} };
+    const options = { own, origin: plan, budget: { runs }, onProgress() {} };
     return shrinkRun(plan, run(plan, { own }), options);
   });
 }
@@ -60,4 +60,37 @@ test.each([
 
 test('operations that a scenario cannot hold stay drawn', () => {
   expect(shrunk(ids('throws', { output: Number })).plan.workload.calls).toBeUndefined();
+});
+
+test('a call stays if the workload sends the failing one only after it', () => {
+  const accepts = { apply: (state) => ({ state, output: null }) };
+  const accounts = (limit: number) => ({
+    machine() {
+      let all = {};
+      return {
+        apply([f, key]) {
+          if (f === 'open') all[key] ??= { count: 0 };
+          else if (++all[key].count === limit) delete all[key];
+        },
+        query: () => null,
+        snapshot: () => [JSON.stringify(all)].values(),
+        restore([saved]) {
+          all = JSON.parse(saved);
+        },
+      };
+    },
+    workload(key) {
+      let f = 'open';
+      return {
+        next: () => ({ f, command: [f, key] }),
+        learn() {
+          f = 'add';
+        },
+      };
+    },
+    model: defineModel({ name: 'any', initial: 0, operations: { open: accepts, add: accepts } }),
+  });
+  const { plan } = shrunk(accounts(2), 60);
+  expect(plan.workload.calls.map(({ f }) => f)).toEqual(['open', 'add', 'add', 'add']);
+  expect(run(plan, { own: accounts(Infinity) }).verdict).toBe('pass');
 });

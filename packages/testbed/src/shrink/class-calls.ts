@@ -1,18 +1,19 @@
 /**
  * Shrinks the failure of a class on one instance, where an attempt costs far less than in a cluster.
+ * The real workload makes each attempt's calls from recorded draws, since one may depend on another.
  * The few calls that remain count only if a cluster then has the same finding with them.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { checkClaimedOrder } from 'seedraft/check';
+import { checkClaimedOrder, type Operation } from 'seedraft/check';
 import {
   defineScenario,
   type Failure,
   type Plan,
   planOptionsOf,
+  Randomness,
   type ShrinkBudget,
   sameFailureAs,
   scenarioToPlan,
-  type UserDraw,
   type UserOperation,
   type UserSystem,
 } from 'seedraft/sim';
@@ -20,13 +21,18 @@ import {
   asHandler,
   ddmin,
   exceptionOf,
+  runUserCode,
+  WorkloadDraw,
   type WrittenCall,
   withHandlerLogs,
   withoutAmbient,
 } from '#simulator';
 import { runAlone, type SoloStep } from '../machine/replayed/run-alone.ts';
 import { inLogOrder, operationsOf } from './calls.ts';
+import { type RecordedDraw, recording, repeating } from './recorded-draw.ts';
 
+/** A mix or a read-only client may ask the workload several times for one operation. */
+type DrawnStep = readonly RecordedDraw[] | 'restore';
 type Step = Omit<WrittenCall, 'at'> | 'restore';
 
 /** The steps that all attempts together may take. */
@@ -41,22 +47,20 @@ export function shrunkAlone(
   own: UserSystem,
   { stop }: ShrinkBudget,
 ): { plan: Plan; planEvents: number } | null {
-  const calls =
-    plan.workload.calls === undefined && failure.verdict === 'violation'
-      ? callsOf(plan, own)
-      : null;
-  if (calls === null) return null;
+  if (plan.workload.calls !== undefined || failure.verdict !== 'violation') return null;
+  const draws = drawsOf(plan, own);
   let left = BUDGET;
-  for (const all of [calls, calls.flatMap((call): Step[] => [call, 'restore'])]) {
-    let best: readonly Step[] = all;
-    const fails = (steps: readonly Step[]): boolean => {
+  for (const all of [draws, draws.flatMap((one): DrawnStep[] => [one, 'restore'])]) {
+    let best: readonly Step[] = [];
+    const fails = (steps: readonly DrawnStep[]): boolean => {
       left -= steps.length;
-      if (left < 0 || stop?.() || !failsAlone(steps, failure, own)) return false;
-      best = steps;
+      const taken = left < 0 || stop?.() ? null : failingAlone(steps, plan, failure, own);
+      if (taken === null || !isJson(taken)) return false;
+      best = taken;
       return true;
     };
     if (!fails(all)) continue;
-    ddmin(best, fails);
+    ddmin(all, fails);
     // Some rules compare a restored member with another one.
     for (const voters of left < 0 ? [] : [1, 3]) {
       const written = planOf(best, voters, plan, own);
@@ -67,46 +71,74 @@ export function shrunkAlone(
   return null;
 }
 
-function callsOf(plan: Plan, own: UserSystem): Step[] | null {
-  const drawn = new Map<number, UserOperation>();
+function drawsOf(plan: Plan, own: UserSystem): DrawnStep[] {
+  const drawn = new Map<number, RecordedDraw[]>();
   const workload: UserSystem['workload'] = (number) => {
     const client = own.workload(number);
     return {
       learn: (operation, output) => client.learn?.(operation, output),
       next(draw) {
-        drawn.set(draw.id, client.next(draw));
-        return drawn.get(draw.id)!;
+        const [recorder, record] = recording(draw);
+        drawn.set(draw.id, [...(drawn.get(draw.id) ?? []), record]);
+        return client.next(recorder);
       },
     };
   };
   const sent = inLogOrder(operationsOf(plan, { ...own, workload }));
-  const calls = sent.flatMap(({ id, client }) => {
-    if (!drawn.has(id)) return [];
-    const { f, input, command, query, output } = drawn.get(id)!;
-    const mode = query === undefined ? undefined : 'linearizable';
-    const fields = Object.entries({ client, f, input, command, query, mode, output });
-    return Object.fromEntries(fields.filter(([, value]) => value !== undefined)) as Step;
+  return sent.map(({ id }) => drawn.get(id)).filter((one) => one !== undefined);
+}
+
+function callOf(client: number, { f, input, command, query, output }: UserOperation): Step {
+  const mode = query === undefined ? undefined : 'linearizable';
+  const fields = Object.entries({ client, f, input, command, query, mode, output });
+  return Object.fromEntries(fields.filter(([, value]) => value !== undefined)) as Step;
+}
+
+/** A scenario holds only JSON, and so no function `output`. */
+function isJson(steps: readonly Step[]): boolean {
+  const text = JSON.stringify(steps, (_, value) => (typeof value === 'bigint' ? null : value));
+  return isDeepStrictEqual(JSON.parse(text), steps);
+}
+
+/** Returns the steps that the workload has made of these draws, or null if they do not fail. */
+function failingAlone(
+  steps: readonly DrawnStep[],
+  plan: Plan,
+  failure: Failure,
+  own: UserSystem,
+): Step[] | null {
+  const times = timesOf(steps);
+  const spare = new Randomness(plan.root).stream('client.own', 0);
+  const solo = steps.map((step, at): SoloStep => {
+    if (step === 'restore') return step;
+    const draw = new WorkloadDraw(spare, step[0]!.client, plan.workload);
+    draw.id = at + 1;
+    return { time: times[at]!, draw };
   });
-  // A scenario holds only JSON, and so no function `output`.
-  const text = JSON.stringify(calls, (_, value) => (typeof value === 'bigint' ? null : value));
-  return isDeepStrictEqual(JSON.parse(text), calls) ? calls : null;
+  const taken: Step[] = [];
+  // An exception of the workload must not pass for one of the class.
+  const workload: UserSystem['workload'] = (number) => {
+    const client = own.workload(number);
+    return {
+      learn: (operation, output) => runUserCode('learn', () => client.learn?.(operation, output)),
+      next: (draw) =>
+        runUserCode('next', () => {
+          const records = steps[draw.id - 1] as readonly RecordedDraw[];
+          const operation = records.map((one) => client.next(repeating(one, draw))).at(-1)!;
+          taken.push(callOf(number, operation));
+          return operation;
+        }),
+    };
+  };
+  const play = (): Operation[] =>
+    runAlone({ ...own, workload }, solo, { onRestore: () => taken.push('restore') });
+  return hasFailure(play, failure, own) ? taken : null;
 }
 
 /** One instance cannot differ from another, so a wrong answer stands for the rules about that. */
-function failsAlone(steps: readonly Step[], { identity }: Failure, own: UserSystem): boolean {
-  const times = timesOf(steps);
-  const solo = steps.map(
-    (step, at): SoloStep =>
-      step === 'restore'
-        ? step
-        : { time: times[at]!, draw: { id: at + 1, client: step.client } as UserDraw },
-  );
-  const workload: UserSystem['workload'] = () => ({
-    next: ({ id }) => steps[id - 1] as UserOperation,
-  });
+function hasFailure(play: () => Operation[], { identity }: Failure, own: UserSystem): boolean {
   const isWrong = (): boolean => {
-    const history = runAlone({ ...own, workload }, solo, {});
-    const log = history.map((one, at) => ({ ...one, witness: { read: false, index: at + 1 } }));
+    const log = play().map((one, at) => ({ ...one, witness: { read: false, index: at + 1 } }));
     const checked = checkClaimedOrder(log, own.model);
     if (checked.verdict !== 'illegal' || identity?.error !== undefined) return false;
     return identity?.rule !== 'LIN' || identity.operation === checked.second.f;
@@ -121,7 +153,7 @@ function failsAlone(steps: readonly Step[], { identity }: Failure, own: UserSyst
 }
 
 /** Returns when each step begins in ms, and at last when all have ended. */
-function timesOf(steps: readonly Step[]): number[] {
+function timesOf(steps: readonly (Step | DrawnStep)[]): number[] {
   const times = [ELECTION];
   for (const step of steps) times.push(times.at(-1)! + (step === 'restore' ? ELECTION : PAUSE));
   return times;

@@ -128,9 +128,9 @@ export function findSmallest(
   const start = startOf(withEveryCheck(plan));
   if (user.view === undefined) {
     const few = shrunkAlone(start, failure, user, options.budget);
-    return few === null
-      ? smallestInTime(plan, failure, options, onSmaller)
-      : smallestWithCalls(few, failure, options, onSmaller);
+    if (few !== null) onSmaller(few);
+    // Removing a further call could leave a sequence that the workload never sends.
+    return smallestInTime(few?.plan ?? plan, failure, options, onSmaller);
   }
   const operations = operationsOf(start, user);
   const alone = withoutCluster(start, operations, failure, user);
