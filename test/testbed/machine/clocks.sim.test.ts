@@ -121,3 +121,27 @@ test.each(['clocks: { n1: { offset: -200ms } }', 'faults: [{ clock-step: n1, by:
     expect(parseScenario(`name: back\n${line}`).problems[0].message).toContain('wall-clock-step');
   },
 );
+
+test('a live result whose order depends on the date is checked with its own reading', () => {
+  const machine = defineMachine({
+    state: () => ({ rows: table(), dates: [], count: 0 }),
+    commands: {
+      put(state) {
+        state.dates = [...state.dates.slice(-9), Date.now()];
+      },
+      other(state) {
+        state.count += 1;
+      },
+    },
+    queries: {
+      order: ({ dates }) => new Map((dates && Date.now() % 2 ? [1, 2] : [2, 1]).map((n) => [n, n])),
+    },
+  });
+  const partition = { at: '700ms', partition: 'isolate-leader', for: '600ms' };
+  const scenario = { ...scenarioWith(3, partition), name: 's', workload: { for: '3s', rate: 120 } };
+  withSomeSeed('live queries', 4, (seed) => {
+    const result = simulate(machine, scenario, seed);
+    expect(result).toMatchObject({ sentence: null, reason: null });
+    return result.rules.S32 > 0;
+  });
+});

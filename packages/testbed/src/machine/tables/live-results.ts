@@ -58,6 +58,7 @@ export class LiveResults {
         index: head.index,
         caller,
         returned,
+        answer: sent,
       });
       if (reading !== undefined) return this.#run(head, version, call, changedIndexes, reading);
     }

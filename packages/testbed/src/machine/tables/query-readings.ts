@@ -3,6 +3,7 @@
  * on several members, so its reading is found by its answer. Any that gave this answer will do.
  */
 import {
+  type Answer,
   answerOf,
   decodeAnswer,
   decodeWritten,
@@ -12,13 +13,15 @@ import {
 } from '#machine';
 import type { ClockReading } from '#simulator';
 import { agree } from '../model.ts';
-import { isSameBytes } from './same.ts';
+import { isSameAnswer, isSameBytes } from './same.ts';
 
 interface Answered {
   readonly request: Request;
   readonly index: number;
   readonly caller: unknown;
   readonly returned: unknown;
+  /** The encoded answer also tells the order of keys and entries. A history does not have it. */
+  readonly answer?: Answer;
 }
 
 export class QueryReadings {
@@ -30,17 +33,24 @@ export class QueryReadings {
 
   add({ subject, call }: Task, index: number, outcome: Outcome, reading: ClockReading): void {
     const caller = call?.caller && decodeWritten(call.caller);
-    const returned = decodeAnswer(answerOf(outcome));
-    this.#all.push({ request: subject as Request, index, caller, returned, reading });
+    const answer = answerOf(outcome);
+    const returned = decodeAnswer(answer);
+    this.#all.push({ request: subject as Request, index, caller, returned, answer, reading });
   }
 
   /** A live result may stem from an earlier index, if nothing that it read was written since. */
-  find({ request: [f, input], index, caller, returned }: Answered): ClockReading | undefined {
+  find({
+    request: [f, input],
+    index,
+    caller,
+    returned,
+    answer,
+  }: Answered): ClockReading | undefined {
     const fits = (one: Answered): boolean =>
       one.request[0] === f &&
       isSameBytes(one.request[1] ?? null, input ?? null) &&
       agree(one.caller, caller) &&
-      agree(one.returned, returned);
+      (answer === undefined ? agree(one.returned, returned) : isSameAnswer(one.answer, answer));
     const found =
       this.#all.findLast((one) => one.index === index && fits(one)) ??
       this.#all.findLast((one) => one.index < index && fits(one));
