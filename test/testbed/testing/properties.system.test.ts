@@ -25,7 +25,14 @@ import { expect } from 'vitest';
 test('matcher', () => fc.assert(
   fc.property(scenarios({ config: failover, seconds: 2 }), (one) => void expect(simulate(failover, one, 1)).toPass()),
   { seed: 1 },
-), 400_000);`;
+), 400_000);
+test('soft', () => {
+  const rules = [{ name: 'never', definition: 'None.', watch: () => ({ end: () => 'broken' }) }];
+  const member = () => ({ step() {}, state: () => null });
+  const protocol = { name: 'idle', members: 1, messages: ['None'], member, rules };
+  for (const name of ['one', 'two'])
+    expect.soft(simulate({ protocol }, { name, workload: { for: '1s' } }, 1)).toPass();
+}, 400_000);`;
   project.write('bugs', files);
   failures = (await project.vitest('bugs')).output.split(/ FAIL .*bugs\.test\.ts > /).slice(1);
 }, 480_000);
@@ -51,6 +58,6 @@ test.each([
   expect(await seedraft(`run calm.json --seed ${seed} ${config}`)).toMatchObject({ code: 0 });
 });
 
-test('shrinking leaves one folder for each test', () => {
-  expect(readdirSync(path.join(project.path, 'runs'))).toHaveLength(4);
+test('shrinking leaves one folder for each test, and each soft failure keeps its own', () => {
+  expect(readdirSync(path.join(project.path, 'runs'))).toHaveLength(4 + 2);
 });

@@ -10,7 +10,12 @@ interface MatcherState {
   readonly isNot?: boolean;
   /** The running test. */
   readonly task?: object | undefined;
+  readonly soft?: boolean | undefined;
 }
+
+/** Every soft failure is reported, and none makes a property shrink, so each keeps its folder. */
+const described = (result: RunResult, { task, soft }: MatcherState): string =>
+  describeAndSave(result, soft ? undefined : task);
 
 interface Matched {
   readonly pass: boolean;
@@ -23,7 +28,7 @@ export const matchers = {
   toPass(this: MatcherState, result: RunResult): Matched {
     const isDecided = result.verdict !== 'inconclusive';
     const pass = isDecided ? result.verdict === 'pass' : this.isNot === true;
-    return { pass, message: () => describeAndSave(result, this.task) };
+    return { pass, message: () => described(result, this) };
   },
 
   /**
@@ -36,7 +41,7 @@ export const matchers = {
     const wanted = this.isNot === true ? `anything but ${rule}` : rule;
     return {
       pass,
-      message: () => `expected ${wanted} to be broken; ${describeAndSave(result, this.task)}`,
+      message: () => `expected ${wanted} to be broken; ${described(result, this)}`,
     };
   },
 
