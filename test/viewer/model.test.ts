@@ -4,6 +4,7 @@
  */
 import { readScenario, record, relevantPast, scenarioToPlan, stateAt } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { splitAtCode } from '../../packages/viewer/src/model/code-spans.ts';
 import { barColumns } from '../../packages/viewer/src/model/faults.ts';
 import { layoutOf, nextAmong, rowFrom } from '../../packages/viewer/src/model/layout.ts';
 import { lastIndex, logGrid } from '../../packages/viewer/src/model/log-grid.ts';
@@ -184,4 +185,9 @@ test('the milestones are faults, leaders, and members that started and stopped',
   expect(lines).toMatch(/goes down and loses its memory/);
   expect(lines).toMatch(/starts from its disk in term/);
   expect(lines).toMatch(/over: messages between n1 and n2 and n3 are lost/);
+});
+
+test("the backticks of a user's values and messages stay", () => {
+  expect(splitAtCode('`add("x")` wrote "a `b`"')).toEqual(['', 'add("x")', ' wrote "a `b`"']);
+  expect(splitAtCode('`add()`: no `id`', 'no `id`')).toEqual(['', 'add()', ': no `id`']);
 });

@@ -58,7 +58,7 @@ export function EventDetails({ model, position, onSelect }: PanelProps) {
             ★ {model.run.rule?.id}{' '}
             {header.isJudgedAtEnd ? 'checked at the end of the run' : 'broken here'}
           </b>
-          : <Prose text={header.sentence ?? ''} />
+          : <Prose text={header.sentence ?? ''} message={header.sentence} />
         </p>
       )}
     </section>

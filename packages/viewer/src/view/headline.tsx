@@ -41,11 +41,11 @@ export function Headline(props: {
         )}
       </div>
       <p class="sentence">
-        <Prose text={headline} />
+        <Prose text={headline} message={header.sentence} />
       </p>
       {details.map((detail) => (
         <p key={detail} class="cause">
-          <Prose text={detail} />
+          <Prose text={detail} message={header.sentence} />
         </p>
       ))}
       {run.rule !== null && (

@@ -1,6 +1,15 @@
 /** Shows a text, with the parts between backticks as code. */
-export function Prose({ text }: { readonly text: string }) {
-  const parts = text.split(/`([^`]+)`/).map(breakable);
+import { splitAtCode } from '../model/code-spans.ts';
+
+/** `message` is the failure's own, whose backticks stay. */
+export function Prose({
+  text,
+  message,
+}: {
+  readonly text: string;
+  readonly message?: string | null;
+}) {
+  const parts = splitAtCode(text, message).map(breakable);
   return <>{parts.map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}</>;
 }
 
