@@ -7,6 +7,7 @@
 import type { Operation } from 'seedraft/check';
 import type { Entry } from 'seedraft/core';
 import { type Completion, type OperationCounts, Tally } from '../engine/tally.ts';
+import type { AppliedCommand } from '../machine/system.ts';
 import type { MemberView, Observer } from '../plan/observer.ts';
 import type { Observers } from '../plan/observers.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -116,20 +117,25 @@ export abstract class Invocations implements Observer {
     this.tally.end(operation, outcome);
   }
 
-  /** Returns the history for the linearizability check. */
-  history(): Operation[] {
+  /**
+   * Returns the history for the linearizability check. `latest` are the commands of the last entry
+   * of a run that ended early, whose answers count although no client may have received them.
+   */
+  history(latest: readonly AppliedCommand[] = []): Operation[] {
     const outside = this.operations.filter(
       ({ readOnly, sessionId, outcome }) => !readOnly && sessionId === 0 && outcome !== 'fail',
     );
     const claims = this.subject.claimsOf(outside, this.#applied);
     const claimOf = (operation: Invocation): number =>
       (operation.sessionId > 0 ? this.#executedAt(operation) : claims.get(operation.id)) ?? 0;
+    const operations = this.#completedBy(latest, claimOf);
     const { withTime, inputAt } = this.subject;
-    if (withTime === null) return historyOf(this.operations, this.#setting.plan, claimOf);
+    if (withTime === null) return historyOf(operations, this.#setting.plan, claimOf);
 
     const timeOf = clusterTimes(this.#applied);
-    const timed = ({ input }: Invocation, index: number): object => withTime(input, timeOf(index));
-    const history = historyOf(this.operations, this.#setting.plan, claimOf, inputAt ?? timed);
+    const timed = ({ input }: Invocation, index: number): object =>
+      withTime(input, index === latest[0]?.index ? latest[0].time : timeOf(index));
+    const history = historyOf(operations, this.#setting.plan, claimOf, inputAt ?? timed);
     // No client knows when these began or ended, so only the log places them.
     const internal = this.subject.application?.internalCommands ?? [];
     return history.concat(
@@ -141,6 +147,38 @@ export abstract class Invocations implements Observer {
         witness: { read: false, index },
       })),
     );
+  }
+
+  #completedBy(
+    latest: readonly AppliedCommand[],
+    claimOf: (operation: Invocation) => number,
+  ): readonly Invocation[] {
+    const all = [...this.operations];
+    const end = all.reduce(
+      (most, { invoked, returned }) => Math.max(most, returned < Infinity ? returned : invoked),
+      0,
+    );
+    for (const [at, { index, command, answer }] of latest.entries()) {
+      const senders = all.filter(({ intent, outcome }) => {
+        if (outcome === 'ok' || outcome === 'fail') return false;
+        const ask = this.subject.askFor(intent);
+        return 'command' in ask && isSame(ask.command, command);
+      });
+      // An entry that was cut short has no operations placed in it yet, so any equal one will do.
+      const sender =
+        senders.find((one) => claimOf(one) === index) ??
+        senders.find((one) => index > this.#appliedTo && claimOf(one) === 0);
+      if (sender === undefined) return this.operations;
+      all[sender.id - 1] = {
+        ...sender,
+        outcome: 'ok',
+        output: this.subject.outputOf(sender.intent, answer),
+        index,
+        trailing: latest.length - 1 - at,
+        returned: end + 1 + at,
+      };
+    }
+    return all;
   }
 
   /** Returns the name of the operation that has sent this command or query, if one has. */

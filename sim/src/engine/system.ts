@@ -64,7 +64,7 @@ export interface System {
   /** Checks the results that clients received. */
   checkHistory(): RunOutcome;
   /** Checks a run that has ended early against the model only. Open calls have unknown outcomes. */
-  checkHistorySoFar?(): void;
+  checkHistorySoFar?(): RunOutcome;
   /** For each of the user's checks that needs a complete run and has no other count: whether it ran. */
   finalChecks?(): Readonly<Record<string, boolean>>;
   /** Converts an error thrown by an event or a check to an outcome. */

@@ -16,7 +16,13 @@ import { exceptionOf } from '../violations/identity.ts';
 import { BrokenMachine, type MachineFinding } from '../violations/machine.ts';
 import { firstExecution } from './handler-logs.ts';
 import type { HostUses } from './host-uses.ts';
-import { NO_DIGEST, runUserCode, type SampledMachine, type Sampling } from './system.ts';
+import {
+  NO_DIGEST,
+  type RunSetting,
+  runUserCode,
+  type SampledMachine,
+  type Sampling,
+} from './system.ts';
 
 type QueryContext = Parameters<StateMachine['query']>[1];
 type Digest = { readonly hi: number; readonly lo: number };
@@ -40,6 +46,7 @@ export function withContractChecks(
   create: () => StateMachine,
   sampling: Sampling | undefined,
   uses: HostUses,
+  onApplied?: RunSetting['onApplied'],
 ): () => SampledMachine {
   const given = new WeakSet<StateMachine>();
   const latest: Position = { index: 0, ordinal: 0 };
@@ -60,7 +67,7 @@ export function withContractChecks(
       );
     }
     given.add(machine);
-    return new CheckedClass(machine, sampling, watched, latest);
+    return new CheckedClass(machine, sampling, watched, latest, onApplied);
   };
 }
 
@@ -74,6 +81,7 @@ class CheckedClass implements SampledMachine {
   readonly disk?: MachineOnDisk;
   readonly #sampling: Sampling | undefined;
   readonly #watched: Watched;
+  readonly #onApplied: RunSetting['onApplied'];
   /** The latest step that any member has executed, and the latest that this member has. */
   readonly #latest: Position;
   readonly #own: Position = { index: 0, ordinal: 0 };
@@ -88,7 +96,9 @@ class CheckedClass implements SampledMachine {
     sampling: Sampling | undefined,
     watched: Watched,
     latest: Position,
+    onApplied: RunSetting['onApplied'],
   ) {
+    this.#onApplied = onApplied;
     this.#latest = latest;
     this.#watched = watched;
     this.machine = machine;
@@ -99,9 +109,12 @@ class CheckedClass implements SampledMachine {
   apply(command: unknown, context: ApplyContext): unknown {
     this.#index = context.index;
     this.#digest = null;
-    return this.#step(() =>
-      this.#answer('apply', command, () => this.machine.apply(command, context)),
-    );
+    return this.#step((isFirst) => {
+      const answer = this.#answer('apply', command, () => this.machine.apply(command, context));
+      const { index, time } = context;
+      if (isFirst) this.#onApplied?.({ index, time, command, answer: answer ?? null });
+      return answer;
+    });
   }
 
   query(query: unknown, context: QueryContext): unknown {
@@ -152,13 +165,13 @@ class CheckedClass implements SampledMachine {
     return this.#digest;
   }
 
-  #step<T>(action: () => T): T {
+  #step<T>(action: (isFirst: boolean) => T): T {
     const [own, latest] = [this.#own, this.#latest];
     own.ordinal = own.index === this.#index ? own.ordinal + 1 : 0;
     own.index = this.#index;
-    if ((own.index - latest.index || own.ordinal - latest.ordinal) <= 0) return action();
+    if ((own.index - latest.index || own.ordinal - latest.ordinal) <= 0) return action(false);
     Object.assign(latest, own);
-    return firstExecution(action);
+    return firstExecution(() => action(true));
   }
 
   #userDigest(): Digest {

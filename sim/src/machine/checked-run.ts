@@ -9,7 +9,7 @@ export function checkedRunOf(system: UserSystem, run: RunSetting): CheckedRun {
   if (system.forRun !== undefined) return system.forRun(run);
 
   const uses = new HostUses();
-  const machine = withContractChecks(system.machine, run.sampling, uses);
+  const machine = withContractChecks(system.machine, run.sampling, uses, run.onApplied);
   const written = run.written && writtenWorkload(run.written);
   return {
     machine,

@@ -61,6 +61,13 @@ export interface UserDraw {
   readonly mix?: Readonly<Record<string, number>> | undefined;
 }
 
+export interface AppliedCommand {
+  readonly index: number;
+  readonly time: number;
+  readonly command: unknown;
+  readonly answer: unknown;
+}
+
 /** One client of the workload, with its state. */
 export interface UserClient {
   next(draw: UserDraw): UserOperation;
@@ -119,6 +126,8 @@ export const NO_DIGEST: Digest = { hi: 0, lo: 0 };
 
 /** @internal What the machines of a run need to know of it. */
 export interface RunSetting {
+  /** @internal Gets each command of a machine without tables, as the first member applies it. */
+  readonly onApplied?: (applied: AppliedCommand) => void;
   /** Whether no member has the earlier version. */
   readonly isUpgraded: () => boolean;
   readonly sampling?: Sampling | undefined;

@@ -13,7 +13,13 @@ import { faultNamed } from '../faults/index.ts';
 import { machineBehind } from '../machine/checked-class.ts';
 import { checkedRunOf } from '../machine/checked-run.ts';
 import { SampledStates } from '../machine/sampled-states.ts';
-import { type CheckedRun, runUserCode, type Sampling, type UserSystem } from '../machine/system.ts';
+import {
+  type AppliedCommand,
+  type CheckedRun,
+  runUserCode,
+  type Sampling,
+  type UserSystem,
+} from '../machine/system.ts';
 import type { Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Rulebook } from '../properties/rulebook.ts';
@@ -53,6 +59,8 @@ export class RaftSystem implements System {
   readonly #work: WorkBounds | null;
   readonly #archive: Archive | null;
   #checked = 0;
+  /** The commands of the newest entry that any member has begun to apply. */
+  #latestAnswers: AppliedCommand[] = [];
   /** Counts of the checks after everything was healed. */
   #live: Readonly<Record<string, number>> = {};
 
@@ -74,6 +82,10 @@ export class RaftSystem implements System {
       latestDate,
       limits: plan.tables,
       written,
+      onApplied: (applied: AppliedCommand): void => {
+        if (this.#latestAnswers[0]?.index !== applied.index) this.#latestAnswers = [];
+        this.#latestAnswers.push(applied);
+      },
     };
     const checked = this.#user && checkedRunOf(this.#user, setting);
     this.#run = checked;
@@ -190,8 +202,10 @@ export class RaftSystem implements System {
     return verdict.outcome === 'inconclusive' ? inconclusive(verdict.reason) : PASS;
   }
 
-  checkHistorySoFar(): void {
-    this.#subject.check?.(upToLastAnswer(this.clients.history()), false);
+  checkHistorySoFar(): RunOutcome {
+    const history = upToLastAnswer(this.clients.history(this.#latestAnswers));
+    const verdict = this.#subject.check?.(history, false);
+    return verdict?.outcome === 'inconclusive' ? inconclusive(verdict.reason) : PASS;
   }
 
   finalChecks(): Record<string, boolean> {

@@ -7,7 +7,7 @@
  * history is `inconclusive`, and a failure of the simulator itself is an `error`.
  */
 
-import { RunFindings, soughtBy } from '../engine/findings.ts';
+import { HeldFinding, RunFindings, soughtBy } from '../engine/findings.ts';
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import { expected, mistake, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
@@ -166,6 +166,9 @@ function systemOf(plan: Plan, { own, ...options }: RunOptions): System {
   return new RaftSystem(plan, protocol === null ? (own as UserSystem) : undefined, options);
 }
 
+const UNDECIDED =
+  'the history before a finding could not be checked against the model, so it may contain a wrong answer';
+
 /**
  * One run, in steps that its driver requests. Between them the host's globals are restored, so the
  * driver may let the event loop turn.
@@ -182,6 +185,7 @@ export class Run {
   #system: System | null = null;
   #phases: Phase<RunOutcome> | null = null;
   #wait: Wait | null = null;
+  #isHistoryUndecided = false;
 
   /** `create` is for systems that are not part of the simulator. */
   constructor(
@@ -227,10 +231,9 @@ export class Run {
   #withHistorySoFar(ended: RunOutcome): RunOutcome {
     const [{ identity, rule }, findings] = [ended, this.#findings];
     if (identity === undefined || rule === 'LIN' || !findings.goesOnAfter(identity)) return ended;
-    const checked = this.#attempt(() => {
-      this.#system?.checkHistorySoFar?.();
-      return PASS;
-    });
+    const checked = this.#attempt(() => this.#system?.checkHistorySoFar?.() ?? PASS);
+    if (checked.verdict === 'error' || checked.verdict === 'mistake') return checked;
+    this.#isHistoryUndecided = checked.verdict === 'inconclusive';
     if (checked.identity === undefined) return ended;
     findings.goesOnAfter(checked.identity);
     return findings.prefers(checked.identity, identity) ? checked : ended;
@@ -268,8 +271,15 @@ export class Run {
       : yield { until: this.#plan.duration, isMet };
     if (isStopped) return PASS;
     const healed = yield* system.heal();
-    for (const observer of world.observers.end) observer.onEnd();
-    const checked = system.checkHistory();
+    const held = new HeldFinding();
+    let checked = PASS;
+    held.attempt(() => {
+      for (const observer of world.observers.end) observer.onEnd();
+    });
+    held.attempt(() => {
+      checked = system.checkHistory();
+    });
+    held.release();
     return checked === PASS ? healed : checked;
   }
 
@@ -312,6 +322,7 @@ export class Run {
       simulatedMicros: world.now,
       operations: { ...clients.counts },
       ...counts,
+      ...(this.#isHistoryUndecided && { warnings: [...(counts.warnings ?? []), UNDECIDED] }),
       ...(final.length > 0 && { handlers: [...(counts.handlers ?? []), ...final] }),
       faults,
       notes: Object.fromEntries(world.notes),

@@ -9,7 +9,9 @@ import {
 } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { runCommands } from 'seedraft/fast-check';
+import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { exercisedBy } from '../../../packages/testbed/src/campaign/exercised.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { withoutFile } from '../without-file.ts';
 import { Project } from './project.ts';
@@ -74,8 +76,8 @@ const COMMON = ['first', 'throws', 'last', 'module'];
 describe.each([
   ['calls on tables', true, CALLS, [...COMMON, 'rule', 'other', 'model']],
   ['a cluster with tables', true, SHORT, [...COMMON, 'rule', 'other']],
-  ['a replayed machine', false, SHORT, [...COMMON, 'host']],
-  ['sampled checks', false, { ...SHORT, checks: 'sampled' }, ['first', 'last']],
+  ['a replayed machine', false, SHORT, [...COMMON, 'host', 'model']],
+  ['sampled checks', false, { ...SHORT, checks: 'sampled' }, ['first', 'last', 'model']],
 ])('in %s', (_, hasTables, scenario, bugs) => {
   const found = (old, fresh) => simulate(counter(hasTables, [old, fresh], [old]), scenario, 1);
 
@@ -111,6 +113,61 @@ test('runCommands checks the answers before a known finding', () => {
     runCommands(counter(false, bugs, ['first']), Array(3).fill({ ask: 0, draws: [] }));
   expect(play('first')).toEqual([]);
   expect(() => play('first', 'early')).toThrow('not linearizable');
+  expect(() => play('first', 'model')).toThrow('not linearizable');
+});
+
+test.each([1, 2, 3])('among equal calls in flight, only a wrong answer fails, seed %i', (seed) => {
+  const busy = { name: 'busy', workload: { clients: 8, rate: 500, for: '1s' } };
+  const ruleOf = (...bugs) => simulate(counter(false, bugs, ['first']), busy, seed).rule;
+  expect([ruleOf('first'), ruleOf('first', 'model')]).toEqual(['MACHINE', 'LIN']);
+});
+
+function fullClass(third: number, model = {}) {
+  const add = { apply: (count) => ({ state: count + 1, output: count + 1 }) };
+  const counts = defineModel({ name: 'count', initial: 0, operations: { add } });
+  return {
+    machine() {
+      let count = 0;
+      return {
+        apply: () => (++count === 3 ? third : count),
+        query: () => null,
+        snapshot: () => [count < 3 ? count : fail()].values(),
+        restore([saved]) {
+          count = saved;
+        },
+      };
+    },
+    workload: () => ({ next: () => ({ f: 'add', command: 'add' }) }),
+    model: { ...counts, ...model },
+    known: [{ error: 'RangeError', reason: 'later' }],
+  };
+}
+
+test("a class's known finding hides no answer of its step", () => {
+  expect(simulate(fullClass(3), SHORT, 1).identity).toMatchObject(FINDINGS.exception);
+  expect(simulate(fullClass(-1), SHORT, 1).rule).toBe('LIN');
+});
+
+test('a known finding hides no model that throws or cannot decide', () => {
+  expect(simulate(fullClass(3, { step: fail }), SHORT, 1).verdict).toBe('mistake');
+  const { warnings } = simulate(fullClass(3, { refuses: () => 'too hard' }), SHORT, 1);
+  expect(warnings.join()).toContain('could not be checked');
+});
+
+test('a known finding is blamed only for a fault that could still have struck', () => {
+  const scenario = defineScenario({ ...SHORT, faults: [{ at: '500ms', snapshot: 'all' }] });
+  const plan = scenarioToPlan(scenario, '1');
+  const isBlamed = (duration: number, simulatedMicros: number, reason: string) => {
+    const missedFaults = [{ ...plan.faults[0], reason }];
+    const result = { verdict: 'violation', identity: FINDINGS.rule, simulatedMicros, missedFaults };
+    const known = [{ ...FINDINGS.rule, reason: 'later' }];
+    return (
+      'isAfterKnown' in exercisedBy(scenario, { ...plan, duration }, result, known).writtenFaults[0]
+    );
+  };
+  expect(isBlamed(900_000, 100_000, 'not due')).toBe(true);
+  expect(isBlamed(400_000, 100_000, 'not due')).toBe(false);
+  expect(isBlamed(900_000, 900_000, 'waiting')).toBe(false);
 });
 
 test('a regression test finds its bug behind another, even if both are known', () => {
@@ -131,7 +188,7 @@ test('what lies behind a known finding in every run counts as not tested', () =>
   );
 });
 
-test("a protocol's history so far meets its model, but no rule about the end", () => {
+test("a protocol's history so far meets its model, and only a complete one its rule", () => {
   const protocol = defineProtocol({
     name: 'wrong',
     members: 1,
@@ -156,12 +213,16 @@ test("a protocol's history so far meets its model, but no rule about the end", (
         watch: () => ({ check: ({ now }) => now < 500_000 || 'late' }),
       },
     ],
-    history: () => 'the run was not complete',
+    history: () => 'the history is wrong',
   });
   expect(simulate({ protocol }, SHORT, 1).rule).toBe('old');
   expect(simulate({ protocol, known: [{ rule: 'old', reason: 'later' }] }, SHORT, 1).rule).toBe(
     'LIN',
   );
+
+  const rules = [{ name: 'old', definition: 'None.', watch: () => ({ end: () => 'late' }) }];
+  const complete = { protocol: { ...protocol, rules }, known: [{ rule: 'old', reason: 'later' }] };
+  expect(simulate(complete, SHORT, 1).rule).toBe('history');
 });
 
 test('replay, explain and shrink keep to the finding of their folder when known changes', async () => {

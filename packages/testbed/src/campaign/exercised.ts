@@ -20,6 +20,7 @@ export function exercisedBy(
   const written = writtenFaultsOf(scenario, plan);
   const isKnown = knownEntryOf(known, result.identity) !== undefined;
   const endedEarly = (result.verdict !== 'pass' && !isKnown) || plan.expect !== 'pass';
+  const isCutShort = isKnown && result.simulatedMicros < plan.duration;
   const writtenFaults = written.flatMap(({ id, fault, at }): FaultCount[] => {
     const reason = missedFaults.find((one) => one.id === id)?.reason;
     const isAhead = reason === 'not due' || reason === 'waiting';
@@ -35,7 +36,7 @@ export function exercisedBy(
         struck: 1 - missed,
         missed,
         notDue,
-        ...(isKnown && isAhead && { isAfterKnown: true }),
+        ...(isCutShort && isAhead && at < plan.duration && { isAfterKnown: true }),
       },
     ];
   });

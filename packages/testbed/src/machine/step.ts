@@ -115,7 +115,7 @@ export function isSameDigest(one: Digest, other: Digest): boolean {
   return one.hi === other.hi && one.lo === other.lo;
 }
 
-function isSameAnswer(one: Answer | null, other: Answer | null): boolean {
+export function isSameAnswer(one: Answer | null, other: Answer | null): boolean {
   if (one === null || other === null) return one === other;
   return one[1] === other[1] && Buffer.compare(one[0], other[0]) === 0;
 }

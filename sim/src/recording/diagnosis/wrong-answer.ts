@@ -47,6 +47,8 @@ export function wrongAnswer(evidence: Evidence, impossible: ImpossibleHistory): 
   if (!impossible.isOutput) return found;
 
   const isMachine = system === 'class' || system === 'definition';
+  // Only the rule's own sentence has an answer that never reached its client.
+  if (isMachine && failing.outcome !== 'ok' && impossible.expected.length > 0) return found;
   return {
     ...found,
     headline: headlineOf(evidence, failing, impossible),

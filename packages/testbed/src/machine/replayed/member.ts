@@ -23,6 +23,7 @@ import {
   type FarDeadlines,
   NEWER_MACHINE,
   NO_DIGEST,
+  type RunSetting,
   type SampledMachine,
   type Sampling,
   snapshotOf,
@@ -30,10 +31,10 @@ import {
 import type { Checker } from '../checks/checker.ts';
 import { farDeadline } from '../look-ahead.ts';
 import { type MemberState, Positions, type Progress } from '../progress.ts';
-import { type MachineStep, markNew, type Outcomes, takeStep } from '../step.ts';
+import { type MachineStep, markNew, type Outcome, type Outcomes, takeStep } from '../step.ts';
 import { EMPTY_READ } from '../workload.ts';
 import type { DateProbe } from './date-probe.ts';
-import type { Reference } from './reference.ts';
+import type { OnAnswer, Reference } from './reference.ts';
 import type { Sampler } from './sampler.ts';
 
 /** What the machines of a run share. */
@@ -43,6 +44,7 @@ export interface Shared {
   readonly reference: Reference;
   readonly progress: Progress;
   readonly dates: DateProbe;
+  readonly onApplied: RunSetting['onApplied'];
   /** This is null if every step is checked. */
   readonly sampled: { readonly sampler: Sampler; readonly sampling: Sampling } | null;
 }
@@ -185,31 +187,37 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
   }
 
   #change(position: number, step: MachineStep): Answer | null {
-    const { progress, dates, sampled } = this.#shared;
+    const { progress, dates, sampled, onApplied } = this.#shared;
     const isFirst = progress.begin(position, this.#member, step.time);
     if (isFirst && 'request' in step) dates.before(this.#member, step.request);
     if (isFirst) markNew(step);
-    const answer = this.#take(step);
+    const answer = this.#take(step, (given) => {
+      if (isFirst && 'request' in step)
+        onApplied?.({ index: step.index, time: step.time, command: step.request, answer: given });
+    });
     if (!isFirst) return answer;
     progress.answered(step, answer);
     sampled?.sampler.taken(position, step, answer);
     return answer;
   }
 
-  #take(step: MachineStep): Answer | null {
+  #take(step: MachineStep, onAnswer: OnAnswer = () => {}): Answer | null {
     const { reference, outcomes, sampled } = this.#shared;
     const isEarlier = this.#machine !== this.#current;
     if (sampled !== null && !sampled.sampler.isDue(step)) {
       this.#digest = null;
-      return outcomes.answer(sampled.sampler.unchecked(step, this.#machine, isEarlier));
+      const answer = outcomes.answer(sampled.sampler.unchecked(step, this.#machine, isEarlier));
+      onAnswer(answer);
+      return answer;
     }
 
     const before = { machine: this.#current, digest: this.stateDigest(), isEarlier };
-    const outcome = reference.check(step, before, () => {
+    const take = (): Outcome => {
       const answer = takeStep(this.#machine, step);
       this.#convert();
       return outcomes.of(this.#current, answer);
-    });
+    };
+    const outcome = reference.check(step, before, take, onAnswer);
     this.#digest = outcome.digest;
     return outcome.answer;
   }

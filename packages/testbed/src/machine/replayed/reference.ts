@@ -7,12 +7,13 @@
  * The reference makes no verdicts. It reports what happened to the checks in ../checks/checks.ts.
  */
 import type { Digest } from 'seedraft/codec';
-import { DefinedMachine, decodeAnswer, digestOfState, type Spec } from '#machine';
+import { type Answer, DefinedMachine, decodeAnswer, digestOfState, type Spec } from '#machine';
 import { firstDifferingPart, type Host, onHost, snapshotOf } from '#simulator';
 import type { Checker } from '../checks/checker.ts';
 import type { ReferenceStep, Start, Taken } from '../checks/hooks.ts';
 import {
   handlerOf,
+  isSameAnswer,
   isSameDigest,
   type MachineStep,
   type Outcome,
@@ -30,6 +31,8 @@ export interface Before {
   readonly digest: Digest;
   readonly isEarlier: boolean;
 }
+
+export type OnAnswer = (answer: Answer | null) => void;
 
 interface Initial {
   readonly outcome: Outcome;
@@ -98,11 +101,14 @@ export class Reference {
     this.#checker.call('onStart', this.#startOf(machine, { isEarlier: true }));
   }
 
-  /** Checks a step of a member, which `take` carries out. */
-  check(step: MachineStep, before: Before, take: () => Outcome): Outcome {
+  /**
+   * Checks a step of a member, which `take` carries out. If both give the same answer, `onAnswer`
+   * gets it before a known finding of the step is thrown.
+   */
+  check(step: MachineStep, before: Before, take: () => Outcome, onAnswer: OnAnswer): Outcome {
     let outcome!: Outcome;
     this.#checker.together(() => {
-      outcome = this.#compare(step, before, take);
+      outcome = this.#compare(step, before, take, onAnswer);
     });
     return outcome;
   }
@@ -111,6 +117,7 @@ export class Reference {
     step: MachineStep,
     { machine, digest, isEarlier }: Before,
     take: () => Outcome,
+    onAnswer: OnAnswer,
   ): Outcome {
     const checker = this.#checker;
     checker.index = step.index;
@@ -121,6 +128,8 @@ export class Reference {
     checker.begin(step, reference.timer);
     const outcome = checker.guarded(take, isEarlier);
     const difference = this.#outcomes.difference(reference.outcome, outcome);
+    if (difference === null || isSameAnswer(reference.outcome.answer, outcome.answer))
+      onAnswer(outcome.answer);
     if (difference !== null) {
       const isReordered = !isSameDigest(from, reference.from);
       checker.call('onMismatch', { reference, difference, isEarlier, isReordered });

@@ -46,7 +46,13 @@ export function runAlone(
 function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Operation[] {
   let isUpgraded = options.startsEarlier !== true;
   const root = [0, 0, 0, 0] as const;
-  const checked = user.forRun?.({ isUpgraded: () => isUpgraded, root, latestDate: () => Infinity });
+  const answers: unknown[] = [];
+  const checked = user.forRun?.({
+    isUpgraded: () => isUpgraded,
+    root,
+    latestDate: () => Infinity,
+    onApplied: ({ answer }) => answers.push(answer),
+  });
   const { machine: current, workload } = checked ?? user;
   const create = (): StateMachine => (isUpgraded ? current : (checked?.before ?? current))();
 
@@ -73,11 +79,24 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
       operation.input === undefined ? (operation.query ?? operation.command) : operation.input;
     options.onOperation?.(f, input);
     machine.onTime?.(time, index);
-    const output = execute(machine, operation, { index, time, sessionId: 1 + process });
 
-    const recorded = withTimeOf(user)?.(input, time) ?? input;
-    const invoked = 2 * (index - 1);
-    history.push({ process, f, input: recorded, output, invoked, returned: invoked + 1 });
+    const record = (answer: unknown): unknown => {
+      const output = operation.output === undefined ? (answer ?? null) : operation.output(answer);
+      const recorded = withTimeOf(user)?.(input, time) ?? input;
+      const invoked = 2 * (index - 1);
+      history.push({ process, f, input: recorded, output, invoked, returned: invoked + 1 });
+      return output;
+    };
+    let answer: unknown;
+    answers.length = 0;
+    try {
+      answer = execute(machine, operation, { index, time, sessionId: 1 + process });
+    } catch (thrown) {
+      // A known finding must not hide a wrong answer of its own step.
+      if (answers.length > 0) record(answers[0]);
+      throw thrown;
+    }
+    const output = record(answer);
     client.learn?.({ f, input }, output);
   }
   return history;
@@ -103,7 +122,7 @@ function execute(machine: StateMachine, operation: UserOperation, context: Apply
 
   // A client receives undefined as null.
   encodedOr(`the answer to ${f}`, answer ?? null, broken);
-  return operation.output === undefined ? (answer ?? null) : operation.output(answer);
+  return answer;
 }
 
 function throughSnapshot(machine: StateMachine, create: () => StateMachine): StateMachine {
