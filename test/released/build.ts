@@ -11,7 +11,7 @@ const TOOL = fileURLToPath(new URL('../tools/released.mjs', import.meta.url));
 
 /** Returns the folder of the build, or null if this machine cannot make it. */
 export async function releasedBuild(
-  version: '0.1.0' | '0.2.0' | '0.3.0' | '0.4.0' | '0.5.0' | '0.6.0' = '0.1.0',
+  version: '0.1.0' | '0.2.0' | '0.3.0' | '0.4.0' | '0.5.0' | '0.6.0' | '0.7.0' = '0.1.0',
 ): Promise<string | null> {
   try {
     const { stdout } = await promisify(execFile)(process.execPath, [TOOL, version]);

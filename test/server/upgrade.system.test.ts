@@ -36,12 +36,13 @@ const builds = {
   '0.4.0': await releasedBuild('0.4.0'),
   '0.5.0': await releasedBuild('0.5.0'),
   '0.6.0': await releasedBuild('0.6.0'),
+  '0.7.0': await releasedBuild('0.7.0'),
 };
 /**
  * Upgrades are tested from the oldest and the newest release. The releases between them are covered
  * by shorter tests of clusters with mixed versions.
  */
-const VERSIONS = ['0.1.0', '0.6.0'] as const;
+const VERSIONS = ['0.1.0', '0.6.0', '0.7.0'] as const;
 let cluster: LocalCluster | null = null;
 beforeEach((context) => {
   if (Object.values(builds).includes(null)) context.skip('the released version is not here');
