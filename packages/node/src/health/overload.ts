@@ -7,7 +7,7 @@ import type { Problems } from '../runtime/problems.ts';
 const REPORTED_MS = 60_000;
 
 const WRITES_REFUSED =
-  'The leader refuses writes, since too many wait for a majority. Clients retry them. Write less, or check the links and disks of the members.';
+  'In the last minute a leader refused writes, since too many waited for a majority. Clients retry them. Write less, or check the links and disks of the members.';
 const LINKS_OVERLOADED =
   'This member has handed over the leadership, since its links to the others could not carry the writes. Check its uplink, or write less.';
 

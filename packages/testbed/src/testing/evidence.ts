@@ -20,7 +20,7 @@ export interface FailedRun {
 }
 
 const NO_FILE =
-  'No file that this test imports has its config as the default export. The command line needs such a file';
+  'No file that this test imports has a default export that repeats this run. Export the config as the default of a file. If you do, `npx seedraft fuzz --config` with that file shows why it runs differently. Then';
 
 /** The folder that a matcher has last saved in each test. */
 const latestFolders = new WeakMap<object, string>();

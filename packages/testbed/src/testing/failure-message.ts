@@ -21,6 +21,8 @@ export class SimulationFailure extends Error {
     super(message);
     this.name = 'SimulationFailure';
     this.result = result;
+    // Test runners print an error's enumerable fields, and the counters would bury the message.
+    Object.defineProperty(this, 'result', { enumerable: false });
   }
 }
 
