@@ -39,8 +39,8 @@ const builds = {
   '0.7.0': await releasedBuild('0.7.0'),
 };
 /**
- * Upgrades are tested from the oldest and the newest release. The releases between them are covered
- * by shorter tests of clusters with mixed versions.
+ * Upgrades are tested from the oldest release, the last one without receipts, and the newest. The
+ * others are covered by shorter tests of clusters with mixed versions.
  */
 const VERSIONS = ['0.1.0', '0.6.0', '0.7.0'] as const;
 let cluster: LocalCluster | null = null;
