@@ -61,7 +61,7 @@ const SHELL_WORD = /(?:'[^']*'|"[^"]*"|\\.|[^ ])+/g;
 
 /** The pattern for the first words of a command that runs or installs something. */
 const program = (): string =>
-  `(?:${escapeRegExp(commandLine())}|npx seedraft|(?:npm|pnpm|yarn|bun) (?:install|add|rebuild|run))`;
+  `(?:${escapeRegExp(commandLine())}|npx [\\w-]+|(?:npm|pnpm|yarn|bun) (?:install|add|rebuild|run))`;
 
 /** The pattern for a command within a sentence. It ends at its backtick, or else with its clause. */
 const inlineCommand = (): string =>

@@ -19,8 +19,8 @@ export interface FailedRun {
   readonly result: RunResult;
 }
 
-const NO_FILE =
-  'No file that this test imports has a default export that repeats this run. Export the config as the default of a file. If you do, `npx seedraft fuzz --config` with that file shows why it runs differently. Then';
+const noFile = (): string =>
+  `No file that this test imports has a default export that repeats this run. Export the config as the default of a file. If it is one already, \`${commandLine('fuzz', '--config', 'YOUR_CONFIG')}\` may show why it runs differently there. Then`;
 
 /** The folder that a matcher has last saved in each test. */
 const latestFolders = new WeakMap<object, string>();
@@ -98,7 +98,7 @@ export class Evidence {
     if (found === null) {
       const replay = commandLine('replay', folder ?? '', '--config', 'YOUR_CONFIG');
       const kept =
-        folder === undefined ? [] : [line('Run folder', folder), `${NO_FILE}: ${replay}`];
+        folder === undefined ? [] : [line('Run folder', folder), `${noFile()}: ${replay}`];
       return [...lines, ...command('Replay it', again), ...kept];
     }
 
