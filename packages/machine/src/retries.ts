@@ -1,5 +1,4 @@
 /** Sends an operation again while the cluster answers that it has not run it. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { retryDelayOf } from './protocol.ts';
 import type { CallOptions } from './types.ts';
 
@@ -23,8 +22,22 @@ export async function sendUntilRun<Options extends CallOptions>(
     // An attempt that ends by its timeout would turn a certain outcome into an unknown one.
     if (left < MIN_ATTEMPT) break;
     // The next attempt throws the error for an aborted call.
-    if (delay > 0) await sleep(delay, null, { signal: options?.signal }).catch(() => {});
+    if (delay > 0) await sleep(delay, options?.signal);
     answer = await send(options?.timeout === undefined ? options : { ...options, timeout: left });
   }
   return answer;
+}
+
+/** Ends early at an abort. It uses the global timer, which the fake timers of a test replace. */
+function sleep(milliseconds: number, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', end);
+      resolve();
+    };
+    const timer = setTimeout(end, milliseconds);
+    if (signal?.aborted) end();
+    else signal?.addEventListener('abort', end);
+  });
 }

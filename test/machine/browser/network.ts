@@ -1,6 +1,6 @@
 /** A `fetch` that reaches a MachineServer in virtual time, with delays and faults. */
 import { setImmediate } from 'node:timers/promises';
-import { vi } from 'vitest';
+import { onTestFinished, vi } from 'vitest';
 
 const delay = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
 
@@ -22,6 +22,9 @@ export class Network {
 
   constructor(server) {
     this.server = server;
+    // The jitter of the client's backoff would make each run another one.
+    const random = vi.spyOn(Math, 'random').mockReturnValue(0.5);
+    onTestFinished(() => random.mockRestore());
     vi.stubGlobal('fetch', (url, init) => this.#fetch(url, init));
   }
 
