@@ -101,6 +101,7 @@ export const slowLinks: readonly Mutant[] = [
     replace: 'if (checkOverload(raft) && raft.id < 0)',
     expectedRule: 'S25',
     scenarios: ['links/slow-uplink'],
+    budget: 1000,
     source: 'seedraft 0.7.0: 295 writes in a row failed behind a slow uplink',
   },
   {
@@ -111,6 +112,7 @@ export const slowLinks: readonly Mutant[] = [
     replace: 'if (!admit(raft, size) && raft.id < 0)',
     expectedRule: 'S25',
     scenarios: ['links/slow-uplink'],
+    budget: 2000,
     source: 'seedraft 0.7.0: 38 s of load blocked writes for 109 s afterwards',
   },
   {
