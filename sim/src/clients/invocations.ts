@@ -7,7 +7,7 @@
 import type { Operation } from 'seedraft/check';
 import type { Entry } from 'seedraft/core';
 import { type Completion, type OperationCounts, Tally } from '../engine/tally.ts';
-import type { AppliedCommand } from '../machine/system.ts';
+import type { AnsweredQuery, AppliedCommand } from '../machine/system.ts';
 import type { MemberView, Observer } from '../plan/observer.ts';
 import type { Observers } from '../plan/observers.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -118,17 +118,18 @@ export abstract class Invocations implements Observer {
   }
 
   /**
-   * Returns the history for the linearizability check. `latest` are the commands of the last entry
-   * of a run that ended early, whose answers count although no client may have received them.
+   * Returns the history for the linearizability check. A run that ended early gives the commands
+   * of its last entry and its last query, whose answers count although no client may have them.
    */
-  history(latest: readonly AppliedCommand[] = []): Operation[] {
+  history(latest: readonly AppliedCommand[] = [], query?: AnsweredQuery): Operation[] {
     const outside = this.operations.filter(
       ({ readOnly, sessionId, outcome }) => !readOnly && sessionId === 0 && outcome !== 'fail',
     );
     const claims = this.subject.claimsOf(outside, this.#applied);
     const claimOf = (operation: Invocation): number =>
       (operation.sessionId > 0 ? this.#executedAt(operation) : claims.get(operation.id)) ?? 0;
-    const operations = this.#completedBy(latest, claimOf);
+    const completed = this.#completedBy(latest, claimOf);
+    const operations = query === undefined ? completed : this.#withQuery(completed, query);
     const { withTime, inputAt } = this.subject;
     if (withTime === null) return historyOf(operations, this.#setting.plan, claimOf);
 
@@ -154,11 +155,8 @@ export abstract class Invocations implements Observer {
     claimOf: (operation: Invocation) => number,
   ): readonly Invocation[] {
     const all = [...this.operations];
-    const end = all.reduce(
-      (most, { invoked, returned }) => Math.max(most, returned < Infinity ? returned : invoked),
-      0,
-    );
-    for (const [at, { index, command, answer }] of latest.entries()) {
+    const end = endOf(all);
+    for (const [at, { index, command, answer, trailing }] of latest.entries()) {
       const senders = all.filter(({ intent, outcome }) => {
         if (outcome === 'ok' || outcome === 'fail') return false;
         const ask = this.subject.askFor(intent);
@@ -174,11 +172,35 @@ export abstract class Invocations implements Observer {
         outcome: 'ok',
         output: this.subject.outputOf(sender.intent, answer),
         index,
-        trailing: latest.length - 1 - at,
+        trailing: trailing ?? latest.length - 1 - at,
         returned: end + 1 + at,
       };
     }
     return all;
+  }
+
+  #withQuery(
+    operations: readonly Invocation[],
+    { index, query, answer }: AnsweredQuery,
+  ): readonly Invocation[] {
+    const sender = operations.findLast(({ intent, outcome }) => {
+      const ask = this.subject.askFor(intent);
+      return outcome !== 'ok' && 'query' in ask && isSame(ask.query, query);
+    });
+    if (sender === undefined) return operations;
+    // A member that lags may answer a stale read, which then counts as open throughout the run.
+    const isStale = operations.some((one) => one.returned < sender.invoked && one.index > index);
+    const beforeAll = -1 - (this.subject.application?.internalCommands.length ?? 0);
+    return operations.concat({
+      ...sender,
+      process: operations.reduce((most, { process }) => Math.max(most, process), 0) + 1,
+      mode: 'linearizable',
+      outcome: 'ok',
+      output: this.subject.outputOf(sender.intent, answer),
+      index,
+      invoked: isStale ? beforeAll : sender.invoked,
+      returned: endOf(operations) + 1,
+    });
   }
 
   /** Returns the name of the operation that has sent this command or query, if one has. */
@@ -200,6 +222,14 @@ export abstract class Invocations implements Observer {
   #executedAt({ sessionId, sequence }: Invocation): number | undefined {
     return this.#executed.get(sessionKey(sessionId, sequence));
   }
+}
+
+/** The position of the last invocation or completion. */
+function endOf(operations: readonly Invocation[]): number {
+  return operations.reduce(
+    (most, { invoked, returned }) => Math.max(most, returned < Infinity ? returned : invoked),
+    0,
+  );
 }
 
 function sessionKey(sessionId: number, sequence: number): number {

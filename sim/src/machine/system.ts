@@ -66,6 +66,15 @@ export interface AppliedCommand {
   readonly time: number;
   readonly command: unknown;
   readonly answer: unknown;
+  /** How many commands follow it in its entry, if that is known before they have run. */
+  readonly trailing?: number;
+}
+
+export interface AnsweredQuery {
+  /** The log index of the state that gave the answer. */
+  readonly index: number;
+  readonly query: unknown;
+  readonly answer: unknown;
 }
 
 /** One client of the workload, with its state. */
@@ -126,8 +135,10 @@ export const NO_DIGEST: Digest = { hi: 0, lo: 0 };
 
 /** @internal What the machines of a run need to know of it. */
 export interface RunSetting {
-  /** @internal Gets each command of a machine without tables, as the first member applies it. */
+  /** @internal Gets each command of a client, as the first member applies it. */
   readonly onApplied?: (applied: AppliedCommand) => void;
+  /** @internal Gets each query of a definition, before a known finding of its step is thrown. */
+  readonly onQueried?: (answered: AnsweredQuery) => void;
   /** Whether no member has the earlier version. */
   readonly isUpgraded: () => boolean;
   readonly sampling?: Sampling | undefined;

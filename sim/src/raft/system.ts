@@ -14,6 +14,7 @@ import { machineBehind } from '../machine/checked-class.ts';
 import { checkedRunOf } from '../machine/checked-run.ts';
 import { SampledStates } from '../machine/sampled-states.ts';
 import {
+  type AnsweredQuery,
   type AppliedCommand,
   type CheckedRun,
   runUserCode,
@@ -61,6 +62,7 @@ export class RaftSystem implements System {
   #checked = 0;
   /** The commands of the newest entry that any member has begun to apply. */
   #latestAnswers: AppliedCommand[] = [];
+  #latestQuery: AnsweredQuery | undefined;
   /** Counts of the checks after everything was healed. */
   #live: Readonly<Record<string, number>> = {};
 
@@ -85,6 +87,9 @@ export class RaftSystem implements System {
       onApplied: (applied: AppliedCommand): void => {
         if (this.#latestAnswers[0]?.index !== applied.index) this.#latestAnswers = [];
         this.#latestAnswers.push(applied);
+      },
+      onQueried: (answered: AnsweredQuery): void => {
+        this.#latestQuery = answered;
       },
     };
     const checked = this.#user && checkedRunOf(this.#user, setting);
@@ -203,7 +208,7 @@ export class RaftSystem implements System {
   }
 
   checkHistorySoFar(): RunOutcome {
-    const history = upToLastAnswer(this.clients.history(this.#latestAnswers));
+    const history = upToLastAnswer(this.clients.history(this.#latestAnswers, this.#latestQuery));
     const verdict = this.#subject.check?.(history, false);
     return verdict?.outcome === 'inconclusive' ? inconclusive(verdict.reason) : PASS;
   }

@@ -75,7 +75,7 @@ const COMMON = ['first', 'throws', 'last', 'module'];
 
 describe.each([
   ['calls on tables', true, CALLS, [...COMMON, 'rule', 'other', 'model']],
-  ['a cluster with tables', true, SHORT, [...COMMON, 'rule', 'other']],
+  ['a cluster with tables', true, SHORT, [...COMMON, 'rule', 'other', 'model']],
   ['a replayed machine', false, SHORT, [...COMMON, 'host', 'model']],
   ['sampled checks', false, { ...SHORT, checks: 'sampled' }, ['first', 'last', 'model']],
 ])('in %s', (_, hasTables, scenario, bugs) => {
@@ -118,8 +118,53 @@ test('runCommands checks the answers before a known finding', () => {
 
 test.each([1, 2, 3])('among equal calls in flight, only a wrong answer fails, seed %i', (seed) => {
   const busy = { name: 'busy', workload: { clients: 8, rate: 500, for: '1s' } };
-  const ruleOf = (...bugs) => simulate(counter(false, bugs, ['first']), busy, seed).rule;
-  expect([ruleOf('first'), ruleOf('first', 'model')]).toEqual(['MACHINE', 'LIN']);
+  for (const hasTables of [false, true]) {
+    const ruleOf = (...bugs) => simulate(counter(hasTables, bugs, ['first']), busy, seed).rule;
+    expect([ruleOf('first'), ruleOf('first', 'model')]).toEqual(['MACHINE', 'LIN']);
+  }
+});
+
+/** From the count 3 on, the query has a known bug: it breaks a rule, or changes the state. */
+function queried(hasTables: boolean, error: number) {
+  const commands = { add: (state) => ++state.count };
+  const machine = defineMachine({
+    state: () => ({ count: 0, note: 0, ...(hasTables && { rows: table() }) }),
+    commands,
+    queries: {
+      get(state) {
+        if (state.count < 3) return state.count;
+        if (!hasTables) state.note += 1;
+        return state.count + error;
+      },
+    },
+  });
+  const rules = { rule: ({ before, after }) => after.count < 3 || before.count < after.count };
+  return {
+    machine,
+    ...(hasTables && { rules }),
+    workload: () => ({ next: ({ id }) => ({ f: id % 2 === 0 ? 'get' : 'add' }) }),
+    model: { state: () => ({ count: 0 }), commands, queries: { get: ({ count }) => count } },
+    known: [{ rule: hasTables ? 'rule' : 'MACHINE.query', reason: 'later' }],
+  };
+}
+
+test.each([false, true])(
+  "a query's known finding does not hide its answer, tables: %s",
+  (tables) => {
+    const busy = { name: 'busy', workload: { clients: 8, rate: 500, for: '1s' } };
+    const calls = { name: 'calls', calls: [...CALLS.calls, { f: 'get' }] };
+    for (const scenario of [SHORT, busy, ...(tables ? [calls] : [])]) {
+      const config = queried(tables, 0);
+      expect(simulate(config, scenario, 1).identity.rule).toBe(config.known[0].rule);
+      expect(simulate(queried(tables, 1000), scenario, 1).rule).toBe('LIN');
+    }
+  },
+);
+
+test('runCommands checks the answer of a query with a known finding', () => {
+  const play = (error) => runCommands(queried(false, error), Array(6).fill({ ask: 0, draws: [] }));
+  expect(play(0)).toEqual([]);
+  expect(() => play(1)).toThrow('not linearizable');
 });
 
 function fullClass(third: number, model = {}) {

@@ -114,7 +114,7 @@ function replayedSystem(config: DefinitionConfig, common: Common, workload: Work
     ...common,
     ...modelsOf(spec, config),
     ...(settled !== undefined && { settled: (one) => settled(one as MemberMachine) }),
-    forRun({ isUpgraded, sampling, onApplied }) {
+    forRun({ isUpgraded, sampling, onApplied, onQueried }) {
       const checker = new Checker(REPLAYED);
       const { watch } = checker;
       const before = earlier && watch.of(earlier);
@@ -123,7 +123,16 @@ function replayedSystem(config: DefinitionConfig, common: Common, workload: Work
       const sampled = sampling ? { sampling, sampler: new Sampler(reference, checker) } : null;
       const progress = new Progress(spec);
       const dates = new DateProbe(watch);
-      const shared: Shared = { checker, outcomes, reference, progress, dates, sampled, onApplied };
+      const shared: Shared = {
+        checker,
+        outcomes,
+        reference,
+        progress,
+        dates,
+        sampled,
+        onApplied,
+        onQueried,
+      };
       return {
         machine: () => new MemberMachine(shared),
         replay: () => new ReplayingMachine(shared),

@@ -70,6 +70,11 @@ export class Checker {
     if (!isNested) this.#held.release();
   }
 
+  /** Whether the running step has a known finding, which is thrown at its end. */
+  get holdsFinding(): boolean {
+    return this.#held.finding !== null;
+  }
+
   /** Checks each of the user's invariants or rules, also after one with a known finding. */
   each(names: Iterable<string>, check: (name: string) => void): void {
     this.together(() => {

@@ -45,6 +45,7 @@ export interface Shared {
   readonly progress: Progress;
   readonly dates: DateProbe;
   readonly onApplied: RunSetting['onApplied'];
+  readonly onQueried: RunSetting['onQueried'];
   /** This is null if every step is checked. */
   readonly sampled: { readonly sampler: Sampler; readonly sampling: Sampling } | null;
 }
@@ -133,7 +134,9 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
     const step: MachineStep = { kind: 'query', request, index, time };
     this.#shared.dates.before(this.#member, request);
     markNew(step);
-    const answer = this.#take(step);
+    const answer = this.#take(step, (given) =>
+      this.#shared.onQueried?.({ index, query, answer: given }),
+    );
     this.#shared.progress.answered(step, answer);
     return answer;
   }
@@ -201,7 +204,7 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
     return answer;
   }
 
-  #take(step: MachineStep, onAnswer: OnAnswer = () => {}): Answer | null {
+  #take(step: MachineStep, onAnswer: OnAnswer): Answer | null {
     const { reference, outcomes, sampled } = this.#shared;
     const isEarlier = this.#machine !== this.#current;
     if (sampled !== null && !sampled.sampler.isDue(step)) {

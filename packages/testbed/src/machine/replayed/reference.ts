@@ -126,7 +126,13 @@ export class Reference {
     const reference = this.#cache.get(key) ?? this.#try(key, step, machine);
 
     checker.begin(step, reference.timer);
-    const outcome = checker.guarded(take, isEarlier);
+    let outcome = checker.guarded(take, isEarlier);
+    if (checker.holdsFinding) {
+      // A member keeps its digest across a query, and the finding may be that this changes the state.
+      const { state, answer } = outcome;
+      const fresh = { state, digest: () => digestOfState(state) };
+      outcome = checker.guarded(() => this.#outcomes.of(fresh, answer), isEarlier);
+    }
     const difference = this.#outcomes.difference(reference.outcome, outcome);
     if (difference === null || isSameAnswer(reference.outcome.answer, outcome.answer))
       onAnswer(outcome.answer);

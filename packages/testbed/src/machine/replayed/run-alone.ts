@@ -52,6 +52,7 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
     root,
     latestDate: () => Infinity,
     onApplied: ({ answer }) => answers.push(answer),
+    onQueried: ({ answer }) => answers.push(answer),
   });
   const { machine: current, workload } = checked ?? user;
   const create = (): StateMachine => (isUpgraded ? current : (checked?.before ?? current))();

@@ -19,7 +19,7 @@ import {
   type Request,
   type Task,
 } from '#machine';
-import type { MachineHost } from '#simulator';
+import type { MachineHost, RunSetting } from '#simulator';
 import type { Checker } from '../checks/checker.ts';
 import type { ReferenceStep } from '../checks/hooks.ts';
 import { NEAR } from '../look-ahead.ts';
@@ -73,6 +73,8 @@ interface Parts extends RunParts {
   readonly guided: GuidedCalls;
   readonly latestDate: () => number;
   readonly hasNotRun: HasNotRun;
+  readonly onApplied: RunSetting['onApplied'];
+  readonly onQueried: RunSetting['onQueried'];
 }
 
 /**
@@ -205,11 +207,14 @@ export class TableReference {
     const { task, outcome } = ran;
     this.#checker.index = index;
     const { position, date, rows } = this.headAt(index);
+    const [query, answer] = [task.call ?? task.subject, answerOf(outcome)];
     // The task is rebuilt with a fixed time, since the member may have applied more entries by now.
-    const again = callTask(version.spec, 'query', task.call ?? task.subject, { time: date });
+    const again = callTask(version.spec, 'query', query, { time: date });
     this.#checker.together(() => {
       this.#repeat(version, { ...ran, task: again }, position);
       if (outcome.failure !== null) this.judge.checkFailure(version, task, outcome.failure);
+      if (!this.judge.isExcused(version, task, outcome))
+        this.#parts.onQueried?.({ index, query, answer });
       this.judge.checkStep(version, {
         task: again,
         outcome,
@@ -220,7 +225,7 @@ export class TableReference {
     });
     this.#parts.progress.answered(
       { kind: 'query', request: task.subject as Request, index, time: date },
-      answerOf(outcome),
+      answer,
       version.isEarlier,
     );
   }
@@ -324,8 +329,8 @@ export class TableReference {
   }
 
   #note({ task, seed }: Ran, kept: Outcome): void {
-    const { timeline, progress, hasNotRun } = this.#parts;
-    const { version } = this.#last;
+    const { timeline, progress, hasNotRun, onApplied } = this.#parts;
+    const { version, index, date: time } = this.#last;
     countTask(progress, version, task, kept);
     if (task.kind === 'timer' && kept.failure === null) timeline.timer(task.name, seed);
     if (task.kind !== 'command' || isBuiltIn(task)) return;
@@ -335,6 +340,8 @@ export class TableReference {
       hasNotRun(answer[1]) ||
       this.judge.isExcused(version, task, kept);
     timeline.command({ request: task.subject as Request, call: task.call, answer, seed, isVoid });
+    const command = task.call ?? task.subject;
+    onApplied?.({ index, time, command, answer, trailing: timeline.commandsLeft });
   }
 }
 

@@ -20,7 +20,15 @@ export function tableRuns(
   application: TableApplication,
   workload: Workload,
 ): (setting: RunSetting) => CheckedRun {
-  return ({ isUpgraded, root, latestDate, limits, isWithoutSkew = false }) => {
+  return ({
+    isUpgraded,
+    root,
+    latestDate,
+    limits,
+    isWithoutSkew = false,
+    onApplied,
+    onQueried,
+  }) => {
     const parts = application.forRun(limits);
     const { checker, current, before, progress } = parts;
     const [randomness, seeds] = [new Randomness(root), new Seeds(root)];
@@ -44,6 +52,8 @@ export function tableRuns(
       effects,
       keys,
       latestDate,
+      onApplied,
+      onQueried,
       hasNotRun: hasNotRunWith(application.earlier),
     });
     const results = new LiveResults((index) => reference.headAt(index), seeds, readings);

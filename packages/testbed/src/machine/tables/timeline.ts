@@ -84,6 +84,11 @@ export class Timeline {
     return this.#entries.at(-1)!;
   }
 
+  /** How many commands of the last entry are not recorded yet. */
+  get commandsLeft(): number {
+    return this.#last.results.length - this.#last.commands.length;
+  }
+
   begin(entry: Pick<Entry, 'index' | 'time' | 'isBehind' | 'results'>): void {
     this.#entries.push({ ...entry, commands: [], timers: this.#last.timers });
   }
