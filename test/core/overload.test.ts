@@ -197,6 +197,17 @@ test('a leader that must go passes over a preferred member that has declined', (
   expect(transfer(2)).toMatchObject([{ type: 'TimeoutNow', to: 3 }]);
 });
 
+test('a member that has declined still comes before one that lacks committed entries', () => {
+  const leader = new Leader({ priority: -1 });
+  const { subject, raft } = leader;
+  const transfer = (id) => subject.step({ type: 'TransferLeadership', id, target: 0 }).messages;
+  leader.write(10);
+  subject.acknowledge(2, raft.log.lastIndex);
+  transfer(8);
+  subject.hear({ type: 'TimeoutNowReply', from: 2, reason: 'NOT_READY' });
+  expect(transfer(9)).toMatchObject([{ type: 'TimeoutNow', to: 2 }]);
+});
+
 describe('after a handover', () => {
   function handedOver(options) {
     const leader = new Leader(options);

@@ -161,10 +161,12 @@ function priorityOf(raft: RaftState, id: MemberId): number {
 
 /**
  * The responsive voter with the highest matchIndex; if equal, the preferred one, then the lowest
- * id. One that has declined may do so for minutes, and comes last.
+ * id. One that has declined may do so for minutes, so others with all commits come first.
  */
 function bestSuccessor(raft: RaftState): Progress | null {
-  const willing = raft.peers.filter(({ hasDeclined }) => !hasDeclined);
+  const willing = raft.peers.filter(
+    ({ hasDeclined, matchIndex }) => !hasDeclined && matchIndex >= raft.commitIndex,
+  );
   return bestAmong(raft, willing) ?? bestAmong(raft, raft.peers);
 }
 
