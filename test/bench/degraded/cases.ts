@@ -76,7 +76,11 @@ export const CASES: Readonly<Record<string, Case>> = {
       });
       const began = performance.now();
       worker.on('message', (isOk: boolean) => load.record(began, isOk));
-      return () => worker.terminate();
+      return async () => {
+        await worker.terminate();
+        // A scan that starves must not vanish from the share, so all that are open count as failed.
+        for (let open = 0; open < SCANS.atOnce; open += 1) load.record(began, false);
+      };
     },
   },
 

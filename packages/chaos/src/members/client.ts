@@ -110,7 +110,7 @@ function isSmall({ tasks }: Round): boolean {
 
 async function runAmidFaults(round: Round | null): Promise<void> {
   if (round === null) return;
-  await withClients(round.target, titleOf(round), (clients) =>
+  await withClients(round.target, titleOf(round), false, (clients) =>
     runTasks(round, { ...clients, isFaultless: false, writeDelay: 0 }),
   );
 }

@@ -66,6 +66,7 @@ export type Clients = Pick<Context<Connection>, 'connection' | 'open'>;
 export async function withClients(
   target: Target,
   title: string,
+  isFaultless: boolean,
   act: (clients: Clients) => Promise<void>,
 ): Promise<void> {
   const name = Math.random().toString(36).slice(2);
@@ -79,6 +80,9 @@ export async function withClients(
     try {
       const connection = await open();
       await act({ connection, open }).finally(() => connection.clear());
+    } catch (error) {
+      if (isFaultless) expose('wrongResult', `${(error as Error).message} (${title})`);
+      throw error;
     } finally {
       await Promise.all(opened.map((connection) => connection.close()));
     }

@@ -84,11 +84,8 @@ async function withReadyClients(
   const report: Report = (finding, what) => expose(finding, `${what} (${conditions})`);
   const limit = time + setupTime(links);
   const timer = setTimeout(() => report('late', `the round is not over after ${limit} ms`), limit);
-  await withClients(target, conditions, (clients) =>
-    clients.connection
-      .put('small', '')
-      .then(() => act(clients, report))
-      .catch((error: Error) => report('wrongResult', error.message)),
+  await withClients(target, conditions, true, (clients) =>
+    clients.connection.put('small', '').then(() => act(clients, report)),
   );
   clearTimeout(timer);
 }
