@@ -53,6 +53,7 @@ export const NO_METRICS = {
       established: 0,
       maxEstablished: 4096,
       refused: 0,
+      refusedRequests: 0,
       replyBytes: 0,
       eventBytes: 0,
       deferredReads: 0,

@@ -115,7 +115,7 @@ export class Member implements RunningNode {
       problems.watch('DAMAGED', () => this.#describeDamage());
       problems.watch('FOUNDING', () => this.#describeBootstrap());
       this.#resources = watchResources(environment, machine, () => driver, this.#wiring.clients);
-      watchOverload(problems, environment.clock, driver.metrics);
+      watchOverload(problems, environment.clock, driver.metrics, this.#wiring.clients.metrics);
       const request = (change: ClientRequest): Promise<ClientReply> => this.request(change);
       this.#monitor = new Monitor({ environment, replica, peers, incarnation, request });
 

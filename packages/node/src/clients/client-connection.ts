@@ -408,6 +408,7 @@ export class ClientConnection implements SocketOwner, Asker {
 
     const leaderAddress = this.#context.clientAddressOf(reply.leader);
     const { code } = reply;
+    if (code === 'OVERLOADED') this.#context.metrics.refusedRequests += 1;
     // If something prevents an election, retrying does not help, so the reason names it.
     const isLeaderless =
       code === 'NO_LEADER' || code === 'NOT_LEADER' || (code === 'NOT_READY' && reply.leader === 0);

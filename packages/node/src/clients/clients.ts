@@ -74,6 +74,8 @@ export interface ClientMetrics {
   readonly maxEstablished: number;
   accepted: number;
   refused: number;
+  /** The requests and watches that were refused with OVERLOADED. */
+  refusedRequests: number;
   badFrames: number;
   slowClients: number;
   /** The watches that were ended because their clients were too far behind. */
@@ -125,6 +127,7 @@ export class ClientConnections {
       maxEstablished: parts.limits.maxClientConnections,
       accepted: 0,
       refused: 0,
+      refusedRequests: 0,
       badFrames: 0,
       slowClients: 0,
       slowWatches: 0,

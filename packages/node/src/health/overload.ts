@@ -1,4 +1,5 @@
-/** Reports that the load was more than the leader could pass on to a majority. */
+/** Reports that the load was more than this member accepts, or than it could pass on to a majority. */
+import type { ClientMetrics } from '../clients/clients.ts';
 import type { DriverMetrics } from '../driver/driver.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { Problems } from '../runtime/problems.ts';
@@ -8,17 +9,34 @@ const REPORTED_MS = 60_000;
 
 const WRITES_REFUSED =
   'In the last minute a leader refused writes, since too many waited for a majority. Clients retry them. Write less, or check the links and disks of the members.';
+const REQUESTS_REFUSED =
+  'In the last minute this member refused requests, since too many calls, watches or backups were open at once. Keep fewer open, or spread the watches over more clients.';
 const LINKS_OVERLOADED =
   'This member has handed over the leadership, since its links to the others could not carry the writes. Check its uplink, or write less.';
 
-export function watchOverload(problems: Problems, clock: HostClock, metrics: DriverMetrics): void {
-  const afterGrowth = (name: keyof DriverMetrics, message: string): (() => string | null) => {
+export function watchOverload(
+  problems: Problems,
+  clock: HostClock,
+  metrics: DriverMetrics,
+  clients: ClientMetrics,
+): void {
+  const afterGrowth = (count: () => number, message: string): (() => string | null) => {
     let last = { count: 0, at: -Infinity };
     return () => {
-      if (metrics[name] !== last.count) last = { count: metrics[name], at: clock.now() };
+      if (count() !== last.count) last = { count: count(), at: clock.now() };
       return clock.now() - last.at < REPORTED_MS ? message : null;
     };
   };
-  problems.watch('WRITES_REFUSED', afterGrowth('refusedWrites', WRITES_REFUSED));
-  problems.watch('LINKS_OVERLOADED', afterGrowth('overloadHandovers', LINKS_OVERLOADED));
+  problems.watch(
+    'WRITES_REFUSED',
+    afterGrowth(() => metrics.refusedWrites, WRITES_REFUSED),
+  );
+  problems.watch(
+    'LINKS_OVERLOADED',
+    afterGrowth(() => metrics.overloadHandovers, LINKS_OVERLOADED),
+  );
+  problems.watch(
+    'REQUESTS_REFUSED',
+    afterGrowth(() => clients.refusedRequests, REQUESTS_REFUSED),
+  );
 }

@@ -301,6 +301,10 @@ function resources(
       'Reads that waited for earlier replies of their connection, or for their turn.',
       clients.deferredReads,
     ],
+    client_requests_refused_total: [
+      'Requests of native clients refused because too many were open.',
+      clients.refusedRequests,
+    ],
     slow_watches_ended_total: [
       'Watches and live queries of native clients ended because too many events waited.',
       clients.slowWatches,
