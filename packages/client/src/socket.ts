@@ -15,6 +15,7 @@ import {
   PartDecoder,
   readClientFrame,
 } from 'seedraft/wire';
+import { DIAL_OPTIONS } from '#wire';
 import type { DrivenPort, PortEvents } from './driver.ts';
 import {
   encodeWithin,
@@ -203,7 +204,7 @@ export function openSocket(
   onread?: net.OnReadOpts,
 ): net.Socket {
   const { host, port } = parseAddress(address)!;
-  const target = { host, port, ...(onread && { onread }) };
+  const target = { host, port, ...DIAL_OPTIONS, ...(onread && { onread }) };
   if (options === null) return net.connect(target);
   const servername = options.servername ?? (net.isIP(host) === 0 ? host : undefined);
   return tls.connect({ ...options, ...target, ...(servername !== undefined && { servername }) });

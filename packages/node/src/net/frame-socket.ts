@@ -6,6 +6,7 @@
 import { connect as connectTcp, createServer, isIP, Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { type Frame, FrameDecoder, type FrameError } from 'seedraft/wire';
+import { DIAL_OPTIONS } from '#wire';
 import type { HostClock } from '../runtime/clock.ts';
 import type { Flushable, Turn } from '../runtime/turn.ts';
 import type { Address } from './address.ts';
@@ -224,10 +225,13 @@ export interface SocketContext {
 export function dial(address: Address, tls: TlsMaterial | null, onReady: () => void): Socket {
   try {
     const { host, port } = address;
-    if (tls === null) return connectTcp({ host, port, noDelay: true }, onReady);
+    if (tls === null) return connectTcp({ host, port, ...DIAL_OPTIONS, noDelay: true }, onReady);
     // Proxies that forward TLS connections need the server name, which must not be an IP address.
     const servername = isIP(host) === 0 ? { servername: host } : {};
-    return connectTls({ host, port, ...servername, ...secureContext(tls) }, onReady);
+    return connectTls(
+      { host, port, ...DIAL_OPTIONS, ...servername, ...secureContext(tls) },
+      onReady,
+    );
   } catch (error) {
     return new Socket().destroy(error as Error);
   }

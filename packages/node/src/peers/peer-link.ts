@@ -267,10 +267,16 @@ export class PeerLink implements SocketOwner, Flushable {
 
     // The operating system repeats an unanswered attempt after 1, 3 and 7 s. A new attempt notices
     // sooner that the network is back.
-    this.#cancel = clock.after(SILENCE_MS, () => {
-      this.#pause = IMMEDIATE_MS;
-      this.#fail(NO_ANSWER);
-    });
+    const awaitAnswer = (): void => {
+      this.#cancel?.();
+      this.#cancel = clock.after(SILENCE_MS, () => {
+        this.#pause = IMMEDIATE_MS;
+        this.#fail(NO_ANSWER);
+      });
+    };
+    awaitAnswer();
+    // Each address of a name gets the whole time. Node reports this for a destroyed socket too.
+    stream.on('connectionAttemptTimeout', () => stream.destroyed || awaitAnswer());
     stream.once('connect', () => {
       this.#isReached = true;
       this.#cancel?.();
