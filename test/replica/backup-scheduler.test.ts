@@ -99,7 +99,13 @@ function leader({ keep = 0, archive = undefined, level = 5, directory = ORIGINAL
       ),
     writeEmpty: (key) => request('put', key, () => it.archive.set(key, { modified: storeDate() })),
     removeFromArchive: (keys) =>
-      request('delete', '', () => keys.map((one) => it.archive.delete(one))),
+      request('delete', '', () => {
+        for (const key of keys) {
+          const code = it.refuses('delete one', key);
+          if (code) throw Object.assign(new Error(`${code}: refused`), { code });
+          it.archive.delete(key);
+        }
+      }),
   };
   const source = {
     status: () => ({
@@ -555,3 +561,45 @@ test.each(['member', 'store'])(
     expect(it.indexes()).toEqual([1, 2]);
   },
 );
+
+describe('a bucket that locks young objects', () => {
+  function locked(hours) {
+    const it = leader({ keep: 2, archive: ARCHIVE });
+    const isYoung = (key) =>
+      (it.archive.get(key) ?? it.backups.get(key))?.modified > FIRST_DATE + it.now - hours * HOUR;
+    it.refused = new Set();
+    it.refuses = (name, key) =>
+      ['put', 'delete', 'delete one'].includes(name) &&
+      isYoung(key) &&
+      it.refused.add(name) &&
+      'S3_DENIED';
+    it.runHours(20);
+    expect([...it.refused]).toEqual(expect.arrayContaining(['put', 'delete one']));
+    expect(it.log.join()).not.toContain('backup failed');
+    return it;
+  }
+
+  test('for less than the retention changes nothing', () => {
+    const free = leader({ keep: 2, archive: ARCHIVE });
+    free.runHours(20);
+    const it = locked(2.5);
+    expect([it.indexes(), it.segments(), it.problems()]).toEqual([
+      free.indexes(),
+      free.segments(),
+      '',
+    ]);
+  });
+
+  test('for longer is reported, and each object goes once it may', () => {
+    const it = locked(8.5);
+    expect([it.indexes().length, it.segments().length]).toEqual([9, 8]);
+    expect(it.problems()).toMatch(/^BACKUP_STORE .*locks young objects/);
+  });
+
+  test('must accept a first claim, or nothing is deleted', () => {
+    const it = leader({ keep: 2, archive: ARCHIVE });
+    it.refuses = (name, key) => name === 'put' && !key.includes('/log/') && 'S3_DENIED';
+    it.runHours(8);
+    expect([it.count('delete'), it.log.join()]).toEqual([0, expect.stringContaining('S3_DENIED')]);
+  });
+});

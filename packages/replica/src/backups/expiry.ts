@@ -4,19 +4,23 @@
  * restored.
  */
 import { planRetention } from '../archive/retention.ts';
-import { formatSegmentName, logFolder } from '../archive/segment-name.ts';
-import type { BackupPlan, BackupStore, Task } from '../contract/backups.ts';
+import { formatSegmentName, logFolder, type SegmentName } from '../archive/segment-name.ts';
+import type { BackupPlan, BackupSource, BackupStore, Task } from '../contract/backups.ts';
 import type { Inventory, KnownBackup, Listing } from './inventory.ts';
-import { ScheduleError } from './ownership.ts';
+import { refusalOf, ScheduleError } from './ownership.ts';
 import { joinSegments } from './segments.ts';
 
 export class Expiry {
   readonly #store: BackupStore;
   readonly #inventory: Inventory;
   readonly #plan: BackupPlan;
+  readonly #source: BackupSource;
+  /** A locked bucket refuses to delete young objects, which must not keep the old ones. */
+  refusal: Error | null = null;
 
-  constructor(store: BackupStore, inventory: Inventory, plan: BackupPlan) {
+  constructor(store: BackupStore, source: BackupSource, inventory: Inventory, plan: BackupPlan) {
     this.#store = store;
+    this.#source = source;
     this.#inventory = inventory;
     this.#plan = plan;
   }
@@ -60,11 +64,29 @@ export class Expiry {
 
       this.#refuseIfMissing();
       const folder = logFolder(history.id);
-      yield* this.#store.writeEmpty(folder + formatSegmentName(marker));
-      yield* this.#store.removeFromArchive(expired.map((one) => folder + formatSegmentName(one)));
+      const name = formatSegmentName(marker);
+      const write = this.#store.writeEmpty(folder + name);
+      const isMarked = segments.some(
+        (one) => one.kind === 'expired' && formatSegmentName(one) === name,
+      );
+      yield* isMarked ? refusalOf(write, this.#source) : write;
+      yield* this.#removeSegments(folder, expired);
+      if (this.refusal !== null) return { needed, segments };
       const left = segments.filter(({ last }) => last > marker.last);
       return { needed, segments: [{ ...marker, isCold: false }, ...left] };
     }
+  }
+
+  *#removeSegments(folder: string, expired: readonly SegmentName[]): Task<void> {
+    const remove = (some: readonly SegmentName[]): Task<Error | null> =>
+      refusalOf(
+        this.#store.removeFromArchive(some.map((one) => folder + formatSegmentName(one))),
+        this.#source,
+      );
+    if ((yield* remove(expired)) === null) return;
+    // Earlier markers are younger than the segments around them. They are empty, and may stay.
+    this.refusal = yield* remove(expired.filter(({ kind }) => kind !== 'expired'));
+    yield* remove(expired.filter(({ kind }) => kind === 'expired'));
   }
 
   /**
@@ -91,9 +113,13 @@ export class Expiry {
     }
     if (kept.length < keep) return new Set();
     const spared = new Set([...kept, ...needed, listing.newest]);
-    const deleted = own.filter((one) => !spared.has(one));
+    const deleted = new Set<KnownBackup>();
     this.#refuseIfMissing();
-    for (const { key } of deleted) yield* this.#store.removeBackup(key);
-    return new Set(deleted);
+    for (const backup of own.filter((one) => !spared.has(one))) {
+      const refusal = yield* refusalOf(this.#store.removeBackup(backup.key), this.#source);
+      if (refusal === null) deleted.add(backup);
+      this.refusal ??= refusal;
+    }
+    return deleted;
   }
 }

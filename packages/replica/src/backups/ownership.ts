@@ -72,6 +72,20 @@ export function* renewClaims(
   const folder = claimsFolder(history.id);
   const listed = (yield* store.listArchive(folder, '')).map(({ name }) => name);
   const current = listed.filter((name) => members.some((one) => name.startsWith(`${one}/`)));
-  for (const name of new Set([`${incarnation}/${source.directory.id}`, ...current]))
-    yield* store.writeEmpty(folder + name);
+  for (const name of new Set([`${incarnation}/${source.directory.id}`, ...current])) {
+    const write = store.writeEmpty(folder + name);
+    // A locked bucket refuses to replace a young claim, and cannot expire it either.
+    yield* listed.includes(name) ? refusalOf(write, source) : write;
+  }
+}
+
+/** Returns the error if the store refuses a request, and else null. Other failures are thrown. */
+export function* refusalOf(request: Task<void>, source: BackupSource): Task<Error | null> {
+  try {
+    yield* request;
+    return null;
+  } catch (error) {
+    if (!['S3_DENIED', 'S3_FAILED'].includes(source.explain(error).code)) throw error;
+    return error as Error;
+  }
 }

@@ -172,7 +172,7 @@ export class BackupReport {
     this.#defects.set(
       'delete',
       code === 'S3_DENIED'
-        ? `These credentials may not delete ${what} (${message}). Allow it, or ${otherwise}.`
+        ? `These credentials may not delete ${what} (${message}). Allow it, or ${otherwise}. If the bucket locks young objects, they are deleted once it allows that.`
         : `The ${what} could not be deleted, which is tried again after the next backup: ${message}`,
     );
   }

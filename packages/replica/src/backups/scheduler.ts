@@ -317,9 +317,11 @@ export class BackupScheduler {
 
     let left = listing;
     try {
-      left = yield* new Expiry(this.#store, this.#inventory, this.#plan).run(listing);
+      const expiry = new Expiry(this.#store, this.#source, this.#inventory, this.#plan);
+      left = yield* expiry.run(listing);
       const kept = new Set(left.own);
       this.report.deleted(listing.own.filter((one) => !kept.has(one)));
+      if (expiry.refusal !== null) this.report.couldNotDelete(expiry.refusal);
     } catch (error) {
       // Only report the failed deletion, since the backup itself has succeeded.
       this.report.couldNotDelete(error);
