@@ -77,6 +77,8 @@ export class FaultyProxy {
   /** Returns the fault of a request, if it has one. */
   choose: (operation: Operation) => Fault | undefined = () => undefined;
   readonly struck: { readonly fault: Fault; readonly operation: Operation }[] = [];
+  /** Runs before the answer to a completion, and may send its head and white space. */
+  beforeCompletion: (response: ServerResponse) => unknown = () => {};
   requests = 0;
   readonly #target: string;
   readonly #agent = new Agent({ keepAlive: true });
@@ -125,6 +127,8 @@ export class FaultyProxy {
     const options = { method: incoming.method, path: incoming.url, headers, agent: this.#agent };
     const [answer] = await once(request(this.#target, options).end(sent), 'response');
     const body = await buffer(answer);
+    if (operation === 'complete') await this.beforeCompletion(response);
+    if (response.headersSent) return response.end(body);
     const half = body.subarray(0, body.length >> 1);
     if (fault === 'reset after') return reset();
     if (fault === 'silence after') return;

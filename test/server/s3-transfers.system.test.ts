@@ -3,6 +3,7 @@
  * right result or an error, and that it succeeds once the faults end.
  */
 import crypto, { randomBytes } from 'node:crypto';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
@@ -412,4 +413,34 @@ test('if a store never tells the size, a download is repeated only if its body b
   onTestFinished(() => opened.close());
   const bytes = await buffer(opened.with({ pause: 1 }).read('object'));
   expect([String(bytes), downloads]).toEqual(['half and half', 2]);
+});
+
+test.each([
+  ['keeps a completion alive', 0, 1],
+  ['counts for no more than half an hour', 31 * 60_000, 2],
+])('white space %s', async (_, jump, attempts) => {
+  const now = performance.now.bind(performance);
+  let completions = 0;
+  proxy.beforeCompletion = async (response) => {
+    if (++completions > 1) return;
+    // The client's timers are fake from here on, so that a busy host cannot make them fire.
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'], shouldClearNativeTimers: true });
+    const answered = new Promise((resolve) => {
+      const onResponse = ({ response: incoming }) => resolve(incoming);
+      subscribe('http.client.response.finish', onResponse);
+      onTestFinished(() => void unsubscribe('http.client.response.finish', onResponse));
+    });
+    response.flushHeaders();
+    const incoming = await answered;
+    for (let spaces = 0; spaces < 10 && !incoming.socket.destroyed; spaces += 1) {
+      response.write(' ');
+      await once(incoming, 'data');
+      vi.spyOn(performance, 'now').mockImplementation(() => now() + jump);
+      vi.advanceTimersByTime(50_000);
+    }
+    vi.useRealTimers();
+  };
+  onTestFinished(() => void vi.restoreAllMocks());
+  await bucket.with({ silence: 60_000 }).write('large', {}, source(LARGE));
+  expect([completions, stored('large').equals(LARGE)]).toEqual([attempts, true]);
 });

@@ -5,6 +5,7 @@
 import http, { type ClientRequest, type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { Readable } from 'node:stream';
+import { DIAL_OPTIONS } from '#wire';
 import { GarbledAnswer, rootOf } from './answer.ts';
 
 /** The idle timer restarts only after this many bytes, so that a mere trickle still times out. */
@@ -16,6 +17,10 @@ const LARGE_BODY_BYTES = 1 << 20;
 const CONTINUE_MS = 1000;
 /** The limit for a buffered response: about ten times a listing of 1,000 keys of maximum length. */
 const MAX_ANSWER_BYTES = 16 << 20;
+/** While a store completes an upload, its white space is a sign of life for this many ms. */
+const MAX_COMPLETION_MS = 30 * 60_000;
+/** It comes so seldom that the idle timeout is multiplied by this, up to a minute. */
+const WHITE_SPACE = { slowness: 8, maxSilence: 60_000 };
 /** Timeouts for the requests that the SDK makes on its own, to fetch credentials. */
 const DEFAULT_TIMEOUTS = { connect: 5000, silence: 30_000 };
 
@@ -72,6 +77,8 @@ export class HttpHandler {
     const headers = Object.fromEntries(entries.map(([name, value]) => [name, String(value)]));
     const outcome: Pick<Exchange, 'status' | 'error'> = exchange ?? {};
     outcome.status = statusCode;
+    const isCompletion = request.method === 'POST' && request.query?.uploadId !== undefined;
+    if (isCompletion && statusCode === 200) watchdog.allowWhiteSpace(incoming);
     const response = { statusCode, headers, body: bodyOf(outgoing, incoming, watchdog, outcome) };
     const isSuccess = exchange !== undefined && statusCode < 300;
     const isPage = /^text\/html/.test(headers['content-type'] ?? '') && !('etag' in headers);
@@ -96,7 +103,8 @@ export class HttpHandler {
   #open(request: SdkRequest, bodyBytes: number): ClientRequest {
     const { protocol, hostname, port, method, path, query = {} } = request;
     const { Agent, request: open } = protocol === 'https:' ? https : http;
-    if (!this.#agents.has(protocol)) this.#agents.set(protocol, new Agent({ keepAlive: true }));
+    if (!this.#agents.has(protocol))
+      this.#agents.set(protocol, new Agent({ keepAlive: true, ...DIAL_OPTIONS }));
     const search = Object.entries(query)
       .map(([name, value]) => (value === null ? encode(name) : `${encode(name)}=${encode(value)}`))
       .join('&');
@@ -124,7 +132,7 @@ class Watchdog {
   /** Why the watchdog has ended the request, if it has. */
   reason: Error | undefined;
   readonly #request: ClientRequest;
-  readonly silence: number;
+  silence: number;
   #timer: NodeJS.Timeout | undefined;
   #bytes = 0;
 
@@ -145,6 +153,15 @@ class Watchdog {
     request.once('close', () => {
       this.pause();
       signal?.removeEventListener('abort', abort);
+    });
+  }
+
+  allowWhiteSpace(response: IncomingMessage): void {
+    const { slowness, maxSilence } = WHITE_SPACE;
+    this.silence = Math.max(this.silence, Math.min(slowness * this.silence, maxSilence));
+    const end = performance.now() + MAX_COMPLETION_MS;
+    response.on('data', (piece: Buffer) => {
+      if (performance.now() < end && /\s$/.test(piece.toString('latin1'))) this.restart();
     });
   }
 

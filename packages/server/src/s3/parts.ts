@@ -4,7 +4,7 @@ import { S3Failure } from './failure.ts';
 
 const MIB = 2 ** 20;
 const MIN_PART_BYTES = 8 * MIB;
-const MAX_PART_BYTES = 128 * MIB;
+export const MAX_PART_BYTES = 128 * MIB;
 /** This is a limit of S3. */
 const MAX_PARTS = 10_000;
 /** Parts after this number get the maximum size, since the size estimate was evidently too low. */

@@ -15,6 +15,7 @@ import {
 import { isS3 } from '#server/exports/s3';
 import { STATUS_TIMEOUT_MS } from '#server/exports/status';
 import { S3Failure } from '#server/s3/failure';
+import { readAhead } from '#server/s3/read-ahead';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { facts } from '#testbed/exports/terminal';
@@ -148,7 +149,7 @@ async function write(
       credentials(flags),
       STATUS_TIMEOUT_MS,
     ).catch(() => null);
-    return writeToS3(file, about, opened.chunks, flags, signal, status?.stateBytes ?? 0);
+    return writeToS3(file, about, readAhead(opened.chunks), flags, signal, status?.stateBytes ?? 0);
   }
   const bytes = encodeBackup(about, opened.chunks);
   if (file === STDOUT) return writeToStdout(bytes);

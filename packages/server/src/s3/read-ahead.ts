@@ -1,0 +1,44 @@
+/**
+ * A member ends a backup that is not read for 10 s, and one part of an upload may take minutes. So
+ * the backup is read on meanwhile, more slowly than the slowest supported link carries it away.
+ */
+import { MAX_PART_BYTES } from './parts.ts';
+
+const BYTES_PER_MS = 56;
+
+export async function* readAhead(
+  source: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array, void> {
+  const chunks = source[Symbol.asyncIterator]();
+  const ahead: Promise<IteratorResult<Uint8Array>>[] = [];
+  let aheadBytes = 0;
+  let timer: NodeJS.Timeout | undefined;
+  let isOver = false;
+
+  const read = (): void => {
+    clearTimeout(timer);
+    const next = chunks.next();
+    ahead.push(next);
+    const readLater = ({ done, value }: IteratorResult<Uint8Array>): void => {
+      if (done || isOver) return;
+      aheadBytes += value.length;
+      if (aheadBytes < MAX_PART_BYTES) timer = setTimeout(read, value.length / BYTES_PER_MS);
+    };
+    // The caller gets an error when it reaches this chunk.
+    next.then(readLater, () => {});
+  };
+
+  try {
+    for (;;) {
+      if (ahead.length === 0) read();
+      const { done, value } = await ahead.shift()!;
+      if (done) return;
+      aheadBytes -= value.length;
+      yield value;
+    }
+  } finally {
+    isOver = true;
+    clearTimeout(timer);
+    await chunks.return?.();
+  }
+}
