@@ -219,6 +219,7 @@ const OPTIONS = fields(
       peers: fields({
         kind: oneOf(['open', 'secret', 'tls'], 'members are not authenticated'),
         secret: typed('string'),
+        secondSecret: typed('string'),
         ...TLS,
       }),
       clients: fields({

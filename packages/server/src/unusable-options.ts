@@ -53,6 +53,9 @@ function unusableSecurity({ peers = { kind: 'open' }, clients = {} }: Security):
   if (peers.kind === 'secret' && !isTextOrBytes(peers.secret)) {
     return 'secret: give a string of at least 16 characters.';
   }
+  if (peers.kind === 'secret' && !isTextOrBytes(peers.secondSecret ?? '')) {
+    return 'secondSecret: give a string of at least 16 characters.';
+  }
 
   const { tokens = [], tls } = clients;
   if (!Array.isArray(tokens) || !tokens.every((one) => isTextOrBytes(one?.token))) {

@@ -26,6 +26,7 @@ import {
   describeOutdated,
   describeTimeAhead,
 } from './tables.ts';
+import { watchCertificates } from './unusable-certificates.ts';
 import { describeTooOld } from './upgrade.ts';
 
 /** How often the commit index is saved. It is only a hint, so it may lag by this much. */
@@ -98,6 +99,12 @@ export class Monitor {
     }
     watchSwitches(problems, replica, environment.machine);
     problems.watch('CERTIFICATE_ENDS', () => expiringCertificate(settings.credentials));
+    problems.watch(
+      'CERTIFICATE_UNUSABLE',
+      watchCertificates(settings.credentials, () =>
+        raft.configuration.members.find(({ id }) => id === raft.id),
+      ),
+    );
 
     this.#scheduleCheckpoint();
     this.#stopCorrections = startCorrections(clock, {

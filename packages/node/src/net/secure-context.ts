@@ -1,6 +1,7 @@
 /** Validation of certificates, and the TLS settings for listeners and connections. */
-import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
+import { certificatesIn, chainOf, endOf } from './certificate-chain.ts';
 
 /** A certificate, its private key, and the CA whose certificates are trusted, in PEM. */
 export interface TlsMaterial {
@@ -48,7 +49,7 @@ export function validateTls(material: TlsMaterial): TlsError | null {
 }
 
 export interface Expiry {
-  /** When the certificate becomes invalid: its own end, or that of the CA that signed it. */
+  /** When the certificate becomes invalid: its own end, or that of one of its issuers. */
   readonly end: Date;
   /** When to warn. */
   readonly soon: Date;
@@ -57,30 +58,17 @@ export interface Expiry {
 const MAX_NOTICE_MS = 14 * 86_400_000;
 
 /** Returns when the certificate expires, or null if it cannot be read. */
-export function expiryOf({ cert, ca }: TlsMaterial): Expiry | null {
-  const own = certificatesIn(cert)?.[0];
+export function expiryOf(material: TlsMaterial): Expiry | null {
+  const chain = chainOf(material, Date.now());
+  const [own] = chain;
   if (own === undefined) return null;
-  const issuers = (certificatesIn(ca) ?? []).filter((one) => own.checkIssued(one)).map(endOf);
-  const end = Math.min(endOf(own), issuers.length === 0 ? endOf(own) : Math.max(...issuers));
+  const end = Math.min(...chain.map(endOf));
   // Short-lived certificates are renewed every few hours, so the notice scales with the lifetime.
-  const notice = Math.min(MAX_NOTICE_MS, (end - Date.parse(own.validFrom)) / 5);
+  const notice = Math.min(MAX_NOTICE_MS, Math.max(0, end - Date.parse(own.validFrom)) / 5);
   return { end: new Date(end), soon: new Date(end - notice) };
 }
 
 const NO_CERTIFICATE = 'does not hold a complete certificate in PEM';
-const BLOCK = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*(-----END [A-Z0-9 ]*-----)?/g;
-
-const endOf = (certificate: X509Certificate): number => Date.parse(certificate.validTo);
-
-/** Parses all certificates in a PEM text. Returns null if there are none or one is damaged. */
-function certificatesIn(text: string | Uint8Array): readonly X509Certificate[] | null {
-  const blocks = Buffer.from(pem(text)).toString('latin1').match(BLOCK) ?? [];
-  try {
-    return blocks.length === 0 ? null : blocks.map((block) => new X509Certificate(block));
-  } catch {
-    return null;
-  }
-}
 
 function pem(text: string | Uint8Array): string | Buffer {
   return typeof text === 'string' ? text : Buffer.from(text);

@@ -1,5 +1,5 @@
 /** A member's identity towards its peers, and the proof that it knows the cluster secret. */
-import { createHmac, scryptSync } from 'node:crypto';
+import { createHmac, scryptSync, timingSafeEqual } from 'node:crypto';
 import type { MemberId } from 'seedraft/core';
 import { type Authentication, proofInput } from 'seedraft/wire';
 import type { PeerSecurity } from '../settings/options.ts';
@@ -18,22 +18,29 @@ export interface OwnIdentity {
  */
 export class Prover {
   readonly authentication: Authentication;
-  readonly #key: Uint8Array | null;
+  /** The first key makes this member's proofs. Those of others may be made with either. */
+  readonly #keys: readonly Uint8Array[];
 
   constructor(security: PeerSecurity, clusterId: string) {
     this.authentication = security.kind;
-    this.#key =
-      security.kind === 'secret'
-        ? scryptSync(security.secret, clusterId, 32, { N: 16_384, r: 8, p: 1 })
-        : null;
+    const secrets = security.kind === 'secret' ? [security.secret] : [];
+    if (security.kind === 'secret' && security.secondSecret) secrets.push(security.secondSecret);
+    this.#keys = secrets.map((one) => scryptSync(one, clusterId, 32, { N: 16_384, r: 8, p: 1 }));
   }
 
   get isSecret(): boolean {
-    return this.#key !== null;
+    return this.#keys.length > 0;
   }
 
   prove(prover: 'dialler' | 'acceptor', dialler: Uint8Array, acceptor: Uint8Array): Uint8Array {
-    const input = proofInput(prover, dialler, acceptor);
-    return new Uint8Array(createHmac('sha256', this.#key!).update(input).digest());
+    return macOf(this.#keys[0]!, proofInput(prover, dialler, acceptor));
   }
+
+  accepts(proof: Uint8Array, ...proven: Parameters<Prover['prove']>): boolean {
+    return this.#keys.some((key) => timingSafeEqual(proof, macOf(key, proofInput(...proven))));
+  }
+}
+
+function macOf(key: Uint8Array, input: Uint8Array): Uint8Array {
+  return new Uint8Array(createHmac('sha256', key).update(input).digest());
 }

@@ -3,7 +3,7 @@
  * side, without a socket. No other frame reaches the member before the sender is authenticated, and
  * a refusal that could stop this member is believed only from an authenticated one.
  */
-import { randomBytes, timingSafeEqual } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import type { MemberId } from 'seedraft/core';
 import {
   encodeHandshake,
@@ -88,7 +88,7 @@ abstract class Introduction {
     const read = readProofFrame(frame);
     if (!read.ok) return { to: 'error', error: read };
     const peer = this.peer!;
-    if (timingSafeEqual(read.message, this.theirProof())) return this.onProven(peer);
+    if (this.acceptsProof(read.message)) return this.onProven(peer);
     const message = `member ${this.own.id} has another cluster secret: give all members the same file, byte for byte`;
     return { to: 'refuse', refusal: { code: 'UNAUTHENTICATED', sentence: message }, id: peer.id };
   }
@@ -124,7 +124,7 @@ abstract class Introduction {
   protected abstract acceptsVersion(version: number): boolean;
   protected abstract onIntroduced(peer: Handshake): HandshakeAction;
   protected abstract onProven(peer: Handshake): HandshakeAction;
-  protected abstract theirProof(): Uint8Array;
+  protected abstract acceptsProof(proof: Uint8Array): boolean;
 }
 
 /** The side that opened the connection. It sends its handshake and its proof first. */
@@ -167,8 +167,8 @@ export class Dialling extends Introduction {
     return { to: 'accept', peer, send: null };
   }
 
-  protected theirProof(): Uint8Array {
-    return this.prover.prove('acceptor', this.ownPayload, this.theirPayload);
+  protected acceptsProof(proof: Uint8Array): boolean {
+    return this.prover.accepts(proof, 'acceptor', this.ownPayload, this.theirPayload);
   }
 }
 
@@ -192,7 +192,7 @@ export class Accepting extends Introduction {
     return { to: 'accept', peer, send: encodeProof(mac) };
   }
 
-  protected theirProof(): Uint8Array {
-    return this.prover.prove('dialler', this.theirPayload, this.ownPayload);
+  protected acceptsProof(proof: Uint8Array): boolean {
+    return this.prover.accepts(proof, 'dialler', this.theirPayload, this.ownPayload);
   }
 }

@@ -3,6 +3,7 @@
  * replacement is validated first, and then applied entirely or not at all.
  */
 
+import { whyRefused } from '../net/certificate-chain.ts';
 import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
 import { Tokens } from './client-roles.ts';
 import type { ClientRole, ClientSecurity, PeerSecurity } from './options.ts';
@@ -80,6 +81,8 @@ export class Credentials {
       const error = material === undefined ? null : validateTls(material);
       if (error !== null) throw new TypeError(`${name}.${error.part} ${error.sentence}`);
     }
+    assertNoWorse('peers', this.peerTls, peers);
+    assertNoWorse('clients', this.clientTls, clients);
 
     if (peers !== undefined && this.#peers.kind === 'tls') this.#peers = { kind: 'tls', ...peers };
     if (clients !== undefined && this.#clients.tls !== undefined) {
@@ -101,4 +104,20 @@ export class Credentials {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
+}
+
+/**
+ * Refuses to replace a certificate that works by one that does not. Any other flaw only raises a
+ * problem, since a refusal would also hold up the revocation of tokens.
+ */
+function assertNoWorse(
+  port: 'peers' | 'clients',
+  old: TlsMaterial | null,
+  next?: TlsMaterial,
+): void {
+  if (old === null || next === undefined) return;
+  if (Buffer.from(old.cert).equals(Buffer.from(next.cert))) return;
+  const flaw = whyRefused(next, port, Date.now());
+  if (flaw === null || whyRefused(old, port, Date.now()) !== null) return;
+  throw new TypeError(`The new certificate for ${port === 'peers' ? 'members' : port} ${flaw}.`);
 }

@@ -80,9 +80,9 @@ export type PeerSecurity =
   | { readonly kind: 'open' }
   /**
    * At least 16 characters, the same on every member. Authenticates connections, but does not
-   * encrypt them.
+   * encrypt them. While the secret is changed, other members may prove `secondSecret` instead.
    */
-  | { readonly kind: 'secret'; readonly secret: string }
+  | { readonly kind: 'secret'; readonly secret: string; readonly secondSecret?: string }
   | ({ readonly kind: 'tls' } & TlsMaterial);
 
 /**
@@ -327,7 +327,10 @@ function validate(options: NodeOptions, credentials: Credentials, limits: NodeLi
     }
   }
 
-  const weakness = peers.kind === 'secret' ? validateSecret(peers.secret) : null;
+  const weakness =
+    peers.kind === 'secret'
+      ? (validateSecret(peers.secret) ?? validateSecret(peers.secondSecret ?? peers.secret))
+      : null;
   if (weakness !== null) errors.push(weakness);
   if (options.peerListen === null && options.advertise?.peer === undefined) {
     errors.push(

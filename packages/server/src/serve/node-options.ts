@@ -165,12 +165,13 @@ function securityOf(settings: ServeSettings): Required<Security> {
   return { peers, clients };
 }
 
-/**
- * The credentials that SIGHUP reads again. The secret is not among them, since all members must
- * change it at once.
- */
+/** The credentials that SIGHUP reads again. A secret changes only at a restart. */
 export function renewalOf(settings: ServeSettings): Renewal {
-  const { peers, clients } = securityOf({ ...settings, 'secret-file': '' });
+  const { peers, clients } = securityOf({
+    ...settings,
+    'secret-file': '',
+    'second-secret-file': '',
+  });
   return {
     ...(peers.kind === 'tls' && { peers }),
     ...(clients.tls && { clients: clients.tls }),
@@ -186,7 +187,8 @@ function checkTls(settings: ServeSettings, side: 'peer' | 'client', tls: TlsMate
 }
 
 export function peerSecurity(
-  settings: Pick<ServeSettings, 'peer-cert' | 'peer-key' | 'peer-ca' | 'secret-file'>,
+  settings: Pick<ServeSettings, 'peer-cert' | 'peer-key' | 'peer-ca' | 'secret-file'> &
+    Partial<Pick<ServeSettings, 'second-secret-file'>>,
 ): PeerSecurity {
   const [cert, key, ca] = [settings['peer-cert'], settings['peer-key'], settings['peer-ca']];
   const tls = [cert, key, ca].filter((file) => file !== '').length;
@@ -199,6 +201,11 @@ export function peerSecurity(
     throw new UsageError('Mutual TLS needs all of --peer-cert, --peer-key and --peer-ca.');
   }
 
+  const { 'secret-file': file, 'second-secret-file': second = '' } = settings;
+  if (second !== '' && file === '') {
+    throw new UsageError('--second-secret-file needs --secret-file: give both, or neither.');
+  }
+
   if (tls === 3) {
     return {
       kind: 'tls',
@@ -208,12 +215,20 @@ export function peerSecurity(
     };
   }
 
-  const file = settings['secret-file'];
   if (file === '') return { kind: 'open' };
-  // The bytes are not decoded by their byte-order mark, because members of every version must get
-  // the same secret from the same file.
-  const bytes = readInput(file, MAX_SECRET_MEBIBYTES, `--secret-file ${file}`);
-  return { kind: 'secret', secret: bytes.toString('utf8').trim() };
+  return {
+    kind: 'secret',
+    secret: readSecret('secret-file', file),
+    ...(second !== '' && { secondSecret: readSecret('second-secret-file', second) }),
+  };
+}
+
+/**
+ * The bytes are not decoded by their byte-order mark, because members of every version must get the
+ * same secret from the same file.
+ */
+function readSecret(flag: string, file: string): string {
+  return readInput(file, MAX_SECRET_MEBIBYTES, `--${flag} ${file}`).toString('utf8').trim();
 }
 
 const MAX_SECRET_MEBIBYTES = 1;

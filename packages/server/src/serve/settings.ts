@@ -220,6 +220,11 @@ const TABLE = {
     '',
     'file with a secret that all members share and prove to each other',
   ),
+  'second-secret-file': setting(
+    path,
+    '',
+    'file with another secret that is accepted while the secret is changed',
+  ),
   'peer-cert': setting(path, '', 'mutual TLS between members: certificate (PEM)'),
   'peer-key': setting(path, '', 'private key for --peer-cert'),
   'peer-ca': setting(path, '', "CA of the members' certificates (PEM)"),

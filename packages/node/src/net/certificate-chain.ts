@@ -1,0 +1,83 @@
+/** Checks a certificate as the other end of a new connection would. Open connections never do. */
+import { X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
+
+type Pem = string | Uint8Array;
+type Chain = readonly X509Certificate[];
+
+interface Certificates {
+  readonly cert: Pem;
+  readonly ca: Pem;
+}
+
+const BLOCK = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*(-----END [A-Z0-9 ]*-----)?/g;
+const USAGES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' };
+/** Members also dial each other with their certificate. */
+const USAGES_FOR = { peers: ['serverAuth', 'clientAuth'], clients: ['serverAuth'] } as const;
+
+/** Parses all certificates in a PEM text. Returns null if there are none or one is damaged. */
+export function certificatesIn(text: Pem): Chain | null {
+  const blocks = Buffer.from(text).toString('latin1').match(BLOCK) ?? [];
+  try {
+    return blocks.length === 0 ? null : blocks.map((block) => new X509Certificate(block));
+  } catch {
+    return null;
+  }
+}
+
+export const endOf = ({ validTo }: X509Certificate): number => Date.parse(validTo);
+
+const isSignedBy = (one: X509Certificate, issuer: X509Certificate): boolean =>
+  one.checkIssued(issuer) && one.verify(issuer.publicKey);
+
+/** Returns the certificate and its issuers, as far as the two files hold them. */
+export function chainOf({ cert, ca }: Certificates, now: number): Chain & { isTrusted: boolean } {
+  const [given, trusted] = [certificatesIn(cert) ?? [], certificatesIn(ca) ?? []];
+  const isInBundle = ({ raw }: X509Certificate): boolean =>
+    trusted.some((one) => one.raw.equals(raw));
+  const chain = given.slice(0, 1);
+  const isLater = (one: X509Certificate): number => Number(Date.parse(one.validFrom) > now);
+  for (const last of chain) {
+    if (last.subject === last.issuer && last.verify(last.publicKey))
+      return Object.assign(chain, { isTrusted: isInBundle(last) });
+    // Like OpenSSL, this prefers an issuer of the bundle, and a current one among renewals.
+    const [issuer] = [trusted, given].flatMap((all) =>
+      all
+        .filter((one) => !chain.includes(one) && isSignedBy(last, one))
+        .sort((one, other) => isLater(one) - isLater(other) || endOf(other) - endOf(one)),
+    );
+    if (issuer !== undefined) chain.push(issuer);
+  }
+  return Object.assign(chain, { isTrusted: false });
+}
+
+/** Returns why others would refuse the certificate, worded to follow its name, or null. */
+export function whyRefused(
+  material: Certificates,
+  port: keyof typeof USAGES_FOR,
+  now: number,
+): string | null {
+  const chain = chainOf(material, now);
+  for (const [at, one] of chain.entries()) {
+    const whose = at === 0 ? '' : `has an issuer (${oneLine(one.subject)}) that `;
+    if (now >= endOf(one)) return `${whose}expired on ${one.validTo}: renew it`;
+    if (now < Date.parse(one.validFrom))
+      return `${whose}is not valid before ${one.validFrom}: wait, or set this host's clock`;
+    // Node calls the extended key usage `keyUsage`. Without it, every use is allowed.
+    const lacking = USAGES_FOR[port].find((use) => one.keyUsage?.includes(USAGES[use]) === false);
+    if (lacking !== undefined)
+      return `${whose}lacks ${lacking}: issue it with extendedKeyUsage=serverAuth,clientAuth`;
+    if (at > 0 && at < chain.length - 1 && !one.ca)
+      return `${whose}is no CA: issue it with basicConstraints=CA:TRUE`;
+  }
+  if (chain.isTrusted) return null;
+  return `leads to no CA in the CA file: add the certificate of ${oneLine(chain.at(-1)?.issuer)} to that file on all members`;
+}
+
+export function namesHost({ cert }: Certificates, host: string): boolean {
+  const own = certificatesIn(cert)?.[0];
+  const bare = host.replace(/%.*|\.$/, '');
+  return (isIP(bare) === 0 ? own?.checkHost(bare) : own?.checkIP(bare)) !== undefined;
+}
+
+const oneLine = (name = ''): string => name.replaceAll('\n', ', ');
