@@ -35,3 +35,20 @@ test('two of three initial members wait for the third and report it; after boots
   await cluster.boot(1);
   await cluster.put('b', '2');
 });
+
+test('all members learn the incarnations, even if the first leader restarted after the bootstrap', async () => {
+  const never = { electionTimeoutMin: 600_000, electionTimeoutMax: 700_000, heartbeatInterval: 40 };
+  const raft = { ...never, preVote: false, checkQuorum: false };
+  cluster = await NodeCluster.start(3, { raft });
+  await cluster.until('the bootstrap', () =>
+    cluster.running().every((one) => one.status().founding === null),
+  );
+  expect(cluster.node(1).status().term).toBe(0);
+  await cluster.node(1).stop();
+  await cluster.boot(1, { raft: { ...raft, electionTimeoutMin: 200, electionTimeoutMax: 400 } });
+  await cluster.bound();
+  expect(cluster.node(2).status()).toMatchObject({
+    leader: 1,
+    configuration: cluster.node(1).status().configuration,
+  });
+});

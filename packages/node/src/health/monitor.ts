@@ -109,6 +109,7 @@ export class Monitor {
     this.#scheduleCheckpoint();
     this.#stopCorrections = startCorrections(clock, {
       configuration: () => (raft.role === 'leader' ? raft.configuration : null),
+      isUnrecorded: () => raft.configurationIndex === 0,
       observe: (id) => this.#observe(id),
       change: async (changes) => {
         await request({ type: 'ChangeMembership', changes, mode: 'single' });

@@ -46,11 +46,22 @@ function differences(member: Member, { movedTo, facts }: Observation): Partial<M
   };
 }
 
+/**
+ * A first leader that has restarted since the bootstrap knows all incarnations from its own disk, so
+ * it binds none. The other members get them only from the log, by this change that changes nothing.
+ */
+function firstRecord({ members }: Configuration): readonly MemberChange[] {
+  const isBound = members.length > 1 && members.every(({ incarnation }) => incarnation !== '');
+  return isBound ? [{ type: 'update', member: members[0]! }] : [];
+}
+
 const CHECK_INTERVAL_MS = 500;
 
 export interface CorrectionContext {
   /** Returns the configuration while this member leads, and null otherwise. */
   configuration(): Configuration | null;
+  /** Whether the configuration is still that of the bootstrap, which no entry holds. */
+  isUnrecorded(): boolean;
   observe(id: MemberId): Observation | undefined;
   /** Resolves when the change was committed or refused. */
   change(changes: readonly MemberChange[]): Promise<unknown>;
@@ -59,13 +70,14 @@ export interface CorrectionContext {
 /** Periodically corrects the log while this member leads. Returns a function that stops this. */
 export function startCorrections(
   clock: HostClock,
-  { configuration, observe: seen, change }: CorrectionContext,
+  { configuration, isUnrecorded, observe: seen, change }: CorrectionContext,
 ): Cancel {
   let isOver = false;
   let cancel: Cancel;
   const check = async (): Promise<void> => {
     const current = configuration();
-    const changes = current === null ? [] : corrections(current, seen);
+    let changes = current === null ? [] : corrections(current, seen);
+    if (current !== null && changes.length === 0 && isUnrecorded()) changes = firstRecord(current);
     if (changes.length > 0) await change(changes);
     if (!isOver) later();
   };
