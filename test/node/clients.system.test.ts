@@ -185,7 +185,7 @@ test('a client that exceeds its credits is refused, and each reply returns one c
   expect(codes.filter((code) => code === 'OVERLOADED')).toHaveLength(8);
   const { transport, problems } = await node.metrics();
   expect(transport.clients.refusedRequests).toBe(8);
-  expect(JSON.stringify(problems)).toContain('too many calls, watches or backups');
+  expect(JSON.stringify(problems)).toContain('too many calls or watches');
   client.ask(20, read('a'));
   expect(await client.message()).toMatchObject({ reply: { value: { item: { value: '4' } } } });
 });

@@ -36,6 +36,7 @@ if (!isMissing('openssl', ['list', '-providers'], 'apt-get install -y openssl'))
   for (const root of ['ca', 'next']) issue(root, root, [CA]);
   issue('namesake', 'namesake', [CA], { subject: 'ca' });
   issue('middle', 'ca', [CA]);
+  sh('openssl x509 -in middle.pem -addtrust serverAuth -addtrust clientAuth -out marked.pem');
   issue('expired', 'ca', [CA], { days: 0 });
   issue('server', 'ca', [LEAF, 'extendedKeyUsage=serverAuth']);
   issue('alone', 'alone', [LEAF]);
@@ -65,6 +66,7 @@ test.each([
   ['of-middle middle', 'ca', null],
   ['of-middle', 'middle ca', null],
   ['of-namesake', 'ca namesake', null],
+  ['of-middle', 'marked', null],
   ['alone', 'alone', null],
   ['alone', 'ca', 'leads to no CA'],
   ['of-next next', 'ca', 'add the certificate of CN=next'],
@@ -89,7 +91,8 @@ test.each([
   ['a doubtful name', 'of-ca', 'of-next', 'next', 'does not name elsewhere'],
 ])('%s raises a problem, and holds up no token', (_, old, next, bundle, problem) => {
   const credentials = using(material(old));
-  credentials.replace({ peers: material(next, bundle), tokens: [{ token: 'a', role: 'read' }] });
+  const peers = { ...material(next, bundle), cert: `${material(next).cert}\n` };
+  credentials.replace({ peers, tokens: [{ token: 'a', role: 'read' }] });
   expect(credentials.roleOf('a')).toBe('read');
   expect(problemOf(credentials, 'elsewhere:1')).toContain(problem);
 });

@@ -43,6 +43,8 @@ import { WriteForwarding } from './write-forwarding.ts';
 
 const TOO_LARGE = `its result is larger than the ${MAX_PAYLOAD_BYTES / 2 ** 20} MiB of a reply`;
 export const TOO_MANY_CONNECTIONS = 'too many connections';
+/** Two backups at once are routine, so this refusal raises no problem. */
+const OTHER_BACKUP = 'This member is sending another backup; retry later, or ask another member.';
 const NO_TOKEN =
   'This member requires a token, and none was given. Set SEEDRAFT_TOKEN for a command, or the option `token` in a program.';
 
@@ -329,7 +331,7 @@ export class ClientConnection implements SocketOwner, Asker {
   #beginBackup(requestId: number, mode: ReadMode): void {
     const { clusterId, id, limits, clock } = this.#context;
     if (!this.#context.beginBackup()) {
-      this.#reply(requestId, this.#refused('OVERLOADED'));
+      this.#reply(requestId, { ...this.#refused('OVERLOADED'), reason: OTHER_BACKUP });
       return;
     }
 
@@ -363,7 +365,7 @@ export class ClientConnection implements SocketOwner, Asker {
     if (this.#isDraining) this.#endIfDrained();
   }
 
-  #refused(code: ClientRefusalCode): ClientReply {
+  #refused(code: ClientRefusalCode): Extract<ClientReply, { type: 'Refused' }> {
     return { type: 'Refused', code, leader: this.#context.leader() };
   }
 
@@ -408,7 +410,8 @@ export class ClientConnection implements SocketOwner, Asker {
 
     const leaderAddress = this.#context.clientAddressOf(reply.leader);
     const { code } = reply;
-    if (code === 'OVERLOADED') this.#context.metrics.refusedRequests += 1;
+    if (code === 'OVERLOADED' && reply.reason !== OTHER_BACKUP)
+      this.#context.metrics.refusedRequests += 1;
     // If something prevents an election, retrying does not help, so the reason names it.
     const isLeaderless =
       code === 'NO_LEADER' || code === 'NOT_LEADER' || (code === 'NOT_READY' && reply.leader === 0);

@@ -1,6 +1,6 @@
 /** Warns about certificates that expire soon or have expired, before other members refuse them. */
 
-import { expiryOf, type TlsMaterial } from '../net/secure-context.ts';
+import { type Expiry, expiryOf, type TlsMaterial } from '../net/secure-context.ts';
 import type { Credentials } from '../settings/credentials.ts';
 
 /** Returns the warning, or null if there are no certificates or they are valid for long enough. */
@@ -16,12 +16,17 @@ export function expiringCertificate(
   return warnings.length === 0 ? null : `${warnings.join('; ')}: renew it, then send SIGHUP`;
 }
 
+/** Problems are checked every second, and following a chain takes milliseconds. */
+const expiries = new WeakMap<TlsMaterial, Expiry | null>();
+
 function describeExpiry(
   audience: string,
   material: TlsMaterial | null,
   now: number,
 ): string | null {
-  const expiry = material === null ? null : expiryOf(material);
+  if (material === null) return null;
+  const expiry = expiries.get(material) ?? expiryOf(material);
+  expiries.set(material, expiry);
   if (expiry === null || now < expiry.soon.getTime()) return null;
   const day = expiry.end.toISOString().slice(0, 10);
   const hasExpired = now >= expiry.end.getTime();

@@ -10,7 +10,7 @@ const REPORTED_MS = 60_000;
 const WRITES_REFUSED =
   'In the last minute a leader refused writes, since too many waited for a majority. Clients retry them. Write less, or check the links and disks of the members.';
 const REQUESTS_REFUSED =
-  'In the last minute this member refused requests, since too many calls, watches or backups were open at once. Keep fewer open, or spread the watches over more clients.';
+  'In the last minute this member refused requests, since too many calls or watches were open at once. Keep fewer open, or spread the watches over more clients.';
 const LINKS_OVERLOADED =
   'This member has handed over the leadership, since its links to the others could not carry the writes. Check its uplink, or write less.';
 

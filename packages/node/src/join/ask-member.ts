@@ -105,6 +105,7 @@ export function askMember(options: AskOptions, request: RequestFrame['request'])
     const owner = { onFrame, onPartialFrame, onFrameError, onClosed, onDrained: () => {} };
     const socket = new FrameSocket(stream, owner, socketContext);
     stream.once('lookup', () => stream.destroyed || waitFor(connectWithin));
+    stream.on('connectionAttemptTimeout', () => stream.destroyed || waitFor(connectWithin));
     stream.once('connect', () => waitFor(within));
     waitFor(connectWithin);
   });

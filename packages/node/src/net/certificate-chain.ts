@@ -37,7 +37,11 @@ export function chainOf({ cert, ca }: Certificates, now: number): Chain & { isTr
     trusted.some((one) => one.raw.equals(raw));
   const chain = given.slice(0, 1);
   const isLater = (one: X509Certificate): number => Number(Date.parse(one.validFrom) > now);
+  // A CA that is marked as trusted ends a chain, even if it is no root.
+  const marked = certificatesIn(Buffer.from(ca).toString().replaceAll('BEGIN CERT', '')) ?? [];
   for (const last of chain) {
+    if (marked.some(({ raw }) => raw.equals(last.raw)))
+      return Object.assign(chain, { isTrusted: true });
     if (last.subject === last.issuer && last.verify(last.publicKey))
       return Object.assign(chain, { isTrusted: isInBundle(last) });
     // Like OpenSSL, this prefers an issuer of the bundle, and a current one among renewals.

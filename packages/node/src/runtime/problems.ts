@@ -42,7 +42,7 @@ export const PROBLEMS = {
   },
   LINK_SLOW: { level: 'warn', meaning: 'a follower stores nothing, because its link is too slow' },
   WRITES_REFUSED: { level: 'warn', meaning: 'too many writes wait for a majority' },
-  REQUESTS_REFUSED: { level: 'warn', meaning: 'too many calls, watches or backups are open' },
+  REQUESTS_REFUSED: { level: 'warn', meaning: 'too many calls or watches are open' },
   LINKS_OVERLOADED: {
     level: 'warn',
     meaning: 'this member has handed over, because its links could not carry the writes',

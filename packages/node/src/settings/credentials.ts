@@ -3,7 +3,7 @@
  * replacement is validated first, and then applied entirely or not at all.
  */
 
-import { whyRefused } from '../net/certificate-chain.ts';
+import { certificatesIn, whyRefused } from '../net/certificate-chain.ts';
 import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
 import { Tokens } from './client-roles.ts';
 import type { ClientRole, ClientSecurity, PeerSecurity } from './options.ts';
@@ -116,7 +116,7 @@ function assertNoWorse(
   next?: TlsMaterial,
 ): void {
   if (old === null || next === undefined) return;
-  if (Buffer.from(old.cert).equals(Buffer.from(next.cert))) return;
+  if (certificatesIn(old.cert)?.join() === certificatesIn(next.cert)?.join()) return;
   const flaw = whyRefused(next, port, Date.now());
   if (flaw === null || whyRefused(old, port, Date.now()) !== null) return;
   throw new TypeError(`The new certificate for ${port === 'peers' ? 'members' : port} ${flaw}.`);

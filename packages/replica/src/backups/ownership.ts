@@ -85,7 +85,7 @@ export function* refusalOf(request: Task<void>, source: BackupSource): Task<Erro
     yield* request;
     return null;
   } catch (error) {
-    if (!['S3_DENIED', 'S3_FAILED'].includes(source.explain(error).code)) throw error;
+    if (source.explain(error).code !== 'S3_DENIED') throw error;
     return error as Error;
   }
 }

@@ -31,7 +31,7 @@ const BROKEN_CONNECTION =
   /^(ECONN|ENOTFOUND|EAI_AGAIN|EHOST|ENET|EPIPE|ETIMEDOUT|EADDRNOTAVAIL|HPE_|TimeoutError|.*BAD_RECORD_MAC)/;
 const BAD_TLS = /^(.*CERT|UNABLE_TO_VERIFY|ERR_TLS|ERR_SSL|EPROTO$)/;
 const DENIED =
-  /^(AccessDenied|InvalidAccessKeyId|SignatureDoesNotMatch|ExpiredToken|InvalidToken|AllAccessDisabled|Forbidden|AccountProblem|RequestTimeTooSkewed|403)/;
+  /^(AccessDenied|InvalidAccessKeyId|SignatureDoesNotMatch|ExpiredToken|InvalidToken|AllAccessDisabled|Forbidden|AccountProblem|RequestTimeTooSkewed|ObjectLocked|RetentionPolicy|403)/;
 const WRONG_REGION = /^(PermanentRedirect|AuthorizationHeaderMalformed|301)$/;
 /** Errors that are never retried, even if the response has the status 200 or 5xx. */
 const REFUSED = /^(NoSuch|InvalidObjectState|InvalidPart|EntityToo|NotImplemented|501$)/;

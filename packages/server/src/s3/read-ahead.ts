@@ -5,6 +5,7 @@
 import { MAX_PART_BYTES } from './parts.ts';
 
 const BYTES_PER_MS = 56;
+const MAX_PAUSE_MS = 5000;
 
 export async function* readAhead(
   source: AsyncIterable<Uint8Array>,
@@ -22,7 +23,8 @@ export async function* readAhead(
     const readLater = ({ done, value }: IteratorResult<Uint8Array>): void => {
       if (done || isOver) return;
       aheadBytes += value.length;
-      if (aheadBytes < MAX_PART_BYTES) timer = setTimeout(read, value.length / BYTES_PER_MS);
+      const pause = Math.min(value.length / BYTES_PER_MS, MAX_PAUSE_MS);
+      if (aheadBytes < MAX_PART_BYTES) timer = setTimeout(read, pause);
     };
     // The caller gets an error when it reaches this chunk.
     next.then(readLater, () => {});
