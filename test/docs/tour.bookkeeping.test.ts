@@ -1,0 +1,11 @@
+/** Proves that each function in the tour of the architecture page is defined in the file named. */
+import { expect, test } from 'vitest';
+import { read } from './manual.ts';
+
+test('the tour names functions that exist', () => {
+  const stops = [...read('docs/project/architecture.md').matchAll(/`(#?\w+)` in `(\S+\.ts)`/g)];
+  expect(stops.length).toBeGreaterThan(15);
+  const isDefined = ([, name, file]) =>
+    new RegExp(`^(.*function |  (\\w+ )*)${name}\\((.*\\{)?$`, 'm').test(read(file));
+  expect(stops.filter((stop) => !isDefined(stop)).map(([text]) => text)).toEqual([]);
+});
