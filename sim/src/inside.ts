@@ -98,6 +98,7 @@ export { CLIENT_IDS, counterOfDate, ID_STEP, IdCounter } from './protocol/ids.ts
 export { Outbox, type OutboxHost } from './protocol/outbox.ts';
 export { type Roster, roleOf, rosterOf, sizesOf } from './protocol/roster.ts';
 export { parseProtocolStep } from './protocol/schedule/step.ts';
+export { lossLimitOf } from './protocol/assumptions.ts';
 export { notingSharedState } from './protocol/shared-state.ts';
 export { USE_TIME } from './recording/diagnosis/clock-skew.ts';
 export { userPatch } from './recording/format/user-state.ts';

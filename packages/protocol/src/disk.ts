@@ -1,4 +1,5 @@
 /** A member's data directory: the protocol's records, and what the driver must remember. */
+import { lossLimitOf, roleOf } from '#simulator';
 import { randomBytes } from 'node:crypto';
 import { decodeOrThrow, encode } from 'seedraft/codec';
 import { type OpenRecords, openRecords, type RecordChange } from 'seedraft/store/level';
@@ -99,11 +100,11 @@ export async function openDisk(settings: Settings): Promise<OpenDisk> {
 export const writeFailure = (data: string, { message }: Error): string =>
   `A write to ${data} failed: ${message}. Check the disk and its free space, and start the member again.`;
 
-function remedyOf(code: string, { protocol }: Settings): string {
+function remedyOf(code: string, { protocol, roster, name }: Settings): string {
   if (code === 'DIRECTORY_EMPTY')
     return ' Is its volume mounted? For the first start, give bootstrap: true (--bootstrap).';
   if (code !== 'DIRECTORY_DAMAGED') return '';
-  return protocol.mayLose
+  return lossLimitOf(protocol, roleOf(roster, name)) > 0
     ? ' Start the member on an empty directory with bootstrap: true (--bootstrap).'
     : ' Leave this member down. It may start on an empty directory once the protocol sets mayLose and passes fuzzing.';
 }

@@ -115,7 +115,12 @@ export class OpenAttempts {
     this.#wake();
   }
 
-  #onResult(attempt: Attempt, result: Answer | Unanswered): void {
+  #onResult(attempt: Attempt, given: Answer | Unanswered): void {
+    // A member that does not know the outcome tells no more than one that is silent.
+    const result: typeof given =
+      given.type === 'failed' && given.mayRetry === true
+        ? { type: 'unanswered', reason: given.reason, isRefusal: false, wasSent: true }
+        : given;
     this.#open.delete(attempt);
     const isFinal = result.type !== 'refused' && result.type !== 'unanswered';
     if (!isFinal && (attempt !== this.#current || this.#outcome !== null)) return;

@@ -32,22 +32,24 @@ const FIELDS = {
   request: { tag: natural, operation: natural, client: text, f: text, input: bytes },
   output: { tag: natural, output: bytes },
   refused: { tag: natural, reason: text, ask: text },
-  /** The outcome is unknown, and a retry would fail in the same way. */
+  /** The outcome is unknown. Without `mayRetry`, a retry would fail in the same way. */
   failed: { tag: natural, reason: text },
 };
 
 type Fields = typeof FIELDS;
 type Read<Reader> = Reader extends (value: unknown) => infer Value ? Value : never;
 
-/**
- * The part of a ping that reports a slow transfer (transfers.ts). Versions before 0.7.0 ignore it.
- */
-type Report = { readonly isBusy?: unknown };
+/** Fields that older versions neither send nor read. */
+interface Optional {
+  /** Reports a slow transfer (transfers.ts). */
+  readonly ping: { readonly isBusy?: unknown };
+  readonly failed: { readonly mayRetry?: unknown };
+}
 
 export type Packet<Type extends keyof Fields = keyof Fields> = Type extends unknown
   ? { readonly type: Type } & {
       readonly [Key in keyof Fields[Type]]: Read<Fields[Type][Key]>;
-    } & (Type extends 'ping' ? Report : unknown)
+    } & (Type extends keyof Optional ? Optional[Type] : unknown)
   : never;
 
 export type Answer = Packet<'reserved' | 'output' | 'refused' | 'failed'>;

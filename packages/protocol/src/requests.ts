@@ -28,6 +28,11 @@ export class OpenRequests {
   }
 
   reply(reply: ProtocolReply): void {
+    if ('unknown' in reply) {
+      const reason = textOf(reply.unknown);
+      this.#answer(reply.request, (tag) => ({ type: 'failed', tag, reason, mayRetry: true }));
+      return;
+    }
     if ('refused' in reply) {
       const [reason, ask] = [textOf(reply.refused), textOf(reply.ask ?? '')];
       this.#answer(reply.request, (tag) => ({ type: 'refused', tag, reason, ask }));

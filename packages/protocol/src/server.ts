@@ -1,4 +1,5 @@
 /** Joins a member to its disk, its links, and the connections that it accepts. */
+import { lossLimitOf, roleOf } from '#simulator';
 import type { Socket } from 'node:net';
 import { decode, encode } from 'seedraft/codec';
 import { connectionLimit, type Listener, listen, turnAway } from 'seedraft/node';
@@ -138,7 +139,8 @@ export class Server implements ProtocolNode {
       return { code: 'WRONG_CLUSTER', sentence };
     }
     if (peers[from] === incarnation) return null;
-    if (Object.hasOwn(peers, from) && !this.#settings.protocol.mayLose) {
+    const { protocol, roster } = this.#settings;
+    if (Object.hasOwn(peers, from) && !lossLimitOf(protocol, roleOf(roster, from))) {
       const sentence = `${identity.from} knows ${from} with another data directory: start ${from} on its old one, or set mayLose if the protocol survives a lost disk`;
       return { code: 'MEMBER_WIPED', sentence };
     }

@@ -347,7 +347,8 @@ export class ProtocolClients implements ClientHandlers {
     if ('output' in reply) {
       this.#complete(client, 'ok', reply.output);
     } else if (submission.attempt === client.attempt && !client.backingOff) {
-      this.#refused(client, reply.ask);
+      if ('unknown' in reply) this.#timedOut(client);
+      else this.#refused(client, reply.ask);
     }
   }
 
@@ -360,7 +361,7 @@ export class ProtocolClients implements ClientHandlers {
     else this.#backOff(client, client.choice.between(5_000, 50_000));
   }
 
-  /** Handles a timeout: the attempt may have taken effect, or still may. */
+  /** Handles a timeout or the reply `unknown`: the attempt may have taken effect, or still may. */
   #timedOut(client: Client): void {
     client.timeouts += 1;
     const { readOnly, retry } = client.asked!;

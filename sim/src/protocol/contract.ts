@@ -1,11 +1,9 @@
-/** How the simulator recognises a protocol, hashes its states, and frames its messages. */
+/** How the simulator recognises a protocol, and frames its messages. */
 
-import { crc32c, decode, encodeAfter, Hash64, isMap, isSet, tryEncode } from 'seedraft/codec';
-import { UserMistake } from '../engine/stop-reason.ts';
+import { crc32c, decode, encodeAfter, tryEncode } from 'seedraft/codec';
 import type { Wire } from '../engine/wire.ts';
-import { runUserCode } from '../machine/system.ts';
 import { shown } from '../values/show.ts';
-import type { Protocol, ProtocolMember } from './protocol.ts';
+import type { Protocol } from './protocol.ts';
 
 /** Distinguishes a user's protocol from a user's state machine. */
 export function isProtocol(own: object): own is Protocol {
@@ -13,34 +11,6 @@ export function isProtocol(own: object): own is Protocol {
 }
 
 export const CLIENT_TYPES = ['ClientRequest', 'ClientReply'] as const;
-
-/** Hashes the state that a member reports. Throws UserMistake if it is not plain data. */
-export function digestOf(member: Pick<ProtocolMember, 'state'>): {
-  readonly hi: number;
-  readonly lo: number;
-} {
-  const encoded = tryEncode(flattened(runUserCode('state()', () => member.state())));
-  if (!encoded.ok) {
-    throw new UserMistake(
-      `what state() returned cannot be hashed: ${encoded.reason}. Return plain data, maps and sets`,
-    );
-  }
-  hash.reset();
-  hash.bytes(encoded.bytes);
-  return hash.digest();
-}
-
-const hash = new Hash64();
-
-/** Converts maps and sets to lists, in their order, and drops undefined properties. */
-function flattened(value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value;
-  if (Array.isArray(value)) return value.map(flattened);
-  if (isMap(value)) return [...value].map(flattened);
-  if (isSet(value)) return [...value].map(flattened);
-  const fields = Object.entries(value).filter(([, one]) => one !== undefined);
-  return Object.fromEntries(fields.map(([key, one]) => [key, flattened(one)]));
-}
 
 const CHECKSUM_BYTES = 4;
 

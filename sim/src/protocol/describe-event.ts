@@ -33,3 +33,7 @@ export function describeEvent(
       return `${eventKindName(kind)} of ${from} ${at}`;
   }
 }
+
+/** Describes a reply that has no output. */
+export const reasonOf = (reply: { readonly refused?: string; readonly unknown?: string }): string =>
+  reply.unknown === undefined ? `refused: ${reply.refused}` : `outcome unknown: ${reply.unknown}`;

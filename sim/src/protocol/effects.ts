@@ -170,10 +170,16 @@ function checkedReplies(replies: ProtocolEffects['replies'], limits: EffectLimit
   return Object.freeze(checked);
 }
 
-/** Returns the reply as its client gets it, with exactly one of the keys `output` and `refused`. */
+/** Returns the reply as its client gets it, with exactly one of `output`, `refused` and `unknown`. */
 function checkedReply(reply: ProtocolReply, limits: EffectLimits): ProtocolReply {
-  const { request, output, refused, ask } = reply as ProtocolReply &
-    Partial<{ output: unknown; refused: string; ask: string }>;
+  const { request, output, refused, ask, unknown } = reply as { request: number } &
+    Partial<{ output: unknown; refused: string; ask: string; unknown: string }>;
+  if (unknown || unknown === '') {
+    if (output === undefined && !refused) return { request, unknown: String(unknown) };
+    throw new BrokenContract(
+      `the reply to request ${request} has both ${refused ? 'refused' : 'output'} and unknown; remove one`,
+    );
+  }
   if (refused && output !== undefined) {
     throw new BrokenContract(
       `the reply to request ${request} has both output and refused; remove one`,
@@ -194,7 +200,7 @@ function checkedReply(reply: ProtocolReply, limits: EffectLimits): ProtocolReply
   const other = Object.keys(reply).find((key) => key !== 'request' && key !== 'refused');
   if (other === undefined) return { request, output: null };
   throw new BrokenContract(
-    `the reply to request ${request} has ${other}; write { request, output } or { request, refused }`,
+    `the reply to request ${request} has ${other}; write { request, output }, { request, refused } or { request, unknown }`,
   );
 }
 

@@ -4,7 +4,7 @@ import type { Fault } from '../engine/fault.ts';
 import type { SimulatedPrograms } from '../engine/programs.ts';
 import { classesOf, faultsFor, KNOB_CLASSES, KNOB_GROUPS } from '../faults/index.ts';
 import { DRAWN_SITES } from '../faults/sites.ts';
-import { downLimitOf, UNBOUNDED_CLOCKS } from './assumptions.ts';
+import { downLimitOf, lossLimitOf, UNBOUNDED_CLOCKS } from './assumptions.ts';
 import { isProtocol } from './contract.ts';
 import type { Protocol } from './protocol.ts';
 import { roleOf, rosterOf, sizesOf } from './roster.ts';
@@ -78,13 +78,15 @@ function impossibleIn(protocol: Protocol): string[] {
   const size = sizesOf(protocol).at(-1)!;
   const roster = rosterOf(protocol, size);
   const members = roster.members.map((name) => ({ role: roleOf(roster, name) }));
-  const mayCrash = members.some((one) => downLimitOf(protocol, members, one).limit > 0);
+  const crashing = members.filter((one) => downLimitOf(protocol, members, one).limit > 0);
+  const mayLose = crashing.some(({ role }) => lossLimitOf(protocol, role) > 0);
   return [
     ...(hasClients(protocol) ? [] : needing('clients')),
     ...(size < 2 ? [...needing('peers'), 'amnesia'] : []),
     ...(size < 3 ? ['partition:bridge'] : []),
     ...(size < 4 ? ['partition:majorities-ring'] : []),
-    ...(mayCrash ? [] : ['crash', 'crash-all', ...needing('files'), ...needing('loss')]),
+    ...(crashing.length > 0 ? [] : ['crash', 'crash-all', ...needing('files')]),
+    ...(mayLose ? [] : needing('loss')),
     ...(protocol.clockDriftBound === undefined ? [] : UNBOUNDED_CLOCKS),
     ...(protocol.clockDriftBound === 0 ? ['clock-drift', 'clock-skew'] : []),
   ];

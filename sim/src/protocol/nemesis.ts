@@ -5,6 +5,7 @@
  * lose data if the protocol defines how many may.
  */
 
+import { mayLoseDisk } from './assumptions.ts';
 import type { MemberId } from 'seedraft/core';
 import { CLIENTS } from '../engine/fault.ts';
 import { Injector } from '../engine/injector.ts';
@@ -93,8 +94,9 @@ export class ProtocolNemesis extends Injector<SimProtocolMember> {
   }
 
   permits(id: MemberId): boolean {
-    const { mayLose = 0 } = this.#world.protocol;
-    return (this.#impaired.includes(id) || this.#impaired.length < mayLose) && this.mayCrash(id);
+    const world = this.#world;
+    const impaired = this.#impaired.map((one) => world.member(one));
+    return mayLoseDisk(world.protocol, impaired, world.member(id)) && this.mayCrash(id);
   }
 
   #impair(id: MemberId): void {

@@ -22,6 +22,7 @@ export function validateProtocol(value: unknown): string | null {
     checkRoles(protocol) ??
     checkNumbers(protocol) ??
     checkMayBeDown(protocol) ??
+    checkNamedRoles(protocol, 'mayLose') ??
     checkRules(protocol)
   );
 }
@@ -114,13 +115,14 @@ function checkNumbers(protocol: Protocol): string | null {
     if (!((protocol[key] ?? 0) >= 0)) return mustBe(protocol, key, 'a number of milliseconds');
   }
   const { mayLose = 0, clockDriftBound: bound = 0 } = protocol;
-  if (!(mayLose >= 0)) return mustBe(protocol, 'mayLose', 'a number of disks');
+  if (!(isRecord(mayLose) ? Object.values(mayLose).every(isCount) : mayLose >= 0))
+    return mustBe(protocol, 'mayLose', 'a number of disks, or one for each role');
   if (typeof bound === 'number' && bound >= 0 && bound <= 0.5) return null;
   return mustBe(protocol, 'clockDriftBound', 'a number from 0 to 0.5, such as 0.01 for 1 %');
 }
 
 function checkMayBeDown(protocol: Protocol): string | null {
-  const { name, mayBeDown, recovering, roles = {} } = protocol;
+  const { name, mayBeDown, recovering } = protocol;
   if (mayBeDown === undefined) {
     if (recovering === undefined) return null;
     return `recovering of ${name} has no effect without a limit; add mayBeDown: 'minority'`;
@@ -129,10 +131,15 @@ function checkMayBeDown(protocol: Protocol): string | null {
   if (!limits.every((limit) => limit === 'minority' || isCount(limit))) {
     return mustBe(protocol, 'mayBeDown', "a number, 'minority', or one of those for each role");
   }
-  const named = isRecord(mayBeDown) ? Object.keys(mayBeDown) : [];
+  return checkNamedRoles(protocol, 'mayBeDown');
+}
+
+function checkNamedRoles(protocol: Protocol, key: 'mayBeDown' | 'mayLose'): string | null {
+  const { name, roles = {}, [key]: limits } = protocol;
+  const named = isRecord(limits) ? Object.keys(limits) : [];
   const unknown = named.find((role) => !Object.hasOwn(roles, role));
   if (unknown === undefined) return null;
-  return `mayBeDown of ${name} names the role ${unknown}, which roles does not list`;
+  return `${key} of ${name} names the role ${unknown}, which roles does not list`;
 }
 
 function checkRules({ name, rules = [] }: Protocol): string | null {

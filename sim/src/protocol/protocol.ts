@@ -56,7 +56,18 @@ export type ProtocolReply =
    * The request had no effect and never will have one. The client tries again, at the member `ask`
    * if it is given, up to the plan's `retries`.
    */
-  | { readonly request: number; readonly refused: string; readonly ask?: string };
+  | { readonly request: number; readonly refused: string; readonly ask?: string }
+  /**
+   * The request may have had an effect, or may still have one, for the reason `unknown`. The client
+   * acts at once as it does after a timeout.
+   */
+  | {
+      readonly request: number;
+      readonly unknown: string;
+      readonly output?: never;
+      readonly refused?: never;
+      readonly ask?: never;
+    };
 
 export interface Envelope<M extends ProtocolMessage = ProtocolMessage> {
   readonly to: string;
@@ -292,8 +303,11 @@ export interface Protocol<M extends ProtocolMessage = ProtocolMessage, S = unkno
    * and scenarios (`own: NAME`) decide when they are active; members call `ports.suffers(NAME)`.
    */
   readonly faults?: readonly string[];
-  /** Number of disks that may lose records or all data in one run. Default 0. */
-  readonly mayLose?: number;
+  /**
+   * How many disks may lose records or all data in one run, in all or by role. By default, and for
+   * a role that is left out, none may.
+   */
+  readonly mayLose?: number | Readonly<Record<string, number>>;
   /**
    * Once every fault is healed, a new operation must be answered within this many milliseconds.
    * If omitted, this is not checked.

@@ -16,7 +16,7 @@ interface Service {
 export class Served {
   readonly #byOperation = new Map<number, Service>();
   readonly #byRequest = new Map<number, Service>();
-  /** By name of the operation: the reason of its latest refusal. */
+  /** By name of the operation: the reason of its latest reply without an output. */
   readonly #refusals = new Map<string, string>();
   #position = 0;
 
@@ -35,7 +35,8 @@ export class Served {
     for (const reply of replies ?? []) {
       const service = this.#byRequest.get(reply.request);
       if (service === undefined) continue;
-      if ('refused' in reply) {
+      if ('unknown' in reply) this.#refusals.set(service.f, reply.unknown);
+      else if ('refused' in reply) {
         service.arrivals.delete(reply.request);
         this.#refusals.set(service.f, String(reply.refused));
       } else service.answers.push({ position: this.#position++, output: reply.output ?? null });

@@ -9,7 +9,8 @@ import { withConsole } from '../engine/log-lines.ts';
 import type { RunResult } from '../engine/result.ts';
 import { withoutAmbient } from '../time/ambient.ts';
 import { asSent } from './carried.ts';
-import { digestOf, isProtocol } from './contract.ts';
+import { isProtocol } from './contract.ts';
+import { digestOf } from './state-digest.ts';
 import type {
   MemberPorts,
   Protocol,

@@ -3,6 +3,7 @@
  * followed by the member's effects. Only created on request, for a range of event numbers.
  */
 
+import { reasonOf } from './describe-event.ts';
 import type { Flight, Loss } from '../engine/link.ts';
 import { linkWaitText } from '../engine/link-wait.ts';
 import { logLine } from '../engine/log-lines.ts';
@@ -69,7 +70,7 @@ export class ProtocolTrace implements NetworkTrace, ProtocolObserver {
       this.#log(`  ${member} persists ${text(persist.records)}${tag}`);
     }
     for (const reply of replies ?? []) {
-      const what = 'output' in reply ? text(reply.output) : `refused: ${reply.refused}`;
+      const what = 'output' in reply ? text(reply.output) : reasonOf(reply);
       this.#log(`  ${member} answers request ${reply.request}: ${what}`);
     }
     if (deadline !== undefined) this.#log(`  ${member} deadline=${deadline ?? 'none'}`);

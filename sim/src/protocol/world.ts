@@ -19,7 +19,8 @@ import { Clock, seconds } from '../time/clock.ts';
 import { millisOfDate } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
 import { mayGoDown } from './assumptions.ts';
-import { digestOf, sizeOf, wireOf } from './contract.ts';
+import { sizeOf, wireOf } from './contract.ts';
+import { digestOf } from './state-digest.ts';
 import type { ProtocolObserver } from './early-observer.ts';
 import { BrokenContract } from './effects.ts';
 import {
@@ -207,17 +208,17 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   }
 
   protected mixState(): void {
-    for (const { instance } of this.members) {
+    for (const { instance, name } of this.members) {
       if (instance === null) continue;
-      const { hi, lo } = digestOf(instance);
+      const { hi, lo } = digestOf(instance, name);
       this.choices.mix(hi);
       this.choices.mix(lo);
     }
   }
 
-  protected digestOf({ instance }: SimProtocolMember): string | null {
+  protected digestOf({ instance, name }: SimProtocolMember): string | null {
     if (instance === null) return null;
-    const { hi, lo } = digestOf(instance);
+    const { hi, lo } = digestOf(instance, name);
     return `${hi},${lo}`;
   }
 }

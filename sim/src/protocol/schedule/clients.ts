@@ -81,7 +81,10 @@ export class ScheduledClients {
   answered({ submission, reply }: Answered): void {
     const asked = this.#byNumber.get(submission.operation)!;
     if ('output' in reply) this.#end(asked, 'ok', reply.output);
-    else {
+    else if ('unknown' in reply) {
+      // An operation that may be repeated stays open for that.
+      if (!asked.operation.retry && !asked.operation.readOnly) this.#end(asked, 'info');
+    } else {
       asked.refusals += 1;
       if (asked.refusals === asked.attempts && this.#left.get(submission.operation) === 0)
         this.#end(asked, 'fail');

@@ -1,4 +1,5 @@
 /** Describes the messages of a user's protocol. */
+import { reasonOf } from '../../protocol/describe-event.ts';
 import { crc32c, encode } from 'seedraft/codec';
 import { wireOf } from '../../protocol/contract.ts';
 import type { Answered, Submission } from '../../protocol/member.ts';
@@ -30,8 +31,8 @@ export function protocolContents(protocol: Protocol): Contents {
       const { reply } = sent;
       if ('output' in reply) return { detail: `${detail}: ${shown(reply.output, 80)}`, facts };
       // A reply that names another member to ask is a redirection.
-      const refused = reply.ask === undefined ? { refused: reply.refused } : {};
-      return { detail: `${detail}: refused: ${reply.refused}`, facts: { ...facts, ...refused } };
+      const refused = reply.refused !== undefined && reply.ask === undefined ? { refused: reply.refused } : {};
+      return { detail: `${detail}: ${reasonOf(reply)}`, facts: { ...facts, ...refused } };
     },
   };
 }

@@ -3,6 +3,7 @@
  * keeps a pending write, drops it, or leaves a part of it, so the disk is checked after each crash.
  */
 
+import { reasonOf } from '../../protocol/describe-event.ts';
 import { encode } from 'seedraft/codec';
 import type { Mutable } from '../../clients/client.ts';
 import { logLine } from '../../engine/log-lines.ts';
@@ -112,7 +113,7 @@ export class ProtocolNotes extends EventNotes {
     if (persist !== undefined) this.#writing(name, persist.records);
     for (const reply of replies) {
       const operation = this.#requests.get(reply.request) ?? 0;
-      const what = 'output' in reply ? shown(reply.output, 100) : `refused: ${reply.refused}`;
+      const what = 'output' in reply ? shown(reply.output, 100) : reasonOf(reply);
       const line = `${name} answers operation ${operation}: ${what}`;
       this.did({ type: 'answer', member: name, line, operation });
     }

@@ -1,0 +1,71 @@
+/** Hashes the state that a member of a protocol reports. */
+
+import { type Digest, hash64, isMap, isSet, MAX_DEPTH, tryEncode } from 'seedraft/codec';
+import { UserMistake } from '../engine/stop-reason.ts';
+import { runUserCode } from '../machine/system.ts';
+import { clipped, shown } from '../values/show.ts';
+import type { ProtocolMember } from './protocol.ts';
+
+/** Throws UserMistake, with the member's `name` and the field, if the state is not plain data. */
+export function digestOf(member: Pick<ProtocolMember, 'state'>, name = 'a member'): Digest {
+  const state = runUserCode('state()', () => member.state());
+  const encoded = tryEncode(flattened(state, []));
+  if (encoded.ok) return hash64(encoded.bytes);
+  throw new UserMistake(
+    `what state() returned cannot be hashed, at state()${clipped(pathOfRefused(state, []), 200)} of ${name}: ${encoded.reason}. Return plain data, maps and sets`,
+  );
+}
+
+const isContainer = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && !ArrayBuffer.isView(value);
+
+/** Stands for a cycle, and makes the codec refuse the state as one. */
+const CYCLE: unknown[] = [];
+CYCLE.push(CYCLE);
+
+/**
+ * Converts maps and sets to lists, in their order, and drops what is undefined. A list with holes
+ * becomes an object by index. `above` has the containers around the value.
+ */
+function flattened(value: unknown, above: object[]): unknown {
+  if (!isContainer(value)) return value;
+  if (above.length > MAX_DEPTH || above.includes(value)) return CYCLE;
+  above.push(value);
+  const isPlain = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
+  const parts = !isPlain && (isMap(value) || isSet(value)) ? [...value] : value;
+  const flat =
+    Array.isArray(parts) && !parts.includes(undefined)
+      ? parts.map((one) => flattened(one, above))
+      : flattenedFields(parts as Record<string, unknown>, above);
+  above.pop();
+  return flat;
+}
+
+function flattenedFields(fields: Record<string, unknown>, above: object[]): object {
+  const flat: Record<string, unknown> = {};
+  for (const key of Object.keys(fields)) {
+    const value = flattened(fields[key], above);
+    if (value === undefined) continue;
+    if (key === '__proto__') Object.defineProperty(flat, key, { value, enumerable: true });
+    else flat[key] = value;
+  }
+  return flat;
+}
+
+/** Returns the way to the innermost part that cannot be encoded, such as `.log[2].done`. */
+function pathOfRefused(value: unknown, above: readonly object[]): string {
+  if (!isContainer(value) || above.length > MAX_DEPTH || above.includes(value)) return '';
+  const around = [...above, value];
+  const refused = partsOf(value).find(
+    ([, part]) => part !== undefined && !tryEncode(flattened(part, around)).ok,
+  );
+  return refused === undefined ? '' : refused[0] + pathOfRefused(refused[1], around);
+}
+
+function partsOf(value: object): (readonly [accessor: string, part: unknown])[] {
+  if (isMap(value)) return Array.from(value, ([key, part]) => [`.get(${shown(key, 40)})`, part]);
+  return Object.entries(isSet(value) ? [...value] : value).map(([key, part]) => [
+    /^\d+$/.test(key) ? `[${key}]` : `.${key}`,
+    part,
+  ]);
+}
