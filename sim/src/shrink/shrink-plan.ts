@@ -40,6 +40,8 @@ export interface ShrinkBudget {
   readonly stop?: () => boolean;
   /** @internal Called with each new best plan, for a caller that may end the search in mid-run. */
   readonly onBest?: (plan: Plan, events: number) => void;
+  /** @internal Called for each run, so that such a caller knows their number. */
+  readonly onRun?: () => void;
 }
 
 export interface ShrinkProgress {
@@ -111,6 +113,7 @@ export function shrinkPlan(
     if (smaller > 0) return false;
 
     runs += 1;
+    budget.onRun?.();
     const { faults, members } = best;
     onProgress({ runs, events, faults: faults.length, members: members.length, trying: what });
     const found = sameFailure(candidate, smaller < 0 ? Math.floor(events * 1.1) + 10 : events);
@@ -178,6 +181,7 @@ export function shrinkPlan(
     const audited: Plan = { ...best, audits: 'all' };
     const found = sameFailure(audited, first.events);
     runs += 1;
+    budget.onRun?.();
     if (found !== null) [best, failingRun] = [audited, found];
   }
 

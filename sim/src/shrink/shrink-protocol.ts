@@ -169,6 +169,7 @@ class Search {
     this.#isSpent ||= this.#runs >= this.#budget.runs || this.#budget.stop?.() === true;
     if (this.#isSpent) return false;
     this.#runs += 1;
+    this.#budget.onRun?.();
     const { result, system } = this.#play({ ...plan, schedule: [] }, steps);
     if (!isFailure(this.#failure, result)) return false;
     const performed = joinWaits(system.player!.performed);

@@ -49,6 +49,7 @@ export function shrinkSchedule(
     const candidate = derived(edited);
     if (!isExpressible(candidate)) return false;
     runs += 1;
+    budget.onRun?.();
     const scheduled = withSteps(candidate, fewer);
     const failingRun = sameFailure(scheduled, Infinity);
     if (failingRun === null) return false;
@@ -68,6 +69,7 @@ export function shrinkSchedule(
       if (isSpent) return;
       const sends = sendsOf(best, all);
       runs += 1;
+      budget.onRun?.();
       // Renumbering thousands of steps for each attempt takes minutes, so skip it once the budget
       // is spent.
       const fails = (positions: readonly number[]): boolean =>

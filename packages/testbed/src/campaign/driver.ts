@@ -70,6 +70,7 @@ export class Driver {
       tally: ledger.tally,
       seeds: { first: seeds.first, last: ledger.counted / scenarios.length - 1 },
       beyond: ledger.beyond,
+      uncounted: ledger.uncounted,
       ...(withoutFaults && { withoutFaults }),
       interrupted: signal.aborted,
       wallSeconds: this.#elapsed() / 1000,

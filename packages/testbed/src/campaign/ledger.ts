@@ -67,6 +67,11 @@ export class CampaignLedger {
     return [...this.#failed.values(), ...unfinished].sort((one, other) => one.unit - other.unit);
   }
 
+  /** The number of runs that have a result, but are not in the tally. */
+  get uncounted(): number {
+    return new Set([...this.#finished.keys(), ...this.beyond.map(({ unit }) => unit)]).size;
+  }
+
   #countSeed(): CompleteSeed {
     const { counted } = this;
     const results = Array.from(

@@ -41,6 +41,7 @@ export function campaignJson(report: CampaignReport): Record<string, unknown> {
     medianOps: tally.medianOperations,
     ranTwice: tally.twice,
     interrupted: result.interrupted,
+    ...(result.interrupted && { uncountedRuns: result.uncounted }),
     faults: sorted(tally.faults),
     rules: sorted(tally.rules),
     messages: sorted(tally.messages),

@@ -13,7 +13,7 @@ export interface CampaignReport {
   /** The totals of the campaign. */
   readonly result: Pick<
     CampaignResult,
-    'tally' | 'interrupted' | 'wallSeconds' | 'workers' | 'withoutFaults'
+    'tally' | 'uncounted' | 'interrupted' | 'wallSeconds' | 'workers' | 'withoutFaults'
   >;
   /** All failures, including those after the counted seeds. */
   readonly failures: readonly DetailedFailure[];

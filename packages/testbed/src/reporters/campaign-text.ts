@@ -66,6 +66,8 @@ function briefCounts(report: CampaignReport): string {
   const { search } = report.result.tally.exercised;
   if (search && report.failures.length === 1 && isFoundBySearch(report.failures[0]!.unit))
     return `found without a cluster, after ${plural(search.operations, 'operation')}`;
+  const early = earlyEndText(report);
+  if (early !== null) return early;
   const undecided = inconclusive === 0 ? '' : ` (${inconclusive} inconclusive)`;
   const { isOpenEnded, scenarios } = report;
   const each =
@@ -73,6 +75,17 @@ function briefCounts(report: CampaignReport): string {
       ? `: ${plural(units / scenarios, 'seed')} of each of ${scenarios} scenarios`
       : '';
   return `${plural(units, 'run')}${undecided}${each}, ${seedsText(report)}`;
+}
+
+/**
+ * Runs start out of order, so after an early end most may lie beyond the complete seeds. Otherwise
+ * those few are left out, since their number depends on the workers.
+ */
+function earlyEndText(report: CampaignReport): string | null {
+  const { tally, interrupted, uncounted = 0 } = report.result;
+  if (uncounted === 0 || !(interrupted || tally.units < report.failures.length)) return null;
+  const counted = tally.units === 0 ? '' : `${number(tally.units)} of them in `;
+  return `${plural(tally.units + uncounted, 'run')}, ${counted}${seedsText(report)}`;
 }
 
 /**
@@ -117,11 +130,11 @@ function verboseLines(report: CampaignReport): string[] {
   return [
     ...failures.map(failureLines),
     ...findingLines(report),
-    `${plural(result.tally.units, 'run')}: ${plural(scenarios, 'scenario')}, ${seedsText(report)}`,
+    earlyEndText(report) ?? `${plural(result.tally.units, 'run')}: ${plural(scenarios, 'scenario')}, ${seedsText(report)}`,
     ...statisticsLines(result, failures.length),
     ...operationLines(report, true),
     ...undecidedLines(report),
-    ...vacuityLines(vacuity),
+    ...vacuityLines(vacuity, report.overview !== undefined),
     ...exercisedLines(result.tally.exercised),
     ...untestedLines(report.result.tally.untested, true),
     ...(result.tally.units > 0 ? [`campaign hash ${result.tally.hash}`] : []),
@@ -160,7 +173,8 @@ function statisticsLines(result: CampaignReport['result'], failed: number): stri
   ];
 }
 
-function vacuityLines({ isEnforced, gaps, runs, remedy }: Vacuity): string[] {
+/** With `areListed`, the overview names the gaps. */
+function vacuityLines({ isEnforced, gaps, runs, remedy }: Vacuity, areListed = false): string[] {
   if (isEnforced) {
     const lines = gaps.map((gap) => `${pc.yellow('never exercised:')} ${sanitizeLine(gap)}`);
     if (remedy === undefined) return lines;
@@ -173,6 +187,7 @@ function vacuityLines({ isEnforced, gaps, runs, remedy }: Vacuity): string[] {
   if (gaps.length === 0) return [];
   return [
     `${plural(gaps.length, 'kind')} of faults, rules and messages did not occur; all must in campaigns of at least ${VACUITY_RUNS} fully random runs (here ${runs})`,
+    ...(areListed ? [] : gaps.map((gap) => `  ${sanitizeLine(gap)}`)),
   ];
 }
 

@@ -160,6 +160,7 @@ function smallestWithCalls(
   onSmaller: OnSmaller,
 ): Smallest {
   const { own, budget } = options;
+  const oracle = sameFailureAs(failure, { own });
   let best = first;
   let runs = 0;
   const take: OnSmaller = (smaller) => {
@@ -177,7 +178,10 @@ function smallestWithCalls(
     });
     runs += shrinkCalls(
       { plan: best.plan, events: best.planEvents },
-      sameFailureAs(failure, { own }),
+      (plan, events) => {
+        budget.onRun?.();
+        return oracle(plan, events);
+      },
       (spent) => runs + spent < limit && budget.stop?.() !== true,
       (plan, planEvents) => take({ plan, planEvents }),
     );

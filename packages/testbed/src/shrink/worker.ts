@@ -14,10 +14,12 @@ const { plan, failure, runs, config, shrunk, wanted } = workerData as ShrinkWork
 const post = (message: ShrinkMessage): void => parentPort?.postMessage(message);
 
 const pristine = globalState();
+/** The failed run was the first. */
+let begun = 1;
 const options = {
   own: systemOf(config === null ? null : await runBundle(config), wanted),
-  budget: { runs },
-  onProgress: (progress: ShrinkProgress) => post({ progress, smallest: { runs: progress.runs } }),
+  budget: { runs, onRun: () => post({ smallest: { runs: ++begun } }) },
+  onProgress: (progress: ShrinkProgress) => post({ progress, smallest: {} }),
 };
 
 function sampleSeeds(smallest: NonNullable<typeof shrunk>, own: typeof options.own): void {
