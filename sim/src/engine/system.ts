@@ -77,6 +77,8 @@ export interface System {
   counts(): Pick<
     RunResult,
     | 'faults'
+    | 'scheduledFaults'
+    | 'leaderChanges'
     | 'rules'
     | 'messages'
     | 'sometimes'

@@ -223,10 +223,12 @@ export class ProtocolSystem implements System {
 
   counts(): ReturnType<System['counts']> {
     const { model, recovers, messages } = this.#protocol;
-    const { writes, network } = this.world;
+    const { writes, network, leaders } = this.world;
     const { delivered } = network;
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
+      ...(this.player && { scheduledFaults: this.player.faults }),
+      ...(leaders && { leaderChanges: leaders.changes }),
       missedFaults: this.#nemesis.missedFaults,
       rules: {
         ...this.world.rules.checks(),

@@ -4,6 +4,7 @@
  * because its disk failed is restarted.
  */
 
+import { Leaders } from './leaders.ts';
 import { Engine } from '../engine/engine.ts';
 import { endpointName } from '../engine/link.ts';
 import { logLine, withConsole } from '../engine/log-lines.ts';
@@ -65,6 +66,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   /** The warnings of the run, about uses of the host and other likely mistakes. */
   readonly uses = new HostUses();
   readonly served = new Served();
+  readonly leaders: Leaders | null;
   triggers: Triggers | null = null;
   /** The moments that the current step has reached. */
   #reached: string[] = [];
@@ -75,6 +77,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   constructor({ plan, protocol, keepChoices, digests, only }: ProtocolWorldOptions) {
     super({ plan, wire: wireOf(protocol), keepChoices, digests });
     this.protocol = protocol;
+    this.leaders = protocol.leads ? new Leaders(protocol) : null;
     this.network.sizeOfClientMessage = (message) =>
       sizeOfClientMessage(message as Submission | Answered);
     this.roster = rosterOf(protocol, plan.members.length);
@@ -173,6 +176,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     if (effects.persist !== undefined) this.writes += 1;
     this.earlyObserver?.onStep(member.name, input, effects);
     this.served.onStep(input, effects);
+    this.leaders?.onStep(member, input, effects);
     this.triggers?.onStep(member, { input, effects, moments: this.#reached });
     if (this.#reached.length > 0) this.#reached = [];
   }

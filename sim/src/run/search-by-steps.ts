@@ -178,6 +178,8 @@ function withCountsOf(runs: readonly RunResult[], last: RunResult): RunResult {
     ...(operations.invoked > 0 && operations.acknowledged === 0 && inconclusive(NO_SUCCESS)),
     searched: sum(({ events, simulatedMicros }) => ({ runs: 1, events, simulatedMicros })),
     operations,
+    scheduledFaults: sum((run) => run.scheduledFaults ?? {}),
+    ...(last.leaderChanges !== undefined && sum(({ leaderChanges = 0 }) => ({ leaderChanges }))),
     rules: sum((run) => run.rules),
     messages: sum((run) => run.messages),
     sometimes: sum((run) => run.sometimes),

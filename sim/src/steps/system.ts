@@ -4,6 +4,7 @@
  * down) does not count as an event.
  */
 
+import { countIfFault } from '../engine/scheduled-faults.ts';
 import type { MemberChange } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
@@ -36,6 +37,7 @@ export class StepsSystem implements System {
   readonly #readings = new ClockReadings();
   readonly #rulebook: Rulebook;
   readonly #choose: (() => void) | undefined;
+  readonly #faults: Record<string, number> = {};
   /** Number of executed steps. */
   #taken = 0;
 
@@ -79,7 +81,11 @@ export class StepsSystem implements System {
   }
 
   take(step: ScheduleStep): void {
-    this.world.step(() => this.#perform(step));
+    this.world.step(() => {
+ const isPerformed = this.#perform(step);
+ if (isPerformed) countIfFault(this.#faults, step.step);
+ return isPerformed;
+});
   }
 
   /** Nothing happens without a step here, so liveness cannot be checked. */
@@ -111,6 +117,7 @@ export class StepsSystem implements System {
   counts(): ReturnType<System['counts']> {
     return {
       faults: {},
+      scheduledFaults: this.#faults,
       rules: this.#rulebook.checks(),
       messages: { ...this.world.delivered },
       sometimes: this.#rulebook.sometimes(),

@@ -17,7 +17,7 @@ import {
 } from 'seedraft/sim';
 import { NO_SUCCESS, notingSharedState, searchPlan, withCalls } from '#simulator';
 import type { CoverageMeter } from './coverage.ts';
-import { exercisedBy } from './exercised.ts';
+import { exercisedBy, triedBy } from './exercised.ts';
 import type { CampaignTask, ParsedWork } from './task.ts';
 import { withKnown } from './tolerated.ts';
 import {
@@ -210,6 +210,7 @@ function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
     ...(sharedChanges !== undefined && { sharedChanges }),
     ...(warnings !== undefined && { warnings }),
     ...(search && calls && { calls }),
+    ...((search ?? calls) === undefined && { tried: triedBy(plan, result) }),
     twice: false,
     divergence: null,
   };

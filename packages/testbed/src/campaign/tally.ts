@@ -283,6 +283,7 @@ function recordOf(result: UnitResult): TallyRecord {
     writtenFaults: result.writtenFaults ?? [],
     handlers: result.handlers ?? [],
     ...(result.search && { search: result.search }),
+    ...(result.tried && { tried: result.tried }),
   };
 }
 

@@ -4,6 +4,7 @@
  * and a protocol's moments that were never reached. Runs give counts, which add up in any order,
  * and a part is untested if its sum is zero.
  */
+import { sumOfTried, type Tried } from './tried.ts';
 import type { RunResult } from 'seedraft/sim';
 import type { HandlerCount, MissedFault, SearchDepth } from '#simulator';
 import { formatDuration } from '#simulator/results';
@@ -23,6 +24,7 @@ export interface Exercised {
   readonly writtenFaults?: readonly FaultCount[];
   readonly handlers?: readonly HandlerCount[];
   readonly search?: SearchDepth;
+  readonly tried?: Tried;
 }
 
 /** A part of a scenario or a machine about which a verdict says nothing. */
@@ -51,8 +53,10 @@ export class ExercisedSums {
   readonly #faults = new Map<string, FaultCount>();
   readonly #handlers = new Map<string, HandlerCount>();
   #search: SearchDepth | undefined;
+  #tried: Tried | undefined;
 
-  add({ writtenFaults = [], handlers = [], search }: Exercised): void {
+  add({ writtenFaults = [], handlers = [], search, tried }: Exercised): void {
+    if (tried !== undefined) this.#tried = this.#tried ? sumOfTried(this.#tried, tried) : tried;
     if (search !== undefined) this.#search = this.#search ? deeper(this.#search, search) : search;
     for (const one of writtenFaults) {
       const key = `${one.scenario} ${one.id} ${one.fault} ${one.at}`;
@@ -78,6 +82,7 @@ export class ExercisedSums {
       ...(writtenFaults.length > 0 && { writtenFaults }),
       ...(handlers.length > 0 && { handlers }),
       ...(this.#search && { search: this.#search }),
+      ...(this.#tried && { tried: this.#tried }),
     };
   }
 }

@@ -137,6 +137,8 @@ const exercised = {
     .strictObject(each(['operations', 'outcomes', 'steps', 'rows'] as const, count))
     .exactOptional(),
   warnings: z.array(z.string()).exactOptional(),
+  tried: z
+.strictObject({ clusters: count, steps: count, faults: counts, leaderChanges: count.exactOptional() }).exactOptional(),
 };
 
 const findingFields = each(IDENTITY_FIELDS, z.string().exactOptional());

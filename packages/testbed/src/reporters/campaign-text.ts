@@ -14,7 +14,7 @@ import { failureText } from './failure.ts';
 import { knownLines, setAsideLine } from './known.ts';
 import { number, plural, wrap } from './layout.ts';
 import { caveatLines, outcomeLines } from './outcomes.ts';
-import { overviewLines } from './overview.ts';
+import { overviewLines, triedLines } from './overview.ts';
 import { depthLines } from './search.ts';
 import { exercisedLines, untestedLines } from './untested.ts';
 
@@ -30,6 +30,7 @@ export function campaignText(report: CampaignReport, isVerbose: boolean): string
   const lines = [
     ...(isVerbose ? verboseLines(report) : briefLines(report)),
     ...knownLines(report),
+    ...(exit === EXIT.pass ? triedLines(tally) : []),
     ...(report.overview ? overviewLines(tally, report.overview, isVerbose) : []),
     ...(report.failures.length === 0 ? depthLines(tally.exercised) : []),
     isVerbose ? `${verdict} (exit ${exit})` : `${verdict}; ${briefCounts(report)}`,

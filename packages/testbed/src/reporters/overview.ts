@@ -1,10 +1,10 @@
-/** What a campaign that passed has done, if the time and not the user has chosen its seeds. */
+/** What a campaign that passed has done. */
 import pc from 'picocolors';
-import { KNOB_CLASSES } from 'seedraft/sim';
 import { sanitizeLine } from '#support/escape';
 import type { CampaignTally } from '../campaign/tally.ts';
 import { mostFrequent, plural } from './layout.ts';
 
+/** A campaign has this if the time and not the user has chosen its seeds. */
 export interface Overview {
   /** The command that repeats one of the runs. */
   readonly replay: string;
@@ -13,25 +13,31 @@ export interface Overview {
 }
 
 export function overviewLines(
-  { faults, simulatedMicros, events, acknowledged }: CampaignTally,
+  { exercised, simulatedMicros, acknowledged }: CampaignTally,
   { replay, gaps }: Overview,
   isVerbose: boolean,
 ): string[] {
   const seconds = plural(Math.round(simulatedMicros / 1e6), 'second');
   const operations = plural(acknowledged, 'acknowledged operation');
-  // Settings and the loss rates of a whole run are counted like faults, but do not strike.
-  const injected = Object.entries(faults)
-    .filter(([name]) => !(KNOB_CLASSES as readonly string[]).includes(name))
-    .map(([name, count]): [string, number] => [name.replace(/:.*/, ''), count]);
+  const injected = Object.entries(exercised.tried?.faults ?? {});
   const missed = isVerbose
     ? gaps
     : [`${plural(gaps.length, 'kind')} of faults, messages, rules and situations (--verbose)`];
   return [
-    row('Simulated:', `${seconds}, ${plural(events, 'event')}, ${operations}`),
+    row('Simulated:', `${seconds}, ${operations}`),
     row('Faults:', mostFrequent(injected) || 'none'),
     ...(gaps.length === 0 ? [] : missed.map((gap) => row('Not reached:', gap))),
     `${label('Replay one:')}${replay}`,
   ];
+}
+
+export function triedLines({ exercised: { tried } }: CampaignTally): string[] {
+  if (tried === undefined) return [];
+  const { clusters, steps, faults, leaderChanges } = tried;
+  const struck = Object.values(faults).reduce((sum, count) => sum + count, 0);
+  const parts = [plural(clusters, 'cluster'), plural(steps, 'step'), plural(struck, 'fault')];
+  if (leaderChanges !== undefined) parts.push(`${plural(leaderChanges, 'change')} of leader`);
+  return [row('Tried:', parts.join(', '))];
 }
 
 const label = (text: string): string => pc.bold(text.padEnd(13));

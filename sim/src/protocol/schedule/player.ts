@@ -3,6 +3,7 @@
  * protocol's assumptions, is skipped: whatever fails here can fail in a timed run too.
  */
 
+import { countIfFault } from '../../engine/scheduled-faults.ts';
 import { CLIENT_BASE, Flight } from '../../engine/link.ts';
 import { UserMistake } from '../../engine/stop-reason.ts';
 import type { Wait } from '../../engine/system.ts';
@@ -30,6 +31,8 @@ export class SchedulePlayer {
    * with which message it delivered, and which step had sent that message.
    */
   readonly performed: ProtocolStep[] = [];
+  /** How many of them were faults, by name. */
+  readonly faults: Record<string, number> = {};
   /** Called for each message that one member sends to another. */
   onSent: ((flight: Flight) => void) | null = null;
   /** True once the schedule's `heal` step has ended all faults. */
@@ -171,6 +174,7 @@ export class SchedulePlayer {
     const mayTear = !without.includes('crash:torn');
     const mayLose = mayTear || !without.includes('crash:dropped');
     world.executed(EventKind.Crash, member.id, 0, 0);
+    countIfFault(this.faults, 'crash');
     this.#stalled.delete(member);
     const { written } = member.disk;
     member.disk.keepRecords(mayLose ? kept : Infinity, mayTear);
@@ -198,6 +202,7 @@ export class SchedulePlayer {
     else if (step.step !== 'bit-rot' || !this.#nemesis.disk(id, { kind: 'bit-rot' })) return false;
 
     world.executed(EventKind.Inject, id, 0, 0);
+    countIfFault(this.faults, step.step);
     world.reportFault(step.step, formatProtocolStep(step), 'inject', { members: [member.name] });
     return true;
   }

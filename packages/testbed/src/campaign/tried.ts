@@ -1,0 +1,30 @@
+/** How much the runs of a campaign have tried. The counts add up in any order. */
+
+export interface Tried {
+  /** A seed that searches starts many. */
+  readonly clusters: number;
+  /** The events of those clusters. */
+  readonly steps: number;
+  /** The faults that struck, by name. */
+  readonly faults: Readonly<Record<string, number>>;
+  /** Absent for programs, and for a protocol without `leads`. */
+  readonly leaderChanges?: number;
+}
+
+/** Adds up the counts of equal names, and sorts the names. */
+export function countsByName(all: readonly (readonly [string, number])[]): Tried['faults'] {
+  const sums: Record<string, number> = {};
+  for (const [name, count] of all.toSorted(([one], [other]) => (one < other ? -1 : 1)))
+    sums[name] = (sums[name] ?? 0) + count;
+  return sums;
+}
+
+export function sumOfTried(one: Tried, other: Tried): Tried {
+  const hasLeaders = (one.leaderChanges ?? other.leaderChanges) !== undefined;
+  return {
+    clusters: one.clusters + other.clusters,
+    steps: one.steps + other.steps,
+    faults: countsByName([...Object.entries(one.faults), ...Object.entries(other.faults)]),
+    ...(hasLeaders && { leaderChanges: (one.leaderChanges ?? 0) + (other.leaderChanges ?? 0) }),
+  };
+}

@@ -1,0 +1,43 @@
+/**
+ * Counts the changes of leader in a run, by the protocol's `leads`. Since `state()` may be costly,
+ * a member is asked only when it starts, times out, broadcasts or answers a client. A leader that
+ * does none of these is missed.
+ */
+
+import type { SimProtocolMember } from './member.ts';
+import type { Protocol, ProtocolEffects, ProtocolInput } from './protocol.ts';
+
+export class Leaders {
+  changes = 0;
+  readonly #protocol: Protocol;
+  /** By id: whether it led when last asked. A replaced leader may long believe that it leads. */
+  readonly #hasLed: boolean[] = [];
+  #latest = 0;
+
+  constructor(protocol: Protocol) {
+    this.#protocol = protocol;
+  }
+
+  onStep(member: SimProtocolMember, { type }: ProtocolInput, { send, replies }: ProtocolEffects): void {
+    const { id } = member;
+    if (id === this.#latest) return;
+    const isTelling =
+      type === 'Tick' || type === 'Start' || (send?.length ?? 0) > 1 || (replies?.length ?? 0) > 0;
+    if (!isTelling) return;
+    const leads = this.#leads(member);
+    if (leads && !this.#hasLed[id]) {
+      if (this.#latest > 0) this.changes += 1;
+      this.#latest = id;
+    }
+    this.#hasLed[id] = leads;
+  }
+
+  #leads({ instance }: SimProtocolMember): boolean {
+    try {
+      return this.#protocol.leads!(instance!.state()) === true;
+    } catch {
+      // A count must not change a verdict. A fault that looks for the leader reports the error.
+      return false;
+    }
+  }
+}
