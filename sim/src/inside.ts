@@ -161,3 +161,4 @@ export type { MachineCheckId } from './violations/machine-checks.ts';
 export { join, msg, ref } from './violations/text.ts';
 export { violated } from './violations/violation.ts';
 export { fitsLog, StreamDraw, WorkloadDraw } from './workloads/user-workload.ts';
+export { withConsole } from './engine/log-lines.ts';

@@ -48,6 +48,10 @@ function shippedName(file: string): string | null {
   return isShipped ? withSlashes(relative).replace(FILE, '') : null;
 }
 
+/** `name` is the `file` of a scenario's source. */
+export const isShipped = (name: string): boolean =>
+  existsSync(path.join(shippedFolder(), `${name}.yaml`));
+
 const nameOf = (file: string): string => shippedName(file) ?? shownPath(file);
 
 function filesAt(location: string): string[] {

@@ -1,4 +1,6 @@
 /** Judges a campaign of `fuzz` that has ended, and formats its report. */
+import type { SampledRun } from '../campaign/sample.ts';
+import { uncalledNote } from './uncalled.ts';
 import { isMainThread } from 'node:worker_threads';
 import { vacuityGaps } from 'seedraft/sim';
 import { EXIT } from '#support/exit-codes';
@@ -28,13 +30,22 @@ interface Ended {
   readonly failures: readonly DetailedFailure[];
   /** The run to offer for a replay if the campaign has passed. */
   readonly example: UnitResult | undefined;
+  /** The runs to repeat if the campaign of a protocol has passed. */
+  readonly sample: readonly SampledRun[];
   /** The width of the terminal, which a worker cannot see. */
   readonly columns: number;
 }
 
-export function conclude(ended: Ended): Promise<Publication> {
+export async function conclude(ended: Ended): Promise<Publication> {
   if (!isMainThread) process.stdout.columns = ended.columns;
-  return publicationOf(reportOf(ended), ended.request.flags);
+  const { request, sample } = ended;
+  const { flags, calmTails } = request;
+  const report = reportOf(ended);
+  if (report.verdict.exit === EXIT.pass || report.verdict.exit === EXIT.vacuity) {
+    const uncalled = await uncalledNote(request, sample, Boolean(flags.verbose || flags.json));
+    report.result.tally.warn([...calmTails, ...uncalled]);
+  }
+  return await publicationOf(report, flags);
 }
 
 function reportOf({ request, result: sent, failures, example }: Ended): CampaignReport {

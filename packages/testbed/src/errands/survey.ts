@@ -1,13 +1,14 @@
 /** Loads the config and the scenarios of `fuzz`, and tells what the command must know of them. */
+import { calmTailNote } from '../campaign/calm-tail.ts';
 import { isMainThread } from 'node:worker_threads';
 import type { Expected, KnownFinding } from 'seedraft/sim';
 import { isFullyRandom } from '#simulator';
 import type { ScenarioSource } from '../campaign/task.ts';
 import { expectedFrom } from '../campaign/vacuity.ts';
-import { systemOf } from '../config/define.ts';
+import { planOptions, systemOf } from '../config/define.ts';
 import { activate, warningsOf } from '../config/load.ts';
 import type { BundledConfig } from '../config/locate.ts';
-import { findScenarios, loadScenario, prefersSwarm } from '../scenarios.ts';
+import { findScenarios, isShipped, loadScenario, prefersSwarm } from '../scenarios.ts';
 
 export interface Survey extends BundledConfig {
   readonly scenarios: readonly ScenarioSource[];
@@ -16,6 +17,9 @@ export interface Survey extends BundledConfig {
   readonly expected: Expected;
   readonly known: readonly KnownFinding[];
   readonly warnings: readonly string[];
+  /** Notes for a campaign without failures. */
+  readonly calmTails: readonly string[];
+  readonly hasProtocol: boolean;
   readonly suggestsMachine: boolean;
 }
 
@@ -28,14 +32,18 @@ export async function survey({
   const { config, bundle, words } = active;
   bundle?.attachments?.prepareServers();
   const scenarios = findScenarios(names, active);
+  const parsed = scenarios.map(loadScenario);
+  const options = planOptions(config);
   return {
     bundle,
     words,
     scenarios,
-    randomScenarios: scenarios.map(loadScenario).filter(isFullyRandom).length,
+    randomScenarios: parsed.filter(isFullyRandom).length,
     expected: expectedFrom(systemOf(config)),
     known: config?.known ?? [],
     warnings: warningsOf(config),
+    calmTails: scenarios.flatMap(({ file }, index) => isShipped(file) ? [] : calmTailNote(file, parsed[index]!, options)),
+    hasProtocol: options.protocol !== undefined,
     suggestsMachine: names.length === 0 && prefersSwarm(config),
   };
 }

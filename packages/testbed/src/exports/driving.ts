@@ -21,3 +21,4 @@ export { seedOf, sourceOf } from '../campaign/unit-numbers.ts';
 export type { FuzzRequest } from '../errands/conclude.ts';
 export { brokenText, campaignProgress, runCommand } from '../reporters/campaign-progress.ts';
 export { assertWritable } from '../run-folder/writable.ts';
+export { RunSample } from '../campaign/sample.ts';

@@ -27,6 +27,7 @@ import {
   isFinding,
   isFoundBySearch,
   loadErrands,
+  RunSample,
   runCommand,
   seedOf,
   seedsIn,
@@ -189,16 +190,18 @@ async function fuzz(names: readonly string[], flags: FuzzFlags, threads: Threads
 
   const { recorder, learning } = files;
   let example: UnitResult | undefined;
+  const sample = new RunSample();
   const saver = new FailureSaver((unit) => sourceOf(request, unit), flags.out, request, threads);
   const ended = await execute(request, { ...files, threads, saver }, (seed, results) => {
     recorder?.take(seed, results);
     for (const one of results) if (isBetterExample(one, example)) example = one;
+    if (request.hasProtocol) for (const one of results) sample.take(one);
   }).finally(() => recorder?.flush());
   const lost = [recorder?.problem, learning?.problem].flatMap((problem) => problem ?? []);
   const detailed = await failuresOf(request, ended, saver);
   const result = { ...ended, tally: ended.tally.record() };
   const conclude = async (failures: readonly DetailedFailure[]): Promise<number> => {
-    const input = { request, result, failures, example, columns: process.stdout.columns };
+    const input = { request, result, failures, example, sample: sample.runs, columns: process.stdout.columns };
     return publish(await threads.ask('conclude', input), lost);
   };
 

@@ -1,0 +1,48 @@
+/** Notes a written scenario whose runs spend most of their time after its last fault. */
+import { type FaultPlan, faultNamed, type Plan, type PlanOptions, type Scenario, scenarioToPlan } from 'seedraft/sim';
+import { formatDuration } from '#simulator';
+
+const SECOND = 1_000_000;
+/** The suggested length leaves this much time to recover under load. */
+const RECOVERY = 2 * SECOND;
+/** Times may be ranges, from which each seed draws. */
+const SEEDS = 16;
+/** The parameters by which a fault outlasts its `for`. */
+const DELAYS = ['restart', 'stall', 'spread', 'rejoin', 'settle', 'age', 'leave', 'after', 'power'];
+/** These faults take as long as the cluster needs for them. */
+const SERIES = ['rolling-restart', 'reboots', 'interrupt'];
+
+/** A scenario that states its length gets no note. */
+export function calmTailNote(file: string, scenario: Scenario, options: PlanOptions): string[] {
+  const { faults, swarm, workload, network, search, expect } = scenario;
+  const isPlain = swarm.length === 0 && !network.drop && search !== 'steps' && expect === 'pass';
+  if (faults.length === 0 || !isPlain || (workload.for ?? workload.calls) !== undefined) return [];
+  const plans = plansOf(scenario, options);
+  const last = Math.max(0, ...plans.flatMap((plan) => plan.faults.map(endOf)));
+  const end = Math.ceil(last / SECOND) * SECOND;
+  const duration = plans[0]?.duration ?? 0;
+  if (2 * end > duration || end + RECOVERY >= duration) return [];
+  return [
+    `${file} is calm from ${formatDuration(end)} to its end at ${formatDuration(duration)}: no fault begins or ends there. To try more seeds in the same time, set workload.for to ${formatDuration(end + RECOVERY)}`,
+  ];
+}
+
+function plansOf(scenario: Scenario, options: PlanOptions): Plan[] {
+  try {
+    return Array.from({ length: scenario.ranged ? SEEDS : 1 }, (_, index) =>
+      scenarioToPlan(scenario, `${index + 1}`, options),
+    );
+  } catch {
+    // The scenario's first run will report this.
+    return [];
+  }
+}
+
+function endOf({ fault, at, duration, parameters, trigger }: FaultPlan): number {
+  const isEndless = duration === 0 && faultNamed(fault)?.window !== undefined;
+  if (isEndless || trigger !== undefined || SERIES.includes(fault)) return Infinity;
+  const waits = fault !== 'crash' || parameters.when !== undefined;
+  return [...DELAYS, ...(waits ? ['within'] : [])]
+    .map((name) => parameters[name])
+    .reduce<number>((sum, delay) => sum + (typeof delay === 'number' ? delay : 0), at + duration);
+}

@@ -1,0 +1,109 @@
+/**
+ * Loads a further copy of a config, whose functions record that they were called. V8's coverage
+ * would discard all optimised code of the thread, and reset the counts of a user's coverage tool.
+ */
+import { readFileSync } from 'node:fs';
+import { SourceMap, type SourceMapping } from 'node:module';
+import path from 'node:path';
+import { type AnyNode, type Function as FunctionNode, parse } from 'acorn';
+import { setTraps } from 'seedraft/sim';
+import { HOSTS } from '#simulator';
+import { defaultOf } from '#support/import-bundle';
+import { importBundle } from '#support/link-bundle';
+import { type Config, configOf } from './define.ts';
+import { loadOn } from './load-reads.ts';
+import { filesOfBundle } from './own-source.ts';
+
+const CALLED = 'seedraft_called';
+
+interface Marked {
+  readonly node: FunctionNode;
+  /** Undefined for a callback without a name. */
+  readonly name: string | undefined;
+  /** The index of the function around it, or -1. */
+  readonly outer: number;
+}
+
+interface MarkedConfig {
+  readonly config: Config;
+  /** The outermost named functions that were not called so far, as `compact (log.ts:4)`. */
+  uncalled(): string[];
+}
+
+export async function loadMarked(module: string): Promise<MarkedConfig> {
+  const files = filesOfBundle(module);
+  const text = files.map(({ code }) => code).join('');
+  // The bundler's own helpers precede the first file. Blanks keep the positions of the rest.
+  const own = files.map(({ code, isOwn }) =>
+    isOwn && code.startsWith('//') ? code : ' '.repeat(code.length),
+  );
+  const functions = functionsIn(own.join(''));
+  setTraps();
+  const loaded = await loadOn(HOSTS[0], [], () =>
+    importBundle(module, 'marked', withMarks(text, functions)),
+  );
+  const called = (loaded as Record<typeof CALLED, Uint8Array>)[CALLED];
+  const encodedMap = readFileSync(module, 'utf8').split('base64,').at(-1)!;
+  const map = new SourceMap(JSON.parse(Buffer.from(encodedMap, 'base64').toString()));
+
+  const describe = ({ node, name }: Marked): string => {
+    const lines = text.slice(0, node.start).split('\n');
+    const found = map.findEntry(lines.length - 1, lines.at(-1)!.length) as SourceMapping;
+    return `${name} (${path.basename(found.originalSource)}:${found.originalLine + 1})`;
+  };
+  return {
+    config: configOf(defaultOf(loaded)) as Config,
+    uncalled: () =>
+      functions
+        .filter(({ name, outer }, index) => name && !called[index] && called[outer] !== 0)
+        .map(describe),
+  };
+}
+
+function functionsIn(code: string): Marked[] {
+  const functions: Marked[] = [];
+  const visit = (node: AnyNode, parent: AnyNode, outer: number): void => {
+    // The bundler makes a getter for each export of a module that is imported as a whole.
+    if (node.type === 'CallExpression' && code.startsWith('__export(', node.start)) return;
+    const name = nameOf(node, parent);
+    // The bundler defines variables with this prefix in the user's files.
+    if (name?.startsWith('seedraft_')) return;
+    const inner = 'params' in node ? functions.push({ node, name, outer }) - 1 : outer;
+    for (const child of Object.values(node).flat())
+      if (typeof child?.type === 'string') visit(child, node, inner);
+  };
+  const program = parse(code, {
+    ecmaVersion: 'latest',
+    allowImportExportEverywhere: true,
+    allowAwaitOutsideFunction: true,
+  });
+  visit(program, program, -1);
+  return functions;
+}
+
+/** The node's own name, or that of the variable, property or method whose value it is. */
+function nameOf(node: AnyNode, parent: AnyNode): string | undefined {
+  const variable = parent.type === 'VariableDeclarator' ? parent.id : undefined;
+  const id = ('id' in node && node.id) || ('key' in parent ? parent.key : variable);
+  if (id?.type === 'Literal') return String(id.value);
+  if (id?.type === 'PrivateIdentifier') return `#${id.name}`;
+  return id?.type === 'Identifier' ? id.name : undefined;
+}
+
+function withMarks(text: string, functions: readonly Marked[]): string {
+  const insertions = functions.flatMap(({ node: { body } }, index) =>
+    body.type === 'BlockStatement'
+      ? [{ at: body.start + 1, code: `${CALLED}[${index}] = 1;` }]
+      : [
+          { at: body.start, code: `(${CALLED}[${index}] = 1, ` },
+          { at: body.end, code: ')' },
+        ],
+  );
+  let marked = `export const ${CALLED} = new Uint8Array(${functions.length});`;
+  let copied = 0;
+  for (const { at, code } of insertions.sort((one, other) => one.at - other.at)) {
+    marked += text.slice(copied, at) + code;
+    copied = at;
+  }
+  return marked + text.slice(copied);
+}
