@@ -35,6 +35,8 @@ interface ActiveRule {
 }
 
 export class ProtocolRules {
+  /** Whether a check at the end has failed. The run goes on after one whose finding is known. */
+  isBroken = false;
   readonly #rules: readonly ActiveRule[];
   readonly #view: ProtocolView;
   readonly #held = new HeldFinding();
@@ -64,6 +66,11 @@ export class ProtocolRules {
     return this.#rules.some(({ watcher }) => watcher.end !== undefined);
   }
 
+  /** Only the built-in `logsAgree` has `finish`. */
+  get hasUserRule(): boolean {
+    return this.#rules.some(({ watcher }) => watcher.finish === undefined);
+  }
+
   after(event: ProtocolEvent): void {
     for (const active of this.#rules) {
       const { name, watcher, title } = active;
@@ -89,12 +96,17 @@ export class ProtocolRules {
         assertHolds(name, `the rule ${name}`, uses, () => watcher.end?.(this.#view)),
       );
     }
+    this.isBroken = this.#held.finding !== null;
     this.#held.release();
   }
 
   finish(): void {
-    for (const { name, watcher } of this.#rules)
-      askRule(`the rule ${name}`, () => watcher.finish?.());
+    try {
+      for (const { title, watcher } of this.#rules) askRule(title, () => watcher.finish?.());
+    } catch (thrown) {
+      this.isBroken = true;
+      throw thrown;
+    }
   }
 
   checks(): Record<string, number> {

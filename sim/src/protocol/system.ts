@@ -49,6 +49,8 @@ export class ProtocolSystem implements System {
   readonly trace: ProtocolTrace | null;
   /** Executes the steps, if the plan has a schedule. */
   readonly player: SchedulePlayer | undefined;
+  /** A search discards the hash of a run that passes in fewer events than this. */
+  needsHashFrom = 0;
   readonly #protocol: Protocol;
   readonly #nemesis: ProtocolNemesis;
   readonly #classes: ReadonlySet<string>;
@@ -181,13 +183,16 @@ export class ProtocolSystem implements System {
   }
 
   checkHistory(): RunOutcome {
-    const { history } = this.#protocol;
+    const { history, model } = this.#protocol;
     this.#isComplete = true;
-    const seen = this.clients.history();
+    const seen = history || model ? this.clients.history() : [];
     assertHolds('history', 'history', this.world.uses, () => history?.(seen));
     const { invoked, acknowledged } = this.clients.counts;
     if (invoked > 0 && acknowledged === 0 && !this.player) return inconclusive(NO_SUCCESS);
-    return this.checkHistorySoFar(seen);
+    const outcome = this.checkHistorySoFar(seen);
+    const hasPassed = outcome === PASS && !this.world.rules.isBroken;
+    this.world.hashesState = !hasPassed || this.world.choices.events >= this.needsHashFrom;
+    return outcome;
   }
 
   finalChecks(): Record<string, boolean> {

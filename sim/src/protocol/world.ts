@@ -4,6 +4,7 @@
  * because its disk failed is restarted.
  */
 
+import type { Digest } from 'seedraft/codec';
 import { Leaders } from './leaders.ts';
 import { Engine } from '../engine/engine.ts';
 import { endpointName } from '../engine/link.ts';
@@ -71,6 +72,10 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   /** The moments that the current step has reached. */
   #reached: string[] = [];
   debugging: Debugging = {};
+  /** False once it is clear that nobody will read the hash of this run. */
+  hashesState = true;
+  /** The final state enters the hash twice. */
+  #finalDigests: readonly Digest[] | undefined;
   #isLogging = false;
   #requestId = 0;
 
@@ -211,10 +216,13 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     this.defer(RESTART_DELAY, EventKind.Later, member.id, () => this.boot(member));
   }
 
-  protected mixState(): void {
-    for (const { instance, name } of this.members) {
-      if (instance === null) continue;
-      const { hi, lo } = digestOf(instance, name);
+  protected mixState(final: boolean): void {
+    if (!this.hashesState) return;
+    const digests =
+      this.#finalDigests ??
+      this.members.flatMap(({ instance, name }) => (instance ? digestOf(instance, name) : []));
+    if (final) this.#finalDigests = digests;
+    for (const { hi, lo } of digests) {
       this.choices.mix(hi);
       this.choices.mix(lo);
     }

@@ -1,8 +1,8 @@
 /**
  * Runs one seed as a search by steps: many short runs of a protocol or a Raft cluster, until one
- * fails or the seed's budget of events is spent. The last run is replayed as a schedule with the
- * caller's options, which gives the result. If no run failed, the result has the totals of all
- * runs.
+ * fails or the seed's budget of events is spent. The last run gives the result, and is replayed as a
+ * schedule with the caller's options if that can show anything new. If no run failed, the result has
+ * the totals of all runs.
  */
 
 import { NO_SUCCESS } from '../engine/outcomes.ts';
@@ -69,7 +69,7 @@ export function searchBySteps(
   do {
     const one = { ...idle, expect: 'pass' } as const;
     last = may
-      ? shortRun(one, own, options, { may, stream, play })
+      ? shortRun(one, own, options, { may, stream, play, eventsLeft })
       : shortClusterRun(one, options, stream, play);
     if (last === null)
       return `${NOT_SEARCHED} an operation has an input that is not JSON, or a space in its name`;
@@ -78,7 +78,11 @@ export function searchBySteps(
   } while (last.result.verdict === 'pass' && eventsLeft > 0);
 
   const schedule = last.schedule();
-  const replayed = play({ ...idle, schedule }, options);
+  const isWatched = Object.values({ ...options, rules: undefined }).some((one) => one !== undefined);
+  const replayed =
+    last.repeat && !isWatched && plan.expect === 'pass'
+      ? last.repeat()
+      : play({ ...idle, schedule }, options);
   const { hash, verdict } = last.result;
   if (verdict === 'pass' && replayed.verdict === 'pass')
     return withCountsOf(passed, { ...replayed, schedule, missedFaults: missedIn(plan) });
@@ -104,6 +108,8 @@ const missedIn = ({ faults }: Plan): MissedFault[] =>
 interface ShortRun {
   readonly result: RunResult;
   schedule(): readonly string[];
+  /** For a run that passed: a cheaper way to the result of a replay that nobody watches. */
+  repeat?(): RunResult;
 }
 
 function shortClusterRun(
@@ -128,7 +134,7 @@ function shortRun(
   plan: Plan,
   own: Protocol,
   { rules }: PlayOptions,
-  { may, stream, play }: { may: Permissions; stream: Stream; play: Play },
+  { may, stream, play, eventsLeft }: { may: Permissions; stream: Stream; play: Play; eventsLeft: number },
 ): ShortRun | null {
   const draw = new StreamDraw(stream);
   let system: ProtocolSystem | undefined;
@@ -151,6 +157,7 @@ function shortRun(
   };
   const create = (): ProtocolSystem => {
     system = new ProtocolSystem(plan, own, { ...(rules && { rules }) }, choose);
+    system.needsHashFrom = eventsLeft;
     target = new ProtocolTarget(system, may, stream);
     return system;
   };
@@ -159,7 +166,12 @@ function shortRun(
   const schedule = (): string[] => system?.player?.performed.map(formatProtocolStep) ?? [];
   if (result.rule === RECOVERS && !mustRecover)
     return { result: { ...result, ...PASS }, schedule: () => schedule().slice(0, -1) };
-  return hasSteps ? { result, schedule } : null;
+  if (result.verdict !== 'pass') return hasSteps ? { result, schedule } : null;
+  // A schedule does not call the workload, and only a replay shows whether a user's check needs it.
+  const mayDiffer = own.workload && (own.history || system!.world.rules.hasUserRule);
+  const again = (): System =>
+    new ProtocolSystem(plan, own, { ...(rules && { rules }) }, system!.player!.performed);
+  return { result, schedule, repeat: () => (mayDiffer ? play(plan, {}, again) : result) };
 }
 
 type Counts = Readonly<Record<string, number>>;
@@ -167,8 +179,10 @@ type Counts = Readonly<Record<string, number>>;
 function withCountsOf(runs: readonly RunResult[], last: RunResult): RunResult {
   const sum = <T extends object>(countsOf: (run: RunResult) => T): T => {
     const sums: Record<string, number> = {};
-    for (const [name, count] of runs.flatMap((run) => Object.entries(countsOf(run) as Counts)))
-      sums[name] = (sums[name] ?? 0) + count;
+    for (const run of runs) {
+      const counts = countsOf(run) as Counts;
+      for (const name of Object.keys(counts)) sums[name] = (sums[name] ?? 0) + counts[name]!;
+    }
     return sums as T;
   };
   const operations = sum((run) => run.operations);

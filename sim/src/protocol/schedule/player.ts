@@ -256,17 +256,15 @@ export class SchedulePlayer {
 }
 
 function assertKnown({ names, protocol }: ScheduledWorld, step: ProtocolStep): void {
-  const lists = {
-    member: names,
-    from: names,
-    type: protocol.messages,
-    fault: protocol.faults ?? [],
-  };
-  for (const [key, known] of Object.entries(lists)) {
-    const name = (step as unknown as Record<string, string | undefined>)[key];
-    if (name === undefined || known.includes(name)) continue;
+  const check = (name: string, known: readonly string[]): void => {
+    if (known.includes(name)) return;
     throw new UserMistake(
       `the step "${formatProtocolStep(step)}" names ${name}; use one of ${known.join(', ') || 'the faults of the protocol'}`,
     );
-  }
+  };
+  if ('member' in step) check(step.member, names);
+  if (step.step === 'deliver') {
+    check(step.from, names);
+    check(step.type, protocol.messages);
+  } else if ('fault' in step) check(step.fault, protocol.faults ?? []);
 }
