@@ -1,14 +1,16 @@
 /**
  * `npm run bench -- protocols` measures how soon each bug that is planted in a protocol is found,
- * with `search: steps` and with ordinary runs in simulated time.
+ * with `search: steps`, with ordinary runs in simulated time, and with the default mix of both.
  */
 import { defineScenario, type Protocol, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
 import { loadProtocols } from '../soak/protocol-catalog.ts';
 import { median } from './rounds.ts';
 
-const MODES = ['steps', 'time'] as const;
+const MODES = ['steps', 'time', 'default'] as const;
 type Mode = (typeof MODES)[number];
 
+/** One hunt is mostly luck. */
+const ROOTS = ['a', 'b', 'c'];
 /** A mistake that is not found in so many CPU seconds counts as missed. */
 const LIMIT = 10;
 
@@ -19,12 +21,12 @@ interface Hunt {
   readonly events: number;
 }
 
-function hunt(own: Protocol, search: Mode, limit: number): Hunt {
-  const scenario = defineScenario({ name: 'swarm', swarm: 'all', search });
+function hunt(own: Protocol, search: Mode, root: string, limit: number): Hunt {
+  const scenario = defineScenario({ name: 'swarm', swarm: 'all', ...(search !== 'default' && { search }) });
   const start = process.cpuUsage();
   let events = 0;
   for (let seed = 1; ; seed += 1) {
-    const result = run(scenarioToPlan(scenario, `${seed}`, planOptionsOf(own)), { own });
+    const result = run(scenarioToPlan(scenario, `${root}/${seed}`, planOptionsOf(own)), { own });
     const { user, system } = process.cpuUsage(start);
     const spent = (user + system) / 1e6;
     events += (result.searched ?? result).events;
@@ -39,32 +41,38 @@ const timeText = (seconds: number): string =>
 export async function benchProtocols(
   { only = '', scale = '1' }: { only?: string | undefined; scale?: string | undefined },
   say: (line: string) => void,
-): Promise<Record<string, Record<Mode, Hunt>>> {
-  const inBoth = (own: Protocol, limit: number): Record<Mode, Hunt> => ({
-    steps: hunt(own, 'steps', limit * Number(scale)),
-    time: hunt(own, 'time', limit * Number(scale)),
-  });
-  const report: Record<string, Record<Mode, Hunt>> = {};
-  const speeds: Record<Mode, Hunt>[] = [];
-  say('\nCPU seconds to the first finding, by steps and in time');
-  for (const { name, mistakes, create } of await loadProtocols()) {
-    if (!new RegExp(only).test(name)) continue;
-    const correct = await create();
-    // The first round warms the compiler up.
-    inBoth(correct, 0.5);
-    speeds.push(inBoth(correct, 1));
-    for (const mistake of mistakes) {
-      const both = inBoth(await create(mistake), LIMIT);
-      report[`${name}: ${mistake}`] = both;
-      say(`  ${name}: ${mistake}: ${timeText(both.steps.found)}, ${timeText(both.time.found)}`);
-    }
-  }
-
+): Promise<Record<string, Record<string, Hunt[]>>> {
+  const limit = LIMIT * Number(scale);
+  const subjects = (await loadProtocols()).filter(({ name }) => new RegExp(only).test(name));
+  const report: Record<string, Record<string, Hunt[]>> = {};
   for (const mode of MODES) {
-    const times = Object.values(report).map((both) => both[mode].found);
-    const speed = median(speeds.map((both) => both[mode].events / both[mode].spent));
-    const found = `${times.filter(Number.isFinite).length} of ${times.length} found`;
-    say(`${mode}: ${found}, median ${timeText(median(times))} s; ${Math.round(speed)} events/s`);
+    const byMistake: Record<string, Hunt[]> = {};
+    const speeds: number[] = [];
+    say(`\n${mode}: CPU seconds to the first finding, with ${ROOTS.length} roots`);
+    for (const { name, mistakes, create } of subjects) {
+      const correct = await create();
+      hunt(correct, mode, 'warm-up', limit / 20);
+      const { events, spent } = hunt(correct, mode, 'speed', limit / 10);
+      speeds.push(events / spent);
+      for (const mistake of mistakes) {
+        const own = await create(mistake);
+        const hunts = ROOTS.map((root) => hunt(own, mode, root, limit));
+        byMistake[`${name}: ${mistake}`] = hunts;
+        say(`  ${name}: ${mistake}: ${hunts.map(({ found }) => timeText(found)).join(', ')}`);
+      }
+    }
+    say(`${mode}: ${summaryOf(Object.values(byMistake))}; ${Math.round(median(speeds))} events/s`);
+    report[mode] = byMistake;
   }
   return report;
+}
+
+/** In the mean, a miss counts with the time that it was given. */
+function summaryOf(mistakes: readonly Hunt[][]): string {
+  const isFound = ({ found }: Hunt): boolean => found < Infinity;
+  const always = mistakes.filter((hunts) => hunts.every(isFound)).length;
+  const ever = mistakes.filter((hunts) => hunts.some(isFound)).length;
+  const all = mistakes.flat();
+  const mean = Math.exp(all.reduce((sum, { spent }) => sum + Math.log(spent), 0) / all.length);
+  return `of ${mistakes.length}, ${always} found with every root and ${ever} with any; geometric mean ${mean.toFixed(3)} s`;
 }

@@ -130,3 +130,17 @@ test('a write to a removed directory is never reported as durable', async () => 
   expect((await node.stopped).message).toContain('has been removed');
   expect(seen('Persisted')).toHaveLength(1);
 });
+
+test('after the reply `unknown`, only an operation with retry is repeated', async () => {
+  const { serve, connect, seen } = await clusterOf(1, ({ id }) => ({
+    replies: [{ request: id, ...(seen('Request').length < 3 ? { unknown: 'deposed' } : { output: 1 }) }],
+  }));
+  await serve('n1');
+  const client = await connect();
+  await expect(client.call({ f: 'add' })).rejects.toMatchObject({
+    code: 'UNKNOWN_OUTCOME',
+    outcome: 'unknown',
+    message: expect.stringContaining('n1: deposed'),
+  });
+  expect(await client.call({ f: 'add', retry: true })).toBe(1);
+});

@@ -120,16 +120,27 @@ describe('JUnit XML', () => {
   });
 });
 
+test.each([
+  [[], null, '18 runs, no complete seed'],
+  [[unitResult(0), unitResult(1)], '1..1', '20 runs, 2 of them in --seeds 1..1'],
+])('after Ctrl-C the verdict counts every finished run (%#)', (units, seeds, text) => {
+  const report = reportOf(units);
+  const result = { ...report.result, interrupted: true, uncounted: 18 };
+  for (const isVerbose of [false, true])
+    expect(campaignText({ ...report, result, seeds }, isVerbose).replace(/\s+/g, ' ')).toContain(text);
+});
+
 describe('text of a pass', () => {
   const linesOf = (report: CampaignReport, isVerbose = false) =>
     stripVTControlCharacters(campaignText(report, isVerbose)).split('\n');
 
-  test('counts the faults that struck by name, without settings, and what no seed reached', () => {
-    const faults = { 'crash:torn': 2, 'crash:leader': 1, pause: 4, lease: 9 };
+  test('says what was tried, the faults by name, and what no seed reached', () => {
+    const tried = { clusters: 9, steps: 102, faults: { crash: 3, pause: 4 }, leaderChanges: 1 };
     const overview = { replay: 'again', gaps: ['the fault wipe never occurred', 'never seen: x'] };
-    const report = { ...reportOf([unitResult(2, { faults })]), overview };
+    const report = { ...reportOf([unitResult(2, { tried })]), overview };
     expect(linesOf(report).slice(0, -1)).toEqual([
-      'Simulated:   3 seconds, 102 events, 2 acknowledged operations',
+      'Tried:       9 clusters, 102 steps, 7 faults, 1 change of leader',
+      'Simulated:   3 seconds, 2 acknowledged operations',
       'Faults:      4 pause, 3 crash',
       'Not reached: 2 kinds of faults, messages, rules and situations (--verbose)',
       'Replay one:  again',

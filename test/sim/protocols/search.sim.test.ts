@@ -81,11 +81,19 @@ test('rules see the same events when the schedule of a search is replayed', () =
       return { check: ({ now }, event) => void events.push(JSON.stringify([now, event])) };
     };
     const rules = [...(protocol.rules ?? []), { name: 'all', definition: '', watch }];
-    const { verdict, searched } = play({ ...protocol, rules }, SEARCH, seed);
+    const { verdict, searched } = play({ ...protocol, rules }, SEARCH, seed, { record: {} });
     expect([verdict, runs.length]).toEqual(['pass', searched.runs + 1]);
     expect(runs.at(-1).join('\n')).toBe(runs.at(-2).join('\n'));
   });
   fc.assert(property, { seed: 1, numRuns: 8 });
+});
+
+test('a passing search has the same result with and without a replay of its schedule', () => {
+  for (const own of [viewstamped(), chain(), gossip(), paxos(), oneServer(DATA_TYPES.queue)]) {
+    const { trace, ...replayed } = play(own, SEARCH, 1, { record: { trace: true } });
+    expect(trace.length).toBeGreaterThan(0);
+    expect(play(own, SEARCH, 1)).toEqual(replayed);
+  }
 });
 
 /** Returns the kinds of faults that members and rules can notice in some seeds of a search. */
