@@ -12,13 +12,15 @@ export function withConsole<T>(take: (values: readonly unknown[]) => boolean, ac
   const { console } = globalThis as unknown as { console: Console };
   const originals = METHODS.map((name) => [name, console[name]] as const);
   for (const [name, original] of originals) {
-    console[name] = (...values) => {
+    // V8 would keep a function that is assigned directly, and with it the run, in its old generation.
+    const redirect = (...values: unknown[]): void => {
       // `take` may itself print the line.
       const redirected = console[name];
       console[name] = original;
       if (!take(values)) console[name](...values);
       console[name] = redirected;
     };
+    console[name] = redirect;
   }
   try {
     return action();

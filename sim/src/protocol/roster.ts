@@ -41,5 +41,7 @@ export function roleOf({ roles }: Roster, name: string): string | null {
 }
 
 function numbered(prefix: string, length: number): readonly string[] {
-  return Object.freeze(Array.from({ length }, (_, index) => `${prefix}${index + 1}`));
+  // V8 interns the keys of an object, and then compares them by address.
+  const names = Array.from({ length }, (_, index) => [`${prefix}${index + 1}`, null]);
+  return Object.freeze(Object.keys(Object.fromEntries(names)));
 }

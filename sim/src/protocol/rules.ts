@@ -11,20 +11,13 @@ import { askRule } from '../engine/user-rule.ts';
 import type { HostUses } from '../machine/host-uses.ts';
 import { runUserCode } from '../machine/system.ts';
 import { Violation } from '../violations/violation.ts';
-import type { SimProtocolMember } from './member.ts';
+import { ClusterView, type ViewedWorld } from './views.ts';
 import type {
   Protocol,
   ProtocolEvent,
-  ProtocolMemberView,
   ProtocolView,
   ProtocolWatcher,
 } from './protocol.ts';
-
-interface RulesWorld {
-  readonly now: number;
-  readonly members: readonly SimProtocolMember[];
-  statusOf(member: SimProtocolMember): ProtocolMemberView['status'];
-}
 
 interface ActiveRule {
   readonly name: string;
@@ -41,7 +34,7 @@ export class ProtocolRules {
   readonly #view: ProtocolView;
   readonly #held = new HeldFinding();
 
-  constructor({ rules = [] }: Protocol, world: RulesWorld, only: readonly string[] | undefined) {
+  constructor({ rules = [] }: Protocol, world: ViewedWorld, only: readonly string[] | undefined) {
     this.#rules = rules
       .filter(({ name }) => only?.includes(name) ?? true)
       .map((rule) => {
@@ -53,13 +46,7 @@ export class ProtocolRules {
         );
       });
 
-    const members = world.members.map((member) => viewOf(member, world));
-    this.#view = {
-      get now() {
-        return world.now;
-      },
-      members,
-    };
+    this.#view = new ClusterView(world);
   }
 
   get hasEnd(): boolean {
@@ -141,19 +128,3 @@ function isWatcher(watcher: ProtocolWatcher | undefined): boolean {
   return given.length > 0 && given.every((method) => typeof method === 'function');
 }
 
-/** The view of a member. Its fields are computed when they are read. */
-function viewOf(member: SimProtocolMember, world: RulesWorld): ProtocolMemberView {
-  return {
-    name: member.name,
-    role: member.role,
-    get status() {
-      return world.statusOf(member);
-    },
-    get state() {
-      return member.instance?.state() ?? null;
-    },
-    get records() {
-      return member.disk.records;
-    },
-  };
-}

@@ -22,7 +22,7 @@ import { assertClocksBounded } from './assumptions.ts';
 import { checkAgainstModel } from './checked-history.ts';
 import { ProtocolClients } from './clients.ts';
 import { classesFor } from './fault-classes.ts';
-import { ignoredOptions, OPERATION_KEYS, unknownAmong } from './ignored-options.ts';
+import { type Ignored, ignoredOptions, OPERATION_KEYS, unknownAmong } from './ignored-options.ts';
 import { ProtocolNemesis } from './nemesis.ts';
 import { validateProtocol } from './options.ts';
 import { type Protocol, RECOVERS, WRITES } from './protocol.ts';
@@ -43,6 +43,17 @@ const TIME_AFTER_SCHEDULE = 3_000_000;
 const ANSWERS_AFTER_SCHEDULE = 6;
 const SETTLES_HINT = 'If members only need time to settle, set `settles` in the protocol';
 
+/** What follows from a valid protocol alone. The short runs of a search share it. */
+export interface ProtocolSetup {
+  readonly classes: ReadonlySet<string>;
+  readonly ignored: Ignored;
+}
+
+export const setupOf = (protocol: Protocol): ProtocolSetup => ({
+  classes: classesFor(protocol),
+  ignored: ignoredOptions(protocol),
+});
+
 export class ProtocolSystem implements System {
   readonly world: ProtocolWorld;
   readonly clients: ProtocolClients;
@@ -53,7 +64,7 @@ export class ProtocolSystem implements System {
   needsHashFrom = 0;
   readonly #protocol: Protocol;
   readonly #nemesis: ProtocolNemesis;
-  readonly #classes: ReadonlySet<string>;
+  readonly #setup: ProtocolSetup;
   #checkedOperations = 0;
   #recovered = 0;
   #isComplete = false;
@@ -63,12 +74,13 @@ export class ProtocolSystem implements System {
     given: Protocol | null,
     { record, rules, debugging = {} }: PlayOptions,
     steps: StepSource | undefined = plan.schedule?.map((text) => parseProtocolStep(text)!),
+    setup?: ProtocolSetup,
   ) {
     const protocol = protocolFor(plan, given);
     for (const planned of plan.faults) assertFaultFits(protocol, planned);
     assertClocksBounded(protocol, plan);
     this.#protocol = protocol;
-    this.#classes = classesFor(protocol);
+    this.#setup = setup ?? setupOf(protocol);
     this.world = new (steps ? ScheduledWorld : ProtocolWorld)({
       plan,
       protocol,
@@ -90,7 +102,7 @@ export class ProtocolSystem implements System {
       nemesis: this.#nemesis,
       clients: this.clients,
     };
-    this.player = steps && new SchedulePlayer(parts, this.#classes, steps);
+    this.player = steps && new SchedulePlayer(parts, this.#setup.classes, steps);
   }
 
   start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
@@ -223,7 +235,7 @@ export class ProtocolSystem implements System {
   }
 
   supports(knob: string): boolean {
-    return this.#classes.has(knob);
+    return this.#setup.classes.has(knob);
   }
 
   counts(): ReturnType<System['counts']> {
@@ -250,7 +262,7 @@ export class ProtocolSystem implements System {
   #exercised(): Pick<RunResult, 'handlers' | 'warnings'> {
     const { moments, rules, served, uses } = this.world;
     const ignored = [
-      ...ignoredOptions(this.#protocol),
+      ...this.#setup.ignored,
       ...unknownAmong([...this.clients.keys], OPERATION_KEYS, 'a key of an operation'),
     ];
     const count = (kind: HandlerCount['kind'], name: string, accepted = 0): HandlerCount => ({

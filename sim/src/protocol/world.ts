@@ -83,10 +83,10 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     super({ plan, wire: wireOf(protocol), keepChoices, digests });
     this.protocol = protocol;
     this.leaders = protocol.leads ? new Leaders(protocol) : null;
-    this.network.sizeOfClientMessage = (message) =>
-      sizeOfClientMessage(message as Submission | Answered);
+    this.network.sizeOfClientMessage = sizeOfClientMessage;
     this.roster = rosterOf(protocol, plan.members.length);
-    this.names = this.roster.members;
+    // V8 reads a frozen list slowly.
+    this.names = [...this.roster.members];
     this.date = plan.date === undefined ? 0 : millisOfDate(plan.date);
     // A clock's offset may be negative, so shift all clocks until none starts before the plan's
     // date.
@@ -114,7 +114,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   boot(member: SimProtocolMember): void {
     if (member.isRunning) return;
     this.executed(EventKind.Boot, member.id, 0, member.boots);
-    if (this.now > 0) this.reportFault('start', msg`${member} starts from its disk`);
+    if (this.now > 0 && this.observers.fault.length > 0) this.reportFault('start', msg`${member} starts from its disk`);
     this.acting = member;
     member.boot();
     this.acting = null;
@@ -236,7 +236,8 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
 }
 
 /** Counts only the payload: a simulated reply also carries its request, unlike a real one. */
-function sizeOfClientMessage(message: Submission | Answered): number {
+function sizeOfClientMessage(sent: unknown): number {
+  const message = sent as Submission | Answered;
   return sizeOf(
     'reply' in message ? message.reply : [message.operation, message.f, message.input ?? null],
   );

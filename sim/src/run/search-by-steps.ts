@@ -15,7 +15,7 @@ import { formatProtocolStep } from '../protocol/schedule/step.ts';
 import { isSearchable, type Permissions, permissionsOf } from '../protocol/search/assumptions.ts';
 import { NoStepForOperation } from '../protocol/search/clients.ts';
 import { ProtocolTarget } from '../protocol/search/target.ts';
-import { ProtocolSystem } from '../protocol/system.ts';
+import { type ProtocolSetup, ProtocolSystem, setupOf } from '../protocol/system.ts';
 import { withSchedule } from '../scenario/plan-schedule.ts';
 import { takeSteps } from '../search/search.ts';
 import { ClusterTarget } from '../steps/search-target.ts';
@@ -60,16 +60,16 @@ export function searchBySteps(
   if (own && !isSearchable(own))
     return `${NOT_SEARCHED} a search drops and delays messages, which the protocol's \`without\` excludes`;
   const idle = withSchedule(plan, []);
-  const may = own && permissionsOf(own);
+  const one = { ...idle, expect: 'pass' } as const;
   // Use the full seed text, so that variations of one seed (`17+vary402`) search differently.
   const stream = new Randomness(expandSeed(plan.seed)).stream('search');
+  const shared = own && { may: permissionsOf(own), setup: setupOf(own), stream, play };
   const passed: RunResult[] = [];
   let last: ShortRun | null;
   let eventsLeft = own ? EVENTS[own.workload ? 'withClients' : 'without'] : CLUSTER.events;
   do {
-    const one = { ...idle, expect: 'pass' } as const;
-    last = may
-      ? shortRun(one, own, options, { may, stream, play, eventsLeft })
+    last = shared
+      ? shortRun(one, own, options, shared, eventsLeft)
       : shortClusterRun(one, options, stream, play);
     if (last === null)
       return `${NOT_SEARCHED} an operation has an input that is not JSON, or a space in its name`;
@@ -134,7 +134,8 @@ function shortRun(
   plan: Plan,
   own: Protocol,
   { rules }: PlayOptions,
-  { may, stream, play, eventsLeft }: { may: Permissions; stream: Stream; play: Play; eventsLeft: number },
+  { may, setup, stream, play }: { may: Permissions; setup: ProtocolSetup; stream: Stream; play: Play },
+ eventsLeft: number,
 ): ShortRun | null {
   const draw = new StreamDraw(stream);
   let system: ProtocolSystem | undefined;
@@ -156,7 +157,7 @@ function shortRun(
     if (checksEnd || draw.chance(HEALED)) target.heal();
   };
   const create = (): ProtocolSystem => {
-    system = new ProtocolSystem(plan, own, { ...(rules && { rules }) }, choose);
+    system = new ProtocolSystem(plan, own, { ...(rules && { rules }) }, choose, setup);
     system.needsHashFrom = eventsLeft;
     target = new ProtocolTarget(system, may, stream);
     return system;
@@ -170,7 +171,7 @@ function shortRun(
   // A schedule does not call the workload, and only a replay shows whether a user's check needs it.
   const mayDiffer = own.workload && (own.history || system!.world.rules.hasUserRule);
   const again = (): System =>
-    new ProtocolSystem(plan, own, { ...(rules && { rules }) }, system!.player!.performed);
+    new ProtocolSystem(plan, own, { ...(rules && { rules }) }, system!.player!.performed, setup);
   return { result, schedule, repeat: () => (mayDiffer ? play(plan, {}, again) : result) };
 }
 

@@ -4,22 +4,25 @@
  * are kept in typed arrays, so scheduling allocates nothing.
  */
 
+/** Many queues stay nearly empty, and V8 allocates a typed array of up to 64 bytes cheaply. */
+const FIRST_SLOTS = 8;
+
 /** To clear it, create a new one. `pop` provides the fields of an event until the next `pop`. */
 export class EventQueue {
   // The heap, as parallel arrays, so that sifting touches only times, sequences and slot numbers.
-  #heapTime = new Float64Array(1024);
-  #heapSequence = new Float64Array(1024);
-  #heapSlot = new Int32Array(1024);
+  #heapTime = new Float64Array(FIRST_SLOTS);
+  #heapSequence = new Float64Array(FIRST_SLOTS);
+  #heapSlot = new Int32Array(FIRST_SLOTS);
   #size = 0;
   #sequence = 0;
 
   // Slots.
-  #kinds = new Int32Array(1024);
-  #as = new Int32Array(1024);
-  #bs = new Int32Array(1024);
-  #items: unknown[] = new Array<unknown>(1024).fill(null);
-  #free = new Int32Array(1024);
-  #freeCount = 1024;
+  #kinds = new Int32Array(FIRST_SLOTS);
+  #as = new Int32Array(FIRST_SLOTS);
+  #bs = new Int32Array(FIRST_SLOTS);
+  #items: unknown[] = new Array<unknown>(FIRST_SLOTS).fill(null);
+  #free = new Int32Array(FIRST_SLOTS);
+  #freeCount = FIRST_SLOTS;
 
   /** Time of the last popped event. */
   time = 0;
@@ -29,7 +32,7 @@ export class EventQueue {
   item: unknown = null;
 
   constructor() {
-    for (let slot = 0; slot < 1024; slot += 1) this.#free[slot] = 1023 - slot;
+    for (let slot = 0; slot < FIRST_SLOTS; slot += 1) this.#free[slot] = FIRST_SLOTS - 1 - slot;
   }
 
   get size(): number {

@@ -4,6 +4,7 @@
  * replay does exactly what the search did.
  */
 
+import type { Flight } from '../../engine/link.ts';
 import { runUserCode } from '../../machine/system.ts';
 import type { SearchTarget, SentMessage } from '../../search/target.ts';
 import { combine, purposeOf, type Stream } from '../../time/random.ts';
@@ -71,11 +72,13 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
     this.hasClients = this.#clients !== null;
     this.mayReorder = may.reorder;
     world.earlyObserver = this;
-    this.#player.onSent = ({ link, type, ordinal }) => {
-      const { from, to } = link!;
-      this.sent.push({ from: from - 1, to: to - 1, type: type - CLIENT_TYPES.length, ordinal });
-    };
+    this.#player.onSent = this.#onSent;
   }
+
+  readonly #onSent = ({ link, type, ordinal }: Flight): void => {
+    const { from, to } = link!;
+    this.sent.push({ from: from - 1, to: to - 1, type: type - CLIENT_TYPES.length, ordinal });
+  };
 
   /**
    * Stalls all disks, so that the search decides when writes end. In half of the runs, the clocks
