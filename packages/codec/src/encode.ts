@@ -308,7 +308,7 @@ interface Order {
 }
 
 /** Limits of that cache: slots (a power of two), keys per object, and the length of a key. */
-const SLOTS = 32;
+const SLOTS = 512;
 const MAX_KEYS = 16;
 const MAX_KEY_LENGTH = 32;
 const orders: (Order | null)[] = Array.from({ length: SLOTS }, () => null);
@@ -318,7 +318,8 @@ export function sortKeys(keys: string[]): readonly string[] {
   const count = keys.length;
   if (count < 2) return keys;
 
-  const slot = (count * 5 + keys[0]!.length * 3 + keys[1]!.length) & (SLOTS - 1);
+  let slot = count;
+  for (let i = 0; i < count; i += 1) slot = (slot * 13 + keys[i]!.length) & (SLOTS - 1);
   const known = orders[slot]!;
   if (known !== null && isSame(known.given, keys)) return known.sorted;
 

@@ -17,6 +17,9 @@ const { charCodeAt } = String.prototype;
  */
 export const unitAt = (text: string, at: number): number => charCodeAt.call(text, at);
 
+/** Older browsers lack it. It answers at once for a text of one-byte characters. */
+const nativeCheck = (String.prototype as { isWellFormed?(): boolean }).isWellFormed;
+
 const encoder = new TextEncoder();
 // ignoreBOM keeps a leading U+FEFF, which would otherwise be lost.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -113,13 +116,7 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /** False if the text holds a lone surrogate, which UTF-8 cannot represent. */
 export function isWellFormed(text: string): boolean {
-  // Short texts are nearly always ASCII, and a loop is then faster than a regular expression.
-  if (text.length <= 32) {
-    let i = 0;
-    while (i < text.length && unitAt(text, i) < 0xd800) i += 1;
-    if (i === text.length) return true;
-  }
-  return !LONE_SURROGATE.test(text);
+  return nativeCheck === undefined ? !LONE_SURROGATE.test(text) : nativeCheck.call(text);
 }
 
 /** Number of bytes that `utf8Encode` would return. */

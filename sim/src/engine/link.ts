@@ -113,6 +113,41 @@ export interface Delays {
   readonly reorderBy: Stream;
 }
 
+/** A flight's key has six bits for its type. A slice is much cheaper than `fill`. */
+const ZEROS: readonly number[] = Array.from({ length: 64 }, () => 0);
+
+class LinkDraws {
+  readonly delays: Delays;
+  /** A copy has its own delay, and may arrive before or long after the original. */
+  readonly copyDelays: Delays;
+  readonly drop: Stream;
+  readonly duplicate: Stream;
+  readonly corrupt: Stream;
+  readonly truncate: Stream;
+  readonly damage: Stream;
+  readonly evict: Stream;
+
+  constructor(randomness: Randomness, from: number, to: number) {
+    const stream = (purpose: string): Stream => randomness.own(purpose, from, to);
+    this.delays = {
+      latency: stream('network.latency'),
+      reorder: stream('network.reorder'),
+      reorderBy: stream('network.reorder-by'),
+    };
+    this.copyDelays = {
+      latency: stream('network.copy-latency'),
+      reorder: stream('network.copy-reorder'),
+      reorderBy: stream('network.copy-reorder-by'),
+    };
+    this.drop = stream('network.drop');
+    this.duplicate = stream('network.duplicate');
+    this.corrupt = stream('network.corrupt');
+    this.truncate = stream('network.truncate');
+    this.damage = stream('network.damage');
+    this.evict = stream('network.evict');
+  }
+}
+
 /** One direction between two endpoints. */
 export class Link {
   readonly from: number;
@@ -134,15 +169,8 @@ export class Link {
   lastArrival: Micros = 0;
   /** Null until the link first has a limited bandwidth. */
   transmitter: Transmitter | null = null;
-  readonly delays: Delays;
-  /** A copy has its own delay, and may arrive before or long after the original. */
-  readonly copyDelays: Delays;
-  readonly drop: Stream;
-  readonly duplicate: Stream;
-  readonly corrupt: Stream;
-  readonly truncate: Stream;
-  readonly damage: Stream;
-  readonly evict: Stream;
+  readonly #randomness: Randomness;
+  #draws: LinkDraws | null = null;
 
   /** `types` is the number of message types. */
   constructor(
@@ -152,32 +180,21 @@ export class Link {
     randomness: Randomness,
     types: number,
   ) {
-    this.blockedTypes = new Array<number>(types).fill(0);
-    this.cloggedTypes = new Array<number>(types).fill(0);
-    this.ordinals = new Array<number>(types).fill(0);
+    this.blockedTypes = ZEROS.slice(0, types);
+    this.cloggedTypes = ZEROS.slice(0, types);
+    this.ordinals = ZEROS.slice(0, types);
     this.from = from;
     this.to = to;
     this.knobs = knobs;
     this.isClient = from >= CLIENT_BASE || to >= CLIENT_BASE;
+    this.#randomness = randomness;
+    this.factor = asymmetry(knobs.asymmetry, randomness.own('network.asymmetry', from, to));
+  }
 
-    const stream = (purpose: string): Stream => randomness.own(purpose, from, to);
-    this.delays = {
-      latency: stream('network.latency'),
-      reorder: stream('network.reorder'),
-      reorderBy: stream('network.reorder-by'),
-    };
-    this.copyDelays = {
-      latency: stream('network.copy-latency'),
-      reorder: stream('network.copy-reorder'),
-      reorderBy: stream('network.copy-reorder-by'),
-    };
-    this.drop = stream('network.drop');
-    this.duplicate = stream('network.duplicate');
-    this.corrupt = stream('network.corrupt');
-    this.truncate = stream('network.truncate');
-    this.damage = stream('network.damage');
-    this.evict = stream('network.evict');
-    this.factor = asymmetry(knobs.asymmetry, stream('network.asymmetry'));
+  /** They are made when first needed, since the links of a schedule draw nothing. */
+  get draws(): LinkDraws {
+    this.#draws ??= new LinkDraws(this.#randomness, this.from, this.to);
+    return this.#draws;
   }
 
   isClogged(type: number): boolean {

@@ -100,6 +100,8 @@ export class Network {
   sizeOfClientMessage: (message: unknown) => number = () => CLIENT_MESSAGE_BYTES;
   /** If true, a message that takes long to send also arrives in parts (`Flight.part`). */
   deliversParts = false;
+  /** @internal If true, messages go straight to the host, which decides what becomes of them. */
+  isBypassed = false;
 
   constructor(
     host: NetworkHost,
@@ -146,15 +148,9 @@ export class Network {
    */
   addClient(client: number, id: MemberId): void {
     const endpoint = CLIENT_BASE + client;
-    for (const [from, to] of [
-      [endpoint, id],
-      [id, endpoint],
-    ] as const) {
-      const key = clientKey(from, to);
-      if (!this.#clientLinks.has(key)) {
-        this.#clientLinks.set(key, this.#refreshed(this.#newLink(from, to)));
-      }
-    }
+    if (this.#clientLinks.has(clientKey(endpoint, id))) return;
+    this.#clientLinks.set(clientKey(endpoint, id), this.#refreshed(this.#newLink(endpoint, id)));
+    this.#clientLinks.set(clientKey(id, endpoint), this.#refreshed(this.#newLink(id, endpoint)));
   }
 
   // --- sending
@@ -214,34 +210,38 @@ export class Network {
     const link = flight.link!;
     const key = flight.key;
     this.counts.sent += 1;
+    if (this.isBypassed) {
+      this.#host.launch(flight, this.#host.now);
+      return;
+    }
     if (link.blocked(flight.type)) {
       this.#lose(flight, 'blocked');
       return;
     }
 
     const knobs = link.knobs;
-    if (chance(link.drop, key, knobs.drop)) {
+    if (chance(link.draws.drop, key, knobs.drop)) {
       this.#lose(flight, 'dropped');
       return;
     }
     if (link.isClient) {
-      this.#launch(flight, knobs, link.delays, key);
+      this.#launch(flight, knobs, link.draws.delays, key);
       return;
     }
 
     if (this.#bytes) flight.bytes = this.#wire.encode(flight.message);
-    if (chance(link.duplicate, key, knobs.duplicate)) this.#copy(flight, knobs);
+    if (chance(link.draws.duplicate, key, knobs.duplicate)) this.#copy(flight, knobs);
     else if (this.#copiers.length > 0) this.#holdCopy(flight);
     if (this.#damaged(flight, knobs)) {
       this.#lose(flight, 'damaged');
       return;
     }
-    this.#launch(flight, knobs, link.delays, key);
+    this.#launch(flight, knobs, link.draws.delays, key);
   }
 
   #copy(flight: Flight, knobs: NetworkKnobs): void {
     this.counts.duplicated += 1;
-    this.#launch(this.#copyOf(flight), knobs, flight.link!.copyDelays, flight.key);
+    this.#launch(this.#copyOf(flight), knobs, flight.link!.draws.copyDelays, flight.key);
   }
 
   #holdCopy(flight: Flight): void {
@@ -274,15 +274,15 @@ export class Network {
   #damaged(flight: Flight, knobs: NetworkKnobs): boolean {
     const link = flight.link!;
     const key = flight.key;
-    const corrupt = chance(link.corrupt, key, knobs.corrupt);
-    const truncate = chance(link.truncate, key, knobs.truncate);
+    const corrupt = chance(link.draws.corrupt, key, knobs.corrupt);
+    const truncate = chance(link.draws.truncate, key, knobs.truncate);
     if (!corrupt && !truncate) return false;
 
     if (corrupt) this.counts.corrupted += 1;
     if (truncate) this.counts.truncated += 1;
     if (flight.bytes === null) return true;
     flight.damaged = true;
-    flight.bytes = damagedFrame(this.#wire, flight.bytes, link.damage.at(key), truncate);
+    flight.bytes = damagedFrame(this.#wire, flight.bytes, link.draws.damage.at(key), truncate);
     return false;
   }
 
@@ -383,7 +383,7 @@ export class Network {
   };
 
   #evictOne(link: Link, key: number): void {
-    const victim = link.flights[scale(link.evict.at(key), link.flights.length)];
+    const victim = link.flights[scale(link.draws.evict.at(key), link.flights.length)];
     if (victim === undefined || this.#wire.isSpared?.(victim.message, link.knobs.capacity)) return;
     this.#evict(victim);
   }

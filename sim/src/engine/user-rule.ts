@@ -22,6 +22,7 @@ export function askRule(what: string, rule: () => unknown): unknown {
   } finally {
     current.handler = handler;
   }
+  if (answer === undefined || typeof answer === 'boolean') return answer;
   if (answer instanceof Violation) throw answer;
   const promise = answer as { catch?(handler: () => void): unknown } | null | undefined;
   if (typeof promise?.catch !== 'function') return answer;

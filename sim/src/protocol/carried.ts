@@ -21,8 +21,8 @@ export const tooLarge = (what: string, bytes: number): string =>
 export function asReceived<T>(value: T): T {
   if (typeof value !== 'object' || value === null) return value === 0 ? (0 as T) : value;
   if (Array.isArray(value)) {
-    const list: unknown[] = [];
-    for (let n = 0; n < value.length; n += 1) list.push(asReceived(value[n]));
+    const list: unknown[] = [...value];
+    for (let n = 0; n < list.length; n += 1) list[n] = asReceived(list[n]);
     return Object.freeze(list) as T;
   }
   if (ArrayBuffer.isView(value)) return new Uint8Array(value as unknown as Uint8Array) as T;

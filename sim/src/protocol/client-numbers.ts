@@ -28,10 +28,16 @@ const INDEX_DIGITS = 4;
 
 const rangeOf = (operation: number): number => Math.floor(operation / RANGE);
 
+/** By index. Each operation needs its client's name several times. */
+const latestNames: { readonly range: number; readonly name: string }[] = [];
+
 /** The client's name, as members and rules see it. */
 export function clientName(index: number, operation: number): string {
   if (operation < RANGE) return `c${index}`;
-  return `c${rangeOf(operation)}${String(index).padStart(INDEX_DIGITS, '0')}`;
+  const range = rangeOf(operation);
+  if (latestNames[index]?.range !== range)
+    latestNames[index] = { range, name: `c${range}${String(index).padStart(INDEX_DIGITS, '0')}` };
+  return latestNames[index]!.name;
 }
 
 /** Shortens a generated client name to `c0`, `c1`, ... for schedules and reports. */

@@ -76,6 +76,7 @@ type MemberWorld = ProcessWorld &
     | 'protocol'
     | 'ran'
     | 'reached'
+    | 'recycle'
     | 'roster'
     | 'scheduleDisk'
     | 'uses'
@@ -104,6 +105,7 @@ export class SimProtocolMember extends Process implements MemberView {
   #outbox: Outbox | null = null;
   /** Generates this member's request ids, if the plan has a date. */
   #ids: IdCounter | null = null;
+  #input: ProtocolInput | null = null;
   #deadline = Infinity;
   #writes = 0;
 
@@ -202,7 +204,7 @@ export class SimProtocolMember extends Process implements MemberView {
       case EventKind.Deliver: {
         const flight = item as Flight;
         const message = asReceived(flight.message as ProtocolMessage);
-        this.#world.network.recycle(flight);
+        this.#world.recycle(flight);
         this.#step(
           { type: 'Receive', at, from: this.#world.names[from - 1]!, message },
           flight.ordinal,
@@ -212,7 +214,7 @@ export class SimProtocolMember extends Process implements MemberView {
       case EventKind.ClientRequest: {
         const flight = item as Flight;
         const submission = flight.message as Submission;
-        this.#world.network.recycle(flight);
+        this.#world.recycle(flight);
         this.#step({ type: 'Request', at, request: this.#open(submission) });
         return;
       }
@@ -266,19 +268,9 @@ export class SimProtocolMember extends Process implements MemberView {
 
   #stepOnce(outbox: Outbox, input: ProtocolInput, ordinal: number): void {
     const world = this.#world;
-    const instance = this.instance!;
     if (input.type !== 'Start') world.earlyObserver?.onInput?.(this.name, input, ordinal);
-    const effects = this.#guarded(
-      this.#stepName,
-      () =>
-        outbox.effectsOf(
-          input,
-          world.isBreakpoint()
-            ? stepInDebugger(instance, input)
-            : instance.step(Object.freeze(input)),
-        ),
-      input,
-    );
+    this.#input = input;
+    const effects = this.#guarded(this.#stepName, this.#callStep, input);
     world.ran(this, input, effects);
     const { deadline, persist } = effects;
     if (deadline !== undefined) this.#deadline = deadline === null ? Infinity : Math.ceil(deadline);
@@ -290,6 +282,16 @@ export class SimProtocolMember extends Process implements MemberView {
     }
     world.checked({ type: 'step', member: this.name, input, effects });
   }
+
+  /** One function serves all steps, and finds the input of each in a field. */
+  readonly #callStep = (): ProtocolEffects => {
+    const instance = this.instance!;
+    const input = this.#input!;
+    const returned = this.#world.isBreakpoint()
+      ? stepInDebugger(instance, input)
+      : instance.step(Object.freeze(input));
+    return this.#outbox!.effectsOf(input, returned);
+  };
 
   readonly #host: OutboxHost = {
     send: (to, message) => {

@@ -49,7 +49,7 @@ export class Outbox implements EffectLimits {
   #oversize: WeakMap<object, number> | null = null;
 
   constructor(protocol: Protocol, members: readonly string[], name: string, host: OutboxHost) {
-    this.members = members;
+    this.members = [...members];
     this.types = protocol.messages;
     this.#name = name;
     this.#sendsToSelf = protocol.sendsToSelf === true;
@@ -111,7 +111,7 @@ export class Outbox implements EffectLimits {
       const message = asReceived(this.#toSelf[this.#received++]!);
       return { type: 'Receive', at, from: this.#name, message };
     }
-    if (this.#received > 0) this.#toSelf.length = 0;
+    while (this.#toSelf.length > 0) this.#toSelf.pop();
     this.#received = 0;
     return null;
   }

@@ -26,9 +26,14 @@ export interface RecordDiskHost {
 
 interface Write {
   readonly tag: unknown;
-  /** Null in place of the value deletes the record. */
-  readonly records: readonly (readonly [key: string, value: unknown])[];
+  readonly keys: readonly string[];
+  /** Null in place of a value deletes the record. */
+  readonly values: readonly unknown[];
 }
+
+const recordsIn = (writes: readonly Write[]): number =>
+  writes.reduce((sum, { keys }) => sum + keys.length, 0);
+const hasSeveral = ({ keys }: Write): boolean => keys.length > 1;
 
 export class RecordDisk {
   readonly #host: RecordDiskHost;
@@ -79,9 +84,8 @@ export class RecordDisk {
   /** Queues a write. The records must already be validated and frozen. */
   persist(records: Readonly<Record<string, unknown>>, tag: unknown): void {
     if (this.#isBroken) return;
-    const values: [string, unknown][] = [];
-    for (const key of Object.keys(records)) values.push([key, records[key]]);
-    this.#queue.push({ tag, records: values });
+    const keys = Object.keys(records);
+    this.#queue.push({ tag, keys, values: keys.map((key) => records[key]) });
     if (this.#inFlight.length === 0) this.#startGroup();
   }
 
@@ -102,10 +106,10 @@ export class RecordDisk {
 
   crash(how: CrashFate): void {
     const fate = resolveCrash(how, this.#host, this.#knobs);
-    const records = this.#inFlight.flatMap((write) => write.records);
-    const kept = fate === 'kept' ? records.length : 0;
-    const torn = fate === 'torn' ? this.#host.draw('record/torn') % (records.length + 1) : kept;
-    this.#write(records.slice(0, torn));
+    const records = recordsIn(this.#inFlight);
+    const kept = fate === 'kept' ? records : 0;
+    const torn = fate === 'torn' ? this.#host.draw('record/torn') % (records + 1) : kept;
+    this.keepRecords(torn, true);
 
     this.#inFlight = [];
     this.#queue = [];
@@ -113,23 +117,28 @@ export class RecordDisk {
     this.#transientFault.crash();
   }
 
-  /** For a schedule: the number of records in each pending write, oldest first. */
-  get pendingSizes(): number[] {
-    return [...this.#inFlight, ...this.#queue].map(({ records }) => records.length);
+  /** For a search: the number of records in all pending writes. */
+  get pendingRecords(): number {
+    return recordsIn(this.#inFlight) + recordsIn(this.#queue);
+  }
+
+  /** For a search: whether a pending write has several records. */
+  get mayTear(): boolean {
+    return this.#inFlight.some(hasSeveral) || this.#queue.some(hasSeveral);
   }
 
   /** For a schedule: makes the oldest pending write durable, and returns it. */
   completeOldest(): { readonly tag: unknown } | undefined {
     const write = this.#inFlight.shift() ?? this.#queue.shift();
-    if (write !== undefined) this.#write(write.records);
+    if (write !== undefined) this.#write(write);
     return write;
   }
 
-  /** For a schedule: makes the first pending records durable before a crash. */
+  /** Makes the first pending records durable before a crash. */
   keepRecords(count: number, mayTear: boolean): void {
     const end = this.written + count;
-    for (const { records } of [...this.#inFlight, ...this.#queue]) {
-      if (this.written < end) this.#write(mayTear ? records.slice(0, end - this.written) : records);
+    for (const write of [...this.#inFlight, ...this.#queue]) {
+      if (this.written < end) this.#write(write, mayTear ? end - this.written : Infinity);
     }
   }
 
@@ -181,15 +190,17 @@ export class RecordDisk {
 
     const group = this.#inFlight;
     this.#inFlight = [];
-    this.#write(group.flatMap((write) => write.records));
+    for (const write of group) this.#write(write);
     for (const { tag } of group) this.#host.persisted(tag);
     if (this.#queue.length > 0) this.#startGroup();
   }
 
-  #write(records: Write['records']): void {
-    this.written += records.length;
-    for (const [key, value] of records) {
-      this.#damaged.delete(key);
+  #write({ keys, values }: Write, most = keys.length): void {
+    for (let n = 0; n < keys.length && n < most; n += 1) {
+      const key = keys[n]!;
+      const value = values[n];
+      this.written += 1;
+      if (this.#damaged.size > 0) this.#damaged.delete(key);
       this.#changed.add(key);
       if (value === null) this.#durable.delete(key);
       else this.#durable.set(key, value);

@@ -24,6 +24,8 @@ interface ActiveRule {
   readonly watcher: ProtocolWatcher;
   /** The rule's name in error messages. */
   readonly title: string;
+  /** Calls `check` with the latest event. */
+  readonly ask: () => unknown;
   checks: number;
 }
 
@@ -33,6 +35,7 @@ export class ProtocolRules {
   readonly #rules: readonly ActiveRule[];
   readonly #view: ProtocolView;
   readonly #held = new HeldFinding();
+  #event: ProtocolEvent | null = null;
 
   constructor({ rules = [] }: Protocol, world: ViewedWorld, only: readonly string[] | undefined) {
     this.#rules = rules
@@ -40,7 +43,8 @@ export class ProtocolRules {
       .map((rule) => {
         const watcher = runUserCode(`watch of the rule ${rule.name}`, () => rule.watch());
         const title = `the rule ${rule.name}`;
-        if (isWatcher(watcher)) return { name: rule.name, watcher, title, checks: 0 };
+        const ask = (): unknown => watcher.check!(this.#view, this.#event!);
+        if (isWatcher(watcher)) return { name: rule.name, watcher, title, ask, checks: 0 };
         throw new UserMistake(
           `watch of the rule ${rule.name} must return { check(view, event) }, { end(view) }, or both`,
         );
@@ -59,11 +63,12 @@ export class ProtocolRules {
   }
 
   after(event: ProtocolEvent): void {
+    this.#event = event;
     for (const active of this.#rules) {
-      const { name, watcher, title } = active;
+      const { name, watcher, title, ask } = active;
       if (watcher.check === undefined) continue;
       try {
-        const answer = askRule(title, () => watcher.check?.(this.#view, event));
+        const answer = askRule(title, ask);
         if (answer !== undefined && typeof answer !== 'boolean') assertNoComplaint(name, answer);
         if (answer !== false) active.checks += 1;
       } catch (thrown) {

@@ -32,7 +32,8 @@ export class Served {
       this.#byOperation.set(operation, service);
       this.#byRequest.set(id, service);
     }
-    for (const reply of replies ?? []) {
+    for (let n = 0; replies && n < replies.length; n += 1) {
+      const reply = replies[n]!;
       const service = this.#byRequest.get(reply.request);
       if (service === undefined) continue;
       if ('unknown' in reply) this.#refusals.set(service.f, reply.unknown);

@@ -7,7 +7,7 @@
 import type { Digest } from 'seedraft/codec';
 import { Leaders } from './leaders.ts';
 import { Engine } from '../engine/engine.ts';
-import { endpointName } from '../engine/link.ts';
+import { endpointName, type Flight } from '../engine/link.ts';
 import { logLine, withConsole } from '../engine/log-lines.ts';
 import type { Debugging } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
@@ -128,6 +128,11 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     member.stopped();
     member.disk.crash(how);
     this.checked({ type: 'crash', member: member.name });
+  }
+
+  /** Takes back a flight that a member has received. */
+  recycle(flight: Flight): void {
+    this.network.recycle(flight);
   }
 
   /** The status that rules see. */

@@ -113,8 +113,8 @@ export class Moves {
     // Sometimes deliver an older message of the same type, to test how stale replies are handled.
     const { draw } = this;
     const isMixedUp = this.#mixUps > 0 && draw.chance(this.#mixUps);
-    const similar = this.#history[to]!.get(message.type)!;
-    const arriving = isMixedUp ? similar[this.#anyPosition(similar)]! : message;
+    const similar = isMixedUp && this.#history[to]!.get(message.type)!;
+    const arriving = similar ? similar[this.#anyPosition(similar)]! : message;
     this.#deliver(arriving);
     if (this.#duplicates > 0 && draw.chance(this.#duplicates)) this.#deliver(arriving);
   }
@@ -201,6 +201,6 @@ export class Moves {
       if (earlier === undefined) byType.set(message.type, [message]);
       else earlier.push(message);
     }
-    sent.length = 0;
+    while (sent.length > 0) sent.pop();
   }
 }

@@ -127,9 +127,10 @@ const isEntries = (value: unknown): value is Entries =>
 
 function rangeOf(log: Log): Range {
   if (log === null || log === undefined) return EMPTY;
+  if (Array.isArray(log)) return { entries: log };
   const isRange: boolean = isRecord(log) && 'entries' in log;
   const range = (isRange ? log : { entries: log }) as Range;
-  if (isEntries(range.entries) && isBound(range, 'first') && isBound(range, 'last')) return range;
+  if (isEntries(range.entries) && hasBounds(range)) return range;
   throw new UserMistake(
     `the function of logsAgree returned ${shown(log, 100)}. Return a list, a Map, or { entries, first, last } with two integers`,
   );
@@ -138,5 +139,6 @@ function rangeOf(log: Log): Range {
 /**
  * Rejects an explicit `undefined`, which is probably a typo and would mark all entries committed.
  */
-const isBound = (range: Range, key: 'first' | 'last'): boolean =>
-  !(key in range) || Number.isInteger(range[key]);
+const hasBounds = (range: Range): boolean =>
+  (Number.isInteger(range.first) || !('first' in range)) &&
+  (Number.isInteger(range.last) || !('last' in range));

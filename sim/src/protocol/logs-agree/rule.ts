@@ -31,9 +31,15 @@ export function logsAgree<S>(
           if (event.type !== 'step') return false;
 
           const { member } = event;
-          if (!readers.has(member)) readers.set(member, new LogReader(member, all));
-          const view = members.find((one) => one.name === member)!;
-          return readers.get(member)!.afterStep(committed(view.state as S, view));
+          let reader = readers.get(member);
+          if (reader === undefined) {
+            reader = new LogReader(member, all);
+            readers.set(member, reader);
+          }
+          let at = 0;
+          while (members[at]!.name !== member) at += 1;
+          const view = members[at]!;
+          return reader.afterStep(committed(view.state as S, view));
         },
         finish() {
           for (const reader of readers.values()) reader.close();

@@ -5,62 +5,67 @@ import { CLIENT_TYPES } from '../contract.ts';
 import type { ProtocolWorld } from '../world.ts';
 import type { Delivery } from './step.ts';
 
-interface Letter {
+/** `id` and `position` tell which step has sent it. */
+interface Letter extends NonNullable<Delivery['source']> {
   readonly flight: Flight;
-  readonly source: NonNullable<Delivery['source']>;
   /** Its position among all messages. */
   readonly number: number;
   isDelivered: boolean;
 }
 
-const keyOf = (from: number, to: number, type: number): number => (from << 16) | (to << 8) | type;
+/** What one link has carried. */
+interface Box {
+  /** By type, in the order of their ordinals. */
+  readonly letters: (Letter[] | undefined)[];
+  /** The highest number among the messages that it has delivered. */
+  last: number;
+}
 
 export class Mail {
   readonly #world: ProtocolWorld;
   readonly #classes: ReadonlySet<string>;
-  /** By link and type, in the order of their ordinals. */
-  readonly #letters = new Map<number, Letter[]>();
-  /** By link: the number of the last message that it has delivered. */
-  readonly #last = new Map<unknown, number>();
+  /** By sender and receiver. */
+  readonly #boxes: readonly (readonly Box[])[];
   #count = 0;
 
   /** `classes` are the faults that the protocol tolerates. */
   constructor(world: ProtocolWorld, classes: ReadonlySet<string>) {
     this.#world = world;
     this.#classes = classes;
+    this.#boxes = world.names.map(() => world.names.map(() => ({ letters: [], last: 0 })));
   }
 
   post(flight: Flight, id: number | undefined): void {
     const { from, to } = flight.link!;
-    const key = keyOf(from, to, flight.type);
-    const letters = this.#letters.get(key) ?? [];
-    if (letters.length === 0) this.#letters.set(key, letters);
-    const before = letters.at(-1)?.source;
+    const byType = this.#boxes[from - 1]![to - 1]!.letters;
+    byType[flight.type] ??= [];
+    const letters = byType[flight.type]!;
+    const before = letters.at(-1);
     const position = before !== undefined && before.id === id ? before.position + 1 : 0;
     this.#count += 1;
-    letters.push({ flight, source: { id, position }, number: this.#count, isDelivered: false });
+    letters.push({ flight, id, position, number: this.#count, isDelivered: false });
   }
 
-  /** If the source of a message has been removed, the newest message of its type stands in. */
-  take({ from, member, type, ordinal, source }: Delivery): Letter | undefined {
+  /** `to` is the id of the step's member. */
+  take({ from, type, ordinal, source }: Delivery, to: number): Letter | undefined {
     const { names, protocol } = this.#world;
-    const number = CLIENT_TYPES.length + protocol.messages.indexOf(type);
-    const key = keyOf(names.indexOf(from) + 1, names.indexOf(member) + 1, number);
-    const letters = this.#letters.get(key) ?? [];
-    const letter =
-      source === undefined
-        ? letters[ordinal ?? letters.length - 1]
-        : (letters.findLast(
-            (one) => one.source.id === source.id && one.source.position === source.position,
-          ) ?? letters.findLast(({ isDelivered }) => !isDelivered));
+    const box = this.#boxes[names.indexOf(from)]![to - 1]!;
+    const letters = box.letters[CLIENT_TYPES.length + protocol.messages.indexOf(type)] ?? [];
+    const letter = source ? sentBy(source, letters) : letters[ordinal ?? letters.length - 1];
     if (letter === undefined) return undefined;
 
-    const { link } = letter.flight;
-    const last = this.#last.get(link) ?? 0;
-    const needs = letter.isDelivered ? 'duplicate' : letter.number < last ? 'reorder' : null;
+    const needs = letter.isDelivered ? 'duplicate' : letter.number < box.last ? 'reorder' : null;
     if (needs !== null && !this.#classes.has(needs)) return undefined;
     letter.isDelivered = true;
-    this.#last.set(link, Math.max(last, letter.number));
+    box.last = Math.max(box.last, letter.number);
     return letter;
   }
+}
+
+/** If the source of a message has been removed, the newest message of its type stands in. */
+function sentBy({ id, position }: Pick<Letter, 'id' | 'position'>, letters: readonly Letter[]): Letter | undefined {
+  return (
+    letters.findLast((one) => one.id === id && one.position === position) ??
+    letters.findLast(({ isDelivered }) => !isDelivered)
+  );
 }

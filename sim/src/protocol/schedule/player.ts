@@ -4,7 +4,7 @@
  */
 
 import { countIfFault } from '../../engine/scheduled-faults.ts';
-import { CLIENT_BASE, Flight } from '../../engine/link.ts';
+import { CLIENT_BASE, type Flight } from '../../engine/link.ts';
 import { UserMistake } from '../../engine/stop-reason.ts';
 import type { Wait } from '../../engine/system.ts';
 import { EventKind } from '../../time/choices.ts';
@@ -136,11 +136,11 @@ export class SchedulePlayer {
     const { isRunning } = member;
     switch (step.step) {
       case 'deliver': {
-        const letter = isRunning ? this.#mail.take(step) : undefined;
+        const letter = isRunning ? this.#mail.take(step, member.id) : undefined;
         if (letter === undefined) return false;
-        const { flight, source } = letter;
+        const { flight, id, position } = letter;
         if (step.id !== undefined)
-          this.performed[this.performed.length - 1] = { ...step, ordinal: flight.ordinal, source };
+          this.performed[this.performed.length - 1] = { ...step, ordinal: flight.ordinal, source: { id, position } };
         this.#deliver(EventKind.Deliver, flight);
         return true;
       }
@@ -239,19 +239,13 @@ export class SchedulePlayer {
         this.#clients.answered(flight.message as Answered);
       }
     }
-    world.sent.length = 0;
+    while (world.sent.length > 0) world.sent.pop();
   }
 
-  /** The member gets a copy, since it recycles the flight. */
   #deliver(kind: number, flight: Flight): void {
     const { from, to } = flight.link!;
     this.#world.network.delivered[flight.type]! += 1;
-    const copy = new Flight();
-    copy.link = flight.link;
-    copy.type = flight.type;
-    copy.ordinal = flight.ordinal;
-    copy.message = flight.message;
-    this.#world.member(to).input(kind, from, flight.key, copy);
+    this.#world.member(to).input(kind, from, flight.key, flight);
   }
 }
 

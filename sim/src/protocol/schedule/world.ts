@@ -22,6 +22,7 @@ export class ScheduledWorld extends ProtocolWorld {
     network.heal([0, ...members.map(({ id }) => id)], 2);
     // The network's time of arrival means nothing here.
     const { trace } = network;
+    network.isBypassed = trace === null;
     network.trace = trace && {
       onSend: (flight, arrival) => {
         const scheduled = flight.link!.to < CLIENT_BASE ? Infinity : this.now;
@@ -42,6 +43,7 @@ export class ScheduledWorld extends ProtocolWorld {
    */
   startTime(): void {
     this.#isTimed = true;
+    this.network.isBypassed = false;
     for (const [member, endSync] of this.#syncs) {
       if (member.disk.pending) this.scheduleDisk(member, 0, endSync);
     }
@@ -50,6 +52,11 @@ export class ScheduledWorld extends ProtocolWorld {
   override launch(flight: Flight, at: Micros): void {
     if (this.#isTimed) super.launch(flight, at);
     else this.sent.push(flight);
+  }
+
+  /** A later step may deliver the same message again. */
+  override recycle(flight: Flight): void {
+    if (this.#isTimed) super.recycle(flight);
   }
 
   override scheduleTick(member: SimProtocolMember, at: Micros): void {

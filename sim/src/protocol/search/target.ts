@@ -110,8 +110,7 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
   }
 
   mayTear(member: number): boolean {
-    const { pendingSizes } = this.#members[member]!.disk;
-    return this.#may.fates.includes('torn') && pendingSizes.some((size) => size > 1);
+    return this.#may.fates.includes('torn') && this.#members[member]!.disk.mayTear;
   }
 
   dueAt(member: number): number {
@@ -135,8 +134,13 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
     // Summarise the step's outputs with one bit per type, so that the search treats two steps as
     // the same kind however many outputs of each type they have.
     let outputs = this.#moments | Number(persist !== undefined);
-    for (const { message } of send) outputs |= 8 << (purposeOf(message.type) % 28);
-    for (const reply of replies) {
+    for (let n = 0, previous = ''; n < send.length; n += 1) {
+      const { type } = send[n]!.message;
+      if (n === 0 || type !== previous) outputs |= 8 << (purposeOf(type) % 28);
+      previous = type;
+    }
+    for (let n = 0; n < replies.length; n += 1) {
+      const reply = replies[n]!;
       const server = 'output' in reply ? member : this.#world.names.indexOf(reply.ask ?? '');
       if (server >= 0 && server !== this.#servers[0])
         this.#servers = [server, ...this.#servers.slice(0, 1)];
@@ -195,7 +199,7 @@ export class ProtocolTarget implements SearchTarget<Message>, ProtocolObserver {
       return;
 
     const fate = this.mayTear(position) && draw.chance(0.5) ? 'torn' : draw.pick(fates);
-    const records = disk.pendingSizes.reduce((sum, size) => sum + size, 0);
+    const records = disk.pendingRecords;
     const part = draw.integer(1, Math.max(1, records - 1));
     const amount = fate === 'dropped' ? 0 : fate === 'kept' ? Infinity : part;
     const hasCrashed = this.#player.take({ step: 'crash', member, amount });
