@@ -22,7 +22,11 @@ interface Hunt {
 }
 
 function hunt(own: Protocol, search: Mode, root: string, limit: number): Hunt {
-  const scenario = defineScenario({ name: 'swarm', swarm: 'all', ...(search !== 'default' && { search }) });
+  const scenario = defineScenario({
+    name: 'swarm',
+    swarm: 'all',
+    ...(search !== 'default' && { search }),
+  });
   const start = process.cpuUsage();
   let events = 0;
   for (let seed = 1; ; seed += 1) {

@@ -133,7 +133,9 @@ test('a write to a removed directory is never reported as durable', async () => 
 
 test('after the reply `unknown`, only an operation with retry is repeated', async () => {
   const { serve, connect, seen } = await clusterOf(1, ({ id }) => ({
-    replies: [{ request: id, ...(seen('Request').length < 3 ? { unknown: 'deposed' } : { output: 1 }) }],
+    replies: [
+      { request: id, ...(seen('Request').length < 3 ? { unknown: 'deposed' } : { output: 1 }) },
+    ],
   }));
   await serve('n1');
   const client = await connect();

@@ -65,20 +65,31 @@ test.each([
   expect(log()).toMatch(new RegExp(line));
 });
 
-test.each([['head', 'head-1'], ['copy', 'copy-1']])(
+test.each([
+  ['head', 'head-1'],
+  ['copy', 'copy-1'],
+])(
   'with mayLose for the role %s, a request to a copy that has lost its disk reaches %s',
   async (role, reached) => {
-  const options = { roles: { head: 1, copy: 1 }, mayLose: { [role]: 1 } };
-  const { serve, connect, seen, folder, log, members: { n1, n2 } } = await clusterOf(2, undefined, options);
-  const members = { 'head-1': n1, 'copy-1': n2 };
-  const nodes = [await serve('head-1', { members }), await serve('copy-1', { members })];
-  await until('a link', () => log().includes('copy-1 info connected'));
-  await Promise.all(nodes.map((node) => node.stop()));
-  await serve('head-1', { members });
-  await serve('copy-1', { members, data: path.join(folder, 'new') });
-  await (await connect({ members })).call({ f: 'read', to: 'copy-1' });
-  expect(seen('Request').map(({ name }) => name)).toEqual([reached]);
-});
+    const options = { roles: { head: 1, copy: 1 }, mayLose: { [role]: 1 } };
+    const {
+      serve,
+      connect,
+      seen,
+      folder,
+      log,
+      members: { n1, n2 },
+    } = await clusterOf(2, undefined, options);
+    const members = { 'head-1': n1, 'copy-1': n2 };
+    const nodes = [await serve('head-1', { members }), await serve('copy-1', { members })];
+    await until('a link', () => log().includes('copy-1 info connected'));
+    await Promise.all(nodes.map((node) => node.stop()));
+    await serve('head-1', { members });
+    await serve('copy-1', { members, data: path.join(folder, 'new') });
+    await (await connect({ members })).call({ f: 'read', to: 'copy-1' });
+    expect(seen('Request').map(({ name }) => name)).toEqual([reached]);
+  },
+);
 
 test.each([
   ['the secrets differ', secret('a'), secret('b')],

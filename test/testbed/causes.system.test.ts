@@ -115,7 +115,9 @@ test('a pass is two lines', async () => {
   const how = project('sound', { saved: 'this.total' });
   const fuzzed = await runInProcess(how, ...FUZZ);
   expect(fuzzed.stderr).toMatch(/^testing /);
-  expect(fuzzed.stdout).toMatch(/^Tried: +3 clusters, .* of leader\nPASS no rule was violated; 3 runs, --seeds 1..3\n$/);
+  expect(fuzzed.stdout).toMatch(
+    /^Tried: +3 clusters, .* of leader\nPASS no rule was violated; 3 runs, --seeds 1..3\n$/,
+  );
   expect((await runInProcess(how, ...RUN)).stdout).toMatch(
     /^PASS restart, seed 1, .*\n.*operations\n$/,
   );

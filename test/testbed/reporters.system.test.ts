@@ -127,7 +127,9 @@ test.each([
   const report = reportOf(units);
   const result = { ...report.result, interrupted: true, uncounted: 18 };
   for (const isVerbose of [false, true])
-    expect(campaignText({ ...report, result, seeds }, isVerbose).replace(/\s+/g, ' ')).toContain(text);
+    expect(campaignText({ ...report, result, seeds }, isVerbose).replace(/\s+/g, ' ')).toContain(
+      text,
+    );
 });
 
 describe('text of a pass', () => {

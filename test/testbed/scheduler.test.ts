@@ -228,6 +228,7 @@ describe('a campaign ends', () => {
     const { jobs, seeds, ledger } = play({ maxFailures: 1, verdictOf });
     expect([jobs, seeds]).toEqual(['6, 2, 3', [2, 3]]);
     expect(ledger.beyond).toMatchObject([{ unit: 6 }]);
+    expect(ledger.uncounted).toBe(1);
   });
 
   test('before a run that exceeded its own time limit', () => {

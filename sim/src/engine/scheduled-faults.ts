@@ -12,7 +12,15 @@ const FAULT_OF_STEP: ReadonlyMap<string, string> = new Map([
   ['read-error', 'disk-error'],
   ['write-error', 'disk-error'],
   ...[
-    'crash', 'bit-rot', 'record-rot', 'state-rot', 'memory-rot', 'misdirected-write', 'stale-read', 'short-read', 'fsync-failure',
+    'crash',
+    'bit-rot',
+    'record-rot',
+    'state-rot',
+    'memory-rot',
+    'misdirected-write',
+    'stale-read',
+    'short-read',
+    'fsync-failure',
   ].map((name) => [name, name] as const),
 ]);
 

@@ -40,7 +40,11 @@ export function lossLimitOf({ mayLose }: Pick<Protocol, 'mayLose'>, role: string
 }
 
 /** Whether a member may lose its disk, after the members in `impaired` have lost theirs. */
-export function mayLoseDisk(protocol: Protocol, impaired: readonly Member[], member: Member): boolean {
+export function mayLoseDisk(
+  protocol: Protocol,
+  impaired: readonly Member[],
+  member: Member,
+): boolean {
   const { role } = member;
   const lost = isRecord(protocol.mayLose) ? impaired.filter((one) => one.role === role) : impaired;
   return lost.includes(member) || lost.length < lossLimitOf(protocol, role);

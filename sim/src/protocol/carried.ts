@@ -51,17 +51,22 @@ export function asSent<T>(value: T): T {
 const HEAD_BYTES = 9;
 const BYTES_PER_UNIT = 3;
 
+/** The result of `seal` for a primitive. Unlike that recursive function, V8 inlines this one. */
+function boundOf(value: unknown): number {
+  if (typeof value === 'string')
+    return isWellFormed(value) ? HEAD_BYTES + BYTES_PER_UNIT * value.length : Infinity;
+  if (typeof value === 'number') return Number.isFinite(value) ? HEAD_BYTES : Infinity;
+  return typeof value === 'boolean' || value === null ? 1 : Infinity;
+}
+
 /**
  * Checks and freezes a value in one pass. Returns an upper bound of its encoded length, or Infinity
  * if it is not surely encodable, or can still be changed. After Infinity, the caller must encode
  * the value to learn whether it is valid.
  */
 export function seal(value: unknown, mayFreeze = true, depth = 0): number {
-  if (typeof value === 'string')
-    return isWellFormed(value) ? HEAD_BYTES + BYTES_PER_UNIT * value.length : Infinity;
-  if (typeof value === 'number') return Number.isFinite(value) ? HEAD_BYTES : Infinity;
-  if (typeof value === 'boolean' || value === null) return 1;
-  if (typeof value !== 'object' || depth === MAX_DEPTH) return Infinity;
+  if (typeof value !== 'object' || value === null) return boundOf(value);
+  if (depth === MAX_DEPTH) return Infinity;
   const isOpen = !Object.isFrozen(value);
   if (isOpen && !mayFreeze) return Infinity;
 
@@ -72,7 +77,10 @@ export function seal(value: unknown, mayFreeze = true, depth = 0): number {
   } else if (Object.getPrototypeOf(value) === Object.prototype) {
     // biome-ignore lint/suspicious/noForIn: a sum does not depend on the order.
     for (const key in value) {
-      bytes += seal(key) + seal(value[key as keyof object], isOpen, depth + 1);
+      const inner: unknown = value[key as keyof object];
+      bytes +=
+        boundOf(key) +
+        (typeof inner === 'object' ? seal(inner, isOpen, depth + 1) : boundOf(inner));
       if (bytes === Infinity) break;
     }
   } else return Infinity;

@@ -35,5 +35,8 @@ export function describeEvent(
 }
 
 /** Describes a reply that has no output. */
-export const reasonOf = (reply: { readonly refused?: string; readonly unknown?: string }): string =>
+export const reasonOf = (reply: {
+  readonly refused?: string;
+  readonly unknown?: string;
+}): string =>
   reply.unknown === undefined ? `refused: ${reply.refused}` : `outcome unknown: ${reply.unknown}`;

@@ -172,8 +172,12 @@ function checkedReplies(replies: ProtocolEffects['replies'], limits: EffectLimit
 
 /** Returns the reply as its client gets it, with exactly one of `output`, `refused` and `unknown`. */
 function checkedReply(reply: ProtocolReply, limits: EffectLimits): ProtocolReply {
-  const { request, output, refused, ask, unknown } = reply as { request: number } &
-    Partial<{ output: unknown; refused: string; ask: string; unknown: string }>;
+  const { request, output, refused, ask, unknown } = reply as { request: number } & Partial<{
+    output: unknown;
+    refused: string;
+    ask: string;
+    unknown: string;
+  }>;
   if (unknown || unknown === '') {
     if (output === undefined && !refused) return { request, unknown: String(unknown) };
     throw new BrokenContract(

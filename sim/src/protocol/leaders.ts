@@ -18,7 +18,11 @@ export class Leaders {
     this.#protocol = protocol;
   }
 
-  onStep(member: SimProtocolMember, { type }: ProtocolInput, { send, replies }: ProtocolEffects): void {
+  onStep(
+    member: SimProtocolMember,
+    { type }: ProtocolInput,
+    { send, replies }: ProtocolEffects,
+  ): void {
     const { id } = member;
     if (id === this.#latest) return;
     const isTelling =

@@ -21,6 +21,7 @@ import { IdCounter } from './ids.ts';
 import { Outbox, type OutboxHost } from './outbox.ts';
 import type {
   MemberPorts,
+  ProtocolEffects,
   ProtocolInput,
   ProtocolMember,
   ProtocolMessage,
@@ -150,7 +151,7 @@ export class SimProtocolMember extends Process implements MemberView {
     this.boots += 1;
     this.busyUntil = world.now;
 
-    const stream = randomness.stream('protocol.draw', this.id, this.boots);
+    const stream = randomness.own('protocol.draw', this.id, this.boots);
     const draw = new WorkloadDraw(stream, 0, plan.workload);
     const suffers = (fault: string): boolean => {
       if (!protocol.faults?.includes(fault)) {

@@ -5,7 +5,6 @@
  * lose data if the protocol defines how many may.
  */
 
-import { mayLoseDisk } from './assumptions.ts';
 import type { MemberId } from 'seedraft/core';
 import { CLIENTS } from '../engine/fault.ts';
 import { Injector } from '../engine/injector.ts';
@@ -16,6 +15,7 @@ import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';
 import type { FaultPlan } from '../plan/plan.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
+import { mayLoseDisk } from './assumptions.ts';
 import type { ProtocolClients } from './clients.ts';
 import type { SimProtocolMember } from './member.ts';
 import { Triggers } from './triggers.ts';

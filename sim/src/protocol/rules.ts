@@ -11,13 +11,8 @@ import { askRule } from '../engine/user-rule.ts';
 import type { HostUses } from '../machine/host-uses.ts';
 import { runUserCode } from '../machine/system.ts';
 import { Violation } from '../violations/violation.ts';
+import type { Protocol, ProtocolEvent, ProtocolView, ProtocolWatcher } from './protocol.ts';
 import { ClusterView, type ViewedWorld } from './views.ts';
-import type {
-  Protocol,
-  ProtocolEvent,
-  ProtocolView,
-  ProtocolWatcher,
-} from './protocol.ts';
 
 interface ActiveRule {
   readonly name: string;
@@ -132,4 +127,3 @@ function isWatcher(watcher: ProtocolWatcher | undefined): boolean {
   const given = [watcher?.check, watcher?.end].filter((method) => method !== undefined);
   return given.length > 0 && given.every((method) => typeof method === 'function');
 }
-

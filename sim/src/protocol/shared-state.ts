@@ -10,7 +10,6 @@ import type { RunResult } from '../engine/result.ts';
 import { withoutAmbient } from '../time/ambient.ts';
 import { asSent } from './carried.ts';
 import { isProtocol } from './contract.ts';
-import { digestOf } from './state-digest.ts';
 import type {
   MemberPorts,
   Protocol,
@@ -18,6 +17,7 @@ import type {
   ProtocolInput,
   ProtocolMember,
 } from './protocol.ts';
+import { digestOf } from './state-digest.ts';
 
 /** The most steps of a run that are recorded. */
 const MAX_STEPS = 3_000;

@@ -3,7 +3,6 @@
  * followed by the member's effects. Only created on request, for a range of event numbers.
  */
 
-import { reasonOf } from './describe-event.ts';
 import type { Flight, Loss } from '../engine/link.ts';
 import { linkWaitText } from '../engine/link-wait.ts';
 import { logLine } from '../engine/log-lines.ts';
@@ -12,6 +11,7 @@ import type { TraceRange } from '../engine/result.ts';
 import type { Observer } from '../plan/observer.ts';
 import { seconds } from '../time/clock.ts';
 import { shortClientName } from './client-numbers.ts';
+import { reasonOf } from './describe-event.ts';
 import type { ProtocolObserver } from './early-observer.ts';
 import type { ProtocolEffects, ProtocolInput, ProtocolOutcome } from './protocol.ts';
 import type { ProtocolWorld } from './world.ts';

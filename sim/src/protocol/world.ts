@@ -5,7 +5,6 @@
  */
 
 import type { Digest } from 'seedraft/codec';
-import { Leaders } from './leaders.ts';
 import { Engine } from '../engine/engine.ts';
 import { endpointName, type Flight } from '../engine/link.ts';
 import { logLine, withConsole } from '../engine/log-lines.ts';
@@ -22,9 +21,9 @@ import { millisOfDate } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
 import { mayGoDown } from './assumptions.ts';
 import { sizeOf, wireOf } from './contract.ts';
-import { digestOf } from './state-digest.ts';
 import type { ProtocolObserver } from './early-observer.ts';
 import { BrokenContract } from './effects.ts';
+import { Leaders } from './leaders.ts';
 import {
   type Answered,
   DiskFailed,
@@ -36,6 +35,7 @@ import type { Protocol, ProtocolEffects, ProtocolEvent, ProtocolInput } from './
 import { type Roster, rosterOf } from './roster.ts';
 import { ProtocolRules } from './rules.ts';
 import { Served } from './served.ts';
+import { digestOf } from './state-digest.ts';
 import type { Triggers } from './triggers.ts';
 
 export interface ProtocolWorldOptions {
@@ -114,7 +114,8 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   boot(member: SimProtocolMember): void {
     if (member.isRunning) return;
     this.executed(EventKind.Boot, member.id, 0, member.boots);
-    if (this.now > 0 && this.observers.fault.length > 0) this.reportFault('start', msg`${member} starts from its disk`);
+    if (this.now > 0 && this.observers.fault.length > 0)
+      this.reportFault('start', msg`${member} starts from its disk`);
     this.acting = member;
     member.boot();
     this.acting = null;

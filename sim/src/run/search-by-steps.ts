@@ -78,7 +78,9 @@ export function searchBySteps(
   } while (last.result.verdict === 'pass' && eventsLeft > 0);
 
   const schedule = last.schedule();
-  const isWatched = Object.values({ ...options, rules: undefined }).some((one) => one !== undefined);
+  const isWatched = Object.values({ ...options, rules: undefined }).some(
+    (one) => one !== undefined,
+  );
   const replayed =
     last.repeat && !isWatched && plan.expect === 'pass'
       ? last.repeat()
@@ -134,8 +136,13 @@ function shortRun(
   plan: Plan,
   own: Protocol,
   { rules }: PlayOptions,
-  { may, setup, stream, play }: { may: Permissions; setup: ProtocolSetup; stream: Stream; play: Play },
- eventsLeft: number,
+  {
+    may,
+    setup,
+    stream,
+    play,
+  }: { may: Permissions; setup: ProtocolSetup; stream: Stream; play: Play },
+  eventsLeft: number,
 ): ShortRun | null {
   const draw = new StreamDraw(stream);
   let system: ProtocolSystem | undefined;

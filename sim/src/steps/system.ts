@@ -4,10 +4,10 @@
  * down) does not count as an event.
  */
 
-import { countIfFault } from '../engine/scheduled-faults.ts';
 import type { MemberChange } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
+import { countIfFault } from '../engine/scheduled-faults.ts';
 import { inconclusive, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
 import type { Observer } from '../plan/observer.ts';
@@ -82,10 +82,10 @@ export class StepsSystem implements System {
 
   take(step: ScheduleStep): void {
     this.world.step(() => {
- const isPerformed = this.#perform(step);
- if (isPerformed) countIfFault(this.#faults, step.step);
- return isPerformed;
-});
+      const isPerformed = this.#perform(step);
+      if (isPerformed) countIfFault(this.#faults, step.step);
+      return isPerformed;
+    });
   }
 
   /** Nothing happens without a step here, so liveness cannot be checked. */

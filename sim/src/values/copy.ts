@@ -67,7 +67,8 @@ export function frozen<T>(value: T): T {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
   if (ArrayBuffer.isView(value)) return value;
   Object.freeze(value);
-  for (const inner of Object.values(value)) frozen(inner);
+  // `Object.values` is slow on a frozen object.
+  for (const key of Object.keys(value)) frozen(value[key as keyof T]);
   return value;
 }
 

@@ -35,7 +35,12 @@ const faults = [{ at: '1100ms', crash: 'n1', restart: '100ms', disk: 'torn' }];
 test('a pass counts what was tried, and names the outermost uncalled functions', async () => {
   const scenario = { faults, network: { drop: '1%' }, workload: { for: '3500ms' } };
   const json = await fuzz(scenario, '--seeds=32', '--json', '--fail-on-untested');
-  expect(json.tried).toEqual({ clusters: 32, steps: json.events, faults: { crash: 32 }, leaderChanges: 96 });
+  expect(json.tried).toEqual({
+    clusters: 32,
+    steps: json.events,
+    faults: { crash: 32 },
+    leaderChanges: 96,
+  });
   expect(json.warnings).toEqual([
     'never called in 3 sampled seeds: compact (seedraft.config.js:1), #trim (seedraft.config.js:4)',
   ]);
@@ -51,7 +56,9 @@ test('--verbose names a type of message that a short campaign has not handled', 
 });
 
 test('a calm tail is noted with a shorter length', async () => {
-  expect(await fuzz({ faults }, '--seeds=1')).toMatch(/note: own.json is calm from 2s .* workload.for to 4s/);
+  expect(await fuzz({ faults }, '--seeds=1')).toMatch(
+    /note: own.json is calm from 2s .* workload.for to 4s/,
+  );
 });
 
 test.each([

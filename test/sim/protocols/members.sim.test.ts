@@ -11,7 +11,12 @@ describe('state()', () => {
     scheduled(pings({ member: () => ({ state: () => state, step() {} }) }), ['wait 1ms']);
 
   test('may have holes, whose places count for the hash', () => {
-    const logs = [Object.assign([], { 2: 'x' }), [undefined, 'x'], ['x'], new Map([[1, undefined]])];
+    const logs = [
+      Object.assign([], { 2: 'x' }),
+      [undefined, 'x'],
+      ['x'],
+      new Map([[1, undefined]]),
+    ];
     const results = logs.map((log) => withState({ log }));
     expect(results.map(({ verdict }) => verdict)).toEqual(logs.map(() => 'pass'));
     expect(new Set(results.map(({ hash }) => hash)).size).toBe(logs.length);
@@ -42,16 +47,21 @@ describe('the reply `unknown`', () => {
           return request && { replies: [{ request: request.id, ...answer }] };
         },
       }),
-      workload: () => ({ next: ({ id }) => (id % 2 ? { f: 'write', input: id } : { f: 'read', readOnly: true }) }),
+      workload: () => ({
+        next: ({ id }) => (id % 2 ? { f: 'write', input: id } : { f: 'read', readOnly: true }),
+      }),
       model: register(),
       ...options,
     });
 
-  test.each([SEARCH, { workload: { for: '1s' } }])('allows an effect, unlike a refusal: %j', (scenario) => {
-    const { verdict, operations } = play(answering({ unknown: 'deposed' }), scenario);
-    expect([verdict, operations.info > 5]).toEqual(['pass', true]);
-    expect(play(answering({ refused: 'deposed' }), scenario).rule).toBe('LIN');
-  });
+  test.each([SEARCH, { workload: { for: '1s' } }])(
+    'allows an effect, unlike a refusal: %j',
+    (scenario) => {
+      const { verdict, operations } = play(answering({ unknown: 'deposed' }), scenario);
+      expect([verdict, operations.info > 5]).toEqual(['pass', true]);
+      expect(play(answering({ refused: 'deposed' }), scenario).rule).toBe('LIN');
+    },
+  );
 
   test.each([false, true])('is followed by another attempt only with retry (%s)', (retry) => {
     const asked = [];
@@ -69,13 +79,21 @@ describe('mayLose by role', () => {
   test('limits each role apart, and spares one that is left out', () => {
     const own = pings({ roles, mayLose: { copy: 1, spare: 1 } });
     const wipes = (...names) =>
-      scheduled(own, names.flatMap((name) => [`crash ${name}`, `wipe ${name}`])).scheduledFaults.amnesia ?? 0;
-    expect([wipes('head-1'), wipes('copy-1', 'copy-2'), wipes('copy-1', 'spare-1')]).toEqual([0, 1, 2]);
+      scheduled(
+        own,
+        names.flatMap((name) => [`crash ${name}`, `wipe ${name}`]),
+      ).scheduledFaults.amnesia ?? 0;
+    expect([wipes('head-1'), wipes('copy-1', 'copy-2'), wipes('copy-1', 'spare-1')]).toEqual([
+      0, 1, 2,
+    ]);
     expect(seeds(100).some((seed) => play(own, SWARM, seed).faults.amnesia > 0)).toBe(true);
   });
 
   test('expects no loss where none is possible, and refuses an unknown role', () => {
-    for (const options of [{ mayLose: { copy: 0 } }, { mayLose: { head: 1 }, mayBeDown: { head: 0 } }])
+    for (const options of [
+      { mayLose: { copy: 0 } },
+      { mayLose: { head: 1 }, mayBeDown: { head: 0 } },
+    ])
       expect(expectedOf(pings({ roles, ...options })).faults).not.toContain('amnesia');
     expect(play(pings({ roles, mayLose: { tail: 1 } }), SWARM).reason).toContain('the role tail');
   });

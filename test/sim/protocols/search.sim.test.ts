@@ -17,11 +17,11 @@ const scheduled = (own, schedule) => play(own, { workload: { kind: 'protocol' },
  * Shrinks a failure. `runs` limits the runs for shrinking together with those that afterwards try
  * seeds for the generated regression test.
  */
-const shrink = (own, plan, runs = Infinity) =>
+const shrink = (own, plan, runs = Infinity, onRun = () => {}) =>
   shrinkRun(plan, run(plan, { own }), {
     own,
     origin: plan,
-    budget: { runs: 3000, stop: () => runs-- <= 0 },
+    budget: { runs: 3000, stop: () => runs-- <= 0, onRun },
     onProgress() {},
   });
 
@@ -340,7 +340,10 @@ test('a failure shrinks to few steps with small ids, and its regression test als
     const { rule, schedule } = play(own, SEARCH, one);
     return rule !== null && schedule.at(-1) !== 'heal';
   });
-  const { plan, sample } = shrink(own, planOf(own, SEARCH, seed));
+  // A shrink that is ended at its time limit knows its runs only from these calls.
+  let told = 1;
+  const { plan, sample, runs } = shrink(own, planOf(own, SEARCH, seed), Infinity, () => told++);
+  expect(told).toBe(runs);
   const requests = plan.schedule.filter((step) => /^c\d/.test(step));
   // Ticks are not counted, since this protocol needs several of them for one timeout.
   expect(plan.schedule.filter((step) => !step.startsWith('tick')).length).toBeLessThan(30);

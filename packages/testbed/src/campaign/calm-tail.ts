@@ -1,5 +1,12 @@
 /** Notes a written scenario whose runs spend most of their time after its last fault. */
-import { type FaultPlan, faultNamed, type Plan, type PlanOptions, type Scenario, scenarioToPlan } from 'seedraft/sim';
+import {
+  type FaultPlan,
+  faultNamed,
+  type Plan,
+  type PlanOptions,
+  type Scenario,
+  scenarioToPlan,
+} from 'seedraft/sim';
 import { formatDuration } from '#simulator';
 
 const SECOND = 1_000_000;

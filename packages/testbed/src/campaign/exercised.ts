@@ -1,7 +1,14 @@
 /** Reads from one run the counts that untested.ts adds up. */
-import { countsByName, type Tried } from './tried.ts';
-import { KNOB_CLASSES, type KnownFinding, type Plan, type RunResult, type Scenario } from 'seedraft/sim';
+
+import {
+  KNOB_CLASSES,
+  type KnownFinding,
+  type Plan,
+  type RunResult,
+  type Scenario,
+} from 'seedraft/sim';
 import { knownEntryOf, writtenFaultsOf } from '#simulator';
+import { countsByName, type Tried } from './tried.ts';
 import {
   type Exercised,
   type FaultCount,

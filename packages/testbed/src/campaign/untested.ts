@@ -4,10 +4,11 @@
  * and a protocol's moments that were never reached. Runs give counts, which add up in any order,
  * and a part is untested if its sum is zero.
  */
-import { sumOfTried, type Tried } from './tried.ts';
+
 import type { RunResult } from 'seedraft/sim';
 import type { HandlerCount, MissedFault, SearchDepth } from '#simulator';
 import { formatDuration } from '#simulator/results';
+import { sumOfTried, type Tried } from './tried.ts';
 
 /** A fault that is written in a scenario, with the runs in which it struck and those it missed. */
 export interface FaultCount extends Pick<MissedFault, 'id' | 'fault' | 'at'> {

@@ -138,7 +138,13 @@ const exercised = {
     .exactOptional(),
   warnings: z.array(z.string()).exactOptional(),
   tried: z
-.strictObject({ clusters: count, steps: count, faults: counts, leaderChanges: count.exactOptional() }).exactOptional(),
+    .strictObject({
+      clusters: count,
+      steps: count,
+      faults: counts,
+      leaderChanges: count.exactOptional(),
+    })
+    .exactOptional(),
 };
 
 const findingFields = each(IDENTITY_FIELDS, z.string().exactOptional());

@@ -16,7 +16,7 @@ export function publishHandler(
   memory: SharedArrayBuffer,
 ): void {
   const [words, bytes] = [new Int32Array(memory), Buffer.from(memory)];
-  const positions = new Map<string | null, number>([[null, 0]]);
+  const positions = new Map<string, number>();
   let [handler, end] = [current.handler, HEAD_BYTES];
   const add = (name: string): number => {
     const position = end + 4 * name.length < BYTES ? end : 0;
@@ -25,11 +25,15 @@ export function publishHandler(
     return position;
   };
   words[POSITION] = 0;
+  // Redefining a field as an accessor would make V8 look up all fields of `current` in a table.
+  Reflect.deleteProperty(current, 'handler');
   Object.defineProperty(current, 'handler', {
+    configurable: true,
+    enumerable: true,
     get: () => handler,
     set(name: string | null) {
       handler = name;
-      words[POSITION] = positions.get(name) ?? add(name!);
+      words[POSITION] = name === null ? 0 : (positions.get(name) ?? add(name));
       words[CALLS]! += 1;
     },
   });

@@ -1,11 +1,11 @@
 /** Judges a campaign of `fuzz` that has ended, and formats its report. */
-import type { SampledRun } from '../campaign/sample.ts';
-import { uncalledNote } from './uncalled.ts';
+
 import { isMainThread } from 'node:worker_threads';
 import { vacuityGaps } from 'seedraft/sim';
 import { EXIT } from '#support/exit-codes';
 import type { CampaignResult } from '../campaign/campaign.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
+import type { SampledRun } from '../campaign/sample.ts';
 import { formatSeeds, type SeedRange } from '../campaign/seeds.ts';
 import { CampaignTally, type TallyRecord } from '../campaign/tally.ts';
 import type { UnitResult } from '../campaign/unit.ts';
@@ -15,6 +15,7 @@ import { runCommand } from '../reporters/campaign-progress.ts';
 import type { CampaignReport } from '../reporters/campaign-report.ts';
 import { type Publication, type PublishFlags, publicationOf } from '../reporters/publication.ts';
 import type { Survey } from './survey.ts';
+import { uncalledNote } from './uncalled.ts';
 
 export interface FuzzRequest extends Survey {
   readonly root: string;

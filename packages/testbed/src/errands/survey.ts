@@ -1,8 +1,9 @@
 /** Loads the config and the scenarios of `fuzz`, and tells what the command must know of them. */
-import { calmTailNote } from '../campaign/calm-tail.ts';
+
 import { isMainThread } from 'node:worker_threads';
 import type { Expected, KnownFinding } from 'seedraft/sim';
 import { isFullyRandom } from '#simulator';
+import { calmTailNote } from '../campaign/calm-tail.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import { expectedFrom } from '../campaign/vacuity.ts';
 import { planOptions, systemOf } from '../config/define.ts';
@@ -42,7 +43,9 @@ export async function survey({
     expected: expectedFrom(systemOf(config)),
     known: config?.known ?? [],
     warnings: warningsOf(config),
-    calmTails: scenarios.flatMap(({ file }, index) => isShipped(file) ? [] : calmTailNote(file, parsed[index]!, options)),
+    calmTails: scenarios.flatMap(({ file }, index) =>
+      isShipped(file) ? [] : calmTailNote(file, parsed[index]!, options),
+    ),
     hasProtocol: options.protocol !== undefined,
     suggestsMachine: names.length === 0 && prefersSwarm(config),
   };

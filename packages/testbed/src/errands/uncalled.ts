@@ -2,7 +2,6 @@
 import { run, scenarioToPlan } from 'seedraft/sim';
 import { withConsole } from '#simulator';
 import type { SampledRun } from '../campaign/sample.ts';
-import { sourceOf } from '../campaign/unit-numbers.ts';
 import { planOptions, systemOf } from '../config/define.ts';
 import { loadScenario } from '../scenarios.ts';
 import type { Survey } from './survey.ts';
@@ -20,16 +19,27 @@ export async function uncalledNote(
   const names = await uncalledIn(request, sample).catch(() => []);
   if (names.length === 0) return [];
   const shown = showsAll ? names : names.slice(0, FUNCTIONS_SHOWN);
-  const more = names.length > shown.length ? `, and ${names.length - shown.length} more (--verbose)` : '';
+  const more =
+    names.length > shown.length ? `, and ${names.length - shown.length} more (--verbose)` : '';
   return [`never called in ${sample.length} sampled seeds: ${shown.join(', ')}${more}`];
 }
 
-async function uncalledIn(request: Survey, sample: readonly SampledRun[]): Promise<string[]> {
+async function uncalledIn(
+  { bundle, scenarios }: Survey,
+  sample: readonly SampledRun[],
+): Promise<string[]> {
   const { loadMarked } = await import('../config/marked-bundle.ts');
-  const { config, uncalled } = await loadMarked(request.bundle!.module);
+  const { config, uncalled } = await loadMarked(bundle!.module);
   for (const { unit, seed } of sample) {
-    const plan = scenarioToPlan(loadScenario(sourceOf(request, unit)), seed, planOptions(config));
-    const { verdict } = withConsole(() => true, () => run(plan, { own: systemOf(config) }));
+    const plan = scenarioToPlan(
+      loadScenario(scenarios[unit % scenarios.length]!),
+      seed,
+      planOptions(config),
+    );
+    const { verdict } = withConsole(
+      () => true,
+      () => run(plan, { own: systemOf(config) }),
+    );
     // The run has passed in the campaign, so a failure shows that this copy is not like that one.
     if (verdict !== 'pass' || uncalled().length === 0) return [];
   }

@@ -6,6 +6,7 @@ export {
   type DetailedFailure,
   FailureSaver,
 } from '../campaign/failure-detail.ts';
+export { RunSample } from '../campaign/sample.ts';
 export {
   formatSeeds,
   HIGHEST_SEED,
@@ -21,4 +22,3 @@ export { seedOf, sourceOf } from '../campaign/unit-numbers.ts';
 export type { FuzzRequest } from '../errands/conclude.ts';
 export { brokenText, campaignProgress, runCommand } from '../reporters/campaign-progress.ts';
 export { assertWritable } from '../run-folder/writable.ts';
-export { RunSample } from '../campaign/sample.ts';

@@ -131,7 +131,8 @@ function verboseLines(report: CampaignReport): string[] {
   return [
     ...failures.map(failureLines),
     ...findingLines(report),
-    earlyEndText(report) ?? `${plural(result.tally.units, 'run')}: ${plural(scenarios, 'scenario')}, ${seedsText(report)}`,
+    earlyEndText(report) ??
+      `${plural(result.tally.units, 'run')}: ${plural(scenarios, 'scenario')}, ${seedsText(report)}`,
     ...statisticsLines(result, failures.length),
     ...operationLines(report, true),
     ...undecidedLines(report),

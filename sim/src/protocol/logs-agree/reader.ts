@@ -84,7 +84,7 @@ export class LogReader {
     if (seen.length > size) seen.length = size;
     this.#size = size;
 
-    for (let at = isThorough ? 0 : Math.max(0, seen.length - PER_STEP.list); at < size; at += 1) {
+    for (let at = isThorough ? 0 : firstNew(entries, seen); at < size; at += 1) {
       const entry = entries[at];
       const isNew = at === seen.length || entry !== seen[at];
       if (isNew) seen[at] = entry;
@@ -114,6 +114,14 @@ export class LogReader {
     this.#hasNews ||= isNew;
     this.#all.add(this, index, place, entry);
   }
+}
+
+/** Returns the position of the first recent entry that is not the one seen there before. */
+function firstNew(entries: readonly unknown[], seen: readonly unknown[]): number {
+  const { length } = seen;
+  let at = Math.max(0, length - PER_STEP.list);
+  while (at < length && entries[at] === seen[at]) at += 1;
+  return at;
 }
 
 function numbered(entries: object): ReadonlyMap<unknown, unknown> {

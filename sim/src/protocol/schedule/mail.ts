@@ -63,7 +63,10 @@ export class Mail {
 }
 
 /** If the source of a message has been removed, the newest message of its type stands in. */
-function sentBy({ id, position }: Pick<Letter, 'id' | 'position'>, letters: readonly Letter[]): Letter | undefined {
+function sentBy(
+  { id, position }: Pick<Letter, 'id' | 'position'>,
+  letters: readonly Letter[],
+): Letter | undefined {
   return (
     letters.findLast((one) => one.id === id && one.position === position) ??
     letters.findLast(({ isDelivered }) => !isDelivered)

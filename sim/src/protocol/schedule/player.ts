@@ -3,8 +3,8 @@
  * protocol's assumptions, is skipped: whatever fails here can fail in a timed run too.
  */
 
-import { countIfFault } from '../../engine/scheduled-faults.ts';
 import { CLIENT_BASE, type Flight } from '../../engine/link.ts';
+import { countIfFault } from '../../engine/scheduled-faults.ts';
 import { UserMistake } from '../../engine/stop-reason.ts';
 import type { Wait } from '../../engine/system.ts';
 import { EventKind } from '../../time/choices.ts';
@@ -140,7 +140,11 @@ export class SchedulePlayer {
         if (letter === undefined) return false;
         const { flight, id, position } = letter;
         if (step.id !== undefined)
-          this.performed[this.performed.length - 1] = { ...step, ordinal: flight.ordinal, source: { id, position } };
+          this.performed[this.performed.length - 1] = {
+            ...step,
+            ordinal: flight.ordinal,
+            source: { id, position },
+          };
         this.#deliver(EventKind.Deliver, flight);
         return true;
       }

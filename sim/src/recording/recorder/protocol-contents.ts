@@ -1,7 +1,8 @@
 /** Describes the messages of a user's protocol. */
-import { reasonOf } from '../../protocol/describe-event.ts';
+
 import { crc32c, encode } from 'seedraft/codec';
 import { wireOf } from '../../protocol/contract.ts';
+import { reasonOf } from '../../protocol/describe-event.ts';
 import type { Answered, Submission } from '../../protocol/member.ts';
 import type { Protocol } from '../../protocol/protocol.ts';
 import { shown } from '../../values/show.ts';
@@ -31,7 +32,8 @@ export function protocolContents(protocol: Protocol): Contents {
       const { reply } = sent;
       if ('output' in reply) return { detail: `${detail}: ${shown(reply.output, 80)}`, facts };
       // A reply that names another member to ask is a redirection.
-      const refused = reply.refused !== undefined && reply.ask === undefined ? { refused: reply.refused } : {};
+      const refused =
+        reply.refused !== undefined && reply.ask === undefined ? { refused: reply.refused } : {};
       return { detail: `${detail}: ${reasonOf(reply)}`, facts: { ...facts, ...refused } };
     },
   };

@@ -3,11 +3,11 @@
  * keeps a pending write, drops it, or leaves a part of it, so the disk is checked after each crash.
  */
 
-import { reasonOf } from '../../protocol/describe-event.ts';
 import { encode } from 'seedraft/codec';
 import type { Mutable } from '../../clients/client.ts';
 import { logLine } from '../../engine/log-lines.ts';
 import type { MemberView } from '../../plan/observer.ts';
+import { reasonOf } from '../../protocol/describe-event.ts';
 import type { ProtocolObserver } from '../../protocol/early-observer.ts';
 import type { SimProtocolMember } from '../../protocol/member.ts';
 import type { ProtocolEffects, ProtocolInput } from '../../protocol/protocol.ts';

@@ -201,7 +201,14 @@ async function fuzz(names: readonly string[], flags: FuzzFlags, threads: Threads
   const detailed = await failuresOf(request, ended, saver);
   const result = { ...ended, tally: ended.tally.record() };
   const conclude = async (failures: readonly DetailedFailure[]): Promise<number> => {
-    const input = { request, result, failures, example, sample: sample.runs, columns: process.stdout.columns };
+    const input = {
+      request,
+      result,
+      failures,
+      example,
+      sample: sample.runs,
+      columns: process.stdout.columns,
+    };
     return publish(await threads.ask('conclude', input), lost);
   };
 
