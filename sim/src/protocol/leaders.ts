@@ -24,13 +24,11 @@ export class Leaders {
     { send, replies }: ProtocolEffects,
   ): void {
     const { id } = member;
-    if (id === this.#latest) return;
-    const isTelling =
-      type === 'Tick' || type === 'Start' || (send?.length ?? 0) > 1 || (replies?.length ?? 0) > 0;
-    if (!isTelling) return;
+    const isActive = (send?.length ?? 0) > 1 || (replies?.length ?? 0) > 0;
+    if (type !== 'Tick' && type !== 'Start' && (id === this.#latest || !isActive)) return;
     const leads = this.#leads(member);
     if (leads && !this.#hasLed[id]) {
-      if (this.#latest > 0) this.changes += 1;
+      if (this.#latest > 0 && this.#latest !== id) this.changes += 1;
       this.#latest = id;
     }
     this.#hasLed[id] = leads;
