@@ -1,6 +1,5 @@
 /** Keeps the faults of a run within what its protocol assumes about crashes and clocks. */
 
-import { isRecord } from 'seedraft/codec';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { runUserCode } from '../machine/system.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -35,8 +34,8 @@ export function mayGoDown(protocol: Protocol, members: readonly Member[], member
 
 /** How many disks may be lost among the members that share a limit with those of this role. */
 export function lossLimitOf({ mayLose }: Pick<Protocol, 'mayLose'>, role: string | null): number {
-  if (!isRecord(mayLose)) return (mayLose as number | undefined) ?? 0;
-  return Object.hasOwn(mayLose, role!) ? (mayLose[role!] as number) : 0;
+  if (typeof mayLose !== 'object' || mayLose === null) return mayLose ?? 0;
+  return Object.hasOwn(mayLose, role!) ? mayLose[role!]! : 0;
 }
 
 /** Whether a member may lose its disk, after the members in `impaired` have lost theirs. */
@@ -46,7 +45,8 @@ export function mayLoseDisk(
   member: Member,
 ): boolean {
   const { role } = member;
-  const lost = isRecord(protocol.mayLose) ? impaired.filter((one) => one.role === role) : impaired;
+  const lost =
+    typeof protocol.mayLose === 'object' ? impaired.filter((one) => one.role === role) : impaired;
   return lost.includes(member) || lost.length < lossLimitOf(protocol, role);
 }
 

@@ -178,12 +178,8 @@ function checkedReply(reply: ProtocolReply, limits: EffectLimits): ProtocolReply
     ask: string;
     unknown: string;
   }>;
-  if (unknown || unknown === '') {
-    if (output === undefined && !refused) return { request, unknown: String(unknown) };
-    throw new BrokenContract(
-      `the reply to request ${request} has both ${refused ? 'refused' : 'output'} and unknown; remove one`,
-    );
-  }
+  if ((unknown || unknown === '') && output === undefined && !refused)
+    return { request, unknown: String(unknown) };
   if (refused && output !== undefined) {
     throw new BrokenContract(
       `the reply to request ${request} has both output and refused; remove one`,

@@ -9,7 +9,7 @@ import type { ProtocolMember } from './protocol.ts';
 /** Throws UserMistake, with the member's `name` and the field, if the state is not plain data. */
 export function digestOf(member: Pick<ProtocolMember, 'state'>, name = 'a member'): Digest {
   const state = runUserCode('state()', () => member.state());
-  const encoded = tryEncode(flattened(state, []));
+  const encoded = tryEncodeState(state, []);
   if (encoded.ok) return hash64(encoded.bytes);
   throw new UserMistake(
     `what state() returned cannot be hashed, at state()${clipped(pathOfRefused(state, []), 200)} of ${name}: ${encoded.reason}. Return plain data, maps and sets`,
@@ -19,9 +19,19 @@ export function digestOf(member: Pick<ProtocolMember, 'state'>, name = 'a member
 const isContainer = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !ArrayBuffer.isView(value);
 
-/** Stands for a cycle, and makes the codec refuse the state as one. */
-const CYCLE: unknown[] = [];
-CYCLE.push(CYCLE);
+class TooDeep extends Error {}
+
+function tryEncodeState(
+  state: unknown,
+  above: readonly object[],
+): { ok: true; bytes: Uint8Array } | { ok: false; reason: string } {
+  try {
+    return tryEncode(flattened(state, [...above]));
+  } catch (thrown) {
+    if (!(thrown instanceof TooDeep)) throw thrown;
+    return { ok: false, reason: `it is cyclic, or nested deeper than ${MAX_DEPTH} levels` };
+  }
+}
 
 /**
  * Converts maps and sets to lists, in their order, and drops what is undefined. A list with holes
@@ -29,7 +39,7 @@ CYCLE.push(CYCLE);
  */
 function flattened(value: unknown, above: object[]): unknown {
   if (!isContainer(value)) return value;
-  if (above.length > MAX_DEPTH || above.includes(value)) return CYCLE;
+  if (above.length > MAX_DEPTH || above.includes(value)) throw new TooDeep();
   above.push(value);
   const isPlain = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
   const parts = !isPlain && (isMap(value) || isSet(value)) ? [...value] : value;
@@ -57,7 +67,7 @@ function pathOfRefused(value: unknown, above: readonly object[]): string {
   if (!isContainer(value) || above.length > MAX_DEPTH || above.includes(value)) return '';
   const around = [...above, value];
   const refused = partsOf(value).find(
-    ([, part]) => part !== undefined && !tryEncode(flattened(part, around)).ok,
+    ([, part]) => part !== undefined && !tryEncodeState(part, around).ok,
   );
   return refused === undefined ? '' : refused[0] + pathOfRefused(refused[1], around);
 }

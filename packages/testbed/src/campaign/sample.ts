@@ -3,7 +3,7 @@ import type { UnitResult } from './unit.ts';
 
 /** A campaign affords one repetition for this many runs, within the limits below. */
 const RUNS_PER_REPETITION = 32;
-const SIZE = { least: 3, most: 6 };
+const SIZE = { least: 3, most: 4 };
 /** Only so many of the first runs are candidates. */
 const MAX_CANDIDATES = 512;
 /** The faults for which a protocol has code of its own. */

@@ -32,6 +32,11 @@ export class Threads {
     return this.#threads[index];
   }
 
+  /** Starts a thread for the next errand, if the end of the campaign has closed them all. */
+  keepOne(): void {
+    if (this.#threads.every(({ isClosed }) => isClosed)) this.at(this.#threads.length);
+  }
+
   #start(index: number): TaskThread {
     if (this.#programs === undefined || this.#measures) return simulatorThread(this.#measures);
     // The thread that has set the servers up has already loaded its code.

@@ -43,6 +43,8 @@ export function runJson({
     impossible: _i,
     conflict: _e,
     schedule: _l,
+    scheduledFaults: _f,
+    leaderChanges: _d,
     ...rest
   } = result;
   return {

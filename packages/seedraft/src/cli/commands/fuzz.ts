@@ -200,13 +200,16 @@ async function fuzz(names: readonly string[], flags: FuzzFlags, threads: Threads
   const lost = [recorder?.problem, learning?.problem].flatMap((problem) => problem ?? []);
   const detailed = await failuresOf(request, ended, saver);
   const result = { ...ended, tally: ended.tally.record() };
+  const repeated = detailed.length > 0 || ended.interrupted ? [] : sample.runs;
+  // The config is loaded for them, and a timer of its own would keep this thread from ending.
+  if (repeated.length > 0) threads.keepOne();
   const conclude = async (failures: readonly DetailedFailure[]): Promise<number> => {
     const input = {
       request,
       result,
       failures,
       example,
-      sample: sample.runs,
+      sample: repeated,
       columns: process.stdout.columns,
     };
     return publish(await threads.ask('conclude', input), lost);
