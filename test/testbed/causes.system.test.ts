@@ -1,5 +1,5 @@
 /**
- * Proves: the first five lines name a mistake, once; a pass is two lines; output fits the terminal;
+ * Proves: the first five lines name a mistake, once; a pass is brief; output fits the terminal;
  * shrinking ends on time with a result, whatever a candidate does; and its test compiles.
  */
 import {
@@ -111,7 +111,7 @@ const FUZZ = ['fuzz', '--seeds', '3', '--workers', '1'];
 const RUN = ['run', 'restart.yaml', '--seed', '1'];
 const FOLDER = 'runs/restart-seed-1';
 
-test('a pass is two lines', async () => {
+test('a pass is brief', async () => {
   const how = project('sound', { saved: 'this.total' });
   const fuzzed = await runInProcess(how, ...FUZZ);
   expect(fuzzed.stderr).toMatch(/^testing /);
