@@ -24,6 +24,8 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
   readonly plan: Plan;
   /** Number of injected faults by class. */
   readonly counts = new Map<string, number>();
+  /** How often each fault has struck, by its name. */
+  readonly strikes: Record<string, number> = {};
   readonly #engine: Engine<P>;
   readonly #faultNamed: (name: string) => Fault | null;
   /** The planned faults that have not struck. */
@@ -87,7 +89,7 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
     const message = injected.sentence + cause;
     const { lasts = fault.window && Infinity } = injected;
     const facts = { id: planned.id, members, isPending, ...(lasts && { lasts }) };
-    if (!isPending) this.#missed.delete(planned);
+    if (!isPending) this.#struck(planned);
     this.#count(injected.classes ?? [planned.fault]);
     this.#engine.reportFault(planned.fault, message, 'inject', facts);
 
@@ -108,7 +110,7 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
 
   report(fault: string, message: string | Text, classes: readonly string[]): void {
     const planned = this.#acting?.fault === fault ? this.#acting : this.#latestWaiting(fault);
-    if (planned !== undefined) this.#missed.delete(planned);
+    if (planned !== undefined && this.#missed.has(planned)) this.#struck(planned);
     this.#count(classes);
     this.#engine.reportFault(fault, message);
   }
@@ -128,6 +130,11 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
     } finally {
       this.#acting = before;
     }
+  }
+
+  #struck(planned: FaultPlan): void {
+    this.#missed.delete(planned);
+    this.strikes[planned.fault] = (this.strikes[planned.fault] ?? 0) + 1;
   }
 
   #count(classes: readonly string[]): void {

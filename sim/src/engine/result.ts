@@ -114,8 +114,8 @@ export interface RunResult {
   /** Names a real server that has answered the same requests in two ways. */
   readonly unrepeatable?: string;
   readonly faults: Readonly<Record<string, number>>;
-  /** @internal The steps of a schedule or a search that were faults, by the fault's name. */
-  readonly scheduledFaults?: Readonly<Record<string, number>>;
+  /** @internal How often each fault struck. In `faults`, one strike may count in several classes. */
+  readonly strikes?: Readonly<Record<string, number>>;
   /** @internal For a protocol with `leads`: how often another member was seen to take the lead. */
   readonly leaderChanges?: number;
   /** The planned faults that did not strike, written or drawn. */

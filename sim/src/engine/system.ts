@@ -77,7 +77,7 @@ export interface System {
   counts(): Pick<
     RunResult,
     | 'faults'
-    | 'scheduledFaults'
+    | 'strikes'
     | 'leaderChanges'
     | 'rules'
     | 'messages'

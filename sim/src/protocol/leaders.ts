@@ -1,11 +1,13 @@
 /**
  * Counts the changes of leader in a run, by the protocol's `leads`. Since `state()` may be costly,
  * a member is asked only when it starts, times out, broadcasts or answers a client. A leader that
- * does none of these is missed.
+ * does none of these is missed. The longer nothing changes, the more of these steps are skipped.
  */
 
 import type { SimProtocolMember } from './member.ts';
 import type { Protocol, ProtocolEffects, ProtocolInput } from './protocol.ts';
+
+const ASKED_PER_SKIP = 8;
 
 export class Leaders {
   changes = 0;
@@ -13,6 +15,8 @@ export class Leaders {
   /** By id: whether it led when last asked. A replaced leader may long believe that it leads. */
   readonly #hasLed: boolean[] = [];
   #latest = 0;
+  #askedInVain = 0;
+  #skipped = 0;
 
   constructor(protocol: Protocol) {
     this.#protocol = protocol;
@@ -26,10 +30,14 @@ export class Leaders {
     const { id } = member;
     const isActive = (send?.length ?? 0) > 1 || (replies?.length ?? 0) > 0;
     if (type !== 'Tick' && type !== 'Start' && (id === this.#latest || !isActive)) return;
+    if (this.#skipped++ < Math.floor(this.#askedInVain / ASKED_PER_SKIP)) return;
+    this.#skipped = 0;
+    this.#askedInVain += 1;
     const leads = this.#leads(member);
     if (leads && !this.#hasLed[id]) {
       if (this.#latest > 0 && this.#latest !== id) this.changes += 1;
       this.#latest = id;
+      this.#askedInVain = 0;
     }
     this.#hasLed[id] = leads;
   }

@@ -25,8 +25,6 @@ interface ActiveRule {
 }
 
 export class ProtocolRules {
-  /** Whether a check at the end has failed. The run goes on after one whose finding is known. */
-  isBroken = false;
   readonly #rules: readonly ActiveRule[];
   readonly #view: ProtocolView;
   readonly #held = new HeldFinding();
@@ -83,17 +81,11 @@ export class ProtocolRules {
         assertHolds(name, `the rule ${name}`, uses, () => watcher.end?.(this.#view)),
       );
     }
-    this.isBroken = this.#held.finding !== null;
     this.#held.release();
   }
 
   finish(): void {
-    try {
-      for (const { title, watcher } of this.#rules) askRule(title, () => watcher.finish?.());
-    } catch (thrown) {
-      this.isBroken = true;
-      throw thrown;
-    }
+    for (const { title, watcher } of this.#rules) askRule(title, () => watcher.finish?.());
   }
 
   checks(): Record<string, number> {

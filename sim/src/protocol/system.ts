@@ -60,8 +60,6 @@ export class ProtocolSystem implements System {
   readonly trace: ProtocolTrace | null;
   /** Executes the steps, if the plan has a schedule. */
   readonly player: SchedulePlayer | undefined;
-  /** A search discards the hash of a run that passes in fewer events than this. */
-  needsHashFrom = 0;
   readonly #protocol: Protocol;
   readonly #nemesis: ProtocolNemesis;
   readonly #setup: ProtocolSetup;
@@ -201,10 +199,7 @@ export class ProtocolSystem implements System {
     assertHolds('history', 'history', this.world.uses, () => history?.(seen));
     const { invoked, acknowledged } = this.clients.counts;
     if (invoked > 0 && acknowledged === 0 && !this.player) return inconclusive(NO_SUCCESS);
-    const outcome = this.checkHistorySoFar(seen);
-    const hasPassed = outcome === PASS && !this.world.rules.isBroken;
-    this.world.hashesState = !hasPassed || this.world.choices.events >= this.needsHashFrom;
-    return outcome;
+    return this.checkHistorySoFar(seen);
   }
 
   finalChecks(): Record<string, boolean> {
@@ -244,7 +239,7 @@ export class ProtocolSystem implements System {
     const { delivered } = network;
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
-      ...(this.player && { scheduledFaults: this.player.faults }),
+      strikes: { ...this.#nemesis.strikes, ...this.player?.faults },
       ...(leaders && { leaderChanges: leaders.changes }),
       missedFaults: this.#nemesis.missedFaults,
       rules: {

@@ -72,8 +72,6 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   /** The moments that the current step has reached. */
   #reached: string[] = [];
   debugging: Debugging = {};
-  /** False once it is clear that nobody will read the hash of this run. */
-  hashesState = true;
   /** The final state enters the hash twice. */
   #finalDigests: readonly Digest[] | undefined;
   #isLogging = false;
@@ -223,7 +221,6 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   }
 
   protected mixState(final: boolean): void {
-    if (!this.hashesState) return;
     const digests =
       this.#finalDigests ??
       this.members.flatMap(({ instance, name }) => (instance ? digestOf(instance, name) : []));

@@ -240,6 +240,7 @@ export class RaftSystem implements System {
     const { handlers, warnings = [] } = this.#run?.observed() ?? {};
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
+      strikes: this.#nemesis.strikes,
       missedFaults: this.#nemesis.missedFaults,
       rules: {
         ...this.#rulebook.checks(),

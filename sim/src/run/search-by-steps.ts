@@ -69,7 +69,7 @@ export function searchBySteps(
   let eventsLeft = own ? EVENTS[own.workload ? 'withClients' : 'without'] : CLUSTER.events;
   do {
     last = shared
-      ? shortRun(one, own, options, shared, eventsLeft)
+      ? shortRun(one, own, options, shared)
       : shortClusterRun(one, options, stream, play);
     if (last === null)
       return `${NOT_SEARCHED} an operation has an input that is not JSON, or a space in its name`;
@@ -142,7 +142,6 @@ function shortRun(
     stream,
     play,
   }: { may: Permissions; setup: ProtocolSetup; stream: Stream; play: Play },
-  eventsLeft: number,
 ): ShortRun | null {
   const draw = new StreamDraw(stream);
   let system: ProtocolSystem | undefined;
@@ -165,7 +164,6 @@ function shortRun(
   };
   const create = (): ProtocolSystem => {
     system = new ProtocolSystem(plan, own, { ...(rules && { rules }) }, choose, setup);
-    system.needsHashFrom = eventsLeft;
     target = new ProtocolTarget(system, may, stream);
     return system;
   };
@@ -200,7 +198,7 @@ function withCountsOf(runs: readonly RunResult[], last: RunResult): RunResult {
     ...(operations.invoked > 0 && operations.acknowledged === 0 && inconclusive(NO_SUCCESS)),
     searched: sum(({ events, simulatedMicros }) => ({ runs: 1, events, simulatedMicros })),
     operations,
-    scheduledFaults: sum((run) => run.scheduledFaults ?? {}),
+    strikes: sum((run) => run.strikes ?? {}),
     ...(last.leaderChanges !== undefined && sum(({ leaderChanges = 0 }) => ({ leaderChanges }))),
     rules: sum((run) => run.rules),
     messages: sum((run) => run.messages),

@@ -117,7 +117,7 @@ export class StepsSystem implements System {
   counts(): ReturnType<System['counts']> {
     return {
       faults: {},
-      scheduledFaults: this.#faults,
+      strikes: this.#faults,
       rules: this.#rulebook.checks(),
       messages: { ...this.world.delivered },
       sometimes: this.#rulebook.sometimes(),

@@ -33,12 +33,21 @@ async function fuzz(scenario, ...flags) {
 const faults = [{ at: '1100ms', crash: 'n1', restart: '100ms', disk: 'torn' }];
 
 test('a pass counts what was tried, and names the outermost uncalled functions', async () => {
-  const scenario = { faults, network: { drop: '1%' }, workload: { for: '3500ms' } };
+  const split = {
+    at: '1s',
+    for: '10ms',
+    partition: { shape: 'isolate', target: 'n2', direction: 'inbound' },
+  };
+  const scenario = {
+    faults: [...faults, split],
+    network: { drop: '1%' },
+    workload: { for: '3500ms' },
+  };
   const json = await fuzz(scenario, '--seeds=32', '--json', '--fail-on-untested');
   expect(json.tried).toEqual({
     clusters: 32,
     steps: json.events,
-    faults: { crash: 32 },
+    faults: { crash: 32, partition: 32 },
     leaderChanges: 96,
   });
   expect(json.warnings).toEqual([

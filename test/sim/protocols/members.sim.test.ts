@@ -82,7 +82,7 @@ describe('mayLose by role', () => {
       scheduled(
         own,
         names.flatMap((name) => [`crash ${name}`, `wipe ${name}`]),
-      ).scheduledFaults.amnesia ?? 0;
+      ).strikes.amnesia ?? 0;
     expect([wipes('head-1'), wipes('copy-1', 'copy-2'), wipes('copy-1', 'spare-1')]).toEqual([
       0, 1, 2,
     ]);

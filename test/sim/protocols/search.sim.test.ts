@@ -375,3 +375,20 @@ test('in a search, most retries go to the member that the workload has named', (
   expect(share).toBeGreaterThan(0.6);
   expect(share).toBeLessThan(1);
 });
+
+test('state() is checked at the end of every short run, not only of the last', () => {
+  const own = defineProtocol({
+    name: 'boots',
+    members: 3,
+    messages: ['None'],
+    member({ records }) {
+      const boots = records.get('boots') ?? 0;
+      const persist = { records: { boots: boots + 1 } };
+      return {
+        state: () => (boots < 3 ? boots : Number.NaN),
+        step: ({ type, at }) => ({ deadline: at + 100, ...(type === 'Start' && { persist }) }),
+      };
+    },
+  });
+  expect(seeds(6).map((seed) => play(own, SEARCH, seed).verdict)).toEqual(Array(6).fill('mistake'));
+});

@@ -481,6 +481,7 @@ export class ProgramsSystem implements System {
     const handlers = [...(this.drivers?.moments() ?? []), ...this.#conditionalRules()];
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
+      strikes: this.#nemesis.strikes,
       missedFaults: this.#nemesis.missedFaults,
       rules: {
         ...this.drivers?.counts(),

@@ -1,12 +1,6 @@
 /** Reads from one run the counts that untested.ts adds up. */
 
-import {
-  KNOB_CLASSES,
-  type KnownFinding,
-  type Plan,
-  type RunResult,
-  type Scenario,
-} from 'seedraft/sim';
+import type { KnownFinding, Plan, RunResult, Scenario } from 'seedraft/sim';
 import { knownEntryOf, writtenFaultsOf } from '#simulator';
 import { countsByName, type Tried } from './tried.ts';
 import {
@@ -58,18 +52,14 @@ export function exercisedBy(
 }
 
 export function triedBy({ workload: { kind } }: Plan, result: RunResult): Tried {
-  const { searched, faults, scheduledFaults = {} } = result;
-  // Settings and the loss rates of a whole run are counted like faults, but do not strike.
-  const struck = Object.entries(faults)
-    .filter(([name]) => !(KNOB_CLASSES as readonly string[]).includes(name))
-    .map(([name, count]) => [name.replace(/:.*/, ''), count] as const);
+  const { searched, strikes = {} } = result;
   // Raft's rule S1 counts each election that is won after the first.
   const leaderChanges =
     kind === 'protocol' || kind === 'programs' ? result.leaderChanges : result.rules.S1;
   return {
     clusters: searched?.runs ?? 1,
     steps: (searched ?? result).events,
-    faults: countsByName([...struck, ...Object.entries(scheduledFaults)]),
+    faults: countsByName(Object.entries(strikes)),
     ...(leaderChanges !== undefined && { leaderChanges }),
   };
 }

@@ -43,7 +43,7 @@ export function runJson({
     impossible: _i,
     conflict: _e,
     schedule: _l,
-    scheduledFaults: _f,
+    strikes: _f,
     leaderChanges: _d,
     ...rest
   } = result;
