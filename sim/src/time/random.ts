@@ -155,6 +155,8 @@ class KeyedDraw implements Draw {
   readonly #randomness: Randomness;
   readonly #scope: string;
   readonly #id: number;
+  /** Finding a stream by its whole key costs far more than a draw. */
+  readonly #streams = new Map<string, Stream>();
 
   constructor(randomness: Randomness, scope: string, id: number) {
     this.#randomness = randomness;
@@ -163,7 +165,12 @@ class KeyedDraw implements Draw {
   }
 
   uint32(purpose: string): number {
-    return this.#randomness.stream(`${this.#scope}.${purpose}`, this.#id).uint32();
+    let stream = this.#streams.get(purpose);
+    if (stream === undefined) {
+      stream = this.#randomness.stream(`${this.#scope}.${purpose}`, this.#id);
+      this.#streams.set(purpose, stream);
+    }
+    return stream.uint32();
   }
 
   between(purpose: string, low: number, high: number): number {

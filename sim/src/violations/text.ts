@@ -22,6 +22,8 @@ export interface ViolationSubject {
   readonly store?: string;
 }
 
+const distinct = <T>(all: readonly T[]): T[] => (all.length < 2 ? all.slice() : [...new Set(all)]);
+
 /** A message, or a part of one, together with its subject. */
 export class Text {
   readonly subject: ViolationSubject;
@@ -31,10 +33,10 @@ export class Text {
     const { members = [], terms = [], indexes = [], operations = [], store } = subject;
     this.#words = String(words);
     this.subject = {
-      members: [...new Set(members)],
+      members: distinct(members),
       // Term 0 and index 0 stand for "none", and -1 for "unknown".
-      terms: [...new Set(terms)].filter((term) => term > 0),
-      indexes: [...new Set(indexes)].filter((index) => index > 0),
+      terms: distinct(terms).filter((term) => term > 0),
+      indexes: distinct(indexes).filter((index) => index > 0),
       operations,
       ...(store !== undefined && { store }),
     };
@@ -50,23 +52,31 @@ export type Part = Text | { readonly name: string } | string | number;
 
 /** The tag for message templates: msg`${member} leads term ${ref.term(term)}`. */
 export function msg(words: TemplateStringsArray, ...parts: readonly Part[]): Text {
-  return join(
-    words.flatMap((word, at) => [word, parts[at] ?? '']),
-    '',
-  );
+  const all: Part[] = [];
+  for (let at = 0; at < words.length; at += 1) all.push(words[at]!, parts[at] ?? '');
+  return join(all, '');
 }
 
-/** Joins parts like `Array.join`, and merges their subjects. */
+/** Joins parts like `Array.join`, and merges their subjects. Every fault that strikes calls it. */
 export function join(parts: readonly Part[], separator = ', '): Text {
-  const texts = parts.map(toText);
-  const store = texts.find(({ subject }) => subject.store !== undefined)?.subject.store;
-  return new Text(texts.join(separator), {
-    members: texts.flatMap(({ subject }) => subject.members),
-    terms: texts.flatMap(({ subject }) => subject.terms),
-    indexes: texts.flatMap(({ subject }) => subject.indexes),
-    operations: texts.flatMap(({ subject }) => subject.operations),
-    ...(store !== undefined && { store }),
+  const members: string[] = [];
+  const terms: Term[] = [];
+  const indexes: Index[] = [];
+  const operations: OperationRef[] = [];
+  let store: string | undefined;
+  const words = parts.map((part) => {
+    if (typeof part !== 'object') return String(part);
+    const text = toText(part);
+    const { subject } = text;
+    for (const member of subject.members) members.push(member);
+    for (const term of subject.terms) terms.push(term);
+    for (const index of subject.indexes) indexes.push(index);
+    for (const operation of subject.operations) operations.push(operation);
+    store ??= subject.store;
+    return text.toString();
   });
+  const merged = { members, terms, indexes, operations, ...(store !== undefined && { store }) };
+  return new Text(words.join(separator), merged);
 }
 
 function toText(part: Part): Text {
