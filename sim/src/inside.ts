@@ -78,6 +78,7 @@ export {
   type PlannedCall,
   type SearchDepth,
   searchBudget,
+  seriesSeed,
   withCalls,
 } from './plan/search.ts';
 export { largestDrift } from './plan/settings.ts';

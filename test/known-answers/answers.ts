@@ -101,6 +101,8 @@ export function answers(isWanted: (run: string) => boolean = () => true): Answer
       addRun(`${name} ${seed}`, () => scheduleAnswer(played, seed));
     }
   }
+  const bare = defineScenario({ name: 'bare', swarm: 'all', bare: true });
+  addRun('bare series', () => run(scenarioToPlan(bare, '1')).seriesHash!);
   addRun('search', () => searchAnswer(false, '1'));
   for (const seed of SEEDS.slice(0, 2))
     addRun(`search with a bug ${seed}`, () => searchAnswer(true, seed));

@@ -46,6 +46,12 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     full: '--seeds 10000',
     smoke: ONE_SEED,
   },
+  bare: {
+    title: 'about one CPU hour of bare cores, without a false alarm',
+    command: `${FUZZ} bare`,
+    full: `--seeds 8000 ${FRESH_SEEDS}`,
+    smoke: ONE_SEED,
+  },
   scenarios: {
     title: 'every shipped scenario, including the regressions',
     command: FUZZ,

@@ -22,6 +22,9 @@ async function expectPassedRuns(campaign) {
 }
 
 test('swarm', () => expectPassedRuns(smoke('swarm', '--json')));
+test('bare', async () => {
+  expect((await smoke('bare', '--json')).json().bare.clusters).toBeGreaterThan(10);
+});
 test('scenarios', () => expectPassedRuns(smoke('scenarios', '--json')));
 test('counter', async () => {
   const { passed, ops } = (await smoke('counter', '--json')).json();

@@ -1,7 +1,7 @@
 import type { Operation } from 'seedraft/check';
 import type { StateMachine } from 'seedraft/replica';
 import type { Observer, WorldView } from '../plan/observer.ts';
-import type { FaultPlan } from '../plan/plan.ts';
+import type { FaultPlan, Plan } from '../plan/plan.ts';
 import type { PlannedCall, SearchDepth } from '../plan/search.ts';
 import type { Checkpoint } from '../time/choices.ts';
 import type { LogConflict } from '../violations/conflict.ts';
@@ -109,6 +109,13 @@ export interface RunResult {
    * If a search by steps found nothing: the totals of its runs. The counts below cover them all.
    */
   readonly searched?: Readonly<Record<'runs' | 'events' | 'simulatedMicros', number>>;
+  /**
+   * Set if the seed ran a series of bare clusters: the plan of the last, which this result
+   * describes. If all have passed, `searched` and the counts below cover them all.
+   */
+  readonly cluster?: Plan;
+  /** @internal A hash over all clusters of a series that has passed. */
+  readonly seriesHash?: string;
   /** For a search for races. */
   readonly races?: RaceReport;
   /** Names a real server that has answered the same requests in two ways. */

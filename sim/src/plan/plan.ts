@@ -343,6 +343,13 @@ export interface Plan {
    * records that a search found it.
    */
   readonly search?: 'steps';
+  /** Members are Raft cores without replica, store or clients (bare/). */
+  readonly bare?: true;
+  /**
+   * @internal Makes the seed a series of bare clusters, which are drawn from this scenario. The
+   * other fields then describe the first of them.
+   */
+  readonly series?: object;
   /**
    * For a protocol: the day on which its clocks start, such as 2027-01-01. Operations, requests and
    * clients are then numbered as in a deployment.

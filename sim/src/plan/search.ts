@@ -1,4 +1,4 @@
-/** The plans of a definition with tables that run without a cluster. */
+/** The plans and seeds of searches: of tables without a cluster, and of bare clusters. */
 import type { Plan } from './plan.ts';
 
 /**
@@ -24,6 +24,11 @@ export type PlannedCall = {
 export const SEARCH_SUFFIX = '+search';
 
 export const isSearchSeed = (seed: string): boolean => seed.endsWith(SEARCH_SUFFIX);
+
+/** The seed `7+cluster3` is the third of the bare clusters that seed 7 runs. */
+export const clusterSeed = (seed: string, number: number): string => `${seed}+cluster${number}`;
+
+export const seriesSeed = (seed: string): string => seed.replace(/\+cluster\d+$/, '');
 
 /** An operation costs about this much more in a cluster, so both halves of a seed take as long. */
 const COST_IN_CLUSTER = 24;

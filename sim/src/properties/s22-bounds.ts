@@ -93,6 +93,8 @@ export class Bounds extends Rule implements Hooks {
    * it is deposed, it holds an answer to each until its new term is durable.
    */
   readonly #forwarded: Index[][] = [];
+  /** The bounds of memory assume clients that wait for their answers, which bare cores lack. */
+  readonly #boundsMemory = !this.ledger.world.plan.bare;
 
   onBoot({ id, forgotten, repairUntil }: MemberShadow): void {
     this.#grown[id] = 0;
@@ -139,7 +141,7 @@ export class Bounds extends Rule implements Hooks {
 
   onStep(step: CoreStep): void {
     this.#checkGrowth(step);
-    this.#checkHeld(step);
+    if (this.#boundsMemory) this.#checkHeld(step);
   }
 
   #checkHeld({ shadow, raft, message, effects }: CoreStep): void {
@@ -226,6 +228,7 @@ export class Bounds extends Rule implements Hooks {
   }
 
   onEnd(): void {
+    if (!this.#boundsMemory) return;
     for (const { id, raft } of this.ledger.world.members) {
       for (const [list, items] of Object.entries(raft?.state() ?? {})) {
         // Answered proposals are removed in batches.

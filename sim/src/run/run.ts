@@ -7,6 +7,7 @@
  * history is `inconclusive`, and a failure of the simulator itself is an `error`.
  */
 
+import { BareSystem } from '../bare/system.ts';
 import { HeldFinding, RunFindings, soughtBy } from '../engine/findings.ts';
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
@@ -25,6 +26,7 @@ import { StepsSystem } from '../steps/system.ts';
 import { setRunTraps, withoutAmbient } from '../time/ambient.ts';
 import { seconds } from '../time/clock.ts';
 import { isUsersSystem } from '../workloads/built-in.ts';
+import { runBareSeries } from './bare-series.ts';
 import { stopInDebugger } from './breakpoint.ts';
 import { runSampled } from './sampled.ts';
 import { searchBySteps } from './search-by-steps.ts';
@@ -38,7 +40,7 @@ export interface RunOptions extends PlayOptions {
 }
 
 type RunKind =
-  | { readonly kind: 'cluster' | 'sampled cluster' }
+  | { readonly kind: 'cluster' | 'sampled cluster' | 'bare series' }
   | { readonly kind: 'without cluster'; readonly runner: WithoutCluster }
   | { readonly kind: 'search by steps'; readonly protocol?: Protocol }
   | { readonly kind: 'programs'; readonly programs: SimulatedPrograms }
@@ -84,6 +86,14 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
         removeTraps();
       }
     }
+    case 'bare series': {
+      const removeTraps = setRunTraps(false);
+      try {
+        return runBareSeries(plan, playOptions, execute);
+      } finally {
+        removeTraps();
+      }
+    }
     case 'programs':
       return chosen.programs.play(plan, { sought: soughtBy(own), ...playOptions });
     case 'refused':
@@ -97,6 +107,10 @@ export function findingsOf(plan: Plan, { own, sought = soughtBy(own) }: RunOptio
 }
 
 function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
+  if (plan.bare && isUsersSystem(plan.workload.kind))
+    return refused(
+      'bare: true tests the Raft core, and nothing of your config: add --no-config, or remove it from the scenario',
+    );
   const runner = withoutClusterFor(plan, own);
   if (runner !== undefined) return { kind: 'without cluster', runner };
   if (plan.calls !== undefined)
@@ -111,6 +125,7 @@ function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
     );
   const unfit = plan.workload.kind === 'protocol' ? null : onlyForProtocols(plan);
   if (unfit !== null) return refused(unfit);
+  if (plan.series !== undefined) return { kind: 'bare series' };
 
   if (plan.workload.kind === 'programs') {
     const programs = own !== undefined && isPrograms(own) ? own : undefined;
@@ -162,6 +177,7 @@ function execute(plan: Plan, options: RunOptions): RunResult {
 function systemOf(plan: Plan, { own, ...options }: RunOptions): System {
   const protocol = own !== undefined && isProtocol(own) ? own : null;
   if (plan.workload.kind === 'protocol') return new ProtocolSystem(plan, protocol, options);
+  if (plan.bare) return new BareSystem(plan, options);
   if (plan.schedule !== undefined) return new StepsSystem(plan, options);
   return new RaftSystem(plan, protocol === null ? (own as UserSystem) : undefined, options);
 }

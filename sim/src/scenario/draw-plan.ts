@@ -9,10 +9,11 @@
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import type { UserSystem } from '../machine/system.ts';
 import type { Plan } from '../plan/plan.ts';
-import { isSearchSeed, SEARCH_SUFFIX } from '../plan/search.ts';
+import { clusterSeed, isSearchSeed, SEARCH_SUFFIX, seriesSeed } from '../plan/search.ts';
 import { isProtocol } from '../protocol/contract.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
+import { drawBareScenario } from './bare.ts';
 import { withDrawnTimes } from './expand-faults.ts';
 import { drawMachineScenario, withRestarts } from './machine.ts';
 import { planCluster } from './plan-cluster.ts';
@@ -52,6 +53,7 @@ export function planOptionsOf(
 
 /** The complete plan of one run. */
 export function scenarioToPlan(scenario: Scenario, seed: string, options: PlanOptions = {}): Plan {
+  if (scenario.bare) return planBare(scenario, seed, options);
   const plan = withOthersNamed(planOf(withDrawnTimes(scenario, seed), seed, options));
   const { date, search } = scenario;
   return { ...plan, ...(date !== undefined && { date }), ...(search === 'steps' && { search }) };
@@ -90,6 +92,17 @@ function planTables(scenario: Scenario, seed: string, isSettling: boolean): Plan
   const { tables } = ofCluster;
   const plan = scenarioToPlan(forSearch(scenario, ofCluster), seed, { own: true });
   return { ...plan, ...(tables && { tables }) };
+}
+
+/** Bare cores have no frames, no history and no liveness phase. */
+const OF_BARE_CORES = { bare: false, bytes: false, blackBox: false, liveness: false };
+
+function planBare(scenario: Scenario, seed: string, options: PlanOptions): Plan {
+  const isDrawn = scenario.swarm.length > 0 && Object.values(options).every((one) => !one);
+  if (isDrawn && seriesSeed(seed) === seed)
+    return { ...planBare(scenario, clusterSeed(seed, 1), options), seed, series: scenario };
+  const fixed = isDrawn ? drawBareScenario(withDrawnTimes(scenario, seed), seed) : scenario;
+  return { bare: true, ...scenarioToPlan({ ...fixed, ...OF_BARE_CORES }, seed, options) };
 }
 
 /** As within a data centre, so that a request which waits for another does not time out. */

@@ -6,6 +6,7 @@
 import { faultNamed } from '../faults/index.ts';
 import { MEMBER_NAME } from '../faults/target.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
+import { seriesSeed } from '../plan/search.ts';
 import { isSoloSeed } from '../plan/solo-seeds.ts';
 import { expandSeed, Randomness } from '../time/random.ts';
 import type { Range } from '../time/range.ts';
@@ -64,7 +65,7 @@ export function extremesOf(lines: readonly WrittenLine[], end: number): Expansio
 export function withDrawnTimes(given: Scenario, seed: string): Scenario {
   const { ranged, ...scenario } = given;
   if (ranged === undefined) return given;
-  const randomness = new Randomness(expandSeed(lineageOf(seed)[0]!));
+  const randomness = new Randomness(expandSeed(lineageOf(seriesSeed(seed))[0]!));
   const { faults, positions } = expand(
     ranged,
     scenario.workload.for ?? DEFAULTS.duration,

@@ -49,6 +49,7 @@ export function isFullyRandom(scenario: Scenario): boolean {
   const { cluster, network, disk, clocks, workload } = scenario;
   return (
     scenario.search !== 'steps' &&
+    !scenario.bare &&
     SWARM_GROUPS.every((group) => scenario.swarm.includes(group)) &&
     [cluster, network, disk, clocks, workload].every((part) => Object.keys(part).length === 0)
   );

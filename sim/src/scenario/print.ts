@@ -41,6 +41,7 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
   const plain = {
     name: plan.scenario,
     ...(story === undefined ? {} : { story }),
+    ...(plan.bare && { bare: true }),
     cluster: {
       voters: plan.members.length - learners,
       learners,

@@ -327,6 +327,11 @@ export const scenarioSchema = z.strictObject({
    * only `swarm: all`, each seed picks one of the two.
    */
   search: z.enum(['steps', 'time']).optional(),
+  /**
+   * Members are Raft cores without replica, store or clients, which is much faster. With `swarm`,
+   * each seed runs a series of such clusters.
+   */
+  bare: z.boolean().optional(),
   /** The day on which clocks start (see Plan.date). Scenarios with `swarm` get a default. */
   date: z.iso
     .date({ error: EXPECTED_DATE, abort: true })

@@ -3,6 +3,7 @@
  * contradictory settings, new members out of order. Reports all problems, each with its path.
  */
 
+import { BARE_FAULTS } from '../bare/nemesis.ts';
 import { PEER_TYPES } from '../engine/link.ts';
 import { faultNamed } from '../faults/index.ts';
 import { MEMBER_NAME, TRIGGER_WORDS } from '../faults/target.ts';
@@ -33,6 +34,7 @@ export function validate(scenario: Scenario, own?: readonly string[]): Problem[]
     ...checkSchedule(scenario),
     ...checkCalls(scenario),
     ...checkDrill(scenario),
+    ...checkBare(scenario),
     ...checkRuleAndMessageNames(scenario),
   ];
 }
@@ -232,6 +234,33 @@ function checkDrill({ drill, liveness }: Scenario): Problem[] {
     problem(
       ['drill'],
       'a drill follows the liveness phase; remove "drill: true" or "liveness: false"',
+    ),
+  ];
+}
+
+/** Refuses what bare cores would ignore, since the run would pass without testing it. */
+function checkBare(scenario: Scenario): Problem[] {
+  if (!scenario.bare) return [];
+  const { cluster, workload, schedule, archive, calls, races, drill, bytes, blackBox } = scenario;
+  const settings = {
+    ...{ schedule, archive, calls, races, drill, bytes, blackBox },
+    search: scenario.search === 'steps',
+    swarm: scenario.swarm.includes('machine'),
+    'cluster.turn': cluster.turn,
+    'cluster.state': cluster.state && cluster.state !== 'memory',
+    'cluster.unbound': cluster.unbound,
+    'cluster.limits': cluster.limits,
+    'cluster.snapshot.storedBytes': cluster.snapshot?.storedBytes,
+    'workload.kind': !['kv', 'none', undefined].includes(workload.kind),
+    'workload.largeValues': workload.largeValues,
+  };
+  const needs = 'needs whole members; remove it, or "bare: true"';
+  return [
+    ...Object.entries(settings).flatMap(([path, isSet]) =>
+      isSet ? problem(path.split('.'), `this setting ${needs}`) : [],
+    ),
+    ...scenario.faults.flatMap(({ fault }, index) =>
+      BARE_FAULTS.includes(fault) ? [] : problem(['faults', index], `${fault} ${needs}`),
     ),
   ];
 }

@@ -39,6 +39,18 @@ describe('fuzz', () => {
 
   const both = ['short.yaml', 'other.yaml', '--seeds', '1..6'];
 
+  test('counts bare cores apart, and their shards add up', async () => {
+    const campaign = ['bare', 'short.yaml', '--seeds', '2', '--workers', '1'];
+    const { hash, bare, events } = await fuzz(...campaign);
+    expect(bare.clusters).toBeGreaterThan(20);
+    expect(bare.events).toBeLessThan(events);
+    for (const n of [1, 2])
+      await fuzz(...campaign, '--shard', `${n}/2`, '--results', `bare-${n}.ndjson`);
+    const merge = ['corpus', 'merge', 'bare-1.ndjson', 'bare-2.ndjson'];
+    expect(objectOf(await seedraft(...merge, '--json'))).toMatchObject({ hash, bare });
+    expect((await seedraft(...merge)).stdout).toContain(`Bare cores:  ${bare.clusters} clusters`);
+  });
+
   test('is the same campaign on one worker and two, in any order, and as shards that are merged', async () => {
     const one = await fuzz(...both, '--workers', '1');
     expect(one).toMatchObject({

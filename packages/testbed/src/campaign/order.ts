@@ -2,6 +2,7 @@
  * The order in which units start. It decides when a failure is found, and no result.
  *
  * 1. The opening: of the first units, those with the lowest cost per class of faults go first.
+ *    Series of bare clusters keep their places, and so their share of the time.
  * 2. Then units go by number, that is by seed and within a seed by scenario.
  * 3. The closing: of the last units the longest go first, so that the workers end together.
  */
@@ -13,15 +14,19 @@ const OPENING_UNITS = 48;
 const CLOSING_UNITS = 4;
 /** A client waits for its reply, which limits its operations per second to about this. */
 const CLIENT_RATE = 20;
+/** A series of bare clusters takes about as long as a run of this cost. */
+const SERIES_COST = 5_000;
 
 export interface Estimate {
   /** Relative to that of other runs. Its rank correlation with the time is about 0.7. */
   readonly cost: number;
   /** The classes of faults that the seed has enabled. */
   readonly classes: number;
+  readonly isSeries?: true;
 }
 
 export function estimateOf(plan: Plan): Estimate {
+  if (plan.series !== undefined) return { cost: SERIES_COST, classes: 0, isSeries: true };
   const { schedule, duration, members, raft, workload, bytes, swarm } = plan;
   const operations = Math.min(workload.rate, CLIENT_RATE * workload.clients);
   const perSecond = members.length * (2000 / raft.heartbeatInterval + operations);
@@ -106,7 +111,9 @@ export class UnitOrder {
   #opening(left: number): Estimated[] {
     const { workers, scenarios } = this.#options;
     const count = Math.min(left, Math.max(OPENING_UNITS, scenarios));
-    const sorted = this.#estimates(count).sort(byCostPerClass);
+    const all = this.#estimates(count);
+    const others = all.filter(({ isSeries }) => !isSeries).sort(byCostPerClass);
+    const sorted = all.map((one) => (one.isSeries ? one : others.shift()!));
     if (workers === 1 || left - count >= CLOSING_UNITS * workers) return sorted;
 
     let half = sorted.reduce((sum, { cost }) => sum + cost, 0) / 2;

@@ -24,6 +24,9 @@ export interface Undecided {
 export type ScenarioCounts = Record<'runs' | 'inconclusive' | 'simulatedMicros', number> & {
   /** The number of runs that hit only known findings. Absent if there are none. */
   known?: number;
+  /** Only for bare cores. A run may have many such clusters. */
+  bareClusters?: number;
+  bareEvents?: number;
 };
 
 export const NUMBERS = [
@@ -100,6 +103,16 @@ class Histogram {
 
 export const knownRuns = ({ scenarios }: Pick<TallyRecord, 'scenarios'>): number =>
   Object.values(scenarios).reduce((sum, { known = 0 }) => sum + known, 0);
+
+/** The part of a campaign that ran on bare cores, or null if none did. */
+export function bareCounts({
+  scenarios,
+}: Pick<TallyRecord, 'scenarios'>): Record<'clusters' | 'events', number> | null {
+  const sum = (key: keyof ScenarioCounts): number =>
+    Object.values(scenarios).reduce((total, counts) => total + (counts[key] ?? 0), 0);
+  const clusters = sum('bareClusters');
+  return clusters === 0 ? null : { clusters, events: sum('bareEvents') };
+}
 
 const byUnit = (a: { unit: number }, b: { unit: number }): number => a.unit - b.unit;
 
@@ -245,7 +258,7 @@ export class CampaignTally {
 
 /** The tally of a single unit. */
 function recordOf(result: UnitResult): TallyRecord {
-  const { unit, scenario, seed, verdict, simulatedMicros } = result;
+  const { unit, scenario, seed, verdict, simulatedMicros, bareClusters } = result;
   const isUndecided = verdict === 'inconclusive';
   const reason = result.sentence ?? 'no reason was given';
   const inconclusive = isUndecided ? 1 : 0;
@@ -269,6 +282,7 @@ function recordOf(result: UnitResult): TallyRecord {
         inconclusive,
         simulatedMicros,
         ...(verdict === 'known' && { known: 1 }),
+        ...(bareClusters !== undefined && { bareClusters, bareEvents: result.events }),
       },
     },
     tolerated: toleratedIn(result),

@@ -33,6 +33,8 @@ export interface UnitResult
   /** What failed in the user's machine: an invariant, a line, or an operation. See `identity`. */
   readonly culprit?: string;
   readonly acknowledged: number;
+  /** Set if its events are those of bare cores. */
+  readonly bareClusters?: number;
   /** Whether this unit also ran a second time, after others, for a comparison. */
   readonly twice: boolean;
   /** Where the two runs differ, if that was found. */

@@ -1,5 +1,6 @@
 /** The JSON object of `fuzz --json` and `corpus merge --json`. */
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
+import { bareCounts } from '../campaign/tally.ts';
 import { byFinding, isFinding, kindOf, type UnitResult } from '../campaign/unit.ts';
 import { checkJson } from '../rules.ts';
 import type { CampaignReport } from './campaign-report.ts';
@@ -9,6 +10,7 @@ export function campaignJson(report: CampaignReport): Record<string, unknown> {
   const { result, failures, vacuity, verdict } = report;
   const { tally, withoutFaults } = result;
   const { outcomes } = tally;
+  const bare = bareCounts(tally);
   return {
     hash: tally.hash,
     seeds: report.seeds,
@@ -20,6 +22,7 @@ export function campaignJson(report: CampaignReport): Record<string, unknown> {
     failed: failures.length,
     inconclusive: tally.inconclusive,
     events: tally.events,
+    ...(bare && { bare }),
     eventsPerSecond: Math.round(tally.events / Math.max(result.wallSeconds, 1e-3)),
     simulatedSeconds: Math.round(tally.simulatedMicros / 1e6),
     wallSeconds: Math.round(result.wallSeconds * 1000) / 1000,

@@ -7,6 +7,7 @@ import { sanitizeLine } from '#support/escape';
 import { EXIT } from '#support/exit-codes';
 import { shellWord } from '#support/shell';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
+import { bareCounts } from '../campaign/tally.ts';
 import { byFinding, isFinding, isFoundBySearch, kindOf } from '../campaign/unit.ts';
 import type { Vacuity } from '../campaign/vacuity.ts';
 import type { CampaignReport } from './campaign-report.ts';
@@ -29,6 +30,7 @@ export function campaignText(report: CampaignReport, isVerbose: boolean): string
   const { tally } = report.result;
   const lines = [
     ...(isVerbose ? verboseLines(report) : briefLines(report)),
+    ...(exit === EXIT.pass ? bareLines(report) : []),
     ...knownLines(report),
     ...(exit === EXIT.pass ? triedLines(tally) : []),
     ...(report.overview ? overviewLines(tally, report.overview, isVerbose) : []),
@@ -52,6 +54,13 @@ function briefLines(report: CampaignReport): string[] {
     ...(verdict.exit === EXIT.vacuity && vacuity.isEnforced ? vacuityLines(vacuity) : []),
     ...untestedLines(failures.length > 0 ? [] : report.result.tally.untested, false),
   ];
+}
+
+function bareLines({ result: { tally } }: CampaignReport): string[] {
+  const bare = bareCounts(tally);
+  if (bare === null) return [];
+  const events = `${number(bare.events)} of all ${plural(tally.events, 'event')}`;
+  return [`${pc.bold('Bare cores:')}  ${plural(bare.clusters, 'cluster')}, with ${events}`];
 }
 
 function operationLines({ result }: CampaignReport, isVerbose: boolean): string[] {

@@ -2,6 +2,7 @@
 
 import pc from 'picocolors';
 import type { Plan, RunResult } from 'seedraft/sim';
+import { seriesSeed } from '#simulator';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { shellWord } from '#support/shell';
 import type { JudgedResult } from '../campaign/untested.ts';
@@ -87,15 +88,18 @@ function passText(report: RunReport, isVerbose: boolean): string {
   const { searched, operations, rules, sentence, hash } = result;
   const { events, simulatedMicros } = searched ?? result;
   const checks = Object.values(rules).reduce((sum, count) => sum + count, 0);
+  const seed = result.cluster && searched ? seriesSeed(plan.seed) : plan.seed;
+  const runsText = (runs: number): string =>
+    plan.bare ? plural(runs, 'cluster') : `${plural(runs, 'run')} of a search by steps`;
   const counts = [
-    ...(searched ? [`${plural(searched.runs, 'run')} of a search by steps`] : []),
+    ...(searched ? [runsText(searched.runs)] : []),
     `${events} events`,
     `${(simulatedMicros / 1e6).toFixed(1)} simulated seconds`,
     `${operations.acknowledged} acknowledged operations`,
     ...(isVerbose ? [plural(checks, 'rule check')] : []),
   ];
   return [
-    `${isIncomplete ? pc.red('FAIL') : pc.green('PASS')} ${sanitizeLine(`${plan.scenario}, seed ${plan.seed}, ${subject}`)}`,
+    `${isIncomplete ? pc.red('FAIL') : pc.green('PASS')} ${sanitizeLine(`${plan.scenario}, seed ${seed}, ${plan.bare ? 'bare cores' : subject}`)}`,
     ...depthLines(result).map((line) => `  ${line}`),
     ...((sentence === null && !result.search) || isVerbose ? [`  ${counts.join(', ')}`] : []),
     ...outcomeLines(result.outcomes ?? [], isVerbose),

@@ -12,6 +12,8 @@ import type { AnyDefinition } from '../machine/config.ts';
 export interface ScenarioConstraints {
   /** What will be tested. A protocol needs this, to get only its own sizes and faults. */
   readonly config?: Config | AnyDefinition | undefined;
+  /** Tests the Raft core without replica, store or clients, which is much faster. Default false. */
+  readonly bare?: boolean;
   /** Whether clocks get offsets, drift and steps. Default true. */
   readonly skew?: boolean;
   /** Maximum number of voters. Default 5. */
@@ -42,10 +44,13 @@ const milliseconds = (least: number, most: number): fc.Arbitrary<string> =>
  * ```
  */
 export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<ScenarioInput> {
-  const { config, maxVoters, maxFaults = 6, seconds = 6, skew = true } = constraints;
+  const { config, bare = false, maxVoters, maxFaults = 6, seconds = 6, skew = true } = constraints;
   if (!(seconds >= 2)) throw new RangeError(`seconds: ${seconds}: give at least 2.`);
+  if (bare && config) throw new RangeError('bare tests only the Raft core: remove it, or config.');
   const tested =
-    config && 'protocol' in config ? ofProtocol(config.protocol, maxVoters) : ofCluster(maxVoters);
+    config && 'protocol' in config
+      ? ofProtocol(config.protocol, maxVoters)
+      : ofCluster(bare, maxVoters);
   const kinds = faultKinds(tested, seconds * 1000, skew);
 
   return fc
@@ -69,6 +74,7 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
         );
       return {
         name: 'generated',
+        ...(bare && { bare }),
         cluster: { voters },
         ...(network && { network }),
         ...(skewed.length > 0 && { clocks: Object.fromEntries(skewed) }),
@@ -93,13 +99,13 @@ const MAX_VOTERS = 5;
 const MAX_DRIFT = 10_000;
 const TARGETS = ['leader', 'follower', 'random'];
 
-const ofCluster = (maxVoters = MAX_VOTERS): Tested => ({
+const ofCluster = (isBare: boolean, maxVoters = MAX_VOTERS): Tested => ({
   voters: fc.integer({ min: 1, max: maxVoters }),
   targets: TARGETS,
   hasClients: true,
   maxDrift: MAX_DRIFT,
-  // In a cluster all dates follow that fault, so it makes no skew.
-  allows: (name) => name !== 'clock-step',
+  // In a cluster all dates follow `clock-step`, so it makes no skew. A bare core has no date.
+  allows: (name) => name !== (isBare ? 'wall-clock-step' : 'clock-step'),
 });
 
 function ofProtocol(protocol: Protocol, maxVoters?: number): Tested {

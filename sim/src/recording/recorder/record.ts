@@ -70,7 +70,8 @@ function recorded(
     ) as Recorded;
   const { observers: _observers, debugging: _debugging, ...plain } = options;
   // How closely a protocol's states are followed depends on the distance to the end.
-  const first = given.workload.kind === 'protocol' ? run(given, { ...plain, record: {} }) : null;
+  const runsTwice = given.workload.kind === 'protocol' || given.series !== undefined;
+  const first = runsTwice ? run(given, { ...plain, record: {} }) : null;
   const plan = first === null ? given : withFound(given, first);
   const recorder = new RunRecorder(plan, new ProtocolLog(first?.events ?? 0));
   if (plan.workload.kind === 'programs' && own !== undefined && 'record' in own) {

@@ -1,0 +1,120 @@
+/** A disk of objects. Writes take time and end in order, and a crash loses the newest of them. */
+
+import type {
+  Entry,
+  HardState,
+  Message,
+  Persist,
+  Recovered,
+  SnapshotChunk,
+  SnapshotMetadata,
+} from 'seedraft/core';
+import type { Engine } from '../engine/engine.ts';
+import type { Process } from '../engine/process.ts';
+import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';
+import { EventKind } from '../time/choices.ts';
+import type { Micros } from '../time/clock.ts';
+import { type LatencyKnobs, sampleLatency } from '../time/latency.ts';
+import type { Stream } from '../time/random.ts';
+import { StreamDraw } from '../workloads/user-workload.ts';
+
+/** A message for the core, which gets its time only when the member is free to take it. */
+export type Input = (at: number) => Message;
+
+export class BareDisk {
+  /** The core's writes that are not durable yet, oldest first. */
+  readonly pending: Persist[] = [];
+  readonly #world: Engine<Process>;
+  readonly #member: Process & MemberView;
+  readonly #random: Stream;
+  readonly #latency: LatencyKnobs;
+  readonly #configuration: Recovered['configuration'];
+  #hardState: HardState;
+  #entries: Entry[];
+  #snapshot: SnapshotMetadata | null = null;
+  #busyUntil: Micros = 0;
+  #slowness = 1;
+
+  constructor(world: Engine<Process>, member: Process & MemberView, stored: Recovered) {
+    this.#world = world;
+    this.#member = member;
+    this.#random = world.randomness.own('disk', member.id, 0);
+    this.#latency = world.plan.disk.fsync;
+    this.#configuration = stored.configuration;
+    this.#hardState = stored.hardState;
+    this.#entries = [...stored.entries];
+  }
+
+  recover(promised: number): Recovered {
+    return {
+      hardState: this.#hardState,
+      snapshot: this.#snapshot,
+      entries: [...this.#entries],
+      configuration: this.#configuration,
+      applied: this.#snapshot?.lastIncludedIndex ?? 0,
+      repairUntil: 0,
+      promised,
+    };
+  }
+
+  persist(write: Persist): void {
+    const { seq } = write;
+    this.pending.push(write);
+    this.#later(EventKind.Persisted, seq, () => {
+      this.#store(this.pending.shift()!);
+      for (const observer of this.#world.observers.durable) observer.onDurable(this.#member, seq);
+      return (at) => ({ type: 'Persisted', at, seq });
+    });
+  }
+
+  storeChunk({ snapshot: { id, size }, offset: from, data }: SnapshotChunk): void {
+    const offset = from + data.length;
+    this.#later(EventKind.SnapshotWritten, offset, () => (at) => {
+      return { type: 'SnapshotStored', at, snapshotId: id, offset, complete: offset === size };
+    });
+  }
+
+  storeSnapshot(snapshot: SnapshotMetadata): void {
+    const { keep } = this.#world.plan.snapshot;
+    this.#later(EventKind.SnapshotSealed, snapshot.lastIncludedIndex, () => {
+      this.#snapshot = snapshot;
+      this.#entries = this.#entries.filter(({ index }) => index > snapshot.lastIncludedIndex);
+      return (at) => ({ type: 'Compact', at, snapshot, keep });
+    });
+  }
+
+  crash(asked: CrashFate): void {
+    const draw = new StreamDraw(this.#random);
+    const fate = asked === 'drawn' ? draw.weighted(this.#world.plan.disk.crash) : asked;
+    const writes = this.pending.splice(0);
+    const count = { kept: writes.length, dropped: 0, torn: draw.integer(0, writes.length) }[fate];
+    for (const write of writes.slice(0, count)) this.#store(write);
+  }
+
+  inject(fault: DiskFault): boolean {
+    if (fault.kind === 'slow') this.#slowness = fault.factor;
+    else if (fault.kind === 'stall') this.#occupy(fault.duration);
+    else return false;
+    return true;
+  }
+
+  #store({ snapshot, truncateFrom, entries, hardState }: Persist): void {
+    if (snapshot !== null) [this.#snapshot, this.#entries] = [snapshot, []];
+    if (truncateFrom > 0) this.#entries = this.#entries.filter(({ index }) => index < truncateFrom);
+    for (let n = 0; n < entries.length; n += 1) this.#entries.push(entries[n]!);
+    this.#hardState = hardState;
+  }
+
+  /** Calls `finish` when a write ends, unless the member crashes first, and passes on its answer. */
+  #later(kind: number, ordinal: number, finish: () => Input): void {
+    const world = this.#world;
+    this.#occupy(this.#slowness * sampleLatency(this.#latency, this.#random.uint32()));
+    world.scheduleDisk(this.#member, this.#busyUntil - world.now, () =>
+      world.completed(this.#member, kind, ordinal, finish()),
+    );
+  }
+
+  #occupy(duration: Micros): void {
+    this.#busyUntil = Math.max(this.#busyUntil, this.#world.now + duration);
+  }
+}

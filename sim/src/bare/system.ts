@@ -1,0 +1,73 @@
+/** A cluster of bare cores as a system for a run. README.md follows one event through it. */
+
+import { PEER_TYPES } from '../engine/link.ts';
+import { type PlayOptions, rangeOf } from '../engine/result.ts';
+import { outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
+import type { Phase, System, Wait } from '../engine/system.ts';
+import { raftWire } from '../engine/wire.ts';
+import type { Observer } from '../plan/observer.ts';
+import type { Plan } from '../plan/plan.ts';
+import { RULES } from '../properties/index.ts';
+import { Rulebook } from '../properties/rulebook.ts';
+import { Trace } from '../raft/trace.ts';
+import { BareNemesis } from './nemesis.ts';
+import { BareWorld } from './world.ts';
+
+/** These rules are about sessions and state machines. */
+const OF_REPLICAS = ['S18', 'S20', 'S24', 'S28', 'S29'];
+
+export class BareSystem implements System {
+  readonly world: BareWorld;
+  readonly clients: System['clients'];
+  readonly trace: Trace | null;
+  readonly outcomeOfError = outcomeOfError;
+  readonly #nemesis: BareNemesis;
+  readonly #rulebook: Rulebook;
+
+  constructor(plan: Plan, { record = {}, rules }: PlayOptions) {
+    const { choices: keepChoices = false, digests, trace } = record;
+    this.world = new BareWorld({ plan, wire: raftWire(), keepChoices, digests });
+    this.clients = this.world.load;
+    this.#nemesis = new BareNemesis(this.world);
+    const asked = rules ?? RULES.map(({ definition }) => definition.id);
+    const only = asked.filter((id) => !OF_REPLICAS.includes(id));
+    this.#rulebook = new Rulebook(this.world, { only });
+    const range = rangeOf(trace);
+    this.trace = range && new Trace(this.world, range);
+    this.world.network.trace = this.trace;
+  }
+
+  start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
+    const trace = this.trace === null ? [] : [this.trace];
+    this.world.start([...trace, ...earlyObservers, this.#rulebook, ...observers]);
+    this.#nemesis.schedule();
+  }
+
+  advance(wait: Wait): boolean | null {
+    return this.world.advance(wait);
+  }
+
+  // biome-ignore lint/correctness/useYield: the rules of liveness need whole members.
+  *heal(): Phase<RunOutcome> {
+    return PASS;
+  }
+
+  checkHistory(): RunOutcome {
+    return PASS;
+  }
+
+  supports(): boolean {
+    return true;
+  }
+
+  counts(): ReturnType<System['counts']> {
+    const { delivered } = this.world.network;
+    return {
+      faults: Object.fromEntries(this.#nemesis.counts),
+      missedFaults: this.#nemesis.missedFaults,
+      rules: this.#rulebook.checks(),
+      messages: Object.fromEntries(PEER_TYPES.map((type, number) => [type, delivered[number]!])),
+      sometimes: this.#rulebook.sometimes(),
+    };
+  }
+}

@@ -1,0 +1,59 @@
+/** The engine (engine/engine.ts), with bare cores as its processes. */
+
+import { type Configuration, EMPTY_CONFIGURATION, type MemberId } from 'seedraft/core';
+import { Engine } from '../engine/engine.ts';
+import type { Observer } from '../plan/observer.ts';
+import type { MemberPlan } from '../plan/plan.ts';
+import { unhandledError } from '../properties/s22-bounds.ts';
+import { bootstrapConfiguration, bootstrapMember } from '../raft/bootstrap.ts';
+import { Clock } from '../time/clock.ts';
+import { Load } from './load.ts';
+import { BareMember } from './member.ts';
+
+type Planned = Pick<MemberPlan, 'clock' | 'log' | 'term'>;
+const NEWCOMER: Planned = { clock: { offset: 0, drift: 0 }, log: null, term: 0 };
+
+export class BareWorld extends Engine<BareMember> {
+  readonly members: BareMember[] = [];
+  readonly load: Load = new Load(this);
+
+  start(observers: readonly Observer[]): void {
+    this.attach(observers);
+    const configuration = bootstrapConfiguration(this.plan, this.randomness);
+    for (const planned of this.plan.members) this.spawn(planned, configuration);
+    // No answer travels over the network, since requests enter their members directly.
+    this.clients = { wake: () => this.load.wake(), answered: () => {} };
+    this.load.schedule();
+  }
+
+  spawn(planned = NEWCOMER, configuration: Configuration = EMPTY_CONFIGURATION): MemberId {
+    const id = this.members.length + 1;
+    const clock = new Clock(planned.clock.offset, planned.clock.drift);
+    const { core } = bootstrapMember(planned, configuration, '');
+    this.members.push(new BareMember(this, id, clock, core));
+    this.network.addMember(id);
+    this.member(id).boot();
+    return id;
+  }
+
+  member(id: MemberId): BareMember {
+    return this.members[id - 1]!;
+  }
+
+  protected processFailed({ name }: BareMember, thrown: unknown): never {
+    throw unhandledError(name, thrown);
+  }
+
+  protected mixState(): void {
+    for (const { raft } of this.members) {
+      if (raft === null) continue;
+      const { currentTerm, votedFor, commitIndex, log } = raft;
+      for (const word of [currentTerm, votedFor, commitIndex, log.lastIndex, log.lastTerm])
+        this.choices.mix(word);
+    }
+  }
+
+  protected digestOf({ raft }: BareMember): string | null {
+    return raft && Object.values(raft.digest()).join();
+  }
+}

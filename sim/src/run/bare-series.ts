@@ -1,0 +1,64 @@
+/**
+ * Runs one seed as a series of bare clusters, until one fails or the seed's budget of events is
+ * spent. Only the last cluster is observed or recorded, in a second run, and gives the result.
+ */
+
+import { hash64, hexOf } from 'seedraft/codec';
+import type { PlayOptions, RunResult } from '../engine/result.ts';
+import type { Plan } from '../plan/plan.ts';
+import { clusterSeed } from '../plan/search.ts';
+import { scenarioToPlan } from '../scenario/draw-plan.ts';
+import type { Scenario } from '../scenario/schema.ts';
+
+/** This takes half as long as a seed of `swarm` and one of `steps` together. */
+const EVENTS = 50_000;
+/** This bounds a series whose clusters have hardly any events. */
+const MAX_CLUSTERS = 200;
+
+export function runBareSeries(
+  { series, seed, expect }: Plan,
+  options: PlayOptions,
+  play: (plan: Plan, options: PlayOptions) => RunResult,
+): RunResult {
+  const { rules, ...watching } = options;
+  const scenario: Scenario = { ...(series as Scenario), expect: 'pass' };
+  const runs: RunResult[] = [];
+  let plan: Plan;
+  let last: RunResult;
+  let events = 0;
+  do {
+    plan = scenarioToPlan(scenario, clusterSeed(seed, runs.length + 1));
+    last = play(plan, rules ? { rules } : {});
+    runs.push(last);
+    events += last.events;
+  } while (last.verdict === 'pass' && events < EVENTS && runs.length < MAX_CLUSTERS);
+
+  const cluster = { ...plan, expect };
+  const isPlain = expect === 'pass' && Object.keys(watching).length === 0;
+  const result = { ...(isPlain ? last : play(cluster, options)), cluster };
+  return last.verdict === 'pass' && result.verdict === 'pass' ? withTotals(result, runs) : result;
+}
+
+function withTotals(last: RunResult, runs: readonly RunResult[]): RunResult {
+  const sum = <T extends Record<keyof T, number>>(countsOf: (run: RunResult) => T): T => {
+    const sums: Record<string, number> = {};
+    for (const counts of runs.map(countsOf))
+      for (const [name, count] of Object.entries<number>(counts))
+        sums[name] = (sums[name] ?? 0) + count;
+    return sums as T;
+  };
+  const { hi, lo } = hash64(runs.map(({ hash }) => hash).join());
+  return {
+    ...last,
+    seriesHash: hexOf(hi) + hexOf(lo),
+    searched: sum(({ events, simulatedMicros }) => ({ runs: 1, events, simulatedMicros })),
+    operations: sum((run) => run.operations),
+    faults: sum((run) => run.faults),
+    rules: sum((run) => run.rules),
+    messages: sum((run) => run.messages),
+    sometimes: sum((run) => run.sometimes),
+    missedFaults: last.missedFaults!.filter(({ id }) =>
+      runs.every((run) => run.missedFaults!.some((missed) => missed.id === id)),
+    ),
+  };
+}

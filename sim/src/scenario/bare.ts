@@ -1,0 +1,179 @@
+/**
+ * Draws a cluster of bare cores. It lives for a few seconds, with a fault every few heartbeats:
+ * nothing has to recover, and most bugs of the core need several faults within one election.
+ */
+
+import { faultNamed } from '../faults/index.ts';
+import type { LatencyKnobs } from '../time/latency.ts';
+import { type Draw, expandSeed, Randomness } from '../time/random.ts';
+import { CALM_WORKLOAD, DEFAULTS } from './defaults.ts';
+import type { FaultLine } from './fault-line.ts';
+import { given } from './plan-common.ts';
+import type { Scenario, SwarmGroup } from './schema.ts';
+
+const MS = 1_000;
+const PERCENT = 10_000;
+
+/** Returns a scenario that leaves nothing to the seed. What the given one fixes stays. */
+export function drawBareScenario(scenario: Scenario, seed: string): Scenario {
+  const draw = new Randomness(expandSeed(seed)).draw('bare', 0);
+  const isDrawn = (group: SwarmGroup): boolean => scenario.swarm.includes(group);
+  const cluster: Scenario['cluster'] = {
+    ...(isDrawn('cluster') && {
+      voters: draw.pick('voters', [1, 2, 3, 3, 3, 3, 3, 3, 4, 5]),
+      learners: draw.pick('learners', [0, 0, 0, 1]),
+    }),
+    ...given(scenario.cluster),
+    ...(isDrawn('raft') && drawSettings(draw, scenario)),
+  };
+  const count = (cluster.voters ?? DEFAULTS.voters) + (cluster.learners ?? 0);
+  const names = Array.from({ length: count }, (_, at) => `n${at + 1}`);
+  const { leaseReads = false, clockDriftBound: bound = 0 } = cluster.raft ?? {};
+  // Leases are most likely to fail if clocks are at the very ends of their bound.
+  const clocks = (isDrawn('clock') ? names : []).map((name) => [
+    name,
+    {
+      offset: draw.between('offset', 0, 1_000 * MS),
+      drift: draw.pick('drift', [0 - bound, bound]),
+    },
+  ]);
+  const ends = scenario.faults.map(({ at, duration }) => at + duration);
+  const duration = scenario.workload.for ?? Math.max(0, ...ends) + 6_000 * MS;
+
+  return {
+    ...scenario,
+    swarm: [],
+    cluster,
+    clocks: { ...Object.fromEntries(clocks), ...scenario.clocks },
+    network: { ...(isDrawn('network') && drawNetwork(draw)), ...given(scenario.network) },
+    disk: {
+      ...(isDrawn('disk') && { fsync: around(draw.pick('fsync', [1, 3, 15, 50])) }),
+      ...given(scenario.disk),
+    },
+    workload: {
+      ...(isDrawn('clients') && drawLoad(draw, leaseReads)),
+      ...given(scenario.workload),
+      for: duration,
+    },
+    faults: [...scenario.faults, ...drawFaults(draw, scenario, { names, duration })],
+  };
+}
+
+function drawSettings(draw: Draw, { cluster, workload }: Scenario): Scenario['cluster'] {
+  const flip = (purpose: string): boolean => draw.chance(purpose, 50 * PERCENT);
+  const fixed = given(cluster.raft ?? {});
+  const wantsLeases = Boolean(workload.reads?.lease) || draw.chance('leases', 40 * PERCENT);
+  const { leaseReads = wantsLeases && fixed.checkQuorum !== false } = fixed;
+  const shortest = fixed.electionTimeout?.[0] ?? 3 * (fixed.heartbeatInterval ?? 50);
+  const isMixed = leaseReads && fixed.electionTimeout === undefined && flip('mixed');
+  return {
+    raft: {
+      electionTimeout: [shortest, Math.ceil(shortest * draw.pick('longest', [1.25, 2]))],
+      heartbeatInterval: Math.ceil(shortest / 3),
+      transferTimeout: draw.pick('transfer', [50, 300]),
+      preVote: flip('pre-vote'),
+      checkQuorum: leaseReads || flip('check quorum'),
+      leaseReads,
+      clockDriftBound: draw.pick('bound', [0, 20, 50]) * PERCENT,
+      maxAppendEntries: draw.pick('batch', [1, 2, 256]),
+      maxInflightMessages: draw.pick('window', [2, 16, 16]),
+      maxUncommittedBytes: draw.pick('uncommitted', [512, 16_777_216, 16_777_216]),
+      snapshotChunkBytes: draw.pick('chunk', [40, 65_536]),
+      autoPromote: flip('promote'),
+      forwardProposals: flip('forward'),
+      ...fixed,
+    },
+    ...(isMixed && {
+      mixed: cluster.mixed ?? [{}, { electionTimeout: [2 * shortest, 2 * shortest + 20] }],
+    }),
+    snapshot: {
+      everyEntries: draw.pick('snapshots', [3, 10, 1_000, 1_000]),
+      keep: draw.between('keep', 0, 2),
+      ...given(cluster.snapshot ?? {}),
+    },
+  };
+}
+
+const around = (ms: number): LatencyKnobs => ({
+  distribution: 'uniform',
+  minimum: 100,
+  mean: ms * MS,
+});
+
+const drawNetwork = (draw: Draw): Scenario['network'] => ({
+  latency: around(draw.pick('latency', [2, 8, 25])),
+  drop: draw.pick('drop', [0, 5, 20]) * PERCENT,
+  duplicate: draw.pick('duplicate', [0, 2, 10]) * PERCENT,
+  reorder: draw.pick('reorder', [0, 5, 25]) * PERCENT,
+  reorderWindow: draw.pick('reorder by', [50, 300, 800]) * MS,
+});
+
+const drawLoad = (draw: Draw, hasLeases: boolean): Scenario['workload'] => ({
+  clients: 1,
+  // A lease that lasts too long shows only to a read in its last milliseconds.
+  rate: draw.pick('rate', hasLeases ? [40, 250] : [10, 40, 120]),
+  mix: { ...CALM_WORKLOAD.mix, get: draw.pick('reads', hasLeases ? [20, 200] : [0, 2, 20]) },
+  reads: { linearizable: 1, lease: hasLeases ? 9 : 0, stale: 0 },
+});
+
+/** Replaces those of a fault's usual parameters that would be too slow or too careful here. */
+type Adjust = (draw: Draw, names: readonly string[]) => FaultLine['parameters'];
+
+const brief = (draw: Draw): number => draw.pick('brief', [1, 1, 30, 200]) * MS;
+/** A fault that names its target also strikes the last few voters. */
+const anyMember: Adjust = (draw, names) => ({ target: draw.pick('member', names) });
+
+const FAULTS: readonly (readonly [name: string, weight: number, adjust?: Adjust])[] = [
+  ['partition', 3, () => ({ shape: 'split', clients: false })],
+  ['partition', 3, () => ({ shape: 'isolate-leader', clients: false })],
+  ['clog', 2],
+  ['late-messages', 2, () => ({ times: 1 })],
+  ['crash', 4, (draw) => ({ restart: brief(draw), within: 300 * MS })],
+  ['crash-all', 1, (draw) => ({ restart: MS, spread: brief(draw) })],
+  ['reboots', 1],
+  ['pause', 1],
+  ['peer-down', 1],
+  ['campaign', 3],
+  ['disk-stall', 2, (draw) => ({ stall: draw.between('stall', 20, 400) * MS })],
+  ['transfer', 3],
+  ['snapshot', 2],
+  ['promote', 4, anyMember],
+  ['demote', 2, anyMember],
+  ['remove', 1],
+  ['add', 1],
+  ['reconfigure', 1],
+  ['joint-change', 1, () => ({ add: ['new'] })],
+  ['joint-change', 1, () => ({ add: [], remove: [], demote: ['random'] })],
+];
+
+/** Each cluster gets about half of the kinds, since one kind can hide what another would show. */
+function drawFaults(
+  draw: Draw,
+  { swarm, faults: written }: Scenario,
+  { names, duration: end }: { readonly names: readonly string[]; readonly duration: number },
+): FaultLine[] {
+  const kinds = FAULTS.flatMap(([name, weight, adjust]) => {
+    const fault = faultNamed(name)!;
+    const isOn = draw.chance('kind', 50 * PERCENT) && swarm.includes(fault.group as SwarmGroup);
+    return Array.from({ length: isOn ? weight : 0 }, () => ({ fault, adjust }));
+  });
+  const firstId = Math.max(written.length, ...written.map(({ id }) => (id ?? 0) + 1));
+  // A long run gets no more faults than a short one, or it would collect hundreds of members.
+  const count = kinds.length === 0 ? 0 : draw.pick('faults', [12, 30, 60]);
+  let time = end / 20;
+  const nextTime = (): number => {
+    // Half of the faults strike while the cluster still reacts to another.
+    time = draw.chance('follows', 50 * PERCENT)
+      ? Math.min(end - 1, time + draw.between('after', 0, 30 * MS))
+      : draw.between('at', end / 20, end - 1);
+    return MS * Math.floor(time / MS);
+  };
+  return Array.from({ length: count }, nextTime)
+    .sort((one, other) => one - other)
+    .map((at, position) => {
+      const { fault, adjust } = draw.pick('fault', kinds);
+      const duration = fault.window ? Math.min(end - at, draw.between('for', 30, 600) * MS) : 0;
+      const parameters = { ...fault.draw(draw), ...adjust?.(draw, names) };
+      return { id: firstId + position, at, duration, fault: fault.name, parameters };
+    });
+}

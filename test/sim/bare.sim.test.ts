@@ -1,0 +1,177 @@
+/**
+ * Tests `bare: true`. Proves that it finds planted bugs of the core, that a find is one cluster
+ * which replays, shrinks and is recorded, that its faults strike, and that it refuses the others.
+ */
+import * as fc from 'fast-check';
+import { assertPass, parseScenario, simulate } from 'seedraft';
+import { scenarios } from 'seedraft/fast-check';
+import { defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { estimateOf, UnitOrder } from '../../packages/testbed/src/campaign/order.ts';
+import { readPlan } from '../../packages/testbed/src/run-folder/plan-file.ts';
+import { BARE_FAULTS } from '../../sim/src/bare/nemesis.ts';
+import { faultNamed } from '../../sim/src/faults/index.ts';
+import { expandSeed, Randomness } from '../../sim/src/time/random.ts';
+import { MUTANTS } from '../mutants/mutants.ts';
+import { switchable } from '../mutants/switchable.ts';
+import { importWithBug } from '../tools/planted.ts';
+import { withSomeSeed } from '../tools/seeds.ts';
+import { counters } from './user-machines.ts';
+
+const BARE = { name: 'bare', swarm: 'all', bare: true } as const;
+const planOf = (seed, fixed = {}) => scenarioToPlan(defineScenario({ ...BARE, ...fixed }), seed);
+
+describe('with a planted bug', () => {
+  const IDS = ['M1', 'M5', 'M11', 'M20', 'M25', 'M26', 'COMPACT-AHEAD', 'LEASE-RESTART'];
+  const BUGS = MUTANTS.filter(({ id }) => IDS.includes(id));
+  let lab;
+  beforeAll(async () => {
+    lab = await importWithBug(switchable(BUGS), 'test/mutants/lab.ts');
+  });
+  afterAll(() => {
+    delete globalThis.plantedBug;
+  });
+
+  function find(id) {
+    globalThis.plantedBug = id;
+    const { expectedRule } = BUGS.find((bug) => bug.id === id);
+    return withSomeSeed(expectedRule, 1, (seed) => {
+      const plan = planOf(seed);
+      const result = lab.run(plan);
+      return result.rule === expectedRule && { plan, result };
+    });
+  }
+
+  test.each(IDS)('%s fails in one cluster, which passes without the bug', (id) => {
+    const { cluster, rule, hash } = find(id).result;
+    expect(planOf(cluster.seed)).toEqual(cluster);
+    expect(lab.run(cluster)).toMatchObject({ rule, hash });
+    expect(run(cluster).verdict).toBe('pass');
+  });
+
+  test.each(['M11', 'M25'])('the recording of %s has only the cluster that failed', (id) => {
+    const { plan, result } = find(id);
+    const { header, events } = lab.record(plan).recording;
+    expect(header).toMatchObject({ seed: result.cluster.seed, hash: result.hash });
+    expect(events).toHaveLength(result.events);
+  });
+
+  test('a failure shrinks to a scenario of bare cores with few faults', () => {
+    const { plan, result } = find('M20');
+    const shrunk = lab.shrinkRun(plan, result, {
+      own: undefined,
+      origin: { scenario: 'bare', seed: plan.seed },
+      budget: { runs: 300 },
+      onProgress: () => {},
+    });
+    const { scenario } = parseScenario(shrunk.artifacts.scenario);
+    expect(scenario.bare).toBe(true);
+    expect(scenario.faults.length).toBeLessThanOrEqual(4);
+    expect(lab.run(scenarioToPlan(scenario, shrunk.plan.seed)).rule).toBe('S14');
+  });
+
+  test('a property fails, and passes without the bug', () => {
+    globalThis.plantedBug = 'M26';
+    const check = (play) =>
+      fc.check(
+        fc.property(scenarios({ bare: true }), (scenario) => {
+          expect(scenario.bare).toBe(true);
+          assertPass(play(scenario));
+        }),
+        { numRuns: 30, endOnFailure: true },
+      );
+    const failed = check((scenario) => lab.run(scenarioToPlan(defineScenario(scenario), '1')));
+    expect(failed.errorInstance.message).toContain('S16');
+    expect(check((scenario) => simulate(undefined, scenario, 1)).errorInstance).toBeNull();
+  });
+});
+
+test('a seed counts all its clusters, and reaches every rule and rare situations', () => {
+  const { verdict, searched, events, rules, sometimes } = run(planOf('1'));
+  expect(verdict).toBe('pass');
+  expect(searched.events).toBeGreaterThan(10 * events);
+  expect(Object.values(rules).filter((count) => count > 0)).toHaveLength(24);
+  for (const point of [
+    'a joint configuration was left',
+    'a read was served by a follower',
+    'a lease read was served',
+    'a snapshot was installed',
+    'a crash lost writes under way',
+  ])
+    expect(sometimes[point], point).toBeGreaterThan(0);
+});
+
+test.each([
+  {},
+  { swarm: ['partition', 'clock'] },
+  { cluster: { voters: 2, raft: { checkQuorum: false, electionTimeout: [20, 40] } } },
+  { workload: { reads: { lease: 1 }, for: '777us' } },
+  { faults: [{ at: '1s..9s', crash: 'leader', for: '1s' }] },
+])('a run folder can hold each cluster that is drawn for %j', (fixed) => {
+  for (let number = 1; number <= 25; number += 1) {
+    const plan = planOf(`1+cluster${number}`, fixed);
+    expect(readPlan(JSON.parse(JSON.stringify(plan)))).toEqual({ ok: true, plan });
+  }
+});
+
+test('reads that still wait at the end of a run are no leak', () => {
+  const workload = { rate: 2_000, mix: { get: 1 }, for: '1s' };
+  const faults = [{ at: '850ms', partition: 'isolate-leader' }];
+  const result = run(planOf('1', { swarm: 'none', workload, faults }));
+  assertPass(result);
+  expect(result.operations.open).toBeGreaterThan(200);
+});
+
+test('a member that is added takes no snapshot before it knows a configuration', () => {
+  const cluster = { raft: { maxAppendEntries: 1 } };
+  const snapshots = Array.from({ length: 60 }, (_, n) => ({
+    at: `${1_001 + n}ms`,
+    snapshot: 'n6',
+  }));
+  const faults = [{ at: '1s', add: 'n6' }, ...snapshots];
+  const result = run(planOf('1', { swarm: 'none', cluster, workload: { for: '2s' }, faults }));
+  assertPass(result);
+  expect(result.faults.snapshot).toBe(60);
+});
+
+test('what a scenario fixes is not drawn', () => {
+  const fixed = { cluster: { voters: 7, learners: 0 }, network: { drop: '1%' } };
+  const { members, network, faults } = planOf('1', { ...fixed, swarm: ['cluster', 'network'] });
+  expect([members.length, network.drop]).toEqual([7, 10_000]);
+  expect(faults.filter(({ fault }) => faultNamed(fault).group !== 'network')).toEqual([]);
+});
+
+test.each(BARE_FAULTS)('%s strikes bare cores', (fault) => {
+  withSomeSeed(fault, 1, (seed) => {
+    const calm = planOf(seed, { swarm: 'none', workload: { for: '2s' } });
+    const parameters = faultNamed(fault).draw(new Randomness(expandSeed(seed)).draw('test', 0));
+    const faults = [{ id: 0, at: 700_000, duration: 0, fault, parameters }];
+    const result = run({ ...calm, faults });
+    assertPass(result);
+    return result.missedFaults.length === 0;
+  });
+});
+
+test.each([
+  { faults: [{ at: '1s', 'bit-rot': 'leader' }] },
+  { search: 'steps' },
+  { bytes: true },
+  { cluster: { turn: '1ms' } },
+  { workload: { kind: 'locks' } },
+])('%j is refused', (fixed) => {
+  expect(() => planOf('1', fixed)).toThrow('needs whole members');
+});
+
+test("a user's state machine is refused", () => {
+  const own = counters();
+  const plan = scenarioToPlan(defineScenario(BARE), '1', planOptionsOf(own));
+  expect(run(plan, { own }).reason).toContain('--no-config');
+  expect(() => scenarios({ bare: true, config: own })).toThrow('only the Raft core');
+});
+
+test('bare cores have their share from the start of a campaign', () => {
+  const estimate = (unit) => estimateOf(planOf(`${unit}`, { bare: unit % 3 === 0 }));
+  const order = new UnitOrder({ first: 0, scenarios: 3, workers: 1, estimateOf: estimate });
+  const units = Array.from({ length: 9 }, () => order.take(1_000));
+  expect(units.filter((unit) => unit % 3 === 0)).toEqual([0, 3, 6]);
+});
