@@ -134,6 +134,14 @@ test('a member that is added takes no snapshot before it knows a configuration',
   expect(result.faults.snapshot).toBe(60);
 });
 
+test('a crash drops the writes in progress if no fate has a weight', () => {
+  const disk = { crash: { kept: 0, dropped: 0, torn: 0 } };
+  const faults = [{ at: '1s', crash: 'leader', when: 'persist-pending', restart: '1ms' }];
+  const result = run(planOf('1', { swarm: 'none', disk, workload: { for: '2s' }, faults }));
+  assertPass(result);
+  expect(result.sometimes['a crash lost writes under way']).toBe(1);
+});
+
 test('what a scenario fixes is not drawn', () => {
   const fixed = { cluster: { voters: 7, learners: 0 }, network: { drop: '1%' } };
   const { members, network, faults } = planOf('1', { ...fixed, swarm: ['cluster', 'network'] });

@@ -85,7 +85,9 @@ export class BareDisk {
 
   crash(asked: CrashFate): void {
     const draw = new StreamDraw(this.#random);
-    const fate = asked === 'drawn' ? draw.weighted(this.#world.plan.disk.crash) : asked;
+    const { crash } = this.#world.plan.disk;
+    const weights = crash.kept + crash.torn === 0 ? { ...crash, dropped: 1 } : crash;
+    const fate = asked === 'drawn' ? draw.weighted(weights) : asked;
     const writes = this.pending.splice(0);
     const count = { kept: writes.length, dropped: 0, torn: draw.integer(0, writes.length) }[fate];
     for (const write of writes.slice(0, count)) this.#store(write);

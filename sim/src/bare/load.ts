@@ -116,7 +116,7 @@ export class Load {
       id,
       client: id % Math.max(1, this.#plan.clients),
       f: mode === 'write' ? 'propose' : 'read',
-      input: null,
+      input: mode === 'write' ? id : mode,
       readOnly: mode !== 'write',
       mode,
       sessionId: 0,
