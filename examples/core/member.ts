@@ -67,6 +67,8 @@ export class Member {
     const { storage } = this.#host;
     const bytes = Buffer.from(JSON.stringify(this.state));
     const snapshot = this.raft.snapshotMetadata(bytes.length);
+    // A member that was added knows the others only once it has applied a later entry.
+    if (snapshot.configuration.members.length === 0) return;
 
     storage.files.clear();
     storage.files.set(snapshot.id, bytes);

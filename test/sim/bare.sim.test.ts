@@ -142,6 +142,20 @@ test('a crash drops the writes in progress if no fate has a weight', () => {
   expect(result.sometimes['a crash lost writes under way']).toBe(1);
 });
 
+test.each([['none'], [['clock']]])(
+  'a seed that achieves nothing is no pass (swarm: %j)',
+  (swarm) => {
+    const plan = planOf('1', { swarm, network: { drop: '100%' }, workload: { for: '1s' } });
+    expect(run(plan).verdict).toBe('inconclusive');
+  },
+);
+
+test('clocks drift even if the settings are not drawn', () => {
+  const plan = planOf('1+cluster1', { swarm: ['clock'] });
+  expect(JSON.stringify(plan.members)).toMatch(/"drift":-?200000/);
+  assertPass(run(plan));
+});
+
 test('what a scenario fixes is not drawn', () => {
   const fixed = { cluster: { voters: 7, learners: 0 }, network: { drop: '1%' } };
   const { members, network, faults } = planOf('1', { ...fixed, swarm: ['cluster', 'network'] });

@@ -1,7 +1,9 @@
 /** Proposals and reads at random times. They enter a member directly, and are never repeated. */
 
 import type { Message, Reply } from 'seedraft/core';
-import { type Completion, Tally } from '../engine/tally.ts';
+import { NO_SUCCESS } from '../engine/outcomes.ts';
+import { inconclusive, PASS, type RunOutcome } from '../engine/stop-reason.ts';
+import { type Completion, type OperationCounts, Tally } from '../engine/tally.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import type { Stream } from '../time/random.ts';
 import type { BareMember } from './member.ts';
@@ -15,6 +17,9 @@ type Operation = ClientOperation & { readonly mode: Mode; returned: number };
 
 const shareOf = (part: number, weights: object): number =>
   (1_000_000 * part) / Object.values(weights).reduce((sum, weight) => sum + (weight ?? 0), 0);
+
+export const outcomeOfLoad = ({ invoked, acknowledged }: OperationCounts): RunOutcome =>
+  invoked > 0 && acknowledged === 0 ? inconclusive(NO_SUCCESS) : PASS;
 
 export class Load {
   readonly #tally = new Tally(0);

@@ -10,12 +10,12 @@ import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';
 import type { BareMember } from './member.ts';
 import type { BareWorld } from './world.ts';
 
-/** The other faults need a replica, a store or clients. */
+/** The other faults need a replica, a store, clients or an operator who retries. */
 export const BARE_FAULTS: readonly string[] = [
   ...['network', 'clog', 'swizzle', 'hold', 'late-messages', 'partition'],
   ...['crash', 'crash-all', 'reboots', 'pause', 'peer-down', 'slow', 'campaign'],
   ...['clock-drift', 'clock-step', 'clock-freeze', 'disk-stall', 'disk-slow'],
-  ...['add', 'remove', 'promote', 'demote', 'replace', 'reconfigure', 'joint-change'],
+  ...['add', 'remove', 'promote', 'demote', 'reconfigure', 'joint-change'],
   ...['concurrent-changes', 'transfer', 'snapshot'],
 ];
 

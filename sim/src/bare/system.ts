@@ -7,9 +7,11 @@ import type { Phase, System, Wait } from '../engine/system.ts';
 import { raftWire } from '../engine/wire.ts';
 import type { Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
+import { seriesSeed } from '../plan/search.ts';
 import { RULES } from '../properties/index.ts';
 import { Rulebook } from '../properties/rulebook.ts';
 import { Trace } from '../raft/trace.ts';
+import { outcomeOfLoad } from './load.ts';
 import { BareNemesis } from './nemesis.ts';
 import { BareWorld } from './world.ts';
 
@@ -52,8 +54,10 @@ export class BareSystem implements System {
     return PASS;
   }
 
+  /** One cluster of a series may well achieve nothing, so the series is judged as a whole. */
   checkHistory(): RunOutcome {
-    return PASS;
+    const { plan, load } = this.world;
+    return seriesSeed(plan.seed) === plan.seed ? outcomeOfLoad(load.counts) : PASS;
   }
 
   supports(): boolean {
@@ -64,6 +68,7 @@ export class BareSystem implements System {
     const { delivered } = this.world.network;
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
+      strikes: this.#nemesis.strikes,
       missedFaults: this.#nemesis.missedFaults,
       rules: this.#rulebook.checks(),
       messages: Object.fromEntries(PEER_TYPES.map((type, number) => [type, delivered[number]!])),

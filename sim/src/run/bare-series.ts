@@ -4,6 +4,7 @@
  */
 
 import { hash64, hexOf } from 'seedraft/codec';
+import { outcomeOfLoad } from '../bare/load.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import type { Plan } from '../plan/plan.ts';
 import { clusterSeed } from '../plan/search.ts';
@@ -48,11 +49,14 @@ function withTotals(last: RunResult, runs: readonly RunResult[]): RunResult {
     return sums as T;
   };
   const { hi, lo } = hash64(runs.map(({ hash }) => hash).join());
+  const operations = sum((run) => run.operations);
   return {
     ...last,
+    ...outcomeOfLoad(operations),
     seriesHash: hexOf(hi) + hexOf(lo),
     searched: sum(({ events, simulatedMicros }) => ({ runs: 1, events, simulatedMicros })),
-    operations: sum((run) => run.operations),
+    operations,
+    strikes: sum((run) => run.strikes ?? {}),
     faults: sum((run) => run.faults),
     rules: sum((run) => run.rules),
     messages: sum((run) => run.messages),

@@ -24,6 +24,9 @@ export function drawBareScenario(scenario: Scenario, seed: string): Scenario {
       learners: draw.pick('learners', [0, 0, 0, 1]),
     }),
     ...given(scenario.cluster),
+    ...(isDrawn('clock') && {
+      raft: { clockDriftBound: 20 * PERCENT, ...given(scenario.cluster.raft ?? {}) },
+    }),
     ...(isDrawn('raft') && drawSettings(draw, scenario)),
   };
   const count = (cluster.voters ?? DEFAULTS.voters) + (cluster.learners ?? 0);

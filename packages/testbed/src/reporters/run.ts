@@ -45,6 +45,7 @@ export function runJson({
     conflict: _e,
     schedule: _l,
     strikes: _f,
+    seriesHash: _series,
     leaderChanges: _d,
     ...rest
   } = result;
