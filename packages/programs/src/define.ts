@@ -263,7 +263,10 @@ export interface Seen {
   readonly operations: readonly SeenOperation[];
   /** The values that running programs have exposed, by machine and name. */
   readonly exposed: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
-  /** The time in ms at which all faults were healed, or null before that. */
+  /**
+   * The time in ms from which recovery counts: the end of all faults, plus the grace of a stretched
+   * run. Null until the faults have ended.
+   */
   readonly healed: number | null;
   /**
    * The largest fraction by which a clock of this run is too fast or too slow, for rules on leases

@@ -31,6 +31,8 @@ export interface NetworkKnobs {
    * The bytes that may wait for a link's bandwidth. Further messages are lost. Default: no limit.
    */
   readonly queueBytes?: number | undefined;
+  /** For programs: whether TCP may deliver one small write in two reads. Default: true. */
+  readonly splitWrites?: boolean | undefined;
 }
 
 export interface DiskKnobs {
@@ -147,6 +149,15 @@ export interface WorkloadPlan {
   readonly sessionTimeout: number;
   /** For programs: clients and faults slow down while a service is down, which extends the run. */
   readonly backoff?: boolean;
+  /**
+   * For programs: the factor by which the plan's times have been stretched. Clients slow down by
+   * half of it, and the limit of events grows. Default: 1.
+   */
+  readonly timeScale?: number;
+  /** For programs: the longest time that faults wait for the first successful operation. */
+  readonly warmUp?: number;
+  /** For programs: the time from the end of all faults to the start of the deadlines. */
+  readonly grace?: number;
   /** For a protocol: the share of the operations, in ppm, that begin at a random member. */
   readonly roaming?: number;
   /** For a `defineMachine` machine: a fixed list of calls to send instead of random ones. */

@@ -14,7 +14,7 @@ import { isProtocol } from '../protocol/contract.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import { drawBareScenario } from './bare.ts';
-import { withDrawnTimes } from './expand-faults.ts';
+import { withDrawnTimes, withoutFaults } from './expand-faults.ts';
 import { drawMachineScenario, withRestarts } from './machine.ts';
 import { planCluster } from './plan-cluster.ts';
 import { derived } from './plan-common.ts';
@@ -111,10 +111,8 @@ const RACES_LATENCY: LatencyKnobs = { distribution: 'uniform', minimum: 50, mean
 function planRaces(scenario: Scenario, seed: string, options: PlanOptions): Plan {
   const { races, raceStep, network, workload } = scenario;
   const calm = {
-    ...scenario,
+    ...withoutFaults(scenario),
     races: undefined,
-    faults: [],
-    swarm: [],
     workload: { ...workload, clients: 2 },
   };
   const plan = scenarioToPlan(calm, seed, options);

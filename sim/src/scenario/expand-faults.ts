@@ -61,6 +61,11 @@ export function extremesOf(lines: readonly WrittenLine[], end: number): Expansio
   return [earliest, expand(lines, end, ([, most]) => most), expand(lines, end, opposite)];
 }
 
+/** Removes all written and drawn faults. Those with ranges are in a list of their own. */
+export function withoutFaults({ ranged: _, ...scenario }: Scenario): Scenario {
+  return { ...scenario, faults: [], swarm: [] };
+}
+
 /** Returns the scenario with the times that this seed draws from its ranges. */
 export function withDrawnTimes(given: Scenario, seed: string): Scenario {
   const { ranged, ...scenario } = given;

@@ -106,7 +106,7 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
     blackBox: scenario.blackBox ?? drawBlackBox(draw, workload, duration),
     ...(isSampled && { checks: 'sampled' as const }),
     ...(scenario.audits !== undefined && { audits: scenario.audits }),
-    limits: limitsOf(duration),
+    limits: limitsOf(duration, workload),
     ...(scenario.schedule !== undefined && { schedule: scenario.schedule }),
     expect: scenario.expect,
   };

@@ -108,7 +108,7 @@ export function planPeers(
     liveness: scenario.liveness,
     beyondDriftBound: isBeyondDriftBound(members, faults, CALM_RAFT),
     blackBox: false,
-    limits: limitsOf(duration),
+    limits: limitsOf(duration, workload),
     expect: scenario.expect,
   };
   if (bandwidths === undefined || intensity === 'calm') return plan;

@@ -8,6 +8,7 @@ import { CALM_WORKLOAD } from './defaults.ts';
 import { withNumbers } from './plan-common.ts';
 import { planPeers } from './plan-peers.ts';
 import type { Scenario } from './schema.ts';
+import { withTimeScale } from './time-scale.ts';
 
 /** The highest drop rate, in ppm, at which TCP still makes progress. */
 const MAX_DROPPED = 30_000;
@@ -42,6 +43,15 @@ const SITE_TIMEOUT = 10_000_000;
 
 export function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms): Plan {
   const scenario = withNumbers(named, programs.machines);
+  const plan = withTimeScale(scenario, programs, (one) => planAtUsualPace(one, seed, programs));
+  const { faults, workload } = plan;
+  // Faults that the scenario has placed keep their times, and stretched outages are meant to be met.
+  const mayBackOff = scenario.faults.length === 0 && (workload.timeScale ?? 1) === 1;
+  const { backoff = mayBackOff && faults.length > 0 } = scenario.workload;
+  return backoff ? { ...plan, workload: { ...workload, backoff } } : plan;
+}
+
+function planAtUsualPace(scenario: Scenario, seed: string, programs: SimulatedPrograms): Plan {
   const { machines, spared = [], without = [], hasClient = true } = programs;
   const peers = peersOf(programs, scenario.swarm.includes('process'));
   const possible = PROGRAM_FAULTS.filter(
@@ -78,14 +88,12 @@ export function planPrograms(named: Scenario, seed: string, programs: SimulatedP
         ),
   );
   const drop = scenario.network.drop ?? Math.min(network.drop, MAX_DROPPED);
-  // Faults that the scenario has placed keep their times.
-  const { backoff = explicitCount === 0 && faults.length > 0 } = scenario.workload;
   return {
     ...plan,
     members,
     bytes: false,
     network: { ...network, drop },
-    workload: { ...workload, kind: 'programs', clients, ...(backoff && { backoff }) },
+    workload: { ...workload, kind: 'programs', clients },
     faults,
   };
 }

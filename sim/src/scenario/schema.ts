@@ -133,6 +133,8 @@ const networkSchema = z.strictObject({
   ...knobFields,
   /** Each link's latency is multiplied by its own factor from [1/x, x]. */
   asymmetry: factor().optional(),
+  /** For programs: whether TCP may deliver one small write in two reads. Default: true. */
+  splitWrites: z.boolean().optional(),
 });
 
 const diskSchema = z.strictObject({
@@ -217,6 +219,12 @@ const workloadSchema = z.strictObject({
   readers: ratio().optional(),
   /** For programs: clients and faults slow down while a service is down. */
   backoff: z.boolean().optional(),
+  /** For programs: stretches drawn faults and the default duration, and slows clients down. */
+  timeScale: z.int().min(1).max(100).optional(),
+  /** For programs: the longest time that faults wait for the first successful operation. */
+  warmUp: duration().optional(),
+  /** For programs: the time from the end of all faults to the start of the deadlines. */
+  grace: duration().optional(),
   /** For a protocol: share of the operations that begin at a random member. */
   roaming: ratio().optional(),
   sessionTimeout: duration().optional(),

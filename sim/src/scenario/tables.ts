@@ -7,6 +7,7 @@ import { isSoloSeed } from '../plan/solo-seeds.ts';
 import { TABLE_LIMITS, type TableLimits } from '../plan/table-limits.ts';
 import { type Draw, Randomness } from '../time/random.ts';
 import { given } from './plan-common.ts';
+import { withoutFaults } from './expand-faults.ts';
 import type { Scenario } from './schema.ts';
 
 /** That of a real member. An entry holds rows, so a smaller one would reject correct commands. */
@@ -80,13 +81,11 @@ function hasDrill({ seed }: Plan, { drill, liveness, swarm }: Scenario, draw: Dr
 export function forSearch(scenario: Scenario, { workload, duration }: Plan): Scenario {
   const { clients, rate, keys, skew, operations } = workload;
   return {
-    ...scenario,
+    ...withoutFaults(scenario),
     cluster: {},
     clocks: {},
     archive: undefined,
     workload: { clients, rate, keys, skew, operations, for: duration },
-    faults: [],
-    swarm: [],
   };
 }
 

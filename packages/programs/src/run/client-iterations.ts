@@ -2,13 +2,15 @@
 import type { Stream } from 'seedraft/sim';
 import { UserMistake } from '#simulator';
 import type { ClientIteration } from '../define.ts';
+import type { Timer } from '../kernel/timers.ts';
 import type { Host } from './host.ts';
+import type { SeenRun } from './seen.ts';
 import type { ProgramWorld } from './world.ts';
 
 /** The exports of the client's file. */
 export interface ClientModule {
   readonly default?: unknown;
-  /** Called repeatedly by the first client until the `eventually` rules hold. */
+  /** Called repeatedly by the first client after the faults, for `eventually` and the model. */
   readonly afterwards?: unknown;
 }
 
@@ -21,6 +23,8 @@ interface Client {
   readonly pauses: Stream;
   isBusy: boolean;
   iterations: number;
+  /** The latest pause between two iterations. */
+  pause?: Timer;
 }
 
 export function assertClient(module: ClientModule): void {
@@ -31,20 +35,32 @@ export function assertClient(module: ClientModule): void {
 }
 
 export class ClientIterations {
+  /** Whether an operation has succeeded during a call of `afterwards` that has ended. */
+  hasAfterwardsSucceeded = false;
   readonly #world: ProgramWorld;
+  readonly #seen: SeenRun;
   readonly #clients: Client[] = [];
   /** The current request rate, in ppm of the planned rate. */
   #rate = 1_000_000;
   /** Only one iteration in so many begins. */
   #backoff = 1;
+  /** Pauses are so many times as long as planned. */
+  #slowdown = 1;
   #isStopped = false;
+  /** Ends the calls of `afterwards`. Null while none is running or due. */
+  #isPollingDone: (() => boolean) | null = null;
 
-  constructor(world: ProgramWorld) {
+  constructor(world: ProgramWorld, seen: SeenRun) {
+    this.#seen = seen;
     this.#world = world;
   }
 
   get areBusy(): boolean {
     return this.#clients.some(({ isBusy }) => isBusy);
+  }
+
+  get hasAfterwards(): boolean {
+    return typeof this.#clients[0]?.module.afterwards === 'function';
   }
 
   /** Starts the loop of a client whose program has loaded. */
@@ -68,21 +84,45 @@ export class ClientIterations {
     this.#backoff = factor;
   }
 
+  slowDown(factor: number): void {
+    this.#slowdown = factor;
+  }
+
   /** Starts no further iteration. */
   end(): void {
     this.#isStopped = true;
   }
 
+  /** Starts the loops again, at the planned rate. No client may be busy. */
+  resume(): void {
+    this.#isStopped = false;
+    this.#rate = 1_000_000;
+    this.#slowdown = 1;
+    for (const client of this.#clients) {
+      client.pause?.close();
+      this.#wait(client);
+      client.host.arm();
+    }
+  }
+
   /** Calls `afterwards`, if the client exports it, until `isDone` returns true. */
   pollAfterwards(isDone: () => boolean): void {
-    const [client] = this.#clients;
-    if (typeof client?.module.afterwards !== 'function') return;
+    if (!this.hasAfterwards) return;
+    const isPolling = this.#isPollingDone !== null;
+    this.#isPollingDone = isDone;
+    if (isPolling) return;
 
+    const client = this.#clients[0]!;
     const poll = (): void => {
-      if (isDone()) return;
-      this.#call(client, client.module.afterwards, () =>
-        client.host.timers.set(poll, POLL_INTERVAL),
-      );
+      if (this.#isPollingDone!()) {
+        this.#isPollingDone = null;
+        return;
+      }
+      const { successes } = this.#seen;
+      this.#call(client, client.module.afterwards, () => {
+        this.hasAfterwardsSucceeded ||= this.#seen.successes > successes;
+        client.host.timers.set(poll, POLL_INTERVAL);
+      });
     };
     client.host.timers.set(poll, 0);
     client.host.arm();
@@ -91,8 +131,9 @@ export class ClientIterations {
   #wait(client: Client): void {
     const { clients, rate } = this.#world.plan.workload;
     const speedUp = Math.max(1, this.#rate / 1_000_000);
-    const mean = (clients * 1000) / Math.max(1, rate) / speedUp;
-    client.host.timers.set(() => this.#iterate(client), client.pauses.below(Math.ceil(2 * mean)));
+    const mean = (clients * 1000 * this.#slowdown) / Math.max(1, rate) / speedUp;
+    const length = client.pauses.below(Math.ceil(2 * mean));
+    client.pause = client.host.timers.set(() => this.#iterate(client), length);
   }
 
   #iterate(client: Client): void {

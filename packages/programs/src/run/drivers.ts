@@ -189,7 +189,7 @@ export class Drivers {
         this.#dropEnded();
         return group.neglect();
       };
-      yield { until: this.#world.now + PROGRESS_TIMEOUT, isMet: () => neglect() === null };
+      yield { until: this.#world.deadline(PROGRESS_TIMEOUT), isMet: () => neglect() === null };
       const [duty, what] = neglect() ?? [];
       if (duty === undefined) continue;
       const hosts = [...group.members.values()].map(({ name }) => name);

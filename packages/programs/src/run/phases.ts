@@ -1,12 +1,13 @@
 /**
  * The phases of a run that depend on how programs start: the wait until they are ready, the
- * workload with its faults, and the wait until they have come up again.
+ * workload with its faults, the wait until they have come up again, and the final operations.
  */
 import { EventKind, type Micros, Violation } from 'seedraft/sim';
 import { msg, type Phase, type Wait } from '#simulator';
 import type { ClientIterations } from './client-iterations.ts';
 import { describeLosses } from './disk-advice.ts';
 import type { ProgramNemesis } from './nemesis.ts';
+import type { SeenRun } from './seen.ts';
 import { LISTENS_WITHIN, type Startup } from './startup.ts';
 import type { ProgramWorld } from './world.ts';
 
@@ -29,6 +30,13 @@ const LOAD_AFTER_RESTART: Micros = 400_000;
 const FULL_RATE: Micros = 200_000;
 /** After that, they slow down by this factor, or by more, so that a start counts as `FULL_RATE`. */
 const BACKOFF = 10;
+
+/** While clients wait for a first success, they slow down further after each such interval. */
+const SLOWER_AFTER: Micros = 500_000;
+/** The time that an operation has to succeed after the faults. */
+const SUCCEEDS_WITHIN: Micros = 60_000_000;
+/** The first success of resumed clients may be a write, so they go on for more, or for so long. */
+const FINAL = { operations: 10, within: 2_000_000 } as const;
 
 /** Returns true if `isStopped` has ended the wait. */
 export function* awaitReadiness(
@@ -94,16 +102,26 @@ export function idleWarnings(startups: readonly Startup[]): readonly string[] {
 export interface Workload {
   readonly world: ProgramWorld;
   readonly startups: readonly Startup[];
+  readonly seen: SeenRun;
   readonly nemesis: ProgramNemesis;
   readonly iterations: ClientIterations;
 }
 
 /** Runs clients and faults for the plan's duration. Returns true if `isStopped` has ended that. */
 export function* runWorkload(
-  { world, startups, nemesis, iterations }: Workload,
+  parts: Workload,
   isStopped: Wait['isMet'],
 ): Phase<boolean> {
+  const { world, startups, seen, nemesis, iterations } = parts;
   const { duration, faults, workload } = world.plan;
+  const { warmUp = 0, timeScale = 1 } = workload;
+  if (warmUp > 0 && workload.clients > 0) {
+    yield* awaitClients(parts, world.now + warmUp, () => isStopped?.() || seen.successes > 0);
+    if (isStopped?.()) return true;
+    world.reportFault('ready', 'the warm-up is over; faults begin');
+  }
+  // A stretched run gets twice the operations, since only those after a timeout can show its harm.
+  iterations.slowDown(Math.max(1, timeScale / 2));
   if (workload.backoff !== true || startups.length === 0) {
     nemesis.schedule();
     return yield { until: world.now + duration, isMet: isStopped };
@@ -127,6 +145,50 @@ export function* runWorkload(
   return false;
 }
 
+/**
+ * Lets the clients run until `isMet`. They slow down to about one iteration a second, since each
+ * failed write makes the history harder to check.
+ */
+function* awaitClients(
+  { world, iterations }: Workload,
+  until: Micros,
+  isMet: () => boolean,
+): Phase<boolean> {
+  const slowest = Math.max(1, world.plan.workload.rate);
+  for (let factor = 1; !isMet() && world.now < until; factor = Math.min(2 * factor, slowest)) {
+    iterations.backOff(factor);
+    yield { until: Math.min(until, world.now + SLOWER_AFTER), isMet };
+  }
+  iterations.backOff(1);
+  return isMet();
+}
+
+/**
+ * Lets the model see what the last faults have left, by `afterwards` or else by the clients.
+ * Returns a warning if no operation succeeds.
+ */
+export function* runFinalOperations(parts: Workload): Phase<readonly string[]> {
+  const { world, seen, iterations } = parts;
+  const until = world.deadline(SUCCEEDS_WITHIN);
+  const unseen = `succeeded within ${SUCCEEDS_WITHIN / 1e6} s after the faults of a run, so the model may have missed a lost write.`;
+  if (iterations.hasAfterwards) {
+    const isMet = (): boolean => iterations.hasAfterwardsSucceeded;
+    if (isMet()) return [];
+    const { successes } = seen;
+    iterations.pollAfterwards(isMet);
+    if ((yield { until, isMet }) || seen.successes > successes) return [];
+    return [`no operation of afterwards ${unseen} Let it read the data with operation().`];
+  }
+
+  const { successes } = seen;
+  iterations.resume();
+  if (!(yield* awaitClients(parts, until, () => seen.successes > successes)))
+    return [`no operation ${unseen} To demand recovery, add a rule to eventually.`];
+  const isMet = (): boolean => seen.successes >= successes + FINAL.operations;
+  yield { until: world.now + FINAL.within, isMet };
+  return [];
+}
+
 /** The longest start among the services that have no ready instance. Null if there is none. */
 function slowestOutage(startups: readonly Startup[]): Micros | null {
   const isServed = ({ host }: Startup): boolean =>
@@ -137,7 +199,7 @@ function slowestOutage(startups: readonly Startup[]): Micros | null {
 
 /** Waits for the services that are starting, and for all programs whose latest start has failed. */
 export function* awaitRecovery(world: ProgramWorld, startups: readonly Startup[]): Phase<void> {
-  const healedAt = world.now;
+  const healedAt = world.deadline(0);
   const limit = UP_WITHIN + Math.max(0, ...startups.map(({ took }) => took ?? 0));
   // An instance need not listen again, as when only a leader does.
   const isStarting = ({ took, isReady }: Startup): boolean =>
@@ -166,13 +228,14 @@ export function* restartInTurn(
     yield* awaitProgress();
   }
 
+  iterations.slowDown(1);
   iterations.backOff(1);
   for (const { host, restart } of nemesis.finalRestarts) {
     yield* awaitHealth();
     if (host.driven === null) continue;
     const { boots } = host;
     world.defer(0, EventKind.Later, host.id, restart);
-    yield { until: world.now + UP_WITHIN, isMet: () => host.boots > boots && host.driven !== null };
+    yield { until: world.deadline(UP_WITHIN), isMet: () => host.boots > boots && host.driven !== null };
     yield* awaitHealth();
     iterations.tune(1_000_000);
     yield { until: world.now + LOAD_AFTER_RESTART, isMet: null };

@@ -22,6 +22,7 @@ export const NOT_PLAIN_DATA = 'the value must be plain data, which can be copied
 
 const STATUS_LINE = /^HTTP\/1\.[01] (\d{3})/;
 const STATUS_LINE_BYTES = 12;
+const SERVER_ERROR = 500;
 const MAX_ERROR_LENGTH = 120;
 
 /** The status, if these bytes begin a response of HTTP/1. */
@@ -48,6 +49,8 @@ export class SeenRun implements Seen {
   readonly operations: Mutable<SeenOperation>[] = [];
   readonly exposed: Record<string, Record<string, unknown>> = {};
   healed: number | null = null;
+  /** The number of operations that have returned, without a server's error as their last answer. */
+  successes = 0;
   readonly clockDrift: number;
   readonly wallClockStep: number;
   earlyObserver: SeenObserver | null = null;
@@ -188,6 +191,7 @@ export class SeenRun implements Seen {
       const output = await action();
       operation.output = copyOf(name, output ?? null);
       operation.outcome = 'ok';
+      if ((this.#statuses.get(operation) ?? 0) < SERVER_ERROR) this.successes += 1;
       this.#positions.get(id)!.returned = this.#next();
       return output;
     } catch (error) {
@@ -227,7 +231,7 @@ export class SeenRun implements Seen {
     for (const operation of this.operations) {
       const { name, outcome, error } = operation;
       const status = this.#statuses.get(operation) ?? 0;
-      const problem = outcome === 'ok' && status >= 500 ? `HTTP ${status}` : error;
+      const problem = outcome === 'ok' && status >= SERVER_ERROR ? `HTTP ${status}` : error;
       const message = problem === null ? undefined : firstLineOf(problem);
       sums.add({
         operation: name,

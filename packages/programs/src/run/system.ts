@@ -1,6 +1,7 @@
 /**
  * The user's programs and their clients as a `System`. After the faults are healed, clients start
  * no new iterations and must finish their current ones. Then the `eventually` rules must hold.
+ * With a model, final operations come last.
  */
 import type { RunningNode } from 'seedraft/node';
 import {
@@ -52,6 +53,7 @@ import {
   idleWarnings,
   readinessWarnings,
   restartInTurn,
+  runFinalOperations,
   runWorkload,
   type Workload,
 } from './phases.ts';
@@ -202,7 +204,7 @@ export class ProgramsSystem implements System {
     this.exchanges = new Exchanges(this.world);
     // A search for races restores the data of programs, which looks like lost writes.
     this.drivers = config.raft && !plan.races ? new Drivers(this.world, config.raft) : null;
-    this.#iterations = new ClientIterations(this.world);
+    this.#iterations = new ClientIterations(this.world, this.seen);
     this.#always = new RuleSet(config.always);
     this.#eventually = new RuleSet(config.eventually);
     this.#sometimes = new RuleSet(config.sometimes);
@@ -303,6 +305,7 @@ export class ProgramsSystem implements System {
     return {
       world,
       startups: this.#startups,
+      seen: this.seen,
       nemesis: this.#nemesis,
       iterations: this.#iterations,
     };
@@ -348,16 +351,18 @@ export class ProgramsSystem implements System {
     }
 
     this.#nemesis.healAll(HEALED_LATENCY);
+    world.graceEnd = world.now + (world.plan.workload.grace ?? 0);
     const { drivers } = this;
     if (drivers !== null)
       yield* restartInTurn(this.#workload, () => drivers.awaitProgress(this.#startups));
     this.#iterations.end();
-    seen.healed = world.now / 1000;
+    // Rules count their own deadlines from this time.
+    seen.healed = world.deadline(0) / 1000;
     world.reportFault('healed', 'every fault is over; clients begin nothing new');
 
     yield* awaitRecovery(world, this.#startups);
     if (drivers !== null) yield* drivers.awaitProgress(this.#startups);
-    if (!(yield { until: world.now + DRAIN_TIMEOUT, isMet: () => !this.#iterations.areBusy })) {
+    if (!(yield { until: world.deadline(DRAIN_TIMEOUT), isMet: () => !this.#iterations.areBusy })) {
       const [open] = seen.open;
       const what =
         open === undefined
@@ -375,12 +380,14 @@ export class ProgramsSystem implements System {
       missing = this.#eventually.note(seen);
       return missing === null;
     };
-    if (!(yield { until: world.now + settles * 1_000, isMet })) {
+    if (!(yield { until: world.deadline(settles * 1_000), isMet })) {
       const { name, message } = missing!;
       throw new Violation(name, `${message}, ${settles / 1000} s after every fault was over`);
     }
 
     if (!this.#hidesMembers) yield* this.#converge();
+    if (this.#config.model !== undefined && this.#clientHosts.length > 0)
+      this.#warnings.push(...(yield* runFinalOperations(this.#workload)));
     return PASS;
   }
 
@@ -393,7 +400,7 @@ export class ProgramsSystem implements System {
         const distinct = new Set(states());
         return distinct.size <= 1 && !distinct.has(null);
       };
-      if (yield { until: world.now + CONVERGE_TIMEOUT, isMet }) continue;
+      if (yield { until: world.deadline(CONVERGE_TIMEOUT), isMet }) continue;
       const found = join(
         names.map((name, at) => msg`${{ name }} ${states()[at] ?? 'shows no state'}`),
       );

@@ -81,6 +81,8 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   sharedChanges: SharedChanges = { names: [], isUndone: true };
   /** The bytes that all programs have written to connections. */
   writtenBytes = 0;
+  /** The end of the grace after the faults. No deadline begins before it. */
+  graceEnd: Micros = 0;
   /** Returns true for an error that does not end the run. */
   tolerates: ((error: Error) => boolean) | null = null;
   /** The machine whose program is running, including its promises. */
@@ -103,6 +105,11 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     const origin = -Math.min(0, ...members.map(({ clock }) => clock.offset));
     const clock = members[id - 1]?.clock ?? { offset: 0, drift: 0 };
     return new Clock(origin + clock.offset, clock.drift);
+  }
+
+  /** The end of a timeout for recovery that begins now, or after the grace. */
+  deadline(timeout: Micros): Micros {
+    return Math.max(this.now, this.graceEnd) + timeout;
   }
 
   member(id: number): Host {

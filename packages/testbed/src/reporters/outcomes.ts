@@ -53,6 +53,15 @@ export function outcomeLines(outcomes: readonly OperationOutcomes[], isVerbose: 
   return lines.map((line) => `  ${line}`);
 }
 
+/** A pass shows little if the programs hardly worked. */
+export function mostlyFailedLines(outcomes: readonly OperationOutcomes[] = []): string[] {
+  const failed = outcomes.reduce((sum, one) => sum + one.failed, 0);
+  const all = outcomes.reduce((sum, { ok, open }) => sum + ok + open, failed);
+  if (2 * failed <= all) return [];
+  const warning = `most operations failed (${number(failed)} of ${number(all)}), so this pass shows little. If the programs need more time, give the scenario workload: { timeScale: 5, warmUp: 60s }.`;
+  return caveatLines({ warnings: [warning] });
+}
+
 /** Tells where a run may differ from one on real hosts, whatever its verdict. */
 export function caveatLines({
   limits = [],

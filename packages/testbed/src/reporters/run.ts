@@ -9,7 +9,7 @@ import type { JudgedResult } from '../campaign/untested.ts';
 import { checkJson } from '../rules.ts';
 import { type FailureReport, failureText } from './failure.ts';
 import { plural, wrap } from './layout.ts';
-import { caveatLines, outcomeLines } from './outcomes.ts';
+import { caveatLines, mostlyFailedLines, outcomeLines } from './outcomes.ts';
 import { depthLines, testToKeep } from './search.ts';
 import { exercisedLines, untestedLines } from './untested.ts';
 
@@ -107,6 +107,7 @@ function passText(report: RunReport, isVerbose: boolean): string {
     ...(sentence === null ? [] : [`  ${sanitizeBlock(sentence)}`]),
     ...(isVerbose ? exercisedLines(result).map((line) => `  ${line}`) : []),
     ...untestedLines(result.untested ?? [], isVerbose),
+    ...(sentence === null ? mostlyFailedLines(result.outcomes) : []),
     ...(isVerbose ? [`hash ${hash}`] : []),
     ...(folder === null ? [] : [`run folder ${shellWord(folder)}`]),
   ].join('\n');

@@ -1,0 +1,126 @@
+/**
+ * Stretches some plans of programs, so that faults outlast timeouts and leases of up to half a
+ * minute. These choices use their own random streams, so other seeds do not depend on them.
+ */
+import type { SimulatedPrograms } from '../engine/programs.ts';
+import { faultNamed } from '../faults/index.ts';
+import type { FaultPlan, Plan } from '../plan/plan.ts';
+import { type Draw, Randomness } from '../time/random.ts';
+import { derived } from './plan-common.ts';
+import type { Scenario } from './schema.ts';
+
+/** Long scales are rare, since the heartbeats of a cluster cost as much as its run is long. */
+const SCALES = [
+  { scale: 25, percent: 6 },
+  { scale: 5, percent: 28 },
+];
+/** The longest wait for the first successful operation, in µs. */
+export const WARM_UP = 60_000_000;
+/** The share of the stretched seeds, in ppm, whose hosts have one long outage each. */
+const OUTAGES_IN_TURN = 700_000;
+/** A third of the hosts is a minority, whose loss the others should survive. */
+const TURNS = 3;
+/** The parameters of faults that stretch. All others are latencies, clock errors or no times. */
+const STRETCHED = ['restart', 'within'];
+
+/** `draw` plans a scenario at the usual pace. Written faults keep their times. */
+export function withTimeScale(
+  scenario: Scenario,
+  programs: SimulatedPrograms,
+  draw: (scenario: Scenario) => Plan,
+): Plan {
+  const { for: length, timeScale } = scenario.workload;
+  const plan = draw(
+    length === undefined || timeScale === undefined
+      ? scenario
+      : { ...scenario, workload: { ...scenario.workload, for: Math.ceil(length / timeScale) } },
+  );
+  const written = plan.faults.slice(0, scenario.faults.length);
+  const drawn = plan.faults.slice(written.length);
+  const dice = new Randomness(plan.root).draw('plan.time-scale', 0);
+  const scale = timeScale ?? (length === undefined && drawn.length > 0 ? drawScale(dice) : 1);
+  if (scale === 1) return plan;
+
+  const duration = length ?? plan.duration * scale;
+  if (scenario.swarm.length === 0) return derived({ ...plan, duration });
+
+  const firstId = Math.max(-1, ...plan.faults.map(({ id }) => id)) + 1;
+  const outages = dice.chance('in turn', OUTAGES_IN_TURN)
+    ? drawOutages(dice, scenario, programs, duration)
+    : [];
+  const faults = [
+    ...written,
+    // Beside long outages the other faults stay short, or nothing would work in the whole run.
+    ...drawn.map((fault) => stretched(fault, scale, outages.length > 0 ? 1 : scale, duration)),
+    ...outages.map((outage, position) => ({ id: firstId + position, ...outage })),
+  ];
+  const workload = {
+    timeScale: scale,
+    ...(plan.workload.clients > 0 && { warmUp: WARM_UP }),
+    grace: longestOutage(faults, duration),
+    ...plan.workload,
+  };
+  return derived({ ...plan, duration, faults, workload });
+}
+
+function drawScale(draw: Draw): number {
+  let dice = draw.between('scale', 0, 99);
+  for (const { scale, percent } of SCALES) {
+    if (dice < percent) return scale;
+    dice -= percent;
+  }
+  return 1;
+}
+
+function stretched(planned: FaultPlan, later: number, longer: number, end: number): FaultPlan {
+  // The error of a clock grows with the time for which it drifts or stands still.
+  const factor = faultNamed(planned.fault)?.group === 'clock' ? 1 : longer;
+  const at = planned.at * later;
+  const parameters = { ...planned.parameters };
+  for (const key of STRETCHED) {
+    const time = parameters[key];
+    if (typeof time === 'number') parameters[key] = Math.min(time * factor, end);
+  }
+  return { ...planned, at, duration: Math.min(planned.duration * factor, end - at), parameters };
+}
+
+/**
+ * Cuts off or pauses every host once, a minority at a time. Nobody knows which program leads or
+ * holds a lock, and few random faults would strike that one while the others work.
+ */
+function drawOutages(
+  draw: Draw,
+  { swarm }: Scenario,
+  { machines, spared = [] }: SimulatedPrograms,
+  length: number,
+): Omit<FaultPlan, 'id'>[] {
+  const mayCut = swarm.includes('partition') && machines.length > 1;
+  const pauses = swarm.includes('process') && (!mayCut || draw.chance('pauses', 200_000));
+  if (!mayCut && !pauses) return [];
+
+  const all = machines.map((_, position) => `n${position + 1}`);
+  const targets = all.filter((_, position) => !spared.includes(machines[position]!));
+  const order = draw.shuffle('order', targets);
+  const turns = Math.min(TURNS, order.length);
+  const turn = Math.floor(length / Math.max(2, turns));
+  const gap = Math.floor(turn / 16);
+  return order.slice(0, turns).flatMap((_, index): Omit<FaultPlan, 'id'>[] => {
+    const hosts = order.filter((_, position) => position % turns === index);
+    const times = { at: index * turn + gap, duration: turn - 2 * gap };
+    if (pauses) return hosts.map((target) => ({ ...times, fault: 'pause', parameters: { target } }));
+    const groups = [hosts, all.filter((name) => !hosts.includes(name))];
+    const parameters = { shape: 'groups', groups, direction: 'symmetric', clients: false };
+    return [{ ...times, fault: 'partition', parameters }];
+  });
+}
+
+/** Faults that overlap count as one outage, since a connection backs off through all of them. */
+function longestOutage(faults: readonly FaultPlan[], length: number): number {
+  let [from, to, longest] = [0, 0, 0];
+  for (const { at, duration, parameters } of faults.toSorted((one, other) => one.at - other.at)) {
+    if (at > to) from = at;
+    to = Math.min(length, Math.max(to, at + duration, at + Number(parameters.restart ?? 0)));
+    longest = Math.max(longest, to - from);
+  }
+  return longest;
+}
