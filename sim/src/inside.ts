@@ -151,6 +151,7 @@ export { encodedOr, frozen, isRecord, sorted } from './values/copy.ts';
 export { hasSameBytes } from './values/equality.ts';
 export { withoutFaults } from './scenario/expand-faults.ts';
 export { WARM_UP } from './scenario/time-scale.ts';
+export { withoutSplitWrites } from './shrink/edits.ts';
 export { asTable, shown } from './values/show.ts';
 export {
   exceptionOf,

@@ -64,7 +64,14 @@ export function modeEdits(): Edit[] {
     ),
     edit('turns', (plan) => (plan.turn > 0 ? { ...plan, turn: 0 } : null)),
     edit('frames and disks as bytes', (plan) => (plan.bytes ? { ...plan, bytes: false } : null)),
+    edit('split writes', withoutSplitWrites),
   ];
+}
+
+/** Returns null if the plan has no split writes. */
+export function withoutSplitWrites(plan: Plan): Plan | null {
+  if (plan.workload.kind !== 'programs' || plan.network.splitWrites === false) return null;
+  return { ...plan, network: { ...plan.network, splitWrites: false } };
 }
 
 /** Edits that each remove all faults of one name. */
@@ -162,7 +169,10 @@ export function knobEdits(plan: Plan): Edit[] {
       ...rest,
       members: members.map((member) => ({ ...member, clock: { offset: 0, drift: 0 } })),
     })),
-    edit('the network settings', (now) => ({ ...now, network: CALM_NETWORK })),
+    edit('the network settings', (now) => ({
+      ...now,
+      network: { ...CALM_NETWORK, ...(now.network.splitWrites === false && { splitWrites: false }) },
+    })),
     edit('the disks', (now) => ({ ...now, disk: CALM_DISK })),
     edit('the snapshots', (now) => ({ ...now, snapshot: CALM_SNAPSHOT })),
     edit('the turns', (now) => (now.turn === 0 ? null : { ...now, turn: 0 })),

@@ -25,7 +25,9 @@ export function planSize(plan: Plan): number {
   for (const { clock, log } of members) {
     size += (clock.offset !== 0 ? 1 : 0) + (clock.drift !== 0 ? 1 : 0) + (log?.length ?? 0);
   }
-  size += differences(plan.network, CALM_NETWORK) + differences(plan.disk, CALM_DISK);
+  // Split writes are a condition that a reader has to consider, although they are the default.
+  const { splitWrites = workload.kind === 'programs', ...network } = plan.network;
+  size += Number(splitWrites) + differences(network, CALM_NETWORK) + differences(plan.disk, CALM_DISK);
   size += differences(plan.raft, CALM_RAFT) + differences(plan.snapshot, CALM_SNAPSHOT);
   size += differences(workload, CALM_WORKLOAD);
   return (

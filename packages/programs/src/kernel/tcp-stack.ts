@@ -18,6 +18,8 @@ const SPLIT_PPM = 50_000;
 export interface TcpHost extends PacerHost {
   /** If true, its server on port 80 also serves port 443, unless that has one of its own. */
   readonly hasDomainName?: boolean;
+  /** Whether a write that was cut into two segments may also arrive in two reads. */
+  readonly splitsWrites: boolean;
   /** The host's timers, which continue when the program has died. */
   readonly timers: Timers;
   send(to: number, segment: Segment): void;
@@ -57,6 +59,10 @@ export class TcpStack {
 
   get timers(): Timers {
     return this.#host.timers;
+  }
+
+  get splitsWrites(): boolean {
+    return this.#host.splitsWrites;
   }
 
   get connections(): number {

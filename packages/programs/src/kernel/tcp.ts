@@ -26,6 +26,8 @@ export interface Segment {
   readonly route?: Route | undefined;
   /** The sequence numbers that have arrived beyond `expected` (SACK). Only on a limited link. */
   readonly early?: readonly number[] | undefined;
+  /** The program gets these bytes only together with those of the next segment. */
+  readonly isPartial?: boolean | undefined;
 }
 
 /** Where a connection comes from, and the address that it was dialed to. */
@@ -99,6 +101,7 @@ interface Unacknowledged {
   readonly sequence: number;
   readonly bytes: Uint8Array | null;
   readonly next: number;
+  readonly isPartial: boolean;
 }
 
 export class Connection {
@@ -148,6 +151,8 @@ export class Connection {
   #ack: Timer | null = null;
   readonly #outOfOrder = new Map<number, Segment>();
   #unread: Uint8Array[] = [];
+  /** The first parts of a write that is delivered whole. They count as unread bytes. */
+  readonly #partial: Uint8Array[] = [];
   #unreadBytes = 0;
   #receivedBytes = 0;
   #isPaused = false;
@@ -354,7 +359,10 @@ export class Connection {
         const { queueTime } = this.#pacer;
         this.#stack.report(this, { type: 'paced', length, unsent: this.#unsentBytes, queueTime });
       }
-      this.#send('data', bytes.subarray(0, length), length);
+      // Without split writes the segments stay the same, so that a run keeps its timing, and loses
+      // only a failure that needs them.
+      const isPartial = length < admitted && !this.#stack.splitsWrites;
+      this.#send('data', bytes.subarray(0, length), length, isPartial);
     }
 
     if (!this.#hasEnded || this.#isEndSent) return false;
@@ -363,15 +371,15 @@ export class Connection {
     return false;
   }
 
-  #send(kind: Unacknowledged['kind'], bytes: Uint8Array | null, length: number): void {
-    const segment = { kind, sequence: this.#sequence, bytes, next: this.#sequence + length };
+  #send(kind: Unacknowledged['kind'], bytes: Uint8Array | null, length: number, isPartial = false): void {
+    const segment = { kind, sequence: this.#sequence, bytes, next: this.#sequence + length, isPartial };
     this.#sequence = segment.next;
     this.#sent.push(segment);
     this.#transmit(kind, segment);
     if (this.#timer === null) this.#arm();
   }
 
-  #transmit(kind: Segment['kind'], { sequence, bytes }: Partial<Unacknowledged> = {}): void {
+  #transmit(kind: Segment['kind'], { sequence, bytes, isPartial }: Partial<Unacknowledged> = {}): void {
     this.#acknowledgedUpTo = this.#expected;
     this.#ack?.close();
     this.#ack = null;
@@ -386,6 +394,7 @@ export class Connection {
       window: this.#receiveWindow,
       route: kind === 'open' ? this.#route : undefined,
       early: this.#pacer.isLimited ? [...this.#outOfOrder.keys()] : undefined,
+      isPartial,
     });
   }
 
@@ -519,7 +528,7 @@ export class Connection {
     else this.#ack ??= this.#stack.timers.set(() => this.#transmit('ack'), DELAYED_ACK_MS);
   }
 
-  #accept({ kind, bytes }: Segment): void {
+  #accept({ kind, bytes, isPartial }: Segment): void {
     // A fault may have struck within the segment before this one.
     if (this.#stack.isCutOff(this.id)) return;
     if (kind === 'data') {
@@ -527,12 +536,16 @@ export class Connection {
       const passed = this.#stack.passing(this, this.#receivedBytes, bytes);
       this.#expected += passed.length;
       this.#receivedBytes += passed.length;
-      if (passed.length > 0) this.#unread.push(passed);
+      const isHeld = isPartial === true && passed.length === bytes.length;
+      if (!isHeld && this.#partial.length > 0) this.#unread.push(...this.#partial.splice(0));
+      if (passed.length > 0) (isHeld ? this.#partial : this.#unread).push(passed);
       this.#unreadBytes += passed.length;
       return;
     }
     this.#expected += 1;
-    if (kind === 'end') this.#hasReceivedEnd = true;
+    if (kind !== 'end') return;
+    this.#unread.push(...this.#partial.splice(0));
+    this.#hasReceivedEnd = true;
   }
 
   /** The bytes stay in the buffer while the program hangs, so the window closes. */

@@ -374,8 +374,9 @@ export class Host extends Process implements MemberView {
     const send = (to: number, segment: Segment): void => this.send(to, segment);
     const report: TcpHost['report'] = (connection, did) => this.#world.onTcp(this, connection, did);
     const link: TcpHost['link'] = (from, to) => this.#world.network.link(from, to);
+    const splitsWrites = this.#world.plan.network.splitWrites !== false;
     return new TcpStack(
-      { id, hasDomainName, timers, link, send, backlog, report },
+      { id, hasDomainName, splitsWrites, timers, link, send, backlog, report },
       this.boots + 1,
       this.#cuts,
     );

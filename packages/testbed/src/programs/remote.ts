@@ -19,6 +19,7 @@ import type { Attachments } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import { type OnProgress, ProgramsThread } from './programs-thread.ts';
 import { changedSince, type Location } from './project.ts';
+import { withSplitAdvice } from './split-writes.ts';
 import type { Answer, Request, RunAnswer, RunRequest, Work } from './work.ts';
 
 export class RemotePrograms implements RecordingPrograms, Attachments {
@@ -112,7 +113,10 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   record(plan: Plan, { sought }: PlayOptions = {}): Recorded {
     const options = { sought, record: { choices: true, history: true } };
     const { result, recording } = this.#run({ plan, options, isRecorded: true });
-    return { result, recording: recording! };
+    const recorded = { result, recording: recording! };
+    // The recorded replies of real servers fit no other run.
+    if (this.#replies.has(keyOf(plan))) return recorded;
+    return withSplitAdvice(recorded, plan, (other) => this.play(other, { sought }));
   }
 
   of(plan: Plan): Readonly<Record<string, Uint8Array>> {
