@@ -323,6 +323,11 @@ export interface ProgramsConfig {
    */
   readonly client?: string;
   /**
+   * For programs that know each other as ports of `localhost`. A loopback port on which only one
+   * other host listens then leads to that host, through the network and its faults.
+   */
+  readonly sharedLocalhost?: boolean;
+  /**
    * What all programs load in place of a package or a module of Node, whoever imports it: another
    * package, a file relative to the config, or with `false` nothing.
    *

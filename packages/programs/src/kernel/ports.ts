@@ -13,6 +13,14 @@ export interface Binding extends Endpoint {
   readonly isTls?: boolean;
 }
 
+/** A machine's view of a `localhost` that all machines share. */
+export interface Localhost {
+  /** The only machine that has bound this loopback endpoint, or else the asking one. */
+  machineAt(protocol: 'tcp' | 'udp', endpoint: Endpoint): number;
+  /** Whether an ephemeral port is for another machine. An answer finds its way by the port alone. */
+  isReserved(port: number): boolean;
+}
+
 export const HTTP_PORT = 80;
 export const HTTPS_PORT = 443;
 
@@ -44,10 +52,12 @@ export const overlap = (one: Binding, other: Binding): boolean =>
   covers(one, other.address) || covers(other, one.address);
 
 export class EphemeralPorts {
+  readonly #localhost: Localhost | undefined;
   #turn: number;
 
   /** Each start of a machine uses other ephemeral ports. */
-  constructor(boots: number) {
+  constructor(boots: number, localhost: Localhost | undefined) {
+    this.#localhost = localhost;
     this.#turn = (boots - 1) * 1000;
   }
 
@@ -55,7 +65,8 @@ export class EphemeralPorts {
     for (let tries = 1; ; tries += 1) {
       const port = FIRST_EPHEMERAL + (this.#turn % EPHEMERAL_PORTS);
       this.#turn += 1;
-      if (!isBound(port) || tries === EPHEMERAL_PORTS) return port;
+      const isTaken = this.#localhost?.isReserved(port) || isBound(port);
+      if (!isTaken || tries === EPHEMERAL_PORTS) return port;
     }
   }
 }
@@ -64,8 +75,8 @@ export class Ports<T extends Binding> {
   readonly #bound = new Map<number, T[]>();
   readonly #ephemeral: EphemeralPorts;
 
-  constructor(boots: number) {
-    this.#ephemeral = new EphemeralPorts(boots);
+  constructor(boots: number, localhost: Localhost | undefined) {
+    this.#ephemeral = new EphemeralPorts(boots, localhost);
   }
 
   isFree(wanted: Binding): boolean {

@@ -3,7 +3,7 @@ import type { Stream } from 'seedraft/sim';
 import type { TcpActivity } from './activity.ts';
 import type { Backlog } from './backlog.ts';
 import { Pacer, type PacerHost } from './pacer.ts';
-import { addressOf, type Binding, type Endpoint, HTTP_PORT, HTTPS_PORT, Ports } from './ports.ts';
+import { addressOf, type Binding, type Endpoint, HTTP_PORT, HTTPS_PORT, isLoopback, type Localhost, Ports } from './ports.ts';
 import { Connection, type Cut, otherEnd, type Route, resetOf, type Segment } from './tcp.ts';
 import type { Timers } from './timers.ts';
 
@@ -20,6 +20,7 @@ export interface TcpHost extends PacerHost {
   readonly hasDomainName?: boolean;
   /** Whether a write that was cut into two segments may also arrive in two reads. */
   readonly splitsWrites: boolean;
+  readonly localhost: Localhost | undefined;
   /** The host's timers, which continue when the program has died. */
   readonly timers: Timers;
   send(to: number, segment: Segment): void;
@@ -53,7 +54,7 @@ export class TcpStack {
   constructor(host: TcpHost, boots: number, cuts: Stream) {
     this.#host = host;
     this.#cuts = cuts;
-    this.#listeners = new Ports(boots);
+    this.#listeners = new Ports(boots, host.localhost);
     this.#dialed = boots * 100_000;
   }
 
@@ -146,7 +147,10 @@ export class TcpStack {
     this.timers.set(() => this.#ended.delete(id), TIME_WAIT_MS);
   }
 
-  dial(peer: number, port: number, route = this.#routeTo(peer)): Connection {
+  dial(machine: number, port: number, route = this.#routeTo(machine)): Connection {
+    const { destination: address } = route;
+    const localhost = isLoopback(address) ? this.#host.localhost : undefined;
+    const peer = localhost?.machineAt('tcp', { address, port }) ?? machine;
     this.#dialed += 1;
     // There are few hosts, and each dials fewer than 2^32 times.
     const id = this.#host.id * 2 ** 32 + 2 * this.#dialed;
@@ -182,6 +186,10 @@ export class TcpStack {
     const own = this.#listeners.find({ address, port });
     if (own !== undefined || port !== HTTPS_PORT || !this.#host.hasDomainName) return own;
     return this.#listeners.find({ address, port: HTTP_PORT });
+  }
+
+  isBound(endpoint: Endpoint): boolean {
+    return this.#listeners.find(endpoint) !== undefined;
   }
 
   isFree(binding: Binding): boolean {

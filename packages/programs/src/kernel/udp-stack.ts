@@ -6,12 +6,14 @@ import type { UdpActivity } from './activity.ts';
 import type { Backlog } from './backlog.ts';
 import {
   addressOf,
+  covers,
   type Endpoint,
   EphemeralPorts,
   isBroadcast,
   isLoopback,
   isMulticast,
   isWildcard,
+  type Localhost,
   machineAt,
   overlap,
 } from './ports.ts';
@@ -49,6 +51,7 @@ export interface UdpHost {
   readonly timers: Timers;
   /** All calls of the program's code go through this. */
   readonly backlog: Backlog;
+  readonly localhost: Localhost | undefined;
   /** The number of machines in the network. */
   machines(): number;
   send(to: number, datagram: Datagram): void;
@@ -71,7 +74,7 @@ export class UdpStack {
 
   constructor(host: UdpHost, boots: number) {
     this.#host = host;
-    this.#ephemeral = new EphemeralPorts(boots);
+    this.#ephemeral = new EphemeralPorts(boots, host.localhost);
   }
 
   #bind(wanted: UdpBinding, owner: UdpOwner): UdpSocket | null {
@@ -120,6 +123,12 @@ export class UdpStack {
   listens(port?: number): boolean {
     for (const { binding } of this.#sockets)
       if (binding.isListener && (port ?? binding.port) === binding.port) return true;
+    return false;
+  }
+
+  isBound({ address, port }: Endpoint): boolean {
+    for (const { binding } of this.#sockets)
+      if (binding.port === port && covers(binding, address)) return true;
     return false;
   }
 
@@ -175,7 +184,8 @@ export class UdpStack {
     const source = { address: route.source, port: socket.binding.port };
     const destination = { address: route.destination, port };
     const isConnected = socket.remote !== null;
-    for (const to of route.machines) {
+    const localhost = isLoopback(destination.address) ? this.#host.localhost : undefined;
+    for (const to of localhost ? [localhost.machineAt('udp', destination)] : route.machines) {
       // Each receiver gets its own object, since observers track a delivery by object identity.
       const datagram: Datagram = {
         type: 'Datagram',

@@ -375,8 +375,9 @@ export class Host extends Process implements MemberView {
     const report: TcpHost['report'] = (connection, did) => this.#world.onTcp(this, connection, did);
     const link: TcpHost['link'] = (from, to) => this.#world.network.link(from, to);
     const splitsWrites = this.#world.plan.network.splitWrites !== false;
+    const localhost = this.#world.sharedLocalhost?.seenFrom(id);
     return new TcpStack(
-      { id, hasDomainName, splitsWrites, timers, link, send, backlog, report },
+      { id, hasDomainName, localhost, splitsWrites, timers, link, send, backlog, report },
       this.boots + 1,
       this.#cuts,
     );
@@ -389,6 +390,7 @@ export class Host extends Process implements MemberView {
         id: this.id,
         timers: this.systemTimers,
         backlog: this.backlog,
+        localhost: world.sharedLocalhost?.seenFrom(this.id),
         machines: () => world.members.length,
         send: (to, datagram) => this.send(to, datagram),
         report: (datagram, did) => world.onUdp(this, datagram, did),

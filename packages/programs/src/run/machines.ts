@@ -123,6 +123,7 @@ const KNOWN_KEYS = Object.keys({
   known: true,
   replace: true,
   addons: true,
+  sharedLocalhost: true,
 } satisfies Record<keyof ProgramsConfig, true>);
 
 /** Returns a message with a remedy if the configuration is malformed, and null otherwise. */
@@ -204,6 +205,8 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
   }
   if (!['undefined', 'boolean', 'function'].includes(typeof config.raft))
     return "raft must be true, or name the group of each core: raft: ({ machine, id, position }) => 'name'";
+  if (!['undefined', 'boolean'].includes(typeof config.sharedLocalhost))
+    return 'sharedLocalhost must be true or false: sharedLocalhost: true';
 
   const ofRaces = validateRaces(config.races);
   if (ofRaces !== null) return ofRaces;

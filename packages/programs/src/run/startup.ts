@@ -57,8 +57,9 @@ export class Startup {
       if (type === 'read' && id % 2 === 0) this.#answeredAt ??= world.now;
     });
     world.udpObservers.push((at, { source }, { type }) => {
-      if (at === host && type === 'read' && source.address !== host.address)
-        this.hasAccepted ||= !isLoopback(source.address);
+      if (at !== host || type !== 'read' || source.address === host.address) return;
+      this.hasAccepted ||=
+        !isLoopback(source.address) || (world.sharedLocalhost !== null && !host.udp.isBound(source));
     });
   }
 

@@ -198,6 +198,7 @@ export class ProgramsSystem implements System {
         }),
       })),
       keepChoices: record?.choices === true,
+      sharedLocalhost: config.sharedLocalhost,
     });
 
     this.seen = new SeenRun(this.world, () => this.#checkNew());

@@ -30,6 +30,7 @@ import { crashDetails, stackOf } from './crash-details.ts';
 import { diskErrorAdvice } from './disk-advice.ts';
 import { Host, type HostOptions } from './host.ts';
 import type { ProgramThread } from './program-thread.ts';
+import { SharedLocalhost } from './shared-localhost.ts';
 
 /** Delay after which a supervisor restarts a program. */
 const RESTART_DELAY: Micros = 1_000_000;
@@ -38,6 +39,7 @@ export interface ProgramWorldOptions {
   readonly plan: Plan;
   readonly hosts: readonly HostOptions[];
   readonly keepChoices: boolean;
+  readonly sharedLocalhost?: boolean | undefined;
 }
 
 export interface Printed {
@@ -66,6 +68,7 @@ function limitIn(thrown: unknown, depth = 0): NotSimulated | null {
 
 export class ProgramWorld extends Engine<Host> implements WorldView {
   readonly members: readonly Host[];
+  readonly sharedLocalhost: SharedLocalhost | null;
   readonly printed: Printed[] = [];
   /** Names that lead to one machine by its role, such as to the primary of a database. */
   readonly aliases = new Map<string, Host>();
@@ -93,8 +96,9 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   /** A round-robin counter for each group of machines. */
   readonly #turns = new Map<string, number>();
 
-  constructor({ plan, hosts, keepChoices }: ProgramWorldOptions) {
+  constructor({ plan, hosts, keepChoices, sharedLocalhost }: ProgramWorldOptions) {
     super({ plan, wire: PROGRAM_WIRE, keepChoices, digests: undefined });
+    this.sharedLocalhost = sharedLocalhost ? new SharedLocalhost(() => this.members) : null;
     this.members = hosts.map((options, position) => new Host(this, position + 1, options));
     for (const { id } of this.members) this.network.addMember(id);
   }

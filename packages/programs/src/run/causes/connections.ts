@@ -51,8 +51,7 @@ export class FailedConnections {
     if (to === undefined)
       return `${start} ${address}:${port}, which is outside the simulation. ${this.#advice(from, port)}`;
     if (to.tcp.listenerAt({ address, port }) !== undefined) return null;
-    if (to === from)
-      return `${start} localhost:${port}, but each program has a host of its own. ${this.#advice(from, port)}`;
+    if (to === from) return this.#explainLoopback(from, address, port);
 
     const { bindings } = to.tcp;
     const binding = bindings.find((one) => one.port === port) ?? bindings[0];
@@ -68,6 +67,20 @@ export class FailedConnections {
           ? 'Let it listen on port 80, which also serves https.'
           : `Use http://${name}:${binding.port}.`;
     return `${start} ${name}:${port}, but ${name} listens on ${describePorts(to)}. ${remedy}`;
+  }
+
+  #explainLoopback(from: Host, address: string, port: number): string | null {
+    const { members, sharedLocalhost } = this.#world;
+    const { length } = members.filter(({ tcp }) => tcp.isBound({ address, port }));
+    const start = `${from.programName} connects to localhost:${port}, but`;
+    const advice = this.#advice(from, port);
+    if (sharedLocalhost === null) {
+      const option = length === 1 ? ' Or add sharedLocalhost: true to the config.' : '';
+      return `${start} each program has a host of its own. ${advice}${option}`;
+    }
+    // The listener has started after this attempt.
+    if (length === 1) return null;
+    return `${start} ${length === 0 ? 'no host listens' : 'several hosts listen'} there. ${advice}`;
   }
 
   /** Lists where the other programs listen: those on `port`, if there are any. */
