@@ -152,7 +152,7 @@ export { hasSameBytes } from './values/equality.ts';
 export { withoutFaults } from './scenario/expand-faults.ts';
 export { WARM_UP } from './scenario/time-scale.ts';
 export { withoutSplitWrites } from './shrink/edits.ts';
-export { asTable, shown } from './values/show.ts';
+export { acceptedByJson, asTable, shown } from './values/show.ts';
 export {
   exceptionOf,
   IDENTITY_FIELDS,

@@ -2,6 +2,7 @@
  * Helpers for verdicts. A verdict has three outcomes and is not a boolean, so that "not illegal"
  * cannot be mistaken for "linearizable". Call `isPass`, or handle all three with `settle`.
  */
+import { canonical } from './canonical.ts';
 import type { Model, Operation, Verdict } from './history.ts';
 
 /** True only for `ok`. `unknown` is not a pass, and not a violation either. */
@@ -74,7 +75,16 @@ export function brief(state: string): string {
 export function describe<S>(model: Model<S>, operation: Operation): string {
   if (model.describe) return model.describe(operation);
   const { f, input, output } = operation;
-  return `${f} ${JSON.stringify(input)} -> ${output === undefined ? '?' : JSON.stringify(output)}`;
+  return `${f} ${textOf(input)} -> ${output === undefined ? '?' : textOf(output)}`;
+}
+
+function textOf(value: unknown): string {
+  try {
+    return JSON.stringify(value);
+  } catch {
+    // JSON refuses a BigInt.
+    return canonical(value);
+  }
 }
 
 function nameOf({ client, process }: Operation): string | number {

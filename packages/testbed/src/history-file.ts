@@ -3,6 +3,7 @@
  * the same verdict.
  */
 import type { HistoryEvent, Operation } from 'seedraft/check';
+import { acceptedByJson } from '#simulator';
 
 interface Placed {
   readonly position: number;
@@ -32,10 +33,10 @@ export function historyEvents(operations: readonly Operation[]): HistoryEvent[] 
     const at = (position: number, event: Omit<HistoryEvent, 'process' | 'f' | 'time'>): void => {
       placed.push({ position, event: { process, f, time: position, ...event } });
     };
-    at(invoked, { type: 'invoke', value: input });
+    at(invoked, { type: 'invoke', value: acceptedByJson(input) });
     // An operation without an end may end anywhere after its invocation.
     if (returned === Infinity) at(invoked, { type: 'info', value: null });
-    else at(returned, { type: 'ok', value: output ?? null, ...(witness && { witness }) });
+    else at(returned, { type: 'ok', value: acceptedByJson(output ?? null), ...(witness && { witness }) });
   }
   return placed.sort((a, b) => a.position - b.position).map(({ event }) => event);
 }

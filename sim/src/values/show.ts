@@ -49,6 +49,16 @@ export function showableJson(value: unknown, above: readonly unknown[] = []): un
   return { $shown: shown(value, MAX_SHOWN_PART) };
 }
 
+/** Returns the value itself, unless JSON refuses it, as it does a BigInt or a cycle. */
+export function acceptedByJson(value: unknown): unknown {
+  try {
+    JSON.stringify(value);
+    return value;
+  } catch {
+    return showableJson(value);
+  }
+}
+
 const MAX_SHOWN_PART = 1_000;
 
 function literalOf(root: unknown, limit: number): string {

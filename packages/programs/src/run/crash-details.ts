@@ -68,3 +68,22 @@ function siteOf(error: Error): string {
   if (top.includes(site.position.replace(/\d+$/, ''))) return '';
   return `\nThrown at ${site.position}: ${site.source}`;
 }
+
+/** What a namespace of `import * as` gives if it is called, constructed or assigned to. */
+const MISUSED_NAMESPACE = /^[\w$]+ is not a (function|constructor)$|^Class extends value #<|only a getter$/;
+const IN_TYPESCRIPT = /^ +at .*\.[cm]?tsx?:\d+/;
+
+/**
+ * Returns a line that names the compiler if the error may be its doing, or else ''. `isCalmStart`
+ * says that the program was starting in a run without faults, which its author has seen work.
+ */
+export function compilerAdvice(thrown: unknown, isCalmStart: boolean): string {
+  if (!(thrown instanceof TypeError || thrown instanceof ReferenceError)) return '';
+  const [top = ''] = /^ +at .*/m.exec(stackOf(thrown)) ?? [];
+  const isOfNamespace = MISUSED_NAMESPACE.test(thrown.message);
+  if (!IN_TYPESCRIPT.test(top) || !(isOfNamespace || isCalmStart)) return '';
+  const difference = isOfNamespace
+    ? 'always has esModuleInterop, so what `import * as` gives cannot be called or changed'
+    : 'differs from tsc in imports, class fields and declared enums';
+  return `\nesbuild has compiled this file, and ${difference}. If the output of tsc works, name that: program('./dist/main.js').`;
+}

@@ -5,6 +5,7 @@ import type { Operation } from 'seedraft/check';
 import { hash64 } from 'seedraft/codec';
 import { type OperationCounts, Violation } from 'seedraft/sim';
 import {
+  acceptedByJson,
   askRule,
   HeldFinding,
   largestDrift,
@@ -197,14 +198,14 @@ export class SeenRun implements Seen {
     } catch (error) {
       operation.outcome = 'failed';
       operation.error = describe(error);
-      const { outcome } = error as { readonly outcome?: unknown };
+      const { outcome } = Object(error) as { readonly outcome?: unknown };
       if (outcome === 'not applied') this.#withoutEffect.add(operation);
       return undefined;
     } finally {
       running.delete(operation);
       operation.ended = this.#world.now / 1000;
       this.#isNew = true;
-      this.#world.choices.mix(hash64(JSON.stringify(operation)).lo);
+      this.#world.choices.mix(hash64(JSON.stringify(acceptedByJson(operation))).lo);
       this.earlyObserver?.onComplete(operation);
     }
   }

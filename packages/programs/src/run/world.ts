@@ -26,7 +26,7 @@ import { NotSimulated } from '../loader/refusal.ts';
 import { withoutShimFrames, withProjectPaths, withSourceLines } from '../loader/stack-traces.ts';
 import { notingThrow } from '../loader/throw-site.ts';
 import type { SharedChanges } from '../shims/realm/shared-objects.ts';
-import { crashDetails, stackOf } from './crash-details.ts';
+import { compilerAdvice, crashDetails, stackOf } from './crash-details.ts';
 import { diskErrorAdvice } from './disk-advice.ts';
 import { Host, type HostOptions } from './host.ts';
 import type { ProgramThread } from './program-thread.ts';
@@ -204,13 +204,14 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     const limit = limitIn(thrown);
     const what = stackOf(thrown);
     if (limit === null && host.options.startup?.().isStarting) {
-      this.print(host, withProjectPaths(what), crashDetails(thrown));
+      const advice = compilerAdvice(thrown, this.plan.faults.length === 0);
+      this.print(host, withProjectPaths(what), crashDetails(thrown) + advice);
       host.options.startup().threw(thrown);
       this.exited(host, 1);
       return;
     }
     if (limit === null) {
-      const message = msg`${host} ended by itself: ${withProjectPaths(withoutShimFrames(what))}${crashDetails(thrown)}${diskErrorAdvice(host, thrown)}`;
+      const message = msg`${host} ended by itself: ${withProjectPaths(withoutShimFrames(what))}${crashDetails(thrown)}${compilerAdvice(thrown, false)}${diskErrorAdvice(host, thrown)}`;
       this.fail(Object.assign(new Violation('ALIVE', message), { cause: thrown }));
     } else this.fail(new LimitReached(limit.message.replace('the program', host.name)));
     host.kill();
