@@ -6,6 +6,7 @@ import type { SimulatedPrograms } from '../engine/programs.ts';
 import { faultNamed } from '../faults/index.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
 import { type Draw, Randomness } from '../time/random.ts';
+import { takesDuration } from './expand-faults.ts';
 import { derived } from './plan-common.ts';
 import type { Scenario } from './schema.ts';
 
@@ -117,9 +118,11 @@ function drawOutages(
 /** Faults that overlap count as one outage, since a connection backs off through all of them. */
 function longestOutage(faults: readonly FaultPlan[], length: number): number {
   let [from, to, longest] = [0, 0, 0];
-  for (const { at, duration, parameters } of faults.toSorted((one, other) => one.at - other.at)) {
+  for (const { fault, at, duration, parameters } of faults.toSorted((one, other) => one.at - other.at)) {
     if (at > to) from = at;
-    to = Math.min(length, Math.max(to, at + duration, at + Number(parameters.restart ?? 0)));
+    // A fault that names no end lasts for the rest of the run.
+    const lasts = duration || Number(parameters.restart ?? (takesDuration(fault) ? length : 0));
+    to = Math.min(length, Math.max(to, at + lasts));
     longest = Math.max(longest, to - from);
   }
   return longest;

@@ -63,7 +63,8 @@ const INITIAL_OPEN_RTO_MS = 1000;
 const MAX_OPEN_RETRANSMISSIONS = 6;
 /** Small segments are acknowledged together with the answer, or after this delay. */
 const DELAYED_ACK_MS = 100;
-const MAX_UNACKNOWLEDGED_BYTES = 1460;
+/** What one packet of Ethernet carries. */
+const PACKET_BYTES = 1460;
 /** Number of duplicate acknowledgements that cause an immediate retransmission. */
 const DUPLICATE_ACKS = 3;
 const SEGMENT_BYTES = 64 * 1024;
@@ -361,7 +362,8 @@ export class Connection {
       }
       // Without split writes the segments stay the same, so that a run keeps its timing, and loses
       // only a failure that needs them.
-      const isPartial = length < admitted && !this.#stack.splitsWrites;
+      const whole = bytes.length <= Math.min(room, PACKET_BYTES) ? bytes.length : admitted;
+      const isPartial = length < whole && !this.#stack.splitsWrites;
       this.#send('data', bytes.subarray(0, length), length, isPartial);
     }
 
@@ -523,7 +525,7 @@ export class Connection {
       }
     }
 
-    if (!isInOrder || this.#expected - this.#acknowledgedUpTo > MAX_UNACKNOWLEDGED_BYTES)
+    if (!isInOrder || this.#expected - this.#acknowledgedUpTo > PACKET_BYTES)
       this.#transmit('ack');
     else this.#ack ??= this.#stack.timers.set(() => this.#transmit('ack'), DELAYED_ACK_MS);
   }

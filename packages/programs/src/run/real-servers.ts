@@ -37,6 +37,7 @@ const RANDOMIZED =
 
 export class RealServers {
   readonly #machines: readonly Machine[];
+  readonly #sharedLocalhost: boolean | undefined;
   readonly #project: ServersProject;
   /** By machine. */
   readonly #prepared = new Map<string, Prepared>();
@@ -45,6 +46,7 @@ export class RealServers {
   constructor(config: ProgramsConfig, project: ServersProject) {
     this.#machines = machinesOf(config).filter(({ server }) => server !== undefined);
     this.#project = project;
+    this.#sharedLocalhost = config.sharedLocalhost;
   }
 
   /** Compiles, finds and sets up whatever is not cached. Returns warnings. Throws ServerError. */
@@ -97,7 +99,7 @@ export class RealServers {
       cwd: resolvePath(configFolder, step.cwd ?? '.'),
     };
     const server = new ServerProgram(definition, link);
-    await runSetupProgram({ name, server, file: step.file, program, env: step.env });
+    await runSetupProgram({ name, server, file: step.file, program, env: step.env, sharedLocalhost: this.#sharedLocalhost });
   }
 
   /** Returns the servers for a new run, by machine. Throws ServerError. */

@@ -17,6 +17,7 @@ export interface SetupRun {
   readonly file: string;
   readonly program: ProjectProgram;
   readonly env: Readonly<Record<string, string>>;
+  readonly sharedLocalhost: boolean | undefined;
 }
 
 const TIME_LIMIT = 600_000_000;
@@ -29,6 +30,7 @@ export async function runSetupProgram({
   file,
   program,
   env,
+  sharedLocalhost,
 }: SetupRun): Promise<void> {
   const codes = new Map<string, number>();
   const machine = (host: string) => ({
@@ -44,6 +46,7 @@ export async function runSetupProgram({
       { ...machine('setup'), program, env, ends: true },
     ],
     keepChoices: false,
+    sharedLocalhost,
   });
   for (const host of world.members) {
     host.isSupervised = false;
