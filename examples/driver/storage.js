@@ -28,7 +28,8 @@ export class Storage {
     const stored = await this.#read();
     const bytes = stored.snapshot && (await readFile(this.#path(fileOf(stored.snapshot))));
     if (bytes && crc32c(bytes) !== stored.snapshot.checksum) throw new Error('damaged snapshot');
-    // This drops a torn record, and syncs what a killed process has left only in the page cache.
+    // This drops a torn record, and stores what is only in the page cache. A sync would not do,
+    // since it skips the pages of an earlier sync that has failed.
     await this.#rewrite(stored);
     return { stored, bytes };
   }

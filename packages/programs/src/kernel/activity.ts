@@ -26,10 +26,13 @@ export type UdpActivity =
   /** `unwanted`: no socket accepts the datagram. `overflowed`: the receive buffer is full. */
   | { readonly type: 'read' | 'unwanted' | 'overflowed' };
 
+/** Why a power loss could change a file. */
+export type LossCause = 'unsynced file' | 'unsynced folder' | 'unsynced file and folder' | 'failed fsync';
+
 export type FileActivity = { readonly path: string } & (
-  | { readonly type: 'created' | 'truncated' | 'removed' | 'synced' }
+  | { readonly type: 'created' | 'truncated' | 'removed' | 'synced' | 'sync failed' }
   | { readonly type: 'wrote'; readonly length: number }
   | { readonly type: 'renamed'; readonly to: string }
   /** A power loss has changed the file. Its size `after` is null if it is gone. */
-  | { readonly type: 'lost'; readonly before: number; readonly after: number | null }
+  | { readonly type: 'lost'; readonly before: number; readonly after: number | null; readonly cause: LossCause }
 );

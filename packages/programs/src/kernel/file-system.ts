@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import type { CrashFate, DiskKnobs } from 'seedraft/sim';
 import type { LevelFiles } from '#simulator';
+import type { LossCause } from './activity.ts';
 import { FS_CONSTANTS } from './constants.ts';
 import { Descriptors } from './files/descriptors.ts';
 import { Disk, type DiskHost, durableBytes } from './files/disk.ts';
@@ -21,8 +22,10 @@ export class SimulatedFileSystem {
   readonly disk: Disk;
   readonly paths: PathCalls;
   readonly descriptors: Descriptors;
-  /** The files that power losses have changed, the latest last, with what was not synced. */
-  readonly losses: Map<string, 'the file' | 'its folder'> = new Map();
+  /** The files that power losses have changed, the latest last. */
+  readonly losses: Map<string, LossCause> = new Map();
+  /** A file from which the latest power loss has taken the pages of a failed fsync. */
+  lostByFailedSync: string | null = null;
   readonly #tree: Tree;
   readonly #streams: readonly Inode[];
   readonly #locks = new Set<string>();
@@ -64,15 +67,22 @@ export class SimulatedFileSystem {
       path,
       file,
       bytes: file.contents,
+      isDirty: Boolean(file.bytes?.dirty.length),
+      hasDroppedPages: disk.hasDroppedPages(file),
     }));
     disk.losePower(how);
     const after = new Map(this.#tree.ownFiles());
-    for (const { path, file, bytes } of before) {
+    this.lostByFailedSync = null;
+    for (const { path, file, bytes, isDirty, hasDroppedPages } of before) {
       const left = after.get(path)?.contents;
       if (left !== undefined && Buffer.compare(left, bytes) === 0) continue;
+      const ofBytes = hasDroppedPages ? 'failed fsync' : 'unsynced file';
+      const ofName = isDirty ? 'unsynced file and folder' : 'unsynced folder';
+      const cause = after.get(path) === file ? ofBytes : ofName;
+      if (cause === 'failed fsync') this.lostByFailedSync = path;
       this.losses.delete(path);
-      this.losses.set(path, after.get(path) === file ? 'the file' : 'its folder');
-      disk.observer?.({ type: 'lost', path, before: bytes.length, after: left?.length ?? null });
+      this.losses.set(path, cause);
+      disk.observer?.({ type: 'lost', path, before: bytes.length, after: left?.length ?? null, cause });
     }
   }
 

@@ -1,7 +1,17 @@
-/** What the disk has to do with a program's end. Each text is empty, or begins with a new line. */
+/** What the disk has to do with a program's end. */
+import type { LossCause } from '../kernel/activity.ts';
 import type { Host } from './host.ts';
 
 const MAX_LOSSES = 3;
+
+export const LOSS_CAUSES: Readonly<Record<LossCause, string>> = {
+  'unsynced file': 'the file was not synced',
+  'unsynced folder': 'its folder was not synced',
+  'unsynced file and folder': 'the file and its folder were not synced',
+  'failed fsync': 'an fsync had failed, and its bytes were not written again',
+};
+const REWRITE =
+  'No later sync writes the pages of a failed one, although reads still show them. At each start, write the bytes that you have read again, and sync them';
 
 export function diskErrorAdvice(host: Host, thrown: unknown): string {
   const { code } = Object(thrown) as NodeJS.ErrnoException;
@@ -11,11 +21,15 @@ export function diskErrorAdvice(host: Host, thrown: unknown): string {
 }
 
 export function describeLosses({ files }: Host): string {
-  return [...files.losses]
-    .slice(-MAX_LOSSES)
-    .map(
-      ([path, unsynced]) =>
-        `\nA power loss has undone changes of ${path}: ${unsynced} was not synced.`,
-    )
-    .join('');
+  const losses = [...files.losses].slice(-MAX_LOSSES);
+  const lines = losses.map(
+    ([path, cause]) => `\nA power loss has undone changes of ${path}: ${LOSS_CAUSES[cause]}.`,
+  );
+  return lines.join('') + (losses.some(([, cause]) => cause === 'failed fsync') ? ` ${REWRITE}.` : '');
+}
+
+/** Takes the place of the advice to sync, which such a program may well have followed. */
+export function failedSyncAdvice({ files: { lostByFailedSync: path } }: Host): string | undefined {
+  if (path === null) return undefined;
+  return `An fsync of ${path} had failed, and a power loss has taken its pages. ${REWRITE}`;
 }

@@ -12,7 +12,7 @@ import {
   UserMistake,
 } from '#simulator';
 import type { ProgramsConfig } from '../define.ts';
-import { describeLosses } from './disk-advice.ts';
+import { describeLosses, failedSyncAdvice } from './disk-advice.ts';
 import type { Host } from './host.ts';
 import { type CoreModule, observedCore } from './observed-core.ts';
 import { ALIVE } from './phases.ts';
@@ -127,7 +127,7 @@ export class Drivers {
 
     this.earlyObserver?.onBoot(host, raft);
     const isSecond = earlier.some((one) => one.member === group.members.get(id));
-    const boot = (): DrivenMember => group.onBoot(host.name, raft, options, seed);
+    const boot = (): DrivenMember => group.onBoot(host.name, raft, options, seed, failedSyncAdvice(host));
     const member = isSecond ? withHintAtGroups(boot) : boot();
     this.#cores.set(raft, { group, member, host, boots: host.boots, position });
     if (earlier.length > 0) return;

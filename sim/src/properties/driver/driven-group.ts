@@ -47,7 +47,7 @@ export class DrivenGroup {
   }
 
   /** `seed` is the part of the options' seed that the driver has chosen. Throws a Violation. */
-  onBoot(host: string, raft: Raft, options: RaftOptions, seed: string): DrivenMember {
+  onBoot(host: string, raft: Raft, options: RaftOptions, seed: string, causeOfLoss?: string): DrivenMember {
     const { id, recovered } = options;
     const member = this.members.get(id) ?? new DrivenMember(id, host);
     this.onCrash(member);
@@ -62,7 +62,7 @@ export class DrivenGroup {
     );
     const core = { ...recovered, entries: entries.map(copyOf) };
     const shadow = ledger.shadowOf(id);
-    if (shadow !== undefined) checkRestart(ledger, shadow, raft, core);
+    if (shadow !== undefined) checkRestart(ledger, shadow, raft, core, causeOfLoss);
     member.boot(raft, options);
     this.#rulebook.onBoot(member, { incarnation: '', core } as unknown as RecoveredMember);
     return member;

@@ -13,25 +13,28 @@ import { firstDifference } from './sent-messages.ts';
 
 const SYNC =
   'Sync each write, and the folder of a new or renamed file, before Persisted, and what you have read before a start';
+const TRUNCATE = 'Delete the entries that truncateFrom or a snapshot replaces, and sync that too';
 
 const voteText = (term: Term, vote: number): Text =>
   msg`term ${ref.term(term)} and ${vote === 0 ? 'no vote' : `a vote for member ${vote}`}`;
 
 /**
  * Replaces the writes in progress by the part that has survived a restart. Throws a Violation if
- * the recovered state contradicts what was written.
+ * the recovered state contradicts what was written. `cause` says why writes were lost, if that is
+ * known, and replaces the usual advice.
  */
 export function checkRestart(
   ledger: Ledger,
   shadow: MemberShadow,
   raft: Raft,
   found: Recovered,
+  cause?: string,
 ): void {
-  checkHardState(shadow, found);
+  checkHardState(shadow, found, cause);
   checkEntries(ledger, shadow, raft, found);
   const { hardState, snapshot, entries, repairUntil } = found;
   const reportsDamage = repairUntil > 0 && repairUntil >= shadow.durable.lastIndex;
-  if (!reportsDamage) checkEnd(ledger, shadow, raft);
+  if (!reportsDamage) checkEnd(ledger, shadow, raft, cause);
 
   const survived: Persist = reportsDamage
     ? { seq: 0, hardState, snapshot: null, truncateFrom: 0, entries: [] }
@@ -39,7 +42,7 @@ export function checkRestart(
   shadow.pending.splice(0, Infinity, survived);
 }
 
-function checkHardState(shadow: MemberShadow, { hardState: { term, votedFor } }: Recovered): void {
+function checkHardState(shadow: MemberShadow, { hardState: { term, votedFor } }: Recovered, advice = `Store the whole hardState of every write. ${SYNC}`): void {
   const { durableTerm, durableVote, pending } = shadow;
   const written = [
     { term: durableTerm, votedFor: durableVote },
@@ -54,7 +57,7 @@ function checkHardState(shadow: MemberShadow, { hardState: { term, votedFor } }:
     );
   throw violated(
     'DRIVER.durable',
-    msg`${restarted}, but had reported ${voteText(durableTerm, durableVote)} as durable. Store the whole hardState of every write. ${SYNC}`,
+    msg`${restarted}, but had reported ${voteText(durableTerm, durableVote)} as durable. ${advice}`,
   );
 }
 
@@ -81,7 +84,7 @@ function checkEntries(
   }
 }
 
-function checkEnd(ledger: Ledger, shadow: MemberShadow, { log, snapshot }: Raft): void {
+function checkEnd(ledger: Ledger, shadow: MemberShadow, { log, snapshot }: Raft, cause?: string): void {
   const { lastIndex, lastTerm } = log;
   const { durable } = shadow;
   if (mayEndAt(shadow, lastIndex, lastTerm)) return;
@@ -93,7 +96,7 @@ function checkEnd(ledger: Ledger, shadow: MemberShadow, { log, snapshot }: Raft)
   const ends = msg`${shadow} restarted with a log that ends at ${ref.entry(lastIndex, lastTerm)}, but had reported one up to ${ref.entry(durable.lastIndex, durable.lastTerm)} as durable`;
   throw violated(
     'DRIVER.durable',
-    msg`${ends}. ${isShort ? SYNC : 'Delete the entries that truncateFrom or a snapshot replaces, and sync that too'}`,
+    msg`${ends}. ${cause ?? (isShort ? SYNC : TRUNCATE)}`,
   );
 }
 

@@ -204,9 +204,21 @@ export class Disk {
     this.journal.commit(inode);
   }
 
-  failSync({ bytes }: Inode): void {
+  failSync({ bytes, path }: Inode): void {
+    this.observer?.({ type: 'sync failed', path });
     bytes?.failSync(this.draw);
     if (bytes !== null) this.#failed.add(bytes);
+  }
+
+  /** Whether a failed fsync has left sectors only in the cache, which no later one would write. */
+  hasDroppedPages({ bytes }: Inode): boolean {
+    if (bytes === null || !this.#failed.has(bytes)) return false;
+    const dirty = new Set(bytes.dirtySectors());
+    const { cache, cacheSize, platter, platterSize } = bytes;
+    const differs = (byte: number, at: number): boolean => at >= platterSize || byte !== platter[at];
+    return cache
+      .subarray(0, cacheSize)
+      .some((byte, at) => differs(byte, at) && !dirty.has(Math.floor(at / SECTOR_BYTES)));
   }
 }
 

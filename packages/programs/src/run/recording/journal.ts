@@ -7,6 +7,7 @@ import { type Moment, seconds } from '#simulator';
 import type { FileActivity, TcpActivity } from '../../kernel/activity.ts';
 import type { Connection } from '../../kernel/tcp.ts';
 import type { Session, Statement } from '../../servers/sessions/session.ts';
+import { LOSS_CAUSES } from '../disk-advice.ts';
 import { type Decoder, decoderFor, plainData, sessionFor } from './payloads.ts';
 
 export interface Instant {
@@ -31,7 +32,7 @@ export interface Entry extends Instant {
     | 'operation';
   readonly host: string;
   readonly line: string;
-  /** For a loss: the last change of the file. */
+  /** For a loss: the last change of the file, or the fsync that has failed. */
   readonly cause?: Entry;
 }
 
@@ -125,8 +126,8 @@ export class Journal {
   readonly #moment: Moment;
   readonly #hostName: (id: number) => string;
   readonly #connections = new Map<number, TrackedConnection>();
-  /** By host and path: the last change, and whether data was written since the last sync. */
-  readonly #files = new Map<string, { readonly entry: Entry; isUnsynced: boolean }>();
+  /** By host and path: the last change, and the last fsync that has failed. */
+  readonly #files = new Map<string, { readonly change?: Entry; readonly failedSync?: Entry }>();
   #order = 0;
 
   constructor(moment: Moment, hostName: (id: number) => string) {
@@ -355,31 +356,26 @@ export class Journal {
 
   onFile(host: string, activity: FileActivity): void {
     const { type, path } = activity;
-    const known = this.#files.get(`${host} ${path}`);
+    const key = `${host} ${path}`;
+    const known = this.#files.get(key);
     if (activity.type === 'lost') {
-      const parts = [
-        ...(known?.isUnsynced !== false ? ['the file'] : []),
-        ...(activity.after === null || known?.isUnsynced === false ? ['its folder'] : []),
-      ];
-      const why = `${parts.join(' and ')} ${parts.length > 1 ? 'were' : 'was'} not synced`;
-      this.add('loss', host, `${host} ${lossText(activity)}: ${why}`, known?.entry);
+      const { cause } = activity;
+      const entry = cause === 'failed fsync' ? known?.failedSync : known?.change;
+      this.add('loss', host, `${host} ${lossText(activity)}: ${LOSS_CAUSES[cause]}`, entry);
       return;
     }
 
     const entry = this.add('file', host, `${host} ${fileText(activity)}`);
-    if (type === 'synced') {
-      if (known !== undefined) known.isUnsynced = false;
-      return;
-    }
-    const isUnsynced = type === 'wrote' || type === 'truncated' || known?.isUnsynced === true;
-    this.#files.delete(`${host} ${path}`);
+    if (type === 'synced') return;
+    this.#files.delete(key);
     if (type === 'removed') return;
     const now = activity.type === 'renamed' ? activity.to : path;
-    this.#files.set(`${host} ${now}`, { entry, isUnsynced });
+    const latest = type === 'sync failed' ? { failedSync: entry } : { change: entry };
+    this.#files.set(`${host} ${now}`, { ...known, ...latest });
   }
 }
 
-const VERBS = { created: 'creates', truncated: 'truncates', removed: 'removes', synced: 'syncs' };
+const VERBS = { created: 'creates', truncated: 'truncates', removed: 'removes', synced: 'syncs', 'sync failed': 'fails to sync' };
 
 function fileText(activity: Exclude<FileActivity, { type: 'lost' }>): string {
   const { path } = activity;
