@@ -36,6 +36,7 @@ import { coreNotes } from './core-notes.ts';
 import { DatagramLog } from './datagrams.ts';
 import { deliveryOf, valuesIn } from './delivery.ts';
 import { type Entry, Journal, type Message } from './journal.ts';
+import { lostWriteOf, SMALL_NUMBER } from './lost-write.ts';
 import { raceDiagnosis } from './race-diagnosis.ts';
 import { preview, RequestTrace } from './request-trace.ts';
 import { shortSql } from './sql-text.ts';
@@ -309,7 +310,8 @@ export class ProgramRecorder {
   }
 
   /** Adds the trace of the subject's requests as the diagnosis, which `record` completes. */
-  #traced(recording: Recording, { subject }: RunResult, transactions: Transactions): Recording {
+  #traced(recording: Recording, result: RunResult, transactions: Transactions): Recording {
+    const { subject, impossible } = result;
     const { header, operations, faults } = recording;
     const { about, identifiers = [], isJudgedAtEnd, violation } = header;
     const named = valuesIn(header.sentence!, about.values ?? [], header.members);
@@ -322,7 +324,8 @@ export class ProgramRecorder {
     // value that should have reached a host.
     const last = operations.findLast(({ outcome }) => outcome !== 'open');
     const isAboutLast = isJudgedAtEnd && !subject && deliveries.length === 0;
-    const followed = operations
+    const lost = deliveries.length === 0 ? lostWriteOf(recording, result) : null;
+    const followed = lost && impossible ? [lost.write, lost.read] : operations
       .filter((one) => about.operations.includes(one.id) || (one === last && isAboutLast))
       .slice(-MAX_OPERATIONS);
     for (const { id, input, outcome } of followed) {
@@ -339,6 +342,12 @@ export class ProgramRecorder {
     for (const host of [...about.members, ...(isExposed ? [exposed.host] : [])])
       trace.addHost(host);
     trace.addDeliveries();
+    if (lost !== null) {
+      const [began] = this.#operations.get(lost.write.id)!;
+      const [, ended] = this.#operations.get(lost.read.id)!;
+      trace.addLostWrite(lost.value, began, ended?.event ?? violation!);
+      if (impossible) trace.dropEmptyAnswers();
+    }
 
     const diagnosis = {
       ...trace.explain(faults),
@@ -355,8 +364,6 @@ export class ProgramRecorder {
 }
 
 const MAX_OPERATIONS = 6;
-/** Any statement may have these by chance. */
-const SMALL_NUMBER = /^\d{1,2}$/;
 
 /** Entries that no other action of an event tells. */
 const NOTED: ReadonlySet<Entry['kind']> = new Set([

@@ -9,6 +9,7 @@ import { shortened } from '../../servers/sessions/session.ts';
 import { datagramLine, datagramsDuring, mishapsOf } from './datagram-steps.ts';
 import { type Delivery, isOneWay, whyUnread } from './delivery.ts';
 import type { Entry, Instant, Journal, LoggedConnection, Message } from './journal.ts';
+import { carriersOf, type Events, isAmongServers, isEmptyAnswer, rareLines, rareMessages } from './lost-write.ts';
 import { shortSql } from './sql-text.ts';
 import type { TimelineEntry, Transaction, Transactions } from './transactions.ts';
 
@@ -31,6 +32,8 @@ const MAX_REQUESTS = 4;
 const MAX_ENTRIES = 4;
 const MAX_FAULTS = 6;
 const MAX_DETAILS = 3;
+/** An explanation drops its earliest events beyond this number, and the write is among those. */
+const MAX_EVENTS = 39;
 const PREVIEW = 80;
 /** In µs: what is this close follows directly, and a message that takes longer is late. */
 const AT_ONCE = 1_000;
@@ -58,6 +61,8 @@ export class RequestTrace {
   readonly #followed = new Set<Transaction>();
   /** For each time in which a host worked on an operation: all its statements. */
   readonly #sequences: (readonly Message[])[] = [];
+  /** From the start of a lost write to the event that ends the read which has missed it. */
+  #lost: { readonly value: string | undefined; readonly began: Instant; readonly end: number } | null = null;
 
   constructor(journal: Journal, transactions: Transactions, deliveries: readonly Delivery[]) {
     this.#journal = journal;
@@ -100,6 +105,19 @@ export class RequestTrace {
       for (const message of messages) this.#addMessage(message);
       if (lost !== null) this.#addConnection(lost.connection);
     }
+  }
+
+  /** Adds the messages with a write's value. `explain` adds what else happened until `end`. */
+  addLostWrite(value: string | undefined, began: Instant, end: number): void {
+    this.#lost = { value, began, end };
+    if (value === undefined) return;
+    for (const message of carriersOf(this.#journal, value, [began.event, end]))
+      if (this.#transactions.of(message) === undefined) this.#addMessage(message);
+  }
+
+  dropEmptyAnswers(): void {
+    for (const message of this.#messages)
+      if (message.read && isAmongServers(message) && isEmptyAnswer(message)) this.#messages.delete(message);
   }
 
   /** Adds the last actions and the lost or duplicated datagrams of a host that the rule names. */
@@ -206,7 +224,8 @@ export class RequestTrace {
 
   /** Adds the faults and restarts of the hosts that took part, and returns the result. */
   explain(faults: readonly FaultBar[]): Pick<Diagnosis, 'steps' | 'details'> {
-    const own = this.#journal.entries.filter(({ host }) => this.#hosts.has(host));
+    const end = this.#lost?.end ?? Infinity;
+    const own = this.#journal.entries.filter(({ host, event }) => this.#hosts.has(host) && event <= end);
     const lostFiles = own.filter(({ kind }) => kind === 'loss');
     const touched = lostFiles.filter(
       ({ cause }) => cause !== undefined && this.#entries.has(cause),
@@ -215,14 +234,14 @@ export class RequestTrace {
     this.#add(losses.flatMap((loss) => (loss.cause === undefined ? [loss] : [loss.cause, loss])));
     this.#add(own.filter(({ kind }) => kind === 'start').slice(-MAX_ENTRIES));
 
-    const values = this.#deliveries.map(({ value }) => value);
+    const values = [...this.#deliveries, this.#lost].flatMap((one) => one?.value ?? []);
     const steps = [
       ...this.#entries,
       ...[...this.#messages].map((message) => stepOf(message, values)),
       ...this.#transactions.stepsOf(this.#followed, this.#sequences),
     ];
     const bars = this.#faultsOf(faults, Math.min(...steps.map(({ time }) => time)));
-    const sorted = [...bars.map(stepOfFault), ...steps]
+    const sorted = this.#withRareSteps([...bars.map(stepOfFault), ...steps], bars)
       .sort((one, other) => one.event - other.event || one.order - other.order)
       .map(({ event, line }) => ({ event, why: line }));
     // A file that none of the operations wrote may have nothing to do with the violation.
@@ -238,12 +257,40 @@ export class RequestTrace {
   }
 
   /**
+   * Adds the rare lines and messages before the read that has missed a write, as far as there is
+   * room. A fault that lasts into the write may have brought a second leader before it.
+   */
+  #withRareSteps(steps: TimelineEntry[], faults: readonly FaultBar[]): TimelineEntry[] {
+    if (this.#lost === null) return steps;
+    const { began, end } = this.#lost;
+    const starts = faults.filter((fault) => this.#isBetween(fault)).map(({ event }) => event);
+    const events: Events = [Math.min(began.event, ...starts), end];
+    const rare = [
+      ...rareLines(this.#journal, events).filter((entry) => !this.#entries.has(entry)),
+      ...rareMessages(this.#journal, events)
+        .filter((message) => !this.#messages.has(message))
+        .map((message) => stepOf(message, [])),
+    ];
+    const room = MAX_EVENTS - new Set(steps.map(({ event }) => event)).size;
+    return [...steps, ...rare.slice(0, Math.max(0, room))];
+  }
+
+  /** Whether a fault was in force at some time between a lost write and its read. */
+  #isBetween({ event, from, to, isLasting }: FaultBar): boolean {
+    if (this.#lost === null) return false;
+    return event <= this.#lost.end && (to ?? (isLasting ? Infinity : from)) >= this.#lost.began.time;
+  }
+
+  /**
    * Prefers the faults that struck a traced connection or during a traced operation, then those
    * that last into the trace.
    */
   #faultsOf(faults: readonly FaultBar[], since: number): FaultBar[] {
-    const touching = faults.filter(({ name, members, isPending }) => {
-      if (isPending || NO_FAULTS.has(name)) return false;
+    const end = this.#lost?.end ?? Infinity;
+    const touching = faults.filter((fault) => {
+      const { name, members, isPending, event } = fault;
+      if (isPending || NO_FAULTS.has(name) || event > end) return false;
+      if (this.#isBetween(fault)) return true;
       // A failed lookup leaves no connection that would lead to its target.
       const isGeneral = members.length === 0 || name.startsWith('dns-');
       return isGeneral || members.some((member) => this.#hosts.has(member));
@@ -251,14 +298,18 @@ export class RequestTrace {
     const struck = new Set(
       [...this.#entries].filter(({ kind }) => kind === 'close').map(({ event }) => event),
     );
-    const rankOf = ({ name, event, to }: FaultBar): number => {
-      if (struck.has(event)) return 3;
+    const rankOf = (fault: FaultBar): number => {
+      const { name, event, to } = fault;
+      if (struck.has(event) || (OUTAGE.test(name) && this.#isBetween(fault))) return 3;
       if (name === 'traffic-cut' || (to !== null && to < since)) return 0;
       return this.#operations.some(([began, ended]) => began <= event && event <= ended) ? 2 : 1;
     };
     return touching.sort((one, other) => rankOf(one) - rankOf(other)).slice(-MAX_FAULTS);
   }
 }
+
+/** The faults after which another host may take over. */
+const OUTAGE = /^(partition|clog|swizzle|pause|hang|failover|crash)/;
 
 /** Reported like faults. Starts have entries of their own. */
 const NO_FAULTS: ReadonlySet<string> = new Set(['start', 'ready', 'healed']);

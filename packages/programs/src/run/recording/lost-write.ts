@@ -1,0 +1,112 @@
+/**
+ * Finds the write that a read has missed, and what happened between the two. The protocol is
+ * unknown, but an election or a failover shows as lines and messages that are rare in the run.
+ */
+import type { RecordedOperation, Recording, RunResult } from 'seedraft/sim';
+import { fieldsIn, fieldValue, mentions } from '#simulator';
+import type { Entry, Journal, Message } from './journal.ts';
+
+export interface LostWrite {
+  readonly write: RecordedOperation;
+  readonly read: RecordedOperation;
+  /** What tells the write from others, in the text of messages. */
+  readonly value: string | undefined;
+}
+
+/** Any message may have these by chance. */
+export const SMALL_NUMBER: RegExp = /^\d{1,2}$/;
+
+const MAX_CARRIERS = 8;
+const MAX_LINES = 10;
+const MAX_RARE_MESSAGES = 4;
+/** A kind of message is rare if the most frequent one occurs this many times as often. */
+const RARE = 5;
+
+const valuesOf = (data: unknown): string[] => fieldsIn(data, '').map(fieldValue);
+
+/** Returns null unless the model or a rule misses the value of an earlier operation. */
+export function lostWriteOf(
+  { header: { about }, operations }: Recording,
+  { impossible }: RunResult,
+): LostWrite | null {
+  const named = operations.filter(({ id }) => about.operations.includes(id));
+  const read = impossible ? operations.find(({ invoked }) => invoked === impossible.failing) : named.at(-1);
+  if (read === undefined) return null;
+
+  const wanted = impossible ? valuesOf(impossible.expected) : (about.values ?? []);
+  const [asked, got] = [valuesOf(read.input), valuesOf(read.output)];
+  const missing = wanted.filter((value) => !got.includes(value));
+  const key = asked.find((value) => value === impossible?.partition);
+  const writes = (impossible ? operations : named).filter(({ invoked, f, input }) => {
+    const values = valuesOf(input);
+    if (invoked >= read.invoked || f === read.f) return false;
+    return (key === undefined || values.includes(key)) && values.some((one) => missing.includes(one));
+  });
+  const write =
+    writes.findLast(({ returned }) => returned !== null && returned < read.invoked) ?? writes.at(-1);
+  if (write === undefined) return null;
+  const value = valuesOf(write.input).find((one) => missing.includes(one) && !SMALL_NUMBER.test(one));
+  return { write, read, value };
+}
+
+/** An interval, by the numbers of its first and last event. */
+export type Events = readonly [from: number, to: number];
+
+const isWithin = (event: number, [from, to]: Events): boolean => event >= from && event <= to;
+
+/** For each pair of hosts: the first message with the value that was read, or else the first. */
+export function carriersOf({ messages }: Journal, value: string, events: Events): Message[] {
+  const byRoute = new Map<string, Message>();
+  for (const message of messages) {
+    const { from, to, sent, read, detail } = message;
+    if (!isWithin(sent.event, events) || !mentions(detail, value)) continue;
+    const known = byRoute.get(`${from} ${to}`);
+    const isRead = read !== null && isWithin(read.event, events);
+    if (known === undefined || (isRead && known.read === null)) byRoute.set(`${from} ${to}`, message);
+  }
+  return [...byRoute.values()].slice(0, MAX_CARRIERS);
+}
+
+/** Texts that differ only in numbers and ids are of one kind. */
+const kindOf = (text: string): string => text.slice(0, 200).replaceAll(/[\w-]*\d[\w-]*/g, '').slice(0, 60);
+
+/** Groups items by their kind, the rarest kind first. */
+function byRarity<T>(items: readonly T[], textOf: (item: T) => string): T[][] {
+  const kinds = new Map<string, T[]>();
+  for (const item of items) {
+    const kind = kindOf(textOf(item));
+    if (!kinds.has(kind)) kinds.set(kind, []);
+    kinds.get(kind)!.push(item);
+  }
+  return [...kinds.values()].sort((one, other) => one.length - other.length);
+}
+
+/** Each host's last line of each kind, the rarest first. */
+export function rareLines({ entries }: Journal, events: Events): Entry[] {
+  const printed = entries.filter(({ kind }) => kind === 'print');
+  return byRarity(printed, ({ line }) => line)
+    .flatMap((all) => {
+      const within = all.filter(({ event }) => isWithin(event, events));
+      return [...new Map(within.map((entry) => [entry.host, entry])).values()];
+    })
+    .slice(0, MAX_LINES);
+}
+
+export const isAmongServers = ({ from, to }: Message): boolean =>
+  ![from, to].some((host) => /^client-\d+$/.test(host));
+
+export const isEmptyAnswer = ({ type, detail }: Message): boolean =>
+  /^2\d\d$/.test(type) && /^(OK|Created|Accepted|No Content)?( OK| \{\}| null)?$/.test(detail);
+
+/** The last message of each rare kind that one server has read from another, such as a vote. */
+export function rareMessages({ arrivals }: Journal, events: Events): Message[] {
+  const telling = arrivals.filter(
+    (one) =>
+      isAmongServers(one) && one.detail !== '' && one.type !== 'connect' && !isEmptyAnswer(one) && !(one.statement ?? one.request),
+  );
+  const kinds = byRarity(telling, ({ detail }) => detail);
+  return kinds
+    .filter(({ length }) => RARE * length <= kinds.at(-1)!.length)
+    .flatMap((all) => all.findLast(({ read }) => isWithin(read!.event, events)) ?? [])
+    .slice(0, MAX_RARE_MESSAGES);
+}
