@@ -119,13 +119,15 @@ export { withEveryCheck } from './run/sampled.ts';
 export { withNames } from './scenario/brief.ts';
 export { CALM_NETWORK } from './scenario/defaults.ts';
 export { WHOLE_EXAMPLE } from './scenario/examples.ts';
-export { writtenFaultsOf } from './scenario/expand-faults.ts';
+export { withoutFaults, writtenFaultsOf } from './scenario/expand-faults.ts';
 export { kindNamed } from './scenario/fault-line.ts';
 export type { OwnOperations } from './scenario/mix.ts';
 export { derived, isFullyRandom } from './scenario/plan-common.ts';
 export { hasSearch, searchPlan } from './scenario/search.ts';
 export { ENTRY_BYTES } from './scenario/tables.ts';
+export { WARM_UP } from './scenario/time-scale.ts';
 export { ddmin } from './shrink/ddmin.ts';
+export { withoutSplitWrites } from './shrink/edits.ts';
 export { isFailure } from './shrink/same-failure.ts';
 export { shrinkProtocol } from './shrink/shrink-protocol.ts';
 export {
@@ -149,9 +151,6 @@ export {
 } from './values/compare.ts';
 export { encodedOr, frozen, isRecord, sorted } from './values/copy.ts';
 export { hasSameBytes } from './values/equality.ts';
-export { withoutFaults } from './scenario/expand-faults.ts';
-export { WARM_UP } from './scenario/time-scale.ts';
-export { withoutSplitWrites } from './shrink/edits.ts';
 export { acceptedByJson, asTable, shown } from './values/show.ts';
 export {
   exceptionOf,

@@ -8,6 +8,7 @@ import { loadConfig, simulate } from 'seedraft';
 import { CHECKS, defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';
 import { TempProject } from '../tools/temp-project.ts';
+import { plannerOf } from './recorded.ts';
 import { inThisThread } from './this-thread.ts';
 
 /** Each edit is a file, a text in it, and the replacement. */
@@ -304,6 +305,29 @@ test('a member that cannot start is told which file it has not synced', async ()
   expect((await driver.simulate({ ...CALM, faults }, 1)).sentence).toMatch(
     /still fails at every start.*damaged log.*\/log: the file was not synced/s,
   );
+});
+
+test('a driver that only syncs what it has read is told of the fsync that failed', async () => {
+  const faults = [
+    { at: '600ms', 'fsync-failure': 'node-1' },
+    { at: '1s', partition: { around: 'node-1' }, for: '2s' },
+    { at: '2500ms', crash: 'node-1', disk: 'dropped', restart: '10ms' },
+  ];
+  const scenario = { ...CALM, workload: { ...CALM.workload, for: '3s' }, faults };
+  const driver = await driverWith([
+    STORAGE,
+    'await this.#rewrite(stored);',
+    "if (!existsSync(this.#path('log'))) await this.#rewrite(stored); this.#log = await open(this.#path('log'), 'a'); await this.#log.sync(); await syncFolder(this.#folder);",
+  ]);
+  let seed = 1;
+  while (seed < 40 && (await driver.simulate(scenario, seed)).rule !== 'DRIVER') seed += 1;
+  const { result, recording } = await driver.record(plannerOf(driver.system)(scenario, seed));
+  expect(result.sentence).toMatch(/as durable. An fsync of \S+log had failed.*write the bytes/);
+  expect(recording.header.diagnosis.steps.map(({ why }) => why).join()).toMatch(
+    /fails to sync \S+log.*loses changes of .*: an fsync had failed/,
+  );
+  const correct = await driverWith();
+  expect((await correct.simulate(scenario, seed)).verdict).toBe('pass');
 });
 
 test('programs without a core are no pass', async () => {

@@ -49,7 +49,11 @@ describe('a run in which nothing works', () => {
   test.each([
     ["80, 'localhost'", 'http://app', /^app listens only on localhost:80.*0\.0\.0\.0\.$/],
     ['3000', 'http://app', /app:80, but app listens on port 3000\. Connect to app:3000/],
-    ['3000', 'http://localhost:3000', /^client connects to localhost:3000.*\(app:3000\)\. Or add sharedLocalhost: true/],
+    [
+      '3000',
+      'http://localhost:3000',
+      /^client connects to localhost:3000.*\(app:3000\)\. Or add sharedLocalhost: true/,
+    ],
     ['80', 'https://app', /Use http:\/\/app:80/],
     ['80', 'http://api.pay.test', /looks up api.pay.test.*\(app:80\).*'api.pay.test': program/],
     ['80', 'http://192.0.2.1', /192.0.2.1:80, which is outside the simulation/],

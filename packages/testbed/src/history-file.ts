@@ -36,7 +36,12 @@ export function historyEvents(operations: readonly Operation[]): HistoryEvent[] 
     at(invoked, { type: 'invoke', value: acceptedByJson(input) });
     // An operation without an end may end anywhere after its invocation.
     if (returned === Infinity) at(invoked, { type: 'info', value: null });
-    else at(returned, { type: 'ok', value: acceptedByJson(output ?? null), ...(witness && { witness }) });
+    else
+      at(returned, {
+        type: 'ok',
+        value: acceptedByJson(output ?? null),
+        ...(witness && { witness }),
+      });
   }
   return placed.sort((a, b) => a.position - b.position).map(({ event }) => event);
 }

@@ -108,7 +108,11 @@ export function withNumbers(scenario: Scenario, names: readonly string[]): Scena
 }
 
 export function limitsOf(duration: number, { timeScale = 1 }: WorkloadPlan): Plan['limits'] {
-  return { maxEvents: 2_000_000 * timeScale, maxSimulatedTime: duration + 300_000_000, livelock: 50_000 };
+  return {
+    maxEvents: 2_000_000 * timeScale,
+    maxSimulatedTime: duration + 300_000_000,
+    livelock: 50_000,
+  };
 }
 
 /** Whether a clock drifts further than leases assume. */
@@ -127,7 +131,10 @@ export function isBeyondDriftBound(
 export function derived(plan: Plan): Plan {
   const { members, faults, raft, duration } = plan;
   const beyondDriftBound = isBeyondDriftBound(members, faults, raft);
-  const limits = { ...limitsOf(duration, plan.workload), ...(plan.races && { maxEvents: 200_000_000 }) };
+  const limits = {
+    ...limitsOf(duration, plan.workload),
+    ...(plan.races && { maxEvents: 200_000_000 }),
+  };
   return { ...plan, beyondDriftBound, limits };
 }
 

@@ -6,8 +6,8 @@ import type { FaultPlan, Plan } from '../plan/plan.ts';
 import { isSoloSeed } from '../plan/solo-seeds.ts';
 import { TABLE_LIMITS, type TableLimits } from '../plan/table-limits.ts';
 import { type Draw, Randomness } from '../time/random.ts';
-import { given } from './plan-common.ts';
 import { withoutFaults } from './expand-faults.ts';
+import { given } from './plan-common.ts';
 import type { Scenario } from './schema.ts';
 
 /** That of a real member. An entry holds rows, so a smaller one would reject correct commands. */

@@ -108,7 +108,8 @@ function drawOutages(
   return order.slice(0, turns).flatMap((_, index): Omit<FaultPlan, 'id'>[] => {
     const hosts = order.filter((_, position) => position % turns === index);
     const times = { at: index * turn + gap, duration: turn - 2 * gap };
-    if (pauses) return hosts.map((target) => ({ ...times, fault: 'pause', parameters: { target } }));
+    if (pauses)
+      return hosts.map((target) => ({ ...times, fault: 'pause', parameters: { target } }));
     const groups = [hosts, all.filter((name) => !hosts.includes(name))];
     const parameters = { shape: 'groups', groups, direction: 'symmetric', clients: false };
     return [{ ...times, fault: 'partition', parameters }];
@@ -118,7 +119,9 @@ function drawOutages(
 /** Faults that overlap count as one outage, since a connection backs off through all of them. */
 function longestOutage(faults: readonly FaultPlan[], length: number): number {
   let [from, to, longest] = [0, 0, 0];
-  for (const { fault, at, duration, parameters } of faults.toSorted((one, other) => one.at - other.at)) {
+  for (const { fault, at, duration, parameters } of faults.toSorted(
+    (one, other) => one.at - other.at,
+  )) {
     if (at > to) from = at;
     // A fault that names no end lasts for the rest of the run.
     const lasts = duration || Number(parameters.restart ?? (takesDuration(fault) ? length : 0));

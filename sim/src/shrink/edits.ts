@@ -171,7 +171,10 @@ export function knobEdits(plan: Plan): Edit[] {
     })),
     edit('the network settings', (now) => ({
       ...now,
-      network: { ...CALM_NETWORK, ...(now.network.splitWrites === false && { splitWrites: false }) },
+      network: {
+        ...CALM_NETWORK,
+        ...(now.network.splitWrites === false && { splitWrites: false }),
+      },
     })),
     edit('the disks', (now) => ({ ...now, disk: CALM_DISK })),
     edit('the snapshots', (now) => ({ ...now, snapshot: CALM_SNAPSHOT })),

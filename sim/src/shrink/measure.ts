@@ -27,7 +27,8 @@ export function planSize(plan: Plan): number {
   }
   // Split writes are a condition that a reader has to consider, although they are the default.
   const { splitWrites = workload.kind === 'programs', ...network } = plan.network;
-  size += Number(splitWrites) + differences(network, CALM_NETWORK) + differences(plan.disk, CALM_DISK);
+  size +=
+    Number(splitWrites) + differences(network, CALM_NETWORK) + differences(plan.disk, CALM_DISK);
   size += differences(plan.raft, CALM_RAFT) + differences(plan.snapshot, CALM_SNAPSHOT);
   size += differences(workload, CALM_WORKLOAD);
   return (

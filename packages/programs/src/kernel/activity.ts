@@ -27,12 +27,21 @@ export type UdpActivity =
   | { readonly type: 'read' | 'unwanted' | 'overflowed' };
 
 /** Why a power loss could change a file. */
-export type LossCause = 'unsynced file' | 'unsynced folder' | 'unsynced file and folder' | 'failed fsync';
+export type LossCause =
+  | 'unsynced file'
+  | 'unsynced folder'
+  | 'unsynced file and folder'
+  | 'failed fsync';
 
 export type FileActivity = { readonly path: string } & (
   | { readonly type: 'created' | 'truncated' | 'removed' | 'synced' | 'sync failed' }
   | { readonly type: 'wrote'; readonly length: number }
   | { readonly type: 'renamed'; readonly to: string }
   /** A power loss has changed the file. Its size `after` is null if it is gone. */
-  | { readonly type: 'lost'; readonly before: number; readonly after: number | null; readonly cause: LossCause }
+  | {
+      readonly type: 'lost';
+      readonly before: number;
+      readonly after: number | null;
+      readonly cause: LossCause;
+    }
 );

@@ -82,7 +82,13 @@ export class SimulatedFileSystem {
       if (cause === 'failed fsync') this.lostByFailedSync = path;
       this.losses.delete(path);
       this.losses.set(path, cause);
-      disk.observer?.({ type: 'lost', path, before: bytes.length, after: left?.length ?? null, cause });
+      disk.observer?.({
+        type: 'lost',
+        path,
+        before: bytes.length,
+        after: left?.length ?? null,
+        cause,
+      });
     }
   }
 

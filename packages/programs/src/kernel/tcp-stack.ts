@@ -3,7 +3,16 @@ import type { Stream } from 'seedraft/sim';
 import type { TcpActivity } from './activity.ts';
 import type { Backlog } from './backlog.ts';
 import { Pacer, type PacerHost } from './pacer.ts';
-import { addressOf, type Binding, type Endpoint, HTTP_PORT, HTTPS_PORT, isLoopback, type Localhost, Ports } from './ports.ts';
+import {
+  addressOf,
+  type Binding,
+  type Endpoint,
+  HTTP_PORT,
+  HTTPS_PORT,
+  isLoopback,
+  type Localhost,
+  Ports,
+} from './ports.ts';
 import { Connection, type Cut, otherEnd, type Route, resetOf, type Segment } from './tcp.ts';
 import type { Timers } from './timers.ts';
 

@@ -373,15 +373,29 @@ export class Connection {
     return false;
   }
 
-  #send(kind: Unacknowledged['kind'], bytes: Uint8Array | null, length: number, isPartial = false): void {
-    const segment = { kind, sequence: this.#sequence, bytes, next: this.#sequence + length, isPartial };
+  #send(
+    kind: Unacknowledged['kind'],
+    bytes: Uint8Array | null,
+    length: number,
+    isPartial = false,
+  ): void {
+    const segment = {
+      kind,
+      sequence: this.#sequence,
+      bytes,
+      next: this.#sequence + length,
+      isPartial,
+    };
     this.#sequence = segment.next;
     this.#sent.push(segment);
     this.#transmit(kind, segment);
     if (this.#timer === null) this.#arm();
   }
 
-  #transmit(kind: Segment['kind'], { sequence, bytes, isPartial }: Partial<Unacknowledged> = {}): void {
+  #transmit(
+    kind: Segment['kind'],
+    { sequence, bytes, isPartial }: Partial<Unacknowledged> = {},
+  ): void {
     this.#acknowledgedUpTo = this.#expected;
     this.#ack?.close();
     this.#ack = null;
@@ -525,8 +539,7 @@ export class Connection {
       }
     }
 
-    if (!isInOrder || this.#expected - this.#acknowledgedUpTo > PACKET_BYTES)
-      this.#transmit('ack');
+    if (!isInOrder || this.#expected - this.#acknowledgedUpTo > PACKET_BYTES) this.#transmit('ack');
     else this.#ack ??= this.#stack.timers.set(() => this.#transmit('ack'), DELAYED_ACK_MS);
   }
 

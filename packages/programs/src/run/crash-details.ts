@@ -70,7 +70,8 @@ function siteOf(error: Error): string {
 }
 
 /** What a namespace of `import * as` gives if it is called, constructed or assigned to. */
-const MISUSED_NAMESPACE = /^[\w$]+ is not a (function|constructor)$|^Class extends value #<|only a getter$/;
+const MISUSED_NAMESPACE =
+  /^[\w$]+ is not a (function|constructor)$|^Class extends value #<|only a getter$/;
 const IN_TYPESCRIPT = /^ +at .*\.[cm]?tsx?:\d+/;
 
 /**

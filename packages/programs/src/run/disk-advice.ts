@@ -25,7 +25,9 @@ export function describeLosses({ files }: Host): string {
   const lines = losses.map(
     ([path, cause]) => `\nA power loss has undone changes of ${path}: ${LOSS_CAUSES[cause]}.`,
   );
-  return lines.join('') + (losses.some(([, cause]) => cause === 'failed fsync') ? ` ${REWRITE}.` : '');
+  return (
+    lines.join('') + (losses.some(([, cause]) => cause === 'failed fsync') ? ` ${REWRITE}.` : '')
+  );
 }
 
 /** Takes the place of the advice to sync, which such a program may well have followed. */

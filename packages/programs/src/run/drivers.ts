@@ -127,7 +127,8 @@ export class Drivers {
 
     this.earlyObserver?.onBoot(host, raft);
     const isSecond = earlier.some((one) => one.member === group.members.get(id));
-    const boot = (): DrivenMember => group.onBoot(host.name, raft, options, seed, failedSyncAdvice(host));
+    const boot = (): DrivenMember =>
+      group.onBoot(host.name, raft, options, seed, failedSyncAdvice(host));
     const member = isSecond ? withHintAtGroups(boot) : boot();
     this.#cores.set(raft, { group, member, host, boots: host.boots, position });
     if (earlier.length > 0) return;

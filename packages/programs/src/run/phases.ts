@@ -108,10 +108,7 @@ export interface Workload {
 }
 
 /** Runs clients and faults for the plan's duration. Returns true if `isStopped` has ended that. */
-export function* runWorkload(
-  parts: Workload,
-  isStopped: Wait['isMet'],
-): Phase<boolean> {
+export function* runWorkload(parts: Workload, isStopped: Wait['isMet']): Phase<boolean> {
   const { world, startups, seen, nemesis, iterations } = parts;
   const { duration, faults, workload } = world.plan;
   const { warmUp = 0, timeScale = 1 } = workload;
@@ -235,7 +232,10 @@ export function* restartInTurn(
     if (host.driven === null) continue;
     const { boots } = host;
     world.defer(0, EventKind.Later, host.id, restart);
-    yield { until: world.deadline(UP_WITHIN), isMet: () => host.boots > boots && host.driven !== null };
+    yield {
+      until: world.deadline(UP_WITHIN),
+      isMet: () => host.boots > boots && host.driven !== null,
+    };
     yield* awaitHealth();
     iterations.tune(1_000_000);
     yield { until: world.now + LOAD_AFTER_RESTART, isMet: null };

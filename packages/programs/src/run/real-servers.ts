@@ -99,7 +99,14 @@ export class RealServers {
       cwd: resolvePath(configFolder, step.cwd ?? '.'),
     };
     const server = new ServerProgram(definition, link);
-    await runSetupProgram({ name, server, file: step.file, program, env: step.env, sharedLocalhost: this.#sharedLocalhost });
+    await runSetupProgram({
+      name,
+      server,
+      file: step.file,
+      program,
+      env: step.env,
+      sharedLocalhost: this.#sharedLocalhost,
+    });
   }
 
   /** Returns the servers for a new run, by machine. Throws ServerError. */

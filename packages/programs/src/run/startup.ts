@@ -59,7 +59,8 @@ export class Startup {
     world.udpObservers.push((at, { source }, { type }) => {
       if (at !== host || type !== 'read' || source.address === host.address) return;
       this.hasAccepted ||=
-        !isLoopback(source.address) || (world.sharedLocalhost !== null && !host.udp.isBound(source));
+        !isLoopback(source.address) ||
+        (world.sharedLocalhost !== null && !host.udp.isBound(source));
     });
   }
 

@@ -15,7 +15,14 @@ import {
   type Scenario,
   scenarioToPlan,
 } from 'seedraft/sim';
-import { NO_SUCCESS, notingSharedState, searchPlan, WARM_UP, withCalls, withoutFaults } from '#simulator';
+import {
+  NO_SUCCESS,
+  notingSharedState,
+  searchPlan,
+  WARM_UP,
+  withCalls,
+  withoutFaults,
+} from '#simulator';
 import type { CoverageMeter } from './coverage.ts';
 import { exercisedBy, triedBy } from './exercised.ts';
 import type { CampaignTask, ParsedWork } from './task.ts';
@@ -120,7 +127,12 @@ export class UnitRunner {
     const scenario = this.#scenarioOf(unit);
     if (scenario.expect !== 'pass') return null;
 
-    const calm = { ...withoutFaults(scenario), network: { splitWrites: false }, disk: {}, clocks: {} };
+    const calm = {
+      ...withoutFaults(scenario),
+      network: { splitWrites: false },
+      disk: {},
+      clocks: {},
+    };
     const plan = scenarioToPlan({ ...calm, liveness: false }, seed, this.#options);
     const short = yield { ...plan, duration: Math.min(plan.duration, SHORT_RUN) };
     // A service may need longer to start, or to elect its first leader.

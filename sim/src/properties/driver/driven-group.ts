@@ -46,8 +46,17 @@ export class DrivenGroup {
     return this.#rulebook.checks();
   }
 
-  /** `seed` is the part of the options' seed that the driver has chosen. Throws a Violation. */
-  onBoot(host: string, raft: Raft, options: RaftOptions, seed: string, causeOfLoss?: string): DrivenMember {
+  /**
+   * `seed` is the part of the options' seed that the driver has chosen, and `causeOfLoss` explains
+   * any missing write. Throws a Violation.
+   */
+  onBoot(
+    host: string,
+    raft: Raft,
+    options: RaftOptions,
+    seed: string,
+    causeOfLoss?: string,
+  ): DrivenMember {
     const { id, recovered } = options;
     const member = this.members.get(id) ?? new DrivenMember(id, host);
     this.onCrash(member);

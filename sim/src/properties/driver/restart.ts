@@ -42,7 +42,11 @@ export function checkRestart(
   shadow.pending.splice(0, Infinity, survived);
 }
 
-function checkHardState(shadow: MemberShadow, { hardState: { term, votedFor } }: Recovered, advice = `Store the whole hardState of every write. ${SYNC}`): void {
+function checkHardState(
+  shadow: MemberShadow,
+  { hardState: { term, votedFor } }: Recovered,
+  advice = `Store the whole hardState of every write. ${SYNC}`,
+): void {
   const { durableTerm, durableVote, pending } = shadow;
   const written = [
     { term: durableTerm, votedFor: durableVote },
@@ -84,7 +88,12 @@ function checkEntries(
   }
 }
 
-function checkEnd(ledger: Ledger, shadow: MemberShadow, { log, snapshot }: Raft, cause?: string): void {
+function checkEnd(
+  ledger: Ledger,
+  shadow: MemberShadow,
+  { log, snapshot }: Raft,
+  cause?: string,
+): void {
   const { lastIndex, lastTerm } = log;
   const { durable } = shadow;
   if (mayEndAt(shadow, lastIndex, lastTerm)) return;
@@ -94,10 +103,7 @@ function checkEnd(ledger: Ledger, shadow: MemberShadow, { log, snapshot }: Raft,
   if (isReceived && ledger.canonical[lastIndex]?.entry.term === lastTerm) return;
 
   const ends = msg`${shadow} restarted with a log that ends at ${ref.entry(lastIndex, lastTerm)}, but had reported one up to ${ref.entry(durable.lastIndex, durable.lastTerm)} as durable`;
-  throw violated(
-    'DRIVER.durable',
-    msg`${ends}. ${cause ?? (isShort ? SYNC : TRUNCATE)}`,
-  );
+  throw violated('DRIVER.durable', msg`${ends}. ${cause ?? (isShort ? SYNC : TRUNCATE)}`);
 }
 
 function mayEndAt({ durable, pending }: MemberShadow, index: Index, term: Term): boolean {

@@ -215,7 +215,8 @@ export class Disk {
     if (bytes === null || !this.#failed.has(bytes)) return false;
     const dirty = new Set(bytes.dirtySectors());
     const { cache, cacheSize, platter, platterSize } = bytes;
-    const differs = (byte: number, at: number): boolean => at >= platterSize || byte !== platter[at];
+    const differs = (byte: number, at: number): boolean =>
+      at >= platterSize || byte !== platter[at];
     return cache
       .subarray(0, cacheSize)
       .some((byte, at) => differs(byte, at) && !dirty.has(Math.floor(at / SECTOR_BYTES)));

@@ -375,7 +375,13 @@ export class Journal {
   }
 }
 
-const VERBS = { created: 'creates', truncated: 'truncates', removed: 'removes', synced: 'syncs', 'sync failed': 'fails to sync' };
+const VERBS = {
+  created: 'creates',
+  truncated: 'truncates',
+  removed: 'removes',
+  synced: 'syncs',
+  'sync failed': 'fails to sync',
+};
 
 function fileText(activity: Exclude<FileActivity, { type: 'lost' }>): string {
   const { path } = activity;

@@ -30,7 +30,9 @@ export function lostWriteOf(
   { impossible }: RunResult,
 ): LostWrite | null {
   const named = operations.filter(({ id }) => about.operations.includes(id));
-  const read = impossible ? operations.find(({ invoked }) => invoked === impossible.failing) : named.at(-1);
+  const read = impossible
+    ? operations.find(({ invoked }) => invoked === impossible.failing)
+    : named.at(-1);
   if (read === undefined) return null;
 
   const wanted = impossible ? valuesOf(impossible.expected) : (about.values ?? []);
@@ -40,12 +42,17 @@ export function lostWriteOf(
   const writes = (impossible ? operations : named).filter(({ invoked, f, input }) => {
     const values = valuesOf(input);
     if (invoked >= read.invoked || f === read.f) return false;
-    return (key === undefined || values.includes(key)) && values.some((one) => missing.includes(one));
+    return (
+      (key === undefined || values.includes(key)) && values.some((one) => missing.includes(one))
+    );
   });
   const write =
-    writes.findLast(({ returned }) => returned !== null && returned < read.invoked) ?? writes.at(-1);
+    writes.findLast(({ returned }) => returned !== null && returned < read.invoked) ??
+    writes.at(-1);
   if (write === undefined) return null;
-  const value = valuesOf(write.input).find((one) => missing.includes(one) && !SMALL_NUMBER.test(one));
+  const value = valuesOf(write.input).find(
+    (one) => missing.includes(one) && !SMALL_NUMBER.test(one),
+  );
   return { write, read, value };
 }
 
@@ -62,13 +69,18 @@ export function carriersOf({ messages }: Journal, value: string, events: Events)
     if (!isWithin(sent.event, events) || !mentions(detail, value)) continue;
     const known = byRoute.get(`${from} ${to}`);
     const isRead = read !== null && isWithin(read.event, events);
-    if (known === undefined || (isRead && known.read === null)) byRoute.set(`${from} ${to}`, message);
+    if (known === undefined || (isRead && known.read === null))
+      byRoute.set(`${from} ${to}`, message);
   }
   return [...byRoute.values()].slice(0, MAX_CARRIERS);
 }
 
 /** Texts that differ only in numbers and ids are of one kind. */
-const kindOf = (text: string): string => text.slice(0, 200).replaceAll(/[\w-]*\d[\w-]*/g, '').slice(0, 60);
+const kindOf = (text: string): string =>
+  text
+    .slice(0, 200)
+    .replaceAll(/[\w-]*\d[\w-]*/g, '')
+    .slice(0, 60);
 
 /** Groups items by their kind, the rarest kind first. */
 function byRarity<T>(items: readonly T[], textOf: (item: T) => string): T[][] {
@@ -102,7 +114,11 @@ export const isEmptyAnswer = ({ type, detail }: Message): boolean =>
 export function rareMessages({ arrivals }: Journal, events: Events): Message[] {
   const telling = arrivals.filter(
     (one) =>
-      isAmongServers(one) && one.detail !== '' && one.type !== 'connect' && !isEmptyAnswer(one) && !(one.statement ?? one.request),
+      isAmongServers(one) &&
+      one.detail !== '' &&
+      one.type !== 'connect' &&
+      !isEmptyAnswer(one) &&
+      !(one.statement ?? one.request),
   );
   const kinds = byRarity(telling, ({ detail }) => detail);
   return kinds

@@ -325,9 +325,12 @@ export class ProgramRecorder {
     const last = operations.findLast(({ outcome }) => outcome !== 'open');
     const isAboutLast = isJudgedAtEnd && !subject && deliveries.length === 0;
     const lost = deliveries.length === 0 ? lostWriteOf(recording, result) : null;
-    const followed = lost && impossible ? [lost.write, lost.read] : operations
-      .filter((one) => about.operations.includes(one.id) || (one === last && isAboutLast))
-      .slice(-MAX_OPERATIONS);
+    const followed =
+      lost && impossible
+        ? [lost.write, lost.read]
+        : operations
+            .filter((one) => about.operations.includes(one.id) || (one === last && isAboutLast))
+            .slice(-MAX_OPERATIONS);
     for (const { id, input, outcome } of followed) {
       const [began, ended] = this.#operations.get(id)!;
       const fields = fieldsIn(input, 'input');

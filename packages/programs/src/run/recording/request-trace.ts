@@ -9,7 +9,14 @@ import { shortened } from '../../servers/sessions/session.ts';
 import { datagramLine, datagramsDuring, mishapsOf } from './datagram-steps.ts';
 import { type Delivery, isOneWay, whyUnread } from './delivery.ts';
 import type { Entry, Instant, Journal, LoggedConnection, Message } from './journal.ts';
-import { carriersOf, type Events, isAmongServers, isEmptyAnswer, rareLines, rareMessages } from './lost-write.ts';
+import {
+  carriersOf,
+  type Events,
+  isAmongServers,
+  isEmptyAnswer,
+  rareLines,
+  rareMessages,
+} from './lost-write.ts';
 import { shortSql } from './sql-text.ts';
 import type { TimelineEntry, Transaction, Transactions } from './transactions.ts';
 
@@ -62,7 +69,11 @@ export class RequestTrace {
   /** For each time in which a host worked on an operation: all its statements. */
   readonly #sequences: (readonly Message[])[] = [];
   /** From the start of a lost write to the event that ends the read which has missed it. */
-  #lost: { readonly value: string | undefined; readonly began: Instant; readonly end: number } | null = null;
+  #lost: {
+    readonly value: string | undefined;
+    readonly began: Instant;
+    readonly end: number;
+  } | null = null;
 
   constructor(journal: Journal, transactions: Transactions, deliveries: readonly Delivery[]) {
     this.#journal = journal;
@@ -117,7 +128,8 @@ export class RequestTrace {
 
   dropEmptyAnswers(): void {
     for (const message of this.#messages)
-      if (message.read && isAmongServers(message) && isEmptyAnswer(message)) this.#messages.delete(message);
+      if (message.read && isAmongServers(message) && isEmptyAnswer(message))
+        this.#messages.delete(message);
   }
 
   /** Adds the last actions and the lost or duplicated datagrams of a host that the rule names. */
@@ -225,7 +237,9 @@ export class RequestTrace {
   /** Adds the faults and restarts of the hosts that took part, and returns the result. */
   explain(faults: readonly FaultBar[]): Pick<Diagnosis, 'steps' | 'details'> {
     const end = this.#lost?.end ?? Infinity;
-    const own = this.#journal.entries.filter(({ host, event }) => this.#hosts.has(host) && event <= end);
+    const own = this.#journal.entries.filter(
+      ({ host, event }) => this.#hosts.has(host) && event <= end,
+    );
     const lostFiles = own.filter(({ kind }) => kind === 'loss');
     const touched = lostFiles.filter(
       ({ cause }) => cause !== undefined && this.#entries.has(cause),
@@ -278,7 +292,9 @@ export class RequestTrace {
   /** Whether a fault was in force at some time between a lost write and its read. */
   #isBetween({ event, from, to, isLasting }: FaultBar): boolean {
     if (this.#lost === null) return false;
-    return event <= this.#lost.end && (to ?? (isLasting ? Infinity : from)) >= this.#lost.began.time;
+    return (
+      event <= this.#lost.end && (to ?? (isLasting ? Infinity : from)) >= this.#lost.began.time
+    );
   }
 
   /**

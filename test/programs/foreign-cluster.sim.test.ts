@@ -1,0 +1,220 @@
+/**
+ * Proves: programs get time before and after their faults, the model sees what the last fault has
+ * left, peers on localhost meet, and what the simulator causes is not blamed on a program.
+ */
+import { symlinkSync } from 'node:fs';
+import path from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { ROOT } from '../mutants/root.ts';
+import { runSeedraft } from '../tools/command.ts';
+import { assertStruck } from '../tools/struck.ts';
+import { writeProject } from './project.ts';
+import { inThisThread } from './this-thread.ts';
+
+function projectOf(files, config) {
+  const root = writeProject({
+    ...files,
+    'package.json': '{}',
+    'seedraft.config.mjs': `import { register } from 'seedraft/check';
+      import { program } from 'seedraft/programs';
+      export default { ${config} };`,
+  });
+  symlinkSync(path.join(ROOT, 'node_modules'), path.join(root, 'node_modules'));
+  return root;
+}
+
+async function simulate(root, scenario) {
+  const programs = await inThisThread(path.join(root, 'seedraft.config.mjs'));
+  const result = await programs.simulate({ name: 'test', ...scenario }, 1);
+  assertStruck(result);
+  return result;
+}
+
+async function seedraft(cwd, command) {
+  const { stdout, stderr } = await runSeedraft({ cwd }, ...command.split(' '));
+  return (stdout + stderr).replaceAll(/\s+/g, ' ');
+}
+
+/** A register in memory, which answers only while `serves` holds. */
+function store({
+  serves = 'true',
+  client = '',
+  config = 'model: register()',
+  returned = 'answer',
+} = {}) {
+  const files = {
+    'store.js': `let value = null;
+      require('http').createServer(({ url }, response) =>
+        response.end(${serves} ? JSON.stringify((value = url.slice(1) || value)) : '')).listen(80);`,
+    'client.mjs': `import { get } from 'node:http';
+      import { json } from 'node:stream/consumers';
+      import { operation } from 'seedraft/programs';
+      const call = (value) => new Promise((resolve, reject) =>
+        get('http://store/' + value, { agent: false, signal: AbortSignal.timeout(100) }, resolve).on('error', reject),
+      ).then(json).then((answer) => ${returned});
+      const read = (name = 'read') => operation(name, () => call(''));
+      export default ({ iteration }) => iteration === 1 ? operation('write', 'v1', () => call('v1')) : read();
+      ${client}`,
+  };
+  return projectOf(
+    files,
+    `programs: { store: program('./store.js') }, client: './client.mjs', ${config}`,
+  );
+}
+
+const workload = { for: '1s', clients: 1, rate: 10 };
+const AFTERWARDS = 'export const afterwards = () => read();';
+
+describe('after the faults', () => {
+  test.each([AFTERWARDS, ''])('the model sees the loss of the last crash: %s', async (client) => {
+    const faults = [{ at: '500ms', crash: 'store-1' }];
+    expect((await simulate(store({ client }), { workload, faults })).rule).toBe('LIN');
+  });
+
+  test.each([AFTERWARDS, ''])('no success is a note: %s', async (client) => {
+    expect(
+      await simulate(store({ client, serves: 'process.uptime() < 0.8' }), { workload }),
+    ).toMatchObject({
+      verdict: 'pass',
+      warnings: [expect.stringMatching(/^no operation .* after the faults/)],
+    });
+  });
+
+  test('the clients resume only once the eventually rules hold', async () => {
+    const config =
+      'model: register(), eventually: { more: ({ operations, healed }) => operations.at(-1).began > healed }';
+    expect((await simulate(store({ config }), { workload })).rule).toBe('more');
+  });
+
+  test('settles and healed count from the end of the grace', async () => {
+    const root = store({
+      client: AFTERWARDS,
+      serves: 'process.uptime() > 5',
+      config: `settles: 1000, eventually: { soon: ({ operations, healed }) =>
+        operations.some(({ outcome, ended }) => outcome === 'ok' && ended < healed + 1000) }`,
+    });
+    expect((await simulate(root, { workload })).rule).toBe('soon');
+    expect((await simulate(root, { workload: { ...workload, grace: '5s' } })).verdict).toBe('pass');
+  });
+});
+
+test('faults wait for the first success, within the warm-up', async () => {
+  const root = store({ serves: 'process.uptime() > 9', config: '' });
+  const after = (warmUp) =>
+    simulate(root, {
+      workload: { ...workload, warmUp },
+      faults: [{ at: '1ms', crash: 'store-1' }],
+    });
+  expect((await after('5s')).verdict).toBe('inconclusive');
+  const { verdict, simulatedMicros } = await after('60s');
+  expect([verdict, simulatedMicros < 30e6]).toEqual(['pass', true]);
+});
+
+test('a service with a slow start is not called broken, and its pass says that most operations failed', async () => {
+  const text = await seedraft(
+    store({ serves: 'process.uptime() > 9' }),
+    'fuzz --seeds 1 --workers 1',
+  );
+  expect(text).toMatch(/PASS .* note: most operations failed/);
+  expect(text).not.toContain('even without faults');
+});
+
+test('the run without faults has no fault with a range', async () => {
+  const faults = [{ at: '300ms..400ms', crash: 'store-1', restart: '1ms' }];
+  const config = `model: register(), scenarios: [${JSON.stringify({ name: 'ranged', workload, faults })}]`;
+  const text = await seedraft(store({ config }), 'fuzz --seeds 1 --workers 1');
+  expect(text).toContain('Rule: LIN');
+  expect(text).not.toMatch(/even without faults|split writes/);
+});
+
+test.each([
+  ['1n', 'model: register()', 'LIN'],
+  [
+    '((all) => (all.push(all, new Map([[1n, all]])), all))([])',
+    'always: { never: ({ operations }) => !operations[2] }',
+    'never',
+  ],
+])('a failure is saved and drawn although JSON refuses %s', async (returned, config, rule) => {
+  const text = await seedraft(store({ returned, config }), 'run swarm --seed 1');
+  expect(text).toMatch(new RegExp(`Rule: ${rule}.* replay runs/.*report.html`));
+});
+
+describe('split writes', () => {
+  const project = (onData) =>
+    projectOf(
+      {
+        'a.js': `require('net').createServer((socket) => socket.on('data', ${onData})).listen(80);`,
+        'b.js': `setInterval(() => require('net').connect(80, 'a').on('error', () => {}).end('{"term":1}'), 20);`,
+      },
+      "programs: { a: program('./a.js'), b: program('./b.js') }, scenarios: [{ name: 'calm' }]",
+    );
+
+  test('are named by a failure that needs them, and can be turned off', async () => {
+    const root = project('JSON.parse');
+    const text = await seedraft(root, 'fuzz --seeds 1 --workers 1');
+    expect(text).toContain('This failure needs split writes');
+    expect(text).not.toContain('even without faults');
+    expect((await simulate(root, { network: { splitWrites: false } })).verdict).toBe('pass');
+  });
+
+  test('are turned off by shrink for any other failure', async () => {
+    const text = await seedraft(
+      project('() => { throw new Error(); }'),
+      'shrink calm --seed 1 --runs 15 --verbose',
+    );
+    expect(text).toContain('splitWrites: false');
+    expect(text).not.toContain('needs split writes');
+  });
+});
+
+describe.each([
+  [
+    'TCP',
+    `const net = require('net');
+    net.createServer((socket) => socket.on('error', () => {}).end(port)).listen(port, 'localhost');
+    setInterval(() => net.connect(peer).on('error', () => {}).on('data', heard), 100);`,
+  ],
+  [
+    'UDP',
+    `const [server, client] = [0, 1].map(() => require('dgram').createSocket('udp4'));
+    server.on('message', (_, from) => server.send(port, from.port, from.address)).bind(port, 'localhost');
+    client.on('message', heard);
+    setInterval(() => client.send('', peer), 100);`,
+  ],
+])('peers on localhost over %s', (_, code) => {
+  const heardBy = async (sharedLocalhost, faults = []) => {
+    const root = projectOf(
+      {
+        'peer.js': `const [port, peer] = process.argv.slice(2);
+          const heard = (text) => String(text) === peer && require('seedraft/programs').operation(port, () => {});
+          ${code}`,
+      },
+      `sharedLocalhost: ${sharedLocalhost}, programs: {
+        a: program('./peer.js', { args: ['3001', '3002'] }), b: program('./peer.js', { args: ['3002', '3001'] }) }`,
+    );
+    const { outcomes } = await simulate(root, { workload: { for: '1s' }, faults, liveness: false });
+    return outcomes.map(({ operation }) => operation).sort();
+  };
+
+  test('meet only with sharedLocalhost, and not across a partition', async () => {
+    expect(await heardBy(true)).toEqual(['3001', '3002']);
+    expect(await heardBy(false)).toEqual([]);
+    expect(await heardBy(true, [{ at: '50ms', isolate: 'a-1' }])).toEqual([]);
+  });
+});
+
+test.each([
+  ["import * as lib from './lib'; setTimeout(() => lib(), 2000);", /always has esModuleInterop/],
+  ['console.log(Mode.A);', /differs from tsc/],
+])('an error that tsc may not cause names esbuild: %s', async (source, hint) => {
+  const files = {
+    'app.ts': source,
+    'modes.d.ts': 'declare const enum Mode { A }',
+    'lib.js': 'module.exports = () => {};',
+  };
+  const root = projectOf(
+    files,
+    "programs: { app: program('./app.ts') }, scenarios: [{ name: 'calm' }]",
+  );
+  expect(await seedraft(root, 'run calm --seed 1')).toMatch(hint);
+});
