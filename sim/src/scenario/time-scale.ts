@@ -12,8 +12,8 @@ import type { Scenario } from './schema.ts';
 
 /** Long scales are rare, since the heartbeats of a cluster cost as much as its run is long. */
 const SCALES = [
-  { scale: 25, percent: 6 },
-  { scale: 5, percent: 28 },
+  { scale: 5, percent: 30 },
+  { scale: 25, percent: 8 },
 ];
 /** The longest wait for the first successful operation, in µs. */
 export const WARM_UP = 60_000_000;
@@ -65,7 +65,7 @@ export function withTimeScale(
 }
 
 function drawScale(draw: Draw): number {
-  let dice = draw.between('scale', 0, 99);
+  let dice = draw.between('dice', 0, 99);
   for (const { scale, percent } of SCALES) {
     if (dice < percent) return scale;
     dice -= percent;

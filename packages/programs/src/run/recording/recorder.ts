@@ -348,8 +348,8 @@ export class ProgramRecorder {
     if (lost !== null) {
       const [began] = this.#operations.get(lost.write.id)!;
       const [, ended] = this.#operations.get(lost.read.id)!;
-      trace.addLostWrite(lost.value, began, ended?.event ?? violation!);
-      if (impossible) trace.dropEmptyAnswers();
+      trace.addLostWrite(lost.value, began, (impossible && ended?.event) ?? violation!);
+      if (impossible) trace.dropRoutine(began);
     }
 
     const diagnosis = {

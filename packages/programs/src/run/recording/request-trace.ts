@@ -126,10 +126,17 @@ export class RequestTrace {
       if (this.#transactions.of(message) === undefined) this.#addMessage(message);
   }
 
-  dropEmptyAnswers(): void {
-    for (const message of this.#messages)
-      if (message.read && isAmongServers(message) && isEmptyAnswer(message))
+  /** Drops the empty answers among servers, and what working connections did before `since`. */
+  dropRoutine(since: Instant): void {
+    for (const message of this.#messages) {
+      const { sent, read, connection } = message;
+      const isEarly = sent.order < since.order && !connection.isBroken;
+      if (isEarly || (read && isAmongServers(message) && isEmptyAnswer(message)))
         this.#messages.delete(message);
+    }
+    for (const { isBroken, entries } of this.#journal.connections)
+      for (const entry of isBroken ? [] : entries)
+        if (entry.order < since.order) this.#entries.delete(entry);
   }
 
   /** Adds the last actions and the lost or duplicated datagrams of a host that the rule names. */
@@ -253,7 +260,7 @@ export class RequestTrace {
       ...this.#entries,
       ...[...this.#messages].map((message) => stepOf(message, values)),
       ...this.#transactions.stepsOf(this.#followed, this.#sequences),
-    ];
+    ].filter(({ event }) => event <= end);
     const bars = this.#faultsOf(faults, Math.min(...steps.map(({ time }) => time)));
     const sorted = this.#withRareSteps([...bars.map(stepOfFault), ...steps], bars)
       .sort((one, other) => one.event - other.event || one.order - other.order)
@@ -272,18 +279,22 @@ export class RequestTrace {
 
   /**
    * Adds the rare lines and messages before the read that has missed a write, as far as there is
-   * room. A fault that lasts into the write may have brought a second leader before it.
+   * room. Those before the write count too, since an earlier fault may have left a second leader.
    */
   #withRareSteps(steps: TimelineEntry[], faults: readonly FaultBar[]): TimelineEntry[] {
     if (this.#lost === null) return steps;
     const { began, end } = this.#lost;
     const starts = faults.filter((fault) => this.#isBetween(fault)).map(({ event }) => event);
     const events: Events = [Math.min(began.event, ...starts), end];
+    const linesIn = (within: Events): Entry[] =>
+      rareLines(this.#journal, within).filter((entry) => !this.#entries.has(entry));
+    const earlier = linesIn([Math.min(...faults.map(({ event }) => event)), events[0] - 1]);
     const rare = [
-      ...rareLines(this.#journal, events).filter((entry) => !this.#entries.has(entry)),
+      ...linesIn(events),
       ...rareMessages(this.#journal, events)
         .filter((message) => !this.#messages.has(message))
         .map((message) => stepOf(message, [])),
+      ...earlier.slice(0, MAX_ENTRIES),
     ];
     const room = MAX_EVENTS - new Set(steps.map(({ event }) => event)).size;
     return [...steps, ...rare.slice(0, Math.max(0, room))];
