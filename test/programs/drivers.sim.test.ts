@@ -324,7 +324,7 @@ test('a driver that only syncs what it has read is told of the fsync that failed
   const { result, recording } = await driver.record(plannerOf(driver.system)(scenario, seed));
   expect(result.sentence).toMatch(/as durable. An fsync of \S+log had failed.*write the bytes/);
   expect(recording.header.diagnosis.steps.map(({ why }) => why).join()).toMatch(
-    /fails to sync \S+log.*loses changes of .*: an fsync had failed/,
+    /fails to sync \S+log.*loses changes of .*: an fsync had failed/s,
   );
   const correct = await driverWith();
   expect((await correct.simulate(scenario, seed)).verdict).toBe('pass');

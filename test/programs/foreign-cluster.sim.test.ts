@@ -39,6 +39,7 @@ async function seedraft(cwd, command) {
 function store({
   serves = 'true',
   client = '',
+  later = 'read()',
   config = 'model: register()',
   returned = 'answer',
 } = {}) {
@@ -53,7 +54,7 @@ function store({
         get('http://store/' + value, { agent: false, signal: AbortSignal.timeout(100) }, resolve).on('error', reject),
       ).then(json).then((answer) => ${returned});
       const read = (name = 'read') => operation(name, () => call(''));
-      export default ({ iteration }) => iteration === 1 ? operation('write', 'v1', () => call('v1')) : read();
+      export default ({ client, iteration }) => iteration === 1 ? operation('write', 'v1', () => call('v1')) : ${later};
       ${client}`,
   };
   return projectOf(
@@ -78,6 +79,15 @@ describe('after the faults', () => {
       verdict: 'pass',
       warnings: [expect.stringMatching(/^no operation .* after the faults/)],
     });
+  });
+
+  test('an idle client reads before an unfinished iteration overwrites the loss', async () => {
+    const later = `client === 1
+      ? new Promise((done) => setTimeout(done, 2000)).then(() => operation('write', 'v2', () => call('v2')))
+      : null`;
+    const faults = [{ at: '900ms', crash: 'store-1' }];
+    const scenario = { workload: { ...workload, clients: 2 }, faults };
+    expect((await simulate(store({ client: AFTERWARDS, later }), scenario)).rule).toBe('LIN');
   });
 
   test('the clients resume only once the eventually rules hold', async () => {

@@ -105,7 +105,9 @@ test('a recording learns which files a power loss took', () => {
   const seen = [];
   files.disk.observer = (activity) => seen.push(activity);
   survivors('dropped');
-  expect(seen).toEqual([{ type: 'lost', path: '/data/a', before: 4, after: null, cause: 'unsynced file and folder' }]);
+  expect(seen).toEqual([
+    { type: 'lost', path: '/data/a', before: 4, after: null, cause: 'unsynced file and folder' },
+  ]);
 });
 
 describe('a file of the project', () => {

@@ -21,10 +21,13 @@ interface Client {
   readonly host: Host;
   readonly module: ClientModule;
   readonly pauses: Stream;
+  /** Whether it is in an iteration. */
   isBusy: boolean;
   iterations: number;
   /** The latest pause between two iterations. */
   pause?: Timer;
+  /** Ends its calls of `afterwards`. It is set only while one is running or due. */
+  isPollingDone?: (() => boolean) | undefined;
 }
 
 export function assertClient(module: ClientModule): void {
@@ -35,7 +38,7 @@ export function assertClient(module: ClientModule): void {
 }
 
 export class ClientIterations {
-  /** Whether an operation has succeeded during a call of `afterwards` that has ended. */
+  /** Whether an operation has succeeded in a whole call of `afterwards` after all iterations. */
   hasAfterwardsSucceeded = false;
   readonly #world: ProgramWorld;
   readonly #seen: SeenRun;
@@ -47,8 +50,6 @@ export class ClientIterations {
   /** Pauses are so many times as long as planned. */
   #slowdown = 1;
   #isStopped = false;
-  /** Ends the calls of `afterwards`. Null while none is running or due. */
-  #isPollingDone: (() => boolean) | null = null;
 
   constructor(world: ProgramWorld, seen: SeenRun) {
     this.#seen = seen;
@@ -105,22 +106,27 @@ export class ClientIterations {
     }
   }
 
+  /** Lets an idle client read before the iterations that are still running overwrite a loss. */
+  pollWhileBusy(): void {
+    const idle = this.#clients.findLast(({ isBusy, iterations }) => !isBusy && iterations > 0);
+    if (idle !== undefined && this.areBusy) this.pollAfterwards(() => !this.areBusy, idle);
+  }
+
   /** Calls `afterwards`, if the client exports it, until `isDone` returns true. */
-  pollAfterwards(isDone: () => boolean): void {
+  pollAfterwards(isDone: () => boolean, client: Client = this.#clients[0]!): void {
     if (!this.hasAfterwards) return;
-    const isPolling = this.#isPollingDone !== null;
-    this.#isPollingDone = isDone;
+    const isPolling = client.isPollingDone !== undefined;
+    client.isPollingDone = isDone;
     if (isPolling) return;
 
-    const client = this.#clients[0]!;
     const poll = (): void => {
-      if (this.#isPollingDone!()) {
-        this.#isPollingDone = null;
+      if (client.isPollingDone!()) {
+        client.isPollingDone = undefined;
         return;
       }
-      const { successes } = this.#seen;
+      const [{ successes }, isFinal] = [this.#seen, !this.areBusy];
       this.#call(client, client.module.afterwards, () => {
-        this.hasAfterwardsSucceeded ||= this.#seen.successes > successes;
+        this.hasAfterwardsSucceeded ||= isFinal && this.#seen.successes > successes;
         client.host.timers.set(poll, POLL_INTERVAL);
       });
     };
@@ -146,7 +152,11 @@ export class ClientIterations {
     }
 
     client.iterations += 1;
-    this.#call(client, client.module.default, () => this.#wait(client));
+    client.isBusy = true;
+    this.#call(client, client.module.default, () => {
+      client.isBusy = false;
+      this.#wait(client);
+    });
   }
 
   #call(client: Client, action: unknown, next: () => void): void {
@@ -156,17 +166,12 @@ export class ClientIterations {
       iteration: iterations,
       visit: iterations,
     };
-    client.isBusy = true;
 
     const run = async (): Promise<void> => {
       await (action as (iteration: ClientIteration) => unknown)(iteration);
     };
-    const onDone = (): void => {
-      client.isBusy = false;
-      next();
-    };
 
-    run().then(onDone, (error) => {
+    run().then(next, (error) => {
       this.#world.fail(
         new UserMistake(
           `${host.name} threw outside of an operation; wrap calls that may fail in operation('buy', async () => ...):`,

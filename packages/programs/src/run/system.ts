@@ -362,6 +362,9 @@ export class ProgramsSystem implements System {
     world.reportFault('healed', 'every fault is over; clients begin nothing new');
 
     yield* awaitRecovery(world, this.#startups);
+    // A model allows a read at any time, whereas a rule may count on clients that have stopped.
+    const { model, ...withoutModel } = this.#config;
+    if (model !== undefined && !hasRules(withoutModel)) this.#iterations.pollWhileBusy();
     if (drivers !== null) yield* drivers.awaitProgress(this.#startups);
     if (!(yield { until: world.deadline(DRAIN_TIMEOUT), isMet: () => !this.#iterations.areBusy })) {
       const [open] = seen.open;
@@ -387,7 +390,7 @@ export class ProgramsSystem implements System {
     }
 
     if (!this.#hidesMembers) yield* this.#converge();
-    if (this.#config.model !== undefined && this.#clientHosts.length > 0)
+    if (model !== undefined && this.#clientHosts.length > 0)
       this.#warnings.push(...(yield* runFinalOperations(this.#workload)));
     return PASS;
   }
