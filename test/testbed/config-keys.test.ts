@@ -34,6 +34,7 @@ const CONFIGS = {
       races: {},
       raft: true,
       addons: [],
+      sharedLocalhost: true,
     },
   ],
 };
