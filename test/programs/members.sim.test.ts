@@ -31,7 +31,9 @@ function upTo(rule, settles = members.settles) {
   const rules = Object.entries(members.eventually);
   const count = rules.findIndex(([name]) => name === rule) + 1;
   expect(count).toBeGreaterThan(0);
-  return { ...members, settles, eventually: Object.fromEntries(rules.slice(0, count)) };
+  // With a model, the run would go on until `afterwards` has made all its checks.
+  const { model: _, ...config } = members;
+  return { ...config, settles, eventually: Object.fromEntries(rules.slice(0, count)) };
 }
 const UP_TO_STATUS = upTo("each member's status is true");
 
