@@ -162,3 +162,22 @@ test('a backup whose member falls silent blames the member, and not a slow link'
   });
   await expect(bytesOf(backup)).rejects.toThrow('after 0 bytes: the member does not answer');
 });
+
+test('a member that falls silent after its welcome does not use up the whole timeout', async () => {
+  await filled(1, 512);
+  const welcome = { version: WIRE_VERSION, clusterId: 'test', id: 2, leader: 0, leaderAddress: '' };
+  let asked = 0;
+  const silent = createServer((socket) => {
+    asked += 1;
+    socket
+      .on('error', () => {})
+      .resume()
+      .write(encodeClient({ type: 'welcome', ...welcome, credits: 1 }));
+  });
+  await once(silent.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void silent.close());
+  const endpoints = [`127.0.0.1:${silent.address().port}`, cluster.node(1).clientAddress];
+  const backup = await openBackup({ endpoints, silence: 50, timeout: 3_600_000 });
+  backup.close();
+  expect([asked > 0, backup.address]).toEqual([true, endpoints[1]]);
+});

@@ -45,8 +45,8 @@ export interface BackupOptions {
   /** Time until the first byte, ms. Default 10 000. */
   readonly timeout?: number;
   /**
-   * The backup fails if a member sends nothing, or almost nothing, for this many ms. Default 10
-   * 000.
+   * The backup fails if a member sends nothing, or almost nothing, for this many ms. Before the
+   * first byte, the next member is asked instead. Default 10 000.
    */
   readonly silence?: number;
   readonly signal?: AbortSignal;
@@ -72,6 +72,8 @@ export interface Backup {
 class RetryElsewhere extends Error {}
 
 const SILENT = 'the member does not answer';
+const NO_HEADER = `${SILENT} the request`;
+const SILENCE_MS = 10_000;
 const PAUSE_MS = 200;
 /**
  * Time limit for a member's welcome frame. The limit doubles if no member answers in time, since
@@ -86,6 +88,7 @@ const DIAL_MS = 2000;
 export async function openBackup(options: BackupOptions): Promise<Backup> {
   const until = performance.now() + (options.timeout ?? 10_000);
   options.endpoints.forEach(assertAddress);
+  let headerTimeout = options.silence ?? SILENCE_MS;
   for (let reason = 'no endpoint is known', dial = DIAL_MS; ; ) {
     let areAllSilent = true;
     for (const address of options.endpoints) {
@@ -93,10 +96,12 @@ export async function openBackup(options: BackupOptions): Promise<Backup> {
       if (left <= 0)
         throw failure('TIMEOUT', `no member sent a backup in time; last error: ${reason}`);
       try {
-        return await begin(address, options, left, dial);
+        return await begin(address, options, Math.min(left, dial), Math.min(left, headerTimeout));
       } catch (error) {
         if (!(error instanceof RetryElsewhere)) throw error;
         reason = `${address}: ${error.message}`;
+        // The member may have lost its connection, but it may also need longer to save its state.
+        if (error.message === NO_HEADER) headerTimeout *= 2;
         areAllSilent &&= error.message === SILENT;
       }
     }
@@ -109,10 +114,16 @@ export async function openBackup(options: BackupOptions): Promise<Backup> {
 async function begin(
   address: string,
   options: BackupOptions,
-  within: number,
   dial: number,
+  headerTimeout: number,
 ): Promise<Backup> {
-  const { clusterId = '', token = '', mode = 'linearizable', silence = 10_000, signal } = options;
+  const {
+    clusterId = '',
+    token = '',
+    mode = 'linearizable',
+    silence = SILENCE_MS,
+    signal,
+  } = options;
   const socket = openSocket(address, options.tls ?? null);
   const close = (): void => void socket.destroy();
   const abort = (): void => void socket.destroy(failure('ABORTED', 'it was interrupted'));
@@ -157,10 +168,12 @@ async function begin(
     ];
     const bytes = Buffer.concat(opening.map(encodeClient));
     flow.send(bytes, bytes.length, null);
-    const welcome = await next(Math.min(within, dial));
+    const welcome = await next(dial);
     if (welcome.type !== 'welcome') throw unexpectedFrame(welcome);
 
-    const first = await next(within);
+    const first = await next(headerTimeout).catch((error: Error) => {
+      throw error.message === SILENT ? new RetryElsewhere(NO_HEADER) : error;
+    });
     if (first.type !== 'event') throw unexpectedFrame(first);
 
     const header = readBackupHeader(first.value);
