@@ -71,3 +71,13 @@ test("a received snapshot replaces the member's own base", () => {
   own.installed({ ...received, id: 'next' }, 600);
   expect(log.slice(-2)).toEqual(['drop 0-0-b-1', 'drop received']);
 });
+
+test.each([
+  [50, false],
+  [51, true],
+])('after a snapshot of rows saved at 50, with %i applied, the next is due: %s', (index, isDue) => {
+  const { own } = setUp();
+  own.begin({ index, disk: { saved: { snapshot: received } } }, 0, false);
+  expect(own.sealed('50-3-b-1', 0)).not.toBeNull();
+  expect(own.isDue(0)).toBe(isDue);
+});

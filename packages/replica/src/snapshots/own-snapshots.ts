@@ -161,9 +161,11 @@ export class OwnSnapshots {
    * follower has asked for.
    */
   begin(state: ReplicatedState, keep = this.#policy.keep, hasBytes = true): void {
-    this.#entries = 0;
     const snapshot = state.disk?.saved?.snapshot ?? state.metadata;
     const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
+    // So many entries may have been applied while the rows were saved that the next snapshot is due.
+    const later = state.index - index;
+    this.#entries = later >= this.#policy.everyEntries ? later : 0;
 
     const rows = (hasBytes && state.disk?.snapshot()) || null;
     const pieces = rows?.pieces() ?? (hasBytes ? state.freeze() : null);
