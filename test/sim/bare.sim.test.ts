@@ -150,6 +150,15 @@ test.each([['none'], [['clock']]])(
   },
 );
 
+test('a cluster whose faults prevent every success passes with a note', () => {
+  const faults = [{ at: '1ms', network: { drop: '100%' } }];
+  const result = run(planOf('1', { swarm: 'none', faults, workload: { for: '1s' } }));
+  expect(result).toMatchObject({
+    verdict: 'pass',
+    warnings: [expect.stringMatching(/no request/)],
+  });
+});
+
 test('clocks drift even if the settings are not drawn', () => {
   const plan = planOf('1+cluster1', { swarm: ['clock'] });
   expect(JSON.stringify(plan.members)).toMatch(/"drift":-?200000/);

@@ -18,6 +18,9 @@ import { BareWorld } from './world.ts';
 /** These rules are about sessions and state machines. */
 const OF_REPLICAS = ['S18', 'S20', 'S24', 'S28', 'S29'];
 
+const NO_SUCCESS_NOTE =
+  'no request to bare cores succeeded in some run: raise workload.for, or end the faults sooner';
+
 export class BareSystem implements System {
   readonly world: BareWorld;
   readonly clients: System['clients'];
@@ -54,8 +57,13 @@ export class BareSystem implements System {
     return PASS;
   }
 
-  /** One cluster of a series may well achieve nothing, so the series is judged as a whole. */
+  /** Nothing is healed here, so faults may well leave a run without a success. That gets a note. */
   checkHistory(): RunOutcome {
+    return this.world.plan.faults.length === 0 ? this.#outcomeOfLoad() : PASS;
+  }
+
+  /** A series of clusters is judged as a whole. */
+  #outcomeOfLoad(): RunOutcome {
     const { plan, load } = this.world;
     return seriesSeed(plan.seed) === plan.seed ? outcomeOfLoad(load.counts) : PASS;
   }
@@ -69,6 +77,7 @@ export class BareSystem implements System {
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
       strikes: this.#nemesis.strikes,
+      ...(this.#outcomeOfLoad() !== PASS && { warnings: [NO_SUCCESS_NOTE] }),
       missedFaults: this.#nemesis.missedFaults,
       rules: this.#rulebook.checks(),
       messages: Object.fromEntries(PEER_TYPES.map((type, number) => [type, delivered[number]!])),

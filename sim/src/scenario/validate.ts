@@ -238,6 +238,8 @@ function checkDrill({ drill, liveness }: Scenario): Problem[] {
   ];
 }
 
+export const NOT_BARE = 'needs whole members; remove it, or remove "bare: true"';
+
 /** Refuses what bare cores would ignore, since the run would pass without testing it. */
 function checkBare(scenario: Scenario): Problem[] {
   if (!scenario.bare) return [];
@@ -254,13 +256,12 @@ function checkBare(scenario: Scenario): Problem[] {
     'workload.kind': !['kv', 'none', undefined].includes(workload.kind),
     'workload.largeValues': workload.largeValues,
   };
-  const needs = 'needs whole members; remove it, or "bare: true"';
   return [
     ...Object.entries(settings).flatMap(([path, isSet]) =>
-      isSet ? problem(path.split('.'), `this setting ${needs}`) : [],
+      isSet ? problem(path.split('.'), `this setting ${NOT_BARE}`) : [],
     ),
     ...scenario.faults.flatMap(({ fault }, index) =>
-      BARE_FAULTS.includes(fault) ? [] : problem(['faults', index], `${fault} ${needs}`),
+      BARE_FAULTS.includes(fault) ? [] : problem(['faults', index], `${fault} ${NOT_BARE}`),
     ),
   ];
 }
