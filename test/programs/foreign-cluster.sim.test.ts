@@ -90,6 +90,49 @@ describe('after the faults', () => {
     expect((await simulate(store({ client: AFTERWARDS, later }), scenario)).rule).toBe('LIN');
   });
 
+  test.each([AFTERWARDS, ''])(
+    'final successes alone give no pass, but may fail: %s',
+    async (client) => {
+      const late = { client, serves: 'process.uptime() > 3' };
+      expect((await simulate(store(late), { workload })).verdict).toBe('inconclusive');
+      expect((await simulate(store({ ...late, returned: '7' }), { workload })).rule).toBe('LIN');
+    },
+  );
+
+  test('a read that fails beside a success is repeated, but not for long', async () => {
+    const failing = (times) =>
+      store({
+        client: `let calls = 0;
+      export async function afterwards() {
+        await operation('read', 'x', () => ++calls > ${times} ? 'wrong' : Promise.reject());
+        await read();
+      }`,
+      });
+    expect((await simulate(failing(2), { workload })).rule).toBe('LIN');
+    const { warnings, simulatedMicros } = await simulate(failing(Infinity), { workload });
+    expect(warnings).toEqual([expect.stringContaining('read kept failing')]);
+    expect(simulatedMicros).toBeLessThan(10e6);
+  });
+
+  test('an operation that the model lacks leaves the verdict on the rest', async () => {
+    const root = store({ client: "export const afterwards = () => read('status');" });
+    expect(await simulate(root, { workload })).toMatchObject({
+      verdict: 'pass',
+      warnings: [expect.stringContaining('could not judge the final operations')],
+    });
+    const faults = [{ at: '400ms', crash: 'store-1', restart: '1ms' }];
+    expect((await simulate(root, { workload, faults })).rule).toBe('LIN');
+  });
+
+  test('rules see operations after healed, despite a grace', async () => {
+    const root = store({
+      client: "export const afterwards = () => read('final');",
+      config: `always: { none: ({ operations, healed }) => healed === null || operations.every(({ began }) => began < healed) },
+        eventually: { read: ({ operations }) => operations.some(({ name }) => name === 'final') }`,
+    });
+    expect((await simulate(root, { workload: { ...workload, grace: '5s' } })).rule).toBe('none');
+  });
+
   test('the clients resume only once the eventually rules hold', async () => {
     const config =
       'model: register(), eventually: { more: ({ operations, healed }) => operations.at(-1).began > healed }';
@@ -120,13 +163,36 @@ test('faults wait for the first success, within the warm-up', async () => {
   expect([verdict, simulatedMicros < 30e6]).toEqual(['pass', true]);
 });
 
-test('a service with a slow start is not called broken, and its pass says that most operations failed', async () => {
-  const text = await seedraft(
-    store({ serves: 'process.uptime() > 9' }),
-    'fuzz --seeds 1 --workers 1',
+test.each([
+  [{}, /^(?!.*PASS).*only the final operations/],
+  [{ warmUp: '60s' }, /PASS .* note: most operations failed/],
+])(
+  'a service with a slow start is not called broken, and passes only with a warm-up: %j',
+  async (more, expected) => {
+    const scenario = { name: 'slow', workload: { ...workload, ...more } };
+    const config = `model: register(), scenarios: [${JSON.stringify(scenario)}]`;
+    const text = await seedraft(
+      store({ serves: 'process.uptime() > 45', config }),
+      'fuzz --seeds 1 --workers 1',
+    );
+    expect(text).toMatch(expected);
+    expect(text).not.toContain('even without faults');
+  },
+);
+
+test('a host that restarts does not reach the private port of another', async () => {
+  const root = projectOf(
+    {
+      'app.js': `const [net, name] = [require('net'), require('os').hostname()];
+      setTimeout(() => net.createServer((socket) => socket.end(name)).listen(9000, 'localhost'), 300);
+      setInterval(() => net.connect(9000).on('error', () => {}).on('data', (text) =>
+        require('seedraft/programs').operation(String(text) === name ? 'own' : 'foreign', () => {})), 130);`,
+    },
+    "sharedLocalhost: true, programs: { app: program('./app.js', { instances: 2 }) }",
   );
-  expect(text).toMatch(/PASS .* note: most operations failed/);
-  expect(text).not.toContain('even without faults');
+  const faults = [{ at: '1s', crash: 'app-1', restart: '10ms' }];
+  const { outcomes } = await simulate(root, { network: { splitWrites: false }, faults });
+  expect(outcomes.map(({ operation }) => operation)).toEqual(['own']);
 });
 
 test('the run without faults has no fault with a range', async () => {
@@ -165,6 +231,15 @@ describe('split writes', () => {
     expect(text).toContain('This failure needs split writes');
     expect(text).not.toContain('even without faults');
     expect((await simulate(root, { network: { splitWrites: false } })).verdict).toBe('pass');
+  });
+
+  test('are not blamed if the run without them is inconclusive', async () => {
+    const root = project(
+      `(text) => { JSON.parse(text); require('seedraft/programs').operation('fails', () => Promise.reject()); }`,
+    );
+    const text = await seedraft(root, 'run calm --seed 1');
+    expect(text).toContain('Rule: ALIVE');
+    expect(text).not.toContain('needs split writes');
   });
 
   test('are turned off by shrink for any other failure', async () => {

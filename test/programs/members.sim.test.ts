@@ -3,6 +3,7 @@
  * and planted bugs that were once real break one.
  */
 import { expect, test } from 'vitest';
+import { checkAgainstModel } from '#simulator';
 import members from '../../packages/chaos/src/members/config.ts';
 import { membersWith } from '../mutants/members.ts';
 import { PROGRAMS } from '../mutants/planted/programs.ts';
@@ -10,7 +11,7 @@ import { seedsToTry } from '../tools/seeds.ts';
 import { isForgotten } from './forgotten.ts';
 import { membersWithAnyOf } from './planted-members.ts';
 
-const play = await membersWith(null);
+const playMembers = await membersWith(null);
 const BUGS = [
   'WHOLE-FRAMES',
   'QUERY-OVERTAKES',
@@ -36,6 +37,14 @@ function upTo(rule, settles = members.settles) {
   return { ...config, settles, eventually: Object.fromEntries(rules.slice(0, count)) };
 }
 const UP_TO_STATUS = upTo("each member's status is true");
+
+/** Also checks the history of a run whose model `upTo` has removed. */
+async function play(scenario, seed, config = members) {
+  const run = await playMembers(scenario, seed, config);
+  if (config.model === undefined)
+    expect(checkAgainstModel(members.model, run.system.seen.history()).verdict).toBe('pass');
+  return run;
+}
 
 test('members recover from half-open connections', async () => {
   const { result } = await play(halfOpen, 1);

@@ -1,7 +1,7 @@
 /** Proves: default seeds outlast long timeouts, and the write that a split brain loses is explained. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { relevantPast } from 'seedraft/sim';
+import { defineScenario, relevantPast, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';
 import { readPlan } from '../../packages/testbed/src/run-folder/plan-file.ts';
 import { scenarioOf } from '../../packages/testbed/src/shrink/scenario.ts';
@@ -37,6 +37,30 @@ test('fewer than half of the seeds stretch, and only with swarm and without a du
     { swarm: 'all', workload: { timeScale: 1 } },
   ])
     expect(plansOf(scenario).filter(isStretched)).toEqual([]);
+});
+
+test('written faults may use the whole of a stretched run', () => {
+  const planAt = (at) =>
+    planOf({ workload: { timeScale: 25 }, faults: [{ at, pause: 'a-1', for: '2s' }] });
+  expect(planAt('30s')).toMatchObject({ duration: 125e6, faults: [{ at: 30e6 }] });
+  expect(planAt('30s..40s').faults).toHaveLength(1);
+  expect(() =>
+    defineScenario({
+      name: 'late',
+      workload: { timeScale: 25 },
+      faults: [{ at: '130s', pause: 'n1' }],
+    }),
+  ).toThrow('the run ends at 125 s');
+});
+
+test.each([
+  ['workload', 'timeScale', 5],
+  ['workload', 'warmUp', '0s'],
+  ['workload', 'grace', '1s'],
+  ['network', 'splitWrites', false],
+])('%s.%s is refused without programs', (part, key, value) => {
+  const plan = scenarioToPlan(defineScenario({ name: 'test', [part]: { [key]: value } }), '1');
+  expect(run(plan).reason).toContain(`${part}.${key} needs a config with programs`);
 });
 
 test('written faults, latencies and clock errors do not stretch, and spared hosts are not paused', () => {

@@ -125,6 +125,9 @@ function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
     );
   const unfit = plan.workload.kind === 'protocol' ? null : onlyForProtocols(plan);
   if (unfit !== null) return refused(unfit);
+  const key = kind === 'programs' ? undefined : keyForPrograms(plan);
+  if (key !== undefined)
+    return refused(`${key} needs a config with programs: remove it from the scenario`);
   if (plan.series !== undefined) return { kind: 'bare series' };
 
   if (plan.workload.kind === 'programs') {
@@ -134,8 +137,6 @@ function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
       `the plan is about ${plan.members.length} machines with programs (kind: programs), and there are ${programs?.machines.length ?? 0}`,
     );
   }
-  if (plan.races !== undefined)
-    return refused('races needs a config with programs: remove it from the scenario');
   const searches = plan.search !== undefined && plan.schedule === undefined;
   if (searches && own !== undefined && isProtocol(own) && validateProtocol(own) === null)
     return { kind: 'search by steps', protocol: own };
@@ -144,6 +145,16 @@ function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
 }
 
 const refused = (reason: string): RunKind => ({ kind: 'refused', reason });
+
+function keyForPrograms({ races, workload, network }: Plan): string | undefined {
+  return Object.entries({
+    races,
+    'workload.timeScale': workload.timeScale,
+    'workload.warmUp': workload.warmUp,
+    'workload.grace': workload.grace,
+    'network.splitWrites': network.splitWrites,
+  }).find(([, value]) => value !== undefined)?.[0];
+}
 
 const MAX_VOTERS = 15;
 

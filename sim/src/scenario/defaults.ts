@@ -13,6 +13,21 @@ export const DEFAULTS = {
   heartbeatInterval: 50,
 } as const;
 
+/**
+ * Divides the drawn number of clients, their rate and the duration for programs, whose operations
+ * take many more events than those of a state machine.
+ */
+export const PROGRAM_LOAD_DIVISOR = 4;
+
+/** The time by which the written faults of a scenario must end, in µs. */
+export function endOfFaults(workload: {
+  readonly for?: number | undefined;
+  readonly timeScale?: number | undefined;
+}): number {
+  const { timeScale = 1 } = workload;
+  return workload.for ?? DEFAULTS.duration * Math.max(1, timeScale / PROGRAM_LOAD_DIVISOR);
+}
+
 export const CALM_RAFT: RaftConfig = {
   electionTimeoutMin: DEFAULTS.electionTimeout[0],
   electionTimeoutMax: DEFAULTS.electionTimeout[1],

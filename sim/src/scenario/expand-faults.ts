@@ -10,7 +10,7 @@ import { seriesSeed } from '../plan/search.ts';
 import { isSoloSeed } from '../plan/solo-seeds.ts';
 import { expandSeed, Randomness } from '../time/random.ts';
 import type { Range } from '../time/range.ts';
-import { DEFAULTS } from './defaults.ts';
+import { endOfFaults } from './defaults.ts';
 import { type FaultLine, isStep, type WrittenLine } from './fault-line.ts';
 import type { Problem } from './problems.ts';
 import type { Scenario } from './schema.ts';
@@ -73,7 +73,7 @@ export function withDrawnTimes(given: Scenario, seed: string): Scenario {
   const randomness = new Randomness(expandSeed(lineageOf(seriesSeed(seed))[0]!));
   const { faults, positions } = expand(
     ranged,
-    scenario.workload.for ?? DEFAULTS.duration,
+    endOfFaults(scenario.workload),
     ([least, most], position, purpose) => {
       const unit = least % 1_000 === 0 && most % 1_000 === 0 ? 1_000 : 1;
       const draw = randomness.draw('plan.ranges', position);
@@ -83,7 +83,7 @@ export function withDrawnTimes(given: Scenario, seed: string): Scenario {
   // How often a line repeats can vary by seed, so number the faults as if every line repeated as
   // often as it can. A fault then has the same id under every seed, which a campaign needs in order
   // to count how often it struck.
-  const earliest = expand(ranged, scenario.workload.for ?? DEFAULTS.duration, ([least]) => least);
+  const earliest = expand(ranged, endOfFaults(scenario.workload), ([least]) => least);
   const numbered = faults.map((fault, index) => {
     const position = positions[index]!;
     const id = earliest.positions.indexOf(position) + index - positions.indexOf(position);

@@ -4,7 +4,7 @@ import { classesOf } from '../faults/index.ts';
 import { PROGRAM_FAULTS } from '../faults/programs/index.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
 import { classesFor, peersOf } from '../protocol/fault-classes.ts';
-import { CALM_WORKLOAD } from './defaults.ts';
+import { CALM_WORKLOAD, PROGRAM_LOAD_DIVISOR } from './defaults.ts';
 import { withNumbers } from './plan-common.ts';
 import { planPeers } from './plan-peers.ts';
 import type { Scenario } from './schema.ts';
@@ -12,11 +12,6 @@ import { withTimeScale } from './time-scale.ts';
 
 /** The highest drop rate, in ppm, at which TCP still makes progress. */
 const MAX_DROPPED = 30_000;
-/**
- * Divides the drawn number of clients, their rate and the duration for programs, whose operations
- * take many more events than those of a state machine.
- */
-const PROGRAM_LOAD_DIVISOR = 4;
 /**
  * No queue is below 64 KiB, since programs may rely on the kernel accepting small writes at once.
  */

@@ -2,7 +2,7 @@
  * Reads scenarios: `readScenario` for data from a file (returns problems as values),
  * `defineScenario` for TypeScript (throws an error with all problems). Both return the same object.
  */
-import { DEFAULTS } from './defaults.ts';
+import { endOfFaults } from './defaults.ts';
 import { exampleFor } from './examples.ts';
 import { extremesOf, hasRanges, isEndless } from './expand-faults.ts';
 import { type OwnOperations, withOwnOperations } from './mix.ts';
@@ -53,9 +53,9 @@ function readParts(
   const { workload, problems } = withOwnOperations(given, written, operations);
   if (problems.length > 0) return { ok: false, problems };
   // Fix the run's duration, so that a repeating fault has the same end for every seed and system.
-  if (lines.some(isEndless)) workload.for ??= DEFAULTS.duration;
+  if (lines.some(isEndless)) workload.for = endOfFaults(workload);
 
-  const expansions = extremesOf(lines, workload.for ?? DEFAULTS.duration);
+  const expansions = extremesOf(lines, endOfFaults(workload));
   const scenarios = expansions.map(({ faults }) => ({ ...parsed.data, workload, faults }));
   const invalid = expansions.flatMap(({ problems, positions }, at) =>
     problems.length > 0

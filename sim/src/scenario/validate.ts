@@ -10,7 +10,7 @@ import { MEMBER_NAME, TRIGGER_WORDS } from '../faults/target.ts';
 import { EXPECTED_PROTOCOL_STEP, parseProtocolStep } from '../protocol/schedule/step.ts';
 import { EXPECTED_STEP, parseStep } from '../steps/parse.ts';
 import { nearest } from '../values/nearest.ts';
-import { DEFAULTS } from './defaults.ts';
+import { DEFAULTS, endOfFaults } from './defaults.ts';
 import { takesDuration } from './expand-faults.ts';
 import type { FaultLine } from './fault-line.ts';
 import type { Problem } from './problems.ts';
@@ -180,7 +180,7 @@ function checkWorkload({ workload, swarm, cluster }: Scenario): Problem[] {
 }
 
 function checkFaults(scenario: Scenario, members: Members): Problem[] {
-  const length = scenario.workload.for ?? DEFAULTS.duration;
+  const length = endOfFaults(scenario.workload);
   const problems: Problem[] = [];
   const ids = new Set<number>();
   scenario.faults.forEach((line, index) => {

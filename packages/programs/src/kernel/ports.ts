@@ -17,6 +17,8 @@ export interface Binding extends Endpoint {
 export interface Localhost {
   /** The only machine that has bound this loopback endpoint, or else the asking one. */
   machineAt(protocol: 'tcp' | 'udp', endpoint: Endpoint): number;
+  /** From now on, this binding leads to the machine itself. */
+  onBind(protocol: 'tcp' | 'udp', binding: Binding): void;
   /** Whether an ephemeral port is for another machine. An answer finds its way by the port alone. */
   isReserved(port: number): boolean;
 }

@@ -180,6 +180,7 @@ export class TcpStack {
     onConnection: Listener['onConnection'],
     where: Omit<Binding, 'port'> = { address: '::' },
   ): (() => void) | null {
+    this.#host.localhost?.onBind('tcp', { ...where, port });
     return this.#listeners.bind({ ...where, port, onConnection });
   }
 

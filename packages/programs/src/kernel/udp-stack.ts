@@ -89,6 +89,7 @@ export class UdpStack {
 
     const socket = new UdpSocket({ ...wanted, port }, owner);
     this.#sockets.add(socket);
+    this.#host.localhost?.onBind('udp', socket.binding);
     return socket;
   }
 

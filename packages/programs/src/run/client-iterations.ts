@@ -1,7 +1,7 @@
 /** Runs the user's client function in a loop on each client machine, with random pauses. */
 import type { Stream } from 'seedraft/sim';
 import { UserMistake } from '#simulator';
-import type { ClientIteration } from '../define.ts';
+import type { ClientIteration, SeenOperation } from '../define.ts';
 import type { Timer } from '../kernel/timers.ts';
 import type { Host } from './host.ts';
 import type { SeenRun } from './seen.ts';
@@ -38,8 +38,8 @@ export function assertClient(module: ClientModule): void {
 }
 
 export class ClientIterations {
-  /** Whether an operation has succeeded in a whole call of `afterwards` after all iterations. */
-  hasAfterwardsSucceeded = false;
+  /** The operations of each whole call of `afterwards` after all iterations. */
+  readonly finalCalls: (readonly SeenOperation[])[] = [];
   readonly #world: ProgramWorld;
   readonly #seen: SeenRun;
   readonly #clients: Client[] = [];
@@ -106,10 +106,12 @@ export class ClientIterations {
     }
   }
 
-  /** Lets an idle client read before the iterations that are still running overwrite a loss. */
-  pollWhileBusy(): void {
+  /** Lets an idle client call `afterwards` while others are busy. Returns its name, if any. */
+  pollWhileBusy(): string | undefined {
     const idle = this.#clients.findLast(({ isBusy, iterations }) => !isBusy && iterations > 0);
-    if (idle !== undefined && this.areBusy) this.pollAfterwards(() => !this.areBusy, idle);
+    if (idle === undefined || !this.areBusy || !this.hasAfterwards) return undefined;
+    this.pollAfterwards(() => !this.areBusy, idle);
+    return idle.host.name;
   }
 
   /** Calls `afterwards`, if the client exports it, until `isDone` returns true. */
@@ -124,9 +126,10 @@ export class ClientIterations {
         client.isPollingDone = undefined;
         return;
       }
-      const [{ successes }, isFinal] = [this.#seen, !this.areBusy];
+      const { operations } = this.#seen;
+      const [from, isFinal] = [operations.length, !this.areBusy];
       this.#call(client, client.module.afterwards, () => {
-        this.hasAfterwardsSucceeded ||= isFinal && this.#seen.successes > successes;
+        if (isFinal) this.finalCalls.push(operations.slice(from));
         client.host.timers.set(poll, POLL_INTERVAL);
       });
     };

@@ -1,6 +1,6 @@
 /**
  * The phases of a run that depend on how programs start: the wait until they are ready, the
- * workload with its faults, the wait until they have come up again, and the final operations.
+ * workload with its faults, and the wait until they have come up again.
  */
 import { EventKind, type Micros, Violation } from 'seedraft/sim';
 import { msg, type Phase, type Wait } from '#simulator';
@@ -33,10 +33,6 @@ const BACKOFF = 10;
 
 /** While clients wait for a first success, they slow down further after each such interval. */
 const SLOWER_AFTER: Micros = 500_000;
-/** The time that an operation has to succeed after the faults. */
-const SUCCEEDS_WITHIN: Micros = 60_000_000;
-/** The first success of resumed clients may be a write, so they go on for more, or for so long. */
-const FINAL = { operations: 10, within: 2_000_000 } as const;
 
 /** Returns true if `isStopped` has ended the wait. */
 export function* awaitReadiness(
@@ -146,7 +142,7 @@ export function* runWorkload(parts: Workload, isStopped: Wait['isMet']): Phase<b
  * Lets the clients run until `isMet`. They slow down to about one iteration a second, since each
  * failed write makes the history harder to check.
  */
-function* awaitClients(
+export function* awaitClients(
   { world, iterations }: Workload,
   until: Micros,
   isMet: () => boolean,
@@ -158,32 +154,6 @@ function* awaitClients(
   }
   iterations.backOff(1);
   return isMet();
-}
-
-/**
- * Lets the model see what the last faults have left, by `afterwards` or else by the clients.
- * Returns a warning if no operation succeeds.
- */
-export function* runFinalOperations(parts: Workload): Phase<readonly string[]> {
-  const { world, seen, iterations } = parts;
-  const until = world.deadline(SUCCEEDS_WITHIN);
-  const unseen = `succeeded within ${SUCCEEDS_WITHIN / 1e6} s after the faults of a run, so the model may have missed a lost write.`;
-  if (iterations.hasAfterwards) {
-    const isMet = (): boolean => iterations.hasAfterwardsSucceeded;
-    if (isMet()) return [];
-    const { successes } = seen;
-    iterations.pollAfterwards(isMet);
-    if ((yield { until, isMet }) || seen.successes > successes) return [];
-    return [`no operation of afterwards ${unseen} Let it read the data with operation().`];
-  }
-
-  const { successes } = seen;
-  iterations.resume();
-  if (!(yield* awaitClients(parts, until, () => seen.successes > successes)))
-    return [`no operation ${unseen} To demand recovery, add a rule to eventually.`];
-  const isMet = (): boolean => seen.successes >= successes + FINAL.operations;
-  yield { until: world.now + FINAL.within, isMet };
-  return [];
 }
 
 /** The longest start among the services that have no ready instance. Null if there is none. */

@@ -101,6 +101,10 @@ export class SeenRun implements Seen {
     return this.#statuses.get(operation);
   }
 
+  hasSucceeded(operation: SeenOperation): boolean {
+    return operation.outcome === 'ok' && (this.#statuses.get(operation) ?? 0) < SERVER_ERROR;
+  }
+
   get log(): Seen['log'] {
     return this.#world.printed.map(({ at, host, line }) => ({
       at: at / 1000,
@@ -192,7 +196,7 @@ export class SeenRun implements Seen {
       const output = await action();
       operation.output = copyOf(name, output ?? null);
       operation.outcome = 'ok';
-      if ((this.#statuses.get(operation) ?? 0) < SERVER_ERROR) this.successes += 1;
+      if (this.hasSucceeded(operation)) this.successes += 1;
       this.#positions.get(id)!.returned = this.#next();
       return output;
     } catch (error) {

@@ -12,7 +12,6 @@ import {
   Violation,
 } from 'seedraft/sim';
 import {
-  checkAgainstModel,
   type HandlerCount,
   inconclusive,
   join,
@@ -38,6 +37,7 @@ import { assertClient, ClientIterations, type ClientModule } from './client-iter
 import { databasesOf } from './databases.ts';
 import { DRIVER, Drivers, NO_CORE } from './drivers.ts';
 import { Exchanges } from './exchange.ts';
+import { FinalOperations } from './final-operations.ts';
 import { heldSockets } from './held-sockets.ts';
 import type { Host } from './host.ts';
 import { type Copies, InstalledFiles } from './installed-files.ts';
@@ -53,7 +53,6 @@ import {
   idleWarnings,
   readinessWarnings,
   restartInTurn,
-  runFinalOperations,
   runWorkload,
   type Workload,
 } from './phases.ts';
@@ -93,6 +92,8 @@ const HIDDEN = `${SAME} cannot see the members that this run folder has saved. R
 
 const NOTHING_SEEN =
   "the rules had nothing to check: there is no client, and no program called operation or expose, or printed a line. Call one of them, or add client: './client.ts' to the config";
+const LATE_SUCCESS =
+  'only the final operations of a run succeeded. If the programs start slowly, give the scenario workload: { warmUp: 60s }.';
 const NO_RULES =
   'the config has no client and no rule, so only the built-in rules were checked, such as that no program crashes.';
 
@@ -130,6 +131,7 @@ export class ProgramsSystem implements System {
   readonly #config: ProgramsConfig;
   readonly #iterations: ClientIterations;
   readonly #nemesis: ProgramNemesis;
+  readonly #final: FinalOperations;
   readonly #always: RuleSet;
   readonly #eventually: RuleSet;
   readonly #sometimes: RuleSet;
@@ -222,6 +224,7 @@ export class ProgramsSystem implements System {
       startups: this.#startups,
       tune: (rate) => this.#iterations.tune(rate),
     });
+    this.#final = new FinalOperations(this.#workload);
 
     const search = {
       world: this.world,
@@ -364,7 +367,7 @@ export class ProgramsSystem implements System {
     yield* awaitRecovery(world, this.#startups);
     // A model allows a read at any time, whereas a rule may count on clients that have stopped.
     const { model, ...withoutModel } = this.#config;
-    if (model !== undefined && !hasRules(withoutModel)) this.#iterations.pollWhileBusy();
+    if (model !== undefined && !hasRules(withoutModel)) this.#final.beginEarly();
     if (drivers !== null) yield* drivers.awaitProgress(this.#startups);
     if (!(yield { until: world.deadline(DRAIN_TIMEOUT), isMet: () => !this.#iterations.areBusy })) {
       const [open] = seen.open;
@@ -375,6 +378,10 @@ export class ProgramsSystem implements System {
       const message = msg`${what}, ${DRAIN_TIMEOUT / 1e6} s after every fault was over`;
       throw Object.assign(new Violation(ANSWERED, message), { operation: open?.name });
     }
+
+    // A rule about the time after `healed` would check nothing if the run ended before it.
+    if (world.now < world.graceEnd && (hasRules(withoutModel) || this.#config.sometimes))
+      yield { until: world.graceEnd, isMet: null };
 
     const { settles = SETTLES_MS } = this.#config;
     this.#hasCheckedEventually = true;
@@ -390,8 +397,7 @@ export class ProgramsSystem implements System {
     }
 
     if (!this.#hidesMembers) yield* this.#converge();
-    if (model !== undefined && this.#clientHosts.length > 0)
-      this.#warnings.push(...(yield* runFinalOperations(this.#workload)));
+    if (model !== undefined && this.#clientHosts.length > 0) yield* this.#final.run();
     return PASS;
   }
 
@@ -433,9 +439,16 @@ export class ProgramsSystem implements System {
   #checkOperations(): RunOutcome {
     this.#always.assertAll(this.seen);
     this.#sometimes.note(this.seen);
-    const outcomes = this.seen.outcomes();
-    this.#isBroken = outcomes.length > 0 && outcomes.every(({ ok }) => ok === 0);
-    if (this.#isBroken) return inconclusive(NO_SUCCESS);
+    const { others } = this.#final;
+    if (others.length > 0 && !others.some((one) => this.seen.hasSucceeded(one))) {
+      if (this.seen.successes > 0) {
+        // This throws if the final operations are not linearizable.
+        this.checkHistorySoFar();
+        this.#warnings.push(LATE_SUCCESS);
+      }
+      this.#isBroken = true;
+      return inconclusive(NO_SUCCESS);
+    }
     if (this.#config.client === undefined && hasRules(this.#config) && this.seen.isEmpty)
       return inconclusive(NOTHING_SEEN);
     return this.checkHistorySoFar();
@@ -446,7 +459,7 @@ export class ProgramsSystem implements System {
     if (model === undefined || this.races !== null) return PASS;
     const history = this.seen.history();
     this.#checkedOperations = history.length;
-    return this.#unlessLimited(checkAgainstModel(model, history));
+    return this.#unlessLimited(this.#final.check(model, history));
   }
 
   outcomeOfError(thrown: unknown): RunOutcome {
@@ -488,7 +501,7 @@ export class ProgramsSystem implements System {
 
   counts(): ReturnType<System['counts']> {
     const causes = this.#isBroken || this.races !== null ? this.#causes?.notes() : undefined;
-    const warnings = [...(causes ?? []), ...this.#warnings];
+    const warnings = [...(causes ?? []), ...this.#warnings, ...this.#final.warnings];
     const handlers = [...(this.drivers?.moments() ?? []), ...this.#conditionalRules()];
     return {
       faults: Object.fromEntries(this.#nemesis.counts),

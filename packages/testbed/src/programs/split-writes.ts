@@ -5,9 +5,6 @@ import { isSameFinding, withoutSplitWrites } from '#simulator';
 const ADVICE =
   'This failure needs split writes: TCP may deliver one write in two reads. Buffer the bytes until a message is complete. To look for other bugs first, give the scenario network: { splitWrites: false }.';
 
-/** Without splits a run has nearly the same events, so it need not go on for long after those. */
-const EXTRA_EVENTS = 1_000;
-
 /** Repeats a failed run without split writes, and adds to its diagnosis if the finding is gone. */
 export function withSplitAdvice(
   recorded: Recorded,
@@ -20,8 +17,9 @@ export function withSplitAdvice(
   const hasTcp = messages.some(({ type }) => type === 'connect');
   if (!whole || plan.races || !hasTcp || !header.diagnosis || !result.identity) return recorded;
 
-  const limits = { ...plan.limits, maxEvents: 2 * result.events + EXTRA_EVENTS };
-  if (isSameFinding(result.identity, play({ ...whole, limits }).identity)) return recorded;
+  const { verdict, identity } = play(whole);
+  const isGone = identity ? !isSameFinding(result.identity, identity) : verdict === 'pass';
+  if (!isGone) return recorded;
   const diagnosis = { ...header.diagnosis, details: [ADVICE, ...header.diagnosis.details] };
   return { result, recording: { ...recording, header: { ...header, diagnosis } } };
 }

@@ -1,0 +1,136 @@
+/**
+ * The operations that let the model see what the last faults have left. They may reveal a
+ * violation, but otherwise do not change the verdict of a run.
+ */
+import type { Model, Operation } from 'seedraft/check';
+import type { Micros } from 'seedraft/sim';
+import {
+  acceptedByJson,
+  checkAgainstModel,
+  type Phase,
+  type RunOutcome,
+  UserMistake,
+} from '#simulator';
+import type { SeenOperation } from '../define.ts';
+import { awaitClients, type Workload } from './phases.ts';
+
+/** The time that an operation has to succeed after the faults. */
+const SUCCEEDS_WITHIN: Micros = 60_000_000;
+/** The first success of resumed clients may be a write, so they go on for more, or for so long. */
+const RESUMED = { operations: 10, within: 2_000_000 } as const;
+/** An operation that has never succeeded gets so many calls of `afterwards` in which others do. */
+const MAX_PARTIAL_CALLS = 10;
+
+const MISSED = 'after the faults of a run, so the model may have missed a lost write.';
+const NONE_SUCCEEDED = `succeeded within ${SUCCEEDS_WITHIN / 1e6} s ${MISSED}`;
+const UNDECIDED =
+  'the model could not judge the final operations of a run, so it may have missed a lost write. Let afterwards only read, with operations that the model has.';
+
+const keyOf = ({ name, input }: SeenOperation): string =>
+  JSON.stringify(acceptedByJson([name, input]));
+
+export class FinalOperations {
+  readonly warnings: string[] = [];
+  readonly #parts: Workload;
+  /** The client that has begun early, and the number of operations at that time. */
+  #early: { readonly client: string; readonly after: number } | null = null;
+  /** The operations as they were when `run` began. */
+  #before: { readonly count: number; readonly history: readonly Operation[] } | null = null;
+
+  constructor(parts: Workload) {
+    this.#parts = parts;
+  }
+
+  /** All operations but the final ones. */
+  get others(): readonly SeenOperation[] {
+    const early = this.#early;
+    return this.#parts.seen.operations
+      .slice(0, this.#before?.count)
+      .filter(({ id, client }) => client !== early?.client || id <= early.after);
+  }
+
+  /** Lets an idle client read before the iterations that are still running overwrite a loss. */
+  beginEarly(): void {
+    const { seen, iterations } = this.#parts;
+    const client = iterations.pollWhileBusy();
+    if (client !== undefined) this.#early = { client, after: seen.operations.length };
+  }
+
+  *run(): Phase<void> {
+    const { world, seen, iterations } = this.#parts;
+    // Early operations of the usual kinds stay, since other clients may have seen their effects.
+    const names = new Set(this.others.map(({ name }) => name));
+    const history = seen.history().filter(({ f }) => names.has(f));
+    this.#before = { count: seen.operations.length, history };
+
+    const until = world.deadline(SUCCEEDS_WITHIN);
+    yield* iterations.hasAfterwards ? this.#poll(until) : this.#resume(until);
+  }
+
+  /** Checks the whole history, or the part before the final operations if that gives no answer. */
+  check(model: Model, history: readonly Operation[]): RunOutcome {
+    const before = this.#before?.history ?? history;
+    if (before.length === history.length) return checkAgainstModel(model, history);
+    try {
+      const whole = checkAgainstModel(model, history);
+      if (whole.verdict !== 'inconclusive') return whole;
+    } catch (thrown) {
+      // A user's model may throw at an operation that it lacks.
+      if (!(thrown instanceof UserMistake)) throw thrown;
+    }
+    const outcome = checkAgainstModel(model, before);
+    if (outcome.verdict === 'pass') this.warnings.push(UNDECIDED);
+    return outcome;
+  }
+
+  /** Calls `afterwards` until each operation of its latest call has succeeded in some call. */
+  *#poll(until: Micros): Phase<void> {
+    const { seen, iterations } = this.#parts;
+    const { finalCalls } = iterations;
+    const { successes } = seen;
+    const successesIn = (all: readonly SeenOperation[]): Set<string> =>
+      new Set(all.filter((one) => seen.hasSucceeded(one)).map(keyOf));
+    const failing = (): readonly SeenOperation[] => {
+      const done = successesIn(finalCalls.flat());
+      return (finalCalls.at(-1) ?? []).filter(
+        (one) => one.outcome !== 'open' && !done.has(keyOf(one)),
+      );
+    };
+    const possible = successesIn(seen.operations);
+    const isDone = (): boolean => {
+      const calls = finalCalls.filter((call) => call.some((one) => seen.hasSucceeded(one))).length;
+      return (
+        calls > 0 &&
+        failing().every((one) => calls >= MAX_PARTIAL_CALLS && !possible.has(keyOf(one)))
+      );
+    };
+
+    if (!isDone()) iterations.pollAfterwards(isDone);
+    while (!isDone()) {
+      const { length } = finalCalls;
+      if (!(yield { until, isMet: () => finalCalls.length > length })) break;
+    }
+
+    const [failed] = failing();
+    if (!isDone() && seen.successes === successes)
+      this.warnings.push(
+        `no operation of afterwards ${NONE_SUCCEEDED} Let it read the data with operation().`,
+      );
+    else if (failed !== undefined)
+      this.warnings.push(`the operation ${failed.name} kept failing ${MISSED}`);
+  }
+
+  *#resume(until: Micros): Phase<void> {
+    const { world, seen, iterations } = this.#parts;
+    const { successes } = seen;
+    iterations.resume();
+    if (!(yield* awaitClients(this.#parts, until, () => seen.successes > successes))) {
+      this.warnings.push(
+        `no operation ${NONE_SUCCEEDED} To demand recovery, add a rule to eventually.`,
+      );
+      return;
+    }
+    const isMet = (): boolean => seen.successes >= successes + RESUMED.operations;
+    yield { until: world.now + RESUMED.within, isMet };
+  }
+}
