@@ -16,6 +16,7 @@ import { watchCertificates } from '../../packages/node/src/health/unusable-certi
 import { isMissing } from '../api/redis-programs.ts';
 import { read } from '../docs/manual.ts';
 import { freePorts } from '../node/free-ports.ts';
+import { runSeedraft } from '../tools/command.ts';
 import { serve } from '../tools/members.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-rotation-'));
@@ -168,3 +169,9 @@ test('the CA changes in three steps, and the second is refused before the first'
   await cluster.restart(flags);
   await cluster.end();
 }, 300_000);
+
+test('a second secret without a first is refused', async () => {
+  const line = 'serve --bootstrap --cluster c --data unused --second-secret-file new';
+  const { code, stderr } = await runSeedraft({ cwd: folder }, ...line.split(' '));
+  expect([code, stderr]).toEqual([64, expect.stringContaining('give both, or neither')]);
+});
