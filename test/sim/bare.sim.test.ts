@@ -159,6 +159,15 @@ test('a cluster whose faults prevent every success passes with a note', () => {
   });
 });
 
+test.each([
+  ['a member restarts with a longer timeout, and answers an old leader', '1441+cluster22'],
+  ['one step answers a lease read, and then promotes a learner', '2985+cluster17'],
+])('S16 holds when %s', (_, seed) => {
+  const result = run(planOf(`second-hour/${seed}`));
+  assertPass(result);
+  expect(result.sometimes['a lease read was served']).toBeGreaterThan(0);
+});
+
 test('clocks drift even if the settings are not drawn', () => {
   const plan = planOf('1+cluster1', { swarm: ['clock'] });
   expect(JSON.stringify(plan.members)).toMatch(/"drift":-?200000/);

@@ -18,7 +18,7 @@ import type { Micros } from '../time/clock.ts';
 import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { Ledger } from './ledger.ts';
-import { isQuorum } from './quorum.ts';
+import { type Holds, isQuorum } from './quorum.ts';
 import { Rounds } from './rounds.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition, seconds } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -82,6 +82,11 @@ export class LinearizableReads extends Rule implements Hooks {
     // Steps have no true time.
     const isTimed = !plan.beyondDriftBound && plan.schedule === undefined;
     this.#hasLeases = plan.raft.leaseReads && isTimed;
+  }
+
+  /** Earlier promises hold, but a boot with a longer timeout cannot extend them. */
+  onBoot({ id }: MemberShadow): void {
+    this.#lastContact[id] = undefined;
   }
 
   onReceive({ shadow, raft, term }: CoreStep, message: PeerMessage): void {
@@ -174,16 +179,20 @@ export class LinearizableReads extends Rule implements Hooks {
    * Whether a lease allows answering the read at once. In runs where leases cannot be checked, the
    * member is trusted.
    */
-  #isLeased({ message, shadow, term }: CoreStep, read: number): boolean {
+  #isLeased(step: CoreStep, read: number): boolean {
+    const { message, shadow, term } = step;
     if (message.type !== 'Read' || message.id !== read || message.mode !== 'lease') return false;
     if (this.#rounds.hasHandedOver(shadow.id, term)) return false;
     if (!this.#hasLeases) return true;
-    const { configuration } = shadow.configurations.latest!;
     const { now } = this.ledger;
-    return isQuorum(
-      configuration,
-      (id) => id === shadow.id || now < (this.#promisedUntil[id] ?? 0),
-    );
+    return this.#hasQuorum(step, (id) => id === shadow.id || now < (this.#promisedUntil[id] ?? 0));
+  }
+
+  #hasQuorum({ shadow, effects }: CoreStep, holds: Holds): boolean {
+    if (isQuorum(shadow.configurations.latest!.configuration, holds)) return true;
+    // After it has answered the read, the step may have appended the next configuration.
+    const before = effects.persist === null ? null : this.ledger.configurationBefore;
+    return before !== null && isQuorum(before, holds);
   }
 
   #checkDelay({ shadow, term, effects }: CoreStep): void {
@@ -198,14 +207,11 @@ export class LinearizableReads extends Rule implements Hooks {
     );
   }
 
-  #checkRounds({ shadow, term, effects }: CoreStep, read: string): void {
+  #checkRounds(step: CoreStep, read: string): void {
+    const { shadow, term } = step;
     const confirms = this.#rounds.confirming(shadow.id, term, read);
-    if (confirms === null) return;
+    if (confirms === null || this.#hasQuorum(step, confirms)) return;
     const { configuration } = shadow.configurations.latest!;
-    if (isQuorum(configuration, confirms)) return;
-    // The step may also have appended the next configuration.
-    const before = effects.persist === null ? null : this.ledger.configurationBefore;
-    if (before !== null && isQuorum(before, confirms)) return;
     throw this.violation(
       msg`${shadow} serves a read in term ${ref.term(term)}, but no quorum of ${ref.configuration(configuration)} has confirmed since the read arrived that it still leads`,
     );
