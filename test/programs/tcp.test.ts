@@ -2,7 +2,7 @@
  * The guarantees of TCP over an unreliable network, and how long it takes to report a dead peer.
  */
 
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { TcpStack } from '../../packages/programs/src/kernel/tcp-stack.ts';
 import { type Load, simulated } from './simulated.ts';
 import { netOf, sleepOf } from './tcp-fixtures.ts';
@@ -156,4 +156,24 @@ describe('a dead peer', () => {
   test('times out after 15 minutes if its machine stays silent', async () => {
     expect(await ended('dropped', 0)).toMatch(/^ETIMEDOUT after 9\d\d s$/);
   });
+});
+
+test('a late copy of the opening segment does not revive a connection after a reboot', async () => {
+  let copies = 0;
+  const { results } = await simulated([silentListener, periodicWriter], {
+    within: 3600,
+    during: (world) => {
+      const [server, client] = world.members;
+      const send = vi.spyOn(client, 'send');
+      world.defer(10_300_000, 15, 1, () => world.crash(server, 'dropped'));
+      world.defer(10_400_000, 15, 1, () => world.boot(server));
+      world.defer(10_500_000, 15, 1, () => {
+        const [to, opening] = send.mock.calls[0];
+        if (opening.kind === 'open' && server.tcp.listens(7000)) copies += 1;
+        client.send(to, opening);
+      });
+    },
+  });
+  expect(copies).toBe(1);
+  expect(results[1]).toBe('ECONNRESET after 12 s');
 });

@@ -238,6 +238,7 @@ export class TcpStack {
       return;
     }
 
+    if (segment.isStale?.()) return;
     const connection = new Connection(this, id, from, port, route);
     this.#connections.set(id, connection);
     connection.isOpen = true;

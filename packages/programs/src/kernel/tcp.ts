@@ -24,6 +24,11 @@ export interface Segment {
   readonly window: number;
   /** Only in `open`. */
   readonly route?: Route | undefined;
+  /**
+   * Only in `open`: whether the sender has completed its handshake by now. Real TCP rejects such a
+   * late copy by its initial sequence numbers, which are not simulated.
+   */
+  readonly isStale?: (() => boolean) | undefined;
   /** The sequence numbers that have arrived beyond `expected` (SACK). Only on a limited link. */
   readonly early?: readonly number[] | undefined;
   /** The program gets these bytes only together with those of the next segment. */
@@ -409,6 +414,7 @@ export class Connection {
       expected: this.#expected,
       window: this.#receiveWindow,
       route: kind === 'open' ? this.#route : undefined,
+      isStale: kind === 'open' ? () => this.isOpen : undefined,
       early: this.#pacer.isLimited ? [...this.#outOfOrder.keys()] : undefined,
       isPartial,
     });
