@@ -1,7 +1,7 @@
 /** Proves that clients and members give each address of a name the longest supported round trip. */
 import { Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { openSocket } from '../../packages/client/src/socket.ts';
+import { openSocket, Sockets } from '../../packages/client/src/socket.ts';
 import { dial } from '../../packages/node/src/net/frame-socket.ts';
 
 const ADDRESS = { host: 'localhost', port: 1 };
@@ -17,4 +17,18 @@ test.each([
   open().destroy();
   const [options] = connect.mock.calls[0].flat();
   expect(options.autoSelectFamilyAttemptTimeout).toBeGreaterThan(750);
+});
+
+test('a client whose dials time out alternates between distant and many addresses', () => {
+  const connect = vi.spyOn(Socket.prototype, 'connect').mockImplementation(function () {
+    return Object.assign(this, { connecting: true });
+  });
+  onTestFinished(() => connect.mockRestore());
+  const sockets = new Sockets(null, 1000, {});
+  for (const connection of [1, 2, 3]) {
+    sockets.dial(connection, 'localhost:1');
+    sockets.hangUp(connection);
+  }
+  const timeouts = connect.mock.calls.map((call) => call.flat()[0].autoSelectFamilyAttemptTimeout);
+  expect(timeouts).toEqual([900, undefined, 900]);
 });

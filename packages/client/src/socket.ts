@@ -62,6 +62,11 @@ export class Sockets implements DrivenPort {
   readonly #maxRequestBytes: number;
   readonly #events: PortEvents;
   readonly #links = new Map<number, Link>();
+  /**
+   * The endpoints whose last dial ran out of time. A name may begin with several dead addresses, so
+   * every second retry gives each of them only Node's default time.
+   */
+  readonly #timedOut = new Set<string>();
 
   constructor(tlsOptions: TlsOptions | null, maxRequestBytes: number, events: PortEvents) {
     this.#tls = tlsOptions;
@@ -70,7 +75,7 @@ export class Sockets implements DrivenPort {
   }
 
   dial(connection: number, address: string): void {
-    const socket = openSocket(address, this.#tls, {
+    const onread: net.OnReadOpts = {
       buffer: READ_BUFFER,
       callback: (length) => {
         reason ??= 'the member closed the connection';
@@ -78,7 +83,9 @@ export class Sockets implements DrivenPort {
           this.#received(connection, link, READ_BUFFER.subarray(0, length));
         return true;
       },
-    });
+    };
+    const timing = this.#timedOut.has(address) ? {} : DIAL_OPTIONS;
+    const socket = openSocket(address, this.#tls, { ...timing, onread });
     const link: Link = {
       address,
       socket,
@@ -98,6 +105,7 @@ export class Sockets implements DrivenPort {
     socket.on('error', (error: NodeJS.ErrnoException) => {
       reason = error.message === '' ? (error.code ?? 'the connection failed') : error.message;
       systemCode = error.code;
+      this.#timedOut.delete(address);
       rejection = permanentFailure(address, error);
     });
 
@@ -131,6 +139,7 @@ export class Sockets implements DrivenPort {
     this.#links.delete(connection);
     const { socket } = link;
     if (!discards) this.#write(link);
+    if (socket.connecting && !this.#timedOut.delete(link.address)) this.#timedOut.add(link.address);
     if (socket.connecting) socket.destroy();
     else if (!discards) socket.destroySoon();
     // A TCP reset also discards the kernel's send buffer. Node cannot reset a TLS socket.
@@ -201,10 +210,10 @@ export function flowTo(write: (frame: Uint8Array) => void): Flow<Uint8Array> {
 export function openSocket(
   address: string,
   options: TlsOptions | null,
-  onread?: net.OnReadOpts,
+  tcpOptions: Partial<net.TcpNetConnectOpts> = DIAL_OPTIONS,
 ): net.Socket {
   const { host, port } = parseAddress(address)!;
-  const target = { host, port, ...DIAL_OPTIONS, ...(onread && { onread }) };
+  const target = { host, port, ...tcpOptions };
   if (options === null) return net.connect(target);
   const servername = options.servername ?? (net.isIP(host) === 0 ? host : undefined);
   return tls.connect({ ...options, ...target, ...(servername !== undefined && { servername }) });
