@@ -41,6 +41,9 @@ if (!isMissing('openssl', ['list', '-providers'], 'apt-get install -y openssl'))
   issue('expired', 'ca', [CA], { days: 0 });
   issue('server', 'ca', [LEAF, 'extendedKeyUsage=serverAuth']);
   issue('alone', 'alone', [LEAF]);
+  sh(
+    `cp ca.key same-key.key && openssl req -new -key ca.key -subj /CN=other -addext ${LEAF} -CA ca.pem -CAkey ca.key -out same-key.pem`,
+  );
   for (const by of ['ca', 'next', 'namesake', 'middle', 'expired', 'of-ca'])
     issue(`of-${by}`, by, [LEAF]);
 } else beforeEach(({ skip }) => skip());
@@ -69,6 +72,7 @@ test.each([
   ['of-namesake', 'ca namesake', null],
   ['of-middle', 'marked', null],
   ['alone', 'alone', null],
+  ['same-key', 'ca', null],
   ['alone', 'ca', 'leads to no CA'],
   ['of-next next', 'ca', 'add the certificate of CN=next'],
   ['of-namesake', 'ca', 'leads to no CA'],

@@ -122,6 +122,9 @@ export class S3Server {
   now: () => number = () => Date.now();
   /** If false, the metadata of written objects is lost. */
   keepsMetadata = true;
+  /** As under a retention policy, a younger object can be neither overwritten nor deleted. */
+  lockMs = 0;
+  readonly refusedByLock = { overwrites: 0, deletions: 0 };
   /** A policy refuses objects without these headers. */
   wantedHeaders: Readonly<Record<string, string>> = {};
   /**
@@ -227,7 +230,16 @@ export class S3Server {
     if (isBucket && method === 'GET' && query.get('list-type') === '2')
       return this.#list(bucket, query);
     if (isBucket) throw new Refusal(501, 'NotImplemented');
+    this.#enforceLock(request);
     return this.#onObject(request);
+  }
+
+  #enforceLock({ method, path }: Request): void {
+    const object = this.objects.get(path);
+    if (this.lockMs === 0 || object === undefined || /GET|HEAD/.test(method)) return;
+    if (this.now() - object.modified.getTime() >= this.lockMs) return;
+    this.refusedByLock[method === 'DELETE' ? 'deletions' : 'overwrites'] += 1;
+    throw new Refusal(403, 'AccessDenied');
   }
 
   #onObject(request: Request): Answer {

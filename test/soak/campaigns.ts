@@ -111,7 +111,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   'faulty-store': {
     title: 'restores from SeaweedFS, through a proxy that breaks one request in twenty',
     command: program('faulty-store'),
-    smoke: '--segments 40 --members 1 --short',
+    smoke: '--segments 40 --members 1 --short --retention --locked',
   },
   members: {
     title: 'three whole members',

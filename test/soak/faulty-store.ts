@@ -1,7 +1,8 @@
 /**
  * Proves that a log archive can be written and restored over a bad network. Real members reach the
  * store through a proxy that breaks one request in twenty. Each restore through that proxy must
- * give exactly the keys and values that were written.
+ * give exactly the keys and values that were written. With `--retention` the members delete old
+ * backups and segments meanwhile, and with `--locked` the store protects young objects.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,6 +26,9 @@ const BUCKET = 'backups';
 const PREFIX = `s3://${BUCKET}/seedraft/`;
 const KEYS = 200;
 const ARCHIVE_EVERY_MS = 20;
+const RETENTION = '--archive 4s --backup-every 2s --backup-keep 2';
+/** The lock outlasts the retention, so that deletions are refused at first. */
+const LOCK_MS = 12_000;
 
 const { values } = parseArgs({
   options: {
@@ -32,6 +36,8 @@ const { values } = parseArgs({
     members: { type: 'string', default: '3' },
     seed: { type: 'string', default: '1' },
     short: { type: 'boolean', default: false },
+    retention: { type: 'boolean', default: false },
+    locked: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   },
 });
@@ -41,9 +47,11 @@ process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRet
 
 const memory = new S3Server(BUCKET);
 memory.pageKeys = 10;
-if (values.short) await memory.start();
+memory.lockMs = values.locked ? LOCK_MS : 0;
+const isInMemory = values.short || values.locked;
+if (isInMemory) await memory.start();
 Object.assign(process.env, memory.environment);
-const store = values.short ? memory : await startSeaweedFs(path.join(folder, 'store'), BUCKET);
+const store = isInMemory ? memory : await startSeaweedFs(path.join(folder, 'store'), BUCKET);
 const proxy = new FaultyProxy(store.endpoint);
 await proxy.start();
 process.env.AWS_ENDPOINT_URL_S3 = proxy.endpoint;
@@ -62,14 +70,21 @@ proxy.choose = (operation) => {
   );
 };
 
+const everListed = new Set<string>();
+const lastListed = new Set<string>();
+const written = (suffix: string): string[] => [...everListed].filter((key) => key.endsWith(suffix));
+const deleted = (suffix: string): number =>
+  written(suffix).filter((key) => !lastListed.has(key)).length;
+
 /** Counts segments independently of our code: without the proxy, and with the SDK's paging. */
 async function countSegments(): Promise<number> {
   const client = new S3Client({ endpoint: store.endpoint, forcePathStyle: true });
-  let count = 0;
+  lastListed.clear();
   for await (const page of paginateListObjectsV2({ client }, { Bucket: BUCKET }))
-    count += page.Contents?.filter(({ Key }) => Key!.endsWith('.segment')).length ?? 0;
+    for (const { Key } of page.Contents ?? []) lastListed.add(Key!);
+  for (const key of lastListed) everListed.add(key);
   client.destroy();
-  return count;
+  return written('.segment').length;
 }
 
 async function seedraft(line: string): Promise<void> {
@@ -80,7 +95,10 @@ async function seedraft(line: string): Promise<void> {
 const members = await startBankMembers(folder, [], {
   size: Number(values.members),
   machine: '',
-  flags: `--backup ${PREFIX} --archive 7d --archive-every ${ARCHIVE_EVERY_MS}ms`.split(' '),
+  flags:
+    `--backup ${PREFIX} ${values.retention ? RETENTION : '--archive 7d'} --archive-every ${ARCHIVE_EVERY_MS}ms`.split(
+      ' ',
+    ),
 });
 const timeouts = timeoutsFor(true);
 const client = await connect({ endpoints: members.map((member) => member.client), timeouts });
@@ -109,7 +127,9 @@ async function write(): Promise<void> {
 
 const wanted = Number(values.segments);
 let segments = 0;
-while (segments <= wanted) {
+const hasExpired = (): boolean => deleted('.segment') > 0 && deleted('.backup') > 0;
+const isRetentionDue = (): boolean => values.retention && !hasExpired() && report.seconds < 300;
+while (segments <= wanted || isRetentionDue()) {
   for (let count = 0; count < wanted / 10; count += 1) {
     await write();
     await sleep(ARCHIVE_EVERY_MS);
@@ -133,6 +153,7 @@ segments = await countSegments();
 const writing = proxy.struck.length;
 
 const wrong: string[] = [];
+if (values.retention && !hasExpired()) wrong.push('old backups or segments were never deleted');
 const restores: { readonly source: string; readonly seconds: number }[] = [];
 
 async function restore(source: string, expected: Model): Promise<void> {
@@ -157,7 +178,7 @@ async function restore(source: string, expected: Model): Promise<void> {
 }
 
 await restore(`${PREFIX} --latest`, last.model);
-for (const share of values.short ? [] : [0.1, 0.4, 0.7]) {
+for (const share of values.short || values.retention ? [] : [0.1, 0.4, 0.7]) {
   const moment = moments[Math.floor(share * moments.length)]!;
   await restore(`${PREFIX} --to ${moment.index}`, moment.model);
 }
@@ -174,6 +195,8 @@ process.exitCode = report.end(
   {
     writes,
     segments,
+    deleted: { segments: deleted('.segment'), backups: deleted('.backup') },
+    refusedByLock: memory.refusedByLock,
     restores,
     requests,
     faults: { writing, restoring: struck.length - writing, ...count('fault') },

@@ -27,7 +27,10 @@ test('hard-stops', async () => {
 });
 
 test('faulty-store', async () => {
-  const { segments, restores, faults } = (await smoke('faulty-store', '--json')).json();
+  const { segments, restores, faults, refusedByLock } = (
+    await smoke('faulty-store', '--json')
+  ).json();
+  expect(refusedByLock.overwrites).toBeGreaterThan(0);
   expect(segments).toBeGreaterThan(40);
   expect(restores).toHaveLength(1);
   expect(Math.min(faults.writing, faults.restoring)).toBeGreaterThan(0);

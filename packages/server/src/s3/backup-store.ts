@@ -62,8 +62,23 @@ export function backupStore(backups: S3Backups, clusterId: string): BackupStore 
       }),
     writeEmpty: (key) => awaited((signal) => bucket.put(root + key, new Uint8Array(0), signal)),
     removeFromArchive: (keys) =>
-      awaited(async (signal) => {
-        for await (const _ of concurrently(keys, (key) => bucket.remove(root + key, signal)));
-      }),
+      awaited((signal) => removeAll(keys, (key) => bucket.remove(root + key, signal))),
   };
+}
+
+/** A hold on a few objects must not keep the others, but a store may also refuse them all. */
+const MAX_REFUSALS = 100;
+
+/** Removes what the store permits, and then throws its first refusal, if there was one. */
+async function removeAll(
+  keys: readonly string[],
+  remove: (key: string) => Promise<void>,
+): Promise<void> {
+  const refusals: S3Failure[] = [];
+  const onFailure = (error: unknown): void => {
+    const isRefusal = error instanceof S3Failure && error.code === 'S3_DENIED';
+    if (!isRefusal || refusals.push(error) >= MAX_REFUSALS) throw error;
+  };
+  for await (const _ of concurrently(keys, (key) => remove(key).catch(onFailure)));
+  if (refusals.length > 0) throw refusals[0];
 }
