@@ -65,6 +65,15 @@ function run(line) {
   return stdout;
 }
 
+/** Installs our own versions of the test tools, since a new fast-check may draw other scenarios. */
+function pinned(line) {
+  const { devDependencies } = JSON.parse(readFileSync(path.join(clone, 'package.json'), 'utf8'));
+  return line.replaceAll(/\b(vitest|fast-check)@(\d+)/g, (written, name, major) => {
+    assert.ok(devDependencies[name].startsWith(`${major}.`), `package.json lacks ${written}`);
+    return `${name}@${devDependencies[name]}`;
+  });
+}
+
 /** Applies a diff of one hunk without a header. */
 function patch(file, lines) {
   const without = (sign) =>
@@ -88,7 +97,7 @@ function follow(readme) {
 
   for (const [, language, name, text] of blocks) {
     const lines = text.trimEnd().split('\n');
-    if (language === 'sh') output = lines.map(run).at(-1);
+    if (language === 'sh') output = lines.map(pinned).map(run).at(-1);
     else if (language === 'text') assert.equal(output.slice(0, text.length), text);
     else if (language === 'diff') patch(path.join(env.PWD, name), lines);
     else if (name !== '') writeFileSync(path.join(env.PWD, name), text);

@@ -1,7 +1,7 @@
-/** Takes the manual's screenshots anew, of what the README's own commands produce. */
+/** Takes the manual's screenshots anew, of what the product's own commands produce. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -59,9 +59,30 @@ async function serving(
   }
 }
 
+/** A page for `runPage`, in which Multi-Paxos answers before its write is durable. */
+const FAILING_RUN = `
+~~~yaml split.yaml
+name: split
+workload: { for: 5s }
+faults:
+  - { at: 1s, partition: { into: leader }, for: 1s }
+  - { at: 2s, disk-slow: all, for: 1s }
+  - { at: 3s, crash: leader, restart: 500ms, disk: torn }
+~~~
+~~~sh
+cp -r node_modules/seedraft/examples/multi-paxos paxos
+~~~
+~~~diff paxos/acceptor.ts
+-    this.#out.sendWhenDurable(from, { type: 'Accepted', ballot, slot });
++    this.#out.send(from, { type: 'Accepted', ballot, slot });
+~~~
+~~~sh
+npx seedraft fuzz split.yaml --config paxos/seedraft.config.ts --seeds 1 # exit 10
+~~~
+`.replaceAll('~~~', '```');
+
 try {
-  const [beforePicture] = readFileSync(path.join(ROOT, 'README.md'), 'utf8').split('\n![');
-  const { code, output } = await runPage(beforePicture!, folder);
+  const { code, output } = await runPage(FAILING_RUN, folder);
   if (code !== 0) throw new Error(output);
   await open(pathToFileURL(path.join(folder, 'runs/split-seed-1/report.html')).href, 1280, 546);
   await tab.getByLabel('what mattered').waitFor();

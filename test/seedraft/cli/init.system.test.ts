@@ -152,7 +152,7 @@ describe.each(OBSTACLES)('%s', (_, put, sentence, remove) => {
   });
 });
 
-test("writes the README's machine, and leaves a .gitignore as it is", async () => {
+test("writes the manual's machine, and leaves a .gitignore as it is", async () => {
   const folder = mkdtempSync(path.join(place, 'project-'));
   const read = (name) => readFileSync(path.resolve(folder, name), 'utf8');
   writeFileSync(path.join(folder, '.gitignore'), 'mine\n');
@@ -160,7 +160,7 @@ test("writes the README's machine, and leaves a .gitignore as it is", async () =
   expect([read('.gitignore'), read('runs/.gitignore')]).toEqual(['mine\n', '*\n']);
 
   expect(read('machine.ts').split('\n').length).toBeLessThanOrEqual(20);
-  expect(read(path.join(TOP, 'README.md'))).toContain(read('machine.ts'));
+  expect(read(path.join(TOP, 'docs/getting-started.md'))).toContain(read('machine.ts'));
 });
 
 test.skipIf(process.platform !== 'linux')(
