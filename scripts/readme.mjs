@@ -86,7 +86,7 @@ function patch(file, lines) {
 /** test/docs/pages.system.test.ts says what each kind of block means. */
 function follow(readme) {
   const [beforeCluster] = readme.split('```sh terminal');
-  const [first, ...blocks] = beforeCluster.matchAll(/^```(\w+) ?(.*)\n([^`]*)```$/gm);
+  const [first, ...blocks] = beforeCluster.matchAll(/^```(\w+) ?(.*)\n([\s\S]*?)^```$/gm);
 
   const [fuzz, test] = first[3].split('\n');
   const [replay] = /\bnpx seedraft (run|replay) .*/.exec(run(fuzz)) ?? [];
