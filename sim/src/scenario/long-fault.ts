@@ -31,7 +31,7 @@ export function withLongFault(plan: Plan, draw: Draw): Plan {
   const bandwidth = draw.chance('slow links', 400_000)
     ? draw.pick('bandwidth', [300_000, 600_000])
     : null;
-  const drawn = bandwidth === null ? drawFault(draw, names) : onLinks(draw, names, { bandwidth });
+  const drawn = bandwidth === null ? drawFault(draw, names) : slowLinks(draw, names, bandwidth);
   const faults = drawn.map((fault, id) => ({ id, at: START, duration: LENGTH, ...fault }));
   const { forwardProposals, leaseReads } = plan.raft;
   return {
@@ -53,6 +53,13 @@ export function withLongFault(plan: Plan, draw: Draw): Plan {
     faults,
     duration: START + LENGTH,
   };
+}
+
+/** If every link is slow, no leader is better, and the handovers must end (S26.overload). */
+function slowLinks(draw: Draw, names: readonly string[], bandwidth: number): Fault[] {
+  return draw.chance('all links', 150_000)
+    ? [{ fault: 'network', parameters: { bandwidth } }]
+    : onLinks(draw, names, { bandwidth });
 }
 
 /** Draws a load that is several times as much as a link with this bandwidth carries. */

@@ -123,6 +123,7 @@ export const slowLinks: readonly Mutant[] = [
     replace: 'if (isPreferred && raft.id < 0)',
     expectedRule: 'S26',
     scenarios: ['links/slow-uplink'],
+    budget: 2000,
     source: 'dissertation, section 3.10: a transfer to the most suitable member',
   },
   {
@@ -133,6 +134,7 @@ export const slowLinks: readonly Mutant[] = [
     replace: 'if (raft.transfer !== null || raft.id < 0)',
     expectedRule: 'S26',
     scenarios: ['links/overloaded-cluster'],
+    budget: 4000,
     source: 'elections add to the load that has caused them',
   },
   {
