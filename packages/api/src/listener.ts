@@ -27,7 +27,7 @@ export interface ApiAddress {
  */
 export interface Gate {
   accept(socket: Socket): void;
-  /** The port has refused a connection, because it has `limit` of them. */
+  /** Called when the port refuses a connection because it already has `limit` connections. */
   onFull?(port: number, limit: number): void;
   /** Closes the connections that have not been passed on. */
   close(): void;

@@ -43,7 +43,10 @@ const BRIEF = { digest: false } as const;
 
 const MIN_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 100;
-/** While the leader's queue is full, each retry may send a large value over a slow link. */
+/**
+ * The longest backoff while the leader's queue is full. It is long because each retry may send a
+ * large value over a slow link.
+ */
 const MAX_OVERLOAD_BACKOFF_MS = 1000;
 /** The limit for extending a timeout: long enough to send the largest entry at MIN_BANDWIDTH. */
 const LONGEST_WAIT_MS = 300_000;

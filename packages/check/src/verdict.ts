@@ -82,7 +82,7 @@ function textOf(value: unknown): string {
   try {
     return JSON.stringify(value);
   } catch {
-    // JSON refuses a BigInt.
+    // `JSON.stringify` throws on a BigInt.
     return canonical(value);
   }
 }

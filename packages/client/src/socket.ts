@@ -63,8 +63,8 @@ export class Sockets implements DrivenPort {
   readonly #events: PortEvents;
   readonly #links = new Map<number, Link>();
   /**
-   * The endpoints whose last dial ran out of time. A name may begin with several dead addresses, so
-   * every second retry gives each of them only Node's default time.
+   * The endpoints whose last connection attempt timed out. The first few addresses of a host name
+   * may be unreachable, so every second retry uses Node's short default timeout per address.
    */
   readonly #timedOut = new Set<string>();
 

@@ -17,7 +17,9 @@ const { charCodeAt } = String.prototype;
  */
 export const unitAt = (text: string, at: number): number => charCodeAt.call(text, at);
 
-/** Older browsers lack it. It answers at once for a text of one-byte characters. */
+/**
+ * Older browsers lack `isWellFormed`. It takes constant time for strings of one-byte characters.
+ */
 const nativeCheck = (String.prototype as { isWellFormed?(): boolean }).isWellFormed;
 
 const encoder = new TextEncoder();

@@ -1,10 +1,10 @@
 /**
- * A leader whose links cannot carry its load. Moving bytes keep its followers from an election
- * (receipts.ts), so it must act by itself: it bounds its queue of uncommitted entries by time, and
- * hands over if the overload lasts.
+ * Handles a leader whose links are too slow for its load. Followers start no election while they
+ * still receive bytes (receipts.ts), so the leader must act by itself. It limits its queue of
+ * uncommitted entries by the time needed to send them, and hands over if the overload lasts.
  *
- * Invariants: nothing here affects a queue that the slowest supported link carries in an election
- * timeout, and one entry alone is neither refused nor a reason to hand over.
+ * Invariants: nothing here affects a queue that the slowest supported link can send within an
+ * election timeout. A single entry is never refused, and never causes a handover.
  */
 import { entrySize } from './log.ts';
 import type { Index } from './message.ts';
@@ -13,22 +13,26 @@ import type { RaftState } from './state.ts';
 import { quorumOf, UNLIMITED_RATE } from './tracker.ts';
 
 /**
- * Small, medium and large entries each have their own room in the queue. So values cannot keep out
- * the renewals and ticks, which are small, and other writes can wait behind a large value.
+ * Small, medium and large entries each have their own quota in the queue. So large values cannot
+ * crowd out session renewals and ticks, which are small, and other writes can still queue behind a
+ * large value.
  */
 type SizeClass = 'small' | 'medium' | 'large';
 const SMALL_BYTES = 512;
 const MEDIUM_BYTES = 64 * 1024;
 
-/** For how many of the longest election timeouts an overload must last before a handover. */
+/** How long an overload must last before a handover, as a multiple of `electionTimeoutMax`. */
 const OVERLOAD_TIMEOUTS = 1.5;
-/** How many times its largest entry it must commit meanwhile: two entries of a similar size. */
+/**
+ * Before a handover, the bytes committed during the overload must reach this multiple of the
+ * largest entry. That takes two entries of a similar size.
+ */
 const OVERLOAD_ENTRIES = 1.75;
-/** The first and the longest backoff after a handover, in longest election timeouts. */
+/** The initial and the maximum backoff after a handover, as multiples of `electionTimeoutMax`. */
 const FIRST_BACKOFF = 60;
 const MAX_BACKOFF = 480;
 
-/** A time in which the queue is too long for the links. Each size class has its queued bytes. */
+/** A period in which the queue is too long for the links, with the queued bytes per size class. */
 export interface Overload extends Readonly<Record<SizeClass, number>> {
   readonly since: number;
   /** The queue was last seen at more than half of its limit at this time. */
@@ -39,16 +43,19 @@ export interface Overload extends Readonly<Record<SizeClass, number>> {
   readonly largestEntry: number;
 }
 
-/** Times how the queue of one moment is committed, since only large messages cause receipts. */
+/**
+ * Measures how long the entries queued at one instant take to commit. Receipts also give a link's
+ * rate, but followers send them only for large messages.
+ */
 export interface QueueSample {
   readonly at: number;
   readonly lastIndex: Index;
   readonly bytes: number;
-  /** This round waits behind the entries on the links, but does not wait for a disk. */
+  /** A heartbeat round sent after the entries. Slow links delay it, but slow disks do not. */
   readonly round: number;
-  /** The heartbeats for which it stayed unanswered. A pause of the leader counts as one. */
+  /** For how many heartbeats that round was unanswered. A pause of the leader counts as one. */
   readonly heartbeats: number;
-  /** The results of the two samples before, in bytes per ms. One alone may have met a hiccup. */
+  /** The rates of the previous two samples, in bytes per ms. A single sample may be an outlier. */
   readonly rates: readonly [number, number];
 }
 
@@ -66,10 +73,10 @@ function isQueueShort({ uncommittedBytes, config }: RaftState): boolean {
   return uncommittedBytes <= MIN_BANDWIDTH * config.electionTimeoutMax;
 }
 
-/** The bytes that the links to the quickest majority carry in the longest election timeout. */
+/** How many bytes the leader can send to its fastest majority within `electionTimeoutMax`. */
 function queueLimit(raft: RaftState): number {
   const sampled = raft.queueSample ? Math.max(...raft.queueSample.rates) : UNLIMITED_RATE;
-  // A majority that is silent has no rate. CheckQuorum deals with it.
+  // If a majority does not respond, no rate is known. CheckQuorum handles that case.
   const rate = Math.min(sampled, quorumOf(raft, 'linkRate') || UNLIMITED_RATE);
   return Math.max(rate, MIN_BANDWIDTH) * raft.config.electionTimeoutMax;
 }
@@ -95,8 +102,8 @@ function detectOverload(raft: RaftState): Overload | undefined {
 }
 
 /**
- * Decides whether the queue has room for an entry. The limit grows by the entry's own size. So a
- * value is admitted amid smaller ones, and the links do not idle between two large ones.
+ * Decides whether the queue has room for an entry. The entry's own size is added to the limit. So a
+ * large entry is admitted among smaller ones, and the links do not idle between two large entries.
  */
 export function admit(raft: RaftState, size: number): boolean {
   const overload = detectOverload(raft);
@@ -149,8 +156,9 @@ export function checkOverload(raft: RaftState): boolean {
 }
 
 /**
- * Whether the leader only works off a burst, which an election would discard: it has refused nothing
- * in the last quarter of the overload, and has committed about as much as is left.
+ * Whether the leader is just draining a burst of writes, which an election would discard. That is
+ * assumed if it refused nothing in the last quarter of the overload, and has already committed
+ * about as many bytes as remain.
  */
 function isEnding(raft: RaftState, { committedBytes, refusedAfter }: Overload): boolean {
   const isRefusing = 4 * refusedAfter >= 3 * committedBytes;
@@ -189,8 +197,8 @@ export function forgetQueue(raft: RaftState): void {
 }
 
 /**
- * Whether this member has lately handed over because of its links. It then leaves the leadership to
- * others. If it leads all the same, it stays, since all members may be equally overloaded.
+ * Whether this member recently handed over because its links were overloaded. It then lets others
+ * lead. If it is elected anyway, it stays leader, because all members may be equally overloaded.
  */
 export function isBackingOff({ backoff, now }: RaftState): boolean {
   return backoff !== undefined && now < backoff.until;

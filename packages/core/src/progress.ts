@@ -78,7 +78,10 @@ export class Progress {
    * first Receipt, since one more property would change the hashes of saved simulator runs.
    */
   declare link?: MeasuredLink;
-  /** Set if it has a higher priority, and was not ready to take over. It is absent like `link`. */
+  /**
+   * Set if this follower has a higher priority, but was not ready to take over. Like `link`, the
+   * property is absent until needed.
+   */
   declare hasDeclined?: true;
 
   /** Catch-up rounds of a learner (dissertation 4.2.1). */

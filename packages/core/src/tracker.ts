@@ -162,7 +162,10 @@ export function isQuorumGranted(raft: RaftState, granted: readonly MemberId[]): 
  */
 export type Measure = 'matchIndex' | 'ackedRound' | 'lastContact' | 'promisedUntil' | 'linkRate';
 
-/** The rate of a link that has not been slow. Infinity would make V8 box all values of quorums. */
+/**
+ * The rate assumed for a link that has not been slow. It is a small integer because `Infinity`
+ * would make V8 box all numbers in the quorum computation.
+ */
 export const UNLIMITED_RATE = 0x2000_0000;
 
 export function isResponsive(raft: RaftState, progress: Progress): boolean {
@@ -202,7 +205,7 @@ function peerValue(raft: RaftState, progress: Progress, measure: Measure): numbe
   return measure === 'lastContact' ? progress.lastContact : progress.promisedUntil;
 }
 
-/** For how many of the longest election timeouts the rate in a receipt bounds the queue. */
+/** How long the rate in a receipt limits the queue, as a multiple of `electionTimeoutMax`. */
 const RATE_TIMEOUTS = 30;
 
 function linkRate(raft: RaftState, progress: Progress): number {

@@ -161,7 +161,8 @@ function priorityOf(raft: RaftState, id: MemberId): number {
 
 /**
  * The responsive voter with the highest matchIndex; if equal, the preferred one, then the lowest
- * id. One that has declined may do so for minutes, so others with all commits come first.
+ * id. A voter that has declined to take over may keep declining for minutes, so other voters that
+ * have all committed entries come first.
  */
 function bestSuccessor(raft: RaftState): Progress | null {
   const willing = raft.peers.filter(
@@ -224,7 +225,7 @@ export function onLastingOverload(raft: RaftState): void {
   const responsive = raft.peers.filter((progress) => isResponsive(raft, progress));
   const ids = responsive.map(({ id }) => id);
   if (!isQuorumGranted(raft, ids)) return;
-  // The voters take turns by their ids, so that two slow ones do not hand over to each other.
+  // Choose successors in the order of ids, so that two slow voters do not keep swapping the lead.
   const able = responsive.filter(
     ({ id, matchIndex }) => isVoter(raft, id) && matchIndex >= raft.commitIndex,
   );

@@ -28,7 +28,7 @@ export async function sendUntilRun<Options extends CallOptions>(
   return answer;
 }
 
-/** Ends early at an abort. It uses the global timer, which the fake timers of a test replace. */
+/** Resolves early if `signal` aborts. Uses the global `setTimeout`, so that fake timers work. */
 function sleep(milliseconds: number, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {

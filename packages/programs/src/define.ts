@@ -264,8 +264,8 @@ export interface Seen {
   /** The values that running programs have exposed, by machine and name. */
   readonly exposed: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /**
-   * The time in ms from which recovery counts: the end of all faults, plus the grace of a stretched
-   * run. Null until the faults have ended.
+   * The time in ms at which recovery deadlines start: the end of all faults, plus `workload.grace`.
+   * Null until the faults have ended.
    */
   readonly healed: number | null;
   /**
@@ -323,8 +323,9 @@ export interface ProgramsConfig {
    */
   readonly client?: string;
   /**
-   * For programs that know each other as ports of `localhost`. A loopback port on which only one
-   * other host listens then leads to that host, through the network and its faults.
+   * For programs that address each other as `localhost:PORT`. If exactly one other host listens on
+   * a loopback port, connections to it go to that host, through the simulated network and its
+   * faults.
    */
   readonly sharedLocalhost?: boolean;
   /**

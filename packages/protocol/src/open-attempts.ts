@@ -116,7 +116,7 @@ export class OpenAttempts {
   }
 
   #onResult(attempt: Attempt, given: Answer | Unanswered): void {
-    // A member that does not know the outcome tells no more than one that is silent.
+    // Treat a reply of "outcome unknown" like no reply at all.
     const result: typeof given =
       given.type === 'failed' && given.mayRetry === true
         ? { type: 'unanswered', reason: given.reason, isRefusal: false, wasSent: true }

@@ -1,7 +1,7 @@
 /**
- * Ends the watches of a member that stays behind committed entries, whatever holds it up. It still
- * hears its leader and answers probes, so its watchers would take it for an idle cluster.
- * Requests that wait for those entries are sent to other members too.
+ * Ends the watches of a member that is too slow to apply committed entries, for whatever reason.
+ * Such a member still hears its leader and answers probes, so its watchers would wrongly conclude
+ * that nothing changes. Requests that wait for those entries are also redirected to other members.
  *
  * One committed entry is timed at a time, so a lag is noticed within twice the limit. No timer is
  * needed, since heartbeats or election timeouts keep arriving as inputs.
@@ -9,16 +9,16 @@
 import type { Index, PeerMessage, Term } from 'seedraft/core';
 import type { Input, Member } from './member.ts';
 
-/** For how many of the longest election timeouts a committed entry may stay unapplied. */
+/** How long a committed entry may stay unapplied, as a multiple of `electionTimeoutMax`. */
 const TIMEOUTS = 2;
 
 export class Lag {
-  /** The core forgets the leader's commit index where that is beyond its own log. */
+  /** Tracked here because the core caps its commit index at the end of its own log. */
   leaderCommitIndex: Index = 0;
   /** The watches that were ended and refused since the start. */
   endedWatches = 0;
   refusedWatches = 0;
-  /** Whether the member is behind, and has ended or refused a watch for it. */
+  /** Whether the member is lagging, and has ended or refused a watch for that reason. */
   affectsWatches = false;
   readonly #member: Member;
   readonly #onOverdue: () => void;
@@ -29,7 +29,10 @@ export class Lag {
   #waited = 0;
   #isOverdue = false;
   #checkedAt = 0;
-  /** One slow message may take any time. With more, a slow link could lag without a limit. */
+  /**
+   * One slow message is allowed unlimited time. Allowing more would let a member on a slow link lag
+   * without bound.
+   */
   #slowMessage: 'none' | 'arriving' | 'arrived' = 'none';
 
   constructor(member: Member, onOverdue: () => void) {
@@ -49,7 +52,8 @@ export class Lag {
     const { raft, state, now, config } = this.#member;
     if (input.type === 'Receive' && input.rpc.from === raft.leader) this.#onLeader(input.rpc);
     const committed = Math.max(raft.commitIndex, this.leaderCommitIndex);
-    // A pause of the process does not reach the limit alone, since the member may catch up at once.
+    // Cap the elapsed time, so that one pause of the process does not count as lag. The member may
+    // catch up right after it.
     this.#waited += Math.min(now - this.#checkedAt, config.electionTimeoutMax);
     this.#checkedAt = now;
 
@@ -72,7 +76,10 @@ export class Lag {
     this.#leaderTerm = rpc.term;
   }
 
-  /** A member that was late stays behind until it applies an entry in time, or has them all. */
+  /**
+   * Starts timing an entry. A lagging member counts as lagging until it applies an entry in time,
+   * or has applied all committed entries.
+   */
   #await(committed: Index): void {
     this.#isBehind = this.#isOverdue && this.#member.state.index < committed;
     this.affectsWatches &&= this.#isBehind;
@@ -82,7 +89,7 @@ export class Lag {
     this.#slowMessage = 'none';
   }
 
-  /** This repeats while the lag lasts, since a watch in the member's process cannot be refused. */
+  /** Runs repeatedly while the member lags, because new in-process watches cannot be refused. */
   #endWatches(): void {
     const { watches } = this.#member.state;
     this.#isBehind = true;

@@ -64,7 +64,7 @@ export class Replica {
     return this.#state.watches;
   }
 
-  /** @internal Whether the member stays behind committed entries, and what that did to watches. */
+  /** @internal Whether the member lags in applying commits, and how many watches that affected. */
   get lag(): Lag {
     return this.#components.lag;
   }

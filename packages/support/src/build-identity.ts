@@ -33,7 +33,10 @@ const PACKAGES = [
   'testbed',
 ];
 
-/** The build lists the modules that ship here. A checkout has more, which only re-export them. */
+/**
+ * The build writes the list of published modules to this file. A checkout has more modules, but
+ * those only re-export the published ones.
+ */
 const MODULES = 'packages/seedraft/dist/modules.json';
 /** Matches the source map comment, which built files have in a checkout but not in the package. */
 const MAP_COMMENT = /\/\/# source\w+=\S+\n$/;

@@ -6,7 +6,10 @@ import type { Bundle } from './bundle.ts';
 import { UsageError } from './exit-codes.ts';
 import { importBundle } from './link-bundle.ts';
 
-/** A top-level await that never ends would keep a worker waiting, and end a main thread silently. */
+/**
+ * Without a timeout, a top-level await that never settles hangs a worker, or makes the main thread
+ * exit silently.
+ */
 const LOAD_TIMEOUT_MS = 120_000;
 
 /** Returns the default export of a bundle. Throws UsageError if its code throws or never ends. */

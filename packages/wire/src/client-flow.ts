@@ -25,11 +25,12 @@ const RECEIPT_INTERVAL = 50;
 
 /** The minimum window must fit a new part even while up to RECEIPT_BYTES remain unacknowledged. */
 const MIN_WINDOW = 2 * RECEIPT_BYTES;
-/** A link that was measured earlier keeps at most this window while it is idle. */
+/** The largest send window that an idle link keeps from an earlier measurement. */
 const IDLE_WINDOW = 256 * 1024;
 /**
- * Until a link is measured, it may carry only the manual's minimum of this many bytes per ms.
- * Nothing overtakes what is in transit, so a larger first window could cost a lock.
+ * The rate assumed until a link is measured, in bytes per ms: the minimum that the manual supports.
+ * A lock renewal cannot overtake bytes in transit, so a larger first window could make a lock
+ * expire.
  */
 const SLOW_LINK = 64;
 const MIN_PART = 8 * 1024;

@@ -66,7 +66,10 @@ export function sealFrame(kind: number, frame: Uint8Array): Uint8Array {
   return sealHead(kind, frame, frame.length);
 }
 
-/** Like `sealFrame`, for the start of a frame of `length` bytes. The checksum covers only that. */
+/**
+ * Like `sealFrame`, for the first part of a frame of `length` bytes. The checksum covers only that
+ * part.
+ */
 export function sealHead(kind: number, frame: Uint8Array, length: number): Uint8Array {
   frame[0] = MAGIC;
   frame[1] = WIRE_VERSION;

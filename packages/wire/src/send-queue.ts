@@ -1,10 +1,10 @@
 /**
- * Orders what a member sends to one client. Events enter flow control one at a time, so that those
- * which wait can still be dropped, or replaced if they are results of live queries.
+ * Orders what a member sends to one client. Events are passed to flow control one at a time, so
+ * that queued events can still be dropped, and queued results of live queries replaced.
  *
  * A client discards a live result whose index is below that of its last answered command. So the
- * reply to a command stays behind a result that is leaving. It passes those that wait, which get
- * their index only when they leave.
+ * reply to a command must not overtake a result that is already being sent. It may overtake queued
+ * results, because those get their index only when they are sent.
  */
 import type { ClientReply } from 'seedraft/replica';
 import type { RequestFrame } from './client.ts';
@@ -20,7 +20,7 @@ interface SendPort<T, V> {
   release?(value: V): void;
 }
 
-/** What a reply means to live queries. A `result` is the answer to the read that begins one. */
+/** Decides how a reply is ordered against live results. `result` is a live query's first answer. */
 export type ReplyKind = 'command' | 'result' | 'other';
 
 export function replyKindOf(request: RequestFrame['request']): ReplyKind {
@@ -30,7 +30,7 @@ export function replyKindOf(request: RequestFrame['request']): ReplyKind {
   return request.type === 'Query' && 'after' in Object(request.query) ? 'result' : 'other';
 }
 
-/** An event, or the reply that ends a watch. With neither, it was dropped. */
+/** A queued event, or the reply that ends a watch. If both are null, the event was dropped. */
 interface Queued<T, V> {
   readonly requestId: number;
   index: number;
@@ -50,15 +50,17 @@ interface Leaving extends Result {
 interface HeldReply<T> {
   readonly frame: T;
   readonly index: number;
-  /** The number of the last result for which it may wait. */
+  /** The sequence number of the last live result that this reply may have to wait for. */
   readonly lastResult: number;
 }
 
-/** Commands wait for a live query's read only if at most this many bytes are ahead of it. */
+/**
+ * Command replies wait for a live query's first answer only if at most this many bytes precede it.
+ */
 const MAX_AHEAD = 64 * 1024;
 
 export class SendQueue<T, V extends { readonly size: number }> {
-  /** The size of the events that have not begun to leave. */
+  /** The total size of the events whose sending has not started. */
   eventBytes = 0;
   readonly #flow: Flow<T>;
   readonly #port: SendPort<T, V>;
@@ -68,7 +70,7 @@ export class SendQueue<T, V extends { readonly size: number }> {
   /** The waiting result of each live query, by its request id. */
   readonly #results = new Map<number, Queued<T, V>>();
   #event: (Leaving & { readonly value: V | null }) | null = null;
-  /** Counts the frames that have been `#event`. */
+  /** The sequence number of the frame in `#event`. */
   #eventNumber = 0;
   #read: Leaving | null = null;
   readonly #held: HeldReply<T>[] = [];
@@ -89,7 +91,7 @@ export class SendQueue<T, V extends { readonly size: number }> {
   reply(frame: T, reply: ClientReply, kind: ReplyKind): void {
     if (!this.#isLive || kind === 'other' || reply.type !== 'Ok') this.#sendReply(frame);
     else if (kind === 'command') {
-      // The next result may have to leave before its query has run again for this command.
+      // The next result may be sent before its query has seen this command, so wait for it too.
       const held = { frame, index: reply.index, lastResult: this.#eventNumber + 1 };
       this.#sendOrHold(held, this.#event, this.#eventNumber);
     } else {
@@ -99,7 +101,10 @@ export class SendQueue<T, V extends { readonly size: number }> {
     }
   }
 
-  /** A live result takes the place of one that waits, so that frequent changes starve no query. */
+  /**
+   * Queues an event. A new live result replaces the query's queued result at the same position, so
+   * that frequent changes starve no query.
+   */
   event(requestId: number, index: number, value: V): void {
     if (this.#event === null) {
       this.#begin(this.#port.eventFrame(requestId, index, value), index, value);
@@ -166,7 +171,7 @@ export class SendQueue<T, V extends { readonly size: number }> {
     return this.#flow.send(frame, size, laneOf(size, false));
   }
 
-  /** Sends the replies that need not wait for this result, which is leaving or about to. */
+  /** Sends the held replies that need not wait for `result`, which is being sent or is next. */
   #releaseReplies(result: Result | null, number: number): void {
     if (this.#held.length === 0) return;
     for (const held of this.#held.splice(0)) {

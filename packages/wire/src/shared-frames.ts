@@ -25,14 +25,14 @@ export type OutgoingFrame = Uint8Array | SplitFrame;
 
 /** A value of up to this many bytes is cheaper to copy than to write separately. */
 const COPY_BYTES = 4096;
-/** The most that an event's list, request id and index take. */
+/** The maximum encoded size of an event's array header, request id and index. */
 const MAX_EVENT_HEAD = 19;
-/** In CBOR, this bit turns a number into the head of that many bytes. */
+/** In CBOR, setting this bit turns the integer n into the header of a string of n bytes. */
 const BYTE_STRING = 0x40;
 
 /** Throws a CodecError for a value that an event cannot hold. Returns null if it is too large. */
 export function encodeEventValue(value: unknown): Uint8Array | null {
-  // The list stands for the event's own, which counts towards the limit of nesting.
+  // Wrap the value in an array as the event will, since that counts towards the nesting limit.
   const bytes = encode([value]);
   return bytes.length + MAX_EVENT_HEAD > MAX_PAYLOAD_BYTES ? null : bytes;
 }
@@ -42,7 +42,7 @@ const checksums = new WeakMap<Uint8Array, number>();
 /** `value` comes from `encodeEventValue`. */
 export function eventFrame(requestId: number, index: number, value: Uint8Array): OutgoingFrame {
   const head = encodeAfter(HEADER_BYTES, [requestId, index, null]);
-  // The value, without the byte of its list, takes the place of the null.
+  // Replace the encoded null by the value, without the value's one-byte array header.
   if (value.length <= COPY_BYTES) {
     const frame = allocate(head.length + value.length - 2);
     frame.set(value, head.length - 2);
@@ -84,7 +84,8 @@ function partOf({ head, tail }: SplitFrame, lane: Lane, from: number, to: number
 function splitFrame(kind: number, head: Uint8Array, tail: Uint8Array, ofTail: number): SplitFrame {
   const length = head.length + tail.length;
   const ofHead = readChecksum(sealHead(kind, head, length));
-  // To continue a checksum is to XOR it into the next four bytes, so the tail need not be read.
+  // Continuing a CRC equals XORing it into the next four bytes. So the two checksums can be
+  // combined without reading the tail again.
   let sum = ofTail;
   if (tail.length < 4) sum = crc32c(tail, ofHead);
   else for (let n = 0; n < 4; n += 1) sum ^= crc32cChange(ofHead >>> (8 * n), tail.length - 1 - n);

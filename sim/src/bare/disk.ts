@@ -1,4 +1,7 @@
-/** A disk of objects. Writes take time and end in order, and a crash loses the newest of them. */
+/**
+ * A simulated disk that stores objects instead of bytes. Writes take time and complete in order,
+ * and a crash loses the newest ones.
+ */
 
 import type {
   Entry,
@@ -18,7 +21,7 @@ import { type LatencyKnobs, sampleLatency } from '../time/latency.ts';
 import type { Stream } from '../time/random.ts';
 import { StreamDraw } from '../workloads/user-workload.ts';
 
-/** A message for the core, which gets its time only when the member is free to take it. */
+/** Creates a message for the core. The timestamp is filled in when the member handles it. */
 export type Input = (at: number) => Message;
 
 export class BareDisk {
@@ -107,7 +110,9 @@ export class BareDisk {
     this.#hardState = hardState;
   }
 
-  /** Calls `finish` when a write ends, unless the member crashes first, and passes on its answer. */
+  /**
+   * Calls `finish` when a write completes, and gives its result to the core. A crash cancels that.
+   */
   #later(kind: number, ordinal: number, finish: () => Input): void {
     const world = this.#world;
     this.#occupy(this.#slowness * sampleLatency(this.#latency, this.#random.uint32()));

@@ -1,4 +1,4 @@
-/** A core with the least driver that it needs. `#step` shows what happens to each effect. */
+/** A Raft core with a minimal driver. `#step` shows what happens to each effect. */
 
 import {
   type Entry,
@@ -35,7 +35,9 @@ export class BareMember extends Process implements MemberView {
   readonly #snapshotEvery: number;
   /** The last index of its newest snapshot, which may still be on its way to the disk. */
   #snapshotIndex = 0;
-  /** The longest time for which any of its boots has promised to vote for nobody else. */
+  /**
+   * The longest time for which this member has promised not to vote for others, across restarts.
+   */
   #promised = 0;
 
   constructor(world: BareWorld, id: number, time: Clock, stored: Recovered) {
@@ -82,7 +84,9 @@ export class BareMember extends Process implements MemberView {
     this.#world.load.abandon(this);
   }
 
-  /** Makes a request an event of this member. It waits if the member is paused. */
+  /**
+   * Delivers a request to this member as an event. The request waits while the member is paused.
+   */
   request(input: Input): void {
     if (this.isRunning) this.input(EventKind.Operator, this.id, 0, input);
   }
@@ -153,6 +157,6 @@ export class BareMember extends Process implements MemberView {
   }
 }
 
-/** The core names a part of a snapshot, and its driver adds the bytes. */
+/** The core only says which part of a snapshot to send. The driver must add the bytes. */
 const withBytes = (rpc: PeerMessage): PeerMessage =>
   rpc.type === 'InstallSnapshot' ? { ...rpc, data: SNAPSHOT.subarray(0, rpc.length) } : rpc;

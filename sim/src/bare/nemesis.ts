@@ -1,4 +1,4 @@
-/** What the faults of faults/ do to bare cores, beyond the network and clocks (engine/injector.ts). */
+/** Applies faults to bare cores. Network and clock faults are handled in engine/injector.ts. */
 
 import { type ChangeMembership, type MemberId, memberOf } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';
@@ -10,7 +10,10 @@ import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';
 import type { BareMember } from './member.ts';
 import type { BareWorld } from './world.ts';
 
-/** The other faults need a replica, a store, clients or an operator who retries. */
+/**
+ * The faults that bare cores support. All others need a replica, a store, clients or an operator
+ * who retries.
+ */
 export const BARE_FAULTS: readonly string[] = [
   ...['network', 'clog', 'swizzle', 'hold', 'late-messages', 'partition'],
   ...['crash', 'crash-all', 'reboots', 'pause', 'peer-down', 'slow', 'campaign'],
@@ -79,7 +82,10 @@ export class BareNemesis extends Injector<BareMember> {
     else this.when(() => this.leader() !== null, this.plan.duration, ask);
   }
 
-  /** To the core, any other request of an operator is a proposal, and a backup is a read. */
+  /**
+   * Operator requests other than snapshots and transfers become plain proposals, and a backup
+   * becomes a read.
+   */
   ask(to: MemberId, request: ClientRequest): void {
     const [{ load }, member] = [this.#world, this.#world.member(to)];
     if (request.type === 'Snapshot') member.takeSnapshot();

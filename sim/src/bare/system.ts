@@ -1,4 +1,4 @@
-/** A cluster of bare cores as a system for a run. README.md follows one event through it. */
+/** The `System` that runs a cluster of bare cores. README.md follows one event through it. */
 
 import { PEER_TYPES } from '../engine/link.ts';
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
@@ -15,7 +15,7 @@ import { outcomeOfLoad } from './load.ts';
 import { BareNemesis } from './nemesis.ts';
 import { BareWorld } from './world.ts';
 
-/** These rules are about sessions and state machines. */
+/** These rules are skipped, because bare cores have no sessions or state machines. */
 const OF_REPLICAS = ['S18', 'S20', 'S24', 'S28', 'S29'];
 
 const NO_SUCCESS_NOTE =
@@ -57,7 +57,10 @@ export class BareSystem implements System {
     return PASS;
   }
 
-  /** Nothing is healed here, so faults may well leave a run without a success. That gets a note. */
+  /**
+   * Bare runs have no healing phase, so with faults it is possible that no request succeeds. Such a
+   * run passes with a note.
+   */
   checkHistory(): RunOutcome {
     return this.world.plan.faults.length === 0 ? this.#outcomeOfLoad() : PASS;
   }

@@ -179,7 +179,7 @@ export class Clients extends Invocations implements ClientHandlers {
     }
 
     return {
-      // Members outside the core do not answer.
+      // Members outside the healed majority do not answer.
       members: [...core, ...members.filter((id) => !core.includes(id))],
       silence: longest,
       // The client notices a silent member after half of `silence`, and then asks all others at
@@ -425,7 +425,8 @@ export class Clients extends Invocations implements ClientHandlers {
     else if (!this.#retired) this.#awaitNext(client);
   }
 
-  // Clients of the liveness phase (liveness.ts), which ask only the core and never give up.
+  // Clients of the liveness phase (liveness.ts), which ask only the healed majority and never give
+  // up.
 
   submitFresh(core: readonly MemberId[], first: MemberId): ClientOperation {
     const id = this.operations.length + 1;

@@ -153,7 +153,7 @@ export class Flows {
     return ROOM - (this.#queue?.replyBytes ?? 0);
   }
 
-  /** A member notices a broken connection only when it waits for that. */
+  /** The member notices a broken connection only while it waits for that connection to drain. */
   get isClosed(): boolean {
     return this.room <= 0 && this.#connection.isBroken;
   }
@@ -183,7 +183,7 @@ export class Flows {
     if (submission.request.type === 'receipt') this.#queue?.advance();
   }
 
-  /** Sends a member's reply or event to the client, through the queue of a real member. */
+  /** Sends a reply or event to the client, through the same `SendQueue` that real members use. */
   reply(submitted: Submitted): void {
     const { submission, reply } = submitted;
     const { request, requestId, isMalformed } = submission;

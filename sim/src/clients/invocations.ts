@@ -118,8 +118,9 @@ export abstract class Invocations implements Observer {
   }
 
   /**
-   * Returns the history for the linearizability check. A run that ended early gives the commands
-   * of its last entry and its last query, whose answers count although no client may have them.
+   * Returns the history for the linearizability check. For a run that ended early, pass the
+   * commands of the last entry and the last query. Their answers are checked even if no client
+   * received them.
    */
   history(latest: readonly AppliedCommand[] = [], query?: AnsweredQuery): Operation[] {
     const outside = this.operations.filter(
@@ -162,7 +163,7 @@ export abstract class Invocations implements Observer {
         const ask = this.subject.askFor(intent);
         return 'command' in ask && isSame(ask.command, command);
       });
-      // An entry that was cut short has no operations placed in it yet, so any equal one will do.
+      // No operations are assigned to a partly applied entry yet, so any equal operation will do.
       const sender =
         senders.find((one) => claimOf(one) === index) ??
         senders.find((one) => index > this.#appliedTo && claimOf(one) === 0);
@@ -188,7 +189,7 @@ export abstract class Invocations implements Observer {
       return outcome !== 'ok' && 'query' in ask && isSame(ask.query, query);
     });
     if (sender === undefined) return operations;
-    // A member that lags may answer a stale read, which then counts as open throughout the run.
+    // A lagging member may answer a stale read. Treat that read as concurrent with the whole run.
     const isStale = operations.some((one) => one.returned < sender.invoked && one.index > index);
     const beforeAll = -1 - (this.subject.application?.internalCommands.length ?? 0);
     return operations.concat({

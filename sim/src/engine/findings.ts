@@ -1,6 +1,7 @@
 /**
- * Chooses among the findings of one run. A run ends in the step of its first finding. If that one
- * is known, or another is wanted, the step's remaining checks still run, so that it hides no other.
+ * Chooses which finding a run reports. A run ends in the step of its first finding. If that finding
+ * is listed as known, or the caller wants a different one, the step's remaining checks still run,
+ * so that no finding is hidden.
  */
 import { isRecord } from 'seedraft/codec';
 import {
@@ -14,10 +15,10 @@ import { MachineFailure } from '../violations/machine.ts';
 import { Violation } from '../violations/violation.ts';
 import { UserMistake } from './stop-reason.ts';
 
-/** A symbol survives copies of a system, and is not taken for an option of a protocol. */
+/** A symbol key is copied with the system, and cannot be mistaken for a protocol's option. */
 const SOUGHT = Symbol('sought');
 
-/** Returns a view of a user's system, all of whose runs choose their finding by `sought`. */
+/** Wraps a user's system, so that its runs use `sought` to choose which finding to report. */
 export function seeking<Own extends object>(own: Own, sought: Sought): Own {
   if (isRecord(own)) return { ...own, [SOUGHT]: sought };
   // A copy of a class instance would lack its methods and private fields.
@@ -40,7 +41,7 @@ export class RunFindings {
     this.#sought = sought;
   }
 
-  /** Applies this choice to the checks that run within `action`. */
+  /** Makes this object decide about the findings of all checks that run within `action`. */
   during<T>(action: () => T): T {
     const outer = active;
     active = this;
@@ -60,7 +61,7 @@ export class RunFindings {
     return true;
   }
 
-  /** The wanted finding comes first, then a new one, and among equals the earlier. */
+  /** Prefers the wanted finding, then one that is not known. In a tie, the earlier finding wins. */
   prefers(later: FindingIdentity, earlier: FindingIdentity): boolean {
     const { known, wanted } = this.#sought;
     const rank = (one: FindingIdentity): number =>
@@ -68,7 +69,7 @@ export class RunFindings {
     return rank(later) < rank(earlier);
   }
 
-  /** Lists in a result the known findings that its run has met besides the reported one. */
+  /** Adds to a result the known findings that occurred in its run, other than the reported one. */
   listedIn<Result extends { readonly identity?: FindingIdentity }>(result: Result): Result {
     const reported = identityText(result.identity ?? {});
     const known = [...this.#known].flatMap(([text, one]) => (text === reported ? [] : one));
@@ -87,7 +88,7 @@ export class HeldFinding {
   /** Takes what a check has thrown, and throws it again unless further checks are to run. */
   hold(thrown: unknown): void {
     const held = this.finding;
-    // A user's rule or model may rely on what the held finding has broken.
+    // Ignore an error in a user's rule or model, since the held finding may have caused it.
     if (held !== null && thrown instanceof UserMistake) return;
     const isFinding = thrown instanceof Violation || thrown instanceof MachineFailure;
     if (!isFinding || !active.goesOnAfter(thrown.identity())) {

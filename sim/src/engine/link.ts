@@ -113,12 +113,12 @@ export interface Delays {
   readonly reorderBy: Stream;
 }
 
-/** A flight's key has six bits for its type. A slice is much cheaper than `fill`. */
+/** A zero for each of the 64 possible message types. Slicing this is much cheaper than `fill`. */
 const ZEROS: readonly number[] = Array.from({ length: 64 }, () => 0);
 
 class LinkDraws {
   readonly delays: Delays;
-  /** A copy has its own delay, and may arrive before or long after the original. */
+  /** A duplicated message has its own delay, and may arrive before or long after the original. */
   readonly copyDelays: Delays;
   readonly drop: Stream;
   readonly duplicate: Stream;
@@ -191,7 +191,7 @@ export class Link {
     this.factor = asymmetry(knobs.asymmetry, randomness.own('network.asymmetry', from, to));
   }
 
-  /** They are made when first needed, since the links of a schedule draw nothing. */
+  /** The random streams are created lazily, because a run that follows a schedule needs none. */
   get draws(): LinkDraws {
     this.#draws ??= new LinkDraws(this.#randomness, this.from, this.to);
     return this.#draws;

@@ -29,7 +29,7 @@ export interface Debugging {
 export interface PlayOptions {
   /** @internal */
   readonly debugging?: Debugging;
-  /** @internal The default is that of the user's system. */
+  /** @internal Which finding to report. Defaults to the choice attached to the user's system. */
   readonly sought?: Sought | undefined;
   /** Observers that are called before the rules, and so also see the step that breaks one. */
   readonly earlyObservers?: (world: WorldView) => readonly Observer[];
@@ -110,8 +110,8 @@ export interface RunResult {
    */
   readonly searched?: Readonly<Record<'runs' | 'events' | 'simulatedMicros', number>>;
   /**
-   * Set if the seed ran a series of bare clusters: the plan of the last, which this result
-   * describes. If all have passed, `searched` and the counts below cover them all.
+   * If the seed ran a series of bare clusters, the plan of the last cluster, which this result
+   * describes. If all clusters passed, `searched` and the counts below are their totals.
    */
   readonly cluster?: Plan;
   /** @internal A hash over all clusters of a series that has passed. */
@@ -121,7 +121,9 @@ export interface RunResult {
   /** Names a real server that has answered the same requests in two ways. */
   readonly unrepeatable?: string;
   readonly faults: Readonly<Record<string, number>>;
-  /** @internal How often each fault struck. In `faults`, one strike may count in several classes. */
+  /**
+   * @internal How often each fault took effect. `faults` may count one fault in several classes.
+   */
   readonly strikes?: Readonly<Record<string, number>>;
   /** @internal For a protocol with `leads`: how often another member was seen to take the lead. */
   readonly leaderChanges?: number;

@@ -65,7 +65,7 @@ export interface System {
   checkHistory(): RunOutcome;
   /** Checks a run that has ended early against the model only. Open calls have unknown outcomes. */
   checkHistorySoFar?(): RunOutcome;
-  /** For each of the user's checks that needs a complete run and has no other count: whether it ran. */
+  /** Tells which of the user's end-of-run checks have run, except those counted elsewhere. */
   finalChecks?(): Readonly<Record<string, boolean>>;
   /** Converts an error thrown by an event or a check to an outcome. */
   outcomeOfError(thrown: unknown): RunOutcome;

@@ -25,7 +25,7 @@ export interface ClockReading {
   readonly uptime: number;
 }
 
-/** The note of a run that counts the handlers which have read a clock. */
+/** The key in a run's `notes` that counts the handlers that have read a clock. */
 export const CLOCK_READ = 'handler read a clock';
 
 /** What a member gives its machine, from its boot to its crash. */
@@ -36,7 +36,7 @@ export interface MachineHost {
   readonly paused?: readonly string[] | undefined;
   /** Without a cluster, handlers take no time. */
   readonly time?: HandlerTime;
-  /** A host that runs no handlers has no clocks. */
+  /** Absent if the host runs no handlers. */
   readClocks?(): ClockReading;
   /** Runs `action` as an input of the member, after these ms of its clock. */
   after(milliseconds: number, action: () => void): void;

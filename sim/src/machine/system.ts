@@ -66,7 +66,7 @@ export interface AppliedCommand {
   readonly time: number;
   readonly command: unknown;
   readonly answer: unknown;
-  /** How many commands follow it in its entry, if that is known before they have run. */
+  /** How many commands follow this one in the same log entry, if that is known in advance. */
   readonly trailing?: number;
 }
 
@@ -135,9 +135,9 @@ export const NO_DIGEST: Digest = { hi: 0, lo: 0 };
 
 /** @internal What the machines of a run need to know of it. */
 export interface RunSetting {
-  /** @internal Gets each command of a client, as the first member applies it. */
+  /** @internal Called for each client command when the first member applies it. */
   readonly onApplied?: (applied: AppliedCommand) => void;
-  /** @internal Gets each query of a definition, before a known finding of its step is thrown. */
+  /** @internal Called for each query of a definition, before any known finding is thrown. */
   readonly onQueried?: (answered: AnsweredQuery) => void;
   /** Whether no member has the earlier version. */
   readonly isUpgraded: () => boolean;
@@ -146,7 +146,7 @@ export interface RunSetting {
   readonly root: Root;
   readonly latestDate: () => number;
   readonly limits?: Plan['tables'];
-  /** Handlers read `time` from every clock, to tell whether a finding needs skew. */
+  /** Makes all clocks in handlers show `time`, to test whether clock skew caused a finding. */
   readonly isWithoutSkew?: boolean;
   /** The calls that the scenario lists in `workload.calls`, and how many clients send them. */
   readonly written?:

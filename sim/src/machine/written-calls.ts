@@ -7,7 +7,10 @@ export const UNSENT = 'of workload.calls were sent';
 export const unsentNotes = (count: number): string[] =>
   count > 0 ? [`the run has ended before ${count} ${UNSENT}`] : [];
 
-/** What a client returns once it has no call left. No query is valid for every class. */
+/**
+ * A placeholder for a client that has no calls left. It cannot send a dummy query instead, because
+ * no query is valid for every class.
+ */
 export const NO_CALL: UserOperation = { f: 'no call', command: null };
 
 export function writtenWorkload({ calls, clients }: NonNullable<RunSetting['written']>): {

@@ -68,7 +68,7 @@ export interface WrittenCall {
   readonly f: string;
   readonly input?: unknown;
   readonly caller?: unknown;
-  /** For a class: what its `apply` or its `query` gets. */
+  /** For a state machine class: the argument of `apply` or of `query`. */
   readonly command?: unknown;
   readonly query?: unknown;
   /** The idempotency key of a command. */
@@ -156,7 +156,7 @@ export interface WorkloadPlan {
   readonly timeScale?: number;
   /** For programs: the longest time that faults wait for the first successful operation. */
   readonly warmUp?: number;
-  /** For programs: the time from the end of all faults to the start of the deadlines. */
+  /** For programs: how long after the last fault the recovery deadlines start. */
   readonly grace?: number;
   /** For a protocol: the share of the operations, in ppm, that begin at a random member. */
   readonly roaming?: number;

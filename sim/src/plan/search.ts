@@ -1,4 +1,4 @@
-/** The plans and seeds of searches: of tables without a cluster, and of bare clusters. */
+/** Plans and seed names for two searches: tables without a cluster, and series of bare clusters. */
 import type { Plan } from './plan.ts';
 
 /**

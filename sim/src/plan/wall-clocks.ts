@@ -28,11 +28,11 @@ export class WallClocks {
   readonly #world: Setting;
   readonly #members: readonly MemberView[];
   #skipped = 0;
-  /** By how many ms faults have moved each clock: now, and at most so far. */
+  /** The offset in ms that faults have added to each clock: its current and its highest value. */
   readonly #steps = new Map<MemberId, { readonly now: number; readonly most: number }>();
-  /** The furthest that the clocks of a majority have been ahead, in ms. `time` never goes back. */
+  /** The largest offset in ms that a majority of clocks has reached. `time` never goes back. */
   #reached = 0;
-  /** After healing, every clock has been moved by at least these ms. */
+  /** The minimum offset of every clock after healing, in ms. */
   #leastStep = -Infinity;
 
   constructor(world: Setting, members: readonly MemberView[]) {
@@ -60,7 +60,7 @@ export class WallClocks {
     this.#steps.set(id, { now, most: Math.max(most, now) });
   }
 
-  /** Sets late clocks forward, since `time` and its timers stand still until they have caught up. */
+  /** Advances clocks that are behind, since `time` and timers would stall until they caught up. */
   heal(): void {
     this.#leastStep = this.#majorityStep();
   }
@@ -84,7 +84,10 @@ export class WallClocks {
     return randomness.own('wall clock', 0, 0).between(1, 3 * plan.members.length) === id;
   }
 
-  /** A leader may have heard each clock at its highest, and counts itself while it is removed. */
+  /**
+   * The largest offset that a leader may have seen on a majority. It may have sampled each clock at
+   * its highest value, and counts its own clock even while it is being removed.
+   */
   #majorityStep(): number {
     if (this.#steps.size === 0) return 0;
     for (const { id: self, raft } of this.#members) {

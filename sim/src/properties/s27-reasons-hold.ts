@@ -106,7 +106,8 @@ export class ReasonsHold extends Rule implements Hooks {
           return used + size > maxLogBytes && 2 * used > maxLogBytes;
         }
         const waiting = bytesAfter(raft, shadow.commit);
-        // Slow links lower the limit, but not below what the slowest supported one carries.
+        // Slow links lower the limit, but not below what the slowest supported link can send in an
+        // election timeout.
         const { electionTimeoutMin } = member.settings ?? this.ledger.config;
         if (waiting - size > BOUNDS.leastBandwidth * electionTimeoutMin) return true;
         return waiting > 0 && waiting + size > maxUncommittedBytes;

@@ -32,7 +32,7 @@ export function mayGoDown(protocol: Protocol, members: readonly Member[], member
   return group.filter((other) => other !== member && isDown(other)).length < limit;
 }
 
-/** How many disks may be lost among the members that share a limit with those of this role. */
+/** How many disks may be lost: in this role if `mayLose` is given by role, or else in total. */
 export function lossLimitOf({ mayLose }: Pick<Protocol, 'mayLose'>, role: string | null): number {
   if (typeof mayLose !== 'object' || mayLose === null) return mayLose ?? 0;
   return Object.hasOwn(mayLose, role!) ? mayLose[role!]! : 0;

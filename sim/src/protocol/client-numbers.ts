@@ -28,7 +28,7 @@ const INDEX_DIGITS = 4;
 
 const rangeOf = (operation: number): number => Math.floor(operation / RANGE);
 
-/** By index. Each operation needs its client's name several times. */
+/** Caches client names by client index, since each operation needs the name several times. */
 const latestNames: { readonly range: number; readonly name: string }[] = [];
 
 /** The client's name, as members and rules see it. */

@@ -12,7 +12,7 @@ const ASKED_PER_SKIP = 8;
 export class Leaders {
   changes = 0;
   readonly #protocol: Protocol;
-  /** By id: whether it led when last asked. A replaced leader may long believe that it leads. */
+  /** By member id: whether it led when last asked. A deposed leader may claim to lead for long. */
   readonly #hasLed: boolean[] = [];
   #latest = 0;
   #askedInVain = 0;
@@ -46,7 +46,7 @@ export class Leaders {
     try {
       return this.#protocol.leads!(instance!.state()) === true;
     } catch {
-      // A count must not change a verdict. A fault that looks for the leader reports the error.
+      // Statistics must not fail a run. A fault that targets the leader will report this error.
       return false;
     }
   }

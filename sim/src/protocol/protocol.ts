@@ -58,8 +58,8 @@ export type ProtocolReply =
    */
   | { readonly request: number; readonly refused: string; readonly ask?: string }
   /**
-   * The request may have had an effect, or may still have one, for the reason `unknown`. The client
-   * acts at once as it does after a timeout.
+   * The request may have taken effect, or still may. `unknown` gives the reason. The client
+   * immediately handles this like a timeout.
    */
   | {
       readonly request: number;
@@ -304,8 +304,8 @@ export interface Protocol<M extends ProtocolMessage = ProtocolMessage, S = unkno
    */
   readonly faults?: readonly string[];
   /**
-   * How many disks may lose records or all data in one run, in all or by role. By default, and for
-   * a role that is left out, none may.
+   * How many disks may lose some or all records in one run, as a total or per role. The default is
+   * 0, also for a role that is not listed.
    */
   readonly mayLose?: number | Readonly<Record<string, number>>;
   /**

@@ -41,7 +41,7 @@ export function roleOf({ roles }: Roster, name: string): string | null {
 }
 
 function numbered(prefix: string, length: number): readonly string[] {
-  // V8 interns the keys of an object, and then compares them by address.
+  // Using the names as object keys makes V8 intern them, which speeds up comparisons.
   const names = Array.from({ length }, (_, index) => [`${prefix}${index + 1}`, null]);
   return Object.freeze(Object.keys(Object.fromEntries(names)));
 }

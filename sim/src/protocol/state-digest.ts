@@ -62,7 +62,7 @@ function flattenedFields(fields: Record<string, unknown>, above: object[]): obje
   return flat;
 }
 
-/** Returns the way to the innermost part that cannot be encoded, such as `.log[2].done`. */
+/** Returns the path to the innermost value that cannot be encoded, such as `.log[2].done`. */
 function pathOfRefused(value: unknown, above: readonly object[]): string {
   if (!isContainer(value) || above.length > MAX_DEPTH || above.includes(value)) return '';
   const around = [...above, value];

@@ -2,8 +2,8 @@
  * What the rules of a protocol see. Fields are computed when they are read, and are own properties,
  * so that a rule may spread or print a view.
  *
- * All views share their getters. V8 keeps those of an object literal in its old generation, from
- * where they would keep all the garbage of their run alive until a full collection.
+ * All views share their getters. V8 allocates the getters of an object literal in its old
+ * generation, where they would keep a finished run in memory until a full garbage collection.
  */
 
 import type { SimProtocolMember } from './member.ts';

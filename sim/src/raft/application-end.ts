@@ -1,6 +1,7 @@
 /**
- * The end of a run of a definition with tables, after the liveness phase: the healed core finishes
- * the effects that wait (S30.end), and every live query gets its latest result (S32.latest).
+ * The end of a run of a definition with tables, after the liveness phase: the healed majority
+ * finishes the effects that wait (S30.end), and every live query gets its latest result
+ * (S32.latest).
  */
 import type { MemberId } from 'seedraft/core';
 import type { Clients } from '../clients/clients.ts';

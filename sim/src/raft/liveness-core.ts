@@ -1,8 +1,8 @@
 /**
- * Selects the core of the liveness phase (liveness.ts): random members that have a quorum of every
- * configuration that may be in force. Everything that was committed must be on a disk of the core.
- * Liveness cannot be demanded in two cases: damage that the atlas knows of, and a bootstrap that a
- * lost disk prevents.
+ * Selects the majority that the liveness phase heals (`core` in the code; see liveness.ts): random
+ * members that have a quorum of every configuration that may be in force. Everything that was
+ * committed must be on a disk of the healed majority. Liveness cannot be demanded in two cases:
+ * damage that the atlas knows of, and a bootstrap that a lost disk prevents.
  */
 
 import { type Configuration, changedMember, type Entry, type MemberId } from 'seedraft/core';
@@ -19,8 +19,8 @@ export interface CoreWorld extends RaftFaultWorld {
   /** Draws of the liveness phase, keyed like those of a planned fault. */
   readonly draw: Draw;
   /**
-   * Restarts a member of the core if it is down, or resumes it if it is paused. Returns false if
-   * its disk is wiped or beyond repair, so that it cannot return under this id.
+   * Restarts a member of the healed majority if it is down, or resumes it if it is paused. Returns
+   * false if its disk is wiped or beyond repair, so that it cannot return under this id.
    */
   revive(id: MemberId): boolean;
   /**
@@ -34,8 +34,8 @@ export interface CoreWorld extends RaftFaultWorld {
 export class LivenessImpossible extends Error {}
 
 /**
- * Selects the core and starts its members. Throws an Excuse, a Violation of S6 if committed entries
- * are lost, or an Error if the simulator has a bug.
+ * Selects the healed majority and starts its members. Throws an Excuse, a Violation of S6 if
+ * committed entries are lost, or an Error if the simulator has a bug.
  */
 export function pickCore(world: CoreWorld, ledger: Ledger): MemberId[] {
   return new CorePicker(world, ledger).pick();
@@ -74,8 +74,8 @@ class CorePicker {
 
     const lacking = missing();
     if (lacking !== undefined) this.#giveUp(lacking);
-    // Add some more members to test catching up and larger cores, unless the core was chosen to be
-    // hard.
+    // Add some more members to test catching up and larger majorities, unless the healed majority
+    // was chosen to be hard.
     const latest = configurations[0]!;
     for (const shadow of order) {
       const known = latest.members.some(({ id }) => id === shadow.id);
@@ -157,8 +157,8 @@ class CorePicker {
 
   /**
    * Returns the configurations that autoPromote could create. A leader may promote any learner that
-   * was healthy until now, so all learners that can start join the core, and the others count as
-   * missing voters.
+   * was healthy until now, so all learners that can start join the healed majority, and the others
+   * count as missing voters.
    */
   #promotable(
     known: readonly Configuration[],
@@ -191,15 +191,16 @@ class CorePicker {
   }
 
   /**
-   * Whether the member is in the core and able to vote: not while its disk is damaged, or entries
-   * that it acknowledged are missing.
+   * Whether the member is in the healed majority and able to vote: not while its disk is damaged,
+   * or entries that it acknowledged are missing.
    */
   #counts(id: MemberId): boolean {
     return this.#core.includes(id) && !this.#world.impaired.includes(id);
   }
 
   /**
-   * Checks that the last committed entry is on a disk of the core, as quorum overlap guarantees.
+   * Checks that the last committed entry is on a disk of the healed majority, as quorum overlap
+   * guarantees.
    */
   #checkIntact(): void {
     const index = this.#ledger.committed;
@@ -221,7 +222,7 @@ class CorePicker {
 
 /**
  * Sorts the candidates. Those in the latest term, or with the shortest log, come first, so that the
- * core depends on them.
+ * healed majority depends on them.
  */
 function inOrder(
   candidates: readonly MemberShadow[],

@@ -1,14 +1,14 @@
 /**
- * The liveness phase at the end of a run. A random core with a quorum of every possible
+ * The liveness phase at the end of a run. A random majority with a quorum of every possible
  * configuration is healed (liveness-core.ts selects it), and all other members fail for good.
- * Within a time limit the core must be a working cluster again (L1..L7). Inside the core the
- * broadcast time is far below the election timeout (Raft paper, 5.6), so a failure cannot be bad
- * luck.
+ * Within a time limit the healed majority must be a working cluster again (L1..L7). Inside the
+ * healed majority the broadcast time is far below the election timeout (Raft paper, 5.6), so a
+ * failure cannot be bad luck.
  *
- * Members outside the core stay down, are disconnected, or can only receive or only send. Partial
- * failures are left out, since Raft allows a standstill when some members hear a leader and others
- * do not. One-way members are used only with PreVote and CheckQuorum, without which Raft guarantees
- * nothing.
+ * Members outside the healed majority stay down, are disconnected, or can only receive or only
+ * send. Partial failures are left out, since Raft allows a standstill when some members hear a
+ * leader and others do not. One-way members are used only with PreVote and CheckQuorum, without
+ * which Raft guarantees nothing.
  */
 
 import type { Index, MemberId, Raft } from 'seedraft/core';
@@ -34,15 +34,16 @@ export interface LivenessHost extends CoreWorld {
    */
   freezeFaults(): void;
   /**
-   * Heals the core for good. Its links, also those to clients, lose and reorder nothing, and have a
-   * latency in [latency / 2, latency]. Its members are not slow, their clocks stay within `drift`,
-   * and their turns and disk operations take at most `latency`. Existing damage to data remains.
-   * Returns the time by which all messages in transit have arrived.
+   * Heals the chosen majority for good. Its links, also those to clients, lose and reorder nothing,
+   * and have a latency in [latency / 2, latency]. Its members are not slow, their clocks stay
+   * within `drift`, and their turns and disk operations take at most `latency`. Existing damage to
+   * data remains. Returns the time by which all messages in transit have arrived.
    */
   healCore(core: readonly MemberId[], limits: HealedLimits): Micros;
   /**
-   * Starts a write by a separate client, which knows all members, reaches only the core, and tries
-   * `first` first. The client never gives up, so `outcome` stays 'open' until it knows the result.
+   * Starts a write by a separate client, which knows all members, reaches only the healed majority,
+   * and tries `first` first. The client never gives up, so `outcome` stays 'open' until it knows
+   * the result.
    */
   submitFresh(core: readonly MemberId[], first: MemberId): ClientOperation;
   /**
@@ -294,7 +295,7 @@ class LivenessPhase {
     return ELECTIONS * this.#timeout + 40 * heartbeatInterval * 1000 + messages * 8 * this.#latency;
   }
 
-  /** The leader that all members of the core in its configuration follow, or null. */
+  /** The leader that all members of the healed majority in its configuration follow, or null. */
   #leader(): MemberView | null {
     for (const id of this.#core) {
       const view = this.#world.member(id);
@@ -306,8 +307,9 @@ class LivenessPhase {
   }
 
   /**
-   * Returns the members of the core to which this leader replicates. One that stops because it only
-   * now detects damage is left out: it never counted as a voter, so the core must work without it.
+   * Returns the members of the healed majority to which this leader replicates. One that stops
+   * because it only now detects damage is left out: it never counted as a voter, so the healed
+   * majority must work without it.
    */
   #followers(leader: Raft): MemberView[] {
     return leader.configuration.members
@@ -472,8 +474,8 @@ class LivenessPhase {
   }
 
   /**
-   * Stops members of the core that were removed from the configuration, as an operator would.
-   * Returns false if there are none.
+   * Stops members of the healed majority that were removed from the configuration, as an operator
+   * would. Returns false if there are none.
    */
   #stopRemoved(): boolean {
     const members = this.#ledger.latestConfiguration?.configuration.members ?? [];

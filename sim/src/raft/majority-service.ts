@@ -38,7 +38,7 @@ export class MajorityService implements Observer {
   readonly #waited = new Map<number, Micros>();
   #isEnded = false;
 
-  /** Returns null unless the fault of one member is the plan's only difficulty. */
+  /** Returns null unless the plan has one faulty member and is otherwise healthy. */
   static of(world: World): MajorityService | null {
     const isChecked = world.rules?.includes('S25') ?? true;
     return isChecked && hasHealthyMajority(world.plan) ? new MajorityService(world) : null;
@@ -50,7 +50,7 @@ export class MajorityService implements Observer {
   }
 
   onInvoke(operation: ClientOperation): void {
-    // A request for the status may name the faulty member.
+    // Ignore status requests, which may be addressed to the faulty member.
     if (operation.f !== 'status' && !this.#isEnded) this.#open.add(operation);
   }
 
@@ -82,8 +82,8 @@ export class MajorityService implements Observer {
 }
 
 /**
- * A client needs its own timeout to leave a silent member, and may meet that member twice. Callers
- * that share a client may also wait for each other there, where no leader can see it.
+ * How long a client may wait. It leaves a silent member only after its own timeout, and may try
+ * that member twice. Calls that share a client may also queue inside it, unseen by the leader.
  */
 function allowedWait({ raft, workload, faults }: Plan): Micros {
   const largest = Math.max(workload.valueBytes, ...(workload.largeValues ?? []));

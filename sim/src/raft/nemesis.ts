@@ -1,7 +1,7 @@
 /**
  * Operations for faults and the liveness phase on a Raft cluster, beyond those for any engine
  * (engine/injector.ts): finding leaders, adding and removing members, losing disks if the atlas
- * (faults/atlas.ts) permits it, and healing the core.
+ * (faults/atlas.ts) permits it, and healing the chosen majority.
  */
 
 import type { MemberChange, MemberId } from 'seedraft/core';

@@ -52,7 +52,7 @@ export class OverloadRules implements Observer {
     return this.#world.rules?.includes(rule) ?? true;
   }
 
-  /** Only entries of one size count, since neither small nor large ones may keep the others out. */
+  /** Counts only entries of the same size, because the leader has a quota for each size class. */
   #checkQueue(member: MemberView, now: number): void {
     const { log, commitIndex, configuration } = member.raft!;
     const { electionTimeoutMax: timeout } = member.settings ?? this.#world.plan.raft;

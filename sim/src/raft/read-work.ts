@@ -1,6 +1,6 @@
 /**
- * Counts the work of reads, in runs with limited bandwidth, where their answers have sizes. It
- * checks S22.read-room and S22.read-time, and tells other rules when a read may wait.
+ * Models the cost of reads in runs with limited bandwidth, where answers have a size. Checks
+ * S22.read-room and S22.read-time, and tells other rules when a read may be deferred.
  */
 
 import type { ClientReply } from 'seedraft/replica';
@@ -19,7 +19,10 @@ export class ReadWork {
   /** In ms. */
   #total = 0;
   #ofInput = 0;
-  /** A pause begins at the first tick after the work, and ends at a tick by this time. */
+  /**
+   * When reads must resume. Their pause begins at the first tick after the work, and ends at a
+   * tick.
+   */
   #pauseEnd: number | null = null;
 
   constructor(member: SimMember) {
@@ -39,7 +42,7 @@ export class ReadWork {
         msg`${this.#member} answers a read of client ${submission.client}, whose earlier replies still fill its connection`,
       );
     }
-    // The queries of tables take the time of their handlers (member-host.ts).
+    // With tables, member-host.ts already accounts for the time that query handlers take.
     if (this.#member.hasTables) return;
     if (this.#ofInput > BOUNDS.readTime) {
       throw violated(
@@ -62,7 +65,7 @@ export class ReadWork {
     this.#ofInput = 0;
   }
 
-  /** Whether this is a read that may wait for the budget of time, or for its connection. */
+  /** Whether this is a read that may be deferred, by the time budget or by a full connection. */
   mayDefer(asked: Submission | Order): boolean {
     if (asked.request.type !== 'Query' && asked.request.type !== 'Capture') return false;
     return (

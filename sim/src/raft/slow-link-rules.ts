@@ -104,7 +104,10 @@ export class SlowLinkRules implements Observer {
     if (!operation.readOnly && !this.#wasOverloaded) this.#onWrite(operation.id, bytes);
   }
 
-  /** The links are overloaded if the writes beside the largest take half an election timeout. */
+  /**
+   * The links count as overloaded if sending all open writes except the largest takes half an
+   * election timeout.
+   */
   #onWrite(id: number, bytes: number): void {
     const sizes = [...this.#writes.set(id, bytes).values()];
     const others = sizes.reduce((sum, size) => sum + size) - Math.max(...sizes);

@@ -1,4 +1,4 @@
-/** The conditions under which rules may demand service before anything is healed. */
+/** The conditions under which rules may require progress even before the faults have ended. */
 
 import type { Plan } from '../plan/plan.ts';
 import { largestDrift } from '../plan/settings.ts';
@@ -18,7 +18,7 @@ export function longestRoundTrip({ network, disk, turn }: Plan): Micros {
   return 2 * latency + longest(disk.write) + longest(disk.fsync) + 3 * turn;
 }
 
-/** Whether the plan has no difficulty besides its faults and its bandwidth. */
+/** Whether nothing in the plan hinders progress, apart from its faults and its bandwidth. */
 export function isSound(plan: Plan): boolean {
   const { network, raft, workload } = plan;
   const { drop, duplicate, reorder, corrupt, truncate } = network;

@@ -1,5 +1,5 @@
 /**
- * The timing requirement (Raft paper, 5.6) of a healed core. The jitter of a heartbeat must fit
+ * The timing requirement (Raft paper, 5.6) of a healed majority. The jitter of a heartbeat must fit
  * between the heartbeat interval and the shortest election timeout, or no leader could last. It
  * comes from clock drift, the network, turns, and clocks that show whole milliseconds.
  */
@@ -7,7 +7,7 @@
 import type { RaftConfig } from 'seedraft/core';
 import type { Micros } from '../time/clock.ts';
 
-/** The limits for the environment of a healed core. */
+/** The limits for the environment of a healed majority. */
 export interface HealedLimits {
   /** Maximum duration of a message, a turn, or a disk operation. */
   readonly latency: Micros;

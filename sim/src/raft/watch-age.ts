@@ -1,6 +1,6 @@
 /**
- * Checks that a member serves no watch while it stays behind committed entries. Such a watch has
- * neither a gap nor a wrong event, so no other rule would notice.
+ * Checks that a member serves no watches while it lags in applying committed entries. Such a watch
+ * is stale, but has neither a gap nor a wrong event, so no other rule would notice.
  */
 
 import type { AppendEntries, Index, Message, Term } from 'seedraft/core';

@@ -1,4 +1,4 @@
-/** Where `replay --break-at` stops for Raft and for machines. A protocol stops in its member. */
+/** The breakpoint of `replay --break-at` for Raft and machines. Protocols have their own. */
 
 /** A debugger shows the event's number and its subject: the members, or the step of a run without a cluster. */
 export function stopInDebugger(_event: number, _subject: unknown): void {

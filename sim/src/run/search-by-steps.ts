@@ -110,7 +110,9 @@ const missedIn = ({ faults }: Plan): MissedFault[] =>
 interface ShortRun {
   readonly result: RunResult;
   schedule(): readonly string[];
-  /** For a run that passed: a cheaper way to the result of a replay that nobody watches. */
+  /**
+   * For a run that passed: returns the result of a replay more cheaply, if there are no observers.
+   */
   repeat?(): RunResult;
 }
 
@@ -173,7 +175,8 @@ function shortRun(
   if (result.rule === RECOVERS && !mustRecover)
     return { result: { ...result, ...PASS }, schedule: () => schedule().slice(0, -1) };
   if (result.verdict !== 'pass') return hasSteps ? { result, schedule } : null;
-  // A schedule does not call the workload, and only a replay shows whether a user's check needs it.
+  // Replaying a schedule does not call the workload. A user's check may depend on those calls,
+  // which only an actual replay can show.
   const mayDiffer = own.workload && (own.history || system!.world.rules.hasUserRule);
   const again = (): System =>
     new ProtocolSystem(plan, own, { ...(rules && { rules }) }, system!.player!.performed, setup);

@@ -14,7 +14,7 @@ import type { Scenario, SwarmGroup } from './schema.ts';
 const MS = 1_000;
 const PERCENT = 10_000;
 
-/** Returns a scenario that leaves nothing to the seed. What the given one fixes stays. */
+/** Fills in the scenario's open settings at random. Explicit settings are kept. */
 export function drawBareScenario(scenario: Scenario, seed: string): Scenario {
   const draw = new Randomness(expandSeed(seed)).draw('bare', 0);
   const isDrawn = (group: SwarmGroup): boolean => scenario.swarm.includes(group);
@@ -32,7 +32,7 @@ export function drawBareScenario(scenario: Scenario, seed: string): Scenario {
   const count = (cluster.voters ?? DEFAULTS.voters) + (cluster.learners ?? 0);
   const names = Array.from({ length: count }, (_, at) => `n${at + 1}`);
   const { leaseReads = false, clockDriftBound: bound = 0 } = cluster.raft ?? {};
-  // Leases are most likely to fail if clocks are at the very ends of their bound.
+  // Leases are most likely to fail if clocks drift by exactly the allowed maximum.
   const clocks = (isDrawn('clock') ? names : []).map((name) => [
     name,
     {
@@ -113,17 +113,19 @@ const drawNetwork = (draw: Draw): Scenario['network'] => ({
 
 const drawLoad = (draw: Draw, hasLeases: boolean): Scenario['workload'] => ({
   clients: 1,
-  // A lease that lasts too long shows only to a read in its last milliseconds.
+  // Read often: only a read in its last milliseconds reveals a lease that lasts too long.
   rate: draw.pick('rate', hasLeases ? [40, 250] : [10, 40, 120]),
   mix: { ...CALM_WORKLOAD.mix, get: draw.pick('reads', hasLeases ? [20, 200] : [0, 2, 20]) },
   reads: { linearizable: 1, lease: hasLeases ? 9 : 0, stale: 0 },
 });
 
-/** Replaces those of a fault's usual parameters that would be too slow or too careful here. */
+/**
+ * Overrides the default parameters of a fault where they are too slow or too mild for bare cores.
+ */
 type Adjust = (draw: Draw, names: readonly string[]) => FaultLine['parameters'];
 
 const brief = (draw: Draw): number => draw.pick('brief', [1, 1, 30, 200]) * MS;
-/** A fault that names its target also strikes the last few voters. */
+/** Names the target explicitly, so that the fault applies even if only a few voters are left. */
 const anyMember: Adjust = (draw, names) => ({ target: draw.pick('member', names) });
 
 const FAULTS: readonly (readonly [name: string, weight: number, adjust?: Adjust])[] = [
@@ -149,7 +151,9 @@ const FAULTS: readonly (readonly [name: string, weight: number, adjust?: Adjust]
   ['joint-change', 1, () => ({ add: [], remove: [], demote: ['random'] })],
 ];
 
-/** Each cluster gets about half of the kinds, since one kind can hide what another would show. */
+/**
+ * Each cluster gets about half of the fault kinds, since one kind can mask bugs that another finds.
+ */
 function drawFaults(
   draw: Draw,
   { swarm, faults: written }: Scenario,

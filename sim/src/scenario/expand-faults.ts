@@ -61,7 +61,7 @@ export function extremesOf(lines: readonly WrittenLine[], end: number): Expansio
   return [earliest, expand(lines, end, ([, most]) => most), expand(lines, end, opposite)];
 }
 
-/** Removes all written and drawn faults. Those with ranges are in a list of their own. */
+/** Removes all explicit and random faults, including those with ranges, which are in `ranged`. */
 export function withoutFaults({ ranged: _, ...scenario }: Scenario): Scenario {
   return { ...scenario, faults: [], swarm: [] };
 }

@@ -1,6 +1,6 @@
 /**
- * Gives one member of a healthy cluster one long fault, for raft/majority-service.ts. In other seeds
- * faults are short and overlap, so nothing can be demanded while they last.
+ * Gives one member of a healthy cluster one long fault, for raft/majority-service.ts. In other
+ * seeds faults are short and overlap, so no rule can require progress while they last.
  */
 
 import type { FaultPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
@@ -62,7 +62,7 @@ function slowLinks(draw: Draw, names: readonly string[], bandwidth: number): Fau
     : onLinks(draw, names, { bandwidth });
 }
 
-/** Draws a load that is several times as much as a link with this bandwidth carries. */
+/** Draws a workload that needs several times this bandwidth. */
 function beyond(bandwidth: number, draw: Draw): Partial<WorkloadPlan> {
   const bytesPerTimeout = (bandwidth * TIMEOUT) / 8_000_000;
   const valueBytes = Math.floor(bytesPerTimeout * draw.pick('value', [0.5, 1, 2]));
@@ -102,7 +102,9 @@ function drawFault(draw: Draw, names: readonly string[]): Fault[] {
   ]);
 }
 
-/** Changes all links from one member, or all links to it. Its link to itself has no target. */
+/**
+ * Changes all links from one member, or all links to it. The fault from it to itself does nothing.
+ */
 function onLinks(draw: Draw, names: readonly string[], knobs: Fault['parameters']): Fault[] {
   const member = draw.pick('member', ['leader', 'leader', 'n1']);
   const isUplink = draw.chance('uplink', member === 'leader' ? 850_000 : 300_000);

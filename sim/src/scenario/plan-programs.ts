@@ -40,7 +40,8 @@ export function planPrograms(named: Scenario, seed: string, programs: SimulatedP
   const scenario = withNumbers(named, programs.machines);
   const plan = withTimeScale(scenario, programs, (one) => planAtUsualPace(one, seed, programs));
   const { faults, workload } = plan;
-  // Faults that the scenario has placed keep their times, and stretched outages are meant to be met.
+  // By default, do not back off if the scenario lists faults, which must keep their times, or if it
+  // is stretched, since clients should then run during the outages.
   const mayBackOff = scenario.faults.length === 0 && (workload.timeScale ?? 1) === 1;
   const { backoff = mayBackOff && faults.length > 0 } = scenario.workload;
   return backoff ? { ...plan, workload: { ...workload, backoff } } : plan;

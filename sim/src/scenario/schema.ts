@@ -223,7 +223,7 @@ const workloadSchema = z.strictObject({
   timeScale: z.int().min(1).max(100).optional(),
   /** For programs: the longest time that faults wait for the first successful operation. */
   warmUp: duration().optional(),
-  /** For programs: the time from the end of all faults to the start of the deadlines. */
+  /** For programs: how long after the last fault the recovery deadlines start. */
   grace: duration().optional(),
   /** For a protocol: share of the operations that begin at a random member. */
   roaming: ratio().optional(),
@@ -265,7 +265,7 @@ export const SWARM_GROUPS = [
 ] as const;
 export type SwarmGroup = (typeof SWARM_GROUPS)[number];
 
-/** Any step may fix its random values, and by how many ms its handlers' clocks differ from `time`. */
+/** Any step may set its random seed, and the skew in ms between its handlers' clocks and `time`. */
 const ambient = { seed: z.int().optional(), skew: z.int().min(-1e12).max(1e12).optional() };
 const json = z.unknown().optional();
 /** A wait is in ms, up to a hundred years. */

@@ -60,7 +60,7 @@ const EXCLUSIVE_SHARE = 700_000;
 /** How many seeds get slow links, in ppm: among fault-free seeds, and among those with faults. */
 const SLOW_CALM_SHARE = 300_000;
 const SLOW_SHARE = 50_000;
-/** The share of the seeds with faults that have one long fault and no other, in ppm. */
+/** Among seeds with faults, the share in ppm that gets only a single long fault. */
 const LONG_FAULT_SHARE = 80_000;
 
 export function withSituations(plan: Plan, randomness: Randomness, isCalm: boolean): Plan {

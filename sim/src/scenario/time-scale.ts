@@ -10,7 +10,7 @@ import { takesDuration } from './expand-faults.ts';
 import { derived } from './plan-common.ts';
 import type { Scenario } from './schema.ts';
 
-/** Long scales are rare, since the heartbeats of a cluster cost as much as its run is long. */
+/** Large scales are rare, because the cost of simulating heartbeats grows with a run's length. */
 const SCALES = [
   { scale: 5, percent: 30 },
   { scale: 25, percent: 8 },
@@ -19,9 +19,11 @@ const SCALES = [
 export const WARM_UP = 60_000_000;
 /** The share of the stretched seeds, in ppm, whose hosts have one long outage each. */
 const OUTAGES_IN_TURN = 700_000;
-/** A third of the hosts is a minority, whose loss the others should survive. */
+/** Hosts fail in this many groups. A third is a minority, whose loss the others should survive. */
 const TURNS = 3;
-/** The parameters of faults that stretch. All others are latencies, clock errors or no times. */
+/**
+ * The fault parameters that are scaled. The others are latencies, clock errors or not durations.
+ */
 const STRETCHED = ['restart', 'within'];
 
 /** `draw` plans a scenario at the usual pace. Written faults keep their times. */
@@ -51,7 +53,8 @@ export function withTimeScale(
     : [];
   const faults = [
     ...written,
-    // Beside long outages the other faults stay short, or nothing would work in the whole run.
+    // If there are long outages, keep the other faults short, or nothing would work in the whole
+    // run.
     ...drawn.map((fault) => stretched(fault, scale, outages.length > 0 ? 1 : scale, duration)),
     ...outages.map((outage, position) => ({ id: firstId + position, ...outage })),
   ];
@@ -74,7 +77,7 @@ function drawScale(draw: Draw): number {
 }
 
 function stretched(planned: FaultPlan, later: number, longer: number, end: number): FaultPlan {
-  // The error of a clock grows with the time for which it drifts or stands still.
+  // Do not lengthen clock faults, because that would also increase the clock's error.
   const factor = faultNamed(planned.fault)?.group === 'clock' ? 1 : longer;
   const at = planned.at * later;
   const parameters = { ...planned.parameters };
@@ -86,8 +89,8 @@ function stretched(planned: FaultPlan, later: number, longer: number, end: numbe
 }
 
 /**
- * Cuts off or pauses every host once, a minority at a time. Nobody knows which program leads or
- * holds a lock, and few random faults would strike that one while the others work.
+ * Isolates or pauses every host once, a minority at a time. The simulator does not know which
+ * program is the leader or holds a lock, and random faults would rarely hit just that program.
  */
 function drawOutages(
   draw: Draw,

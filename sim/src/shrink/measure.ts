@@ -25,7 +25,8 @@ export function planSize(plan: Plan): number {
   for (const { clock, log } of members) {
     size += (clock.offset !== 0 ? 1 : 0) + (clock.drift !== 0 ? 1 : 0) + (log?.length ?? 0);
   }
-  // Split writes are a condition that a reader has to consider, although they are the default.
+  // Split writes count as complexity although they are the default, since the reader of a failure
+  // has to consider them.
   const { splitWrites = workload.kind === 'programs', ...network } = plan.network;
   size +=
     Number(splitWrites) + differences(network, CALM_NETWORK) + differences(plan.disk, CALM_DISK);

@@ -40,7 +40,7 @@ export interface ShrinkBudget {
   readonly stop?: () => boolean;
   /** @internal Called with each new best plan, for a caller that may end the search in mid-run. */
   readonly onBest?: (plan: Plan, events: number) => void;
-  /** @internal Called for each run, so that such a caller knows their number. */
+  /** @internal Called for each run, so that the caller can count the runs. */
   readonly onRun?: () => void;
 }
 

@@ -49,7 +49,7 @@ export function showableJson(value: unknown, above: readonly unknown[] = []): un
   return { $shown: shown(value, MAX_SHOWN_PART) };
 }
 
-/** Returns the value itself, unless JSON refuses it, as it does a BigInt or a cycle. */
+/** Returns the value unchanged, unless `JSON.stringify` throws on it, as on a BigInt or a cycle. */
 export function acceptedByJson(value: unknown): unknown {
   try {
     JSON.stringify(value);

@@ -29,12 +29,15 @@ export const BOUNDS = {
   snapshotTimeouts: 20,
   /** Longest election timeouts for which a read may wait for another member. */
   readTimeouts: 2,
-  /** Longest election timeouts for which a watch may lack an entry known to be committed. */
+  /** How long a watch may lag behind a known commit, as a multiple of `electionTimeoutMax`. */
   watchTimeouts: 5,
-  /** Longest election timeouts, and slow entries, for which one member may hold up a client. */
+  /**
+   * How long one faulty member may delay a client: a multiple of `electionTimeoutMax`, plus the
+   * time to send a number of entries.
+   */
   serviceTimeouts: 8,
   serviceEntries: 3,
-  /** Longest election timeouts for which a member backs off after an overload of its links. */
+  /** The backoff after a member's links were overloaded, as a multiple of `electionTimeoutMax`. */
   backoffTimeouts: 30,
   /** The ms for which a member with tables may put off work that could run, to do it in steps. */
   wakeUpDelay: 20,

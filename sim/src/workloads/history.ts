@@ -62,8 +62,8 @@ export function historyOf(
 }
 
 /**
- * Leaves out what the log places after the last answered operation. No answer depends on it, and a
- * finding may have ended the run in the middle of its entry.
+ * Drops the operations that follow the last answered one in the log. No answer depends on them, and
+ * a finding may have ended the run while their entry was only partly applied.
  */
 export function upToLastAnswer(history: readonly Operation[]): Operation[] {
   const indexOf = ({ witness }: Operation): number => witness?.index ?? 0;

@@ -124,7 +124,7 @@ function checkConnections(who: string, { status, metrics, sockets }: Inspection)
 
   const acceptedAt = (ports: readonly number[]): Inspection['sockets'] =>
     sockets.filter(({ isDialed, port }) => !isDialed && ports.includes(port));
-  // The members of a process count their connections together.
+  // All members in one process share one connection count.
   const accepted = acceptedAt([...Object.values(PORTS), JOBS_CLIENT_PORT, JOBS_HTTP_PORT]);
   const dead = accepted.find(({ isWorking }) => !isWorking);
   if (dead !== undefined)

@@ -1,14 +1,15 @@
 /**
- * Paces the retries of writes for which the leader's queue had no room. Each retry uploads its value
- * again. So they wait until earlier writes of this client leave that queue, and other calls go on.
+ * Paces the retries of writes that were refused because the leader's queue was full. Each retry
+ * uploads its value again, so it waits until earlier writes of this client have left that queue.
+ * Other calls continue meanwhile.
  */
 import type { Connection } from './connection.ts';
 import { Fifo } from './fifo.ts';
 import type { Unit } from './unit.ts';
 
-/** A smaller request costs little to repeat, and is retried after the usual backoff. */
+/** A request below this size is cheap to repeat, so it is retried after the usual backoff. */
 const MIN_BYTES = 1024;
-/** Each success allows this many retries, so that they speed up once there is room. */
+/** Each successful write releases this many retries, so they speed up as the queue drains. */
 const RETRIES_PER_SUCCESS = 2;
 
 function isPaced(unit: Unit): boolean {
@@ -22,11 +23,14 @@ function hasOpenWrite({ open }: Connection): boolean {
 
 export class RefusedWrites {
   readonly waiting = new Fifo<Unit>();
-  /** Whether the latest refusal was that of a value for which the queue had no room. */
+  /** Whether the latest refusal was of a large write, because the leader's queue was full. */
   isLeaderBusy = false;
   #allowed = 0;
 
-  /** Keeps a write that was refused for lack of room, if it can wait for another one's answer. */
+  /**
+   * Holds back a write that was refused by a full queue, provided that another write is in flight
+   * whose reply can trigger the retry. Returns whether the write was held back.
+   */
   hold(unit: Unit, code: string, connection: Connection): boolean {
     this.isLeaderBusy = code === 'UNCOMMITTED_LIMIT' && isPaced(unit);
     if (!this.isLeaderBusy || !hasOpenWrite(connection)) return false;

@@ -106,6 +106,7 @@ export function increment(command: KvIncrement, env: CommandEnv): KvResult {
 
   const sum = sumOf(before, integerOf(by)!);
   if (sum === null) {
+    // Do not reword this: sessions store the answer, so its text is part of the replicated state.
     throw new Refusal('OVERFLOW', 'the sum has no place in 64 bits, and the value stays as it is');
   }
 

@@ -54,7 +54,7 @@ export function fromJson(json: unknown, root: string, depth = 0): unknown {
   return value;
 }
 
-/** This does not use `mapValues`, whose frames could fill the stack before the limit of depth. */
+/** Avoids `mapValues`, whose extra frames could overflow the stack before the depth limit. */
 function recordFrom(json: object, root: string, depth: number): object {
   const copy: Record<string, unknown> = { ...json };
   const keys = Object.keys(copy);

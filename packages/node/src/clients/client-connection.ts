@@ -43,7 +43,7 @@ import { WriteForwarding } from './write-forwarding.ts';
 
 const TOO_LARGE = `its result is larger than the ${MAX_PAYLOAD_BYTES / 2 ** 20} MiB of a reply`;
 export const TOO_MANY_CONNECTIONS = 'too many connections';
-/** Two backups at once are routine, so this refusal raises no problem. */
+/** Concurrent backup requests are normal, so this refusal is not reported as a health problem. */
 const OTHER_BACKUP = 'This member is sending another backup; retry later, or ask another member.';
 const NO_TOKEN =
   'This member requires a token, and none was given. Set SEEDRAFT_TOKEN for a command, or the option `token` in a program.';
@@ -61,7 +61,7 @@ const WRITES: readonly RequestFrame['request']['type'][] = [
 interface OpenRequest {
   readonly type: RequestFrame['request']['type'];
   readonly kind: ReplyKind;
-  /** Only a query is kept, since it may have to be asked again. */
+  /** The request is kept only if it is a query, which may have to run again. */
   readonly query: Extract<RequestFrame['request'], { type: 'Query' }> | null;
 }
 

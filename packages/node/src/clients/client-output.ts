@@ -1,6 +1,7 @@
 /**
- * What a member holds for one client until that has read it. It counts towards the member's
- * budgets of memory, and tells when the client's reads must wait, or when it has stopped reading.
+ * Buffers a member's output for one client until the client has read it. The buffer counts towards
+ * the member's memory budgets. It decides when the client's read requests must wait, and detects a
+ * client that has stopped reading its socket.
  */
 import type { ClientRefusalCode, ClientReply, ClientWatches } from 'seedraft/replica';
 import { Flow } from 'seedraft/wire';
@@ -12,8 +13,8 @@ import type { EventValue, Watcher } from './event-memory.ts';
 import { SMALL_BACKLOG } from './reply-memory.ts';
 
 /**
- * A client whose socket stays overfull for this many replies ignores its credits. Tiny replies take
- * far more memory than their bytes, so the member's budget would stop it too late.
+ * If a socket stays over its limit for this many replies, the client is ignoring flow control. Tiny
+ * replies use far more memory than their size, so the byte budget would stop the client too late.
  */
 const MAX_EXCESS = 16_384;
 
@@ -60,7 +61,7 @@ export class ClientOutput implements Watcher {
     );
   }
 
-  /** How many more bytes of answers this connection takes before its reads wait. */
+  /** How many more bytes of replies this connection accepts before its reads are deferred. */
   get room(): number {
     const { replies } = this.#context;
     return this.#awaitsMemory && replies.isFull ? 0 : replies.share - this.#unsent;
@@ -83,14 +84,17 @@ export class ClientOutput implements Watcher {
     return this.flow.isOwedReceipt ? this.flow.stalledFor : this.#socket.stalledFor;
   }
 
-  /** Sends a frame ahead of all that wait. */
+  /** Sends a frame ahead of all queued frames. */
   send(frame: Uint8Array): void {
     this.flow.send(frame, frame.length, null);
     this.#excess += 1;
     this.check();
   }
 
-  /** If this returns false, ask the read again. It then waits until the member has memory. */
+  /**
+   * Whether an answer of this size fits in memory. If not, the caller must submit the read again,
+   * and the read then waits for free memory.
+   */
   admitsAnswer(size: number): boolean {
     const { isFull } = this.#context.replies;
     const isTooLarge = !this.#context.replies.fits(size);
@@ -104,7 +108,9 @@ export class ClientOutput implements Watcher {
     this.check();
   }
 
-  /** Sends an event, or returns why it cannot. It must not throw, since an entry is applied. */
+  /**
+   * Sends an event, or returns why it cannot. Must not throw: it runs while an entry is applied.
+   */
   event(requestId: number, index: number, change: unknown): ClientRefusalCode | null {
     if (this.isClosed) return null;
     const { events } = this.#context;
@@ -174,7 +180,7 @@ export class ClientOutput implements Watcher {
     const { clock, limits } = this.#context;
     this.#cancelCheck ??= clock.after(Math.ceil(limits.stall / 4), () => {
       this.#cancelCheck = null;
-      // Without receipts a slow download looks like a stall, so it goes on while there is room.
+      // Without receipts a slow download looks like a stall, so tolerate it while there is room.
       if (this.flow.isAgreed || this.room <= 0 || this.#unsent === 0) this.check();
       else this.#checkLater();
     });
@@ -189,8 +195,9 @@ export class ClientOutput implements Watcher {
   }
 
   /**
-   * Waiting live results do not count, since each query has only one. The events of a client without
-   * receipts wait in its socket, where they cannot be dropped, so it gets less when memory is full.
+   * Queued results of live queries do not count, because each query has at most one. A client that
+   * sends no receipts has a lower limit when memory is full, because its events wait in the socket,
+   * where they cannot be dropped.
    */
   #isTooFarBehind(): boolean {
     const { limits, replies, senderOf } = this.#context;

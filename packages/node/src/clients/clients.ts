@@ -17,8 +17,8 @@ import { EventMemory } from './event-memory.ts';
 import { ReplyMemory } from './reply-memory.ts';
 
 /**
- * The CLI gives this name in its hello. It may exceed the limit by a few connections, so that an
- * operator can still ask a full member. The name grants nothing else.
+ * The client name in the CLI's hello. Such clients may exceed the connection limit slightly, so
+ * that an operator can still query a member whose port is full. The name grants nothing else.
  */
 const CLI_NAME = 'seedraft command';
 const RESERVED_FOR_CLI = 32;
@@ -53,7 +53,9 @@ export interface ClientContext {
   entries(range: { readonly from: number; readonly to: number }): readonly Entry[];
   ask(request: AskedRequest['request'], asker: Asker, tag: number): void;
   resumeReads(): void;
-  /** These two report what a client at `host` has lost by reading too slowly. */
+  /**
+   * These two report that a client at `host` read too slowly, and lost its connection or watches.
+   */
   onCutOff(host: string): void;
   onWatchesLost(host: string, count: number): void;
   beginBackup(): boolean;
@@ -69,7 +71,7 @@ export interface ClientContext {
 
 export interface ClientMetrics {
   connections: number;
-  /** The connections that were welcomed, and their limit. */
+  /** The number of connections that have completed the handshake, and its limit. */
   established: number;
   readonly maxEstablished: number;
   accepted: number;
@@ -223,7 +225,7 @@ export class ClientConnections {
     return this.#ifRecent(this.#refusal);
   }
 
-  /** Describes what slow clients have lately lost, or made others wait for. */
+  /** Describes recent problems with slow clients: disconnections, lost watches or delayed reads. */
   slowness(): string | null {
     const cut = this.#ifRecent(this.#slowness);
     if (cut !== null || !this.#context.replies.isFull) return cut;

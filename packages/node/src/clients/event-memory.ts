@@ -1,6 +1,7 @@
 /**
- * The events that wait for all clients of a member. A value is encoded and counted once, however
- * many watch it. Above the budget, the connections that are furthest behind lose their watches.
+ * Accounts for the memory of the watch events queued for all clients of a member. A value is
+ * encoded and counted once, however many clients watch it. Above the budget, the connections that
+ * are furthest behind lose their watches.
  */
 import { CodecError } from 'seedraft/codec';
 import { encodeEventValue } from '#wire';
@@ -9,7 +10,7 @@ import type { HostClock } from '../runtime/clock.ts';
 export interface EventValue {
   readonly bytes: Uint8Array;
   readonly size: number;
-  /** How many events hold it. */
+  /** The number of queued events that refer to this value. */
   holders: number;
 }
 
@@ -19,12 +20,15 @@ export interface Watcher {
   loseWatches(): void;
 }
 
-/** What a waiting event takes beside its value, in bytes. */
+/** The memory that a queued event uses in addition to its value, in bytes. */
 const OVERHEAD = 96;
-/** A change of the built-in store has two forms: with the previous value, and without. */
+/**
+ * How many encoded values are cached. A change of the built-in store is sent in two forms: with and
+ * without the previous value.
+ */
 const RECENT_VALUES = 2;
 const FORGET_AFTER_MS = 1000;
-/** Neither a value nor a backlog of up to this many bytes costs a watch. */
+/** A value or a backlog of up to this many bytes never causes a watch to be ended. */
 const SMALL = 4096;
 
 export class EventMemory {
@@ -36,7 +40,10 @@ export class EventMemory {
   #recent: { source: unknown; readonly value: EventValue }[] = [];
   #willForget = false;
 
-  /** A user's class may report one object with changing contents, which is then encoded anew. */
+  /**
+   * A user's class may mutate an object and report it again, so encodings are cached by identity
+   * only if `areValuesImmutable`.
+   */
   constructor(budget: number, clock: HostClock, areValuesImmutable: boolean) {
     this.#budget = budget;
     this.#clock = clock;
@@ -57,7 +64,7 @@ export class EventMemory {
     }
   }
 
-  /** Returns false if the events that are leaving, which cannot be dropped, fill the budget. */
+  /** Counts a value. Returns false if the budget is full of events that are already being sent. */
   hold(value: EventValue, leavesAtOnce: boolean): boolean {
     if (value.holders === 0) {
       if (this.bytes > this.#budget && value.size > SMALL && !leavesAtOnce) return false;
@@ -88,7 +95,10 @@ export class EventMemory {
     this.#behind.delete(watcher);
   }
 
-  /** A live query with many subscribers runs several times, and gives equal bytes each time. */
+  /**
+   * Reuses a recent value with equal bytes. A live query with many subscribers runs several times,
+   * and produces the same bytes each time.
+   */
   #share(source: unknown, bytes: Uint8Array): EventValue {
     if (bytes.length > SMALL) {
       this.#forgetValuesLater();

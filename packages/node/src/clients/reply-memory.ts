@@ -1,6 +1,7 @@
 /**
- * The unsent replies of all clients of a member, which decide whose reads may run. The size of an
- * answer is known only afterwards, so a connection may exceed its room by one.
+ * Accounts for the unsent replies of all clients of a member, to decide whose reads may run. The
+ * size of an answer is known only after the read, so a connection may exceed its share by one
+ * answer.
  */
 
 /** These are multiples of `clientQueueBytes`. */
@@ -12,7 +13,7 @@ const EXHAUSTED = 8;
 
 /** Each connection may always have this many unsent bytes, so that small reads go on. */
 export const SMALL_BACKLOG = 32 * 1024;
-/** Answers of up to this size have some room left when slow readers of larger ones fill it. */
+/** Some memory is reserved for answers up to this size, so that larger ones cannot block them. */
 const MEDIUM_ANSWER = 256 * 1024;
 
 export class ReplyMemory {
@@ -26,7 +27,7 @@ export class ReplyMemory {
     this.#onRoom = onRoom;
   }
 
-  /** With this many unsent bytes, a connection's reads wait. */
+  /** The number of unsent bytes at which a connection's reads are deferred. */
   get share(): number {
     return this.bytes < SCARCE * this.#unit ? ROOM_OF_CONNECTION * this.#unit : SMALL_BACKLOG;
   }
@@ -41,7 +42,9 @@ export class ReplyMemory {
     return this.bytes < (answer <= MEDIUM_ANSWER ? FULL_FOR_MEDIUM : FULL) * this.#unit;
   }
 
-  /** Only replies that cannot be deferred, such as the results of commands, get this far. */
+  /**
+   * Only replies that cannot be deferred, such as the results of commands, can reach this limit.
+   */
   get isExhausted(): boolean {
     return this.bytes >= EXHAUSTED * this.#unit;
   }

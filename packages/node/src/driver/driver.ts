@@ -28,7 +28,7 @@ import { StoreOutbox } from './store-outbox.ts';
 
 /** The sender of a request. `tag` is its own id for the request. */
 export interface Asker {
-  /** Present if its reads are to wait while it has unsent replies. */
+  /** If this is set, the connection's reads are deferred while it has too many unsent replies. */
   readonly output?: AskedRequest['connection'];
   answered(tag: number, reply: ClientReply): void;
 }

@@ -16,7 +16,7 @@ export function expiringCertificate(
   return warnings.length === 0 ? null : `${warnings.join('; ')}: renew it, then send SIGHUP`;
 }
 
-/** Problems are checked every second, and following a chain takes milliseconds. */
+/** A cache, since health checks run every second and walking a certificate chain takes some ms. */
 const expiries = new WeakMap<TlsMaterial, Expiry | null>();
 
 function describeExpiry(

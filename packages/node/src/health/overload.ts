@@ -1,10 +1,10 @@
-/** Reports that the load was more than this member accepts, or than it could pass on to a majority. */
+/** Reports overload: this member refused requests, or could not replicate writes fast enough. */
 import type { ClientMetrics } from '../clients/clients.ts';
 import type { DriverMetrics } from '../driver/driver.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { Problems } from '../runtime/problems.ts';
 
-/** For how many ms after the last refusal or handover its problem is reported. */
+/** How long a problem is still reported after the last refusal or handover. */
 const REPORTED_MS = 60_000;
 
 const WRITES_REFUSED =

@@ -1,11 +1,14 @@
-/** Warns about certificates that new connections would refuse, while open ones still hide that. */
+/**
+ * Warns about certificates that a new TLS handshake would reject. Open connections keep working,
+ * and so hide the problem.
+ */
 import type { Member } from 'seedraft/core';
 import { parseAddress } from '../net/address.ts';
 import { namesHost, whyRefused } from '../net/certificate-chain.ts';
 import { expiryOf, type TlsMaterial } from '../net/secure-context.ts';
 import type { Credentials } from '../settings/credentials.ts';
 
-/** Signatures are costly to verify, so unchanged certificates are checked this seldom, in ms. */
+/** The interval in ms between checks of unchanged certificates. Verifying signatures is costly. */
 const INTERVAL = 60_000;
 
 export function watchCertificates(
@@ -31,7 +34,7 @@ export function watchCertificates(
 
 function flawOf(material: TlsMaterial, port: 'peers' | 'clients', address = ''): string | null {
   const now = Date.now();
-  // CERTIFICATE_ENDS reports an expired one.
+  // An expired certificate is already reported as CERTIFICATE_ENDS.
   if (now >= (expiryOf(material)?.end.getTime() ?? 0)) return null;
   const refusal = whyRefused(material, port, now);
   const host = parseAddress(address)?.host;

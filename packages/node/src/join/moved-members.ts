@@ -47,8 +47,9 @@ function differences(member: Member, { movedTo, facts }: Observation): Partial<M
 }
 
 /**
- * A first leader that has restarted since the bootstrap knows all incarnations from its own disk, so
- * it binds none. The other members get them only from the log, by this change that changes nothing.
+ * Returns a no-op membership change that writes the members' incarnations to the log, where the
+ * other members learn them. A first leader that has restarted since the bootstrap needs this: it
+ * knows all incarnations from its disk, and so would otherwise propose no change.
  */
 function firstRecord({ members }: Configuration): readonly MemberChange[] {
   const isBound = members.length > 1 && members.every(({ incarnation }) => incarnation !== '');
@@ -60,7 +61,7 @@ const CHECK_INTERVAL_MS = 500;
 export interface CorrectionContext {
   /** Returns the configuration while this member leads, and null otherwise. */
   configuration(): Configuration | null;
-  /** Whether the configuration is still that of the bootstrap, which no entry holds. */
+  /** Whether the configuration is still the bootstrap configuration, which is in no log entry. */
   isUnrecorded(): boolean;
   observe(id: MemberId): Observation | undefined;
   /** Resolves when the change was committed or refused. */

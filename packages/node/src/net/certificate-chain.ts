@@ -1,4 +1,6 @@
-/** Checks a certificate as the other end of a new connection would. Open connections never do. */
+/**
+ * Validates a certificate as a peer would in a TLS handshake. Open connections never repeat that.
+ */
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 
@@ -12,7 +14,7 @@ interface Certificates {
 
 const BLOCK = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*(-----END [A-Z0-9 ]*-----)?/g;
 const USAGES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' };
-/** Members also dial each other with their certificate. */
+/** Members also use their certificate as a client certificate when they connect to each other. */
 const USAGES_FOR = { peers: ['serverAuth', 'clientAuth'], clients: ['serverAuth'] } as const;
 
 /** Parses all certificates in a PEM text. Returns null if there are none or one is damaged. */
@@ -44,7 +46,7 @@ export function chainOf({ cert, ca }: Certificates, now: number): Chain & { isTr
       return Object.assign(chain, { isTrusted: true });
     if (last.subject === last.issuer && last.verify(last.publicKey))
       return Object.assign(chain, { isTrusted: isInBundle(last) });
-    // Like OpenSSL, this prefers an issuer of the bundle, and a current one among renewals.
+    // Like OpenSSL, prefer an issuer from the CA file, and a currently valid one if it was renewed.
     const [issuer] = [trusted, given].flatMap((all) =>
       all
         .filter((one) => !chain.includes(one) && isSignedBy(last, one))
@@ -55,7 +57,7 @@ export function chainOf({ cert, ca }: Certificates, now: number): Chain & { isTr
   return Object.assign(chain, { isTrusted: false });
 }
 
-/** Returns why others would refuse the certificate, worded to follow its name, or null. */
+/** Returns why peers would reject the certificate, as text to follow "The certificate", or null. */
 export function whyRefused(
   material: Certificates,
   port: keyof typeof USAGES_FOR,

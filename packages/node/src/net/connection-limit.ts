@@ -33,7 +33,7 @@ export class ConnectionLimit {
   #taken = 0;
   #refused = 0;
   #refusedAt = -Infinity;
-  /** Describes the latest refusal, unless that was for lack of descriptors. */
+  /** Describes the latest refusal by a full port. Null if file descriptors ran out instead. */
   #fullPort: string | null = null;
 
   /** Without `files` (the system does not report them), only the settings limit connections. */

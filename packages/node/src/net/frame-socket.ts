@@ -114,7 +114,7 @@ export class FrameSocket implements Flushable {
     this.#decoder.limit(maxPayload);
   }
 
-  /** Queues a frame until the end of the turn. With `tail`, it consists of two pieces. */
+  /** Queues a frame until the end of this event-loop turn. `tail` is an optional second part. */
   send(frame: Uint8Array, tail?: Uint8Array): void {
     if (this.#isClosing) return;
     this.#frames.push(frame);

@@ -49,7 +49,7 @@ export function validateTls(material: TlsMaterial): TlsError | null {
 }
 
 export interface Expiry {
-  /** When the certificate becomes invalid: its own end, or that of one of its issuers. */
+  /** The earliest expiry date among the certificate and its issuers. */
   readonly end: Date;
   /** When to warn. */
   readonly soon: Date;

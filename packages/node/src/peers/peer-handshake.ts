@@ -18,7 +18,7 @@ export interface OwnIdentity {
  */
 export class Prover {
   readonly authentication: Authentication;
-  /** The first key makes this member's proofs. Those of others may be made with either. */
+  /** This member authenticates itself with the first key, and accepts either key from its peers. */
   readonly #keys: readonly Uint8Array[];
 
   constructor(security: PeerSecurity, clusterId: string) {

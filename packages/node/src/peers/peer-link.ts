@@ -275,7 +275,8 @@ export class PeerLink implements SocketOwner, Flushable {
       });
     };
     awaitAnswer();
-    // Each address of a name gets the whole time. Node reports this for a destroyed socket too.
+    // Restart the timeout for each address of a host name. Node emits this event even for a
+    // destroyed socket.
     stream.on('connectionAttemptTimeout', () => stream.destroyed || awaitAnswer());
     stream.once('connect', () => {
       this.#isReached = true;

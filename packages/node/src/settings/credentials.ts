@@ -107,8 +107,8 @@ export class Credentials {
 }
 
 /**
- * Refuses to replace a certificate that works by one that does not. Any other flaw only raises a
- * problem, since a refusal would also hold up the revocation of tokens.
+ * Throws if a working certificate would be replaced by an unusable one. Other flaws are only
+ * reported as health problems, because a refused reload would also delay revoking tokens.
  */
 function assertNoWorse(
   port: 'peers' | 'clients',

@@ -24,7 +24,7 @@ export class SimulatedFileSystem {
   readonly descriptors: Descriptors;
   /** The files that power losses have changed, the latest last. */
   readonly losses: Map<string, LossCause> = new Map();
-  /** A file from which the latest power loss has taken the pages of a failed fsync. */
+  /** A file that lost data in the latest power loss because an earlier fsync had failed. */
   lostByFailedSync: string | null = null;
   readonly #tree: Tree;
   readonly #streams: readonly Inode[];

@@ -15,11 +15,15 @@ export interface Binding extends Endpoint {
 
 /** A machine's view of a `localhost` that all machines share. */
 export interface Localhost {
-  /** The only machine that has bound this loopback endpoint, or else the asking one. */
+  /**
+   * Returns the only machine that has bound this loopback endpoint, or else the calling machine.
+   */
   machineAt(protocol: 'tcp' | 'udp', endpoint: Endpoint): number;
-  /** From now on, this binding leads to the machine itself. */
+  /** Records a binding, so that this machine's own connections to it stay local from now on. */
   onBind(protocol: 'tcp' | 'udp', binding: Binding): void;
-  /** Whether an ephemeral port is for another machine. An answer finds its way by the port alone. */
+  /**
+   * Whether an ephemeral port is reserved for another machine. Replies are routed by port alone.
+   */
   isReserved(port: number): boolean;
 }
 

@@ -68,7 +68,7 @@ const INITIAL_OPEN_RTO_MS = 1000;
 const MAX_OPEN_RETRANSMISSIONS = 6;
 /** Small segments are acknowledged together with the answer, or after this delay. */
 const DELAYED_ACK_MS = 100;
-/** What one packet of Ethernet carries. */
+/** The TCP payload of one Ethernet packet. */
 const PACKET_BYTES = 1460;
 /** Number of duplicate acknowledgements that cause an immediate retransmission. */
 const DUPLICATE_ACKS = 3;
@@ -157,7 +157,7 @@ export class Connection {
   #ack: Timer | null = null;
   readonly #outOfOrder = new Map<number, Segment>();
   #unread: Uint8Array[] = [];
-  /** The first parts of a write that is delivered whole. They count as unread bytes. */
+  /** Segments held back until the rest of their write arrives. They count as unread bytes. */
   readonly #partial: Uint8Array[] = [];
   #unreadBytes = 0;
   #receivedBytes = 0;
@@ -365,8 +365,8 @@ export class Connection {
         const { queueTime } = this.#pacer;
         this.#stack.report(this, { type: 'paced', length, unsent: this.#unsentBytes, queueTime });
       }
-      // Without split writes the segments stay the same, so that a run keeps its timing, and loses
-      // only a failure that needs them.
+      // With `splitWrites: false` the same segments are sent, but are delivered together. So the
+      // run keeps its timing, and only failures caused by split writes disappear.
       const whole = bytes.length <= Math.min(room, PACKET_BYTES) ? bytes.length : admitted;
       const isPartial = length < whole && !this.#stack.splitsWrites;
       this.#send('data', bytes.subarray(0, length), length, isPartial);

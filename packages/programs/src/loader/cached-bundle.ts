@@ -5,11 +5,14 @@ import path from 'node:path';
 import type { Metafile, Plugin } from 'esbuild';
 import { cachedCodeLater } from './code-cache.ts';
 
-/** These decide how esbuild resolves and compiles the files below them. */
+/** These files affect how esbuild resolves and compiles the sources in their folder and below. */
 const SETTINGS = ['package.json', 'tsconfig.json', 'jsconfig.json'];
 const PACKAGE_NAME = /^(@[\w.-]+\/)?\w[\w.-]*(?=\/|$)/;
 
-/** `bundle` must give the plugin to each of its builds. `key` stands for their other options. */
+/**
+ * Returns the cached bundle, or calls `bundle`, which must pass the given plugin to each esbuild
+ * build. `key` must identify all other build options.
+ */
 export function cachedBundle(
   key: readonly string[],
   bundle: (watching: Plugin) => Promise<string>,
@@ -32,10 +35,10 @@ export function cachedBundle(
   });
 }
 
-/** Yields the files of a build, and each place at which a change would select other files. */
+/** Yields a build's input files, and every path where a change could alter import resolution. */
 function* decidingPaths(inputs: Metafile['inputs'], cwd: string): Generator<string> {
   for (const [input, { imports }] of Object.entries(inputs)) {
-    // A plugin or the caller has written such a module.
+    // Skip virtual modules, which come from a plugin or from stdin.
     if (/^(<stdin>|\w{2,}:)/.test(input)) continue;
     const file = path.resolve(cwd, input);
     yield* [file, path.dirname(file)];

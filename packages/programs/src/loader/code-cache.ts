@@ -45,7 +45,7 @@ export interface Made<T> {
   readonly code: T;
   /** Real files that the code was made from, and whose contents its key does not hold. */
   readonly files?: readonly string[];
-  /** Paths at which the making has found nothing. */
+  /** Paths that were looked up while building the code, and did not exist. */
   readonly missing?: readonly string[];
 }
 
@@ -58,7 +58,7 @@ function digestOf(...parts: readonly (string | Uint8Array)[]): Buffer {
   return parts.reduce((hash, part) => hash.update(part), createHash('sha256')).digest();
 }
 
-/** A folder counts by its real path and its names, since those decide where an import leads. */
+/** A folder is hashed by its real path and its entries' names, which decide how imports resolve. */
 function digestOfFile(file: string): string {
   const stats = statSync(file, { throwIfNoEntry: false });
   if (stats === undefined) return MISSING;
@@ -100,7 +100,7 @@ export function cachedCode<T>(key: readonly string[], make: () => Made<T>): T {
   });
 }
 
-/** Like `cachedCode`, for a `make` that has to wait. */
+/** Like `cachedCode`, for an asynchronous `make`. */
 export async function cachedCodeLater<T>(
   key: readonly string[],
   make: () => Promise<Made<T>>,

@@ -26,7 +26,9 @@ interface Client {
   iterations: number;
   /** The latest pause between two iterations. */
   pause?: Timer;
-  /** Ends its calls of `afterwards`. It is set only while one is running or due. */
+  /**
+   * Tells when the client should stop calling `afterwards`. Set only while a call runs or is due.
+   */
   isPollingDone?: (() => boolean) | undefined;
 }
 
@@ -38,7 +40,7 @@ export function assertClient(module: ClientModule): void {
 }
 
 export class ClientIterations {
-  /** The operations of each whole call of `afterwards` after all iterations. */
+  /** The operations of each completed call of `afterwards` after the last iteration. */
   readonly finalCalls: (readonly SeenOperation[])[] = [];
   readonly #world: ProgramWorld;
   readonly #seen: SeenRun;
@@ -47,7 +49,7 @@ export class ClientIterations {
   #rate = 1_000_000;
   /** Only one iteration in so many begins. */
   #backoff = 1;
-  /** Pauses are so many times as long as planned. */
+  /** The factor by which the pauses between iterations are lengthened. */
   #slowdown = 1;
   #isStopped = false;
 

@@ -69,14 +69,15 @@ function siteOf(error: Error): string {
   return `\nThrown at ${site.position}: ${site.source}`;
 }
 
-/** What a namespace of `import * as` gives if it is called, constructed or assigned to. */
+/** Matches the errors from calling, constructing or assigning to an `import * as` namespace. */
 const MISUSED_NAMESPACE =
   /^[\w$]+ is not a (function|constructor)$|^Class extends value #<|only a getter$/;
 const IN_TYPESCRIPT = /^ +at .*\.[cm]?tsx?:\d+/;
 
 /**
- * Returns a line that names the compiler if the error may be its doing, or else ''. `isCalmStart`
- * says that the program was starting in a run without faults, which its author has seen work.
+ * Returns a hint if compiling with esbuild may have caused the error, or else ''. `isCalmStart`
+ * means that the program crashed while starting without faults, which presumably works outside the
+ * simulator.
  */
 export function compilerAdvice(thrown: unknown, isCalmStart: boolean): string {
   if (!(thrown instanceof TypeError || thrown instanceof ReferenceError)) return '';

@@ -1,4 +1,4 @@
-/** What the disk has to do with a program's end. */
+/** Explains how disk faults may have caused a program to crash. */
 import type { LossCause } from '../kernel/activity.ts';
 import type { Host } from './host.ts';
 
@@ -30,7 +30,7 @@ export function describeLosses({ files }: Host): string {
   );
 }
 
-/** Takes the place of the advice to sync, which such a program may well have followed. */
+/** Replaces the usual advice to call fsync, because this program did call it, and it failed. */
 export function failedSyncAdvice({ files: { lostByFailedSync: path } }: Host): string | undefined {
   if (path === null) return undefined;
   return `An fsync of ${path} had failed, and a power loss has taken its pages. ${REWRITE}`;

@@ -1,6 +1,6 @@
 /**
- * The operations that let the model see what the last faults have left. They may reveal a
- * violation, but otherwise do not change the verdict of a run.
+ * Runs a few more operations after the last fault, so that the model can detect lost data. They may
+ * reveal a violation, but otherwise do not change the verdict of a run.
  */
 import type { Model, Operation } from 'seedraft/check';
 import type { Micros } from 'seedraft/sim';
@@ -16,9 +16,14 @@ import { awaitClients, type Workload } from './phases.ts';
 
 /** The time that an operation has to succeed after the faults. */
 const SUCCEEDS_WITHIN: Micros = 60_000_000;
-/** The first success of resumed clients may be a write, so they go on for more, or for so long. */
+/**
+ * Resumed clients continue for this many successes or µs, because their first success may be a
+ * write, which reveals no loss.
+ */
 const RESUMED = { operations: 10, within: 2_000_000 } as const;
-/** An operation that has never succeeded gets so many calls of `afterwards` in which others do. */
+/**
+ * Stop waiting for an operation after this many calls of `afterwards` in which only others succeed.
+ */
 const MAX_PARTIAL_CALLS = 10;
 
 const MISSED = 'after the faults of a run, so the model may have missed a lost write.';
@@ -32,7 +37,7 @@ const keyOf = ({ name, input }: SeenOperation): string =>
 export class FinalOperations {
   readonly warnings: string[] = [];
   readonly #parts: Workload;
-  /** The client that has begun early, and the number of operations at that time. */
+  /** The client that `beginEarly` started, and the number of operations at that time. */
   #early: { readonly client: string; readonly after: number } | null = null;
   /** The operations as they were when `run` began. */
   #before: { readonly count: number; readonly history: readonly Operation[] } | null = null;
@@ -49,7 +54,9 @@ export class FinalOperations {
       .filter(({ id, client }) => client !== early?.client || id <= early.after);
   }
 
-  /** Lets an idle client read before the iterations that are still running overwrite a loss. */
+  /**
+   * Lets an idle client read now, before running iterations overwrite the evidence of a lost write.
+   */
   beginEarly(): void {
     const { seen, iterations } = this.#parts;
     const client = iterations.pollWhileBusy();
@@ -58,7 +65,8 @@ export class FinalOperations {
 
   *run(): Phase<void> {
     const { world, seen, iterations } = this.#parts;
-    // Early operations of the usual kinds stay, since other clients may have seen their effects.
+    // Keep early operations of kinds that the workload also uses, because other clients may have
+    // seen their effects.
     const names = new Set(this.others.map(({ name }) => name));
     const history = seen.history().filter(({ f }) => names.has(f));
     this.#before = { count: seen.operations.length, history };
@@ -67,7 +75,7 @@ export class FinalOperations {
     yield* iterations.hasAfterwards ? this.#poll(until) : this.#resume(until);
   }
 
-  /** Checks the whole history, or the part before the final operations if that gives no answer. */
+  /** Checks the whole history. If that is inconclusive, checks it without the final operations. */
   check(model: Model, history: readonly Operation[]): RunOutcome {
     const before = this.#before?.history ?? history;
     if (before.length === history.length) return checkAgainstModel(model, history);
@@ -75,7 +83,7 @@ export class FinalOperations {
       const whole = checkAgainstModel(model, history);
       if (whole.verdict !== 'inconclusive') return whole;
     } catch (thrown) {
-      // A user's model may throw at an operation that it lacks.
+      // A user's model may throw on an operation that it does not define.
       if (!(thrown instanceof UserMistake)) throw thrown;
     }
     const outcome = checkAgainstModel(model, before);

@@ -113,7 +113,8 @@ export function* runWorkload(parts: Workload, isStopped: Wait['isMet']): Phase<b
     if (isStopped?.()) return true;
     world.reportFault('ready', 'the warm-up is over; faults begin');
   }
-  // A stretched run gets twice the operations, since only those after a timeout can show its harm.
+  // Clients slow down by only half of the time scale, which doubles the number of operations. Only
+  // operations after a program's timeout can reveal the damage that it caused.
   iterations.slowDown(Math.max(1, timeScale / 2));
   if (workload.backoff !== true || startups.length === 0) {
     nemesis.schedule();

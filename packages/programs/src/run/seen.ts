@@ -50,7 +50,7 @@ export class SeenRun implements Seen {
   readonly operations: Mutable<SeenOperation>[] = [];
   readonly exposed: Record<string, Record<string, unknown>> = {};
   healed: number | null = null;
-  /** The number of operations that have returned, without a server's error as their last answer. */
+  /** The number of operations that have returned, and whose last response was no server error. */
   successes = 0;
   readonly clockDrift: number;
   readonly wallClockStep: number;

@@ -1,12 +1,15 @@
-/** With `sharedLocalhost` in the config: leads a loopback port to the host that listens on it. */
+/** Implements `sharedLocalhost`: routes a loopback port to the host that listens on it. */
 import { type Binding, covers, type Endpoint, type Localhost } from '../kernel/ports.ts';
 import type { Host } from './host.ts';
 
 export class SharedLocalhost {
   readonly #hosts: () => readonly Host[];
-  /** Where each port led last. A host that is down keeps its ports, so that its faults apply. */
+  /**
+   * The host that each port was last routed to. A host keeps its ports while it is down, so that
+   * connections to them fail.
+   */
   readonly #owners = new Map<string, number>();
-  /** All that was ever bound, by host, protocol and port, and then by address. */
+  /** Every binding so far, keyed by host, protocol and port, and then by address. */
   readonly #bound = new Map<string, Map<string, Binding>>();
 
   constructor(hosts: () => readonly Host[]) {
@@ -26,7 +29,8 @@ export class SharedLocalhost {
   }
 
   #machineAt(from: number, protocol: 'tcp' | 'udp', endpoint: Endpoint): number {
-    // A host that restarts must not reach another's private port in place of its own.
+    // A port that this host has ever bound stays local. Otherwise, during a restart, the host would
+    // reach another host's port of the same number.
     for (const binding of this.#bound.get(`${from} ${protocol} ${endpoint.port}`)?.values() ?? [])
       if (covers(binding, endpoint.address)) return from;
 

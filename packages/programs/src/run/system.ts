@@ -365,7 +365,8 @@ export class ProgramsSystem implements System {
     world.reportFault('healed', 'every fault is over; clients begin nothing new');
 
     yield* awaitRecovery(world, this.#startups);
-    // A model allows a read at any time, whereas a rule may count on clients that have stopped.
+    // Start the final reads early only if there are no rules. A model allows a read at any time,
+    // but a rule may assume that the clients have stopped.
     const { model, ...withoutModel } = this.#config;
     if (model !== undefined && !hasRules(withoutModel)) this.#final.beginEarly();
     if (drivers !== null) yield* drivers.awaitProgress(this.#startups);

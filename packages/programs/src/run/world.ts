@@ -84,7 +84,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   sharedChanges: SharedChanges = { names: [], isUndone: true };
   /** The bytes that all programs have written to connections. */
   writtenBytes = 0;
-  /** The end of the grace after the faults. No deadline begins before it. */
+  /** The end of the grace period after the faults. No recovery timeout starts before this time. */
   graceEnd: Micros = 0;
   /** Returns true for an error that does not end the run. */
   tolerates: ((error: Error) => boolean) | null = null;
@@ -111,7 +111,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     return new Clock(origin + clock.offset, clock.drift);
   }
 
-  /** The end of a timeout for recovery that begins now, or after the grace. */
+  /** Returns when a recovery timeout expires. It starts now, or at the end of the grace period. */
   deadline(timeout: Micros): Micros {
     return Math.max(this.now, this.graceEnd) + timeout;
   }

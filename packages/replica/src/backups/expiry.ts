@@ -15,7 +15,10 @@ export class Expiry {
   readonly #inventory: Inventory;
   readonly #plan: BackupPlan;
   readonly #source: BackupSource;
-  /** A locked bucket refuses to delete young objects, which must not keep the old ones. */
+  /**
+   * A deletion that the store refused. A bucket with object lock refuses to delete recent objects,
+   * which must not stop the deletion of older ones.
+   */
   refusal: Error | null = null;
 
   constructor(store: BackupStore, source: BackupSource, inventory: Inventory, plan: BackupPlan) {
@@ -84,7 +87,8 @@ export class Expiry {
         this.#source,
       );
     if ((yield* remove(expired)) === null) return;
-    // Earlier markers are younger than the segments around them. They are empty, and may stay.
+    // Expiry markers are newer than the segments around them, and so may still be locked. They are
+    // empty, so a refusal to delete them is ignored.
     this.refusal = yield* remove(expired.filter(({ kind }) => kind !== 'expired'));
     yield* remove(expired.filter(({ kind }) => kind === 'expired'));
   }

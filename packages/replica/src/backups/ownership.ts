@@ -74,7 +74,8 @@ export function* renewClaims(
   const current = listed.filter((name) => members.some((one) => name.startsWith(`${one}/`)));
   for (const name of new Set([`${incarnation}/${source.directory.id}`, ...current])) {
     const write = store.writeEmpty(folder + name);
-    // A locked bucket refuses to replace a young claim, and cannot expire it either.
+    // A bucket with object lock refuses to overwrite a recent claim. That is harmless, because a
+    // locked claim cannot expire either.
     yield* listed.includes(name) ? refusalOf(write, source) : write;
   }
 }

@@ -109,7 +109,10 @@ export class AdminRequests {
     );
   }
 
-  /** Names the link on which a transfer has waited for entries. A `target` of 0 is any follower. */
+  /**
+   * Explains a leadership transfer that timed out while entries were still in flight to its target.
+   * A `target` of 0 means any follower.
+   */
   #whyLate(target: MemberId): { readonly reason: string } | null {
     const { id, followers } = this.#member.raft.status();
     const [nearest] = followers

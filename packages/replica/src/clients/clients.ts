@@ -36,7 +36,10 @@ export interface ClientLimits {
   readonly maxOpenRequests: number;
   /** @internal With it, the member stops if a replay differs from what it has recorded. */
   readonly replayLog?: ReplayLog;
-  /** @internal A clock in ms that also advances during an input. With it, reads have a budget. */
+  /**
+   * @internal A clock in ms that advances while an input is handled. If given, it limits the time
+   * spent on reads.
+   */
   readonly stopwatch?: (() => number) | undefined;
 }
 
@@ -208,7 +211,10 @@ export class Clients {
     this.queries.refuseBeyond(Math.max(state.index, raft.durableIndex));
   }
 
-  /** Answers requests that wait for committed entries which a slow disk or link holds up here. */
+  /**
+   * Answers the requests that wait for committed entries which this follower is slow to receive or
+   * store.
+   */
   onLag(): void {
     const { state, raft, isLeader } = this.#member;
     if (isLeader) return;

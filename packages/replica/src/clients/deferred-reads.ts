@@ -1,6 +1,7 @@
 /**
- * Reads whose index is applied, but which wait for the budget of time, or until their connection
- * has sent earlier replies. Connections take turns. The requests without one count as one.
+ * Queues reads whose read index is applied, but which must wait because the time budget is spent or
+ * their connection has too many unsent replies. Connections are served round-robin. All requests
+ * without a connection share one queue.
  */
 import type { ReplyRoom } from '../contract/request.ts';
 import type { OpenRead } from './reads.ts';
@@ -15,7 +16,7 @@ export function hasRoom(connection: ReplyRoom | undefined): boolean {
 export class DeferredReads {
   /** How many reads have been deferred since the start. */
   total = 0;
-  /** In the order of their turns. */
+  /** The queues that may run, in round-robin order. */
   readonly #ready: Queues = new Map();
   readonly #blocked: Queues = new Map();
 
@@ -23,7 +24,7 @@ export class DeferredReads {
     return this.#ready.size > 0;
   }
 
-  /** Whether a read must wait for room, or behind earlier ones of its connection that do. */
+  /** Whether a read must wait because its connection is full, or still has blocked reads. */
   blocks({ connection }: OpenRead): boolean {
     return !hasRoom(connection) || (this.#blocked.size > 0 && this.#blocked.has(connection));
   }
@@ -50,7 +51,7 @@ export class DeferredReads {
     return undefined;
   }
 
-  /** Gives turns to the connections that have room again. */
+  /** Unblocks the connections that have room again. */
   resume(): void {
     for (const [connection, queue] of this.#blocked) {
       if (!hasRoom(connection)) continue;

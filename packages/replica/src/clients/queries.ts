@@ -46,7 +46,7 @@ export class Queries {
   readonly #queryTime: QueryTime;
   readonly #reads = new Reads();
   readonly #deferred = new DeferredReads();
-  /** Tables have their own, which reads share with the other code of the user. */
+  /** The time budget of reads. With tables, reads use the budget of the user's handlers instead. */
   readonly #budget: Budget;
   readonly #work: Work[] = [{ isDue: () => this.#isDue(), run: () => this.#serveAll() }];
   /** The read whose rows are being loaded (state on disk only). */
@@ -77,7 +77,7 @@ export class Queries {
     this.#queryTime = new QueryTime(member, tables);
   }
 
-  /** When `runDue` is needed, on the local clock. */
+  /** The time on the local clock at which `runDue` must be called. */
   get dueAt(): number {
     return this.#budget.dueAt;
   }
@@ -206,7 +206,7 @@ export class Queries {
   serveHeld(): void {
     const held = this.#held;
     if (held === null || this.#member.state.isHeld) return;
-    // Connections take turns at the disk too.
+    // Reads that need the disk are also served round-robin by connection.
     if (held.connection !== undefined) this.#deferDue();
     this.#budget.charge(this.#member.now, () => {
       const reply = this.#serve(held);

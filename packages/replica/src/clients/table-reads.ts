@@ -86,7 +86,9 @@ export class TableReads implements WaitingReads {
     return due.filter((read) => this.#admits(read));
   }
 
-  /** Refuses the read of a closed connection, and defers that of a full one. */
+  /**
+   * Whether the read may run now. It is refused if its connection is closed, and deferred if full.
+   */
   #admits(read: OpenRead): boolean {
     if (read.connection?.isClosed)
       this.#replies.answer(read.requestId, refusal(this.#member, 'NOT_READY'));
@@ -95,14 +97,14 @@ export class TableReads implements WaitingReads {
     return false;
   }
 
-  /** The wait for its own connection does not make a read overdue. */
+  /** Time spent waiting for room in the connection does not count towards a read being overdue. */
   #defer(read: OpenRead): void {
     read.dueSince = undefined;
     this.#deferred.add(read);
   }
 }
 
-/** Puts the first read of each connection before the second of any, and so on. */
+/** Orders reads round-robin: the first read of every connection, then the second, and so on. */
 function inTurns(reads: OpenRead[]): OpenRead[] {
   if (reads.every(({ connection }) => connection === reads[0]!.connection)) return reads;
   const counts = new Map<ReplyRoom | undefined, number>();

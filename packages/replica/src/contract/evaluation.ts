@@ -75,7 +75,10 @@ export interface WaitingQuery {
   readonly query: unknown;
   /** An overdue query is not deferred again. Its client is told to retry instead. */
   readonly isOverdue: boolean;
-  /** The queries of one connection share this. Each answer lowers it, and none runs without it. */
+  /**
+   * The bytes that a connection still accepts, shared by all its queries. Each answer is
+   * subtracted, and no query runs once nothing is left.
+   */
   readonly room?: { bytes: number };
 }
 

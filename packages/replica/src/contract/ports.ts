@@ -28,7 +28,9 @@ export type MemberMessage = PeerMessage | Meet | About | StateDigest;
 export interface Transport {
   /** Sends to the peer `message.to`. An InstallSnapshot already contains its bytes. */
   send(message: MemberMessage): void;
-  /** Discards the messages to peers that have not arrived, so that the next ones do not wait. */
+  /**
+   * Discards all undelivered messages to peers, so that later messages do not queue behind them.
+   */
   discard?(): void;
   /** Sends the one final answer to `request(at, requestId, …)`. */
   reply(requestId: number, reply: ClientReply): void;

@@ -77,7 +77,10 @@ export interface SwitchRequest {
 
 /** @internal The connection that carries a read's answer. */
 export interface ReplyRoom {
-  /** How many more bytes it takes. At 0 or less, its reads wait for `Replica.resumeReads`. */
+  /**
+   * How many more bytes the connection accepts. At 0 or less, its reads wait for
+   * `Replica.resumeReads`.
+   */
   readonly room: number;
   readonly isClosed: boolean;
 }

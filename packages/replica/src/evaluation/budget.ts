@@ -69,7 +69,7 @@ export class Budget {
     return hasRun;
   }
 
-  /** Counts work that must not wait, since entries would wait behind it. */
+  /** Runs work even if the budget is spent, because deferring it would block log entries. */
   charge(at: number, run: () => void): void {
     if (this.isSpent) run();
     else this.spendOn([{ isDue: () => true, run }], at);

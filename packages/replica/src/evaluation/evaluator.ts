@@ -34,8 +34,9 @@ import type { Budget } from './budget.ts';
 import { commandsOf, groupsOf, ProposalQueue, type Queued } from './proposal-queue.ts';
 
 /**
- * A refused entry spoils those that were evaluated together with it and after it. So for some
- * election timeouts after an entry of this size was refused, each proposal is evaluated alone.
+ * If the core refuses an entry, the results of the proposals evaluated with it or after it are
+ * invalid too. So after the refusal of an entry of at least this size, proposals are evaluated one
+ * at a time for a few election timeouts.
  */
 const VALUE_BYTES = 512;
 const CAUTIOUS_TIMEOUTS = 10;

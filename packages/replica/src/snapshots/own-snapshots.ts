@@ -163,7 +163,7 @@ export class OwnSnapshots {
   begin(state: ReplicatedState, keep = this.#policy.keep, hasBytes = true): void {
     const snapshot = state.disk?.saved?.snapshot ?? state.metadata;
     const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
-    // So many entries may have been applied while the rows were saved that the next snapshot is due.
+    // The next snapshot may already be due, if many entries were applied while rows were saved.
     const later = state.index - index;
     this.#entries = later >= this.#policy.everyEntries ? later : 0;
 

@@ -157,8 +157,8 @@ export async function program(requested: string | undefined): Promise<CliCommand
     }
   }
 
-  // After the imports, since a changed flag makes Node compile its own modules anew. For that
-  // reason `fuzz` sets them itself, once its first worker has started.
+  // Set the V8 flags after the imports, because changing a flag makes Node recompile its built-in
+  // modules. For the same reason `fuzz` sets them later, once its first worker has started.
   if (isSimulating && requested !== 'fuzz')
     (await import('#support/v8-flags')).setV8Flags(SIMULATOR_FLAGS);
 

@@ -66,7 +66,10 @@ export function backupStore(backups: S3Backups, clusterId: string): BackupStore 
   };
 }
 
-/** A hold on a few objects must not keep the others, but a store may also refuse them all. */
+/**
+ * Deletion continues after a refusal, because only a few objects may be locked. It stops after this
+ * many, because the store may refuse them all.
+ */
 const MAX_REFUSALS = 100;
 
 /** Removes what the store permits, and then throws its first refusal, if there was one. */

@@ -17,9 +17,11 @@ const LARGE_BODY_BYTES = 1 << 20;
 const CONTINUE_MS = 1000;
 /** The limit for a buffered response: about ten times a listing of 1,000 keys of maximum length. */
 const MAX_ANSWER_BYTES = 16 << 20;
-/** While a store completes an upload, its white space is a sign of life for this many ms. */
+/** S3 sends whitespace as a keep-alive while it completes an upload. Wait at most this long. */
 const MAX_COMPLETION_MS = 30 * 60_000;
-/** It comes so seldom that the idle timeout is multiplied by this, up to a minute. */
+/**
+ * That whitespace is infrequent, so the idle timeout is multiplied by `slowness`, up to a minute.
+ */
 const WHITE_SPACE = { slowness: 8, maxSilence: 60_000 };
 /** Timeouts for the requests that the SDK makes on its own, to fetch credentials. */
 const DEFAULT_TIMEOUTS = { connect: 5000, silence: 30_000 };

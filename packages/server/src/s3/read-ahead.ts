@@ -1,6 +1,6 @@
 /**
- * A member ends a backup that is not read for 10 s, and one part of an upload may take minutes. So
- * the backup is read on meanwhile, more slowly than the slowest supported link carries it away.
+ * A member aborts a backup that is not read for 10 s, but uploading one part may take minutes. So
+ * this keeps reading during the upload, at a rate below that of the slowest supported link.
  */
 import { MAX_PART_BYTES } from './parts.ts';
 

@@ -224,8 +224,8 @@ export function peerSecurity(
 }
 
 /**
- * The bytes are not decoded by their byte-order mark, because members of every version must get the
- * same secret from the same file.
+ * Always decodes UTF-8, even if a byte-order mark names another encoding, because members of every
+ * version must get the same secret from the same file.
  */
 function readSecret(flag: string, file: string): string {
   return readInput(file, MAX_SECRET_MEBIBYTES, `--${flag} ${file}`).toString('utf8').trim();

@@ -1,4 +1,4 @@
-/** Notes a written scenario whose runs spend most of their time after its last fault. */
+/** Warns about a hand-written scenario whose runs spend most of their time after the last fault. */
 import {
   type FaultPlan,
   faultNamed,
@@ -12,11 +12,11 @@ import { formatDuration } from '#simulator';
 const SECOND = 1_000_000;
 /** The suggested length leaves this much time to recover under load. */
 const RECOVERY = 2 * SECOND;
-/** Times may be ranges, from which each seed draws. */
+/** How many seeds are sampled. Fault times may be ranges, and so differ between seeds. */
 const SEEDS = 16;
-/** The parameters by which a fault outlasts its `for`. */
+/** The parameters that can make a fault last longer than its `for`. */
 const DELAYS = ['restart', 'stall', 'spread', 'rejoin', 'settle', 'age', 'leave', 'after', 'power'];
-/** These faults take as long as the cluster needs for them. */
+/** These faults have no fixed duration: it depends on how fast the cluster reacts. */
 const SERIES = ['rolling-restart', 'reboots', 'interrupt'];
 
 /** A scenario that states its length gets no note. */

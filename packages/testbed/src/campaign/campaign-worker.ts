@@ -66,7 +66,7 @@ export class CampaignWorker {
     }
   }
 
-  /** Lets `use` have the thread before the next run. */
+  /** Lends the thread to `use`. The next run waits until `use` has finished. */
   async lend(use: (thread: TaskThread) => unknown): Promise<void> {
     this.#lent = Promise.resolve(use(this.#thread));
     await this.#lent;

@@ -39,9 +39,11 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
   readonly savedFailures?: number;
   /** @internal Ends the campaign at the first finding of a search without a cluster. */
   readonly endsWithSearch?: boolean;
-  /** @internal Called with the first failure of each finding. Its thread waits for the call. */
+  /** @internal Called with the first failure of each finding. The worker waits for the callback. */
   readonly onFirstFailure?: (result: UnitResult, thread: TaskThread) => unknown;
-  /** @internal The time that a worker takes to start. Only those start that repay it. */
+  /**
+   * @internal A worker's start-up time. Workers are added only if they save more than they cost.
+   */
   readonly startMilliseconds?: number;
   /** Number of worker threads. */
   readonly workers: number;

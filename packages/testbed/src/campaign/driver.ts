@@ -1,4 +1,6 @@
-/** Has the clock of a campaign, and carries out on its threads what scheduler.ts decides. */
+/**
+ * Runs a campaign: keeps its time, and executes the decisions of scheduler.ts on worker threads.
+ */
 import type { CampaignOptions, CampaignResult } from './campaign.ts';
 import { CampaignWorker } from './campaign-worker.ts';
 import type { Outline } from './outline.ts';
@@ -18,7 +20,7 @@ export class Driver {
   readonly #watch: UnitWatch;
   readonly #threads: Threads;
   readonly #workers: CampaignWorker[] = [];
-  /** They settle the wait of `run`. */
+  /** These resolve or reject the promise that `run` awaits. */
   #stop = (): void => {};
   #fail = (_error: unknown): void => {};
 

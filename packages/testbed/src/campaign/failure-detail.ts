@@ -69,8 +69,9 @@ export class FailureSaver {
   }
 
   /**
-   * Saves a failure in an idle thread while the campaign goes on. Returns the command that replays
-   * it, or null. Calls take turns, so that failures are printed in the order in which they came.
+   * Saves a failure in an idle thread while the campaign continues. Returns the command that
+   * replays it, or null. Calls are serialised, so that failures are printed in the order of their
+   * arrival.
    */
   saveNow(unit: UnitResult, thread: TaskThread): Promise<string | null> {
     const replay = this.#latest
@@ -135,7 +136,7 @@ export class FailureSaver {
   }
 }
 
-/** A run that crashed or hung its worker would do so again, with nothing to watch it. */
+/** A run that crashed or hung its worker would do so again, this time without a watchdog. */
 const canRunAgain = ({ verdict }: UnitResult): boolean =>
   verdict !== 'error' && verdict !== 'unfinished';
 

@@ -1,6 +1,6 @@
 /**
- * Decides how many workers a campaign repays. Each one loads the simulator and warms it up by
- * itself, so a second worker makes a short campaign costlier, and hardly quicker.
+ * Decides how many workers are worth starting. Each worker must load and warm up the simulator, so
+ * in a short campaign a second worker costs CPU time and gains little.
  */
 
 /** All times are in ms. */
@@ -14,22 +14,29 @@ export interface Outlook {
   readonly maxFailures: number;
   /** The number of units that are needed and have not begun. */
   readonly waiting: number;
-  /** Those of the first seed run even after the time limit. */
+  /**
+   * How many of the waiting units belong to the first seed, which runs even after the time limit.
+   */
   readonly waitingOfFirstSeed: number;
 }
 
-/** A start may include the setup of a server, or exclude a thread of programs that starts later. */
+/**
+ * Bounds for the measured start-up time. It is too high if it includes a server's setup, and too
+ * low if the thread for programs starts later.
+ */
 const START = { min: 500, max: 3_000 };
-/** With its slow first runs, a worker costs about as much as this many starts. */
+/**
+ * The cost of adding a worker, including its slow first runs, as a multiple of its start-up time.
+ */
 const WORKER_COST = 3;
-/** Until a campaign has shown its pace, it is taken to do this many runs in the time of a start. */
+/** Until its speed is measured, a campaign is assumed to do this many runs per start-up time. */
 const QUICK_RUNS = 50;
 
 export function workersRepaid(outlook: Outlook): number {
   const { elapsed, timeLeft, finished, failed, maxFailures } = outlook;
   const start = Math.min(Math.max(outlook.start, START.min), START.max);
   const hasPace = elapsed >= start;
-  // Most bugs end such a campaign within its first runs.
+  // This campaign stops at its failure limit, which most bugs reach within the first few runs.
   if (!hasPace && maxFailures < Infinity) return 1;
 
   const cost = WORKER_COST * start;

@@ -14,7 +14,7 @@ const OPENING_UNITS = 48;
 const CLOSING_UNITS = 4;
 /** A client waits for its reply, which limits its operations per second to about this. */
 const CLIENT_RATE = 20;
-/** A series of bare clusters takes about as long as a run of this cost. */
+/** The estimated cost of a series of bare clusters, on the same scale as that of other runs. */
 const SERIES_COST = 5_000;
 
 export interface Estimate {
@@ -51,7 +51,7 @@ export interface OrderOptions {
   readonly estimateOf: (unit: number) => Estimate;
 }
 
-/** Lists the units that the opening and the closing sort, if the campaign goes on to `limit`. */
+/** Lists the first and last units of a campaign that ends at `limit`. Only those are reordered. */
 export function sortedUnits(
   { first, scenarios, workers }: Omit<OrderOptions, 'estimateOf'>,
   limit: number,

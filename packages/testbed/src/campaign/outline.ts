@@ -1,4 +1,4 @@
-/** Works out beforehand all that the driver of a campaign would need the simulator for. */
+/** Precomputes what the campaign driver needs from the simulator, so that it need not load it. */
 import { scenarioToPlan } from 'seedraft/sim';
 import { hasSearch } from '#simulator';
 import { planOptions } from '../config/define.ts';
@@ -14,7 +14,7 @@ export interface Outline {
   readonly hasSearch: boolean;
   readonly hasPrograms: boolean;
   readonly hasHandlers: boolean;
-  /** The keys are the units whose order is open. */
+  /** Cost estimates by unit number, for the units that order.ts may reorder. */
   readonly estimates: ReadonlyMap<number, Estimate>;
 }
 
@@ -46,7 +46,7 @@ export async function outlineOf(
     try {
       estimates.set(unit, estimateOf(scenarioToPlan(scenario, seedOf(work, unit), planned)));
     } catch {
-      // Its worker will report this.
+      // The worker that runs this unit will report the error.
     }
   }
   return {

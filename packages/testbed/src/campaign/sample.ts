@@ -1,12 +1,12 @@
 /** Chooses the few runs of a campaign that are repeated to see which functions they call. */
 import type { UnitResult } from './unit.ts';
 
-/** A campaign affords one repetition for this many runs, within the limits below. */
+/** One run in this many is repeated, within the limits below. */
 const RUNS_PER_REPETITION = 32;
 const SIZE = { least: 3, most: 4 };
-/** Only so many of the first runs are candidates. */
+/** Only this many runs from the start of the campaign are candidates. */
 const MAX_CANDIDATES = 512;
-/** The faults for which a protocol has code of its own. */
+/** The faults that make a protocol run special code, such as recovery. */
 const NOTICED = ['crash', 'amnesia', 'bit-rot', 'own'];
 
 export type SampledRun = Pick<UnitResult, 'unit' | 'seed'>;
@@ -33,8 +33,8 @@ export class RunSample {
   }
 
   /**
-   * Each run adds the most types of messages, moments and faults to those before it. The last is
-   * the longest, since code such as compaction waits for a threshold.
+   * Greedily picks the runs that add the most new message types, moments and faults. The longest
+   * run comes last, because code such as compaction runs only after a threshold.
    */
   get runs(): SampledRun[] {
     const left = this.#candidates.filter(({ unit }) => unit !== this.#longest?.unit);

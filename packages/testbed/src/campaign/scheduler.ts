@@ -20,7 +20,7 @@ export interface SchedulerSettings {
   readonly seeds: SeedRange;
   readonly scenarios: number;
   readonly workers: number;
-  /** The time that a worker takes to start. If it is set, only those start that repay it. */
+  /** A worker's start-up time. If set, workers are added only if they save more than they cost. */
   readonly startMilliseconds?: number;
   readonly forMilliseconds: number;
   readonly maxFailures: number;
@@ -63,7 +63,7 @@ export type SchedulerEvent =
 export type SchedulerAction =
   | { readonly type: 'run'; readonly worker: number; readonly job: Job }
   | { readonly type: 'broken'; readonly result: UnitResult }
-  /** It precedes the next job of its worker, which is therefore free to save the failure. */
+  /** Emitted before the worker's next job, so that the worker is free to save the failure. */
   | { readonly type: 'first failure'; readonly result: UnitResult; readonly worker: number }
   /** The final result of a unit: after its second run, if it has one. */
   | {
@@ -88,7 +88,9 @@ interface WorkerState {
 const OPENING_SHARE = 0.2;
 /** Each scenario runs twice for one seed in this many. */
 const TWICE_EVERY = 32;
-/** A failure is run again with observers, on a cold copy of the user's code. */
+/**
+ * Saving a failure is slower than its run: it reruns with observers, on freshly loaded user code.
+ */
 const SAVING_FACTOR = 2;
 /** The first one is also recorded, explained and drawn, by code that has not run before. */
 const FIRST_SAVING_MILLISECONDS = 1_000;

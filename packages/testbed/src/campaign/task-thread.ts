@@ -8,7 +8,7 @@ import type { UnitRunner } from './runner.ts';
 import type { CampaignTask, ParsedWork, WorkerData } from './task.ts';
 import type { MeasuredResult } from './unit.ts';
 
-/** Replaces its thread if that dies or is aborted. */
+/** A handle to a worker thread. The thread is replaced if it dies or is aborted. */
 export interface TaskThread {
   readonly id: number | undefined;
   /** The user's function that is running, or in which the thread has died. */
@@ -18,7 +18,7 @@ export interface TaskThread {
   /** For programs: runs plans in this thread. */
   readonly programs?: RemotePrograms;
   readonly isClosed: boolean;
-  /** Resolves to null if the thread is unfit for the errand. */
+  /** Runs an errand (../errands/errands.ts). Resolves to null if this thread cannot run it. */
   ask?(errand: Errand): Promise<Reply | null>;
   /** Resolves once the thread has loaded its code. */
   load(work: ParsedWork): Promise<unknown>;
@@ -27,7 +27,7 @@ export interface TaskThread {
   close(): Promise<void>;
 }
 
-/** Runs worker.ts, in a pool of one. */
+/** Runs worker.ts in a pool with a single thread. */
 export function simulatorThread(measures: boolean): TaskThread {
   const filename = new URL('./worker.js', import.meta.url).href;
   const running = new RunningHandler();
@@ -49,7 +49,7 @@ export function simulatorThread(measures: boolean): TaskThread {
     running,
     load: async (work) => (await started).run(work, { name: 'load' }),
     run: (task, signal) => pool!.run(task, { signal }),
-    // The code of an errand would count as the coverage of the next run.
+    // Refuse errands while measuring coverage, since their code would count towards the next run.
     ask: async (errand) => (measures ? null : (await started).run(errand, { name: 'answer' })),
     async close() {
       isClosed = true;
@@ -60,8 +60,8 @@ export function simulatorThread(measures: boolean): TaskThread {
 }
 
 /**
- * Programs have a thread of their own. A worker in between would load the whole simulator only to
- * wait for it, so the plans are made here.
+ * Programs already run in their own thread, so their plans are made in this one. An intermediate
+ * worker would load the whole simulator only to wait.
  */
 export function programsThread(own: RemotePrograms): TaskThread {
   let runner: UnitRunner;

@@ -1,4 +1,4 @@
-/** The threads of one command. They begin before its campaign and outlast it, for its errands. */
+/** The worker threads of one command. They also run errands before and after its campaign. */
 import type { Attachments } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import type { Errand, ErrandName, InputOf, OutputOf } from '../errands/errands.ts';
@@ -20,7 +20,7 @@ export class Threads {
     this.#measures = measures;
   }
 
-  /** From now on the threads are those of these programs. */
+  /** Replaces the simulator threads by threads that run these programs. */
   usePrograms(programs: Attachments): void {
     this.#programs = programs as RemotePrograms;
     this.#replaced.push(...this.#threads.splice(0));
@@ -44,8 +44,8 @@ export class Threads {
   }
 
   /**
-   * Runs an errand in a thread that is idle, or in this one if none is left or fit for it. During
-   * the campaign, the caller must name the thread.
+   * Runs an errand in an idle worker, or in the current thread if no worker can run it. During the
+   * campaign, the caller must choose the worker.
    */
   async ask<Name extends ErrandName>(
     name: Name,
@@ -53,7 +53,7 @@ export class Threads {
     thread: TaskThread | undefined = this.#threads.find(({ isClosed }) => !isClosed),
   ): Promise<OutputOf<Name>> {
     const errand: Errand = { name, input };
-    // Whatever has gone wrong there is reported if it recurs here.
+    // If the worker fails, retry in this thread, which reports the error if it recurs.
     const reply = await thread?.ask?.(errand).catch(() => null);
     if (reply && 'usage' in reply) throw new UsageError(reply.usage);
     if (reply) return reply.output as OutputOf<Name>;

@@ -1,7 +1,7 @@
-/** How much the runs of a campaign have tried. The counts add up in any order. */
+/** Counts of what a campaign has tested. The order in which runs are added does not matter. */
 
 export interface Tried {
-  /** A seed that searches starts many. */
+  /** The number of simulated clusters. A seed that runs a search starts many. */
   readonly clusters: number;
   /** The events of those clusters. */
   readonly steps: number;

@@ -53,7 +53,8 @@ export async function answer(errand: Errand): Promise<Reply | null> {
     await setImmediate();
     return { output };
   } catch (error) {
-    // Later errands evaluate the config again, which may succeed only in another thread.
+    // Only the first errand reports a config error. Later errands evaluate the config a second
+    // time, which may fail here but succeed in another thread.
     if (error instanceof UsageError && errand.name === 'survey') return { usage: error.message };
     throw error;
   }

@@ -128,8 +128,8 @@ export function machineSystemOf(
 const withKnown = new WeakMap<Config, RunOptions['own']>();
 
 /**
- * Returns the system under test, or undefined for the built-in key-value store. Of several findings
- * in one run it reports the `wanted` one, or else one that is not known.
+ * Returns the system under test, or undefined for the built-in key-value store. If a run has
+ * several findings, the system reports `wanted`, or else one that is not listed in `known`.
  */
 export function systemOf(
   config: Config | null | undefined,

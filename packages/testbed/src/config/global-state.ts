@@ -1,6 +1,6 @@
 /**
- * A user's code may keep a value outside its bundle, where a new evaluation of the bundle would find
- * it. A thread in which that may have happened cannot show that a failure needs no earlier run.
+ * Detects state that user code keeps outside its bundle, such as globals, which survives reloading
+ * the bundle. A thread with such state cannot verify that a failure is independent of earlier runs.
  */
 import { readFileSync } from 'node:fs';
 import type { Bundle } from '#support/bundle';
@@ -31,7 +31,7 @@ export function globalState(): string {
   return JSON.stringify([HOLDERS.flatMap(Reflect.ownKeys).map(String).sort(), process.env]);
 }
 
-/** Whether the bundle can load modules that it does not hold, which a thread evaluates only once. */
+/** Whether the bundle can load external modules, whose state survives reloading the bundle. */
 export function loadsOtherModules({ module }: Pick<Bundle, 'module'>): boolean {
   const code = readFileSync(module, 'utf8');
   return /\bcreateRequire\b|\bimport\(/.test(code);

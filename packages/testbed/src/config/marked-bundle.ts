@@ -1,6 +1,7 @@
 /**
- * Loads a further copy of a config, whose functions record that they were called. V8's coverage
- * would discard all optimised code of the thread, and reset the counts of a user's coverage tool.
+ * Loads an instrumented copy of a config, whose functions record that they were called. V8's own
+ * coverage is not used, because it would discard the thread's optimised code, and reset the counts
+ * of a user's coverage tool.
  */
 import { readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapping } from 'node:module';
@@ -20,7 +21,7 @@ interface Marked {
   readonly node: FunctionNode;
   /** Undefined for a callback without a name. */
   readonly name: string | undefined;
-  /** The index of the function around it, or -1. */
+  /** The index of the enclosing function, or -1. */
   readonly outer: number;
 }
 
@@ -33,7 +34,8 @@ interface MarkedConfig {
 export async function loadMarked(module: string): Promise<MarkedConfig> {
   const files = filesOfBundle(module);
   const text = files.map(({ code }) => code).join('');
-  // The bundler's own helpers precede the first file. Blanks keep the positions of the rest.
+  // Blank out all but the user's files, including the bundler's helpers before the first file.
+  // Using spaces preserves the offsets.
   const own = files.map(({ code, isOwn }) =>
     isOwn && code.startsWith('//') ? code : ' '.repeat(code.length),
   );

@@ -25,7 +25,8 @@ export function publishHandler(
     return position;
   };
   words[POSITION] = 0;
-  // Redefining a field as an accessor would make V8 look up all fields of `current` in a table.
+  // Delete the field first. Redefining it as an accessor would put `current` into V8's slow
+  // dictionary mode.
   Reflect.deleteProperty(current, 'handler');
   Object.defineProperty(current, 'handler', {
     configurable: true,

@@ -23,7 +23,7 @@ export interface Errand {
 /** A UsageError would lose its class between threads, so only its message is sent. */
 export type Reply = { readonly output: unknown } | { readonly usage: string };
 
-/** If the config has programs, `programs` is a thread of theirs that is idle. */
+/** Runs an errand. If the config has programs, `programs` is an idle thread that can run them. */
 export function runErrand({ name, input }: Errand, programs?: RemotePrograms): Promise<unknown> {
   return ERRANDS[name](input as never, programs);
 }

@@ -1,4 +1,4 @@
-/** Runs a failure again, for its run folder, its diagnosis and its page. */
+/** Reruns a failure to produce its run folder, its diagnosis and its HTML report. */
 
 import { isMainThread } from 'node:worker_threads';
 import {
@@ -39,11 +39,12 @@ interface Failed extends BundledConfig {
 }
 
 /**
- * The campaign's runs have not touched this evaluation of the config, so a failure that needs them
- * does not recur. Programs need none, since each of their runs evaluates them anew.
+ * Returns the system from a copy of the config that the campaign has not used, so a failure that
+ * depends on earlier runs does not recur. Programs need no copy, because each run reloads them.
  */
 async function untouchedSystem(bundle: BundledConfig['bundle']): Promise<RunOptions['own']> {
-  // The main thread runs no unit, and gets the configs that may not bear a second evaluation.
+  // The main thread runs no units, so it can reuse its first copy. It is also the fallback for
+  // configs that cannot be evaluated twice.
   return systemOf(bundle && (await runBundle(bundle, isMainThread ? '' : 'failures')));
 }
 
@@ -68,7 +69,7 @@ export async function save(failed: Failed, programs?: RemotePrograms): Promise<S
   };
 }
 
-/** Diagnoses a saved failure, and draws its page. */
+/** Diagnoses a saved failure, and writes its HTML report. */
 export async function explain(
   { plan, result, folder, replay, bundle, words }: Saved & BundledConfig,
   programs?: RemotePrograms,

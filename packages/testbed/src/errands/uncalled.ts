@@ -1,4 +1,6 @@
-/** Looks for untested functions apart from the campaign, so that its hash and exit code stay. */
+/**
+ * Finds untested functions in separate runs, which cannot affect the campaign's hash or exit code.
+ */
 import { run, scenarioToPlan } from 'seedraft/sim';
 import { withConsole } from '#simulator';
 import type { SampledRun } from '../campaign/sample.ts';
@@ -40,7 +42,7 @@ async function uncalledIn(
       () => true,
       () => run(plan, { own: systemOf(config) }),
     );
-    // The run has passed in the campaign, so a failure shows that this copy is not like that one.
+    // This run passed in the campaign. If it fails now, the instrumented copy behaves differently.
     if (verdict !== 'pass' || uncalled().length === 0) return [];
   }
   return uncalled();

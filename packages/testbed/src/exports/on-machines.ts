@@ -1,2 +1,2 @@
-/** The part of the main entry point that programs on simulated machines get too. */
+/** The exports of the main entry point that are also available to simulated programs. */
 export * from '../programs/on-machines.ts';

@@ -177,7 +177,7 @@ export class RunsWithoutCluster implements WithoutCluster {
     return { ...again, failure };
   }
 
-  /** Replays the steps, and names the remedy if they fail only with their skew. */
+  /** Replays the steps, and adds advice if they fail only with clock skew. */
   #diagnosed(plan: Plan, steps: readonly RunnerStep[], breakAt?: number): Replayed {
     const replayed = this.#replay(plan, steps, breakAt);
     if (breakAt !== undefined) return replayed;

@@ -114,7 +114,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
     const options = { sought, record: { choices: true, history: true } };
     const { result, recording } = this.#run({ plan, options, isRecorded: true });
     const recorded = { result, recording: recording! };
-    // The recorded replies of real servers fit no other run.
+    // Recorded replies of real servers are valid only for this exact plan, so do not vary it.
     if (this.#replies.has(keyOf(plan))) return recorded;
     return withSplitAdvice(recorded, plan, (other) => this.play(other, { sought }));
   }

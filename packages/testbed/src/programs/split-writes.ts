@@ -1,4 +1,7 @@
-/** Tells a failure that needs split writes, which hardly ever occur on a developer's loopback. */
+/**
+ * Detects failures that occur only when TCP splits a write into two reads, which is rare on a
+ * developer's loopback interface.
+ */
 import type { Plan, Recorded, RunResult } from 'seedraft/sim';
 import { isSameFinding, withoutSplitWrites } from '#simulator';
 

@@ -89,8 +89,9 @@ function briefCounts(report: CampaignReport): string {
 }
 
 /**
- * Runs start out of order, so after an early end most may lie beyond the complete seeds. Otherwise
- * those few are left out, since their number depends on the workers.
+ * Reports the runs beyond the last complete seed. Runs start out of order, so after an early stop
+ * they may be the majority. After a normal end they are omitted, because there are few and their
+ * number depends on the workers.
  */
 function earlyEndText(report: CampaignReport): string | null {
   const { tally, interrupted, uncounted = 0 } = report.result;
@@ -185,7 +186,7 @@ function statisticsLines(result: CampaignReport['result'], failed: number): stri
   ];
 }
 
-/** With `areListed`, the overview names the gaps. */
+/** `areListed` means that the overview already lists what was not tested. */
 function vacuityLines({ isEnforced, gaps, runs, remedy }: Vacuity, areListed = false): string[] {
   if (isEnforced) {
     const lines = gaps.map((gap) => `${pc.yellow('never exercised:')} ${sanitizeLine(gap)}`);

@@ -52,7 +52,7 @@ function addScenarioSuite(
   failed: readonly DetailedFailure[],
   { seeds, result }: CampaignReport,
 ): void {
-  // The report omits the failed runs that a search's finding has replaced.
+  // Also consult the tally: the report omits failed runs whose bug the search has found too.
   const tallied = result.tally.failures.filter(({ scenario }) => scenario === name).length;
   const counted = Math.min(Math.max(failed.length, tallied), counts.runs);
   const passed = counts.runs - counts.inconclusive - (counts.known ?? 0) - counted;

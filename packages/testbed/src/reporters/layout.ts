@@ -56,7 +56,7 @@ const escapeRegExp = (text: string): string => text.replaceAll(/[^\w ]/g, '\\$&'
 
 const COLOUR = `${String.fromCharCode(27)}\\[[0-9;]*m`;
 
-/** A word of a shell, which may have quoted blanks. */
+/** Matches one shell word, which may contain quoted spaces. */
 const SHELL_WORD = /(?:'[^']*'|"[^"]*"|\\.|[^ ])+/g;
 
 /** The pattern for the first words of a command that runs or installs something. */
@@ -67,7 +67,7 @@ const program = (): string =>
 const inlineCommand = (): string =>
   `\\(?(?:\`[\\w./-]+ [^\`]+\`[^ ]*|(?:${COLOUR})*${program()}(?:(?<![.,;)]) ${SHELL_WORD.source})+)`;
 
-/** A command stays whole, however long it is. The terminal then folds it without a line break. */
+/** Never breaks a command across lines. The terminal soft-wraps it, so it can still be copied. */
 function wrapWords(text: string, width: number, indent: string): string[] {
   const lines: string[] = [];
   let line = '';
@@ -99,7 +99,7 @@ const CHARACTERS = new RegExp(`(?:${COLOUR}|.):*`, 'gsu');
 
 /** Continues a command with backslashes. A word that is too long stays whole. */
 function wrapCommand(command: string, width: number, indent: string): string[] {
-  // cmd.exe and PowerShell have no continuation in common.
+  // cmd.exe and PowerShell use different line continuations, so do not wrap on Windows.
   if (widthOf(indent + command) <= width || process.platform === 'win32') return [indent + command];
   const lines: string[] = [];
   for (const word of command.match(SHELL_WORD) ?? []) {

@@ -53,7 +53,7 @@ export function outcomeLines(outcomes: readonly OperationOutcomes[], isVerbose: 
   return lines.map((line) => `  ${line}`);
 }
 
-/** A pass shows little if the programs hardly worked. */
+/** Warns if most operations failed, because a pass then proves little. */
 export function mostlyFailedLines(outcomes: readonly OperationOutcomes[] = []): string[] {
   const failed = outcomes.reduce((sum, one) => sum + one.failed, 0);
   const all = outcomes.reduce((sum, { ok, open }) => sum + ok + open, failed);

@@ -4,7 +4,7 @@ import { sanitizeLine } from '#support/escape';
 import type { CampaignTally } from '../campaign/tally.ts';
 import { mostFrequent, plural } from './layout.ts';
 
-/** A campaign has this if the time and not the user has chosen its seeds. */
+/** The summary of a campaign that ran until its time limit, without `--seeds`. */
 export interface Overview {
   /** The command that repeats one of the runs. */
   readonly replay: string;

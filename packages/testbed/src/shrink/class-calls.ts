@@ -1,7 +1,8 @@
 /**
- * Shrinks the failure of a class on one instance, where an attempt costs far less than in a cluster.
- * The real workload makes each attempt's calls from recorded draws, since one may depend on another.
- * The few calls that remain count only if a cluster then has the same finding with them.
+ * Shrinks a failure of a state machine class on a single instance, which is far cheaper than a
+ * cluster. Calls may depend on each other, so each attempt regenerates them by running the workload
+ * on recorded random values. The result is accepted only if it causes the same finding in a
+ * cluster.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { checkClaimedOrder, type Operation } from 'seedraft/check';
@@ -35,7 +36,7 @@ import { type RecordedDraw, recording, repeating } from './recorded-draw.ts';
 type DrawnStep = readonly RecordedDraw[] | 'restore';
 type Step = Omit<WrittenCall, 'at'> | 'restore';
 
-/** The steps that all attempts together may take. */
+/** The maximum number of steps over all attempts. */
 const BUDGET = 200_000;
 /** In ms: the time for an election, and for a call or a snapshot in a calm cluster. */
 const [ELECTION, PAUSE] = [700, 100];
@@ -94,13 +95,13 @@ function callOf(client: number, { f, input, command, query, output }: UserOperat
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined)) as Step;
 }
 
-/** A scenario holds only JSON, and so no function `output`. */
+/** Whether the steps can be saved in a scenario. That holds only JSON, so no `output` function. */
 function isJson(steps: readonly Step[]): boolean {
   const text = JSON.stringify(steps, (_, value) => (typeof value === 'bigint' ? null : value));
   return isDeepStrictEqual(JSON.parse(text), steps);
 }
 
-/** Returns the steps that the workload has made of these draws, or null if they do not fail. */
+/** Runs the workload on the recorded draws. Returns its steps if they fail, or else null. */
 function failingAlone(
   steps: readonly DrawnStep[],
   plan: Plan,
@@ -116,7 +117,7 @@ function failingAlone(
     return { time: times[at]!, draw };
   });
   const taken: Step[] = [];
-  // An exception of the workload must not pass for one of the class.
+  // An exception from the workload must not be mistaken for a bug in the class.
   const workload: UserSystem['workload'] = (number) => {
     const client = own.workload(number);
     return {
@@ -135,7 +136,9 @@ function failingAlone(
   return hasFailure(play, failure, own) ? taken : null;
 }
 
-/** One instance cannot differ from another, so a wrong answer stands for the rules about that. */
+/**
+ * Rules that compare members cannot fail on a single instance, so a wrong answer counts instead.
+ */
 function hasFailure(play: () => Operation[], { identity }: Failure, own: UserSystem): boolean {
   const isWrong = (): boolean => {
     const log = play().map((one, at) => ({ ...one, witness: { read: false, index: at + 1 } }));
@@ -152,7 +155,7 @@ function hasFailure(play: () => Operation[], { identity }: Failure, own: UserSys
   }
 }
 
-/** Returns when each step begins in ms, and at last when all have ended. */
+/** Returns the start time of each step in ms, followed by the end time of the last step. */
 function timesOf(steps: readonly (Step | DrawnStep)[]): number[] {
   const times = [ELECTION];
   for (const step of steps) times.push(times.at(-1)! + (step === 'restore' ? ELECTION : PAUSE));

@@ -1,4 +1,7 @@
-/** Records what a workload draws for one operation, and repeats it in another state of the client. */
+/**
+ * Records the random values that a workload draws for one operation, so that they can be replayed
+ * when the client is in another state.
+ */
 import type { UserDraw } from 'seedraft/sim';
 
 export interface RecordedDraw extends Pick<UserDraw, 'id' | 'client'> {
@@ -9,7 +12,7 @@ export interface RecordedDraw extends Pick<UserDraw, 'id' | 'client'> {
   readonly keys: string[];
 }
 
-/** Returns a draw with the same values, and the record that it fills. */
+/** Returns a wrapper of `draw` that records each value, and the record that it fills. */
 export function recording(draw: UserDraw): [UserDraw, RecordedDraw] {
   const { id, client } = draw;
   const record: RecordedDraw = {

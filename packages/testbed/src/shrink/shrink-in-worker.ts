@@ -31,7 +31,7 @@ export async function shrinkInWorker(options: ShrinkInWorkerOptions): Promise<Sm
   const first = { plan: startOf(plan), planEvents: raw.events, runs: 1, finished: false };
   const { best: shrunk, hasSampled } = await improved(first, work, options);
   if (hasSampled || signal.aborted || shrunk.plan.calls !== undefined) return shrunk;
-  // The first worker was terminated in the middle of a run, or the user's code has changed it.
+  // Use a new worker. The first was terminated during a run, or user code left state in it.
   return (await improved(shrunk, { ...work, shrunk }, options)).best;
 }
 

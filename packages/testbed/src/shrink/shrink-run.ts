@@ -281,6 +281,6 @@ export function shrunkRunOf(
   };
 }
 
-/** The schedules of Raft have only whole members with the key-value workload. */
+/** Raft schedules support only full members with the key-value workload. */
 const isUnschedulable = ({ workload: { kind }, bare }: Plan): boolean =>
   bare || isUsersSystem(kind) || isBuiltInSystem(kind);

@@ -7,7 +7,9 @@ export interface ShrinkWork {
   /** The plan of a run that broke a rule. */
   readonly plan: Plan;
   readonly failure: Failure;
-  /** The finding to look for among those of each run, if another one comes before it. */
+  /**
+   * The finding to preserve while shrinking. Set if the run would otherwise report another first.
+   */
   readonly wanted?: Failure['identity'];
   /** The result of shrinking. If it is set, the thread only samples seeds for the test. */
   readonly shrunk?: Pick<Smallest, 'plan' | 'timed'>;

@@ -14,7 +14,7 @@ const { plan, failure, runs, config, shrunk, wanted } = workerData as ShrinkWork
 const post = (message: ShrinkMessage): void => parentPort?.postMessage(message);
 
 const pristine = globalState();
-/** The failed run was the first. */
+/** The number of runs started. The original failed run counts as the first. */
 let begun = 1;
 const options = {
   own: systemOf(config === null ? null : await runBundle(config), wanted),
@@ -28,8 +28,9 @@ function sampleSeeds(smallest: NonNullable<typeof shrunk>, own: typeof options.o
 }
 
 /**
- * The test will not see what shrinking has left in the user's variables, so neither may its seeds.
- * If they cannot be reset in this thread, it samples nothing, and a new thread does.
+ * Samples seeds for the regression test on freshly loaded user code, because the test will not see
+ * the state that shrinking left behind. If this thread cannot reset that state, a new thread does
+ * the sampling.
  */
 async function sampleAfresh(smallest: NonNullable<typeof shrunk>): Promise<void> {
   if (globalState() !== pristine) return;

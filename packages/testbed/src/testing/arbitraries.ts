@@ -10,7 +10,10 @@ import type { Config } from '../config/define.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 
 export interface ScenarioConstraints {
-  /** What will be tested. A protocol needs this, to get only its own sizes and faults. */
+  /**
+   * The system under test. Required for a protocol, so that scenarios use only the cluster sizes
+   * and faults that it supports.
+   */
   readonly config?: Config | AnyDefinition | undefined;
   /** Tests the Raft core without replica, store or clients, which is much faster. Default false. */
   readonly bare?: boolean;
@@ -84,14 +87,14 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
     });
 }
 
-/** What a system can run, and claims to survive. */
+/** The cluster sizes and faults that a system supports. */
 interface Tested {
   readonly voters: fc.Arbitrary<number>;
   readonly targets: readonly string[];
   readonly hasClients: boolean;
   /** In ppm. */
   readonly maxDrift: number;
-  /** Takes a fault or one of its classes, such as `crash` or `crash:torn`. */
+  /** Whether the system tolerates a fault or a variant of it, such as `crash` or `crash:torn`. */
   allows(name: string): boolean;
 }
 
@@ -104,7 +107,8 @@ const ofCluster = (isBare: boolean, maxVoters = MAX_VOTERS): Tested => ({
   targets: TARGETS,
   hasClients: true,
   maxDrift: MAX_DRIFT,
-  // In a cluster all dates follow `clock-step`, so it makes no skew. A bare core has no date.
+  // In a full cluster `clock-step` moves all dates alike, and so causes no skew. A bare core has no
+  // wall clock to step.
   allows: (name) => name !== (isBare ? 'wall-clock-step' : 'clock-step'),
 });
 
@@ -131,7 +135,7 @@ function lossyNetwork({ allows }: Tested): fc.Arbitrary<ScenarioInput['network']
   return fc.record({ drop: percent('drop'), duplicate: percent('duplicate') });
 }
 
-/** Few values keep shrinking short, where each attempt is a whole run. */
+/** Offers only a few values, to keep shrinking fast: each attempt is a whole simulation. */
 function skewedClock({
   allows,
   maxDrift,

@@ -36,8 +36,9 @@ export function callingFiles(): string[] {
 const answers = new WeakMap<object, Map<string, ConfigFile | null>>();
 
 /**
- * Returns the file of `config`, or null. A search takes seconds, so its answer also serves the other
- * seeds of a finding. Another finding may come from a rule that the test has added to the config.
+ * Returns the file that exports `config`, or null. The search takes seconds, so its result is
+ * cached per finding. It is not shared between findings, because one may come from a rule that the
+ * test has added to the config.
  */
 export function findConfigFile(
   config: object,

@@ -58,14 +58,17 @@ export class Evidence {
     }
   }
 
-  /** Like `keep`, but in place of this test's earlier folder, since a property fails as it shrinks. */
+  /**
+   * Like `keep`, but replaces this test's earlier folder, since a property test fails many times
+   * while it shrinks.
+   */
   replace(run: FailedRun, test: object = {}): string[] {
     const earlier = latestFolders.get(test);
     latestFolders.delete(test);
     try {
       if (earlier !== undefined) rmSync(earlier, { recursive: true, force: true });
     } catch {
-      // A folder that stays must not hide the failure.
+      // An error in deleting the old folder must not hide the test's failure.
     }
     this.#folder = undefined;
     const lines = this.keep(run);

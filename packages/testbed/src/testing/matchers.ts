@@ -13,7 +13,10 @@ interface MatcherState {
   readonly soft?: boolean | undefined;
 }
 
-/** Every soft failure is reported, and none makes a property shrink, so each keeps its folder. */
+/**
+ * Each failure of `expect.soft` keeps its own folder, since all are reported and none starts
+ * shrinking.
+ */
 const described = (result: RunResult, { task, soft }: MatcherState): string =>
   describeAndSave(result, soft ? undefined : task);
 

@@ -1,4 +1,4 @@
-/** A time limit for users' code that no other thread watches. */
+/** Limits the running time of user code when there is no watchdog thread. */
 import { withHandlerLogs, withoutAmbient, withSubstitutes } from '#simulator';
 import { timeLimit } from '#support/time-limit';
 

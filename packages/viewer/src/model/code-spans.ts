@@ -1,10 +1,10 @@
-/** Finds the code in a text, by the same rule as `withCode` in a terminal. */
+/** Finds code spans in a text, by the same rule that `withCode` uses for terminal output. */
 
 const QUOTED_OR_CODE = /"(?:[^"\\]|\\.)*"|`([^`]+)`/g;
 
 /**
- * Returns plain text and code in turn. A user's backticks stay: those in a quoted value, or in the
- * failure's own `message`.
+ * Splits a text into alternating plain and code parts. Backticks from the user are kept as they
+ * are: those in a quoted value, or in the failure's own `message`.
  */
 export function splitAtCode(text: string, message: string | null = null): string[] {
   const parts: string[] = [];

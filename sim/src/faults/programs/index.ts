@@ -1,4 +1,7 @@
-/** The faults that a seed draws only for programs. A cluster accepts a written `wall-clock-step`. */
+/**
+ * The faults that are chosen at random only for programs. A cluster's scenario may still list
+ * `wall-clock-step` explicitly.
+ */
 import type { Fault } from '../../engine/fault.ts';
 import { wallClockStep } from '../wall-clock-step.ts';
 import { commitCut } from './commit-cut.ts';

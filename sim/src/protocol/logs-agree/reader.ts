@@ -116,7 +116,7 @@ export class LogReader {
   }
 }
 
-/** Returns the position of the first recent entry that is not the one seen there before. */
+/** Returns the position of the first recent entry that differs from its counterpart in `seen`. */
 function firstNew(entries: readonly unknown[], seen: readonly unknown[]): number {
   const { length } = seen;
   let at = Math.max(0, length - PER_STEP.list);

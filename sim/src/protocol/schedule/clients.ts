@@ -82,7 +82,7 @@ export class ScheduledClients {
     const asked = this.#byNumber.get(submission.operation)!;
     if ('output' in reply) this.#end(asked, 'ok', reply.output);
     else if ('unknown' in reply) {
-      // An operation that may be repeated stays open for that.
+      // A retryable or read-only operation stays open, so that a later step can retry it.
       if (!asked.operation.retry && !asked.operation.readOnly) this.#end(asked, 'info');
     } else {
       asked.refusals += 1;

@@ -5,7 +5,7 @@ import { CLIENT_TYPES } from '../contract.ts';
 import type { ProtocolWorld } from '../world.ts';
 import type { Delivery } from './step.ts';
 
-/** `id` and `position` tell which step has sent it. */
+/** A sent message. `id` and `position` identify the step that sent it. */
 interface Letter extends NonNullable<Delivery['source']> {
   readonly flight: Flight;
   /** Its position among all messages. */
@@ -13,11 +13,11 @@ interface Letter extends NonNullable<Delivery['source']> {
   isDelivered: boolean;
 }
 
-/** What one link has carried. */
+/** The messages that were sent on one link. */
 interface Box {
-  /** By type, in the order of their ordinals. */
+  /** Indexed by message type, and then in the order of sending. */
   readonly letters: (Letter[] | undefined)[];
-  /** The highest number among the messages that it has delivered. */
+  /** The highest sequence number that this link has delivered. */
   last: number;
 }
 
@@ -62,7 +62,9 @@ export class Mail {
   }
 }
 
-/** If the source of a message has been removed, the newest message of its type stands in. */
+/**
+ * Finds the message that a step sent. If that step was removed, uses the newest of the same type.
+ */
 function sentBy(
   { id, position }: Pick<Letter, 'id' | 'position'>,
   letters: readonly Letter[],

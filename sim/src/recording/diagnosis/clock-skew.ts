@@ -17,6 +17,6 @@ export function needsSkew(
   const fails = (system: UserSystem): boolean => isSameFinding(identity, run(system).identity);
   const forRun: UserSystem['forRun'] = (setting) =>
     own.forRun!({ ...setting, isWithoutSkew: true });
-  // With module state, a finding may vanish in any repetition.
+  // Also confirm that it still fails with skew: module state can make any rerun pass.
   return !fails({ ...own, forRun }) && fails(own);
 }

@@ -13,7 +13,7 @@ export type Watch = (world: { readonly choices: Pick<ChoiceLog, 'events'> }) => 
 export interface Evidence {
   readonly result: RunResult;
   readonly recording: Recording;
-  /** The finding vanishes if handlers read `time` from every clock. */
+  /** Whether the finding disappears when the run is repeated without clock skew. */
   readonly needsSkew: boolean;
   /** The built-in key-value store, or what the user wrote. Programs count as a protocol. */
   readonly system: 'store' | 'class' | 'definition' | 'protocol';

@@ -47,7 +47,7 @@ export function wrongAnswer(evidence: Evidence, impossible: ImpossibleHistory): 
   if (!impossible.isOutput) return found;
 
   const isMachine = system === 'class' || system === 'definition';
-  // Only the rule's own sentence has an answer that never reached its client.
+  // Keep the rule's own message, since only it contains an answer that never reached the client.
   if (isMachine && failing.outcome !== 'ok' && impossible.expected.length > 0) return found;
   return {
     ...found,

@@ -9,7 +9,7 @@ import { atOnce, check, type DrawTask, type Task, textOf } from './task.ts';
 /** The limits of a client's batch, and of its first send window. */
 const BATCH = { commands: 64, bytes: 64 * 1024 };
 const FIRST_WINDOW = 256 * 1024;
-/** What a backup holds besides the data of its round, in bytes. */
+/** The size of a backup in bytes, without the data that the round has written. */
 const EMPTY_BACKUP = 10_000;
 
 const store = (size: number): Task => ({
@@ -55,7 +55,10 @@ export const commands: DrawTask = ({ concurrency }) => {
   };
 };
 
-/** The large bursts lie on both sides of the 32 MiB that a member queues for a connection. */
+/**
+ * A burst of reads. Large bursts total either less or more than 32 MiB, to test that limit of a
+ * member's queue for one connection.
+ */
 export const reads: DrawTask = ({ concurrency }) => {
   const count = sizeAmong([3, 20], [100, ...around(CREDITS)]);
   const total = count < 100 ? pick([100, 50_000, 1e6]) : pick([5000, 25e6, 42e6, 42e6]);

@@ -1,6 +1,6 @@
-/** The client's choices. `Math.random` is seeded on simulated machines. */
+/** The client's random choices. `Math.random` is seeded on simulated machines. */
 
-/** Large sizes cost CPU time, so only this share of the draws takes one. */
+/** The probability of choosing a large size. It is low because large sizes cost CPU time. */
 const LARGE_SHARE = 0.4;
 
 export const pick = <T>(list: readonly T[]): T => list[Math.floor(list.length * Math.random())]!;
@@ -8,5 +8,5 @@ export const pick = <T>(list: readonly T[]): T => list[Math.floor(list.length * 
 export const sizeAmong = (small: readonly number[], large: readonly number[]): number =>
   pick(Math.random() < LARGE_SHARE ? large : small);
 
-/** Returns a size on each side of a limit. */
+/** Returns one size just below the limit and one just above it. */
 export const around = (limit: number, margin = 1): number[] => [limit - margin, limit + margin];

@@ -7,11 +7,13 @@ import { atOnce, check, type DrawTask, textOf } from './task.ts';
 const PAGE = 1000;
 /** A member's limit for the watches of a connection. */
 const MAX_WATCHES = 1024;
-/** What an item takes besides its value, in bytes. */
+/** The overhead of an item in bytes, in addition to its value. */
 const ITEM_BYTES = 80;
 const SHORTEST_TTL = 3000;
 
-/** A page also ends at 8 MiB, which nine of the largest values exceed. */
+/**
+ * Scans keys. A page of results is also limited to 8 MiB, which nine of the largest values exceed.
+ */
 export const scans: DrawTask<KvConnection> = () => {
   const keys = sizeAmong([3, 8, 9], around(PAGE));
   const size = keys < 10 ? sizeAmong([10, 500], [50_000, 1_000_000]) : 10;
@@ -36,7 +38,10 @@ export const scans: DrawTask<KvConnection> = () => {
   };
 };
 
-/** The largest sizes leave the watches over 16 MiB behind, so that they must read again. */
+/**
+ * Watches changes. With the largest sizes the watches fall more than 16 MiB behind, which forces
+ * them to read the keys again.
+ */
 export const watches: DrawTask<KvConnection> = () => {
   const count = sizeAmong([1, 3], [10, 40, 40, pick(around(MAX_WATCHES))]);
   const size = count > 40 ? 10 : sizeAmong([10, 1000], [50_000, 500_000]);
@@ -76,7 +81,10 @@ export const watches: DrawTask<KvConnection> = () => {
   };
 };
 
-/** Renewals wait behind log entries, but not behind their client's other traffic. */
+/**
+ * Holds a lock during the round. Its renewals may be delayed by log entries, but not by the
+ * client's other traffic.
+ */
 export const lock: DrawTask<KvConnection> = () => ({
   title: 'a lock',
   cost: { steps: 3 },
@@ -90,7 +98,7 @@ export const lock: DrawTask<KvConnection> = () => ({
   },
 });
 
-/** None of these results is right if a retried command is applied twice. */
+/** Uses commands whose results would be wrong if a retry were applied twice. */
 export const dataTypes: DrawTask<KvConnection> = () => ({
   title: 'counters, sketches and a transaction',
   cost: { messages: 10, steps: 4 },

@@ -1,4 +1,4 @@
-/** The links of a run without faults, and the time that they need for a round. */
+/** Chooses the network links of a run without faults, and computes how long a round may take. */
 import { defaultConfig } from 'seedraft/core';
 import { control } from '../inspect.ts';
 import { MEMBERS } from '../ports.ts';
@@ -15,24 +15,30 @@ export interface Links {
   readonly queueBytes: number;
 }
 
-/** What a round may take. Times are in ms. */
+/** The time and the traffic that a round is allowed. Times are in ms. */
 export interface Allowance {
   readonly time: number;
   readonly bytes: number;
-  /** How long its writes may delay a small one. */
+  /** How long the round's writes may delay a small write. */
   readonly writeDelay: number;
-  /** Whether so many entries wait for the leader's links that it may refuse some, or step down. */
+  /** Whether the round overloads the leader's links, so that it may refuse writes or step down. */
   readonly isOverload: boolean;
 }
 
 const MEGABIT = 125;
-/** A tunnel may accept several MB, which hides the link's speed from the sender. */
+/**
+ * Sizes of a link's queue. A tunnel may buffer several MB, which hides the link's speed from the
+ * sender.
+ */
 const QUEUE_BYTES = [64 * 1024, 256 * 1024, 8 * 1024 * 1024];
-/** The bytes of a request and its reply without their values, with the headers of HTTP. */
+/** The size of a request plus its reply, including HTTP headers but excluding values. */
 const MESSAGE_BYTES = 600;
-/** A round may take this multiple of its bytes' time. A refused write is uploaded again. */
+/**
+ * A round may take this multiple of the time needed to transmit its bytes. The factor is higher
+ * under overload, because refused writes are uploaded again.
+ */
 const SLACK = { usual: 1.5, overload: 3 };
-/** The time for which a call may wait for disks, and a round for timers. */
+/** Extra time allowed for disk writes (per call) and for timers (per round). */
 const DISK_MS = 30;
 const EXTRA_MS = 1000;
 /** The time that a cluster gets to recover from an overload. */
@@ -70,7 +76,7 @@ export function allowanceOf({ target, tasks }: Round, links: Links): Allowance {
   const queued = ((written - largest) * target.copies) / links.ofMembers;
   const isOverload = queued > defaultConfig.electionTimeoutMin;
   const ofBytes = isOverload ? SLACK.overload * transfer + RECOVERY_MS : SLACK.usual * transfer;
-  // A value goes to the leader and to each follower, and once more as a margin.
+  // A value is sent to the leader and to each follower. One more copy is allowed as a margin.
   const bytes = 2 * written + (MEMBERS.length - 1) * logged + SLACK.usual * read + 3 * overhead;
   return {
     time: Math.ceil(ofBytes + steps * stepTime(links) + EXTRA_MS),

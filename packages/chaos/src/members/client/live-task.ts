@@ -1,4 +1,4 @@
-/** A live query, whose rows change while its client may go on with small commands to other rows. */
+/** Tests a live query whose rows change, optionally while its client writes to other rows. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { pick, sizeAmong } from './draw.ts';
 import type { TablesConnection } from './targets.ts';

@@ -13,10 +13,10 @@ export interface Round {
   readonly tasks: readonly Task[];
 }
 
-/** Each task, with the share of the rounds that have it. */
+/** Pairs each task with the probability that a round includes it. */
 type Menu<Opened extends Connection> = readonly (readonly [DrawTask<Opened>, number])[];
 
-/** The backup comes last, since its size depends on the others. */
+/** The backup task comes last, because its size depends on what the other tasks write. */
 const COMMON: Menu<Connection> = [
   [value, 0.2],
   [refusedValue, 0.03],
@@ -45,7 +45,7 @@ const drawForBrowser = (): Round => drawFrom(BROWSER, [[liveQuery, 0.7]]);
 
 const MAX_DRAWS = 100;
 
-/** Returns null if it finds no round that fits. */
+/** Draws random rounds until `fits` accepts one. Returns null after too many attempts. */
 export function drawRound(fits: (round: Round) => boolean): Round | null {
   const draw = pick([drawForKv, drawForTables, drawForBrowser]);
   for (let count = 0; count < MAX_DRAWS; count += 1) {
@@ -89,7 +89,10 @@ export async function withClients(
   });
 }
 
-/** Runs the tasks, and exposes a wrong result. Only faults excuse a call that fails. */
+/**
+ * Runs the tasks, and reports wrong results to the rules. A failed call counts as wrong unless the
+ * run has faults.
+ */
 export async function runTasks(
   round: Round,
   given: Omit<Context<Connection>, 'ended'>,

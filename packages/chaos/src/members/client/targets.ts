@@ -6,7 +6,7 @@ import { jobs } from '../jobs.ts';
 import { JOBS_CLIENT_PORT, JOBS_HTTP_PORT, MEMBERS, PORTS } from '../ports.ts';
 import type { ClusterName } from '../preload.ts';
 
-/** A connected client. It keeps its data under a name that no other one has. */
+/** A connected client. Each one stores its data under a unique name. */
 export interface Connection {
   put(key: string, text: string, options?: { readonly timeout: number }): Promise<unknown>;
   get(key: string): Promise<unknown>;
@@ -21,7 +21,7 @@ export interface KvConnection extends Connection {
 }
 
 export interface TablesConnection extends Connection {
-  /** Follows the texts whose keys have this prefix. */
+  /** Starts a live query of the texts whose keys have this prefix. */
   live(prefix: string): AsyncIterable<readonly string[]>;
 }
 
@@ -33,14 +33,14 @@ export interface Target<Opened extends Connection = Connection> {
   /** The sizes of a value that just fits, and of one that does not. */
   readonly largest: number;
   readonly tooLarge: number;
-  /** How often a log entry holds a written value. */
+  /** How many copies of a written value may cross a link between two members. */
   readonly copies: number;
   /** How many calls the client has under way at a time. */
   readonly concurrency: number;
   open(name: string): Promise<Opened>;
 }
 
-/** Calls outlast the faults, so that it is the rules that decide what is late. In ms. */
+/** In ms. This is longer than any fault, so that the rules decide whether a call is too slow. */
 export const CALL_TIMEOUT = 600_000;
 const timeouts = { connect: CALL_TIMEOUT, call: CALL_TIMEOUT };
 /** A member's limit for the open requests of a connection. */
@@ -50,7 +50,7 @@ const { maxEntryBytes } = defaultConfig;
 
 export const endpointsAt = (port: number): string[] => MEMBERS.map((host) => `${host}:${port}`);
 
-/** Whether a client has reported this error in its documented way. */
+/** Whether this is one of the error types that the clients are documented to throw. */
 export const isClientError = (error: unknown): error is Error & { readonly code: string } =>
   error instanceof SeedraftError || error instanceof RequestError || error instanceof RejectedError;
 

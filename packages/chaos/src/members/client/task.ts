@@ -1,7 +1,7 @@
-/** A task is one use of the public calls, with drawn sizes. It checks its own results. */
+/** A task exercises one feature of the client API with random sizes, and checks the results. */
 import type { Connection, Target } from './targets.ts';
 
-/** What a task asks of the links. Sizes are in bytes. */
+/** The network traffic that a task causes. Sizes are in bytes. */
 export interface Cost {
   readonly written: number;
   /** The largest of the written values. */
@@ -19,7 +19,7 @@ export interface Context<Opened extends Connection> {
   open(): Promise<Opened>;
   /** Whether the run has no faults. */
   readonly isFaultless: boolean;
-  /** How long the round's writes may delay a small one, in ms. */
+  /** How long the round's writes may delay a small write, in ms. */
   readonly writeDelay: number;
   /** Resolves when all tasks of the round have ended, except those in the background. */
   readonly ended: Promise<unknown>;
@@ -28,14 +28,14 @@ export interface Context<Opened extends Connection> {
 export interface Task<Opened extends Connection = Connection> {
   readonly title: string;
   readonly cost: Partial<Cost>;
-  /** Whether it waits for `ended`. */
+  /** Whether the task keeps running until `ended` resolves. */
   readonly isBackground?: boolean;
-  /** Whether it rightly sends more than its cost if the links have room for that. */
+  /** Whether the task may send more than its `cost` when the links have spare capacity. */
   readonly isElastic?: boolean;
   run(context: Context<Opened>): Promise<void>;
 }
 
-/** Draws a task. `written` is what the tasks that were drawn before it write. */
+/** Creates a random task. `written` is the number of bytes that the round's earlier tasks write. */
 export type DrawTask<Opened extends Connection = Connection> = (
   target: Target,
   written: number,

@@ -1,6 +1,7 @@
 /**
- * Rounds in a run without faults, on links whose rates the client has set. It therefore knows how
- * long each may take, and exposes what is late or wasteful to the rules in ../config.ts.
+ * Runs rounds without faults, on links whose bandwidth the client has set. The client can therefore
+ * compute how long each round may take. It reports delays and excess traffic to the rules in
+ * ../config.ts.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { expose } from 'seedraft/programs';
@@ -38,12 +39,13 @@ const MAX_STEPS = 100;
 const OTHER_BYTES = { once: 100_000, perMs: 10 };
 /** Connecting, a first write and cleaning up take at most this many small calls. */
 const SETUP_STEPS = 8;
-/** An overload offers `factor` times what the members' links carry. Times are in ms. */
+/** An overload writes at `factor` times the bandwidth between members. Times are in ms. */
 const OVERLOAD = { factor: 10, lasts: 3000, timeout: 2000, share: 0.6, sizes: [20_000, 200_000] };
 
 /**
- * Draws the links and the rounds, and returns a function that runs them. The clients' libraries draw
- * from `Math.random` too, so only what is drawn first stays the same when they change.
+ * Draws the links and the rounds, and returns a function that runs them. Everything is drawn up
+ * front because the client libraries also use `Math.random`. Otherwise a change to a library would
+ * change the rounds of a seed.
  */
 export function drawTimedRounds(scenario: string): () => Promise<void> {
   const { areSlow, lasts } = TIMED_RUNS[scenario]!;
@@ -54,7 +56,7 @@ export function drawTimedRounds(scenario: string): () => Promise<void> {
     return timeOf(round) < 0.8 * lasts && read <= MAX_READ_BYTES && steps <= MAX_STEPS;
   };
   const first = areSlow ? roundOf(largeValue) : null;
-  // Only a client whose link is the faster one can overload the members' links.
+  // A client can overload the members' links only if its own link is faster.
   const overloads = areSlow && links.ofClient > links.ofMembers && Math.random() < OVERLOAD.share;
   const [target, size] = [pick<Target>([KV, TABLES]), pick(OVERLOAD.sizes)];
   const rounds = Array.from({ length: ROUNDS }, () => drawRound(fits));
@@ -102,7 +104,7 @@ function timeRound(round: Round, links: Links): Promise<void> {
     await Promise.race([runTasks(round, context, (task) => open.delete(task)), wait(time)]);
     const late = [...open].map((task) => task.title).join(' and ');
 
-    // An election, a cut or excess traffic would explain a delay, so those are reported first.
+    // An election, a disconnection or excess traffic would explain a delay, so report those first.
     const after = await observe(target.cluster).catch((error: unknown) => {
       if (late === '') throw error;
       return before;
@@ -130,7 +132,10 @@ async function observe(cluster: ClusterName): Promise<Observation> {
   };
 }
 
-/** The writes of an overload may fail. Soon after the last has ended, a small one must be quick. */
+/**
+ * Overloads the cluster with writes, which may fail. Soon afterwards, a small write must be fast
+ * again.
+ */
 function overload(target: Target, size: number, links: Links): Promise<void> {
   const { factor, lasts, timeout } = OVERLOAD;
   const entryTime = (size * target.copies) / links.ofMembers;

@@ -210,7 +210,7 @@ export class Disk {
     if (bytes !== null) this.#failed.add(bytes);
   }
 
-  /** Whether a failed fsync has left sectors only in the cache, which no later one would write. */
+  /** Whether a failed fsync has left cached sectors that no later fsync will write to disk. */
   hasDroppedPages({ bytes }: Inode): boolean {
     if (bytes === null || !this.#failed.has(bytes)) return false;
     const dirty = new Set(bytes.dirtySectors());

@@ -32,7 +32,7 @@ export interface Entry extends Instant {
     | 'operation';
   readonly host: string;
   readonly line: string;
-  /** For a loss: the last change of the file, or the fsync that has failed. */
+  /** For data lost from a file: the last change of that file, or its failed fsync. */
   readonly cause?: Entry;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Finds the write that a read has missed, and what happened between the two. The protocol is
- * unknown, but an election or a failover shows as lines and messages that are rare in the run.
+ * Finds the write that a read has missed, and what happened between the two. The programs' protocol
+ * is unknown, so elections and failovers are recognised by log lines and messages that are rare in
+ * the run.
  */
 import type { RecordedOperation, Recording, RunResult } from 'seedraft/sim';
 import { fieldsIn, fieldValue, mentions } from '#simulator';
@@ -9,11 +10,11 @@ import type { Entry, Journal, Message } from './journal.ts';
 export interface LostWrite {
   readonly write: RecordedOperation;
   readonly read: RecordedOperation;
-  /** What tells the write from others, in the text of messages. */
+  /** The text that identifies this write in messages. */
   readonly value: string | undefined;
 }
 
-/** Any message may have these by chance. */
+/** Small numbers cannot identify a write, because any message may contain them by chance. */
 export const SMALL_NUMBER: RegExp = /^\d{1,2}$/;
 
 const MAX_CARRIERS = 8;
@@ -24,7 +25,9 @@ const RARE = 5;
 
 const valuesOf = (data: unknown): string[] => fieldsIn(data, '').map(fieldValue);
 
-/** Returns null unless the model or a rule misses the value of an earlier operation. */
+/**
+ * Returns the lost write if the failure is that an earlier operation's value is missing, or null.
+ */
 export function lostWriteOf(
   { header: { about }, operations }: Recording,
   { impossible }: RunResult,
@@ -61,7 +64,10 @@ export type Events = readonly [from: number, to: number];
 
 const isWithin = (event: number, [from, to]: Events): boolean => event >= from && event <= to;
 
-/** For each pair of hosts: the first message with the value that was read, or else the first. */
+/**
+ * For each pair of hosts, returns the first message that contains the value. Messages that the
+ * receiver has read are preferred.
+ */
 export function carriersOf({ messages }: Journal, value: string, events: Events): Message[] {
   const byRoute = new Map<string, Message>();
   for (const message of messages) {
@@ -93,7 +99,7 @@ function byRarity<T>(items: readonly T[], textOf: (item: T) => string): T[][] {
   return [...kinds.values()].sort((one, other) => one.length - other.length);
 }
 
-/** Each host's last line of each kind, the rarest first. */
+/** Returns the last log line of each kind from each host, the rarest kind first. */
 export function rareLines({ entries }: Journal, events: Events): Entry[] {
   const printed = entries.filter(({ kind }) => kind === 'print');
   return byRarity(printed, ({ line }) => line)

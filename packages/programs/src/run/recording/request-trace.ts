@@ -39,7 +39,7 @@ const MAX_REQUESTS = 4;
 const MAX_ENTRIES = 4;
 const MAX_FAULTS = 6;
 const MAX_DETAILS = 3;
-/** An explanation drops its earliest events beyond this number, and the write is among those. */
+/** An explanation with more events drops the earliest ones, which would include the lost write. */
 const MAX_EVENTS = 39;
 const PREVIEW = 80;
 /** In µs: what is this close follows directly, and a message that takes longer is late. */
@@ -68,7 +68,7 @@ export class RequestTrace {
   readonly #followed = new Set<Transaction>();
   /** For each time in which a host worked on an operation: all its statements. */
   readonly #sequences: (readonly Message[])[] = [];
-  /** From the start of a lost write to the event that ends the read which has missed it. */
+  /** The span from the start of a lost write to the end of the read that missed it. */
   #lost: {
     readonly value: string | undefined;
     readonly began: Instant;
@@ -126,7 +126,7 @@ export class RequestTrace {
       if (this.#transactions.of(message) === undefined) this.#addMessage(message);
   }
 
-  /** Drops the empty answers among servers, and what working connections did before `since`. */
+  /** Drops empty replies between servers, and messages on unbroken connections before `since`. */
   dropRoutine(since: Instant): void {
     for (const message of this.#messages) {
       const { sent, read, connection } = message;
@@ -278,8 +278,8 @@ export class RequestTrace {
   }
 
   /**
-   * Adds the rare lines and messages before the read that has missed a write, as far as there is
-   * room. Those before the write count too, since an earlier fault may have left a second leader.
+   * Adds as many rare log lines and messages as fit from before the read that missed a write. They
+   * may even precede the write, because an earlier fault may have left two leaders.
    */
   #withRareSteps(steps: TimelineEntry[], faults: readonly FaultBar[]): TimelineEntry[] {
     if (this.#lost === null) return steps;

@@ -68,7 +68,7 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const own = systemOf(config, kept.record.finding);
   const breakAt = breakpointOf(flags.breakAt, kept);
   if (breakAt !== undefined) awaitDebugger();
-  // Sampled checks would run a failure up to three times, and stop at each breakpoint in all.
+  // With sampled checks a failure runs up to three times, and would hit each breakpoint each time.
   const runsOnce = isInDebugger(kept.plan) && kept.record.rule !== null;
   const { result, story } = followRun(
     runsOnce ? withEveryCheck(kept.plan) : kept.plan,

@@ -109,7 +109,8 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
 
   const record = { choices: true, history: true };
   const first = run(plan, { record, own: systemOf(activeConfig.config) });
-  // Unless another finding hides it already, the shrunk scenario is to show this one by itself.
+  // Ask for the saved finding only if another finding hides it. Otherwise the shrunk scenario
+  // should report it without being asked.
   const isHidden = one.finding && first.identity && !isSameFinding(one.finding, first.identity);
   const wanted = isHidden ? one.finding : undefined;
   const result = wanted ? run(plan, { record, own: systemOf(activeConfig.config, wanted) }) : first;

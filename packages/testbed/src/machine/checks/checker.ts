@@ -32,7 +32,7 @@ export class Checker {
   #timerRuns = 0;
   readonly #held = new HeldFinding();
   #isTogether = false;
-  /** A finding was held when the state of the current step was last checked. */
+  /** Whether a finding was already pending when the current step's state was last checked. */
   #isBroken = false;
 
   constructor(kind: CheckedKind) {
@@ -40,13 +40,14 @@ export class Checker {
   }
 
   call<Hook extends keyof HookArguments>(hook: Hook, given: HookArguments[Hook]): void {
-    // Module state explains any mismatch that follows it.
+    // After a finding of module state, a mismatch is only its consequence.
     if (hook === 'onMismatch' && this.#held.finding?.check === 'MACHINE.module-state') return;
     for (const check of MACHINE_CHECKS) {
       const finding = (check as Hooks)[hook]?.(given, this.#kind);
       if (!finding) continue;
       const failure = new MachineFailure(this.index, check.id, finding);
-      // The checks of these two hooks are rival explanations of one failure.
+      // The checks of `onThrow` and `onMismatch` are alternative explanations of one failure, so
+      // only the first match counts.
       if (hook === 'onThrow') throw failure;
       this.#held.hold(failure);
       if (hook === 'onMismatch') break;
@@ -55,8 +56,8 @@ export class Checker {
   }
 
   /**
-   * Runs the checks of one step. A known finding is thrown only after the others, and after
-   * `postponed`, which makes the checks that would have waited for a later step.
+   * Runs the checks of one step. A known finding is thrown only after the remaining checks and
+   * `postponed` have run. `postponed` runs the checks that would normally wait for a later step.
    */
   together(checks: () => void, postponed?: () => void): void {
     const isNested = this.#isTogether;
@@ -75,7 +76,7 @@ export class Checker {
     return this.#held.finding !== null;
   }
 
-  /** Checks each of the user's invariants or rules, also after one with a known finding. */
+  /** Checks each of the user's invariants or rules, and continues after a known finding. */
   each(names: Iterable<string>, check: (name: string) => void): void {
     this.together(() => {
       for (const name of names) this.#held.attempt(() => check(name));

@@ -102,8 +102,8 @@ export class Reference {
   }
 
   /**
-   * Checks a step of a member, which `take` carries out. If both give the same answer, `onAnswer`
-   * gets it before a known finding of the step is thrown.
+   * Compares a member's step, which `take` executes, with the reference machine. If both give the
+   * same answer, it is passed to `onAnswer` before any known finding of the step is thrown.
    */
   check(step: MachineStep, before: Before, take: () => Outcome, onAnswer: OnAnswer): Outcome {
     let outcome!: Outcome;
@@ -128,7 +128,8 @@ export class Reference {
     checker.begin(step, reference.timer);
     let outcome = checker.guarded(take, isEarlier);
     if (checker.holdsFinding) {
-      // A member keeps its digest across a query, and the finding may be that this changes the state.
+      // Recompute the digest. The member caches it across a query, but a faulty query may have
+      // changed the state.
       const { state, answer } = outcome;
       const fresh = { state, digest: () => digestOfState(state) };
       outcome = checker.guarded(() => this.#outcomes.of(fresh, answer), isEarlier);

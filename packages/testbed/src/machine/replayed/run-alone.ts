@@ -26,7 +26,9 @@ export type SoloStep = { readonly time: number; readonly draw: UserDraw } | 'res
 interface Options {
   /** Begins with the earlier version of the machine, if the config names one. */
   readonly startsEarlier?: boolean;
-  /** Gets each operation as it ends, for a caller that needs them after a failure too. */
+  /**
+   * Each completed operation is appended here, so that the caller has them even after a failure.
+   */
   readonly history?: Operation[];
   /** Called before the machine runs. */
   onOperation?(f: string, input: unknown): void;

@@ -65,7 +65,9 @@ const RUNS_IN_WAIT = { usual: 30, most: 1500 };
 /** Copying this many rows costs about one operation. */
 const COPIED_ROWS = 200;
 
-/** In ms. Any step may run on a new leader, whose clocks differ from those of the last. */
+/**
+ * Clock skews in ms. Any step may run on a new leader, whose clocks differ from the old leader's.
+ */
 const SKEWS = [-30_000, -1_500, -200, 200, 1_500, 30_000];
 const SKEWED_SHARE = 0.25;
 
@@ -280,7 +282,7 @@ export class Walker implements Situation {
   #take(unseeded: RunnerStep, drawn?: DrawnCall): Taken {
     const { session, random, log, guide, features } = this.#parts;
     const seed = random.seed();
-    // The calls of a burst stay alike, so that they print as a loop.
+    // Calls in a burst get no skew, so that they stay identical and can be printed as a loop.
     const maySkew = session.readsClocks && this.#burst === undefined;
     const skew = maySkew ? SKEWS[seed % (SKEWS.length / SKEWED_SHARE)] : undefined;
     const step = skew === undefined ? { seed, ...unseeded } : { seed, skew, ...unseeded };

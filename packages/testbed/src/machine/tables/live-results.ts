@@ -41,7 +41,10 @@ export class LiveResults {
     this.#readings = readings;
   }
 
-  /** If a member has `sent` an answer, the query gets the clocks that it read there. */
+  /**
+   * If `sent` is a member's answer, the query runs with the clock values that it read on that
+   * member.
+   */
   at(
     index: number,
     version: Version,

@@ -289,7 +289,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
 
   #readClocks(task: Task): ClockReading {
     if (!this.#isWithoutSkew) return this.#host.readClocks!();
-    // A member notices when a query's `time` is read, and would then take other steps.
+    // Do not read a query's `time`: the member tracks that access, and would behave differently.
     return clocksAt(task.kind === 'query' ? this.rows.head.date : task.time);
   }
 

@@ -1,6 +1,7 @@
 /**
- * Remembers what queries have read from their members' clocks. A query has no log entry, and may run
- * on several members, so its reading is found by its answer. Any that gave this answer will do.
+ * Remembers the clock values that queries have read on their members. A query has no log entry, and
+ * may run on several members, so its clock reading is looked up by its answer. Any reading that
+ * produced this answer will do.
  */
 import {
   type Answer,
@@ -20,7 +21,10 @@ interface Answered {
   readonly index: number;
   readonly caller: unknown;
   readonly returned: unknown;
-  /** The encoded answer also tells the order of keys and entries. A history does not have it. */
+  /**
+   * The encoded answer, which preserves the order of keys and entries. Absent for an operation from
+   * a history.
+   */
   readonly answer?: Answer;
 }
 

@@ -10,7 +10,7 @@ export type Seed = readonly [hi: number, lo: number, reading?: ClockReading];
 export const withReading = (seed: Seed, reading: ClockReading | undefined): Seed =>
   reading === undefined ? seed : [seed[0], seed[1], reading];
 
-/** The clocks at this date of a member that has booted when the run began. */
+/** Returns the clock values at `date` for a member that booted at the start of the run. */
 export const clocksAt = (date: number): ClockReading => ({
   date,
   uptime: Math.max(0, date - FIRST_DATE),
