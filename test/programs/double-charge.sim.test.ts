@@ -47,10 +47,10 @@ test('the bank charges twice, and once it is fixed, once', async () => {
   const load = () => loadConfig(path.join(folder.path, 'seedraft.config.ts'));
   expect(simulate(await load(), scenario, 2).sentence).toMatch(/^order \S+ was charged 2 times/);
 
-  const mended = '  if (!charges.has(order)) charges.set(order, [4200]);';
+  const fixed = '  if (!charges.has(order)) charges.set(order, [4200]);';
   const bank = path.join(folder.path, 'bank.js');
   const text = readFileSync(bank, 'utf8');
-  writeFileSync(bank, text.replace(/^ {2}charges\.set\(.*$/m, mended));
+  writeFileSync(bank, text.replace(/^ {2}charges\.set\(.*$/m, fixed));
   expect(readFileSync(bank, 'utf8')).not.toBe(text);
   expect(simulate(await load(), scenario, 2)).toMatchObject({
     verdict: 'pass',

@@ -322,7 +322,7 @@ test('a driver that only syncs what it has read is told of the fsync that failed
   let seed = 1;
   while (seed < 40 && (await driver.simulate(scenario, seed)).rule !== 'DRIVER') seed += 1;
   const { result, recording } = await driver.record(plannerOf(driver.system)(scenario, seed));
-  expect(result.sentence).toMatch(/as durable. An fsync of \S+log had failed.*write the bytes/);
+  expect(result.sentence).toMatch(/as durable. An fsync of \S+log had failed.*rewrite the data/);
   expect(recording.header.diagnosis.steps.map(({ why }) => why).join()).toMatch(
     /fails to sync \S+log.*loses changes of .*: an fsync had failed/s,
   );

@@ -593,7 +593,7 @@ describe('a bucket that locks young objects', () => {
   test('for longer is reported, and each object goes once it may', () => {
     const it = locked(8.5);
     expect([it.indexes().length, it.segments().length]).toEqual([9, 8]);
-    expect(it.problems()).toMatch(/^BACKUP_STORE .*locks young objects/);
+    expect(it.problems()).toMatch(/^BACKUP_STORE .*uses object lock/);
   });
 
   test('must accept a first claim, or nothing is deleted', () => {

@@ -73,13 +73,13 @@ test.each([
   ['of-middle', 'marked', null],
   ['alone', 'alone', null],
   ['same-key', 'ca', null],
-  ['alone', 'ca', 'leads to no CA'],
+  ['alone', 'ca', 'does not chain to a CA'],
   ['of-next next', 'ca', 'add the certificate of CN=next'],
-  ['of-namesake', 'ca', 'leads to no CA'],
+  ['of-namesake', 'ca', 'does not chain to a CA'],
   ['of-middle', 'ca', 'CN=middle'],
   ['of-middle', 'middle', 'CN=ca'],
   ['of-expired expired', 'ca', 'expired on'],
-  ['of-of-ca of-ca', 'ca', 'is no CA'],
+  ['of-of-ca of-ca', 'ca', 'is not a CA'],
   ['server', 'ca', 'lacks clientAuth'],
 ])('"%s" with the CAs "%s": %s', async (chain, bundle, flaw) => {
   const peers = material(chain, bundle);
@@ -91,7 +91,7 @@ test.each([
 });
 
 test.each([
-  ['an unchanged certificate', 'of-ca', 'of-ca', 'next', 'leads to no CA'],
+  ['an unchanged certificate', 'of-ca', 'of-ca', 'next', 'does not chain to a CA'],
   ['one that is no worse', 'of-next', 'server', 'ca', 'lacks clientAuth'],
   ['a doubtful name', 'of-ca', 'of-next', 'next', 'does not name elsewhere'],
 ])('%s raises a problem, and holds up no token', (_, old, next, bundle, problem) => {

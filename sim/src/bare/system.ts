@@ -19,7 +19,7 @@ import { BareWorld } from './world.ts';
 const OF_REPLICAS = ['S18', 'S20', 'S24', 'S28', 'S29'];
 
 const NO_SUCCESS_NOTE =
-  'no request to bare cores succeeded in some run: raise workload.for, or end the faults sooner';
+  'no request to bare cores succeeded in at least one run: raise workload.for, or end the faults sooner';
 
 export class BareSystem implements System {
   readonly world: BareWorld;

@@ -29,7 +29,7 @@ export const LINEARIZABILITY: RuleDefinition = {
   id: 'LIN',
   name: 'Linearizability',
   definition:
-    'Some order of all operations respects real time and is legal for the state machine, and the order by log index is one.',
+    'Some order of all operations respects real time and is legal for the state machine, and the order by log index is such an order.',
   antecedent: 'operations checked',
   catches: [
     'M16',

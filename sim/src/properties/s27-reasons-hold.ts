@@ -24,7 +24,7 @@ export class ReasonsHold extends Rule implements Hooks {
     id: 'S27',
     name: 'Reasons hold',
     definition:
-      'A refusal names a true cause, such as another leader or a full log. A member reports each change of its role and each truncation, and a leader reports high and low water in turn.',
+      'The reason given for a refusal is true, for example that another member leads or that the log is full. A member emits an event whenever it changes its role or truncates its log. The events `HighWater` and `LowWater`, with which a leader reports its backlog of uncommitted entries, alternate.',
     antecedent: 'requests that a member refused',
     catches: ['FULL-TOO-SOON', 'OPEN-LEAK', 'LOCK-AT-LIMIT', 'QUOTA-LEAK'],
   };

@@ -17,14 +17,16 @@ export const TABLE_RULES: readonly RuleDefinition[] = [
   {
     id: 'S31',
     name: 'Idempotency keys hold',
-    definition: "A key's command takes effect once, and every repeat gets the first answer.",
+    definition:
+      'A command with an idempotency key takes effect once, and every retry gets the first answer.',
     antecedent: 'commands with a key that had been used',
     catches: [],
   },
   {
     id: 'S32',
     name: 'Live queries are true and current',
-    definition: "A live query gives its caller's results, in order, and in the end the latest.",
+    definition:
+      "A live query delivers its own caller's results in order, and eventually delivers the latest result.",
     antecedent: 'results that clients took',
     catches: [],
   },
@@ -32,7 +34,7 @@ export const TABLE_RULES: readonly RuleDefinition[] = [
     id: 'S33',
     name: 'A slow handler harms only its own call',
     definition:
-      'Handlers leave a member time for Raft, and only one that has used up its time fails for that.',
+      'Handlers leave a member enough time to run Raft. A handler fails with a timeout only if it has used up its own time.',
     antecedent: 'handlers that took time',
     catches: [],
   },

@@ -73,7 +73,7 @@ export class ApplicationEnd {
       if (yield { until: this.#world.now + within, isMet: () => backlog.left() < left }) continue;
       throw violated(
         check,
-        msg`${backlog.describe()}, although the core {${ref.members(this.#core)}} has been healed for ${seconds(within)}`,
+        msg`${backlog.describe()}, although the majority {${ref.members(this.#core)}} has been healed for ${seconds(within)}`,
       );
     }
   }

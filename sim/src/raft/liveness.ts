@@ -82,7 +82,8 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
   {
     id: 'L1',
     name: 'The core converges',
-    definition: 'Within the bound the healed core has one leader that all its members follow.',
+    definition:
+      'Within the time limit, the healed majority (the "core") has one leader that all its members follow.',
     antecedent: 'liveness phases',
     catches: ['IN-THE-WAY', 'M34'],
   },
@@ -90,30 +91,31 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     id: 'L2',
     name: 'The core makes progress',
     definition:
-      'Within the bound the healed core acknowledges a fresh write, and answers a linearizable read of every key (of 64 at most). A client that knows all members finds one of the core within an election timeout.',
+      'Within the time limit, the healed majority acknowledges a new write, and answers a linearizable read of every key (up to 64 keys). A client that knows all members finds a healed one within an election timeout.',
     antecedent: 'liveness phases',
     catches: ['M12', 'M35', 'ONE-BY-ONE', 'WINDOW', 'SNAPSHOT-AT-REST'],
   },
   {
     id: 'L3',
     name: 'The core keeps its leader',
-    definition: 'A working healed core keeps its leader for ten election timeouts.',
+    definition: 'Once the healed majority works, it keeps its leader for ten election timeouts.',
     antecedent: 'liveness phases',
     catches: ['M34'],
   },
   {
     id: 'L4',
     name: 'No joint configuration lasts',
-    definition: 'Within the bound the healed core leaves a joint configuration.',
-    antecedent: 'liveness phases that began with a joint configuration in some log of the core',
+    definition: 'Within the time limit, the healed majority leaves a joint configuration.',
+    antecedent:
+      'liveness phases that began with a joint configuration in the log of a healed member',
     catches: ['M35'],
   },
   {
     id: 'L5',
     name: 'Followers catch up',
     definition:
-      'Within the bound every member of the core has applied what its leader committed, and has no entries left to repair.',
-    antecedent: 'liveness phases in which a member of the core had fallen behind',
+      'Within the time limit, every healed member has applied what its leader committed, and has no entries left to repair.',
+    antecedent: 'liveness phases in which a healed member had fallen behind',
     catches: ['M12'],
   },
   {
@@ -121,22 +123,22 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     name: 'No livelock because of a one-way connection',
     definition: 'A member that can only send or only receive does not prevent L1 to L7.',
     antecedent:
-      'liveness phases with a running member outside the core that is connected in one direction only',
+      'liveness phases with a running member outside the healed majority that is connected in one direction only',
     catches: ['M34'],
   },
   {
     id: 'L7',
     name: 'Every request ends',
     definition:
-      'Within the bound every member of the core has answered every request that it received since it started.',
-    antecedent: 'requests open at a member of the core when it was healed, or received since',
+      'Within the time limit, every healed member has answered every request that it received since it started.',
+    antecedent: 'requests open at a member when it was healed, or received since',
     catches: ['SWALLOW', 'BATCH-END'],
   },
   {
     id: 'L8',
     name: 'Valid requests succeed',
     definition:
-      'In a drill every valid request succeeds within the bound: sessions, writes, reads, snapshots, backups, transfers, changes of members and a higher feature level. Only a transient refusal, such as `OVERLOADED`, may come first.',
+      'In a drill every valid request succeeds within the time limit: sessions, writes, reads, snapshots, backups, transfers, changes of members and a higher feature level. Only a transient refusal, such as `OVERLOADED`, may come first.',
     antecedent: 'requests of drills',
     catches: ['HANDOVER-IGNORED', 'PROMOTE-AT-REST', 'NO-PREFERENCE', 'STORED-ONE-BY-ONE'],
   },
@@ -144,7 +146,7 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     id: 'L9',
     name: 'Progress under load',
     definition:
-      'While the clients of a drill go on, the leader stays, and within the bound their operations end, members catch up, and `autoPromote` promotes them.',
+      'Under the load of a drill, the leader does not change. Within the time limit, operations complete, members catch up, and `autoPromote` promotes learners.',
     antecedent: 'members that had to keep up with the load of a drill',
     catches: ['AUTO-PROMOTE-DEAD', 'SENT-SNAPSHOT-DROPPED', 'LARGE-STORED-ENTRY'],
   },
@@ -511,7 +513,7 @@ class LivenessPhase {
       this.#core.map((id) => describe(this.#world.member(id))),
       '; ',
     );
-    const message = msg`the healed core {${ref.members(this.#core)}} ${what}`;
+    const message = msg`the healed majority {${ref.members(this.#core)}} ${what}`;
     return new Violation(rule, message, msg`(at ${seconds(this.#world.now)}: ${states})`);
   }
 }

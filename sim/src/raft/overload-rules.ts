@@ -82,7 +82,7 @@ export class OverloadRules implements Observer {
     const priorityOf = (id: MemberId): number =>
       memberOf(member.raft!.configuration, id)?.priority ?? 0;
     if (priorityOf(member.id) > priorityOf(message.rpc.from))
-      this.#checkBackoff(member, message.at, 'returns by its priority');
+      this.#checkBackoff(member, message.at, 'uses its priority to become leader again');
   }
 
   #checkBackoff(member: MemberView, now: number, what: string): void {

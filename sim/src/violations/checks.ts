@@ -163,7 +163,7 @@ const DEFINITIONS = {
     `A read waits for another member for at most ${BOUNDS.readTimeouts} election timeouts.`,
   ),
   'S23.watch-age': efficiency(
-    `A member that hears its leader serves no watch or live query once it has left a committed entry unapplied for ${BOUNDS.watchTimeouts} election timeouts, unless a large message is arriving.`,
+    `A member in contact with its leader stops serving watches and live queries once it has left a committed entry unapplied for ${BOUNDS.watchTimeouts} election timeouts, unless a large message is arriving.`,
   ),
   'S23.leaderless': efficiency(
     'A member that knows no leader lets no request wait, except for a deferred read.',
@@ -205,10 +205,10 @@ const DEFINITIONS = {
     `On slow links without faults, a client or a member sends at most ${BOUNDS.workFactor} times the bytes of all operations.`,
   ),
   'S25.link-queue': efficiency(
-    `A leader that knows the rate of its links appends no entry behind more entries of that size than ${BOUNDS.workFactor}, plus what the links carry in ${BOUNDS.workFactor} election timeouts.`,
+    `A leader that knows the rate of its links limits its queue. Ahead of a new entry, it queues at most ${BOUNDS.workFactor} entries of the same size, plus as many as the links can send in ${BOUNDS.workFactor} election timeouts.`,
   ),
   'S25.majority': efficiency(
-    `With PreVote and CheckQuorum, while one member has a fault and the others are a healthy majority, a client waits for a success at most ${BOUNDS.serviceTimeouts} of the longest election timeouts, twice its own timeout, and the transfer of ${BOUNDS.serviceEntries} values besides its own.`,
+    `With PreVote and CheckQuorum, while one member has a fault and the others are a healthy majority, clients are still served. A client waits for a success no longer than ${BOUNDS.serviceTimeouts} maximum election timeouts, plus twice its own timeout, plus the time to send ${BOUNDS.serviceEntries} values besides its own.`,
   ),
   'S25.client-retry': efficiency(
     `A client retries what is safe to retry. It tries a refused operation at most ${BOUNDS.refusedAttempts} times, and sends a member at most ${BOUNDS.requestsPerSecond} unsuccessful requests a second.`,
@@ -234,7 +234,7 @@ const DEFINITIONS = {
     'On links that have low bandwidth or high latency but no faults, no election begins, unless several writes at once overload the leader.',
   ),
   'S26.overload': efficiency(
-    `For ${BOUNDS.backoffTimeouts} of the longest election timeouts after a member has handed over because of its links, it neither does so again nor returns by its priority.`,
+    `After a member has given up leadership because its links were overloaded, it waits ${BOUNDS.backoffTimeouts} maximum election timeouts before it does so again, or uses its priority to become leader again.`,
   ),
 
   'S30.commit': safety(
@@ -249,11 +249,11 @@ const DEFINITIONS = {
   'S30.result': safety(
     'An effect ends only after a run has succeeded, and its command takes exactly one result.',
   ),
-  'S30.end': safety('Within the bound the healed core runs every effect that is due.'),
+  'S30.end': safety('Within the time limit, the healed majority runs every effect that is due.'),
 
   'S31.once': safety('A command with an idempotency key runs once, even if it is rejected.'),
   'S31.answer': safety(
-    "A repeat gets the first answer, and another command or input gets `KEY_REUSED`. No caller meets another's keys.",
+    "A repeat gets the first answer, and another command or input gets `KEY_REUSED`. One caller's keys never affect another caller.",
   ),
 
   'S32.result': safety("A live result is the query's result for that caller at its index."),
@@ -261,7 +261,7 @@ const DEFINITIONS = {
     "A live result is never older than the one before it, or than the client's last answered command.",
   ),
   'S32.latest': safety(
-    'A member sends every live query its latest result, and within the bound that reaches the client of a healed core.',
+    'A member sends every live query its latest result, and after healing that result reaches the client within the time limit.',
   ),
   'S32.work': efficiency('A commit runs only the live queries whose rows or ranges it wrote.'),
   'S33.budget': safety('Handlers never keep a member from its timers for an election timeout.'),
@@ -274,7 +274,7 @@ const DEFINITIONS = {
     'A restore to a time includes no command that was appended after that time. With tables, it includes every earlier change. If a clock was wrong, the restore may be refused.',
   ),
   'S34.complete': safety(
-    'Once cluster and store are healed, the archive reaches the last entry. Each gap is declared, and no member of the core could have filled it.',
+    'Once cluster and store are healed, the archive reaches the last entry. Each gap is declared, and no healed member could have filled it.',
   ),
   'S34.restorable': safety(
     'Whenever a leader says that the archive is up to date, and the store has lost nothing since its last check, a restore reaches its state. Once cluster and store are healed, the present can be restored.',
@@ -287,17 +287,17 @@ const DEFINITIONS = {
 
   // These are the duties of a user's own driver of the core.
   'DRIVER.input': safety(
-    'Every input has the right shape, and answers only what the core has handed out.',
+    'Every input has the right shape, and acknowledges only work that the core has requested.',
   ),
   'DRIVER.clock': safety('`at` comes from a monotonic clock, and never decreases.'),
   'DRIVER.transport': safety(
     'A message arrives as it was sent, or not at all. Nothing changes the bytes of an entry.',
   ),
   'DRIVER.durable': safety(
-    'What a member has reported by `Persisted`, or has started with, survives a power loss.',
+    'All data that a member has confirmed with `Persisted`, or has loaded at its start, survives a power loss.',
   ),
   'DRIVER.restart': safety(
-    'A member starts with the sum of its writes, its own `id`, the same `voters` and a new `seed`.',
+    'A member restarts with the stored state that results from all its writes, its own `id`, the same `voters` and a new `seed`.',
   ),
   'DRIVER.snapshot': safety(
     '`InstallSnapshot` carries the bytes that it names, and `SnapshotStored` reports only bytes that have arrived.',

@@ -1,5 +1,5 @@
 /**
- * Proves that a page's commands take effect in the order of its calls, whatever the network does,
+ * Proves that a browser client's commands take effect in call order, whatever the network does,
  * and that a server's commands for many users do not wait for each other. Time is virtual.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';

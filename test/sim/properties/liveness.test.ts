@@ -185,7 +185,7 @@ describe('the core', () => {
 
 describe('liveness requirements', () => {
   it('L1: all members follow one leader', () => {
-    expectViolation('L1', 'the healed core {n1, n2} has no leader after', () =>
+    expectViolation('L1', 'the healed majority {n1, n2} has no leader after', () =>
       phase(settled(), {}),
     );
     expectViolation('L1', 'has no leader after', () => {

@@ -218,7 +218,7 @@ describe('sampled checks', () => {
       { state: () => ({ seats: new Map(), count: 0, isOdd: false }), ...changes },
     );
 
-  test('find an invariant that is broken by one command, and mended by the next', () => {
+  test('find an invariant that is broken by one command, and fixed by the next', () => {
     const invariants = { 'never 40': ({ count }) => count !== 40 };
     const machine = atFortieth((state) => ++state.count, { invariants });
     expect(simulate(machine, SAMPLED, 1).finding).toMatchObject({ invariant: 'never 40' });

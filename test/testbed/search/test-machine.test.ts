@@ -200,7 +200,7 @@ test('replay skips a step that a fix has made impossible, with a note', () => {
     app.commands.signUp('ANNA');
   });
   expect(warn.mock.calls.flat()).toEqual([
-    'note: a kept step was skipped, since that effect charge is not waiting',
+    'note: a step of the regression test was skipped, since that effect charge is not waiting',
     expect.stringContaining('ended early: signUp was rejected: DUPLICATE_KEY'),
   ]);
 });

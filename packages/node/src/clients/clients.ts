@@ -229,7 +229,7 @@ export class ClientConnections {
   slowness(): string | null {
     const cut = this.#ifRecent(this.#slowness);
     if (cut !== null || !this.#context.replies.isFull) return cut;
-    return 'Large reads wait, since the replies that clients have not read yet fill their budget of memory. Read less at once, or give the clients faster links.';
+    return 'Large reads wait, because the memory for replies is full of data that clients have not read yet. Read less at once, or give the clients faster links.';
   }
 
   #incident(message: string): Incident {

@@ -33,7 +33,7 @@ import { describeTooOld } from './upgrade.ts';
 const CHECKPOINT_INTERVAL_MS = 1000;
 
 const WATCHES_REFUSED =
-  'This member ends and refuses watches and live queries, since it stays behind committed entries. Clients go on at other members. Check its disk, and its link to the leader.';
+  'This member ends and refuses watches and live queries, because it lags in applying committed entries. Clients switch to other members. Check its disk, and its link to the leader.';
 
 export interface MonitorContext {
   readonly environment: NodeEnvironment;

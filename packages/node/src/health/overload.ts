@@ -8,7 +8,7 @@ import type { Problems } from '../runtime/problems.ts';
 const REPORTED_MS = 60_000;
 
 const WRITES_REFUSED =
-  'In the last minute a leader refused writes, since too many waited for a majority. Clients retry them. Write less, or check the links and disks of the members.';
+  'In the last minute a leader refused writes, because too many were waiting to be replicated. Clients retry them. Write less, or check the links and disks of the members.';
 const REQUESTS_REFUSED =
   'In the last minute this member refused requests, since too many calls or watches were open at once. Keep fewer open, or spread the watches over more clients.';
 const LINKS_OVERLOADED =

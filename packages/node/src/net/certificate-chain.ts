@@ -74,10 +74,10 @@ export function whyRefused(
     if (lacking !== undefined)
       return `${whose}lacks ${lacking}: issue it with extendedKeyUsage=serverAuth,clientAuth`;
     if (at > 0 && at < chain.length - 1 && !one.ca)
-      return `${whose}is no CA: issue it with basicConstraints=CA:TRUE`;
+      return `${whose}is not a CA: issue it with basicConstraints=CA:TRUE`;
   }
   if (chain.isTrusted) return null;
-  return `leads to no CA in the CA file: add the certificate of ${oneLine(chain.at(-1)?.issuer)} to that file on all members`;
+  return `does not chain to a CA in the CA file: add the certificate of ${oneLine(chain.at(-1)?.issuer)} to that file on all members`;
 }
 
 export function namesHost({ cert }: Certificates, host: string): boolean {

@@ -85,7 +85,7 @@ const UPGRADED: CloseCause = {
   isRedial: true,
 };
 const DISCARDED: CloseCause = {
-  reason: 'the entries on it would have delayed the next leader',
+  reason: 'its queued entries were discarded, so that they do not delay the next leader',
   isRedial: true,
 };
 

@@ -69,7 +69,7 @@ export const PROBLEMS = {
   COMMITS_STALLED: { level: 'error', meaning: "no majority stores the leader's entries" },
   WATCHES_REFUSED: {
     level: 'warn',
-    meaning: 'this member stays behind committed entries, and so serves no watches',
+    meaning: 'this member lags in applying committed entries, and so serves no watches',
   },
   // Each attempt was already logged.
   BACKUP_FAILED: { level: 'debug', meaning: 'the last scheduled backup failed' },

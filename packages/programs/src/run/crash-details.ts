@@ -87,5 +87,5 @@ export function compilerAdvice(thrown: unknown, isCalmStart: boolean): string {
   const difference = isOfNamespace
     ? 'always has esModuleInterop, so what `import * as` gives cannot be called or changed'
     : 'differs from tsc in imports, class fields and declared enums';
-  return `\nesbuild has compiled this file, and ${difference}. If the output of tsc works, name that: program('./dist/main.js').`;
+  return `\nesbuild has compiled this file, and ${difference}. If the output of tsc works, run that instead: program('./dist/main.js').`;
 }

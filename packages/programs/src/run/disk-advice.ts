@@ -11,7 +11,7 @@ export const LOSS_CAUSES: Readonly<Record<LossCause, string>> = {
   'failed fsync': 'an fsync had failed, and its bytes were not written again',
 };
 const REWRITE =
-  'No later sync writes the pages of a failed one, although reads still show them. At each start, write the bytes that you have read again, and sync them';
+  'After a failed fsync, reads still return the data, but no later fsync writes it to disk. At each start, rewrite the data that you have read, and sync it';
 
 export function diskErrorAdvice(host: Host, thrown: unknown): string {
   const { code } = Object(thrown) as NodeJS.ErrnoException;
@@ -33,5 +33,5 @@ export function describeLosses({ files }: Host): string {
 /** Replaces the usual advice to call fsync, because this program did call it, and it failed. */
 export function failedSyncAdvice({ files: { lostByFailedSync: path } }: Host): string | undefined {
   if (path === null) return undefined;
-  return `An fsync of ${path} had failed, and a power loss has taken its pages. ${REWRITE}`;
+  return `An fsync of ${path} had failed, and its unwritten data was lost in a power loss. ${REWRITE}`;
 }

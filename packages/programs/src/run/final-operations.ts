@@ -29,7 +29,7 @@ const MAX_PARTIAL_CALLS = 10;
 const MISSED = 'after the faults of a run, so the model may have missed a lost write.';
 const NONE_SUCCEEDED = `succeeded within ${SUCCEEDS_WITHIN / 1e6} s ${MISSED}`;
 const UNDECIDED =
-  'the model could not judge the final operations of a run, so it may have missed a lost write. Let afterwards only read, with operations that the model has.';
+  'the model could not judge the final operations of a run, so it may have missed a lost write. In the function afterwards, use only read operations that the model defines.';
 
 const keyOf = ({ name, input }: SeenOperation): string =>
   JSON.stringify(acceptedByJson([name, input]));

@@ -172,7 +172,7 @@ export class BackupReport {
     this.#defects.set(
       'delete',
       code === 'S3_DENIED'
-        ? `These credentials may not delete ${what} (${message}). Allow it, or ${otherwise}. If the bucket locks young objects, they are deleted once it allows that.`
+        ? `These credentials may not delete ${what} (${message}). Allow it, or ${otherwise}. If the bucket uses object lock, they are deleted once their locks expire.`
         : `The ${what} could not be deleted, which is tried again after the next backup: ${message}`,
     );
   }

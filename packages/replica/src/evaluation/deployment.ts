@@ -12,7 +12,7 @@ import type { Announcements, Voter } from './announcements.ts';
 import { UniqueIndexes } from './unique-indexes.ts';
 
 /**
- * A dry run that has failed begins again after these ms, since commands may have mended the rows.
+ * A dry run that has failed begins again after these ms, since commands may have fixed the rows.
  */
 const DRY_RUN_RETRY = 10_000;
 /** The ms between two steps of the check of indexes, unless commands wait for it. */

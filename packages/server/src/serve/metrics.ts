@@ -145,7 +145,7 @@ function raft(page: Page, raft: NodeMetrics['raft']): void {
     requests_total: ['Requests of clients.', raft.requestsTotal],
     requests_open: ['Requests of clients that are not answered yet.', raft.openRequests],
     writes_refused_total: [
-      "Attempts to write at this member for which the leader's queue had no room.",
+      "Write attempts at this member that were refused because the leader's queue was full.",
       raft.writesRefusedTotal,
     ],
     overload_handovers_total: [
@@ -153,11 +153,11 @@ function raft(page: Page, raft: NodeMetrics['raft']): void {
       raft.overloadHandoversTotal,
     ],
     watches_ended_behind_total: [
-      'Watches and live queries ended because this member stayed behind committed entries.',
+      'Watches and live queries ended because this member lagged in applying committed entries.',
       raft.watchesEndedBehindTotal,
     ],
     watches_refused_behind_total: [
-      'Watches and live queries refused because this member stayed behind committed entries.',
+      'Watches and live queries refused because this member lagged in applying committed entries.',
       raft.watchesRefusedBehindTotal,
     ],
     state_bytes: ['Size of the replicated state.', raft.stateBytes],
@@ -292,7 +292,7 @@ function resources(
     ],
     client_port_connections: ['Clients that the native client port serves.', clients.established],
     client_port_connections_limit: [
-      'Number of them at which it refuses more.',
+      'Maximum number of clients on the native client port.',
       clients.maxEstablished,
     ],
     client_reply_bytes: ['Bytes of replies that wait for native clients.', clients.replyBytes],

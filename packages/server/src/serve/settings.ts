@@ -223,7 +223,7 @@ const TABLE = {
   'second-secret-file': setting(
     path,
     '',
-    'file with another secret that is accepted while the secret is changed',
+    'file with a second secret that is also accepted, for rotating the secret',
   ),
   'peer-cert': setting(path, '', 'mutual TLS between members: certificate (PEM)'),
   'peer-key': setting(path, '', 'private key for --peer-cert'),

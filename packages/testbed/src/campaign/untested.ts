@@ -134,7 +134,7 @@ function untestedFault(count: FaultCount, namesScenario: boolean): Untested {
   const where = namesScenario ? ` in ${scenario}` : '';
   const why =
     notDue === missed ? 'the workload ended before' : 'it had no target, or its moment never came';
-  const sentence = `the fault ${fault} at ${formatDuration(at)}${where} never struck: ${count.isAfterKnown ? 'a known finding ended the run before' : why}`;
+  const sentence = `the fault ${fault} at ${formatDuration(at)}${where} never struck: ${count.isAfterKnown ? 'a known finding had already ended the run' : why}`;
   return { kind: 'fault', name: fault, sentence };
 }
 

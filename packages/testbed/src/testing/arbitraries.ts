@@ -49,7 +49,10 @@ const milliseconds = (least: number, most: number): fc.Arbitrary<string> =>
 export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<ScenarioInput> {
   const { config, bare = false, maxVoters, maxFaults = 6, seconds = 6, skew = true } = constraints;
   if (!(seconds >= 2)) throw new RangeError(`seconds: ${seconds}: give at least 2.`);
-  if (bare && config) throw new RangeError('bare tests only the Raft core: remove it, or config.');
+  if (bare && config)
+    throw new RangeError(
+      'bare tests only the Raft core, and cannot be combined with config: remove one of them.',
+    );
   const tested =
     config && 'protocol' in config
       ? ofProtocol(config.protocol, maxVoters)

@@ -24,7 +24,7 @@ export function replayCalls<
         const method = Object.hasOwn(methods, f) ? methods[f] : undefined;
         if (method === undefined) throw new SimulationFailure(goneText(running(), f));
         // This throws if the input's shape is outdated. The method rejects other invalid input.
-        refusalOfKept(running(), { f, input, caller }, 'the kept call');
+        refusalOfKept(running(), { f, input, caller }, 'the replayed call');
         return method(input);
       },
     });
@@ -37,7 +37,9 @@ export function replayCalls<
     new Proxy(app.effects(name), {
       get(waiting, key) {
         if (/^\d+$/.test(String(key)) && !(key in waiting))
-          console.warn(`note: a kept step was skipped, since that effect ${name} is not waiting`);
+          console.warn(
+            `note: a step of the regression test was skipped, since that effect ${name} is not waiting`,
+          );
         return Reflect.get(waiting, key);
       },
     });
@@ -60,5 +62,6 @@ export function replayCalls<
   const limit = { subject: app, timeout: TIMEOUT, lookAfter: TIMEOUT };
   const ended = withTestLimit(limit, () => rejectionOf(calls));
   if ('problem' in ended) throw new SimulationFailure(ended.problem);
-  if (ended.value) console.warn(`note: the kept calls have ended early: ${ended.value.message}`);
+  if (ended.value)
+    console.warn(`note: the calls of the regression test ended early: ${ended.value.message}`);
 }

@@ -41,7 +41,7 @@ function raftStateText(state: MemberState, isCore: boolean): string {
   const last = lastIn(log);
   const follows = role === 'leader' ? '' : `, follows ${leader ?? 'nobody'}`;
   const text = `${role} in term ${term}${follows}, log to ${last.index}@${last.term}, commit ${commitIndex}, applied ${lastApplied}`;
-  return isCore ? text : `outside of the core: ${text}`;
+  return isCore ? text : `outside the healed majority: ${text}`;
 }
 
 /** The lines that a program printed do not fit into a table. */

@@ -44,7 +44,7 @@ export function addCall(program: CliCommand): void {
     .use(addConnectOptions)
     .option('--caller-token <text>', "call on behalf of this token's caller")
     .addOption(
-      new Option('--consistency <how>', 'of a query')
+      new Option('--consistency <how>', 'consistency level of a query')
         .choices(['linearizable', 'lease', 'stale'])
         .default('linearizable'),
     )

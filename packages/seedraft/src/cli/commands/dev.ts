@@ -31,7 +31,7 @@ export function addDev(program: CliCommand): void {
     .argument('[file]', 'your definition, or a config with it (default: machine.ts)')
     .option(
       '--port <port>',
-      'of the HTTP API; the page and clients get the next two. 0 takes free ones',
+      'port of the HTTP API; the web page and native clients use the next two ports. 0 picks free ports',
       '8080',
     )
     .option('--data <dir>', 'where the rows are kept', '.seedraft/dev')

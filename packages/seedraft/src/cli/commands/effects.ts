@@ -49,7 +49,7 @@ export function addEffects(program: CliCommand): void {
       .command(verb)
       .description(`${description} Requires the admin role.`)
       .argument('[keys...]')
-      .option('--all', 'all that wait')
+      .option('--all', 'all pending effects')
       .use(addFilters)
       .examples([`effects ${verb} --failing --name charge`, 'those of one name that have failed'])
       .runs((keys: string[], flags: SelectFlags) => {
@@ -84,8 +84,8 @@ export function addEffects(program: CliCommand): void {
 
 function addFilters(command: CliCommand): CliCommand {
   return command
-    .option('--failing', 'those whose last run has failed')
-    .option('--name <name>', 'those of this name')
+    .option('--failing', 'only effects whose last run failed')
+    .option('--name <name>', 'only effects with this name')
     .use(addConnectOptions);
 }
 

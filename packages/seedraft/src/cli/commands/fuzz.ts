@@ -84,7 +84,7 @@ export function addFuzz(program: CliCommand): void {
     .description(
       'Runs scenarios under many seeds and checks every rule after every event. Prints the ' +
         'cause of each finding, with the command that replays it. The same seeds give the same campaign hash on ' +
-        'any machine, with any number of workers.',
+        'every run, with any number of workers.',
     )
     .argument(
       '[scenario...]',

@@ -89,8 +89,8 @@ export function addProtocol(program: CliCommand): void {
     .argument('[json]', 'the input, or - to read it from stdin')
     .use(addClusterOptions)
     .option('--to <name>', 'the member to ask first')
-    .option('--retry', 'repeat it after a timeout; members must recognise the repetition')
-    .option('--read-only', 'it changes nothing, so repeat it after a timeout')
+    .option('--retry', 'retry the operation after a timeout; members must detect duplicates')
+    .option('--read-only', 'the operation changes nothing, so it is retried after a timeout')
     .option('--timeout <time>', 'give up after this time', DEFAULT_TIMEOUT)
     .examples([
       `protocol call get ${shellWord('{"key": "a"}')} --read-only`,

@@ -52,8 +52,8 @@ export function addRaces(program: CliCommand): void {
   program
     .command('races')
     .description(
-      'Sends each step of your client twice, with the next step, and for two users, in turn and at ' +
-        'once. Fails if the answers, rows, keys or calls to other programs match no sequence of these requests.',
+      'Pairs each step of your client with itself, with the next step, and with the same step of another user. Sends each pair both sequentially and ' +
+        'concurrently. Fails if the answers, rows, keys or calls to other programs match no sequence of these requests.',
     )
     .option('--step <name>', 'try only the races of this step')
     .option('--seed <text>', 'decides random ids and delays', DEFAULT_SEED)
