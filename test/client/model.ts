@@ -206,8 +206,22 @@ export class ModelCluster implements Port {
       });
     };
     if (request.type === 'Status') {
-      const members = ADDRESSES.map((clientAddress) => ({ clientAddress }));
-      reply({ type: 'Ok', index: this.#index, value: { configuration: { members } } });
+      const members = ADDRESSES.map((clientAddress) => ({
+        clientAddress,
+        incarnation: clientAddress,
+      }));
+      const isLeader = wire.member === this.#leader;
+      const index = !isLeader && this.#chance(this.#knobs.refuse) ? 0 : this.#index;
+      const value = {
+        incarnation: ADDRESSES[wire.member],
+        configuration: { members },
+        role: isLeader ? 'leader' : 'follower',
+        leader: this.#leader + 1,
+        lastIndex: index,
+        leaderCommitIndex: this.#index,
+        uptime: this.#chance(this.#knobs.cut) ? 0 : this.now,
+      };
+      reply({ type: 'Ok', index, value });
     } else if (
       request.type === 'Watch' ||
       request.type === 'Backup' ||

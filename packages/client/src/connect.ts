@@ -29,7 +29,10 @@ export interface Timeouts {
 export interface ConnectOptions {
   /** `host:port` of some members; the client learns the others from them. */
   readonly endpoints: readonly string[];
-  /** Default: the cluster that answers first, and no other from then on. */
+  /**
+   * The cluster's name. Default: that of the first member that answers. The client moves to another
+   * cluster of this name only when no member of its own answers any more.
+   */
   readonly clusterId?: string;
   readonly token?: string;
   readonly tls?: TlsOptions;

@@ -35,6 +35,10 @@ export class AddressBook {
     this.#position = position % this.#addresses.length;
   }
 
+  get addresses(): readonly string[] {
+    return this.#addresses;
+  }
+
   get size(): number {
     return this.#addresses.length;
   }

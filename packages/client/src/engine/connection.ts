@@ -37,6 +37,13 @@ const RESERVE = 16;
 /** Reads leave another one in this many credits to commands, since a member may defer reads. */
 const FOR_COMMANDS = 64;
 
+/**
+ * What a member's status has shown (identity.ts). A member that is `behind` belongs to the client's
+ * cluster, but lacks committed entries, and gets only requests that any member can answer. An `unknown`
+ * member or a `stranger` gets only those that name its address.
+ */
+export type Standing = 'own' | 'behind' | 'unknown' | 'stranger';
+
 export class Connection {
   readonly id: number;
   readonly address: string;
@@ -52,6 +59,8 @@ export class Connection {
   leader = 0;
   leaderAddress = '';
   state: 'dialing' | 'greeting' | 'ready' | 'closed' = 'dialing';
+  /** A client that knows no cluster yet takes any member for its own. */
+  standing: Standing = 'own';
   /** Limit of open requests, and their current number. */
   credits = 0;
   used = 0;
@@ -106,6 +115,16 @@ export class Connection {
     return this.used < this.credits;
   }
 
+  get isProbing(): boolean {
+    for (const { kind } of this.open.values()) if (kind === 'probe') return true;
+    return false;
+  }
+
+  /** Whether it has reached a member of the client's cluster, whose hints can be followed. */
+  get isTrusted(): boolean {
+    return this.state === 'ready' && (this.standing === 'own' || this.standing === 'behind');
+  }
+
   /** Ranks the connection: 0 if silent, 1 if still connecting, 2 if ready. */
   get fitness(): 0 | 1 | 2 {
     if (this.isSilent) return 0;
@@ -149,7 +168,7 @@ export class Connection {
 
   /** Uses a credit, and returns the request's id. */
   begin(at: number, unit: Unit): number {
-    if (this.open.size === 0) this.heard(at);
+    if (this.open.size === 0 && this.state === 'ready') this.heard(at);
     const requestId = this.#nextRequestId++;
     this.open.set(requestId, unit);
     unit.connection = this;

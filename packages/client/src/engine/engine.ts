@@ -8,6 +8,7 @@
  * - Each call is settled exactly once, by its deadline at the latest.
  * - A failure that says `not applied` remains true.
  * - A write is applied at most once, and exactly once if it is answered.
+ * - A session is not used once the client has found another history (identity.ts).
  */
 import type {
   ClientFrame,
@@ -16,11 +17,13 @@ import type {
   Goodbye,
   MemberStatus,
   ReplyFrame,
+  Welcome,
 } from 'seedraft/wire';
 import { AddressBook } from './address-book.ts';
 import type { Batching } from './batching.ts';
 import type { Call, LocalCode } from './call.ts';
 import type { Connection, ConnectionTimeouts } from './connection.ts';
+import { Identity, isIdentified } from './identity.ts';
 import { Ledger } from './ledger.ts';
 import { LARGE_BYTES } from './link-meter.ts';
 import { type LinkOptions, Links } from './links.ts';
@@ -28,6 +31,7 @@ import { Outbox } from './outbox.ts';
 import type { Port } from './port.ts';
 import { type Rejection, rejectionOf } from './rejection.ts';
 import { SessionKeeper } from './session-keeper.ts';
+import { STRANGER, Survey } from './survey.ts';
 import { Unit } from './unit.ts';
 import { verdictOn } from './verdict.ts';
 
@@ -62,6 +66,8 @@ export class Engine {
   readonly #links: Links;
   readonly #sessions: SessionKeeper;
   readonly #ledger = new Ledger();
+  readonly #identity = new Identity();
+  readonly #survey: Survey;
   readonly #outbox: Outbox;
   /** The last result of `deadline`. A much later tick means that the process was paused. */
   #dueAt = Infinity;
@@ -81,7 +87,15 @@ export class Engine {
     this.#book = new AddressBook(endpoints, Math.floor(random() * endpoints.length));
     this.#links = new Links(port, this.#book, this.#options);
     this.#sessions = new SessionKeeper(sessionTimeout, 3 * timeouts.silence, window);
-    this.#outbox = new Outbox(port, this.#links, this.#sessions, this.#ledger, options.batching);
+    this.#survey = new Survey(endpoints);
+    this.#outbox = new Outbox(
+      port,
+      this.#links,
+      this.#sessions,
+      this.#identity,
+      this.#ledger,
+      options.batching,
+    );
   }
 
   /** Number of calls that are not settled yet. */
@@ -131,6 +145,10 @@ export class Engine {
     if (connection?.state !== 'dialing') return;
     if (at !== undefined) connection.openTime = at - connection.startedAt;
     this.#links.opened(connection);
+    if (!this.#identity.isKnown) return;
+    // The probe follows the hello at once, so that waiting for its answer costs no round trip.
+    this.#identity.challenge(connection);
+    this.#outbox.submit(at ?? connection.startedAt, connection, new Unit('probe', []));
   }
 
   /** Reports that bytes arrived, even if not a complete frame. */
@@ -185,7 +203,7 @@ export class Engine {
       if (state === 'dead') this.#onDead(at, connection);
       else if (state === 'overdue') this.#onOverdue(connection);
       else if (state === 'silent') this.#onSilent(at, connection);
-      else if (state === 'probe') this.#probe(at, connection);
+      else if (state === 'probe') this.#outbox.probe(at, connection);
     }
     if (this.#hasGivenUp) this.#stopUploads(at);
     this.#links.retireIdle(at);
@@ -210,6 +228,9 @@ export class Engine {
   /** Sends everything that can be sent. */
   flush(at: number): void {
     if (this.#isEnded) return;
+    if (!this.#links.hasTrusted) this.#identity.onDisconnected(at);
+    const successor = this.#survey.conclude(at);
+    if (successor !== null) this.#adopt(at, successor);
     this.#outbox.pump(at);
     if (this.#isClosing && this.#ledger.size === 0) this.#finish(at);
   }
@@ -219,15 +240,20 @@ export class Engine {
   #onFrame(at: number, connection: Connection, frame: ClientFrame): void {
     const isGreeted = connection.state === 'ready';
     if (frame.type === 'goodbye') this.#onGoodbye(at, connection, frame);
-    else if (frame.type === 'welcome' && connection.state === 'greeting') {
-      if (this.#links.welcomed(at, connection, frame)) this.#probe(at, connection);
-      else this.#onGoodbye(at, connection, { type: 'goodbye', code: 'WRONG_CLUSTER', reason: '' });
-    } else if (frame.type === 'reply' && isGreeted) this.#onReply(at, connection, frame);
-    else if (frame.type === 'event' && isGreeted) this.#onEvent(connection, frame);
+    else if (frame.type === 'welcome' && connection.state === 'greeting')
+      this.#onWelcome(at, connection, frame);
+    else if (frame.type === 'reply' && isGreeted) this.#onReply(at, connection, frame);
+    else if (frame.type === 'event' && isGreeted) this.#onEvent(at, connection, frame);
     else if (frame.type === 'credit' && isGreeted) connection.credits += frame.change;
     else if (frame.type === 'cluster' && isGreeted) this.#onClusterUpdate(at, connection, frame);
     else this.#hangUp(at, connection, `received an unexpected ${frame.type} frame`);
     if (frame.type === 'welcome' || frame.type === 'cluster') this.#onLeaderNamed(at);
+  }
+
+  #onWelcome(at: number, connection: Connection, welcome: Welcome): void {
+    if (this.#identity.isKnown && !connection.isProbing) this.#identity.challenge(connection);
+    if (this.#links.welcomed(at, connection, welcome)) this.#outbox.identify(at, connection);
+    else this.#onGoodbye(at, connection, { type: 'goodbye', code: 'WRONG_CLUSTER', reason: '' });
   }
 
   #onGoodbye(at: number, connection: Connection, goodbye: Goodbye): void {
@@ -250,6 +276,7 @@ export class Engine {
   ): void {
     this.#ledger.note(connection.address, reason);
     const { open, pinned } = this.#links.gone(at, connection);
+    this.#survey.onNoAnswer(connection.address);
     for (const unit of open) this.#inDoubt(at, unit, 'CONNECTION_LOST');
     for (const unit of pinned) {
       const message = `${connection.address} could not be asked (${reason}). Check that this member runs, and that this is its address.`;
@@ -261,14 +288,6 @@ export class Engine {
     if (verdict === null) return;
     for (const call of this.#ledger.calls) this.#ledger.fail(call, verdict.code, verdict.reason);
     this.#outbox.sweep();
-  }
-
-  /**
-   * Sends a Status request, which shows that the member is alive and lists the members' addresses.
-   * Without a credit nothing can be sent, and only the silence counts.
-   */
-  #probe(at: number, connection: Connection): void {
-    if (connection.mayProbe) this.#outbox.submit(at, connection, new Unit('probe', []));
   }
 
   #onDead(at: number, connection: Connection): void {
@@ -310,6 +329,7 @@ export class Engine {
    * Ends the watches as a closed connection would, so that they are restarted at another member.
    */
   #onOverdue(connection: Connection): void {
+    this.#survey.onNoAnswer(connection.address);
     for (const { isWatching, calls } of connection.open.values()) {
       if (isWatching) this.#giveUp(calls[0]!, 'WATCH_LOST');
     }
@@ -338,6 +358,79 @@ export class Engine {
     this.#links.leave(at, connection, opening, '');
   }
 
+  // --- the cluster's identity
+
+  #onStatus(at: number, connection: Connection, probe: Unit, status: unknown): void {
+    const { address, isTrusted: wasTrusted } = connection;
+    if (isIdentified(status)) {
+      const standing = this.#identity.judge(at, connection, status);
+      if (standing === 'rolled back') this.#adopt(at, status);
+      else if (standing === 'stranger') this.#onStranger(at, connection, probe, status);
+      else {
+        connection.standing = standing;
+        this.#survey.onOwnMember(address, status);
+      }
+    } else connection.standing = 'own';
+    if (!connection.isTrusted) return;
+
+    this.#learn(status);
+    if (!wasTrusted) {
+      this.#links.admit(at, connection);
+      this.#onLeaderNamed(at);
+    }
+    if (connection.standing === 'behind' && connection === this.#links.current) {
+      this.#ledger.note(address, 'it lacks entries that were committed');
+      this.#links.leave(at, connection, probe, connection.leaderAddress);
+    }
+  }
+
+  #onStranger(at: number, connection: Connection, probe: Unit, status: MemberStatus): void {
+    const isCurrent = connection === this.#links.current;
+    if (isCurrent && !this.#identity.isSettled) {
+      this.#adopt(at, status);
+      return;
+    }
+    if (isCurrent) {
+      const connected = [...this.#links.all].map(({ address }) => address);
+      this.#survey.begin(at, status, [...this.#book.addresses, ...connected]);
+    }
+    this.#survey.onStranger(connection.address, status);
+    this.#ledger.note(connection.address, STRANGER);
+    this.#distrust(at, connection, 'stranger');
+    if (!isCurrent) return;
+    // The next connection to this address may reach another host.
+    if (connection.state === 'ready' && connection.isIdle) this.#hangUp(at, connection, STRANGER);
+    else this.#links.leave(at, connection, probe, '');
+    for (const address of this.#survey.pending)
+      this.#outbox.identify(at, this.#links.to(at, address));
+  }
+
+  /** Closes the connection if it has requests for the cluster, since their answers must not count. */
+  #distrust(at: number, connection: Connection, standing: 'unknown' | 'stranger'): void {
+    connection.standing = standing;
+    const units = [...connection.open.values()];
+    if (units.some(({ kind, address }) => kind !== 'probe' && address === null))
+      this.#hangUp(at, connection, 'its member may have another history');
+  }
+
+  /** Goes on in the history of this member. Sessions and watches of the old one end. */
+  #adopt(at: number, status: MemberStatus): void {
+    for (const connection of this.#links.all) {
+      if (connection.state !== 'ready') continue;
+      this.#distrust(at, connection, 'unknown');
+      if (connection.state === 'ready') this.#outbox.identify(at, connection);
+    }
+    this.#identity.adopt(status);
+    this.#survey.cancel();
+    this.#sessions.retire();
+    for (const call of [...this.#ledger.calls]) {
+      const { ask, unit } = call;
+      if (unit?.session) this.#sessions.expired(unit.session);
+      // The watch of a live query that has not begun would wait for an index of the old log.
+      if (ask.type === 'watch' && ask.needsLeader === true) this.#giveUp(call, 'WATCH_LOST');
+    }
+  }
+
   // --- replies
 
   #onReply(at: number, connection: Connection, frame: ReplyFrame): void {
@@ -354,11 +447,16 @@ export class Engine {
       }
       // A member that was left for having no leader has one again.
       if (isFromLeader && unit.kind === 'query') connection.unfitUntil = -Infinity;
+      if (isFromLeader) this.#survey.cancel();
+      if (unit.kind === 'probe') this.#onStatus(at, connection, unit, reply.value);
+      if (connection.standing === 'own') this.#identity.onCommitted(at, reply.index);
       this.#onOk(at, unit, reply.index, reply.value);
       if (unit.kind === 'probe' && knowsNoLeader(reply.value)) this.#onLeaderless(at, connection);
     }
     // The member was silent, and another one was asked since: only that answer counts.
     else if (!isLatest) return;
+    else if (unit.kind === 'probe' && connection.standing !== 'own')
+      this.#hangUp(at, connection, `it refused to give its status: ${frame.reason}`);
     else if (reply.type === 'Refused') this.#onRefused(at, connection, unit, reply, frame);
     else {
       this.#links.leave(at, connection, unit, '');
@@ -379,9 +477,7 @@ export class Engine {
         this.#sessions.keptAlive(at, unit, true);
         break;
       case 'close session':
-        break;
       case 'probe':
-        this.#learn(value);
         break;
       default:
         for (const call of unit.calls) this.#ledger.answer(call, index, value);
@@ -470,7 +566,7 @@ export class Engine {
     else this.#outbox.fail(unit, code, '');
   }
 
-  #onEvent(connection: Connection, { requestId, index, value }: EventFrame): void {
+  #onEvent(at: number, connection: Connection, { requestId, index, value }: EventFrame): void {
     const unit = connection.open.get(requestId);
     const call = unit?.calls[0];
     if (unit === undefined || call?.ask.type !== 'watch') return;
@@ -478,6 +574,7 @@ export class Engine {
       connection.watching(unit);
       call.deadline = Infinity;
     }
+    if (connection.standing === 'own') this.#identity.onCommitted(at, index);
     if (call.open) call.ask.onEvent(index, value);
   }
 
@@ -487,8 +584,10 @@ export class Engine {
    */
   #onClusterUpdate(at: number, connection: Connection, news: ClusterNews): void {
     const { leader, leaderAddress, addresses } = news;
+    if (this.#identity.onNews(connection, leader)) this.#outbox.identify(at, connection);
     connection.leader = leader;
     connection.leaderAddress = leaderAddress;
+    if (!connection.isTrusted) return;
     if (addresses.length > 0) this.#book.learn(addresses);
     if (leaderAddress !== '') this.#links.onLeaderHint(at, leaderAddress);
   }
@@ -540,7 +639,9 @@ export class Engine {
 
   #finish(at: number): void {
     const { current } = this.#links;
-    if (current?.state === 'ready' && current.hasCredit) {
+    // In another history, the same id may be the session of another client.
+    const isSameHistory = current?.standing === 'own' && !this.#identity.takeRestart();
+    if (isSameHistory && current.state === 'ready' && current.hasCredit) {
       const end = this.#sessions.end();
       if (end !== null) this.#outbox.submit(at, current, end);
     }

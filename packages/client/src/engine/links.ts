@@ -85,6 +85,11 @@ export class Links {
     return this.#connections.get(id);
   }
 
+  get hasTrusted(): boolean {
+    for (const { isTrusted } of this.#connections.values()) if (isTrusted) return true;
+    return false;
+  }
+
   isBlocked(at: number): boolean {
     return at < this.#blockedUntil;
   }
@@ -127,7 +132,7 @@ export class Links {
   /** A connection that is ready for requests that any member can answer. */
   anyReady(at: number): Connection | null {
     const isFit = (c: Connection) =>
-      c.state === 'ready' && c.unfitUntil <= at && c.hasCredit && !c.isSilent;
+      c.isTrusted && c.unfitUntil <= at && c.hasCredit && !c.isSilent;
     if (this.current !== null && isFit(this.current)) return this.current;
     for (const connection of this.#connections.values()) if (isFit(connection)) return connection;
     return null;
@@ -161,10 +166,7 @@ export class Links {
     this.#port.send(connection.id, hello);
   }
 
-  /**
-   * Handles a welcome. Returns false if the member belongs to another cluster, whose sessions could
-   * be confused with the current ones.
-   */
+  /** Handles a welcome. Returns false if the member's cluster has another name. */
   welcomed(at: number, connection: Connection, welcome: Welcome): boolean {
     if (this.#clusterId !== '' && welcome.clusterId !== this.#clusterId) return false;
     this.#clusterId = welcome.clusterId;
@@ -175,15 +177,20 @@ export class Links {
     connection.leaderAddress = welcome.leaderAddress;
     connection.meter.onWelcome(at - connection.startedAt);
     this.#book.welcomed(connection.address);
+    if (connection.isTrusted) this.admit(at, connection);
+    return true;
+  }
+
+  /** Begins to use a connection that has reached the client's cluster, and follows its hint. */
+  admit(at: number, connection: Connection): void {
     if (connection === this.#wayBack) this.#returnTo(at, connection);
     // The current member was slow, and others were dialed meanwhile: the first one to answer is
     // used.
     if (this.current !== null && this.current.state !== 'ready') this.current = connection;
-    const { id, leader, leaderAddress } = welcome;
-    if (connection === this.current && leader !== 0 && leader !== id && leaderAddress !== '') {
+    const { member, leader, leaderAddress } = connection;
+    if (connection === this.current && leader !== 0 && leader !== member && leaderAddress !== '') {
       if (this.#suggest(at, leaderAddress)) this.#switchMember(at);
     }
-    return true;
   }
 
   /**
@@ -226,6 +233,7 @@ export class Links {
 
   #returnTo(at: number, connection: Connection): void {
     this.#wayBack = null;
+    if (connection.standing !== 'own') return;
     if (connection.leader !== connection.member || connection === this.current) return;
     this.#book.suggest(at, connection.address);
     this.current = connection;
@@ -235,6 +243,7 @@ export class Links {
   /** Whether some responsive member reports a different leader than the given connection did. */
   hasNewLeader({ leader }: Connection): boolean {
     for (const other of this.#connections.values()) {
+      if (!other.isTrusted) continue;
       if (other.fitness === 2 && other.leader !== 0 && other.leader !== leader) return true;
     }
     return false;
@@ -310,9 +319,15 @@ export class Links {
     return isSpare && connection.isIdle ? connection.quietSince + idle : Infinity;
   }
 
-  /** Ignores a silent leader, since followers continue to name it until the next election. */
+  /**
+   * Ignores a silent leader, or a stranger at its address, since followers continue to name it until
+   * the next election.
+   */
   #suggest(at: number, address: string): boolean {
-    return this.#byAddress.get(address)?.isSilent !== true && this.#book.suggest(at, address);
+    const known = this.#byAddress.get(address);
+    return (
+      known?.isSilent !== true && known?.standing !== 'stranger' && this.#book.suggest(at, address)
+    );
   }
 
   #switchMember(at: number): void {

@@ -7,6 +7,7 @@ import { type Batching, nextGroup, sizeOf } from './batching.ts';
 import type { Call, FailureCode } from './call.ts';
 import type { Connection } from './connection.ts';
 import { Fifo } from './fifo.ts';
+import type { Identity } from './identity.ts';
 import type { Ledger } from './ledger.ts';
 import { LARGE_BYTES } from './link-meter.ts';
 import type { Links } from './links.ts';
@@ -33,6 +34,7 @@ export class Outbox {
   readonly #port: Port;
   readonly #links: Links;
   readonly #sessions: SessionKeeper;
+  readonly #identity: Identity;
   readonly #ledger: Ledger;
   readonly #batching: Batching;
   /** Commands that were never sent. */
@@ -57,12 +59,14 @@ export class Outbox {
     port: Port,
     links: Links,
     sessions: SessionKeeper,
+    identity: Identity,
     ledger: Ledger,
     batching: Batching,
   ) {
     this.#port = port;
     this.#links = links;
     this.#sessions = sessions;
+    this.#identity = identity;
     this.#ledger = ledger;
     this.#batching = batching;
   }
@@ -195,6 +199,19 @@ export class Outbox {
     this.refuse(at, unit, sent.code, sent.reason);
   }
 
+  /**
+   * Sends a Status request, which shows that the member is alive, which cluster it belongs to, and
+   * the members' addresses. Without a credit nothing can be sent, and only the silence counts.
+   */
+  probe(at: number, connection: Connection): void {
+    if (connection.mayProbe) this.submit(at, connection, new Unit('probe', []));
+  }
+
+  /** Probes a member, unless the answer to a probe is still to come. */
+  identify(at: number, connection: Connection): void {
+    if (!connection.isProbing) this.probe(at, connection);
+  }
+
   #pumpPinned(at: number, connection: Connection): void {
     const { pinned } = connection;
     while (connection.state === 'ready' && connection.hasCredit && pinned.length > 0) {
@@ -207,7 +224,8 @@ export class Outbox {
     while (this.#hasLocals()) {
       const connection = this.#links.anyReady(at);
       if (connection === null) {
-        this.#links.steer(at);
+        const next = this.#links.steer(at);
+        if (next?.isTrusted === false) this.identify(at, next);
         return;
       }
       if (this.#locals.first()!.kind === 'query' && !connection.hasReadCredit) return;
@@ -223,6 +241,11 @@ export class Outbox {
       for (const call of this.#greetings.splice(0)) this.#ledger.answer(call, 0, null);
     }
     if (!isReady || this.#links.isBlocked(at)) return;
+    if (connection.standing !== 'own') {
+      this.identify(at, connection);
+      return;
+    }
+    if (this.#identity.takeRestart()) this.#sessions.retire();
 
     if (this.#links.isSearching) this.#searchCheaply(at, connection);
     this.#resumeAll(at, connection);

@@ -67,8 +67,12 @@ export class SessionKeeper {
     const { timeout, session } = this;
     if (timeout === null || length <= timeout / 10) return;
     this.#trustedFrom = Math.max(this.#trustedFrom, at + Math.min(0, missed - timeout / 2));
-    if (session === null || session.aliveAt >= this.#trustedFrom) return;
-    session.isRetired = true;
+    if (session !== null && session.aliveAt < this.#trustedFrom) this.retire();
+  }
+
+  /** Keeps the session only for the writes whose outcome is unknown. All others get a new one. */
+  retire(): void {
+    if (this.session !== null) this.session.isRetired = true;
     this.session = null;
     this.#keepingAlive = null;
   }

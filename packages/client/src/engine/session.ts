@@ -18,8 +18,8 @@ export class Session {
   /** Whether it has ended, so that no command can be executed in it any more. */
   isExpired = false;
   /**
-   * Whether the session may have expired while the client was suspended. It is then used only to
-   * retry writes whose outcome is unknown.
+   * Whether the session may have expired while the client was suspended, or may have been lost in a
+   * rollback. It is then used only to retry writes whose outcome is unknown.
    */
   isRetired = false;
   /**
