@@ -17,6 +17,7 @@ import {
   refusalMessage,
 } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
+import { isSameCluster } from '#wire';
 import type { Notify } from './clients/clients.ts';
 import { LocalRequests } from './clients/local-requests.ts';
 import { describeBootstrap } from './driver/bootstrap-progress.ts';
@@ -174,6 +175,7 @@ export class Member implements RunningNode {
     const promotion = becomeVoter(joiningOf(this.#environment), {
       id: this.id,
       clusterId: this.clusterId,
+      isOwn: (other) => isSameCluster(other, this.status({ digest: false })),
       role: () => memberOf(raft.configuration, this.id)?.role ?? null,
       predecessor: () => {
         const old = predecessorOf(raft.configuration, this.id);

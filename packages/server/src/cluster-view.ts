@@ -9,6 +9,7 @@ import { type Configuration, type Member, quorumSize } from 'seedraft/core';
 import type { MachineInfo } from 'seedraft/replica';
 import type { MemberStatus, Problem } from 'seedraft/wire';
 import { commandLine, withLocalCommands } from '#support/shell';
+import { isSameCluster } from '#wire';
 import { blocksWrites, problemsOf } from './problems-of.ts';
 
 /** The answer from an address, or the failure. */
@@ -62,6 +63,8 @@ export interface ClusterView {
   /** The leader with the highest term, or null if no member that answered is a leader. */
   readonly leader: MemberStatus | null;
   readonly rows: readonly MemberRow[];
+  /** The addresses at which another cluster of the same name answers. Its answers do not count. */
+  readonly strangers: readonly string[];
   /** Number of voters, and how many of them answered. */
   readonly voters: number;
   readonly answering: number;
@@ -70,7 +73,45 @@ export interface ClusterView {
   readonly spare: number;
 }
 
-export function combineAnswers(answers: readonly Answer[]): ClusterView {
+/** A member of the cluster that has given most of these answers. In a tie, the first one wins. */
+export function mostAnswering(answers: readonly Answer[]): MemberStatus | undefined {
+  const statuses = answers.flatMap(({ status }) => status ?? []);
+  const count = (one: MemberStatus): number =>
+    statuses.filter((other) => isSameCluster(one, other)).length;
+  const most = Math.max(...statuses.map(count));
+  return statuses.find((one) => count(one) === most);
+}
+
+/**
+ * Members of one cluster may share no incarnation while they bootstrap or join, or after a restore.
+ * But their ids are then not bound yet.
+ */
+function isStranger(status: MemberStatus, own: MemberStatus): boolean {
+  if (isSameCluster(status, own)) return false;
+  const member = own.configuration.members.find(({ id }) => id === status.id);
+  if (member !== undefined) return member.incarnation !== '';
+  return status.lastIndex > 0 && own.lastIndex > 0;
+}
+
+function describeStranger(address: string): string {
+  return `another cluster of the same name answers at ${address}, and a new client that is given this address may use it. Stop that process, or give it another address.`;
+}
+
+function strangerAt(address: string): Answer {
+  return { address, status: null, code: 'WRONG_CLUSTER', why: describeStranger(address) };
+}
+
+/** `own` is one of the answers, and decides which cluster is described. */
+export function combineAnswers(
+  all: readonly Answer[],
+  own: MemberStatus = mostAnswering(all)!,
+): ClusterView {
+  const strangers = all
+    .filter(({ status }) => status !== null && isStranger(status, own))
+    .map(({ address }) => address);
+  const answers = all.map((one) =>
+    one.status !== own && strangers.includes(one.address) ? strangerAt(one.address) : one,
+  );
   const statuses = answers.flatMap(({ status }) => (status === null ? [] : [status]));
   const leader = statuses
     .filter(({ role }) => role === 'leader')
@@ -87,6 +128,7 @@ export function combineAnswers(answers: readonly Answer[]): ClusterView {
     clusterId: best.clusterId,
     leader,
     rows,
+    strangers,
     voters: voters.length,
     answering: countIn(voters, answered),
     hasMajority: spare >= 0,
@@ -341,6 +383,11 @@ export function advice(
 ): string[] {
   const { rows, leader, voters, answering, hasMajority, spare } = view;
   const lines = [...describeMixedMachines(view), ...describeMixedHosts(view)];
+  // A member that answers at a new address has no line that would name a stranger at its old one.
+  for (const stranger of view.strangers) {
+    if (!rows.some(({ address, isStarted }) => address === stranger && isStarted))
+      lines.push(`A stranger: ${describeStranger(stranger)}`);
+  }
   const diverged = divergedIds(view);
   for (const row of rows) {
     const name = nameOf(row);

@@ -1,12 +1,14 @@
 /** The last step of a join: a learner asks to be promoted, which succeeds once it has caught up. */
 
 import type { Member, MemberId } from 'seedraft/core';
-import type { RequestFrame } from 'seedraft/wire';
+import type { MemberStatus, RequestFrame } from 'seedraft/wire';
 import { type Joining, pause } from './join.ts';
 
 export interface Promotable {
   readonly id: MemberId;
   readonly clusterId: string;
+  /** Whether a status comes from this member's cluster, and not from another of the same name. */
+  isOwn(status: MemberStatus): boolean;
   /** This member's role in its own configuration, or null if it is not in it yet. */
   role(): Member['role'] | null;
   /** The voter that this member replaces, because it joined at the same address, or null. */
@@ -30,7 +32,7 @@ export async function becomeVoter(
       // The leader's address may work only from the clients' network, so endpoints are tried too.
       const addresses = [member.leaderAddress(), ...endpoints].filter((address) => address !== '');
       const address = addresses[position % addresses.length]!;
-      const answer = await ask(address, member.clusterId, promotionOf(member));
+      const answer = await requestPromotion(ask, address, member);
 
       const refusal = answer.ok && answer.reply.type === 'Refused' ? answer.reply.code : '';
       if (!answer.ok || refusal === 'NOT_LEADER') position += 1;
@@ -43,6 +45,20 @@ export async function becomeVoter(
   }
 
   if (!member.isStopped()) log({ type: 'Joining', step: 'this member is a voter' });
+}
+
+/** Checks the status first, since a stranger would promote and remove its own members of these ids. */
+async function requestPromotion(
+  ask: Joining['ask'],
+  address: string,
+  member: Promotable,
+): ReturnType<Joining['ask']> {
+  const answer = await ask(address, member.clusterId, { type: 'Status' });
+  if (!answer.ok || answer.reply.type !== 'Ok') return answer;
+  if (member.isOwn(answer.reply.value as MemberStatus))
+    return await ask(address, member.clusterId, promotionOf(member));
+  const reason = `${address} belongs to another cluster of the same name`;
+  return { ok: false, code: 'WRONG_CLUSTER', reason };
 }
 
 /** The request that promotes the member, and removes its predecessor in the same joint change. */

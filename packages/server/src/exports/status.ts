@@ -2,6 +2,7 @@
 
 export { archiveLines } from '../archive/status-lines.ts';
 export {
+  type Answer,
   advice,
   ask,
   type ClusterView,
@@ -12,6 +13,7 @@ export {
   levelLine,
   machineLabel,
   machineLine,
+  mostAnswering,
   nameOf,
   STATUS_TIMEOUT_MS,
   title,

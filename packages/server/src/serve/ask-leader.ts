@@ -6,6 +6,7 @@ import { type ConnectOptions, connect, SeedraftError } from 'seedraft/client';
 import type { Credentials } from 'seedraft/node';
 import type { ClientRefusalCode, ClientReply, ClientRequest } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
+import { isSameCluster } from '#wire';
 
 /** Error codes that come from the client library instead of the leader. */
 const LOCAL: ReadonlySet<string> = new Set([
@@ -40,11 +41,14 @@ export function leaderAsker(
       const options = { endpoints: [leaderAddress], clusterId, timeouts };
       const client = await connect({ ...options, ...credentials(), exactlyOnce: false });
       try {
-        const timeout = Math.max(1, within - (performance.now() - began));
+        const left = (): number => Math.max(1, within - (performance.now() - began));
+        // Another cluster of the same name may have taken the leader's address.
+        if (!isSameCluster(await client.status({ timeout: left() }), status()))
+          return { type: 'Refused', code: 'NO_LEADER', leader };
         return {
           type: 'Ok',
           index: status().appliedIndex,
-          value: await send(client, request, timeout),
+          value: await send(client, request, left()),
         };
       } finally {
         await client.close({ within: 0 });

@@ -79,7 +79,7 @@ export class ClusterReporter {
     );
     // Requests can arrive after the member has stopped. An open client would keep the process up.
     if (this.#isStopped) this.#disconnect();
-    return combineAnswers([{ address: this.#node.clientAddress, status: own }, ...answers]);
+    return combineAnswers([{ address: this.#node.clientAddress, status: own }, ...answers], own);
   }
 
   /** One client for all requests, closed when the page has not been open for a while. */

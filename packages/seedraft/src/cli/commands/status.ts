@@ -7,6 +7,7 @@ import type { Client } from 'seedraft/client';
 import type { Member } from 'seedraft/core';
 import type { MemberStatus } from 'seedraft/wire';
 import {
+  type Answer,
   advice,
   archiveLines,
   ask,
@@ -17,6 +18,7 @@ import {
   isWell,
   levelLine,
   machineLine,
+  mostAnswering,
   nameOf,
   reportRows,
   STATUS_TIMEOUT_MS,
@@ -27,6 +29,7 @@ import { sanitize, sanitizeLine } from '#support/escape';
 import { EXIT } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { table, wrap } from '#testbed/exports/terminal';
+import { isSameCluster } from '#wire';
 import type { CliCommand } from '../command.ts';
 import {
   addConnectOptions,
@@ -52,15 +55,32 @@ export function addStatus(program: CliCommand): void {
     });
 }
 
-async function status(client: Client, flags: ConnectFlags, within: number) {
-  const one = await client.status();
-  const known = one.configuration.members.map(({ clientAddress }) => clientAddress);
-  const addresses = [
-    ...new Set([...known.filter((address) => address !== ''), ...(await findEndpoints(flags))]),
-  ];
-  const answers = await Promise.all(addresses.map((address) => ask(client, address, within)));
+/** Asks the endpoints, and all members of the cluster that most of them belong to. */
+async function askCluster(
+  client: Client,
+  endpoints: readonly string[],
+  within: number,
+): Promise<ClusterView> {
+  const asked = new Map<string, Promise<Answer>>();
+  const askOnce = (address: string): Promise<Answer> => {
+    if (!asked.has(address)) asked.set(address, ask(client, address, within));
+    return asked.get(address)!;
+  };
+  const askAround = ({ configuration }: MemberStatus): Promise<Answer[]> => {
+    const known = configuration.members.flatMap(({ clientAddress }) => clientAddress || []);
+    return Promise.all([...new Set([...known, ...endpoints])].map(askOnce));
+  };
 
-  const seen = combineAnswers(answers);
+  const first = await client.status();
+  const answers = await askAround(first);
+  const own = mostAnswering(await Promise.all(endpoints.map(askOnce)));
+  // The client itself may have reached a stranger.
+  const isRight = own === undefined || isSameCluster(own, first);
+  return combineAnswers(isRight ? answers : await askAround(own), own);
+}
+
+async function status(client: Client, flags: ConnectFlags, within: number) {
+  const seen = await askCluster(client, await findEndpoints(flags), within);
   const lines = [
     title(seen),
     table(HEAD, seen.rows.map(row(seen))),
@@ -114,7 +134,8 @@ function row(view: ClusterView) {
     const vote = voteOf(member, it);
     const who = id === 0 ? ['?', '?'] : [`${id}`, nameOf(place)];
     if (it === null) {
-      const role = isStarted ? (address === '' ? 'not asked' : 'no answer') : 'not started';
+      const silence = view.strangers.includes(address) ? 'stranger' : 'no answer';
+      const role = isStarted ? (address === '' ? 'not asked' : silence) : 'not started';
       const where = address || (isStarted ? 'no client port' : '?');
       const state = diverged.includes(id) ? 'diverged' : '?';
       return [...who, role, vote, '?', '?', '?', '?', '?', state, '?', where];
@@ -147,6 +168,7 @@ function asJson(view: ClusterView) {
     answering,
     hasMajority,
     diverged: divergedIds(view),
+    strangers: view.strangers,
     members: rows.map(({ id, member, address, status: it, why, isStarted }) =>
       it !== null
         ? { address, vote: voteOf(member, it), ...it }
