@@ -22,6 +22,10 @@ const BUGS = [
   'BACKUPS-ONCE',
   'BURST-CUT-OFF',
   'REPLY-PASSES-RESULT',
+  'NAME-IS-CLUSTER',
+  'SESSION-ADOPTED',
+  'ROLLBACK-UNSEEN',
+  'ROLLBACK-OUTGROWN',
 ];
 const playWith = membersWithAnyOf(PROGRAMS.filter(({ id }) => BUGS.includes(id)));
 const apart = members.scenarios.find(({ name }) => name === 'apart');
@@ -124,10 +128,14 @@ test("no query overtakes its connection's commands, and a bug that lets one do s
 test.each([
   ['BURST-CUT-OFF', 'fast-links', 1, /\d{3} reads of \d{6} bytes/],
   ['REPLY-PASSES-RESULT', 'slow-links', 4, /^not done after \d+ ms: a live query/],
+  ['NAME-IS-CLUSTER', 'other-clusters', 1, /clients wrote there/],
+  ['SESSION-ADOPTED', 'other-clusters', 8, /its key is absent/],
+  ['ROLLBACK-UNSEEN', 'other-clusters', 4, /under open writes: .* its key is absent/],
+  ['ROLLBACK-OUTGROWN', 'other-clusters', 2, /under idle clients: .* its key is absent/],
 ])('a drawn round finds %s, and passes without it', async (wanted, name, pinned, sentence) => {
   const bug = PROGRAMS.find(({ id }) => id === wanted);
   const scenario = members.scenarios.find((one) => one.name === name);
-  for (const seed of seedsToTry(pinned, 10).map(Number)) {
+  for (const seed of seedsToTry(pinned, 20).map(Number)) {
     const { result } = await playWith(bug.id, scenario, seed);
     if (result.verdict === 'pass') continue;
     expect(result).toMatchObject({ rule: bug.rule, sentence: expect.stringMatching(sentence) });

@@ -7,6 +7,7 @@ import { APPLICATIONS } from './applications.ts';
 import { ARCHIVE } from './archive.ts';
 import { GREEDY_CLIENTS } from './greedy-clients.ts';
 import { HANDLERS } from './handlers.ts';
+import { IDENTITY } from './identity.ts';
 import { MOMENTS } from './moments.ts';
 import { STATUS } from './status.ts';
 import { TABLES } from './tables.ts';
@@ -539,4 +540,5 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   ...HANDLERS,
   ...MOMENTS,
   ...STATUS,
+  ...IDENTITY,
 ];

@@ -12,13 +12,14 @@ import { serveBucket } from './bucket.ts';
 import { CHECKS } from './checks.ts';
 import { coordinate, exposeWatched } from './client/coordination.ts';
 import { pick } from './client/draw.ts';
+import { meetOtherClusters } from './client/other-clusters.ts';
 import { pipelinedQuery } from './client/pipelining.ts';
 import { drawRound, type Round, roundOf, runTasks, titleOf, withClients } from './client/round.ts';
 import { costOf } from './client/task.ts';
 import { drawTimedRounds } from './client/timed-rounds.ts';
 import { askRedis, PAGES } from './guarantees.ts';
 import { control } from './inspect.ts';
-import { BUCKET, HTTP_PORT, isTimed, MEMBERS, PIPELINING, PORTS } from './ports.ts';
+import { BUCKET, HTTP_PORT, isTimed, MEMBERS, OTHER_CLUSTERS, PIPELINING, PORTS } from './ports.ts';
 
 const KEYS = ['a', 'b', 'c', 'd'];
 /** Redis writes bytes, which are not equal to text. */
@@ -81,6 +82,13 @@ export default async function iterate({
     // A campaign begins with a short run, in which some operation must succeed.
     await readOrWrite(client, iteration);
     return runRounds();
+  }
+
+  if (scenario === OTHER_CLUSTERS) {
+    if (iteration === 1) void meetOtherClusters();
+    // A run in which no operation succeeds is inconclusive.
+    if (seen.size === 0) await readOrWrite(client, iteration);
+    return;
   }
 
   if (scenario === PIPELINING) await runAmidFaults(roundOf(pipelinedQuery));

@@ -19,6 +19,7 @@ import {
   isTimed,
   JOBS_PORT,
   MEMBERS,
+  OTHER_CLUSTERS,
   PEER_PORTS,
   PIPELINING,
   PORTS,
@@ -94,7 +95,7 @@ export default defineConfig({
         members: MEMBERS.length,
         api,
         settings: ({ machine, start, pick, scenario }) =>
-          isTimed(scenario)
+          isTimed(scenario) || scenario === OTHER_CLUSTERS
             ? {}
             : {
                 'election-timeout': pick(['300ms', '500ms', '1s']),
@@ -132,6 +133,8 @@ export default defineConfig({
     'calls have the right results, and fail only under faults': lacks('wrongResult'),
     "no query overtakes its connection's commands": lacks('overtaking'),
     'every answer is one of its protocol': lacks('badAnswer'),
+    'a client stays with its cluster': lacks('strayed'),
+    'a client follows a new history, in a new session': lacks('foreignSession'),
   },
   settles: 90_000,
   eventually: {
@@ -156,6 +159,8 @@ export default defineConfig({
       exposed['client-1']?.isLargeValueStored === true,
     'a query follows a command during a write': ({ exposed }) =>
       exposed['client-1']?.hasPipelined === true,
+    'a client meets another cluster of the same name': ({ exposed }) =>
+      exposed['client-1']?.hasMetOtherCluster !== undefined,
     'an answer is lost': ({ operations }) => operations.some(({ outcome }) => outcome === 'failed'),
   },
   scenarios: [
@@ -193,6 +198,7 @@ export default defineConfig({
       faults: [{ at: '3s', crash: 'random', restart: '500ms' }],
       liveness: false,
     },
+    { name: OTHER_CLUSTERS, workload: { clients: 1, rate: 5, for: '35s' }, liveness: false },
     { name: 'members', swarm: 'all', workload: { clients: 6, rate: 60, for: '20s' } },
   ],
 });

@@ -11,6 +11,10 @@ export const TIMED_RUNS: Readonly<Record<string, { areSlow: boolean; lasts: numb
 export const isTimed = (scenario = ''): boolean => Object.hasOwn(TIMED_RUNS, scenario);
 /** The scenario in which the client often sends a query directly behind a command. */
 export const PIPELINING = 'pipelining';
+/** The scenario in which clients meet clusters that have the name of theirs, and their ports. */
+export const OTHER_CLUSTERS = 'other-clusters';
+export const SPARE_PEER_PORTS = { own: 7200, stranger: 7210 };
+export const SPARE_CLIENT_PORT = 7201;
 export const HTTP_PORT = 7002;
 export const PEER_PORTS = [7000, 7010];
 /** The ports of preload.ts: for the peers and clients of its cluster, and for the checks. */

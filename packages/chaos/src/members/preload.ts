@@ -19,6 +19,7 @@ import {
   JOBS_PORT,
   MEMBERS,
 } from './ports.ts';
+import { SPARE_CALLS } from './spare-members.ts';
 
 declare const MACHINE: {
   sockets(): HeldSocket[];
@@ -92,6 +93,7 @@ async function accompany(store: Node): Promise<void> {
   const nodes: Record<ClusterName, Node> = { store, jobs: node };
   const live = { results: 0, open: [] as readonly string[] };
   serveCalls(CONTROL_PORT, {
+    ...SPARE_CALLS,
     inspect: async (name: ClusterName): Promise<Inspection> => ({
       metrics: await nodes[name].metrics(),
       status: nodes[name].status(),

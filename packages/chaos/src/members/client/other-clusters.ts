@@ -1,0 +1,194 @@
+/**
+ * The scenario `other-clusters`: clients outlive their cluster's history, or find another cluster of
+ * the same name at a member's address.
+ */
+import { setTimeout as wait } from 'node:timers/promises';
+import { type Client, type ConnectOptions, connect, type SeedraftError } from 'seedraft/client';
+import { expose } from 'seedraft/programs';
+import { control, within } from '../inspect.ts';
+import { MEMBERS, SPARE_CLIENT_PORT, SPARE_PEER_PORTS } from '../ports.ts';
+import type { SpareCluster } from '../spare-members.ts';
+import { pick } from './draw.ts';
+
+/** With this many, some session of a new history has the id of an old one. */
+const CLIENTS = 5;
+/** The time for a call and for a whole case, in ms. The scenario lasts longer than that. */
+const TIMEOUT = 20_000;
+const CASE_TIMEOUT = 30_000;
+/** Clients with this back-off return after others have opened their sessions. */
+const LATE = { backoff: { initial: 4000, max: 4000 } };
+
+const opened: Client[] = [];
+let directories = 0;
+
+const clusterOn = (hosts: readonly string[], peerPort = SPARE_PEER_PORTS.own): SpareCluster => ({
+  hosts,
+  peerPort,
+  data: `/spare-${++directories}`,
+});
+
+const onEach = (hosts: readonly string[], name: string, input?: unknown): Promise<unknown> =>
+  Promise.all(hosts.map((host) => control(host, name, input)));
+const start = (cluster: SpareCluster): Promise<unknown> =>
+  onEach(cluster.hosts, 'startSpare', cluster);
+const stop = (hosts: readonly string[]): Promise<unknown> => onEach(hosts, 'stopSpare');
+
+async function clientOf(hosts: readonly string[], more?: Partial<ConnectOptions>): Promise<Client> {
+  const endpoints = hosts.map((host) => `${host}:${SPARE_CLIENT_PORT}`);
+  const timeouts = { connect: TIMEOUT, call: TIMEOUT, session: 600_000 };
+  const client = await connect({ endpoints, timeouts, ...more });
+  opened.push(client);
+  return client;
+}
+
+/** Waits for a leader, and connects clients that each write `writes` times. */
+async function writersOf(
+  hosts: readonly string[],
+  writes: number,
+  more?: Partial<ConnectOptions>,
+): Promise<Client[]> {
+  await (await clientOf(hosts)).kv().count();
+  const clients = await Promise.all(Array.from({ length: CLIENTS }, () => clientOf(hosts, more)));
+  for (let count = 0; count < writes; count += 1)
+    await Promise.all(clients.map((client) => client.kv().put('earlier', count)));
+  return clients;
+}
+
+async function followersOf(client: Client): Promise<string[]> {
+  const { leader } = await client.status();
+  return MEMBERS.filter((_, at) => at + 1 !== leader);
+}
+
+/** Each client writes a key of its own. An outcome is `stored`, `unknown` or an error's code. */
+const writeEach = (clients: readonly Client[], prefix: string): Promise<string[]> =>
+  Promise.all(
+    clients.map((client, at) =>
+      client
+        .kv()
+        .put(`${prefix}-${at}`, at)
+        .then(
+          ({ status }) => status,
+          ({ code, outcome }: SeedraftError) =>
+            code === 'SESSION_EXPIRED' && outcome === 'unknown' ? outcome : code,
+        ),
+    ),
+  );
+
+async function assertStored(
+  hosts: readonly string[],
+  prefix: string,
+  outcomes: readonly string[],
+  mayBeUnknown = false,
+): Promise<void> {
+  const kv = (await clientOf(hosts)).kv();
+  for (const [at, outcome] of outcomes.entries()) {
+    if (outcome === 'unknown' && mayBeUnknown) continue;
+    if (outcome !== 'stored') throw new Error(`a write failed with ${outcome}`);
+    if ((await kv.get(`${prefix}-${at}`)) === null)
+      throw new Error('a write was answered as stored, and its key is absent');
+  }
+}
+
+/** A stranger takes a follower's address, and then the leader is away for a while. */
+async function meetStranger(): Promise<void> {
+  const own = clusterOn(MEMBERS);
+  await start(own);
+  const clients = await writersOf(pick([MEMBERS, [pick(MEMBERS)]]), pick([0, 1]));
+  const followers = await followersOf(clients[0]!);
+  const leader = MEMBERS.filter((host) => !followers.includes(host));
+  const taken = [pick(followers)];
+  await stop(taken);
+  await start(clusterOn(taken, SPARE_PEER_PORTS.stranger));
+  const [theirs] = await writersOf(taken, 1);
+
+  await stop(leader);
+  const outcomes = writeEach(clients, 'later');
+  await wait(pick([200, 2000]));
+  await onEach(leader, 'startSpare', own);
+  await outcomes;
+  const { items } = await theirs!.kv().scan('later');
+  if (items.length > 0) throw new Error(`${items.length} of ${CLIENTS} clients wrote there`);
+  await assertStored(leader, 'later', await outcomes);
+}
+
+/** All disks are lost, and the cluster is created again. */
+async function createAgain(): Promise<void> {
+  const hosts = pick([MEMBERS, [pick(MEMBERS)]]);
+  await start(clusterOn(hosts));
+  const clients = await writersOf(hosts, 1);
+  const holder = await clientOf(hosts);
+  const lock = await holder.lock('held', { ttl: 9000 });
+  const watch = holder.kv().watch('watched');
+  await watch.next();
+
+  await stop(hosts);
+  await start(clusterOn(hosts));
+  await writersOf(hosts, 2);
+  await assertStored(hosts, 'later', await writeEach(clients, 'later'));
+  if ((await watch.next()).value?.type !== 'reset') throw new Error('a watch yields no reset');
+  await within(TIMEOUT, () => {
+    if (!lock.signal.aborted) throw new Error('a lock of the lost cluster is still held');
+  });
+}
+
+/** Starts a cluster, and returns a copy of its volumes from before its first session. */
+async function startWithCopy(hosts: readonly string[]): Promise<SpareCluster> {
+  const [own, copy] = [clusterOn(hosts), clusterOn(hosts)];
+  await start(own);
+  await (await clientOf(hosts)).kv().count();
+  await stop(hosts);
+  await onEach(hosts, 'copySpare', [own.data, copy.data]);
+  await start(own);
+  return copy;
+}
+
+/** The new log is longer than the old one by the time that the old clients write again. */
+async function rollBackWhileIdle(): Promise<void> {
+  const hosts = pick([MEMBERS, [pick(MEMBERS)]]);
+  const copy = await startWithCopy(hosts);
+  const clients = await writersOf(hosts, 1);
+  await stop(hosts);
+  await wait(100);
+  await start(copy);
+  await writersOf(hosts, 2);
+  await assertStored(hosts, 'later', await writeEach(clients, 'later'));
+}
+
+/** The old leader takes writes that it cannot commit, and the new log stays shorter than its. */
+async function rollBackUnderWrites(): Promise<void> {
+  const copy = await startWithCopy(MEMBERS);
+  const clients = await writersOf(MEMBERS, 1, LATE);
+  await writersOf(MEMBERS, 4);
+  await Promise.all(clients.map((client) => client.kv().count()));
+  await stop(await followersOf(clients[0]!));
+  const open = writeEach(clients, 'open');
+  await wait(100);
+  await stop(MEMBERS);
+  await start(copy);
+  await writersOf(MEMBERS, 2);
+
+  await assertStored(MEMBERS, 'open', await open, true);
+  await assertStored(MEMBERS, 'later', await writeEach(clients, 'later'));
+}
+
+/** Each case has the name under which its failure is exposed. */
+const CASES = [
+  ['a stranger has the address of a member', 'strayed', meetStranger],
+  ['the cluster was created again', 'foreignSession', createAgain],
+  ['the volumes were rolled back under idle clients', 'foreignSession', rollBackWhileIdle],
+  ['the volumes were rolled back under open writes', 'foreignSession', rollBackUnderWrites],
+] as const;
+
+export async function meetOtherClusters(): Promise<void> {
+  const [title, finding, play] = pick(CASES);
+  try {
+    await within(TIMEOUT, () => stop(MEMBERS));
+    const late = wait(CASE_TIMEOUT).then(() => Promise.reject(new Error('a client still waits')));
+    await Promise.race([play(), late]);
+    expose('hasMetOtherCluster', title);
+  } catch (error) {
+    expose(finding, `${title}: ${(error as Error).message}`);
+  }
+  await Promise.all(opened.map((client) => client.close({ within: 0 })));
+  await stop(MEMBERS);
+}
