@@ -16,7 +16,7 @@ export const SIMULATING = [
 
 /**
  * The simulator has thousands of lukewarm functions, and with V8's defaults the optimising compiler
- * takes a third of a short campaign. These only change when and how much it optimises.
+ * takes a third of a short campaign. These only change how V8 optimises and collects garbage.
  */
 export const SIMULATOR_FLAGS: V8Flags = [
   // Skips the interpreter, in which the first runs would spend a tenth of their time.
@@ -29,6 +29,9 @@ export const SIMULATOR_FLAGS: V8Flags = [
   // if that limit falls while another thread compiles.
   ['--max-inlined-bytecode-size-cumulative=200', [20, 22, 24]],
   ['--no-turbo-loop-peeling', [20, 22, 24]],
+  // Once V8 allocates one object of each run in its old generation, that object keeps all the garbage
+  // of its run alive until a full collection.
+  ['--no-allocation-site-pretenuring', [20, 22, 24]],
   // The other cores are busy with other runs.
   ['--no-parallel-scavenge', [20, 22, 24]],
 ];

@@ -6,6 +6,9 @@
 import type { MemberId, Term } from 'seedraft/core';
 import type { Holds } from './quorum.ts';
 
+/** The id of a leader's own read, or `member:id` for one that a follower has passed on. */
+export type ReadKey = number | string;
+
 /** One leader in one term. */
 interface Leadership {
   readonly term: Term;
@@ -17,11 +20,11 @@ interface Leadership {
   /** By member: the highest round that it answered. */
   readonly answered: number[];
   /** By read: the first round that can confirm it. */
-  readonly reads: Map<string, number>;
+  readonly reads: Map<ReadKey, number>;
   /** Reads without an answer, with the number of their copies. */
-  readonly open: Map<string, number>;
+  readonly open: Map<ReadKey, number>;
   /** The open reads that arrived after the first commit of the term, oldest first. */
-  readonly ready: Set<string>;
+  readonly ready: Set<ReadKey>;
   /** True once it has sent TimeoutNow, which overrides all promises. */
   hasHandedOver: boolean;
 }
@@ -64,17 +67,17 @@ export class Rounds {
   }
 
   /** Whether the only read that waits has begun no round in this step. */
-  waitsIdly(leader: MemberId, term: Term, read: string): boolean {
+  waitsIdly(leader: MemberId, term: Term, read: ReadKey): boolean {
     const { began, open, ready } = this.#leadership(leader, term);
     return began !== this.#step && open.size === 1 && open.get(read) === 1 && ready.has(read);
   }
 
   /** The oldest read that waits for nothing but a round. */
-  oldest(leader: MemberId, term: Term): string | undefined {
+  oldest(leader: MemberId, term: Term): ReadKey | undefined {
     return this.#leadership(leader, term).ready.values().next().value;
   }
 
-  ended(leader: MemberId, term: Term, read: string): void {
+  ended(leader: MemberId, term: Term, read: ReadKey): void {
     const { open, ready } = this.#leadership(leader, term);
     const copies = open.get(read) ?? 0;
     if (copies > 1) open.set(read, copies - 1);
@@ -86,7 +89,7 @@ export class Rounds {
    * Records a read, after the messages of its step, since it may have begun a round. A repeated
    * request counts from its first copy.
    */
-  asked(leader: MemberId, term: Term, read: string, hasCommitted: boolean): void {
+  asked(leader: MemberId, term: Term, read: ReadKey, hasCommitted: boolean): void {
     const { round, began, reads, open, ready } = this.#leadership(leader, term);
     open.set(read, (open.get(read) ?? 0) + 1);
     if (reads.has(read)) return;
@@ -98,7 +101,7 @@ export class Rounds {
    * Returns a test for the members that confirmed the leader since the read arrived, or null for an
    * unknown read.
    */
-  confirming(leader: MemberId, term: Term, read: string): Holds | null {
+  confirming(leader: MemberId, term: Term, read: ReadKey): Holds | null {
     const { answered, reads } = this.#leadership(leader, term);
     const first = reads.get(read);
     if (first === undefined) return null;

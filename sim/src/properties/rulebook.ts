@@ -75,7 +75,9 @@ export class Rulebook implements Observer {
   readonly #receives: readonly Calls<'onReceive'>[];
   /** The traits that each of `#on.onStep` asks for. */
   readonly #stepMasks: readonly number[];
-  readonly #notifyDurable: (persist: Persist) => void;
+  readonly #notifyDurable = (persist: Persist): void => {
+    for (const onDurable of this.#on.onDurable) onDurable(this.#durableShadow!, persist);
+  };
   #durableShadow: MemberShadow | null = null;
   #step: MutableStep | null = null;
 
@@ -90,17 +92,8 @@ export class Rulebook implements Observer {
     const all: readonly Hooks[] = [...this.#rules, this.#sometimes];
     this.#on = byHook(all);
     this.#stepMasks = all.filter((rule) => rule.onStep).map(({ steps }) => maskOf(steps));
-    this.#sends = MESSAGE_TYPES.map((type) => {
-      const interested = all.filter(({ sends }) => sends?.includes(type));
-      return calls(interested, 'onSend');
-    });
-    this.#receives = MESSAGE_TYPES.map((type) => {
-      const interested = all.filter(({ receives }) => receives?.includes(type));
-      return calls(interested, 'onReceive');
-    });
-    this.#notifyDurable = (persist) => {
-      for (const onDurable of this.#on.onDurable) onDurable(this.#durableShadow!, persist);
-    };
+    this.#sends = byType(all, 'sends').map((rules) => calls(rules, 'onSend'));
+    this.#receives = byType(all, 'receives').map((rules) => calls(rules, 'onReceive'));
   }
 
   /** Number of relevant cases by rule id. */
@@ -146,9 +139,10 @@ export class Rulebook implements Observer {
       return;
     }
 
-    if (message.type === 'Persisted') this.ledger.tell(shadow, message.seq);
-    else if (message.type === 'Compact') this.#seal(shadow, message.snapshot);
-    else if (message.type === 'Receive') this.ledger.received.receive(shadow.id, message.rpc);
+    const { type } = message;
+    if (type === 'Persisted') this.ledger.tell(shadow, message.seq);
+    else if (type === 'Compact') this.#seal(shadow, message.snapshot);
+    else if (type === 'Receive') this.ledger.received.receive(shadow.id, message.rpc);
     if (effects.persist !== null) this.#persist(step, effects.persist);
     if (step.role !== shadow.role || step.term !== shadow.term || step.vote !== shadow.vote) {
       for (const onTransition of this.#on.onTransition) onTransition(step);
@@ -159,7 +153,7 @@ export class Rulebook implements Observer {
     }
 
     if (step.commit !== shadow.commit) this.#commit(step);
-    if (message.type === 'Receive') this.#dispatchReceive(step, message.rpc);
+    if (type === 'Receive') this.#dispatchReceive(step, message.rpc);
     const { messages } = effects;
     for (let i = 0; i < messages.length; i += 1) this.#dispatchSend(step, messages[i]!);
 
@@ -324,6 +318,13 @@ export class Rulebook implements Observer {
 function numberOf(type: PeerMessage['type']): number {
   if (type === 'AppendEntries') return 0;
   return type === 'AppendEntriesReply' ? 1 : MESSAGE_TYPES.indexOf(type);
+}
+
+/** For each of MESSAGE_TYPES, the rules that list it. */
+function byType(all: readonly Hooks[], list: 'sends' | 'receives'): Hooks[][] {
+  const rules = MESSAGE_TYPES.map((): Hooks[] => []);
+  for (const rule of all) for (const type of rule[list] ?? []) rules[numberOf(type)]!.push(rule);
+  return rules;
 }
 
 /** All hooks but those that depend on the type of a message. */

@@ -19,7 +19,7 @@ import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { Ledger } from './ledger.ts';
 import { type Holds, isQuorum } from './quorum.ts';
-import { Rounds } from './rounds.ts';
+import { type ReadKey, Rounds } from './rounds.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition, seconds } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
 
@@ -63,7 +63,7 @@ export class LinearizableReads extends Rule implements Hooks {
   /** True if a leader received an answer to a newer round in this step. */
   #hasNewAnswer = false;
   /** Reads that a leader has answered in this step. */
-  readonly #ended: string[] = [];
+  readonly #ended: ReadKey[] = [];
   readonly #hasLeases: boolean;
   readonly #recent: Micros;
   /** By member: the time and term of its last message from a leader. */
@@ -161,8 +161,8 @@ export class LinearizableReads extends Rule implements Hooks {
     for (let n = 0; n < effects.replies.length; n += 1) {
       const { type, id, result } = effects.replies[n]!;
       if (type !== 'ReadReply') continue;
-      this.#ended.push(`${id}`);
-      if (result.outcome === 'ready' && !this.#isLeased(step, id)) this.#checkRounds(step, `${id}`);
+      this.#ended.push(id);
+      if (result.outcome === 'ready' && !this.#isLeased(step, id)) this.#checkRounds(step, id);
     }
 
     while (this.#ended.length > 0) rounds.ended(shadow.id, term, this.#ended.pop()!);
@@ -207,7 +207,7 @@ export class LinearizableReads extends Rule implements Hooks {
     );
   }
 
-  #checkRounds(step: CoreStep, read: string): void {
+  #checkRounds(step: CoreStep, read: ReadKey): void {
     const { shadow, term } = step;
     const confirms = this.#rounds.confirming(shadow.id, term, read);
     if (confirms === null || this.#hasQuorum(step, confirms)) return;
@@ -261,8 +261,8 @@ export class LinearizableReads extends Rule implements Hooks {
 }
 
 /** Returns a key for the read that arrives in this step, or null if none does. */
-function readOf(message: Message): string | null {
-  if (message.type === 'Read') return `${message.id}`;
+function readOf(message: Message): ReadKey | null {
+  if (message.type === 'Read') return message.id;
   if (message.type !== 'Receive' || message.rpc.type !== 'ReadIndex') return null;
   return `${message.rpc.from}:${message.rpc.id}`;
 }

@@ -37,7 +37,8 @@ export class FollowerReads extends Rule implements Hooks {
       this.#floors.get(raft)!.set(message.id, this.ledger.committed);
     }
 
-    for (const { type, id, result } of effects.replies) {
+    for (let n = 0; n < effects.replies.length; n += 1) {
+      const { type, id, result } = effects.replies[n]!;
       if (type !== 'ReadReply') continue;
       const floors = this.#floors.get(raft);
       const floor = floors?.get(id) ?? 0;

@@ -171,7 +171,8 @@ export class Bounds extends Rule implements Hooks {
     let grown = this.#grown[shadow.id]!;
     if (persist !== null) {
       if (persist.truncateFrom > 0) grown = Math.min(0, grown);
-      for (const entry of persist.entries) grown += entrySize(entry);
+      const { entries } = persist;
+      for (let n = 0; n < entries.length; n += 1) grown += entrySize(entries[n]!);
     }
 
     if (events.length > 0 && events.some(({ type }) => type === 'SnapshotNeeded'))

@@ -69,40 +69,44 @@ export class Stream {
 
   /** The draw with this ordinal, independent of earlier draws: a uint32. */
   at(ordinal: number): number {
+    return this.#signedAt(ordinal) >>> 0;
+  }
+
+  /** V8 passes a signed word in a register, but allocates half of all unsigned ones. */
+  #signedAt(ordinal: number): number {
     let x = (this.#low + Math.imul(ordinal, 0x9e3779b9)) | 0;
     x = Math.imul(x ^ (x >>> 16), 0x21f0aaad);
     x = (x ^ (x >>> 15)) + this.#high;
     x = Math.imul(x ^ (x >>> 15), 0x735a2d97);
     x = Math.imul(x ^ (x >>> 13), 0xc2b2ae35);
-    return (x ^ (x >>> 16)) >>> 0;
+    return x ^ (x >>> 16);
   }
 
   uint32(): number {
-    const ordinal = this.#ordinal;
-    this.#ordinal = ordinal + 1;
-    return this.at(ordinal);
+    return this.at(this.#ordinal++);
   }
 
   /** Uniform in [0, n), 0 < n <= 2^32. */
   below(n: number): number {
-    return scale(this.uint32(), n);
+    return scale(this.#signedAt(this.#ordinal++), n);
   }
 
   between(low: number, high: number): number {
-    return low + scale(this.uint32(), high - low + 1);
+    return low + this.below(high - low + 1);
   }
 
   /** True with a probability of ppm / 1e6. */
   chance(ppm: number): boolean {
-    return scale(this.uint32(), 1_000_000) < ppm;
+    return this.below(1_000_000) < ppm;
   }
 }
 
 /**
- * Scales a uint32 to [0, n) by the high part of the product. The product may need 64 bits, and a
+ * Scales 32 bits to [0, n) by the high part of the product. The product may need 64 bits, and a
  * double holds 53, so it is computed in two parts.
  */
-export function scale(word: number, n: number): number {
+export function scale(bits: number, n: number): number {
+  const word = bits >>> 0;
   if (n <= 0x200000) return Math.floor((word * n) / 0x1_0000_0000);
   const top = Math.floor(n / 0x10000);
   const bottom = n - top * 0x10000;
@@ -164,32 +168,36 @@ class KeyedDraw implements Draw {
     this.#id = id;
   }
 
-  uint32(purpose: string): number {
+  #stream(purpose: string): Stream {
     let stream = this.#streams.get(purpose);
     if (stream === undefined) {
       stream = this.#randomness.stream(`${this.#scope}.${purpose}`, this.#id);
       this.#streams.set(purpose, stream);
     }
-    return stream.uint32();
+    return stream;
+  }
+
+  uint32(purpose: string): number {
+    return this.#stream(purpose).uint32();
   }
 
   between(purpose: string, low: number, high: number): number {
-    return low + scale(this.uint32(purpose), high - low + 1);
+    return this.#stream(purpose).between(low, high);
   }
 
   chance(purpose: string, ppm: number): boolean {
-    return scale(this.uint32(purpose), 1_000_000) < ppm;
+    return this.#stream(purpose).chance(ppm);
   }
 
   pick<T>(purpose: string, from: readonly T[]): T {
     if (from.length === 0) throw new Error(`nothing to pick for ${purpose}`);
-    return from[scale(this.uint32(purpose), from.length)] as T;
+    return from[this.#stream(purpose).below(from.length)] as T;
   }
 
   shuffle<T>(purpose: string, from: readonly T[]): T[] {
     const shuffled = from.slice();
     for (let last = shuffled.length - 1; last > 0; last -= 1) {
-      const other = scale(this.uint32(purpose), last + 1);
+      const other = this.#stream(purpose).below(last + 1);
       const held = shuffled[last] as T;
       shuffled[last] = shuffled[other] as T;
       shuffled[other] = held;
