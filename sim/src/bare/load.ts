@@ -90,6 +90,7 @@ export class Load {
   }
 
   serveReads(member: BareMember): void {
+    if (this.#ready.size === 0) return;
     for (const read of this.#ready) if (read.member === member.id) this.#serve(member, read);
   }
 

@@ -16,7 +16,7 @@ import type { MemberMessage } from 'seedraft/replica';
 import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import { sampleLatency } from '../time/latency.ts';
-import { type Randomness, type Stream, scale } from '../time/random.ts';
+import type { Randomness, Stream } from '../time/random.ts';
 import { damagedFrame, decodeFlight } from './damage.ts';
 import { CLIENT_BASE, type Delays, Flight, Link, type Loss, SLICE_END } from './link.ts';
 import { type Medium, Transmitter, transmissionTime } from './transmitter.ts';
@@ -293,7 +293,7 @@ export class Network {
     flight.latency = Math.max(1, Math.floor((sampled * factor) / 1_000_000));
     flight.reorderedBy = -1;
     if (!link.isClient && chance(delays.reorder, key, knobs.reorder)) {
-      flight.reorderedBy = scale(delays.reorderBy.at(key), knobs.reorderWindow + 1);
+      flight.reorderedBy = delays.reorderBy.belowAt(key, knobs.reorderWindow + 1);
       this.counts.reordered += 1;
     }
 
@@ -383,7 +383,7 @@ export class Network {
   };
 
   #evictOne(link: Link, key: number): void {
-    const victim = link.flights[scale(link.draws.evict.at(key), link.flights.length)];
+    const victim = link.flights[link.draws.evict.belowAt(key, link.flights.length)];
     if (victim === undefined || this.#wire.isSpared?.(victim.message, link.knobs.capacity)) return;
     this.#evict(victim);
   }
@@ -689,7 +689,7 @@ function covers(asked: number, endpoint: number): boolean {
 }
 
 function chance(stream: Stream, key: number, ppm: number): boolean {
-  return ppm > 0 && scale(stream.at(key), 1_000_000) < ppm;
+  return ppm > 0 && stream.belowAt(key, 1_000_000) < ppm;
 }
 
 /** Wraps an undo function so that further calls have no effect. */

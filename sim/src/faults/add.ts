@@ -36,8 +36,8 @@ export const add = defineFault({
     const added = { ...memberOf(member, role), priority };
     world.changeMembership([{ type: 'add', member: added }], 'single');
     return {
-      ...described(msg`the operator adds ${member} as a ${role}`),
       classes: [`add:${role}`],
+      ...described(msg`the operator adds ${member} as a ${role}`),
     };
   },
 });

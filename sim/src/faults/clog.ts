@@ -49,8 +49,8 @@ export const clog = defineFault({
     }
     if (releases.length === 0) return null;
     return {
-      ...described(msg`messages from ${names(from)} to ${names(to)} wait`),
       heal: together(releases),
+      ...described(msg`messages from ${names(from)} to ${names(to)} wait`),
     };
   },
 });

@@ -38,10 +38,10 @@ export const crashAll = defineFault({
       world.after(parameters.restart + late, () => restartIfDown(world, victim));
     }
     return {
-      ...described(msg`${names(victims)} crash at once`),
       heal: () => {
         for (const victim of victims) restartIfDown(world, victim);
       },
+      ...described(msg`${names(victims)} crash at once`),
     };
   },
 });

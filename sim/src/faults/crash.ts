@@ -71,13 +71,13 @@ function crashNow(world: FaultWorld, parameters: FaultParameters, targets: reado
   const victims = crashEach(world, targets, (victim) => crashAndRestart(world, victim, parameters));
   if (victims.length === 0) return null;
   return {
-    ...described(
-      msg`${names(victims)} ${victims.length > 1 ? 'crash' : 'crashes'}${describeRecovery(parameters)}`,
-    ),
     heal: () => {
       for (const victim of victims) restartIfDown(world, victim);
     },
     classes: parameters.disk === 'drawn' ? ['crash'] : classesOf(parameters),
+    ...described(
+      msg`${names(victims)} ${victims.length > 1 ? 'crash' : 'crashes'}${describeRecovery(parameters)}`,
+    ),
   };
 }
 
@@ -109,14 +109,14 @@ function crashAtSite(world: FaultWorld, parameters: FaultParameters, site: Site,
   });
 
   return {
-    ...described(
-      msg`${chosen === null ? TARGET_LABELS[word]! : names(chosen)} will crash when ${SITE_MESSAGES[site]}`,
-    ),
     heal: () => {
       if (victim !== null) restartIfDown(world, victim);
     },
     classes: [],
     isPending: true,
+    ...described(
+      msg`${chosen === null ? TARGET_LABELS[word]! : names(chosen)} will crash when ${SITE_MESSAGES[site]}`,
+    ),
   };
 }
 

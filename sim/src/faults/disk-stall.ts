@@ -19,6 +19,6 @@ export const diskStall = memberFault({
   }),
   hit: (world, { id, name }, { stall }) =>
     world.disk(id, { kind: 'stall', duration: stall })
-      ? { ...described(msg`the disk of ${{ name }} stalls for ${stall / 1000} ms`), lasts: stall }
+      ? { lasts: stall, ...described(msg`the disk of ${{ name }} stalls for ${stall / 1000} ms`) }
       : null,
 });

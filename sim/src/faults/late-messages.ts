@@ -61,11 +61,11 @@ export const lateMessages = defineFault({
     if (first.length === 0) return null;
     const more = times > 1 ? `, and ${times - 1} more times those of ${word}` : '';
     return {
+      lasts: times * wait + (times - 1) * heartbeatInterval * 1000,
+      classes: [`late-messages:${direction}`],
       ...described(
         msg`${direction} ${types?.join(' and ') ?? 'messages'} of ${names(first)} wait ${wait / 1000} ms${more}`,
       ),
-      lasts: times * wait + (times - 1) * heartbeatInterval * 1000,
-      classes: [`late-messages:${direction}`],
     };
   },
 });

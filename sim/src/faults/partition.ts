@@ -99,9 +99,9 @@ export const partition = defineFault({
     if (heals.length === 0) return null;
 
     return {
-      ...described(describe(parameters, cuts)),
       heal: together(heals),
       classes: classesOf(parameters),
+      ...described(describe(parameters, cuts)),
     };
   },
 });

@@ -29,8 +29,8 @@ export const pause = defineFault({
     if (paused.length === 0) return null;
     const resumes = paused.map((member) => world.pause(member.id));
     return {
-      ...described(msg`${names(paused)} ${paused.length > 1 ? 'are' : 'is'} paused`),
       heal: together(resumes),
+      ...described(msg`${names(paused)} ${paused.length > 1 ? 'are' : 'is'} paused`),
     };
   },
 });

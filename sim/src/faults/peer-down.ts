@@ -61,9 +61,9 @@ export const peerDown = defineFault({
 
     const truth = alarm === 'right' ? 'crashes' : 'lives';
     return {
-      ...described(msg`${names(notified)} are told that ${subject} is gone, which ${truth}`),
       heal: () => restartIfDown(world, subject),
       classes: [`peer-down:${alarm}`],
+      ...described(msg`${names(notified)} are told that ${subject} is gone, which ${truth}`),
     };
   },
 });

@@ -35,9 +35,9 @@ export const promote = defineFault({
       world.report('promote', msg`the operator promotes ${joining}, which caught up`, ['promote']);
     });
     return {
-      ...described(msg`${joining} joins, to be promoted once it caught up`),
       classes: [],
       isPending: true,
+      ...described(msg`${joining} joins, to be promoted once it caught up`),
     };
   },
 });

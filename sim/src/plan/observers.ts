@@ -69,6 +69,7 @@ export class Observers {
     message: string | Text,
     facts: FaultFacts = {},
   ): void {
+    if (this.fault.length === 0) return;
     const all =
       typeof message === 'string' ? facts : { members: message.subject.members, ...facts };
     for (const observer of this.fault) observer.onFault(fault, phase, String(message), all);

@@ -93,13 +93,14 @@ export class FairElections extends Rule implements Hooks {
   onStep(step: CoreStep): void {
     const { shadow, message, raft } = step;
     const elector = this.#electors[shadow.id]!;
-    if (message.at > elector.now) elector.now = message.at;
+    const { type, at } = message;
+    if (at > elector.now) elector.now = at;
     if (raft.configuration !== elector.ranked) this.#rank(elector, shadow.id, raft.configuration);
-    if (message.type === 'Receive') this.#received(step, elector, message.rpc);
-    else if (message.type === 'Arriving') this.#onArriving(step, elector, message);
-    else if (message.type === 'PeerDown') this.#noteAlarm(step, elector, message.id);
+    if (type === 'Receive') this.#received(step, elector, message.rpc);
+    else if (type === 'Arriving') this.#onArriving(step, elector, message);
+    else if (type === 'PeerDown') this.#noteAlarm(step, elector, message.id);
     // After a refusal an earlier transfer may go on.
-    else if (message.type === 'TransferLeadership') elector.isHandingOver ||= !isRefused(step);
+    else if (type === 'TransferLeadership') elector.isHandingOver ||= !isRefused(step);
 
     if (elector.isHandingOver) this.#checkTransfer(step, elector);
     this.#checkTransferEnds(step, elector);
@@ -108,7 +109,7 @@ export class FairElections extends Rule implements Hooks {
     for (let i = 0; i < events.length; i += 1) {
       if (events[i]!.type !== 'BecameRole') continue;
       elector.granted = [];
-      if (message.type === 'Tick' && step.role !== 'follower') this.#checkMayCampaign(step);
+      if (type === 'Tick' && step.role !== 'follower') this.#checkMayCampaign(step);
     }
   }
 

@@ -83,6 +83,8 @@ const byDefault = (point: (typeof FEATURES)[number]) =>
 export const SOMETIMES = [...POINTS, ...FEATURES.map(byDefault)] as const;
 export type SometimesPoint = (typeof SOMETIMES)[number];
 
+const NEVER = Object.fromEntries(SOMETIMES.map((point) => [point, 0]));
+
 interface Batch {
   readonly term: Term;
   readonly lastIndex: Index;
@@ -93,7 +95,7 @@ export class Sometimes implements Hooks {
   readonly sends = ['AppendEntriesReply'] as const;
   readonly receives = ['RequestVote', 'InstallSnapshot'] as const;
   readonly #ledger: Ledger;
-  readonly #counts: Record<SometimesPoint, number>;
+  readonly #counts = new Map<SometimesPoint, number>();
   readonly #recent: number;
   #leader: MemberId = 0;
   /** By member: the end of the latest commands that it proposed together. */
@@ -102,22 +104,21 @@ export class Sometimes implements Hooks {
   constructor(ledger: Ledger) {
     this.#ledger = ledger;
     this.#recent = 2 * longestTimeout(ledger.world.plan) * 1000;
-    const zeros = SOMETIMES.map((point) => [point, 0]);
-    this.#counts = Object.fromEntries(zeros) as Record<SometimesPoint, number>;
   }
 
   counts(): Record<string, number> {
-    const counts = { ...this.#counts };
+    const counts = { ...NEVER };
+    for (const [point, count] of this.#counts) counts[point] = count;
     const { config } = this.#ledger;
     const switches = ['preVote', 'checkQuorum', 'leaseReads'] as const;
     if (switches.every((name) => config[name] === defaultConfig[name])) {
-      for (const point of FEATURES) counts[byDefault(point)] = counts[point];
+      for (const point of FEATURES) counts[byDefault(point)] = counts[point]!;
     }
     return counts;
   }
 
   #note(point: SometimesPoint): void {
-    this.#counts[point] += 1;
+    this.#counts.set(point, (this.#counts.get(point) ?? 0) + 1);
   }
 
   onBoot(shadow: MemberShadow, recovered: RecoveredMember): void {

@@ -19,7 +19,11 @@ export const tooLarge = (what: string, bytes: number): string =>
  * bytes. It equals the decoded encoding, at a fraction of the cost.
  */
 export function asReceived<T>(value: T): T {
-  if (typeof value !== 'object' || value === null) return value === 0 ? (0 as T) : value;
+  if (typeof value === 'object' && value !== null) return frozenCopy(value);
+  return value === 0 ? (0 as T) : value;
+}
+
+function frozenCopy<T extends object>(value: T): T {
   if (Array.isArray(value)) {
     const list: unknown[] = [...value];
     for (let n = 0; n < list.length; n += 1) list[n] = asReceived(list[n]);

@@ -93,7 +93,9 @@ function checkedPersist(persist: Persist, limits: EffectLimits): Persist {
   frozen(persist.tag);
   Object.freeze(persist);
   if (records === given && send === persist.send && replies === persist.replies) return persist;
-  return Object.freeze({ ...persist, records, ...(send && { send }), ...(replies && { replies }) });
+  return Object.freeze(
+    Object.assign({}, persist, { records }, send && { send }, replies && { replies }),
+  );
 }
 
 function checkedRecords(records: unknown): object {

@@ -30,6 +30,7 @@ export class ProtocolNemesis extends Injector<SimProtocolMember> {
     super(world, faultNamed);
     this.#world = world;
     this.#clients = clients;
+    if (!world.plan.faults.some(({ trigger }) => trigger)) return;
     world.triggers = new Triggers(world, (planned, parameters, cause) =>
       world.defer(planned.trigger!.delay ?? 0, EventKind.Inject, planned.id, () =>
         this.inject(planned, parameters, cause),

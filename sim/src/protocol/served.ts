@@ -7,8 +7,8 @@ import type { ProtocolEffects, ProtocolInput } from './protocol.ts';
 
 interface Service {
   readonly f: string;
-  /** The positions at which its requests have arrived, by their ids, unless they were refused. */
-  readonly arrivals: Map<number, number>;
+  /** Its requests in the order of their arrival, unless they were refused. */
+  arrivals: { readonly id: number; readonly position: number }[];
   /** Its answers, which may have been lost. */
   readonly answers: { readonly position: number; readonly output: unknown }[];
 }
@@ -23,12 +23,8 @@ export class Served {
   onStep(input: ProtocolInput, { replies }: ProtocolEffects): void {
     if (input.type === 'Request') {
       const { id, operation, f } = input.request;
-      const service: Service = this.#byOperation.get(operation) ?? {
-        f,
-        arrivals: new Map(),
-        answers: [],
-      };
-      service.arrivals.set(id, this.#position++);
+      const service: Service = this.#byOperation.get(operation) ?? { f, arrivals: [], answers: [] };
+      service.arrivals.push({ id, position: this.#position++ });
       this.#byOperation.set(operation, service);
       this.#byRequest.set(id, service);
     }
@@ -38,7 +34,7 @@ export class Served {
       if (service === undefined) continue;
       if ('unknown' in reply) this.#refusals.set(service.f, reply.unknown);
       else if ('refused' in reply) {
-        service.arrivals.delete(reply.request);
+        service.arrivals = service.arrivals.filter(({ id }) => id !== reply.request);
         this.#refusals.set(service.f, String(reply.refused));
       } else service.answers.push({ position: this.#position++, output: reply.output ?? null });
     }
@@ -50,7 +46,7 @@ export class Served {
    */
   narrowed(id: number, operation: Operation): Operation | null {
     const { arrivals, answers = [] } = this.#byOperation.get(id) ?? {};
-    const [invoked] = arrivals?.values() ?? [];
+    const invoked = arrivals?.[0]?.position;
     if (invoked === undefined) return null;
     const answer =
       operation.returned === Infinity

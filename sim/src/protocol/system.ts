@@ -74,7 +74,7 @@ export class ProtocolSystem implements System {
     steps: StepSource | undefined = plan.schedule?.map((text) => parseProtocolStep(text)!),
     setup?: ProtocolSetup,
   ) {
-    const protocol = protocolFor(plan, given);
+    const protocol = protocolFor(plan, given, setup !== undefined);
     for (const planned of plan.faults) assertFaultFits(protocol, planned);
     assertClocksBounded(protocol, plan);
     this.#protocol = protocol;
@@ -279,14 +279,18 @@ export class ProtocolSystem implements System {
   }
 }
 
-function protocolFor({ members: { length } }: Plan, protocol: Protocol | null): Protocol {
+function protocolFor(
+  { members: { length } }: Plan,
+  protocol: Protocol | null,
+  isValid: boolean,
+): Protocol {
   if (protocol === null) {
     throw new UserMistake(
       'the plan needs a user-defined protocol (kind: protocol), but none was given',
     );
   }
 
-  const error = validateProtocol(protocol);
+  const error = isValid ? null : validateProtocol(protocol);
   if (error !== null) throw new UserMistake(error);
 
   const sizes = sizesOf(protocol);

@@ -223,7 +223,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   protected mixState(final: boolean): void {
     const digests =
       this.#finalDigests ??
-      this.members.flatMap(({ instance, name }) => (instance ? digestOf(instance, name) : []));
+      this.members.filter((one) => one.isRunning).map((one) => digestOf(one.instance!, one.name));
     if (final) this.#finalDigests = digests;
     for (const { hi, lo } of digests) {
       this.choices.mix(hi);

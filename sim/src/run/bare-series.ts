@@ -44,8 +44,8 @@ function withTotals(last: RunResult, runs: readonly RunResult[]): RunResult {
   const sum = <T extends Record<keyof T, number>>(countsOf: (run: RunResult) => T): T => {
     const sums: Record<string, number> = {};
     for (const counts of runs.map(countsOf))
-      for (const [name, count] of Object.entries<number>(counts))
-        sums[name] = (sums[name] ?? 0) + count;
+      for (const name of Object.keys(counts))
+        sums[name] = (sums[name] ?? 0) + counts[name as keyof T];
     return sums as T;
   };
   const { hi, lo } = hash64(runs.map(({ hash }) => hash).join());

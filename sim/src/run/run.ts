@@ -321,7 +321,7 @@ export class Run {
     return this.#result(system, expected(this.#plan, ran === PASS ? finished : ran));
   }
 
-  #result(system: System, outcome: RunOutcome): RunResult {
+  #result(system: System, { verdict, ...outcome }: RunOutcome): RunResult {
     const { world, clients, trace } = system;
     const { record } = this.#options;
     const choices = world.choices.words();
@@ -342,6 +342,8 @@ export class Run {
     }
 
     return {
+      // A spread in first place would give each result a hidden class of its own.
+      verdict,
       ...outcome,
       ...(definition !== undefined && { definition }),
       hash: world.choices.hash,

@@ -82,6 +82,11 @@ export class Stream {
     return x ^ (x >>> 16);
   }
 
+  /** @internal Like `below`, for the draw with this ordinal. */
+  belowAt(ordinal: number, n: number): number {
+    return scale(this.#signedAt(ordinal), n);
+  }
+
   uint32(): number {
     return this.at(this.#ordinal++);
   }

@@ -83,7 +83,7 @@ export class SchedulePlayer {
       }
     }
     this.#route(undefined);
-    if (!this.isHealed) this.#completeWrites(this.#previous?.id);
+    if (!this.isHealed) this.#completeWrites(this.#previous);
     return false;
   }
 
@@ -92,15 +92,13 @@ export class SchedulePlayer {
     const previous = this.#previous;
     if (previous === undefined) this.#route(undefined);
     // A `stall` that follows a start holds back the writes of that start.
-    const isStarting =
-      previous === undefined || previous.step === 'restart' || previous.step === 'stall';
-    if (step.step !== 'stall' || !isStarting) this.#completeWrites(previous?.id);
+    if (step.step !== 'stall' || !isStart(previous)) this.#completeWrites(previous);
     this.#previous = step;
     // A step that breaks a rule throws, so it is listed first.
     this.performed.push(step);
     const isPerformed = this.#perform(step);
     if (!isPerformed) this.performed.pop();
-    this.#route(step.id);
+    this.#route(step);
     return isPerformed;
   }
 
@@ -211,7 +209,7 @@ export class SchedulePlayer {
     return true;
   }
 
-  #completeWrites(cause: number | undefined): void {
+  #completeWrites(cause: ProtocolStep | undefined): void {
     const { members } = this.#world;
     if (this.#stalled.size === members.length) return;
     for (const member of members) {
@@ -226,7 +224,7 @@ export class SchedulePlayer {
   }
 
   /** Requests and answers arrive at once, and other messages are kept. */
-  #route(cause: number | undefined): void {
+  #route(cause: ProtocolStep | undefined): void {
     const world = this.#world;
     if (world.sent.length === 0) return;
     // The list grows while requests are handled.
@@ -234,7 +232,7 @@ export class SchedulePlayer {
       const { from, to } = flight.link!;
       if (from >= CLIENT_BASE) this.#deliver(EventKind.ClientRequest, flight);
       else if (to < CLIENT_BASE) {
-        this.#mail.post(flight, cause);
+        this.#mail.post(flight, cause?.id);
         this.onSent?.(flight);
       } else if (this.#clients.isLost(flight.message as Answered)) {
         world.network.trace?.onLost(flight, 'dropped');
@@ -252,6 +250,9 @@ export class SchedulePlayer {
     this.#world.member(to).input(kind, from, flight.key, flight);
   }
 }
+
+const isStart = (step: ProtocolStep | undefined): boolean =>
+  step === undefined || step.step === 'restart' || step.step === 'stall';
 
 function assertKnown({ names, protocol }: ScheduledWorld, step: ProtocolStep): void {
   const check = (name: string, known: readonly string[]): void => {

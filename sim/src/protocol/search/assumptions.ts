@@ -14,10 +14,11 @@ const IMPLIED = /^(drop|latency|clog|hold|pause|slow|partition:.*)$/;
  * drops and delays messages and pauses members, so the protocol must tolerate those faults.
  */
 export function isSearchable(protocol: Protocol): boolean {
+  if (!protocol.without) return true;
   const tolerated = classesFor(protocol);
   const possible = classesFor({ ...protocol, without: [] });
   // A search may deliver a copy of a message at any later time.
-  if (protocol.without?.includes('old-messages') && tolerated.has('duplicate')) return false;
+  if (protocol.without.includes('old-messages') && tolerated.has('duplicate')) return false;
   return [...possible].every((name) => tolerated.has(name) || !IMPLIED.test(name));
 }
 
