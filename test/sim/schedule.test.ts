@@ -7,12 +7,12 @@ import fc from 'fast-check';
 import type { Message } from 'seedraft/core';
 import { formatStep, readScenario, run, type ScheduleStep, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { DISK_STEPS } from '../../sim/src/engine/scheduled-faults.ts';
 import type { MemberView } from '../../sim/src/plan/observer.ts';
 import { onlySteps, sendsOf } from '../../sim/src/shrink/sends.ts';
 import { recordSchedule } from '../../sim/src/shrink/steps-of-run.ts';
 import { ClockReadings } from '../../sim/src/steps/clocks.ts';
 import { parseStep } from '../../sim/src/steps/parse.ts';
-import { DISK_STEPS } from '../../sim/src/steps/step.ts';
 import { property } from '../tools/property.ts';
 
 const member = fc.integer({ min: 1, max: 15 }).map((n) => `n${n}`);

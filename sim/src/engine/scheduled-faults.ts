@@ -3,7 +3,22 @@
  * or late message is no fault of its own there either.
  */
 
+export const DISK_STEPS = [
+  'bit-rot',
+  'record-rot',
+  'state-rot',
+  'memory-rot',
+  'misdirected-write',
+  'stale-read',
+  'short-read',
+  'read-error',
+  'write-error',
+  'fsync-failure',
+] as const;
+
+/** A later entry replaces an earlier one for the same step. */
 const FAULT_OF_STEP: ReadonlyMap<string, string> = new Map([
+  ...['crash', ...DISK_STEPS].map((name) => [name, name] as const),
   ['tear', 'crash'],
   ['wipe', 'amnesia'],
   ['drift', 'clock-drift'],
@@ -11,17 +26,6 @@ const FAULT_OF_STEP: ReadonlyMap<string, string> = new Map([
   ['begin', 'own'],
   ['read-error', 'disk-error'],
   ['write-error', 'disk-error'],
-  ...[
-    'crash',
-    'bit-rot',
-    'record-rot',
-    'state-rot',
-    'memory-rot',
-    'misdirected-write',
-    'stale-read',
-    'short-read',
-    'fsync-failure',
-  ].map((name) => [name, name] as const),
 ]);
 
 export function countIfFault(counts: Record<string, number>, step: string): void {

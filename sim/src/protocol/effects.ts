@@ -93,6 +93,7 @@ function checkedPersist(persist: Persist, limits: EffectLimits): Persist {
   frozen(persist.tag);
   Object.freeze(persist);
   if (records === given && send === persist.send && replies === persist.replies) return persist;
+  // A spread would give each result a hidden class of its own.
   return Object.freeze(
     Object.assign({}, persist, { records }, send && { send }, replies && { replies }),
   );

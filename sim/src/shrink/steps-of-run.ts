@@ -10,12 +10,13 @@ import type { AskedRequest } from 'seedraft/replica';
 import type { Submission } from '../clients/connection.ts';
 import { CLIENT_BASE, endpointName, type Flight, LINK_TYPES } from '../engine/link.ts';
 import type { NetworkTrace } from '../engine/network.ts';
+import { DISK_STEPS } from '../engine/scheduled-faults.ts';
 import type { DiskFault, MemberView, Observer, WorldView } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { World } from '../raft/world.ts';
 import { run } from '../run/run.ts';
 import { parseStep } from '../steps/parse.ts';
-import { DISK_STEPS, type ScheduledChange, type ScheduleStep } from '../steps/step.ts';
+import type { ScheduledChange, ScheduleStep } from '../steps/step.ts';
 import { type Choice, decodeChoices, EventKind } from '../time/choices.ts';
 
 export interface RecordedSchedule {

@@ -1,6 +1,7 @@
 /** Parses steps in text form; the inverse of `formatStep`. */
 import { LINK_TYPES } from '../engine/link.ts';
-import { DISK_STEPS, type ScheduledChange, type ScheduleStep, SESSION_TIMEOUT } from './step.ts';
+import { DISK_STEPS } from '../engine/scheduled-faults.ts';
+import { type ScheduledChange, type ScheduleStep, SESSION_TIMEOUT } from './step.ts';
 
 type Parser = readonly [pattern: RegExp, read: (found: readonly string[]) => ScheduleStep | null];
 

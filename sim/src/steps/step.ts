@@ -4,6 +4,7 @@
  * ...; steps contain no times.
  */
 import type { MemberMessage } from 'seedraft/replica';
+import type { DISK_STEPS } from '../engine/scheduled-faults.ts';
 
 export type ScheduleStep =
   /**
@@ -97,18 +98,6 @@ export type ScheduleStep =
       readonly key: string;
     };
 
-export const DISK_STEPS = [
-  'bit-rot',
-  'record-rot',
-  'state-rot',
-  'memory-rot',
-  'misdirected-write',
-  'stale-read',
-  'short-read',
-  'read-error',
-  'write-error',
-  'fsync-failure',
-] as const;
 export type DiskStep = (typeof DISK_STEPS)[number];
 
 export interface ScheduledChange {
