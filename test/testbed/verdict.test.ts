@@ -143,6 +143,15 @@ describe('vacuity', () => {
     expect(gaps).toContain('no member ever handled a message of type TimeoutNow');
   });
 
+  test('lets bare cores fill no gap of whole members', () => {
+    const tally = new CampaignTally();
+    const sometimes = { 'a learner was promoted': 1 };
+    tally.take(unitResult(0, { bareClusters: 1, sometimes }));
+    const gapsOf = (of) => checkVacuity(1, 1, { ...of, units: RARE_RUNS }, EVERYTHING).gaps;
+    expect(gapsOf(tally)).toEqual(gapsOf(new CampaignTally()));
+    expect(tally.rules).toEqual({ 'bare:S1': 2 });
+  });
+
   test('requires cluster faults only after enough runs that none is missed by chance', () => {
     const gapsOf = (units: number) =>
       checkVacuity(1, 1, { ...enough.tally, units }, EVERYTHING).gaps;

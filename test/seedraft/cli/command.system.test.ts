@@ -39,6 +39,15 @@ describe('fuzz', () => {
 
   const both = ['short.yaml', 'other.yaml', '--seeds', '1..6'];
 
+  test.each([
+    [['cores.yaml'], 'bare cores'],
+    [['cores.yaml', 'short.yaml'], 'the built-in key-value machine'],
+  ])('says of %j that it tests %s', async (scenarios, subject) => {
+    writeFileSync(path.join(place, 'cores.yaml'), `name: cores\nbare: true\n${SHORT}`);
+    const { stderr } = await seedraft('fuzz', ...scenarios, '--seeds', '1', '--workers', '1');
+    expect(stderr).toContain(`testing ${subject}: `);
+  });
+
   test('counts bare cores apart, and their shards add up', async () => {
     const campaign = ['bare', 'short.yaml', '--seeds', '2', '--workers', '1'];
     const { hash, bare, events } = await fuzz(...campaign);

@@ -256,12 +256,18 @@ export class CampaignTally {
   }
 }
 
+/** Under the usual names, these counts would hide what whole members have never exercised. */
+const ofBareCores = (counts: Counts): Counts =>
+  Object.fromEntries(Object.entries(counts).map(([name, count]) => [`bare:${name}`, count]));
+
 /** The tally of a single unit. */
 function recordOf(result: UnitResult): TallyRecord {
   const { unit, scenario, seed, verdict, simulatedMicros, bareClusters } = result;
   const isUndecided = verdict === 'inconclusive';
   const reason = result.sentence ?? 'no reason was given';
   const inconclusive = isUndecided ? 1 : 0;
+  const named = (counts: Counts): Counts =>
+    bareClusters === undefined ? counts : ofBareCores(counts);
   return {
     hash: hashOf(result),
     units: 1,
@@ -271,10 +277,10 @@ function recordOf(result: UnitResult): TallyRecord {
     simulatedMicros,
     acknowledged: result.acknowledged,
     twice: result.twice ? 1 : 0,
-    faults: result.faults,
-    rules: result.rules,
-    messages: result.messages,
-    sometimes: result.sometimes,
+    faults: named(result.faults),
+    rules: named(result.rules),
+    messages: named(result.messages),
+    sometimes: named(result.sometimes),
     reasons: isUndecided ? { [reason]: 1 } : {},
     scenarios: {
       [scenario]: {

@@ -20,6 +20,7 @@ export interface Survey extends BundledConfig {
   readonly warnings: readonly string[];
   /** Notes for a campaign without failures. */
   readonly calmTails: readonly string[];
+  readonly hasOnlyBareCores: boolean;
   readonly hasProtocol: boolean;
   readonly suggestsMachine: boolean;
 }
@@ -46,6 +47,7 @@ export async function survey({
     calmTails: scenarios.flatMap(({ file }, index) =>
       isShipped(file) ? [] : calmTailNote(file, parsed[index]!, options),
     ),
+    hasOnlyBareCores: parsed.every(({ bare }) => bare),
     hasProtocol: options.protocol !== undefined,
     suggestsMachine: names.length === 0 && prefersSwarm(config),
   };

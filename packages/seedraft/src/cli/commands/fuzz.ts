@@ -351,7 +351,8 @@ function firstLine(request: Request): string {
   const count = isOpenEnded ? 'as many seeds as fit' : `seeds ${formatSeeds(seeds)}`;
   const time = limit === Infinity ? '' : `, for ${limit / 1000} s`;
   const least = time && length > 1 ? `, but at least the first seed (${length} runs)` : '';
-  return `testing ${subjectOf(request)}: ${plural(length, 'scenario')}, ${count}${time}${least}`;
+  const subject = request.hasOnlyBareCores ? 'bare cores' : subjectOf(request);
+  return `testing ${subject}: ${plural(length, 'scenario')}, ${count}${time}${least}`;
 }
 
 const machineHint = ({ words }: Request): string =>
