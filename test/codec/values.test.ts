@@ -17,6 +17,7 @@ import {
   encodeAfter,
   isWellFormed,
   MAX_DEPTH,
+  sortKeys,
   tryEncode,
   utf8Decode,
   utf8Encode,
@@ -131,6 +132,12 @@ describe('encode and decode', () => {
         expect(hex(encode(reversed(v)))).toBe(hex(encode(v)));
       }),
     );
+  });
+
+  test('shapes that differ in the length of any one key stay cached side by side', () => {
+    const shapes = ['c b a', 'cc b a', 'c bb a', 'c b aa'];
+    const orders = shapes.map((shape) => sortKeys(shape.split(' ')));
+    for (const [at, shape] of shapes.entries()) expect(sortKeys(shape.split(' '))).toBe(orders[at]);
   });
 
   test('cached key orders that share a slot are not confused', () => {
