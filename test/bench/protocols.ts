@@ -3,6 +3,8 @@
  * with `search: steps`, with ordinary runs in simulated time, and with the default mix of both.
  */
 import { defineScenario, type Protocol, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
+import { SIMULATOR_FLAGS } from '#support/simulator-flags';
+import { setV8Flags } from '#support/v8-flags';
 import { loadProtocols } from '../soak/protocol-catalog.ts';
 import { median } from './rounds.ts';
 
@@ -46,6 +48,7 @@ export async function benchProtocols(
   { only = '', scale = '1' }: { only?: string | undefined; scale?: string | undefined },
   say: (line: string) => void,
 ): Promise<Record<string, Record<string, Hunt[]>>> {
+  setV8Flags(SIMULATOR_FLAGS);
   const limit = LIMIT * Number(scale);
   const subjects = (await loadProtocols()).filter(({ name }) => new RegExp(only).test(name));
   const report: Record<string, Record<string, Hunt[]>> = {};
