@@ -1,6 +1,10 @@
-/** Proves that faults find the roles in a `cluster()`, also one of a released version. */
+/**
+ * Proves that faults find the roles in a `cluster()`, also in one of a released version, and that
+ * such a cluster runs the code of that version.
+ */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { VERSION } from 'seedraft/node';
 import { afterAll, expect, test } from 'vitest';
 import { releasedBuild } from '../released/build.ts';
 import { simulate } from '../tools/struck.ts';
@@ -24,6 +28,7 @@ writeFileSync(
     if (iteration > 1) return;
     await sleep(800);
     await operation('before', roles);
+    await operation('version', async () => (await (await fetch('http://db-1:7002/status')).json()).version);
     await sleep(800);
     await operation('after', roles);
   }`,
@@ -38,8 +43,8 @@ async function rolesAround(db: string) {
     const workload = { for: '1800ms', clients: 1, rate: 100 };
     const result = simulate(config, { name: 'roles', workload, faults }, 1);
     expect(result.verdict, result.sentence ?? result.reason).toBe('pass');
-    const [before, after] = result.history.map(({ output }) => output);
-    return { crashed: before.filter((_, at) => after[at] === 'down'), after };
+    const [before, version, after] = result.history.map(({ output }) => output);
+    return { crashed: before.filter((_, at) => after[at] === 'down'), version, after };
   };
 }
 
@@ -47,6 +52,7 @@ test('a crash strikes the leader, a follower or all followers, and no other prog
   const crash = await rolesAround(KINDS.cluster.db);
   expect(crash('leader')).toEqual({
     crashed: ['leader'],
+    version: VERSION,
     after: expect.arrayContaining(['leader']),
   });
   expect(crash('follower').crashed).toEqual(['follower']);
@@ -57,5 +63,5 @@ test.for(['0.2.0', '0.3.0'])('a crash strikes the leader of %s', async (version,
   const released = await releasedBuild(version);
   if (released === null) skip();
   const crash = await rolesAround(KINDS.cluster.db.replace('{', `{ before: '${released}',`));
-  expect(crash('leader').crashed).toEqual(['leader']);
+  expect(crash('leader')).toMatchObject({ crashed: ['leader'], version });
 });

@@ -80,10 +80,16 @@ const OPTIONAL: Plugin = {
 /** Matches the export list at the end of a bundle, before its source map. */
 const EXPORTS = /export ?\{[^{}]*\};?(?=\s*(\n\/\/# sourceMappingURL=\S+\s*)?$)/;
 
-/** `sharesApi` also shares `seedraft/api` between machines, whose Lua must then be external. */
+interface ProgramBuildOptions extends BuildOptions {
+  /** Also shares `seedraft/api` between machines, whose Lua must then be external. */
+  readonly sharesApi?: boolean;
+  /** A folder inside the version of seedraft that the program runs. Default: this version. */
+  readonly sharedFrom?: string;
+}
+
 export async function bundleProgram(
   file: string,
-  { sharesApi = false, ...given }: BuildOptions & { readonly sharesApi?: boolean } = {},
+  { sharesApi = false, sharedFrom, ...given }: ProgramBuildOptions = {},
   starting: readonly string[] = [],
 ): Promise<string> {
   const { external = [], plugins = [], ...options } = given;
@@ -108,7 +114,7 @@ export async function bundleProgram(
     supported: { 'dynamic-import': false },
     plugins: [
       ...plugins,
-      ...(starting.length === 0 ? [sharing(sharesApi, shared)] : []),
+      ...(starting.length === 0 ? [sharing(sharesApi, shared, sharedFrom)] : []),
       provided(external),
       OPTIONAL,
       threads(given, starting),

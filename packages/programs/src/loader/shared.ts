@@ -67,11 +67,11 @@ export function sharedModules(bundle: string): Values {
 }
 
 /** Returns an entry point that puts the packages into `MODULES`. */
-function entryOf(names: readonly string[]): NonNullable<BuildOptions['stdin']> {
+function entryOf(names: readonly string[], resolveDir = HERE): NonNullable<BuildOptions['stdin']> {
   const imports = names.map((name, at) => `import * as module${at} from '${name}';`);
   const listed = names.map((name, at) => `'${name}': module${at}`);
   const contents = `${imports.join('')} Object.assign(MODULES, { ${listed.join()} });`;
-  return { contents, resolveDir: HERE };
+  return { contents, resolveDir };
 }
 
 const SHARED_NAMES = PACKAGES.map((name) => `seedraft/${name}`);
@@ -134,11 +134,12 @@ export function loadOwnModule(
 
 /**
  * Resolves a bundle's imports of seedraft to the shared modules. `bundle` applies the program's
- * options.
+ * options. The modules are those of the package that contains `folder`, by default of this one.
  */
 export function sharing(
   withApi: boolean,
   bundle: (options: BuildOptions) => Promise<string>,
+  folder?: string,
 ): Plugin {
   const names = [...PACKAGES, ...(withApi ? WITH_LUA : [])].map((name) => `seedraft/${name}`);
 
@@ -156,7 +157,7 @@ export function sharing(
         namespace: 'shared',
       }));
       build.onLoad({ filter: /^all$/, namespace: 'shared' }, async () => {
-        const text = await bundle({ stdin: entryOf(names), entryPoints: [] });
+        const text = await bundle({ stdin: entryOf(names, folder), entryPoints: [] });
         const encoded = Buffer.from(text).toString('base64');
         return { contents: `module.exports = SHARED('${encoded}');` };
       });

@@ -37,13 +37,20 @@ const ANNOUNCE_NODE: Plugin = {
 
 const MANIFEST = /readFileSync\(new URL\('\.\.\/package\.json', import\.meta\.url\), 'utf8'\)/;
 
+/** Replaces the module that reads the package's manifest, which no simulated machine has. */
+function installedAs(release: string): Plugin {
+  const contents = `export const TOP = '/', version = () => ${JSON.stringify(release)};`;
+  return {
+    name: `version ${release}`,
+    setup: (build) => build.onLoad({ filter: /[/\\]installation\.[jt]s$/ }, () => ({ contents })),
+  };
+}
+
 /** Leaves out the other commands, and the files of the package, which no simulated machine has. */
 function serveOnly(main: string): Plugin {
   return {
     name: 'one command',
     setup: (build) => {
-      const installation = `export const TOP = '/', version = () => '${version()}';`;
-      build.onLoad({ filter: /[/\\]installation\.[jt]s$/ }, () => ({ contents: installation }));
       // 0.1.0 reads its version here.
       build.onLoad({ filter: /[/\\]main\.js$/ }, ({ path: file }) => {
         if (file !== main) return undefined;
@@ -92,8 +99,14 @@ export async function bundleMember(
     external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'],
     // The api knows a definition by its class, and a shared api has its own copy of that class.
     sharesApi: additions === undefined,
+    sharedFrom: path.dirname(main),
     ...options,
-    plugins: [...plugins, serveOnly(main), ...(additions ? [replaceSdk(additions.s3)] : [])],
+    plugins: [
+      ...plugins,
+      installedAs(version()),
+      serveOnly(main),
+      ...(additions ? [replaceSdk(additions.s3)] : []),
+    ],
   });
 }
 
@@ -120,9 +133,12 @@ export function cachedMember(
 /** Bundles the member of an earlier version, whose package is in `folder`. */
 export async function bundleEarlierMember(folder: string): Promise<string> {
   const manifest = readFileSync(path.join(folder, 'package.json'), 'utf8');
-  const { bin } = JSON.parse(manifest) as { readonly bin?: { readonly seedraft?: string } };
+  const { bin, version: release } = JSON.parse(manifest) as {
+    readonly version: string;
+    readonly bin?: { readonly seedraft?: string };
+  };
   if (bin?.seedraft === undefined) throw new Error('it is not the folder of the package seedraft');
   const main = path.join(folder, path.dirname(bin.seedraft), '../dist/main.js');
   // The folder may be a symbolic link, as under pnpm, and esbuild names files by their real paths.
-  return await cachedMember(undefined, realpathSync(main), [ANNOUNCE_NODE]);
+  return await cachedMember(undefined, realpathSync(main), [ANNOUNCE_NODE, installedAs(release)]);
 }
