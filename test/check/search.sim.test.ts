@@ -88,7 +88,7 @@ describe.each(cases)('$model.name', ({ model, shape }) => {
           if (verdict.verdict === 'ok') replay(history, verdict.linearization!, model);
         }
       }),
-      { numRuns: 500, seed: 8 },
+      { numRuns: 500 },
     );
   });
 });

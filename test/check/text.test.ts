@@ -55,7 +55,7 @@ test.each(formats)('a history survives %s, and its format is recognised', (forma
         expect(parsed.events.map(canonical)).toEqual(events.map(canonical));
       }
     }),
-    { numRuns: 200, seed: 3 },
+    { numRuns: 200 },
   );
 });
 
@@ -64,7 +64,7 @@ test('the JSON output is valid JSON', () => {
     fc.property(fc.array(event, { maxLength: 3 }), (events) => {
       expect(canonical(JSON.parse(printHistory(events, 'json')))).toBe(canonical(events));
     }),
-    { numRuns: 100, seed: 4 },
+    { numRuns: 100 },
   );
 });
 
@@ -164,7 +164,7 @@ describe('errors name line and column', () => {
       fc.property(fc.array(piece), (pieces) => {
         for (const format of formats) parseOperations(pieces.join(''), format);
       }),
-      { numRuns: 500, seed: 5 },
+      { numRuns: 500 },
     );
   });
 });

@@ -115,7 +115,7 @@ describe('fork, digest, restore', () => {
           expect(clone.state()).toEqual(original.state());
         }
       }),
-      { numRuns: 15, seed: 20261120 },
+      { numRuns: 15 },
     );
   });
 
@@ -136,7 +136,7 @@ describe('fork, digest, restore', () => {
         expect(fork.state()).toEqual(kept.state);
         expect(state, 'what was handed out stays too').toEqual(kept.state);
       }),
-      { numRuns: 25, seed: 20261121 },
+      { numRuns: 25 },
     );
   });
 
@@ -154,7 +154,7 @@ describe('fork, digest, restore', () => {
         };
         expect(isPlain(state)).toBe(true);
       }),
-      { numRuns: 10, seed: 20261122 },
+      { numRuns: 10 },
     );
   });
 
@@ -182,7 +182,7 @@ describe('fork, digest, restore', () => {
         const { hi, lo } = raft.digest();
         expect([hi, lo], 'two 32-bit words').toEqual([hi >>> 0, lo >>> 0]);
       }),
-      { numRuns: 15, seed: 20261123 },
+      { numRuns: 15 },
     );
   });
 });

@@ -184,7 +184,7 @@ describe('nothing real reaches a program:', () => {
       // Around the changes to and from daylight saving time.
       const days = fc.constantFrom([2, 14], [3, 4], [9, 3], [10, 7], [6, 1]);
       const local = fc.tuple(days, fc.nat(3), fc.constantFrom(0, 15, 45));
-      const samples = fc.sample(local, { numRuns: 40, seed: 1 }).map((parts) => parts.flat());
+      const samples = fc.sample(local, { numRuns: 40 }).map((parts) => parts.flat());
       const text = `for (const [month, day, hour, minute] of ${JSON.stringify(samples)}) {
           const date = new Date(2027, month, day, hour, minute);
           console.log(+date, date.toString().split('(')[0], date.getDay(), date.getTimezoneOffset(), date.toLocaleString());
@@ -339,7 +339,7 @@ describe('as on Node,', () => {
           ),
         ),
       }));
-      const programs = fc.sample(calls, { numRuns: 150, seed: 1 });
+      const programs = fc.sample(calls, { numRuns: 150 });
       await expectLikeNode(`for (const program of [${programs.map((body) => `(set, clear, log, timers) => { ${body} }`).join()}]) {
         const order = [];
         await new Promise((done) => setImmediate(() => {

@@ -92,7 +92,7 @@ test('every listener answers every request line in HTTP', async () => {
     if (command !== 'CONNECT')
       for (const status of answers) expect(status).toBeGreaterThanOrEqual(100);
   });
-  await fc.assert(property, { seed: 1, numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
   expect(await ask(listener.address, 'GET /healthz HTTP/1.1')).toBe(200);
 });
 

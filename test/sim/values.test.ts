@@ -28,7 +28,7 @@ test('JSON is shown as JSON, and nothing is left out without a limit', () => {
     const value = [JSON.parse(json), numbers];
     expect(shown(value, Infinity)).toBe(JSON.stringify(value));
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });
 
 test('a cut splits no character', () => {

@@ -88,7 +88,7 @@ test('frames of any size arrive whole, and in the order of their lane', () => {
         );
       }
     }),
-    { numRuns: 25, seed: 1 },
+    { numRuns: 25 },
   );
 });
 

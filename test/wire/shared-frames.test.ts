@@ -24,6 +24,6 @@ test('an event and its parts are encoded as if the value had been copied', () =>
       const expected = parts.map((bytes) => encodeClient({ type: 'part', lane: 1, bytes }));
       expect(Buffer.concat(written).equals(Buffer.concat([plain, ...expected]))).toBe(true);
     }),
-    { numRuns: 300, seed: 1 },
+    { numRuns: 300 },
   );
 });

@@ -30,7 +30,7 @@ describe.each(projects)('with the packages of %s', (project) => {
       const { lines, code } = await inSimulator(files);
       expect({ lines, code }).toEqual({ lines: onNode(files).lines, code: 0 });
     });
-    await fc.assert(property, { numRuns: 2, seed: 1, endOnFailure: true });
+    await fc.assert(property, { numRuns: 2, endOnFailure: true });
   });
 
   test("abstract-level's own test suite passes", async () => {

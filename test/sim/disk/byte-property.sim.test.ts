@@ -383,7 +383,7 @@ describe('byte disk, random histories', () => {
     const property = fc.property(fc.integer(), life, (seed, actions) => {
       expect(new Set(live(seed, actions).outcomes)).toEqual(new Set(['intact']));
     });
-    fc.assert(property, { numRuns: RUNS, seed: 20261120 });
+    fc.assert(property, { numRuns: RUNS });
   });
 
   it('with damage, recovery never loses data silently or returns an older vote, and every verdict occurs', () => {

@@ -45,7 +45,7 @@ describe('quorums', () => {
         const splits = sets.some((has) => isQuorum(one, has) && isQuorum(other, (id) => !has(id)));
         expect(quorumsIntersect(one, other)).toBe(!splits);
       }),
-      { seed: 14, numRuns: 300 },
+      { numRuns: 300 },
     );
   });
 

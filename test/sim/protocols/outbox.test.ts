@@ -74,7 +74,7 @@ test("a receiver's copy of a value equals the result of encoding and decoding it
     expect(JSON.stringify(copy)).toBe(JSON.stringify(decoded));
     expect(encodedLength(one)).toBe(encode(one).length);
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  fc.assert(property, { numRuns: 300 });
 });
 
 test('seal accepts only what the codec accepts, and never underestimates the size', () => {
@@ -90,5 +90,5 @@ test('seal accepts only what the codec accepts, and never underestimates the siz
   const nested = (depth) => (depth === 0 ? 0 : [nested(depth - 1)]);
   const cycle = [];
   cycle.push(cycle, cycle);
-  fc.assert(property, { seed: 1, numRuns: 500, examples: [[nested(65)], [cycle]] });
+  fc.assert(property, { numRuns: 500, examples: [[nested(65)], [cycle]] });
 });

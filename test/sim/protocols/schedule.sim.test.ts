@@ -145,7 +145,7 @@ test('clocks stay within their bound, and wrong steps are refused', () => {
     '1',
     '"',
   );
-  for (const text of fc.sample(fc.array(words, { maxLength: 5 }), { seed: 1, numRuns: 20_000 })) {
+  for (const text of fc.sample(fc.array(words, { maxLength: 5 }), { numRuns: 20_000 })) {
     const step = parseProtocolStep(text.join(' '));
     if (step !== null) expect(formatProtocolStep(step)).toBe(text.join(' '));
   }

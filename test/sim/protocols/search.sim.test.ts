@@ -85,7 +85,7 @@ test('rules see the same events when the schedule of a search is replayed', () =
     expect([verdict, runs.length]).toEqual(['pass', searched.runs + 1]);
     expect(runs.at(-1).join('\n')).toBe(runs.at(-2).join('\n'));
   });
-  fc.assert(property, { seed: 1, numRuns: 8 });
+  fc.assert(property, { numRuns: 8 });
 });
 
 test('a passing search has the same result with and without a replay of its schedule', () => {

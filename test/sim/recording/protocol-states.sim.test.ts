@@ -39,7 +39,7 @@ test('an updated copy equals a fresh one, and has the same differences', () => {
     withSet: true,
     withTypedArray: true,
   });
-  for (const [one, other] of fc.sample(fc.tuple(value, value), { seed: 1, numRuns: 1500 })) {
+  for (const [one, other] of fc.sample(fc.tuple(value, value), { numRuns: 1500 })) {
     const before = copyOf(one);
     expect(updatedCopy(before, one).copy).toBe(before);
     const { copy } = updatedCopy(before, other);
