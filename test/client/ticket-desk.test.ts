@@ -178,6 +178,16 @@ test('an uncommitted member with another address at the next id causes no second
   for (const { seen } of [asked, added]) expect(seen).toEqual({ looks: 2, changes: [] });
 });
 
+test('a ticket names the leader for whose election it has waited', async () => {
+  const view = committed(firstConfiguration([{ ...founder, ...places }]));
+  const views = [
+    { ...view, leader: 0 },
+    { ...view, leader: 1, leaderAddress: 'founder:2' },
+  ];
+  const ticket = await requestId(showing(...views).desk, 'm1:1', {}, new Deadline({}, 9000));
+  expect(ticket).toMatchObject({ reservedId: 2, leaderAddr: 'founder:2' });
+});
+
 test('a joiner waits until the joint configuration is left, unless it is explicit', async () => {
   const after = firstConfiguration([{ ...founder, ...places }]);
   const joint: Configuration = { ...after, outgoing: [1] };

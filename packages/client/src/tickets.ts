@@ -20,7 +20,10 @@ export interface Ticket {
   readonly reservedId: MemberId;
   /** The address for connections between members, `host:port`. */
   readonly raftAddr: string;
-  /** The client address of the leader when the ticket was created; '' if it had none. */
+  /**
+   * The client address of the leader when the ticket was created. It is '' if the leader serves no
+   * clients, or if no leader was known; `peers` has the addresses of the other members.
+   */
   readonly leaderAddr: string;
   /** The members of the cluster at that time, including others that have not started yet. */
   readonly peers: readonly Member[];
@@ -82,7 +85,10 @@ export async function requestId(
     const id = highestId + 1;
     const member = newcomer(id, name ?? `n${id}`, peerAddress);
     await desk.change([{ type: 'add', member }], 'single', deadline.left());
-    return ticketOf(status, id, peerAddress);
+    // The change may have waited for an election. The id is reserved even if this status fails.
+    const { leaderAddress } =
+      status.leader === 0 ? await desk.status(MIN_CALL_MS).catch(() => status) : status;
+    return ticketOf({ ...status, leaderAddress }, id, peerAddress);
   });
 }
 

@@ -73,10 +73,12 @@ async function ticket(client: Client, address: string, flags: TicketFlags) {
   });
 
   const id = reserved.reservedId;
+  // An address that has an id already gets its ticket even while the cluster has no leader.
+  const others = reserved.peers.flatMap(({ clientAddress }) => clientAddress || []);
   const line = commandLine(
     'serve',
     '--join',
-    reserved.leaderAddr,
+    reserved.leaderAddr || others.join(','),
     '--id',
     `${id}`,
     '--learner',
