@@ -69,6 +69,12 @@ test('slow callers are refused without tables', async () => {
   ]);
 });
 
+test('a run ends early if its only member fails again after a restart', async () => {
+  const exported = 'machine((s) => (++s.n > 3 ? process.exit(3) : s.n))';
+  const [code, output] = await chaos(exported, '-n 1 --faults none --for 1h');
+  expect([code, output]).toEqual([10, expect.stringContaining('n1 ended by itself')]);
+});
+
 test('a stray error fails the run', async () => {
   expect(await chaos('tables({ add: () => void Promise.reject(1) })')).toEqual([
     10,

@@ -57,6 +57,11 @@ export class ChaosCluster {
    * which is not a finding.
    */
   readonly #withPortTaken = new Set<LocalMember>();
+  /** How often each member has ended by itself. */
+  readonly #failures = new Map<ChaosMember, number>();
+  readonly #failing = new AbortController();
+  /** Aborted once so many members keep ending by themselves that the others are no majority. */
+  readonly failed: AbortSignal = this.#failing.signal;
   #local!: LocalCluster;
   #isStopping = false;
 
@@ -347,9 +352,18 @@ export class ChaosCluster {
     if (member.isLeaving) return;
     if (!wasPortTaken) {
       this.#addFinding(`${local.name} ended by itself: ${describeExit(local, exit)}`);
+      this.#countFailure(member);
     }
     const timer = setTimeout(() => this.restart(member), SUPERVISION_MS);
     timer.unref();
+  }
+
+  /** A restart may cure a member, so it counts as failing only from its second end. */
+  #countFailure(member: ChaosMember): void {
+    this.#failures.set(member, (this.#failures.get(member) ?? 0) + 1);
+    const remaining = this.members.filter(({ status }) => status !== 'gone');
+    const failing = remaining.filter((one) => (this.#failures.get(one) ?? 0) > 1);
+    if (2 * failing.length >= remaining.length) this.#failing.abort();
   }
 
   #addFinding(message: string): void {

@@ -145,7 +145,8 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     const following = machine && committed.follow(cluster, stopFollowing.signal);
     following?.catch(() => {});
     const from = performance.now();
-    await nemesis.run(signal);
+    const endsEarly = AbortSignal.any([signal, cluster.failed]);
+    await nemesis.run(endsEarly);
     const rate = recorder.operations / secondsSince(from);
     stopClients.abort();
 
@@ -155,14 +156,15 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     };
     let convergence = NOT_CONVERGED;
     let found: Evidence['readBack'] = null;
-    if (signal.aborted) nemesis.stop();
+    if (cluster.failed.aborted) log('the run ends early, because too many members keep failing');
+    if (endsEarly.aborted) nemesis.stop();
     else {
       nemesis.heal();
       log('everything is healed');
       await Promise.all([workload.finished(), locking, Promise.race([slowing, aborted(signal)])]);
       convergence = await converge(cluster, operator, RECOVERY_TIMEOUT_MS, signal);
       log(convergence.message);
-      if (!signal.aborted) found = await finalReads();
+      if (!endsEarly.aborted) found = await finalReads();
     }
 
     stopFollowing.abort();
