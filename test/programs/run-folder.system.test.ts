@@ -6,7 +6,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { loadConfig } from 'seedraft';
 import { expect, test } from 'vitest';
-import { releasedBuild } from '../released/build.ts';
+import { PREVIOUS, releasedBuild } from '../released/build.ts';
 import { serviceFiles } from '../soak/platforms/service-files.ts';
 import { runSeedraft } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
@@ -107,11 +107,11 @@ test('a run folder replays in a checkout with CRLF, other permissions and furthe
   expect(await replay('short-seed-1')).toContain('which had the file page.txt');
 });
 
-const released = await releasedBuild('0.2.0');
-
-test.skipIf(released === null)(
-  'the bundled programs of a run folder of 0.2.0 still run',
-  async () => {
+test.for(['0.2.0', PREVIOUS])(
+  'the programs of a run folder of %s still run',
+  async (version, { skip }) => {
+    const released = await releasedBuild(version);
+    if (released === null) skip();
     const folder = projectWith({
       'src/app.js': `import { connect } from 'seedraft/client';
       connect({ endpoints: ['app:1'], timeout: 100 }).then((client) => client.get('key')).catch(() => {});

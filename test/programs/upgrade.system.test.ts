@@ -6,25 +6,31 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
-import { releasedBuild } from '../released/build.ts';
+import { PREVIOUS, releasedBuild } from '../released/build.ts';
 import { simulate } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
 
 const folder = new TempProject('test/programs/upgrade');
 afterAll(() => folder.remove());
-const released = await releasedBuild();
 
-test.skipIf(released === null)(
-  'a cluster of the released version loses nothing while it is upgraded, and then raises its level',
-  async () => {
+test.for(['0.1.0', PREVIOUS])(
+  'a cluster of %s loses nothing while it is upgraded, and then raises its level',
+  async (version, { skip }) => {
+    const released = await releasedBuild(version);
+    if (released === null) skip();
     // Some package managers install a package as a symbolic link.
-    process.env.BEFORE = path.join(folder.path, 'earlier');
-    symlinkSync(path.join(released!, 'packages/seedraft'), process.env.BEFORE);
+    process.env.BEFORE = path.join(folder.path, version);
+    symlinkSync(
+      version === '0.1.0' ? path.join(released, 'packages/seedraft') : released,
+      process.env.BEFORE,
+    );
     const config = await loadConfig(path.join(folder.path, 'seedraft.config.ts'));
     const [upgrade] = config.scenarios!;
     const { verdict, sentence, reason, operations } = simulate(config, upgrade, 1);
     expect(verdict, sentence ?? reason ?? '').toBe('pass');
     expect(operations.acknowledged).toBeGreaterThan(100);
+    // Only a release that lacks the newest level holds the cluster back.
+    if (version === PREVIOUS) return;
     const faults = upgrade.faults.slice(0, -1);
     expect(simulate(config, { ...upgrade, faults }, 1)).toMatchObject({
       verdict: 'liveness',

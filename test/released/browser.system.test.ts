@@ -3,9 +3,9 @@ import * as current from 'seedraft';
 import * as browser from 'seedraft/browser';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
-import { importReleased, releasedBuild } from './build.ts';
+import { buildsWithPrevious, importReleased } from './build.ts';
 
-const builds = { '0.5.0': await releasedBuild('0.5.0'), '0.6.0': await releasedBuild('0.6.0') };
+const builds = await buildsWithPrevious('0.5.0', '0.6.0');
 const cases = Object.keys(builds).flatMap((version) =>
   ['page', 'member'].map((old) => [old, version]),
 );

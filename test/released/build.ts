@@ -4,15 +4,17 @@
  */
 import { execFile } from 'node:child_process';
 import path from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
+import { ROOT } from '../mutants/root.ts';
 
-const TOOL = fileURLToPath(new URL('../tools/released.mjs', import.meta.url));
+const TOOL = path.join(ROOT, 'test/tools/released.mjs');
+
+/** The latest release. Each test that mixes versions runs it, besides the versions of its own. */
+export const PREVIOUS = '0.7.0';
 
 /** Returns the folder of the build, or null if this machine cannot make it. */
-export async function releasedBuild(
-  version: '0.1.0' | '0.2.0' | '0.3.0' | '0.4.0' | '0.5.0' | '0.6.0' | '0.7.0' = '0.1.0',
-): Promise<string | null> {
+export async function releasedBuild(version = '0.1.0'): Promise<string | null> {
   try {
     const { stdout } = await promisify(execFile)(process.execPath, [TOOL, version]);
     return stdout.trim();
@@ -23,6 +25,15 @@ export async function releasedBuild(
     console.warn(`skipped: ${message}`);
     return null;
   }
+}
+
+/** Returns the builds of these versions and of `PREVIOUS`, by version. */
+export async function buildsWithPrevious(
+  ...versions: readonly string[]
+): Promise<Record<string, string | null>> {
+  const builds: Record<string, string | null> = {};
+  for (const version of [...versions, PREVIOUS]) builds[version] = await releasedBuild(version);
+  return builds;
 }
 
 /** Imports a module of a released build, such as `packages/kv/dist/index.js`. */

@@ -13,7 +13,7 @@ import { runProgram } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
-import { importReleased, releasedBuild } from './build.ts';
+import { importReleased, PREVIOUS, releasedBuild } from './build.ts';
 
 const released = await releasedBuild('0.3.0');
 const old = released && (await importReleased(released, 'packages/seedraft/dist/index.js'));
@@ -133,14 +133,20 @@ describe.skipIf(released === null)('a definition of 0.3.0', () => {
     });
     expect(await (await restored(reversed)).stopped).toMatchObject({ sentence: reason });
   });
+});
 
-  test('runs in one cluster with this version, which rises only on request', async () => {
+test.for(['0.3.0', PREVIOUS])(
+  'a definition runs in one cluster with %s, whose level rises only on request',
+  async (version, { skip }) => {
+    const build = await releasedBuild(version);
+    if (build === null) skip();
+    const earlier = await importReleased(build, 'packages/seedraft/dist/index.js');
     const places = await Promise.all([1, 2, 3].map(placeOf));
     const startAt = (version, place) => {
       const peers = places.filter((other) => other !== place).map(({ data: _, ...peer }) => peer);
       return start(version, { ...place, peers });
     };
-    const nodes = await Promise.all(places.map((place) => startAt(old, place)));
+    const nodes = await Promise.all(places.map((place) => startAt(earlier, place)));
     const agree = () =>
       until('one digest', () => new Set(nodes.map((one) => one.status().stateDigest)).size === 1);
     await write(nodes[0], 'first');
@@ -153,7 +159,8 @@ describe.skipIf(released === null)('a definition of 0.3.0', () => {
     }
     await until('a comparison', () => nodes.every((one) => one.status().comparedIndex > 0));
     const { stdout } = await runInProcess({}, 'status', '--endpoints', places[0].clientAddress);
-    expect(stdout).toMatch(/feature level 1\. Until level 3, .* level raise/s);
+    if (version === '0.3.0')
+      expect(stdout).toMatch(/feature level 1\. Until level 3, .* level raise/s);
 
     const client = await connect({ endpoints: [places[0].clientAddress] });
     onTestFinished(() => client.close());
@@ -162,5 +169,5 @@ describe.skipIf(released === null)('a definition of 0.3.0', () => {
     await write(nodes[1], 'last');
     await agree();
     expect(nodes[0].stateMachine.state.started.get('last').time).toBeGreaterThan(1);
-  });
-});
+  },
+);

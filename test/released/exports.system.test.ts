@@ -6,11 +6,11 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { expect, test } from 'vitest';
-import { releasedBuild } from './build.ts';
+import { buildsWithPrevious, releasedBuild } from './build.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const released = await releasedBuild();
-const later = [await releasedBuild('0.2.0'), await releasedBuild('0.6.0')];
+const later = Object.values(await buildsWithPrevious('0.2.0', '0.6.0'));
 
 /** The files with the types of each module of a package, by the module's path. */
 function modulesOf(folder: string): [module: string, types: string][] {

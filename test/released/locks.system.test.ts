@@ -1,12 +1,12 @@
-/** Proves: clients of 0.2.0 and of this version exclude each other at one lock. */
+/** Proves: clients of a release and of this version exclude each other at one lock. */
 import { connect } from 'seedraft/client';
 import { expect, test } from 'vitest';
 import { NodeCluster } from '../tools/members.ts';
-import { importReleased, releasedBuild } from './build.ts';
+import { importReleased, PREVIOUS, releasedBuild } from './build.ts';
 
-const released = await releasedBuild('0.2.0');
-
-test.skipIf(released === null)('old and new clients take turns at one lock', async () => {
+test.for(['0.2.0', PREVIOUS])('clients of %s take turns with ours', async (version, { skip }) => {
+  const released = await releasedBuild(version);
+  if (released === null) skip();
   const old = await importReleased(released, 'packages/client/dist/index.js');
   const cluster = await NodeCluster.start(1);
   await cluster.leader();

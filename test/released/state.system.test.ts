@@ -4,6 +4,7 @@
  * and digest, and each version reads the other's snapshots.
  */
 
+import path from 'node:path';
 import fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
 import { KvMachine } from 'seedraft/kv';
@@ -12,20 +13,18 @@ import { encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { command, MALFORMED } from '../kv/commands.ts';
-import { importReleased, releasedBuild } from './build.ts';
+import { importReleased, PREVIOUS, releasedBuild } from './build.ts';
 
-const released = await releasedBuild();
-const [old, oldEnvelope, oldTime, oldKv] =
-  released === null
-    ? []
-    : await Promise.all(
-        [
-          'packages/replica/dist/state.js',
-          'packages/replica/dist/envelope.js',
-          'packages/replica/dist/cluster-time.js',
-          'packages/kv/dist/index.js',
-        ].map((module) => importReleased(released, module)),
-      );
+/** 0.1.0 has the replica's modules in one folder. */
+async function modulesOf(version: string, folder: string) {
+  const files = ['state/state', 'contract/envelope', 'sessions/cluster-time'].map(
+    (name) => `packages/replica/dist/${version === '0.1.0' ? path.basename(name) : name}.js`,
+  );
+  const modules = [...files, 'packages/kv/dist/index.js'].map((file) =>
+    importReleased(folder, file),
+  );
+  return Object.assign({}, ...(await Promise.all(modules)));
+}
 
 const spot = fc.constantFrom('', 'a', 'b');
 const elements = fc.array(fc.constantFrom('x', 'y', 'é', Uint8Array.of(7)), { maxLength: 3 });
@@ -96,13 +95,8 @@ const step = fc.record({
 const configuration = { members: [], outgoing: null, autoLeave: false, highestId: 1 };
 const ours = () =>
   new ReplicatedState(new KvMachine(), new ClusterTime(0), configuration, undefined);
-const theirs = (): ReplicatedState =>
-  new old.ReplicatedState(
-    new oldKv.KvMachine(),
-    new oldTime.ClusterTime(0),
-    configuration,
-    undefined,
-  );
+const theirs = (old): ReplicatedState =>
+  new old.ReplicatedState(new old.KvMachine(), new old.ClusterTime(0), configuration, undefined);
 
 function bytesOf(state: ReplicatedState): Uint8Array {
   const pieces: Uint8Array[] = [];
@@ -111,16 +105,19 @@ function bytesOf(state: ReplicatedState): Uint8Array {
   return Uint8Array.from(Buffer.concat(pieces));
 }
 
-test.skipIf(released === null)('the same log gives the same state', () => {
+test.for(['0.1.0', PREVIOUS])('the same log gives the state of %s', async (version, { skip }) => {
+  const released = await releasedBuild(version);
+  if (released === null) skip();
+  const old = await modulesOf(version, released);
   const seen = new Set<string>();
   fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 60, size: 'max' }), (steps) => {
-      let [one, other] = [ours(), theirs()];
+      let [one, other] = [ours(), theirs(old)];
       let now = 0;
       steps.forEach(({ request: asked, elapsed, exchanges }, at) => {
         now += elapsed;
         const data = encodeRequest(asked as never, now);
-        expect(oldEnvelope.encodeRequest(asked, now)).toEqual(data);
+        expect(old.encodeRequest(asked, now)).toEqual(data);
         if (data === null) return;
 
         const place = { index: at + 1, term: 1, kind: 'command', configuration: null } as const;
@@ -147,7 +144,7 @@ test.skipIf(released === null)('the same log gives the same state', () => {
         };
 
         const digest = one.digest();
-        [one, other] = [ours(), theirs()];
+        [one, other] = [ours(), theirs(old)];
         one.restore(about, bytes, 0);
         other.restore(about, bytes, 0);
         expect(one.digest()).toEqual(digest);

@@ -11,13 +11,9 @@ import { Alone, Disk, handlers } from '../machine/tables/alone.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
-import { importReleased, releasedBuild } from './build.ts';
+import { buildsWithPrevious, importReleased } from './build.ts';
 
-const builds = {
-  '0.4.0': await releasedBuild('0.4.0'),
-  '0.5.0': await releasedBuild('0.5.0'),
-  '0.7.0': await releasedBuild('0.7.0'),
-};
+const builds = await buildsWithPrevious('0.4.0', '0.5.0', '0.6.0');
 const withReleases = test.skipIf(Object.values(builds).includes(null));
 
 const rowOf = (n) => ({ rank: -n, share: n + 0.5, at: new Date(n), tags: new Set([`tag ${n}`]) });

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { VERSION } from 'seedraft/node';
 import { expect, test } from 'vitest';
 import { LEVELS } from '../../packages/replica/src/contract/levels.ts';
+import { PREVIOUS } from './build.ts';
 
 const top = new URL('../../', import.meta.url);
 const read = (file: string) => readFileSync(new URL(file, top), 'utf8');
@@ -11,6 +12,12 @@ test('the package and the lock file have the current version', () => {
   const lock = JSON.parse(read('package-lock.json'));
   expect(JSON.parse(read('package.json')).version).toBe(VERSION);
   expect([lock.version, lock.packages[''].version]).toEqual([VERSION, VERSION]);
+});
+
+test('the tests that mix versions run the release before this one, which CI builds', () => {
+  // The first section is the work in progress, or the release that this commit makes.
+  expect(read('CHANGELOG.md').match(/(?<=^## )\S+/gm)[1]).toBe(PREVIOUS);
+  expect(read('.ci/setup')).toContain(PREVIOUS);
 });
 
 test('images have the current version', () => {

@@ -21,7 +21,7 @@ import {
   type LocalMember,
 } from '../../packages/server/src/local-cluster/local-cluster.ts';
 import { memberPorts } from '../node/free-ports.ts';
-import { importReleased, releasedBuild } from '../released/build.ts';
+import { buildsWithPrevious, importReleased, PREVIOUS } from '../released/build.ts';
 import { runInProcess } from '../tools/in-process.ts';
 
 const run = promisify(execFile);
@@ -29,20 +29,12 @@ const root = mkdtempSync(path.join(tmpdir(), 'seedraft-upgrade-'));
 const BIN = 'packages/seedraft/bin/seedraft.js';
 const CURRENT = fileURLToPath(new URL(`../../${BIN}`, import.meta.url));
 
-const builds = {
-  '0.1.0': await releasedBuild('0.1.0'),
-  '0.2.0': await releasedBuild('0.2.0'),
-  '0.3.0': await releasedBuild('0.3.0'),
-  '0.4.0': await releasedBuild('0.4.0'),
-  '0.5.0': await releasedBuild('0.5.0'),
-  '0.6.0': await releasedBuild('0.6.0'),
-  '0.7.0': await releasedBuild('0.7.0'),
-};
+const builds = await buildsWithPrevious('0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0');
 /**
  * Upgrades are tested from the oldest release, the last one without receipts, and the newest. The
  * others are covered by shorter tests of clusters with mixed versions.
  */
-const VERSIONS = ['0.1.0', '0.6.0', '0.7.0'] as const;
+const VERSIONS = ['0.1.0', '0.6.0', PREVIOUS] as const;
 let cluster: LocalCluster | null = null;
 beforeEach((context) => {
   if (Object.values(builds).includes(null)) context.skip('the released version is not here');
@@ -213,27 +205,26 @@ async function expectOneHistory(load: Load, endpoints: readonly string[]): Promi
 
 const certificate = (name: string) =>
   fileURLToPath(new URL(`../node/certificates/${name}`, import.meta.url));
+const CERTIFICATES = [
+  '--peer-cert',
+  certificate('member.pem'),
+  '--peer-key',
+  certificate('member.key'),
+  '--peer-ca',
+  certificate('ca.pem'),
+];
 
 test.each([
   ['a secret', '0.1.0', ['--secret-file', certificate('README.md')]],
-  [
-    'certificates',
-    '0.2.0',
-    [
-      '--peer-cert',
-      certificate('member.pem'),
-      '--peer-key',
-      certificate('member.key'),
-      '--peer-ca',
-      certificate('ca.pem'),
-    ],
-  ],
+  ['certificates', '0.2.0', CERTIFICATES],
   ['their addresses', '0.4.0', []],
+  ['a secret', PREVIOUS, ['--secret-file', certificate('README.md')]],
+  ['certificates', PREVIOUS, CERTIFICATES],
 ])('members of two versions know each other by %s (%s)', async (how, version, flags) => {
   const released = builds[version];
   const pair = await LocalCluster.plan({
     cluster: 'pair',
-    folder: path.join(root, how),
+    folder: path.join(root, `${how} ${version}`),
     size: 2,
     ports: await memberPorts(2),
     flags: [...TIMING, ...flags],
@@ -262,6 +253,7 @@ test.each([
   ['0.4.0', 'disk'],
   ['0.5.0', 'disk'],
   ['0.6.0', 'disk'],
+  [PREVIOUS, 'disk'],
 ] as const)('directories and backups of %s (%s) open whole', async (version, state) => {
   const released = builds[version];
   const name = `kept-${version}-${state}`;

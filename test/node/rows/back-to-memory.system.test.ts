@@ -1,5 +1,5 @@
 /**
- * Proves: one start with the state in memory leaves a directory that the real 0.1.0 and 0.2.0 open
+ * Proves: one start with the state in memory leaves a directory that released versions open
  * with all keys, and the member logs when that is done; a state that does not fit is refused with a
  * remedy that works, and the commands print it.
  */
@@ -10,7 +10,7 @@ import { count, KvMachine, put } from 'seedraft/kv';
 import { startNode } from 'seedraft/node';
 import { encodeBackup, writeBackup } from 'seedraft/store/level';
 import { afterAll, expect, test } from 'vitest';
-import { importReleased, releasedBuild } from '../../released/build.ts';
+import { importReleased, PREVIOUS, releasedBuild } from '../../released/build.ts';
 import { runSeedraft } from '../../tools/command.ts';
 import { command, serve } from '../../tools/members.ts';
 
@@ -18,7 +18,7 @@ const root = mkdtempSync(path.join(tmpdir(), 'seedraft-back-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 const TODAY = { startNode, KvMachine };
 
-async function versionOf(name: '0.1.0' | '0.2.0') {
+async function versionOf(name: string) {
   const folder = await releasedBuild(name);
   if (folder === null) return null;
   const node = await importReleased(folder, 'packages/node/dist/index.js');
@@ -58,7 +58,7 @@ async function fillOnDisk(version, name: string): Promise<void> {
   await node.stop();
 }
 
-test.for(['0.1.0', '0.2.0'] as const)('back to %s, and to disk again', async (name, context) => {
+test.for(['0.1.0', '0.2.0', PREVIOUS])('back to %s, and to disk again', async (name, context) => {
   const earlier = await versionOf(name);
   if (earlier === null) context.skip('the released version is not here');
   await fillOnDisk(TODAY, name);
