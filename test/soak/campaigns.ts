@@ -120,6 +120,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     smoke: `${SMOKE_SCENARIO} ${ONE_SEED}`,
     provenBy: 'test/programs/findings.sim.test.ts',
   },
+  releases: {
+    title: 'successes and outages under each kind of fault, against the previous release',
+    command: program('releases/main'),
+    smoke: '--only kv/leader-stop --seeds 1 --root smoke',
+  },
   level: {
     title: 'each major version of classic-level on the simulated LevelDB',
     command: program('level'),

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { ROOT } from '../mutants/root.ts';
 import { hasServer } from '../programs/servers/installed.ts';
+import { PREVIOUS, releasedBuild } from '../released/build.ts';
 import { runProgram } from '../tools/command.ts';
 import { smoke } from '../tools/smoke.ts';
 import { CAMPAIGNS } from './campaigns.ts';
@@ -42,6 +43,13 @@ test('tables', () => expectPassedRuns(smoke('tables', '--json')));
 test('archive', () => expectPassedRuns(smoke('archive', '--json')));
 
 test('applications', () => expectPassedRuns(smoke('applications', '--json')));
+
+test('releases', async ({ skip }) => {
+  if ((await releasedBuild(PREVIOUS)) === null) skip();
+  const { first } = (await smoke('releases', '--json')).json();
+  const writes = first.find(({ title }) => title === 'kv/leader-stop, write, failures');
+  expect(writes).toMatchObject({ baseline: [0], candidate: [0] });
+});
 
 test('coverage', async () => {
   const { packages } = (await smoke('coverage', '--json')).json();

@@ -1,0 +1,58 @@
+/** The kinds of faults under which releases are compared. A seed draws their times and strengths. */
+import type { ScenarioInput } from 'seedraft/sim';
+
+type Fault = NonNullable<ScenarioInput['faults']>[number];
+/** Returns a whole number between the two, inclusive. */
+type Between = (least: number, most: number) => number;
+
+/** A scenario numbers the hosts in the order of the config. */
+const MEMBERS = ['n1', 'n2', 'n3'];
+const BUSY_CLIENT = 'n4';
+
+/** The link from a member to itself does not exist, and the simulator skips its fault. */
+const linksFrom = (from: string, knobs: object): Fault[] =>
+  MEMBERS.map((to) => ({ network: { from, to, ...knobs } }));
+const linksInto = (to: string, knobs: object): Fault[] =>
+  MEMBERS.map((from) => ({ network: { from, to, ...knobs } }));
+const linksOf = (host: string, knobs: object): Fault[] => [
+  ...linksFrom(host, knobs),
+  ...linksInto(host, knobs),
+];
+const kilobits = (rate: number): object => ({ bandwidth: `${rate}kbit/s` });
+const CUT = { drop: '100%' };
+
+export const FAULTS: Readonly<Record<string, (between: Between) => readonly Fault[]>> = {
+  none: () => [],
+  'leader-crash': () => [{ crash: 'leader' }],
+  'leader-stop': () => [{ own: 'SIGTERM', target: 'leader' }],
+  'leader-hang': () => [{ hang: 'leader' }],
+  'follower-crash': () => [{ crash: 'follower' }],
+  'power-loss': (between) => [{ 'crash-all': { restart: `${between(500, 3000)}ms` } }],
+  'leader-partition': () => linksOf('leader', CUT),
+  'client-partition': () => linksOf(BUSY_CLIENT, CUT),
+  'packet-loss': (between) => [{ network: { drop: `${between(2, 10)}%` } }],
+  latency: (between) => [{ network: { latency: `${between(50, 200)}ms` } }],
+  'slow-uplink': (between) => linksFrom('leader', kilobits(between(600, 1000))),
+  'slow-links': (between) => [{ network: kilobits(between(2000, 6000)) }],
+  'slow-client': (between) => linksOf(BUSY_CLIENT, kilobits(between(1500, 3000))),
+  'slow-leader': (between) => [{ slow: 'leader', delay: `${between(5, 30)}ms` }],
+  'disk-stall': (between) => [{ 'disk-stall': 'leader', stall: `${between(5, 14)}s` }],
+  'disk-full': () => [{ 'disk-full': 'leader' }],
+};
+
+/** Large values cost much CPU time, so the load has them only where links limit their speed. */
+export const WITH_LARGE_VALUES = [
+  'packet-loss',
+  'latency',
+  'slow-uplink',
+  'slow-links',
+  'slow-client',
+];
+
+/** The faults end before the load does, so that a slow recovery counts too. */
+export function drawFaults(kind: string, between: Between): Fault[] {
+  const times = { at: `${between(5000, 6000)}ms`, for: `${between(12_000, 14_000)}ms` };
+  // A stall has a length of its own, and takes no `for`.
+  const when = kind === 'disk-stall' ? { at: times.at } : times;
+  return FAULTS[kind]!(between).map((fault) => ({ ...when, ...fault }));
+}

@@ -1,0 +1,28 @@
+/** A definition with tables that does what the load needs of a key-value store. */
+import { defineMachine, table } from '#machine';
+
+/** A Standard Schema that accepts anything, since loading zod would slow every start. */
+const unchecked = <T>() => ({
+  '~standard': {
+    version: 1 as const,
+    vendor: 'seedraft',
+    validate: (value: unknown) => ({ value: value as T }),
+    types: undefined as { input: T; output: T } | undefined,
+  },
+});
+
+export const machine = defineMachine({
+  state: () => ({ texts: table<string, string>() }),
+  commands: {
+    put: {
+      input: unchecked<[key: string, text: string]>(),
+      run: ({ texts }, [key, text]) => void texts.set(key, text),
+    },
+  },
+  queries: {
+    list: {
+      input: unchecked<string>(),
+      run: ({ texts }, prefix) => [...texts.values({ prefix })],
+    },
+  },
+});

@@ -1,0 +1,38 @@
+/** What clients have seen of a run, as numbers of which the larger is the worse. */
+import type { SeenOperation } from 'seedraft/programs';
+import { LOAD_BEGINS, RUN_ENDS, TIMEOUT } from './setting.ts';
+
+export interface Measure {
+  readonly name: string;
+  readonly unit: string;
+  /** A smaller difference between the means of two releases is not reported. */
+  readonly margin: number;
+  /** Takes the operations of one name in one run. */
+  of(operations: readonly SeenOperation[]): number;
+}
+
+const hasSucceeded = ({ outcome, began, ended }: SeenOperation): boolean =>
+  outcome === 'ok' && ended! - began <= TIMEOUT;
+
+export const MEASURES: readonly Measure[] = [
+  {
+    name: 'failures',
+    unit: '%',
+    margin: 3,
+    of: (operations) =>
+      100 - (100 * operations.filter(hasSucceeded).length) / Math.max(1, operations.length),
+  },
+  {
+    name: 'longest outage',
+    unit: 's',
+    margin: 0.5,
+    // An outage lasts from the start of an operation until any operation succeeds.
+    of(operations) {
+      const successes = operations.filter(hasSucceeded).map(({ ended }) => ended!);
+      const starts = operations.length === 0 ? [LOAD_BEGINS] : operations.map(({ began }) => began);
+      const outageFrom = (start: number): number =>
+        Math.min(RUN_ENDS, ...successes.filter((time) => time > start)) - start;
+      return Math.max(...starts.map(outageFrom)) / 1000;
+    },
+  },
+];

@@ -1,0 +1,42 @@
+/** The simulated program of a member. It keeps the defaults, since those are part of a release. */
+import type { EventEmitter } from 'node:events';
+import { hostname } from 'node:os';
+import { createNode } from '#server/exports/node';
+import { NODE_STARTED } from '#server/serve/announce';
+import { machine } from './machine.ts';
+import { CLIENT_PORT, MEMBERS } from './setting.ts';
+
+/** The simulator needs the node to aim faults at the leader. */
+declare const MACHINE: { runs(node: unknown): void };
+(process as EventEmitter).on(NODE_STARTED, MACHINE.runs);
+
+const all = MEMBERS.map((name, at) => ({
+  id: at + 1,
+  address: `${name}:7000`,
+  clientAddress: `${name}:${CLIENT_PORT}`,
+}));
+const self = all[MEMBERS.indexOf(hostname())]!;
+const options = {
+  ...self,
+  peers: all.filter((one) => one !== self),
+  data: '/data',
+  insecure: true,
+};
+
+/** The simulator restarts the member, but accepts this end only after a fault of its disk. */
+function fail(reason: unknown): never {
+  console.error(`the member has stopped: ${reason}`);
+  process.exit(1);
+}
+
+const hasTables = process.env.SEEDRAFT_CLUSTER_STORE === 'tables';
+const node = await (hasTables ? createNode({ ...options, machine }) : createNode(options)).catch(
+  fail,
+);
+
+let isStopping = false;
+process.on('SIGTERM', () => {
+  isStopping = true;
+  void node.stop().then(() => process.exit(0));
+});
+void node.stopped.then((reason) => isStopping || fail(JSON.stringify(reason)));

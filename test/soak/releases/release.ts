@@ -1,0 +1,94 @@
+/** Runs today's workload on the members and clients of one release, in today's simulator. */
+import path from 'node:path';
+import type { Plugin } from 'esbuild';
+import { cluster, defineConfig, program, type SeenOperation } from 'seedraft/programs';
+import { defineScenario, scenarioToPlan } from 'seedraft/sim';
+import seedrandom from 'seedrandom';
+import { bundleProgram, drive, MEMBER, Program, ProgramsSystem } from '#programs';
+import { machinesOf } from '#programs/config';
+import { Run } from '#simulator';
+import { ROOT } from '../../mutants/root.ts';
+import { drawFaults, WITH_LARGE_VALUES } from './faults.ts';
+import { RUN_ENDS, type StoreName } from './setting.ts';
+
+export interface Case {
+  readonly store: StoreName;
+  readonly fault: string;
+}
+
+export interface ReleaseRun {
+  readonly operations: readonly SeenOperation[];
+  /** Why the run cannot be compared, or null. */
+  readonly problem: string | null;
+}
+
+/**
+ * `seed` draws the plan of faults. Latencies and election timeouts also depend on `noise`. Only one
+ * run may be active at a time, because programs replace the globals of the process.
+ */
+export type RunRelease = (what: Case, seed: string, noise: string) => Promise<ReleaseRun>;
+
+const SOURCE = path.join(ROOT, 'test/soak/releases');
+const LOAD = 'load.ts';
+
+/** Resolves the workload's private imports of seedraft in another build. */
+function importsFrom(resolveDir: string): Plugin {
+  return {
+    name: 'release',
+    setup: (build) =>
+      build.onResolve({ filter: /^#/ }, ({ path: name, importer, kind }) =>
+        importer.startsWith(SOURCE) ? build.resolve(name, { resolveDir, kind }) : undefined,
+      ),
+  };
+}
+
+async function bundle(file: string, folder: string): Promise<Program> {
+  const text = await bundleProgram(path.join(SOURCE, file), {
+    sharedFrom: folder,
+    plugins: [importsFrom(folder)],
+    external: ['seedraft/programs', 'wasmoon-lua5.1', '@aws-sdk/client-s3', 'esbuild'],
+  });
+  return new Program(text, ['SEEDRAFT', 'MACHINE']);
+}
+
+/** `folder` has a build of seedraft 0.6.0 or later. */
+export async function loadRelease(folder: string): Promise<RunRelease> {
+  const programs = new Map([
+    [MEMBER, await bundle('member.ts', folder)],
+    [LOAD, await bundle(LOAD, folder)],
+  ]);
+
+  return async ({ store, fault }, seed, noise) => {
+    const env = { STORE: store, LARGE_VALUES: `${WITH_LARGE_VALUES.includes(fault)}` };
+    const config = defineConfig({
+      programs: {
+        store: cluster({ settings: { 'cluster-store': store } }),
+        app: program(LOAD, { instances: 2, env, spared: true, ready: false }),
+      },
+    });
+    const random = seedrandom(seed);
+    const faults = drawFaults(
+      fault,
+      (least, most) => least + Math.floor(random() * (most - least + 1)),
+    );
+    const workload = { for: `${RUN_ENDS}ms` };
+    const scenario = defineScenario({ name: fault, workload, faults, liveness: false });
+    const machines = machinesOf(config).map(({ name }) => name);
+    const plan = scenarioToPlan(scenario, `${seed}/${noise}`, {
+      programs: { machines, without: [], rules: [], sometimes: [] } as never,
+    });
+
+    const system = new ProgramsSystem(plan, { config, programs }, {});
+    const run = new Run(plan, {}, () => system);
+    const {
+      verdict,
+      sentence,
+      reason,
+      missedFaults = [],
+    } = await drive(system.world, () => run.step());
+    const { operations } = system.seen;
+    if (verdict !== 'pass') return { operations, problem: `${verdict}: ${sentence ?? reason}` };
+    const isIdle = faults.length > 0 && missedFaults.length === plan.faults.length;
+    return { operations, problem: isIdle ? 'no fault struck' : null };
+  };
+}

@@ -1,0 +1,15 @@
+/** What the members, the clients and the plans of the comparison agree on. */
+
+export const MEMBERS = ['store-1', 'store-2', 'store-3'];
+export const CLIENT_PORT = 7001;
+
+/** The cluster runs either the key-value store or a definition with tables. */
+export const STORES = ['kv', 'tables'] as const;
+export type StoreName = (typeof STORES)[number];
+
+/** The times of a run, in ms. Before the load, the members elect a leader and the clients connect. */
+export const LOAD_BEGINS = 4000;
+export const LOAD_ENDS = 24_000;
+/** An operation that takes longer counts as failed. */
+export const TIMEOUT = 4000;
+export const RUN_ENDS = LOAD_ENDS + TIMEOUT;
