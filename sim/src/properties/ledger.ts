@@ -12,7 +12,6 @@
 import type {
   Configuration,
   Entry,
-  HardState,
   Index,
   MemberId,
   Persist,
@@ -27,10 +26,11 @@ import type { Micros } from '../time/clock.ts';
 import type { Text } from '../violations/text.ts';
 import { join, msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
+import { adopt, keepFormer, loadLog, makeDurable, reconcile } from './durable-state.ts';
 import { type Decision, Promises, strangersCounted } from './promises.ts';
 import { isQuorum } from './quorum.ts';
 import type { CoreStep } from './rule.ts';
-import { type ConfigurationAt, configurationOf, LogShadow, MemberShadow } from './shadow.ts';
+import { type ConfigurationAt, configurationOf, type LogShadow, MemberShadow } from './shadow.ts';
 import type { Change } from './watch-oracle.ts';
 
 /** An entry when it was first appended to any log, with the term of the previous entry. */
@@ -232,8 +232,8 @@ export class Ledger {
 
     shadow.hasAmnesia = shadow.incarnation !== recovered.incarnation;
     if (shadow.hasAmnesia && !shadow.wiped) this.wipe(shadow);
-    if (!shadow.founded || shadow.hasAmnesia) this.#adopt(shadow, recovered);
-    else this.#reconcile(shadow, recovered);
+    if (!shadow.founded || shadow.hasAmnesia) adopt(shadow, recovered);
+    else reconcile(shadow, recovered);
 
     shadow.boots += 1;
     this.#noteBootstrapped(shadow);
@@ -267,7 +267,7 @@ export class Ledger {
     shadow.pending.length = 0;
     shadow.unheard.length = 0;
     if (shadow.hasAmnesia) return;
-    this.#keepFormer(shadow);
+    keepFormer(shadow);
     shadow.durable.reset(0, 0);
   }
 
@@ -335,7 +335,7 @@ export class Ledger {
       const persist = pending[count]!;
       if (persist.seq > seq) break;
       each(persist);
-      this.#makeDurable(shadow, persist);
+      makeDurable(shadow, persist);
       // Damage is possible only in runs with real bytes.
       if (this.#hasBytes) shadow.unheard.push(persist);
     }
@@ -398,14 +398,6 @@ export class Ledger {
     if (shadow.view.replica?.founding == null) shadow.founded = true;
   }
 
-  #keepFormer(shadow: MemberShadow): void {
-    // If the disk was lost or damaged before, the state that was durable before the first time
-    // still counts.
-    if (shadow.former !== null && shadow.former.lastIndex > shadow.durable.lastIndex) return;
-    shadow.former = new LogShadow();
-    shadow.former.copyFrom(shadow.durable);
-  }
-
   #record(shadow: MemberShadow, entry: Entry): void {
     const { index, term } = entry;
     if (this.find(index, term) !== null) return;
@@ -413,115 +405,6 @@ export class Ledger {
     const prevTerm = shadow.claimed.termAt(index - 1);
     const next = this.#recorded[index] ?? null;
     put(this.#recorded, index, { entry, prevTerm, by: shadow.id, at: this.now, next });
-  }
-
-  #makeDurable(shadow: MemberShadow, persist: Persist): void {
-    const { hardState } = persist;
-    shadow.durable.absorb(persist);
-    shadow.durableTerm = hardState.term;
-    shadow.durableVote = hardState.votedFor;
-    if (hardState.votedFor !== 0) shadow.votes.set(hardState.term, hardState.votedFor);
-
-    const { former, durable } = shadow;
-    if (persist.repairUntil !== undefined) shadow.forgotten = 0;
-    if (shadow.repairUntil > 0 && durable.lastIndex >= shadow.repairUntil) {
-      shadow.repairUntil = 0;
-      shadow.forgotten = 0;
-    }
-
-    if (former !== null && !shadow.wiped && durable.lastIndex >= former.lastIndex) {
-      shadow.former = null;
-    }
-  }
-
-  /** Takes the recovered state as the durable one, at the first boot or with a new disk. */
-  #adopt(shadow: MemberShadow, recovered: RecoveredMember): void {
-    const { hardState } = recovered.core;
-    shadow.durableTerm = hardState.term;
-    shadow.durableVote = hardState.votedFor;
-    if (!shadow.hasAmnesia && hardState.votedFor !== 0) {
-      shadow.votes.set(hardState.term, hardState.votedFor);
-    }
-    loadLog(shadow.durable, recovered);
-  }
-
-  /**
-   * Checks a later boot. The recovered state must equal the durable one, plus as many of the writes
-   * in progress as the crash kept. Entries may be missing only if recovery reports it
-   * (`repairUntil`), and only up to the durable end; the old log is then kept as `former`. Recovery
-   * cannot notice a disk that was rolled back as a whole.
-   */
-  #reconcile(shadow: MemberShadow, recovered: RecoveredMember): void {
-    if (shadow.forgotten > 0) {
-      this.#keepFormer(shadow);
-      this.#adopt(shadow, recovered);
-      // The crash may have kept the write that brought the lost entries back.
-      if (shadow.durable.lastIndex >= shadow.forgotten) shadow.forgotten = 0;
-      return;
-    }
-
-    if (shadow.view.metDamage) this.#rewind(shadow);
-    const { hardState } = recovered.core;
-    const { durableTerm, durableVote } = shadow;
-    const { lastIndex, lastTerm } = shadow.durable;
-    shadow.kept = 0;
-    for (const persist of shadow.pending) {
-      if (isFound(shadow, recovered)) break;
-      this.#makeDurable(shadow, persist);
-      shadow.kept += 1;
-    }
-
-    shadow.lost = shadow.pending.length - shadow.kept;
-    if (isFound(shadow, recovered)) {
-      if (isRecovered(shadow, recovered)) return;
-      this.#keepFormer(shadow);
-      loadLog(shadow.durable, recovered);
-      return;
-    }
-
-    if (isDamageUndone(shadow, recovered)) {
-      loadLog(shadow.durable, recovered);
-      shadow.former = null;
-      return;
-    }
-
-    const isWritten =
-      (hardState.term === durableTerm && hardState.votedFor === durableVote) ||
-      shadow.pending.some((persist) => isSameHardState(persist.hardState, hardState));
-    if (!isWritten) {
-      throw new Violation(
-        'S10',
-        msg`${shadow} restarted with term ${ref.term(hardState.term)} and its vote for ${ref.member(hardState.votedFor)}, but term ${ref.term(durableTerm)} with its vote for ${ref.member(durableVote)} was durable before`,
-      );
-    }
-
-    const { index, term } = lastOf(recovered);
-    const { repairUntil } = recovered.core;
-    const damage =
-      repairUntil === 0
-        ? 'without reporting damage'
-        : msg`to be repaired up to ${ref.index(repairUntil)} only`;
-    throw new Violation(
-      'S11',
-      msg`${shadow} restarted with a log that ends at ${ref.entry(index, term)} ${damage}, but ${ref.entry(lastIndex, lastTerm)} was durable before${shadow.repairUntil > repairUntil ? msg`, under repair up to ${ref.index(shadow.repairUntil)}` : ''}`,
-    );
-  }
-
-  /**
-   * Treats durable writes as in progress again if the member had not been notified of them. Damage
-   * may remove such writes: the tail marker does not name them yet, so the store sees a torn tail,
-   * and no message relied on them.
-   */
-  #rewind(shadow: MemberShadow): void {
-    const { unheard, told, toldTerm, votes } = shadow;
-    if (unheard.length === 0) return;
-    this.#keepFormer(shadow);
-    shadow.durable.copyFrom(told);
-    shadow.durableTerm = toldTerm;
-    shadow.durableVote = shadow.toldVote;
-    for (const { hardState } of unheard) votes.delete(hardState.term);
-    if (shadow.toldVote !== 0) votes.set(toldTerm, shadow.toldVote);
-    shadow.pending.unshift(...unheard);
   }
 
   #loadClaimed(shadow: MemberShadow, recovered: RecoveredMember): void {
@@ -557,59 +440,6 @@ export function put<T>(list: (T | undefined)[], index: number, value: T): void {
 function dropFirst(list: unknown[], count: number): void {
   if (count < list.length) list.splice(0, count);
   else while (list.length > 0) list.pop();
-}
-
-function lastOf(recovered: RecoveredMember): { readonly index: Index; readonly term: Term } {
-  const { entries, snapshot } = recovered.core;
-  const index = snapshot?.lastIncludedIndex ?? 0;
-  const last = entries[entries.length - 1];
-  if (last !== undefined && last.index > index) return last;
-  return { index, term: snapshot?.lastIncludedTerm ?? 0 };
-}
-
-function isSameHardState(one: HardState, other: HardState): boolean {
-  return one.term === other.term && one.votedFor === other.votedFor;
-}
-
-/**
- * Whether recovery found the durable state: the same hard state, and either the whole log or a
- * repair that covers it. A log under repair does not tell which of the writes in progress survived,
- * so the smallest number that explains the hard state is used.
- */
-function isFound(shadow: MemberShadow, recovered: RecoveredMember): boolean {
-  const { hardState, repairUntil } = recovered.core;
-  if (hardState.term !== shadow.durableTerm || hardState.votedFor !== shadow.durableVote) {
-    return false;
-  }
-  if (repairUntil < shadow.repairUntil) return false;
-  if (repairUntil > 0 && repairUntil >= shadow.durable.lastIndex) return true;
-  return isRecovered(shadow, recovered);
-}
-
-/**
- * Whether a damaged log was replaced by an intact copy from before the damage. The member has
- * acknowledged nothing during its repair, so that copy holds every entry that it must keep.
- */
-function isDamageUndone(shadow: MemberShadow, recovered: RecoveredMember): boolean {
-  const { former, repairUntil, durableTerm: term, durableVote: votedFor } = shadow;
-  if (former === null || repairUntil === 0 || !shadow.view.metDamage) return false;
-  const last = lastOf(recovered);
-  const isWhole = last.index === former.lastIndex && last.term === former.lastTerm;
-  return isWhole && isSameHardState(recovered.core.hardState, { term, votedFor });
-}
-
-function isRecovered(shadow: MemberShadow, recovered: RecoveredMember): boolean {
-  const last = lastOf(recovered);
-  return last.index === shadow.durable.lastIndex && last.term === shadow.durable.lastTerm;
-}
-
-/**
- * Loads a recovered log. Entries that the snapshot covers, kept for slow followers, are skipped.
- */
-function loadLog(log: LogShadow, recovered: RecoveredMember): void {
-  const { entries, snapshot } = recovered.core;
-  log.reset(snapshot?.lastIncludedIndex ?? 0, snapshot?.lastIncludedTerm ?? 0);
-  for (const entry of entries) if (entry.index > log.base) log.write(entry.index, entry.term);
 }
 
 export function describeEntries(entries: readonly Entry[]): Text {

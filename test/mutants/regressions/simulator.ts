@@ -33,7 +33,7 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace: 'of []',
   },
   'damage-beside-an-unfinished-vote': {
-    file: 'sim/src/properties/ledger.ts',
+    file: 'sim/src/properties/durable-state.ts',
     find: 'if (isFound(shadow, recovered)) break;',
     replace: 'if (isFound(shadow, recovered) && isRecovered(shadow, recovered)) break;',
   },
@@ -153,12 +153,12 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace: 'yield* demanded()',
   },
   'repair-kept-by-a-crash': {
-    file: 'sim/src/properties/ledger.ts',
+    file: 'sim/src/properties/durable-state.ts',
     find: 'shadow.durable.lastIndex >= shadow.forgotten',
     replace: 'false',
   },
   'repair-undone-by-an-old-store': {
-    file: 'sim/src/properties/ledger.ts',
+    file: 'sim/src/properties/durable-state.ts',
     find: 'return isWhole && isSameHardState',
     replace: 'return false && isSameHardState',
   },
