@@ -31,7 +31,8 @@ export const FAULTS: Readonly<Record<string, (between: Between) => readonly Faul
   'leader-partition': () => linksOf('leader', CUT),
   'client-partition': () => linksOf(BUSY_CLIENT, CUT),
   'packet-loss': (between) => [{ network: { drop: `${between(2, 10)}%` } }],
-  latency: (between) => [{ network: { latency: `${between(50, 200)}ms` } }],
+  latency: (between) => [{ network: { latency: `${between(50, 150)}ms` } }],
+  'high-latency': (between) => [{ network: { latency: `${between(160, 220)}ms` } }],
   'slow-uplink': (between) => linksFrom('leader', kilobits(between(600, 1000))),
   'slow-links': (between) => [{ network: kilobits(between(2000, 6000)) }],
   'slow-client': (between) => linksOf(BUSY_CLIENT, kilobits(between(1500, 3000))),
@@ -44,6 +45,7 @@ export const FAULTS: Readonly<Record<string, (between: Between) => readonly Faul
 export const WITH_LARGE_VALUES = [
   'packet-loss',
   'latency',
+  'high-latency',
   'slow-uplink',
   'slow-links',
   'slow-client',
