@@ -161,7 +161,8 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     else {
       nemesis.heal();
       log('everything is healed');
-      await Promise.all([workload.finished(), locking, Promise.race([slowing, aborted(signal)])]);
+      const callers = [workload.finished(), locking, Promise.race([slowing, aborted(signal)])];
+      await Promise.race([Promise.all(callers), aborted(cluster.failed)]);
       convergence = await converge(cluster, operator, RECOVERY_TIMEOUT_MS, signal);
       log(convergence.message);
       if (!endsEarly.aborted) found = await finalReads();
