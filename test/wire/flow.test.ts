@@ -141,3 +141,20 @@ test('a frame that is sent in parts is refused if it is itself a part, or exceed
   expect(new PartDecoder().push(part(nested))).toMatchObject({ code: 'WRONG_KIND' });
   expect(new PartDecoder(50).push(part(nested))).toMatchObject({ code: 'TOO_LARGE' });
 });
+
+test('the window grows again after the round trip has become longer', () => {
+  let [now, written] = [0, 0];
+  const flow = new Flow(
+    bytePort(
+      () => now,
+      (frame) => {
+        written += frame.length;
+      },
+    ),
+  );
+  flow.onReceipt(0);
+  flow.send(new Uint8Array(1_000_000), 1_000_000, 0);
+  // One receipt confirms each window. Windows of the first size would need 15 round trips.
+  for (now = 400; now <= 5 * 400; now += 400) flow.onReceipt(written);
+  expect(flow.backlog).toBe(0);
+});

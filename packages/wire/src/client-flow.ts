@@ -37,6 +37,8 @@ const MIN_PART = 8 * 1024;
 const MAX_PART = 256 * 1024;
 /** The send window covers one round trip plus this many ms of the link's throughput. */
 const QUEUE_TIME = 300;
+/** The longest round trip that the manual supports, in ms. A longer wait counts as a stall. */
+const MAX_ROUND_TRIP = 750;
 
 /**
  * Advances the time at which the other end was last known to be alive, by the time that `bytes`
@@ -106,6 +108,8 @@ export class Flow<T> {
   #sampledAt = 0;
   #sampledBytes = 0;
   #aliveAt = 0;
+  /** When the wait for the next receipt began. */
+  #awaitedAt = 0;
   #received = 0;
   #reported = 0;
   #reportedAt = 0;
@@ -191,13 +195,27 @@ export class Flow<T> {
     const confirmed = Math.min(bytes, this.#sent);
     if (confirmed <= this.#confirmed) return;
     this.#aliveAt = aliveUntil(this.#aliveAt, confirmed - this.#confirmed, now);
+    const needed = this.#windowAfterWait(confirmed - this.#confirmed, now);
     this.#confirmed = confirmed;
+    this.#awaitedAt = now;
     this.#resize(now);
+    this.#window = Math.max(this.#window, needed);
     this.#pump(this.#window);
   }
 
-  #horizon(): number {
-    return QUEUE_TIME + 1.25 * Math.max(0, this.#roundTrip);
+  #horizon(roundTrip = this.#roundTrip): number {
+    return QUEUE_TIME + 1.25 * Math.max(0, roundTrip);
+  }
+
+  /**
+   * A long wait for a receipt shows that the round trip has grown since it was measured. Returns
+   * the window for the longer one, or 0. With the old one, the window could never grow again.
+   */
+  #windowAfterWait(bytes: number, now: number): number {
+    const wait = now - this.#awaitedAt;
+    if (this.backlog === 0 || wait < this.#roundTrip + QUEUE_TIME / 2) return 0;
+    const horizon = this.#horizon(Math.min(wait, MAX_ROUND_TRIP));
+    return Math.min(IDLE_WINDOW, Math.floor((bytes / wait) * horizon));
   }
 
   /**
@@ -249,7 +267,9 @@ export class Flow<T> {
   #count(size: number): void {
     const before = this.#sent - this.#confirmed;
     this.#sent += size;
-    if (before < RECEIPT_BYTES && before + size >= RECEIPT_BYTES) this.#aliveAt = this.#port.now();
+    if (before >= RECEIPT_BYTES || before + size < RECEIPT_BYTES) return;
+    this.#aliveAt = this.#port.now();
+    this.#awaitedAt = this.#aliveAt;
   }
 }
 
