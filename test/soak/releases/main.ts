@@ -18,6 +18,11 @@ import { STORES } from './setting.ts';
 import { isWorse, leastPairs, looksWorse, mean, pValue, type Sample } from './statistics.ts';
 
 const CHECKOUT = 'checkout';
+/** By baseline and measure: the loss that is accepted beyond the margin, in the measure's unit. */
+const TRADE_OFFS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+  // The first window is smaller, so that an upload on a slow link cannot cost a client its lock.
+  '0.7.0': { 'kv/high-latency, large write, longest outage': 1 },
+};
 const { values: flags } = parseArgs({
   options: {
     baseline: { type: 'string', default: PREVIOUS },
@@ -98,7 +103,7 @@ function rowsOf(what: Case, baseline: readonly History[], candidate: readonly Hi
         what,
         title,
         unit,
-        margin,
+        margin: margin + (TRADE_OFFS[flags.baseline]?.[title] ?? 0),
         baseline: baseline.map(measure),
         candidate: candidate.map(measure),
       };
