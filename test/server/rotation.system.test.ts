@@ -40,6 +40,8 @@ if (!isMissing('openssl', ['list', '-providers'], 'apt-get install -y openssl'))
   sh('openssl x509 -in middle.pem -addtrust serverAuth -addtrust clientAuth -out marked.pem');
   issue('expired', 'ca', [CA], { days: 0 });
   issue('server', 'ca', [LEAF, 'extendedKeyUsage=serverAuth']);
+  issue('signs', 'ca', [LEAF, 'keyUsage=critical,digitalSignature']);
+  issue('encrypts', 'ca', [LEAF, 'keyUsage=critical,keyEncipherment']);
   issue('alone', 'alone', [LEAF]);
   sh(
     `cp ca.key same-key.key && openssl req -new -key ca.key -subj /CN=other -addext ${LEAF} -CA ca.pem -CAkey ca.key -out same-key.pem`,
@@ -81,6 +83,8 @@ test.each([
   ['of-expired expired', 'ca', 'expired on'],
   ['of-of-ca of-ca', 'ca', 'is not a CA'],
   ['server', 'ca', 'lacks clientAuth'],
+  ['signs', 'ca', null],
+  ['encrypts', 'ca', 'lacks digitalSignature'],
 ])('"%s" with the CAs "%s": %s', async (chain, bundle, flaw) => {
   const peers = material(chain, bundle);
   expect(await shakesHands(peers)).toBe(flaw === null);

@@ -76,8 +76,21 @@ export function whyRefused(
     if (at > 0 && at < chain.length - 1 && !one.ca)
       return `${whose}is not a CA: issue it with basicConstraints=CA:TRUE`;
   }
+  if (chain[0] !== undefined && !allowsHandshakes(chain[0], port))
+    return 'lacks digitalSignature: issue it with keyUsage=digitalSignature';
   if (chain.isTrusted) return null;
-  return `does not chain to a CA in the CA file: add the certificate of ${oneLine(chain.at(-1)?.issuer)} to that file on all members`;
+  return `does not chain to a CA in the CA file: add the certificate of ${oneLine(chain.at(-1)?.issuer)} to that file on all members or, if it is an intermediate, to the end of the certificate's own file`;
+}
+
+/** The DER of the key usage extension, up to its first byte of flags. Node does not expose it. */
+const KEY_USAGE = /0603551d0f(?:0101ff)?040[45]030[23]0[0-7](..)/;
+const [DIGITAL_SIGNATURE, KEY_ENCIPHERMENT, KEY_AGREEMENT] = [0x80, 0x20, 0x08];
+
+/** OpenSSL demands one of these usages, if the certificate restricts its key at all. */
+function allowsHandshakes({ raw }: X509Certificate, port: keyof typeof USAGES_FOR): boolean {
+  const flags = KEY_USAGE.exec(raw.toString('hex'))?.[1];
+  const accepted = DIGITAL_SIGNATURE | KEY_AGREEMENT | (port === 'clients' ? KEY_ENCIPHERMENT : 0);
+  return flags === undefined || (Number.parseInt(flags, 16) & accepted) !== 0;
 }
 
 export function namesHost({ cert }: Certificates, host: string): boolean {
