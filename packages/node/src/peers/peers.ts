@@ -423,7 +423,7 @@ export class Peers {
         code: 'MEMBER_WIPED',
         sentence:
           `id ${peer.id} belongs to another data directory (incarnation ${member.incarnation}, not ${peer.incarnation}): ` +
-          'entries that this member had acknowledged are lost, so it must not vote under the old id. Start it with an empty directory and --join, followed by the client addresses of other members. If it keeps its peer address, it replaces the old member',
+          'entries that this member had acknowledged are lost, so it must not vote under the old id. Start it with an empty directory and --join, followed by the client addresses of other members. If it keeps its peer address, it replaces the old member. But if it belongs to another cluster of the same name, keep its data, and give it another address',
       };
     }
 
