@@ -288,3 +288,11 @@ test.each(['COMMANDS_PAUSED', 'TIMERS_PAUSED', 'EFFECTS_PAUSED'])('%s is listed 
       .match(/paused/g),
   ).toHaveLength(1);
 });
+
+test('in a tie, the cluster whose configuration lists more of the addresses is described', () => {
+  const incarnation = 'b'.repeat(32);
+  const stranger = answers(status(1, [member(1, { incarnation })], { incarnation }));
+  const own = answers(status(2, three));
+  expect(combineAnswers([stranger, own]).strangers).toEqual(['h:11']);
+  expect(combineAnswers([own, stranger]).strangers).toEqual(['h:11']);
+});

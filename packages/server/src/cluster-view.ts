@@ -73,13 +73,19 @@ export interface ClusterView {
   readonly spare: number;
 }
 
-/** A member of the cluster that has given most of these answers. In a tie, the first one wins. */
+/**
+ * A member of the cluster that has given most of these answers. In a tie, the one whose configuration
+ * lists more of their addresses wins, and then the first.
+ */
 export function mostAnswering(answers: readonly Answer[]): MemberStatus | undefined {
   const statuses = answers.flatMap(({ status }) => status ?? []);
   const count = (one: MemberStatus): number =>
     statuses.filter((other) => isSameCluster(one, other)).length;
-  const most = Math.max(...statuses.map(count));
-  return statuses.find((one) => count(one) === most);
+  const listed = ({ configuration: { members } }: MemberStatus): number =>
+    answers.filter(({ address }) => members.some((one) => one.clientAddress === address)).length;
+  return [...statuses].sort(
+    (one, other) => count(other) - count(one) || listed(other) - listed(one),
+  )[0];
 }
 
 /**
