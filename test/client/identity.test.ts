@@ -81,6 +81,12 @@ class World {
     }
   }
 
+  /** Makes all members vanish without closing their connections. */
+  vanish() {
+    this.members.clear();
+    this.#links.clear();
+  }
+
   /** Changes members, which announce a new leader or configuration. */
   change(addresses, changes) {
     for (const address of addresses) Object.assign(this.members.get(address), changes);
@@ -127,14 +133,21 @@ class World {
     const tell = (frame) =>
       this.engine.received(this.now, link, { ...hintOf(member), requestId, ...frame });
     const ok = (value) => tell({ type: 'reply', reply: { type: 'Ok', index, value } });
+    if (member.refuses === type) {
+      const refusal = { type: 'reply', reply: { type: 'Refused', code: 'OVERLOADED' } };
+      tell(type === 'hello' ? { type: 'goodbye', code: 'OVERLOADED', reason: '' } : refusal);
+      return;
+    }
     if (type === 'hello') tell({ type: 'welcome', clusterId: 'same', id, credits: 64 });
     if (type !== 'request') return;
     if (request.type === 'Status') {
       const role = id === leader ? 'leader' : 'follower';
-      ok({ ...member, role, commitIndex: index, uptime: this.now - member.startedAt });
+      const uptime = this.now - member.startedAt;
+      ok({ term: leader, commitIndex: index, ...member, role, uptime });
       return;
     }
     this.requests.push(`${cluster} ${request.type} ${request.sessionId ?? ''}`.trim());
+    if (member.holdsWrites && request.type === 'Command') return;
     if (request.type === 'Watch') tell({ type: 'event', index, value: null });
     else if (id === leader || member.forwards)
       ok(request.type === 'OpenSession' ? member.session : cluster);
@@ -181,6 +194,43 @@ describe('an ordinary failover', () => {
     expect([open.ok, world.requests]).toEqual([true, ['old Command 7']]);
   });
 
+  test('keeps the session past a deposed leader whose log grows without commits', () => {
+    const world = withSession();
+    const open = world.write(1);
+    world.stop('a:1');
+    world.change(['b:1', 'c:1'], { leader: 2, lastIndex: 40, commitIndex: 40 });
+    world.wait(1000);
+    world.change(['b:1', 'c:1'], { lastIndex: 60 });
+    world.wait(1000);
+    expect(world.requests).toEqual([]);
+    world.change(['b:1', 'c:1'], { leader: 3, commitIndex: 60 });
+    world.wait(1000);
+    expect([open.ok, world.requests.at(-1)]).toEqual([true, 'old Command 7']);
+  });
+
+  test.each([true, false])('a stale follower is no rollback; a write is open: %s', (isOpen) => {
+    const world = withSession();
+    world.change(['a:1'], { holdsWrites: isOpen, session: 9 });
+    world.change(['b:1'], { lastIndex: 40 });
+    const write = world.write();
+    world.ask({ type: 'status', address: 'b:1' });
+    for (let round = 0; round < 3; round += 1) {
+      world.wait(6000);
+      world.change(['b:1'], { leader: 1 });
+    }
+    world.write();
+    expect([write.code, world.requests]).toEqual([undefined, ['old Command 7', 'old Command 7']]);
+  });
+
+  test('keeps an open write through a rolling restart that the client has not heard of', () => {
+    const world = withSession();
+    world.change(['b:1', 'c:1'], { startedAt: world.now, leader: 2 });
+    const open = world.write(1);
+    world.stop('a:1');
+    world.wait(1000);
+    expect([open.ok, world.requests]).toEqual([true, ['old Command 7']]);
+  });
+
   test('keeps the session after all members were replaced one by one', () => {
     const world = withSession();
     const { members } = world.members.get('a:1').configuration;
@@ -217,6 +267,17 @@ describe('another cluster of the same name', () => {
     expect(world.write(1900)).toEqual({});
   });
 
+  test.each(['hello', 'request'])('overloaded members that refuse a %s hold it off', (refuses) => {
+    const world = withSession(['a:1']);
+    world.start('new', ['a:1']);
+    world.change(['b:1', 'c:1'], { refuses, leader: 2 });
+    const write = world.write(20_000);
+    expect(write).toEqual({});
+    world.change(['b:1', 'c:1'], { refuses: null });
+    world.wait(1000);
+    expect(write.value).toBe('old');
+  });
+
   test('a new cluster at most endpoints is adopted at once, in a new session', () => {
     const world = withSession();
     world.stop(...ABC);
@@ -246,11 +307,12 @@ describe('another cluster of the same name', () => {
     expect(world.requests).toEqual(['new Watch']);
   });
 
-  test('rare and short calls adopt it too', () => {
+  test('rare and short calls adopt it too, but a pause counts for only 5 s', () => {
     const world = withSession();
     world.stop(...ABC);
     world.start('new', ['a:1']);
-    expect([1, 2].map(() => world.write(60_000, 1000).ok)).toEqual([false, true]);
+    const answered = Array.from({ length: 7 }, () => world.write(31_000, 1000).ok);
+    expect(answered.indexOf(true)).toBe(6);
   });
 
   test('a member that missed the replacement of all members delays the client by only 30 s', () => {
@@ -287,6 +349,28 @@ describe('rolled-back volumes', () => {
     world.start('old', ABC, { lastIndex: 5, session: 9, ...more });
     expect(world.write(6000).ok).toBe(true);
     expect(world.requests).not.toContain('old Command 7');
+  });
+
+  test('are noticed if the log grows in the term of a leader that lacked entries', () => {
+    const world = withSession();
+    const open = world.write(1);
+    world.start('old', ABC, { lastIndex: 49, session: 9, startedAt: 0, forwards: true });
+    world.wait(1000);
+    world.change(ABC, { lastIndex: 60 });
+    expect([world.write(), open]).toMatchObject([{ ok: true }, UNKNOWN]);
+    expect(world.requests).not.toContain('old Command 7');
+  });
+
+  test.each([true, false])('a restart that closes no connection counts; reset: %s', (isReset) => {
+    const world = withSession();
+    world.vanish();
+    world.start('old', ABC, { lastIndex: 60, session: 9, leader: 2 });
+    world.wait(1000);
+    if (isReset) world.engine.closed(world.now, 1, 'reset');
+    world.ask({ type: 'query', query: 1, mode: 'linearizable' });
+    world.wait(1000);
+    world.write();
+    expect(world.requests.slice(-2)).toEqual(['old OpenSession', 'old Command 9']);
   });
 
   test('after a restart of all members, only writes in doubt keep the session', () => {

@@ -228,7 +228,6 @@ export class Engine {
   /** Sends everything that can be sent. */
   flush(at: number): void {
     if (this.#isEnded) return;
-    if (!this.#links.hasTrusted) this.#identity.onDisconnected(at);
     const successor = this.#survey.conclude(at);
     if (successor !== null) this.#adopt(at, successor);
     this.#outbox.pump(at);
@@ -238,6 +237,7 @@ export class Engine {
   // --- connections
 
   #onFrame(at: number, connection: Connection, frame: ClientFrame): void {
+    if (connection.isTrusted) this.#identity.onHeard(at);
     const isGreeted = connection.state === 'ready';
     if (frame.type === 'goodbye') this.#onGoodbye(at, connection, frame);
     else if (frame.type === 'welcome' && connection.state === 'greeting')
@@ -258,6 +258,7 @@ export class Engine {
 
   #onGoodbye(at: number, connection: Connection, goodbye: Goodbye): void {
     const { code, reason } = goodbye;
+    if (code === 'OVERLOADED') this.#survey.onRefusal();
     const message = reason === '' ? code : `${code}: ${reason}`;
     this.#hangUp(at, connection, message, rejectionOf(connection.address, goodbye));
   }
@@ -378,7 +379,13 @@ export class Engine {
       this.#links.admit(at, connection);
       this.#onLeaderNamed(at);
     }
-    if (connection.standing === 'behind' && connection === this.#links.current) {
+    if (connection.standing !== 'behind') return;
+    // A leader's status can show that the entries which this member lacks are not lost.
+    for (const other of this.#links.all) {
+      if (other.isTrusted && other.standing === 'own' && other.leader === other.member)
+        this.#outbox.identify(at, other);
+    }
+    if (connection === this.#links.current) {
       this.#ledger.note(address, 'it lacks entries that were committed');
       this.#links.leave(at, connection, probe, connection.leaderAddress);
     }
@@ -455,9 +462,10 @@ export class Engine {
     }
     // The member was silent, and another one was asked since: only that answer counts.
     else if (!isLatest) return;
-    else if (unit.kind === 'probe' && connection.standing !== 'own')
+    else if (unit.kind === 'probe' && connection.standing !== 'own') {
+      this.#survey.onRefusal();
       this.#hangUp(at, connection, `it refused to give its status: ${frame.reason}`);
-    else if (reply.type === 'Refused') this.#onRefused(at, connection, unit, reply, frame);
+    } else if (reply.type === 'Refused') this.#onRefused(at, connection, unit, reply, frame);
     else {
       this.#links.leave(at, connection, unit, '');
       this.#inDoubt(at, unit, 'UNKNOWN_OUTCOME');

@@ -33,7 +33,13 @@ export class Identity {
   /** The highest index that the client has seen committed, and when it first saw it. */
   #committed = 0;
   #committedAt = -Infinity;
-  /** When the last connection ended, until a member is found that was running then. */
+  /** By term, a committed index that its leader lacked. It was deposed, or rolled back. */
+  readonly #lackedInTerm = new Map<number, number>();
+  /** When a leader of the client's own history last gave its status, and how long its log was. */
+  #confirmed = { at: -Infinity, index: 0 };
+  /** When a member last sent a frame. A host may vanish long before its connections end. */
+  #heardAt = Infinity;
+  /** When the client lost contact, until a member is found that was running then. */
   #disconnectedAt = Infinity;
   /** False while the client has met only members that wait to bootstrap or to join. */
   isSettled = false;
@@ -76,27 +82,41 @@ export class Identity {
     if (this.isKnown && !reported.some((one) => this.#incarnations.has(one))) return 'stranger';
     this.#learn(status);
     const startedAt = at - status.uptime;
+    if (!connection.isTrusted) this.#disconnectedAt = Math.min(this.#disconnectedAt, this.#heardAt);
     if (startedAt <= this.#disconnectedAt) this.#disconnectedAt = Infinity;
+    this.onHeard(at);
 
     const required = this.#required.get(connection);
-    if (required === undefined || (required.mayHave && status.lastIndex >= required.index)) {
+    const { role, term, leader, commitIndex, leaderCommitIndex = commitIndex } = status;
+    const isLeader = role === 'leader';
+    const lacked = this.#lackedInTerm.get(term);
+    if (
+      required === undefined ||
+      (required.mayHave && lacked === undefined && status.lastIndex >= required.index)
+    ) {
+      if (isLeader) this.#confirmed = { at, index: status.lastIndex };
       this.#required.delete(connection);
       return 'own';
     }
 
-    const { role, leader, commitIndex, leaderCommitIndex = commitIndex } = status;
-    const isLeader = role === 'leader';
+    // A deposed leader may append up to the index that it lacked, but can never commit it.
+    if (lacked !== undefined && commitIndex >= lacked) return 'rolled back';
+    if (isLeader && lacked === undefined && status.lastIndex < required.index)
+      this.#lackedInTerm.set(term, required.index);
     // A leader has every entry that was committed before its election, and so before its start.
     if (isLeader && startedAt > required.seenAt) return 'rolled back';
     required.mayHave = !isLeader && leader !== 0;
     const isLacked = isLeader || (leader !== 0 && leaderCommitIndex < required.index);
+    // A leader has shown the entries since, so this member's view was merely stale.
+    if (this.#confirmed.at >= required.lackedSince && this.#confirmed.index >= required.index)
+      required.lackedSince = Infinity;
     required.lackedSince = isLacked ? Math.min(required.lackedSince, at) : Infinity;
     return at - required.lackedSince >= DEPOSED_MS ? 'rolled back' : 'behind';
   }
 
-  /** Notes that the client has no connection to its cluster. */
-  onDisconnected(at: number): void {
-    if (this.isKnown) this.#disconnectedAt = Math.min(this.#disconnectedAt, at);
+  /** Notes a frame from a member of the client's cluster. */
+  onHeard(at: number): void {
+    this.#heardAt = at;
   }
 
   /**
@@ -114,6 +134,8 @@ export class Identity {
     this.#incarnations.clear();
     this.#required = new WeakMap();
     this.#committed = 0;
+    this.#lackedInTerm.clear();
+    this.#heardAt = Infinity;
     this.#disconnectedAt = Infinity;
     this.#learn(status);
   }

@@ -85,11 +85,6 @@ export class Links {
     return this.#connections.get(id);
   }
 
-  get hasTrusted(): boolean {
-    for (const { isTrusted } of this.#connections.values()) if (isTrusted) return true;
-    return false;
-  }
-
   isBlocked(at: number): boolean {
     return at < this.#blockedUntil;
   }

@@ -10,6 +10,8 @@ import { hasBegun } from './identity.ts';
 
 /** The manual states this time. */
 const ADOPT_AFTER_MS = 30_000;
+/** The client's cluster may be back while nobody asks, so a pause counts for at most this many ms. */
+const MAX_GAP_MS = 5000;
 
 export const STRANGER = `it belongs to another cluster of the same name, which this client uses only if its own gives no answer for ${ADOPT_AFTER_MS / 1000} s`;
 
@@ -19,8 +21,13 @@ export class Survey {
   readonly #pending = new Set<string>();
   /** The strangers of this round, by address. */
   readonly #strangers = new Map<string, MemberStatus>();
-  /** The latest stranger, and since when only strangers have answered. */
-  #met: { readonly since: number; readonly status: MemberStatus } | null = null;
+  /** The latest stranger, if only strangers have answered since. */
+  #met: MemberStatus | null = null;
+  /** For how many ms only strangers have answered, and when that was last counted. */
+  #waited = 0;
+  #countedAt = 0;
+  /** Whether a member, which may be the client's own, has refused its status in this round. */
+  #hasRefusal = false;
   /** Whether a member has answered that this stranger's cluster may have left behind. */
   #hasLeftover = false;
 
@@ -34,8 +41,12 @@ export class Survey {
 
   /** Begins a round, unless one is going on. */
   begin(at: number, status: MemberStatus, addresses: readonly string[]): void {
+    this.#waited =
+      this.#met === null ? 0 : this.#waited + Math.min(at - this.#countedAt, MAX_GAP_MS);
+    this.#countedAt = at;
     if (this.#pending.size > 0 || this.#strangers.size > 0) return;
-    this.#met = { since: this.#met?.since ?? at, status };
+    this.#met = status;
+    this.#hasRefusal = false;
     this.#hasLeftover = false;
     for (const address of addresses) this.#pending.add(address);
   }
@@ -48,8 +59,12 @@ export class Survey {
     this.#pending.delete(address);
   }
 
+  onRefusal(): void {
+    this.#hasRefusal = true;
+  }
+
   onOwnMember(address: string, status: MemberStatus): void {
-    if (this.#met !== null && mayBeLeftBehind(status, this.#met.status)) {
+    if (this.#met !== null && mayBeLeftBehind(status, this.#met)) {
       this.#hasLeftover = true;
       this.#pending.delete(address);
     } else this.cancel();
@@ -65,13 +80,13 @@ export class Survey {
   /** Ends a complete round. Returns a member of the cluster to adopt, or null. */
   conclude(at: number): MemberStatus | null {
     if (this.#met === null || this.#pending.size > 0 || this.#strangers.size === 0) return null;
-    const isOverdue = at - this.#met.since >= ADOPT_AFTER_MS;
+    const isOverdue = this.#waited + Math.min(at - this.#countedAt, MAX_GAP_MS) >= ADOPT_AFTER_MS;
     const best = [...this.#strangers.values()].reduce((one, other) =>
       this.#endpointsOf(other) > this.#endpointsOf(one) ? other : one,
     );
-    const hasMost = 2 * this.#endpointsOf(best) > this.#endpoints.length;
+    const hasMost = !this.#hasRefusal && 2 * this.#endpointsOf(best) > this.#endpoints.length;
     this.#strangers.clear();
-    if (this.#hasLeftover) return isOverdue ? this.#met.status : null;
+    if (this.#hasLeftover) return isOverdue ? this.#met : null;
     return hasMost || isOverdue ? best : null;
   }
 
