@@ -188,9 +188,10 @@ test('a copied directory and a new cluster of the same name write nothing into t
   expect(objects()).toEqual(before);
   expect(await run('--data original', 'again')).toEqual(original);
 
-  const values = async ({ id }) =>
-    (await lines(`changes ${PREFIX} --history ${id} --json`)).map(({ after }) => after);
-  expect([await values(original), await values(copy), await values(fresh)]).toEqual([
+  const values = async ({ id }, from = '') =>
+    (await lines(`changes ${PREFIX} --history ${id}${from} --json`)).map(({ after }) => after);
+  // The other clusters' backups trigger another of the original, where `changes` would begin.
+  expect([await values(original, ' --from 0'), await values(copy), await values(fresh)]).toEqual([
     ['original', 'again'],
     ['copy'],
     ['fresh'],
