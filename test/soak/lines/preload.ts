@@ -6,8 +6,7 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { takeCoverage } from 'node:v8';
-import { MessagePort, threadId } from 'node:worker_threads';
+import { threadId } from 'node:worker_threads';
 import { tokensOf } from './tokens.ts';
 
 const folder = process.env.NODE_V8_COVERAGE!;
@@ -18,21 +17,11 @@ const { withSourceLines } = (await import(
   pathToFileURL('packages/programs/dist/loader/stack-traces.js').href
 )) as { withSourceLines(text: string): string };
 
-let hasPrograms = false;
-
-// A thread that is terminated may lose its report, so it writes one before it gives each answer.
-const { postMessage } = MessagePort.prototype;
-MessagePort.prototype.postMessage = function (message, transfers): void {
-  if (hasPrograms && 'isLast' in Object(message)) takeCoverage();
-  Reflect.apply(postMessage, this, [message, transfers]);
-};
-
 function record(compiled: object): void {
   const text = String(compiled);
   const [, script, number] = /sourceURL=(program:(\d+))\n\}$/.exec(text.slice(-50)) ?? [];
   if (script === undefined) return;
 
-  hasPrograms = true;
   // V8 puts the function in parentheses.
   const tokens = tokensOf(`(${text}`, (line, column) =>
     withSourceLines(`${script}:${line + 1}:${column + 1}`),
