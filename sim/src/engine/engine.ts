@@ -19,9 +19,10 @@ import type { Text } from '../violations/text.ts';
 import { join, msg } from '../violations/text.ts';
 import { Violation, violated } from '../violations/violation.ts';
 import { CLIENT_BASE, endpointRef, type Flight, type Part } from './link.ts';
-import { Network, type NetworkHost } from './network.ts';
+import { Network } from './network.ts';
 import type { Process, ProcessWorld } from './process.ts';
 import type { Wait } from './system.ts';
+import type { NetworkHost } from './topology.ts';
 import type { Wire } from './wire.ts';
 
 /** Kinds of queue items. Unlike EventKind, not all of them become events. */

@@ -1,6 +1,5 @@
 /**
- * The simulated network: one link per direction and pair of endpoints, each with its own settings,
- * random draws and losses.
+ * The simulated network, which carries each message over one of the links in topology.ts.
  *
  * Messages between members behave like datagrams: they may be lost, duplicated, reordered,
  * truncated or changed, and Raft must tolerate that. Messages of clients behave like those on a
@@ -18,16 +17,10 @@ import type { Micros } from '../time/clock.ts';
 import { sampleLatency } from '../time/latency.ts';
 import type { Randomness, Stream } from '../time/random.ts';
 import { damagedFrame, decodeFlight } from './damage.ts';
-import { CLIENT_BASE, type Delays, Flight, Link, type Loss, SLICE_END } from './link.ts';
+import { CLIENT_BASE, type Delays, Flight, type Link, type Loss, SLICE_END } from './link.ts';
+import { type NetworkHost, Topology } from './topology.ts';
 import { type Medium, Transmitter, transmissionTime } from './transmitter.ts';
 import { raftWire, type Wire } from './wire.ts';
-
-/** The functions of the simulated world that the network needs. */
-export interface NetworkHost {
-  readonly now: Micros;
-  /** The flight arrives at `at`, when the world passes it to `Network.arrive`. */
-  launch(flight: Flight, at: Micros): void;
-}
 
 /** Receives the events that a trace shows. */
 export interface NetworkTrace {
@@ -45,33 +38,19 @@ export interface HeldCopy {
   deliver(): void;
 }
 
-interface Override {
-  readonly from: number | null;
-  readonly to: number | null;
-  readonly knobs: Partial<NetworkKnobs>;
-}
-
 /** The default size of a client's message. A system can override it with `sizeOfClientMessage`. */
 const CLIENT_MESSAGE_BYTES = 100;
 
 /** All links and all messages in transit. */
 export class Network {
   readonly #host: NetworkHost;
-  readonly #randomness: Randomness;
-  readonly #planned: NetworkKnobs;
   readonly #bytes: boolean;
   readonly #wire: Wire;
   readonly #request: number;
   readonly #reply: number;
-  readonly #links: Link[][] = [];
-  readonly #clientLinks = new Map<number, Link>();
-  readonly #overrides: Override[] = [];
-  /** Endpoints whose links with each other work permanently. */
-  #healed: { readonly endpoints: readonly number[]; readonly calm: NetworkKnobs } | null = null;
+  readonly #topology: Topology;
   #copiers: readonly { readonly id: MemberId; readonly take: (copy: HeldCopy) => void }[] = [];
   readonly #pool: Flight[] = [];
-  readonly #members: MemberId[] = [];
-  readonly #clients: number;
 
   /** When the last message that was sent on an unhealed link is due. */
   lastArrival: Micros = 0;
@@ -112,9 +91,7 @@ export class Network {
     wire: Wire = raftWire(),
   ) {
     this.#host = host;
-    this.#randomness = randomness;
-    this.#planned = overridden(planned, {});
-    this.#clients = clients;
+    this.#topology = new Topology(host, randomness, planned, clients, wire);
     this.#bytes = bytes;
     this.#wire = wire;
     this.#request = wire.numberOf('ClientRequest');
@@ -129,17 +106,12 @@ export class Network {
 
   /** The link between two members, if both exist. */
   link(from: MemberId, to: MemberId): Link | undefined {
-    return this.#links[from]?.[to];
+    return this.#topology.link(from, to);
   }
 
   /** Creates links between a member and all existing endpoints. */
   addMember(id: MemberId): void {
-    for (const other of this.#members) {
-      this.#addLink(id, other);
-      this.#addLink(other, id);
-    }
-    for (let client = 0; client < this.#clients; client += 1) this.addClient(client, id);
-    this.#members.push(id);
+    this.#topology.addMember(id);
   }
 
   /**
@@ -147,10 +119,7 @@ export class Network {
    * `addMember` does this.
    */
   addClient(client: number, id: MemberId): void {
-    const endpoint = CLIENT_BASE + client;
-    if (this.#clientLinks.has(clientKey(endpoint, id))) return;
-    this.#clientLinks.set(clientKey(endpoint, id), this.#refreshed(this.#newLink(endpoint, id)));
-    this.#clientLinks.set(clientKey(id, endpoint), this.#refreshed(this.#newLink(id, endpoint)));
+    this.#topology.addClient(client, id);
   }
 
   // --- sending
@@ -160,7 +129,7 @@ export class Network {
   }
 
   send(from: number, to: number, type: string, incarnation: string, message: unknown): void {
-    const link = this.#links[from]?.[to];
+    const link = this.link(from, to);
     // A configuration may name a member that does not exist yet; connections to it fail.
     if (link === undefined) return;
     const flight = this.#flight(link, this.#wire.numberOf(type));
@@ -178,7 +147,7 @@ export class Network {
   }
 
   #sendClient(from: number, to: number, type: number, message: unknown): void {
-    const link = this.#clientLinks.get(clientKey(from, to));
+    const link = this.#topology.clientLink(from, to);
     if (link === undefined) return;
     const flight = this.#flight(link, type);
     flight.message = message;
@@ -390,7 +359,7 @@ export class Network {
 
   /** @internal Drops what a member has sent to its peers, as closing its connections does. */
   discard(from: MemberId): void {
-    for (const to of this.#members) {
+    for (const to of this.#topology.members) {
       const link = this.link(from, to);
       for (const flight of link?.flights.slice() ?? []) this.#evict(flight);
       link?.transmitter?.flush(this.#host.now);
@@ -485,8 +454,8 @@ export class Network {
 
   /** Yields the messages between members that are still in transit. */
   *inTransit(): Generator<Flight> {
-    for (const from of this.#members) {
-      for (const to of this.#members) yield* this.#links[from]?.[to]?.flights ?? [];
+    for (const from of this.#topology.members) {
+      for (const to of this.#topology.members) yield* this.link(from, to)?.flights ?? [];
     }
   }
 
@@ -499,29 +468,14 @@ export class Network {
 
   /** Drops messages until this is undone, including those in transit that would arrive before. */
   block(from: number, to: number, types: readonly string[] | undefined): () => void {
-    const links = this.#between(from, to);
-    const numbers = types?.map((type) => this.#wire.numberOf(type));
-    const change = (by: number): void => {
-      for (const link of links) {
-        if (numbers === undefined) link.blocks += by;
-        else for (const n of numbers) link.blockedTypes[n] = link.blockedTypes[n]! + by;
-      }
-    };
-    change(1);
-    return once(() => change(-1));
+    return once(this.#topology.block(from, to, types));
   }
 
   /**
    * Overrides settings of links. Overrides can overlap; for each setting, the latest one counts.
    */
   tune(from: number | null, to: number | null, knobs: Partial<NetworkKnobs>): () => void {
-    const override: Override = { from, to, knobs };
-    this.#overrides.push(override);
-    this.#refreshAll();
-    return once(() => {
-      this.#overrides.splice(this.#overrides.indexOf(override), 1);
-      this.#refreshAll();
-    });
+    return once(this.#topology.tune(from, to, knobs));
   }
 
   /** Passes a copy of each message from or to this member to `take`, until this is undone. */
@@ -535,19 +489,7 @@ export class Network {
 
   /** Holds messages that would arrive until this is undone, then delivers them in order. */
   clog(from: number, to: number, types?: readonly string[]): () => void {
-    const links = this.#between(from, to);
-    const numbers = types?.map((type) => this.#wire.numberOf(type));
-    const change = (link: Link, by: number): void => {
-      if (numbers === undefined) link.clogs += by;
-      else for (const n of numbers) link.cloggedTypes[n] = link.cloggedTypes[n]! + by;
-    };
-    for (const link of links) change(link, 1);
-    return once(() => {
-      for (const link of links) {
-        change(link, -1);
-        if (link.clogs === 0) this.#flush(link);
-      }
-    });
+    return once(this.#topology.clog(from, to, types));
   }
 
   /**
@@ -555,137 +497,14 @@ export class Network {
    * reordering, no limit of bandwidth, and a uniform latency in [latency / 2, latency].
    */
   heal(endpoints: readonly number[], latency: Micros): void {
-    const unlimited = { ...this.#planned, bandwidth: undefined };
-    const calm = overridden(unlimited, {
-      latency: {
-        distribution: 'uniform',
-        minimum: Math.floor(latency / 2),
-        mean: Math.floor(latency / 2) + Math.floor((latency - Math.floor(latency / 2)) / 2),
-      },
-      asymmetry: 1_000_000,
-      drop: 0,
-      duplicate: 0,
-      reorder: 0,
-      reorderWindow: 0,
-      corrupt: 0,
-      truncate: 0,
-      capacity: Infinity,
-    });
-    this.#healed = { endpoints, calm };
     this.#copiers = [];
-    for (const from of endpoints) {
-      for (const to of endpoints) {
-        for (const link of this.#between(from, to)) {
-          link.transmitter?.flush(this.#host.now);
-          // A link that is healed again keeps the order of its messages.
-          if (!link.healed) link.lastArrival = 0;
-          this.#refreshed(link);
-          link.clogs = 0;
-          link.cloggedTypes.fill(0);
-          this.#flush(link);
-        }
-      }
-    }
-  }
-
-  #flush(link: Link): void {
-    for (const flight of link.held.splice(0)) this.#host.launch(flight, this.#host.now);
-  }
-
-  /** Links between two endpoints; 0 stands for every client. */
-  #between(from: number, to: number): Link[] {
-    if (from !== 0 && to !== 0) {
-      const link = this.#links[from]?.[to];
-      return link === undefined ? [] : [link];
-    }
-    const links: Link[] = [];
-    for (const link of this.#clientLinks.values()) {
-      if (covers(from, link.from) && covers(to, link.to)) links.push(link);
-    }
-    return links;
-  }
-
-  #addLink(from: MemberId, to: MemberId): void {
-    let row = this.#links[from];
-    if (row === undefined) {
-      row = [];
-      this.#links[from] = row;
-    }
-    row[to] = this.#refreshed(this.#newLink(from, to));
-  }
-
-  #newLink(from: number, to: number): Link {
-    return new Link(from, to, this.#planned, this.#randomness, this.#wire.types.length);
+    this.#topology.heal(endpoints, latency);
   }
 
   /** @internal Yields the links between members, and then those of clients. */
-  *links(): Generator<Link> {
-    for (const from of this.#members) {
-      for (const to of this.#members) {
-        const link = this.#links[from]?.[to];
-        if (link !== undefined) yield link;
-      }
-    }
-    yield* this.#clientLinks.values();
+  links(): Generator<Link> {
+    return this.#topology.links();
   }
-
-  #refreshAll(): void {
-    for (const link of this.links()) this.#refreshed(link);
-  }
-
-  #refreshed(link: Link): Link {
-    const healed = this.#healed;
-    if (healed?.endpoints.some((endpoint) => covers(endpoint, link.from))) {
-      if (healed.endpoints.some((endpoint) => covers(endpoint, link.to))) {
-        link.healed = true;
-        link.knobs = healed.calm;
-        return link;
-      }
-    }
-
-    let knobs = this.#planned;
-    for (const override of this.#overrides) {
-      const hit =
-        (override.from === null || covers(override.from, link.from)) &&
-        (override.to === null || covers(override.to, link.to));
-      if (hit) knobs = overridden(knobs, override.knobs);
-    }
-    link.knobs = knobs;
-    return link;
-  }
-}
-
-/** A small integer, which a Map finds sooner than a large one. */
-function clientKey(from: number, to: number): number {
-  const isRequest = from >= CLIENT_BASE;
-  const pair = ((isRequest ? from : to) - CLIENT_BASE) * CLIENT_BASE + (isRequest ? to : from);
-  return 2 * pair + (isRequest ? 1 : 0);
-}
-
-/**
- * Applies overrides field by field. A spread would give objects of different hidden classes, and
- * every message reads eight of these fields.
- */
-function overridden(knobs: NetworkKnobs, by: Partial<NetworkKnobs>): NetworkKnobs {
-  const { distribution, minimum, mean } = by.latency ?? knobs.latency;
-  return {
-    latency: { distribution, minimum, mean },
-    asymmetry: by.asymmetry ?? knobs.asymmetry,
-    drop: by.drop ?? knobs.drop,
-    duplicate: by.duplicate ?? knobs.duplicate,
-    reorder: by.reorder ?? knobs.reorder,
-    reorderWindow: by.reorderWindow ?? knobs.reorderWindow,
-    corrupt: by.corrupt ?? knobs.corrupt,
-    truncate: by.truncate ?? knobs.truncate,
-    capacity: by.capacity ?? knobs.capacity,
-    bandwidth: by.bandwidth ?? knobs.bandwidth,
-    queueBytes: by.queueBytes ?? knobs.queueBytes,
-  };
-}
-
-/** Whether `asked` includes `endpoint`. An `asked` of 0 stands for all clients. */
-function covers(asked: number, endpoint: number): boolean {
-  return asked === 0 ? endpoint >= CLIENT_BASE : asked === endpoint;
 }
 
 function chance(stream: Stream, key: number, ppm: number): boolean {
