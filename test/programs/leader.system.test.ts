@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { VERSION } from 'seedraft/node';
 import { afterAll, expect, test } from 'vitest';
-import { releasedBuild } from '../released/build.ts';
+import { PREVIOUS, releasedBuild } from '../released/build.ts';
 import { simulate } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { configOf, KINDS } from './proofs/kinds.ts';
@@ -59,9 +59,12 @@ test('a crash strikes the leader, a follower or all followers, and no other prog
   expect(crash('followers').crashed).toEqual(['follower', 'follower']);
 });
 
-test.for(['0.2.0', '0.3.0'])('a crash strikes the leader of %s', async (version, { skip }) => {
-  const released = await releasedBuild(version);
-  if (released === null) skip();
-  const crash = await rolesAround(KINDS.cluster.db.replace('{', `{ before: '${released}',`));
-  expect(crash('leader')).toMatchObject({ crashed: ['leader'], version });
-});
+test.for(['0.2.0', '0.3.0', PREVIOUS])(
+  'a crash strikes the leader of %s',
+  async (version, { skip }) => {
+    const released = await releasedBuild(version);
+    if (released === null) skip();
+    const crash = await rolesAround(KINDS.cluster.db.replace('{', `{ before: '${released}',`));
+    expect(crash('leader')).toMatchObject({ crashed: ['leader'], version });
+  },
+);

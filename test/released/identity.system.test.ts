@@ -5,9 +5,9 @@
 import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { startMember } from '../tools/members/embedded.ts';
-import { importReleased, releasedBuild } from './build.ts';
+import { buildsWithPrevious, importReleased } from './build.ts';
 
-const builds = { '0.1.0': await releasedBuild('0.1.0'), '0.7.0': await releasedBuild('0.7.0') };
+const builds = await buildsWithPrevious('0.1.0');
 
 test.skipIf(Object.values(builds).includes(null)).each(Object.keys(builds))(
   'a client opens a new session in a new cluster of %s',
