@@ -222,6 +222,21 @@ describe('an ordinary failover', () => {
     expect([write.code, world.requests]).toEqual([undefined, ['old Command 7', 'old Command 7']]);
   });
 
+  test('a stale follower is no rollback if the leader gave its status before it won', () => {
+    const world = withSession();
+    world.stop('a:1');
+    world.change(['b:1'], { lastIndex: 40 });
+    world.change(['c:1'], { leader: 0 });
+    world.write(500);
+    world.change(['c:1'], { leader: 3 });
+    world.wait(6500);
+    world.change(['c:1'], { holdsWrites: true });
+    const open = world.write(100);
+    world.change(['b:1'], { leader: 3 });
+    world.wait(500);
+    expect([open.code, world.requests.at(-1)]).toEqual([undefined, 'old Command 7']);
+  });
+
   test('keeps an open write through a rolling restart that the client has not heard of', () => {
     const world = withSession();
     world.change(['b:1', 'c:1'], { startedAt: world.now, leader: 2 });

@@ -456,7 +456,7 @@ export class Engine {
       if (isFromLeader && unit.kind === 'query') connection.unfitUntil = -Infinity;
       if (isFromLeader) this.#survey.cancel();
       if (unit.kind === 'probe') this.#onStatus(at, connection, unit, reply.value);
-      if (connection.standing === 'own') this.#identity.onCommitted(at, reply.index);
+      if (connection.standing === 'own') this.#identity.onCommitted(at, reply.index, isFromLeader);
       this.#onOk(at, unit, reply.index, reply.value);
       if (unit.kind === 'probe' && knowsNoLeader(reply.value)) this.#onLeaderless(at, connection);
     }

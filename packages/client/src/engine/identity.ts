@@ -35,7 +35,7 @@ export class Identity {
   #committedAt = -Infinity;
   /** By term, a committed index that its leader lacked. It was deposed, or rolled back. */
   readonly #lackedInTerm = new Map<number, number>();
-  /** When a leader of the client's own history last gave its status, and how long its log was. */
+  /** When a leader of the client's own history last answered, and an index that its log had. */
   #confirmed = { at: -Infinity, index: 0 };
   /** When a member last sent a frame. A host may vanish long before its connections end. */
   #heardAt = Infinity;
@@ -49,7 +49,8 @@ export class Identity {
   }
 
   /** Notes the index of an answer from the client's own history. */
-  onCommitted(at: number, index: number): void {
+  onCommitted(at: number, index: number, isFromLeader: boolean): void {
+    if (isFromLeader && index >= this.#committed) this.#confirmed = { at, index };
     if (index <= this.#committed) return;
     this.#committed = index;
     this.#committedAt = at;
