@@ -1,8 +1,14 @@
-/** Proves that clients and members give each address of a name the longest supported round trip. */
+/**
+ * Proves that clients and members give each address of a name the longest supported round trip, and
+ * still get past many addresses that do not answer.
+ */
 import { Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { openBackup } from '../../packages/client/src/backup.ts';
 import { openSocket, Sockets } from '../../packages/client/src/socket.ts';
 import { dial } from '../../packages/node/src/net/frame-socket.ts';
+import { Connection, endpointOf } from '../../packages/protocol/src/connection.ts';
+import { HttpHandler } from '../../packages/server/src/s3/http.ts';
 
 const ADDRESS = { host: 'localhost', port: 1 };
 
@@ -19,11 +25,20 @@ test.each([
   expect(options.autoSelectFamilyAttemptTimeout).toBeGreaterThan(750);
 });
 
-test('a client whose dials time out alternates between distant and many addresses', () => {
+function neverConnect() {
   const connect = vi.spyOn(Socket.prototype, 'connect').mockImplementation(function () {
     return Object.assign(this, { connecting: true });
   });
-  onTestFinished(() => connect.mockRestore());
+  vi.useFakeTimers();
+  onTestFinished(() => {
+    vi.useRealTimers();
+    connect.mockRestore();
+  });
+  return connect;
+}
+
+test('a client whose dials time out alternates between distant and many addresses', () => {
+  const connect = neverConnect();
   const sockets = new Sockets(null, 1000, {});
   for (const connection of [1, 2, 3]) {
     sockets.dial(connection, 'localhost:1');
@@ -31,4 +46,38 @@ test('a client whose dials time out alternates between distant and many addresse
   }
   const timeouts = connect.mock.calls.map((call) => call.flat()[0].autoSelectFamilyAttemptTimeout);
   expect(timeouts).toEqual([900, undefined, 900]);
+});
+
+test('a backup alternates in the same way', async () => {
+  const connect = neverConnect();
+  const failure = openBackup({ endpoints: ['localhost:1'] }).catch(({ code }) => code);
+  await vi.advanceTimersByTimeAsync(11_000);
+  const timeouts = connect.mock.calls.map((call) => call.flat()[0].autoSelectFamilyAttemptTimeout);
+  expect([await failure, timeouts]).toEqual(['TIMEOUT', [900, undefined, 900]]);
+});
+
+function dialProtocol(onClosed) {
+  const endpoint = endpointOf({ kind: 'open' }, { from: 'n1', cluster: '', incarnation: '' });
+  return new Connection(endpoint, { name: 'n2', address: ADDRESS }, { onClosed });
+}
+
+function dialStore(onClosed) {
+  const request = { protocol: 'http:', hostname: 'localhost', port: 1, path: '/', headers: {} };
+  new HttpHandler().handle(request).catch(onClosed);
+}
+
+test.each([
+  ["a protocol's member", dialProtocol],
+  ['an object store', dialStore],
+])('the timeout of a dial to %s begins again with each address', async (_, open) => {
+  const connect = neverConnect();
+  const onClosed = vi.fn();
+  open(onClosed);
+  for (let address = 0; address < 10; address += 1) {
+    await vi.advanceTimersByTimeAsync(900);
+    connect.mock.contexts[0].emit('connectionAttemptTimeout');
+  }
+  expect(onClosed).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(onClosed).toHaveBeenCalledOnce();
 });

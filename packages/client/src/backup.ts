@@ -4,6 +4,7 @@
  * member's backup arrives completely, or a new one is started. The reader sets the pace: while it
  * stores a chunk, nothing more is read from the socket, and the member waits.
  */
+
 import type { Socket } from 'node:net';
 import { crc32c, timerDelay } from 'seedraft/codec';
 import type { BackupHeader, ReadMode } from 'seedraft/replica';
@@ -23,6 +24,7 @@ import {
   readClientFrame,
   WIRE_VERSION,
 } from 'seedraft/wire';
+import { DIAL_OPTIONS } from '#wire';
 import { assertAddress, rejectionOf, verdictOn, wrongPort } from './engine/index.ts';
 import { TRICKLES } from './engine/link-meter.ts';
 import { failure, SeedraftError } from './error.ts';
@@ -89,14 +91,22 @@ export async function openBackup(options: BackupOptions): Promise<Backup> {
   const until = performance.now() + (options.timeout ?? 10_000);
   options.endpoints.forEach(assertAddress);
   let headerTimeout = options.silence ?? SILENCE_MS;
-  for (let reason = 'no endpoint is known', dial = DIAL_MS; ; ) {
+  for (let reason = 'no endpoint is known', dial = DIAL_MS, round = 0; ; round += 1) {
+    // A name may begin with several dead addresses, so every second round tries each only briefly.
+    const tcpOptions = round % 2 === 0 ? DIAL_OPTIONS : {};
     let areAllSilent = true;
     for (const address of options.endpoints) {
       const left = until - performance.now();
       if (left <= 0)
         throw failure('TIMEOUT', `no member sent a backup in time; last error: ${reason}`);
       try {
-        return await begin(address, options, Math.min(left, dial), Math.min(left, headerTimeout));
+        return await begin(
+          address,
+          options,
+          tcpOptions,
+          Math.min(left, dial),
+          Math.min(left, headerTimeout),
+        );
       } catch (error) {
         if (!(error instanceof RetryElsewhere)) throw error;
         reason = `${address}: ${error.message}`;
@@ -114,6 +124,7 @@ export async function openBackup(options: BackupOptions): Promise<Backup> {
 async function begin(
   address: string,
   options: BackupOptions,
+  tcpOptions: Partial<typeof DIAL_OPTIONS>,
   dial: number,
   headerTimeout: number,
 ): Promise<Backup> {
@@ -124,7 +135,7 @@ async function begin(
     silence = SILENCE_MS,
     signal,
   } = options;
-  const socket = openSocket(address, options.tls ?? null);
+  const socket = openSocket(address, options.tls ?? null, tcpOptions);
   const close = (): void => void socket.destroy();
   const abort = (): void => void socket.destroy(failure('ABORTED', 'it was interrupted'));
   if (signal?.aborted) abort();

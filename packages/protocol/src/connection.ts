@@ -131,6 +131,10 @@ export class Connection implements Transferring {
       this.#socket.send(this.#hello);
     };
     const socket = 'name' in to ? dial(to.address, endpoint.tls, greet) : to;
+    // Each address of a name gets the whole timeout.
+    socket.on('connectionAttemptTimeout', () => {
+      this.#silentPings = 0;
+    });
     this.#socket = new FrameSocket(
       socket,
       {

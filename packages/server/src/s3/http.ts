@@ -145,10 +145,16 @@ class Watchdog {
   ) {
     this.#request = request;
     this.silence = silence;
-    this.#endAfter(connect, 'no connection');
+    const awaitConnection = (): void => this.#endAfter(connect, 'no connection');
+    awaitConnection();
     request.once('socket', (socket) => {
-      if (socket.connecting) socket.once('connect', () => this.restart());
-      else this.restart();
+      if (socket.connecting) {
+        // Each address of a name gets the whole timeout.
+        socket.on('connectionAttemptTimeout', awaitConnection).once('connect', () => {
+          socket.off('connectionAttemptTimeout', awaitConnection);
+          this.restart();
+        });
+      } else this.restart();
     });
     const abort = (): void => this.#end(new Error('it was interrupted'));
     signal?.addEventListener('abort', abort);
