@@ -151,6 +151,8 @@ await client.close();
 await Promise.all(members.map((member) => member.process.end('SIGKILL')));
 segments = await countSegments();
 const writing = proxy.struck.length;
+// A short restore makes too few requests to be sure of a fault, so its first one is broken.
+nextFault = 0;
 
 const wrong: string[] = [];
 if (values.retention && !hasExpired()) wrong.push('old backups or segments were never deleted');
