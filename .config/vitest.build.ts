@@ -1,6 +1,6 @@
 /**
- * Builds what a tier runs on. The quick tier needs only the package, as `npm ci` builds it. The
- * others also need test/dist and .config/dev-tools, which the whole build provides.
+ * Builds the code before a tier of tests runs. The quick tier needs only the package, as `npm ci`
+ * builds it. The other tiers need a full build, which adds test/dist and .config/dev-tools.
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,9 @@ import type { TestProject } from 'vitest/node';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** Each tier loads this file anew, and one whole build serves them all. */
+/**
+ * Each tier of tests loads this file again, so a global flag records that the full build is done.
+ */
 const IS_BUILT = Symbol.for('seedraft.isBuilt');
 
 export default function build({ name, vitest }: TestProject): void {

@@ -15,7 +15,7 @@ if (!args.includes('packages/seedraft')) await import('./dev-tools.mjs');
 
 const tsc = ['node_modules/@typescript/native/bin/tsc', '-b', ...args];
 const compiled = once(spawn(process.execPath, tsc, { cwd: root, stdio: 'inherit' }), 'exit');
-// The pages are built from the sources, so they need not wait for the compiler.
+// The web pages are bundled from the sources, so they can be built while tsc runs.
 await import('../packages/viewer/build.mjs').finally(() => compiled);
 const [status] = await compiled;
 if (status !== 0) process.exit(status ?? 1);

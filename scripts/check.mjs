@@ -1,7 +1,7 @@
 #!/usr/bin/env node
-// `npm run check [-- [--except] WORD...]` runs every step below, or those whose name has one of the
-// words, or all but those. It changes no source file, goes on after a failure, and fails if any
-// step failed.
+// `npm run check [-- [--except] WORD...]` runs the steps below. Words select the steps whose names
+// contain one of them, and --except skips those steps instead. The script changes no source file,
+// continues after a failure, and fails if any step failed.
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { DEV_TOOLS_BIN } from './dev-tools.mjs';

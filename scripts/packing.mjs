@@ -168,7 +168,10 @@ function unpack(tarball) {
   return folder;
 }
 
-/** The package in `folder` must have exactly the modules of its list, and name no source map. */
+/**
+ * Checks that the package in `folder` has exactly the modules in its modules.json, and that none
+ * refers to a source map.
+ */
 function expectListedModules(folder) {
   const read = (name) => readFileSync(path.join(folder, name), 'utf8');
   const modules = readdirSync(folder, { recursive: true })
@@ -386,7 +389,7 @@ async function testFromGit(program, install) {
     const folder = emptyProject(`${program}-from-git`);
     install(folder, `git+file://${cloneWithoutTests()}`);
     expectText(run(folder, 'seedraft', 'fuzz', 'calm', '--seeds', '1'), /^PASS /m);
-    // The folder stays without other packages, so the compiler is that of the first project.
+    // Use the first project's tsc, so that no other package has to be installed in this folder.
     const tsc = path.join(project, 'node_modules/.bin/tsc');
     writeFileSync(path.join(folder, 'program.mts'), TYPED);
     run(

@@ -92,7 +92,7 @@ function follow(readme) {
   const [replay] = /\bnpx seedraft (run|replay) .*/.exec(run(fuzz)) ?? [];
   assert.ok(replay, `${fuzz} prints no line that replays a seed`);
   run(replay);
-  // Both lines begin with `npm ci`, which needs no second proof.
+  // Both README commands begin with `npm ci`. It has already run, so skip it here.
   let output = run(test.replace(/^npm ci && /, ''));
 
   for (const [, language, name, text] of blocks) {
@@ -110,7 +110,7 @@ if (readdirSync(place).length > 0) {
   process.exit(64);
 }
 try {
-  // With hard links, this repository's objects would get the clone's new owner too.
+  // Avoid hard links, or changing the clone's owner would also affect this repository's objects.
   const flags = ['--quiet', '--no-hardlinks', '-c', 'advice.detachedHead=false'];
   execFileSync('git', ['clone', ...flags, root, clone]);
   if (process.getuid?.() === 0) dropPrivileges();

@@ -67,7 +67,7 @@ export class Member {
     const { storage } = this.#host;
     const bytes = Buffer.from(JSON.stringify(this.state));
     const snapshot = this.raft.snapshotMetadata(bytes.length);
-    // A member that was added knows the others only once it has applied a later entry.
+    // A newly added member has no configuration to save until it has applied a configuration entry.
     if (snapshot.configuration.members.length === 0) return;
 
     storage.files.clear();

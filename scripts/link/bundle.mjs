@@ -9,8 +9,8 @@ const specifierOf = (file, importer) =>
   posix.relative(`/${posix.dirname(importer)}`, `/${file}`).replace(/^(?!\.)/, './');
 
 /**
- * Returns texts by their path from `root`: in `code` the linked files and their source maps, and in
- * `facades` a file for each module in a chunk, which re-exports it.
+ * Returns two maps from paths (relative to `root`) to file contents. `code` has the bundled files
+ * and their source maps. `facades` has a re-exporting file for each module that went into a chunk.
  */
 export async function bundle(root, manifest, modules) {
   const graph = graphOf(manifest, modules);

@@ -74,7 +74,7 @@ async function bundled(root, manifest, modules) {
   return new Map([...code, ...facades, [SHIPPED, `${shipped}\n`]]);
 }
 
-/** This is not skipped with the linking, since a change of types alone can change the lists. */
+/** Runs even if linking is skipped, since a change to types alone can change which files ship. */
 function writeIgnoreFiles(root, manifest, folders) {
   const read = (name) => textOf(path.join(root, name));
   const shipped = new Set([...JSON.parse(read(SHIPPED)), ...shippedDeclarations(manifest, read)]);
@@ -91,7 +91,7 @@ function writeIgnoreFiles(root, manifest, folders) {
   for (const [list, text] of lists) replaceFile(list, text);
 }
 
-/** Lists a `dist` without its `tsc`, which has half of its files. */
+/** Lists the files in `dist`, but skips `dist/tsc`, which holds half of them. */
 function builtFilesIn(dist) {
   return readdirSync(dist, { withFileTypes: true })
     .filter(({ name }) => name !== 'tsc')

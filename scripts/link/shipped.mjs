@@ -7,21 +7,22 @@ import { imports } from 'resolve.exports';
 const MODULE_NAME = /["'`](#[\w/-]+|[\w./-]+\.js)["'`]/g;
 const TYPE_IMPORT = /\b(?:from |import |import\()["']([.#][^"']+)["']/g;
 
-/** Returns the path that `specifier` has in the file `importer`, or undefined if it has none. */
+/** Resolves `specifier` as imported from `importer`. Returns undefined if it cannot be resolved. */
 function pathOf(manifest, specifier, importer, conditions) {
   if (specifier.startsWith('.')) return posix.join(importer, '..', specifier);
   if (!specifier.startsWith('#')) return specifier;
   try {
     return posix.normalize(imports(manifest, specifier, { conditions })[0]);
   } catch {
-    // Colours and anchors begin with # too.
+    // Not every string that starts with # is an import: it may be a colour or a URL fragment.
     return undefined;
   }
 }
 
 /**
- * Returns the files that have code, and those that this code names. That leaves out nearly all
- * facades, and the modules that have only types. Both arguments map paths to texts.
+ * Returns the files that contain code, and the files that this code refers to. That omits nearly
+ * all modules that only re-export or only declare types. `code` and `facades` map paths to
+ * contents.
  */
 export function shippedModules(manifest, code, facades) {
   const hasCode = (name) => name.endsWith('.js') && code.get(name).trim() !== '';

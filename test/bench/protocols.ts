@@ -11,7 +11,7 @@ import { median } from './rounds.ts';
 const MODES = ['steps', 'time', 'default'] as const;
 type Mode = (typeof MODES)[number];
 
-/** One hunt is mostly luck. */
+/** The time to find a bug varies widely, so each search is repeated with several root seeds. */
 const ROOTS = ['a', 'b', 'c'];
 /** A mistake that is not found in so many CPU seconds counts as missed. */
 const LIMIT = 10;
@@ -74,7 +74,7 @@ export async function benchProtocols(
   return report;
 }
 
-/** In the mean, a miss counts with the time that it was given. */
+/** A search that did not find its bug enters the mean with its full time limit. */
 function summaryOf(mistakes: readonly Hunt[][]): string {
   const isFound = ({ found }: Hunt): boolean => found < Infinity;
   const always = mistakes.filter((hunts) => hunts.every(isFound)).length;

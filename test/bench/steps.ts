@@ -1,4 +1,7 @@
-/** The events of `bare`, `steps` and `swarm` for each CPU second, and their time to a planted bug. */
+/**
+ * Measures the scenarios `bare`, `steps` and `swarm`: events per CPU second, and the time to find a
+ * planted bug.
+ */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -110,7 +113,9 @@ async function measureSpeed(campaigns: readonly Campaign[], say: Say): Promise<o
   return Object.fromEntries(rates);
 }
 
-/** Plants a build's own patches of these bugs, since ours need not apply to its sources. */
+/**
+ * Plants these bugs with the other build's own patches, since ours may not apply to its sources.
+ */
 async function plantIn(build: string, bugs: readonly Mutant[], folder: string) {
   const own = <T>(name: string): Promise<T> => importFrom(build, `test/dist/mutants/${name}.js`);
   const { MUTANTS: all } = await own<typeof import('../mutants/mutants.ts')>('mutants');
@@ -121,7 +126,9 @@ async function plantIn(build: string, bugs: readonly Mutant[], folder: string) {
   return hunting.HuntProcess.plant([switchable(planted)], mkdtempSync(`${folder}/`));
 }
 
-/** Returns the seconds by campaign, bug and root. They are Infinity if time ran out. */
+/**
+ * Returns the seconds to find each bug, by campaign, bug and root seed, or Infinity on a timeout.
+ */
 async function measureFinds(
   campaigns: readonly Campaign[],
   bugs: readonly Mutant[],
@@ -130,7 +137,7 @@ async function measureFinds(
 ): Promise<object> {
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-steps-'));
   const hunters = new Map<string, HuntProcess>();
-  // Campaigns of one build share their runs, which saves time and gives them the same luck.
+  // Campaigns of the same build reuse each other's runs, which saves time and reduces noise.
   const runs = new Map<string, HuntResult>();
   async function hunt(build: string, scenario: string, seeds: string[], bug = '') {
     if (!hunters.has(build)) hunters.set(build, await plantIn(build, bugs, folder));

@@ -1,6 +1,6 @@
 /**
- * Proves: the check of a claimed linearization order accepts only linearizations, so its ok implies
- * the black-box ok.
+ * Proves that the check of a claimed order accepts only valid linearizations. So whenever it
+ * passes, the black-box checker, which searches all orders, passes too.
  */
 
 import fc from 'fast-check';

@@ -1,6 +1,7 @@
 /**
- * Proves with scripted members that a client stays with its cluster, follows one that has replaced it,
- * never uses a session in another history, and is never locked out.
+ * Proves with scripted members that a client stays with its cluster, but switches to one that has
+ * replaced it. The client never reuses a session after the log was replaced or rolled back, and
+ * never rejects its cluster for good. A "stranger" is a member of another cluster of the same name.
  */
 import { Call, Engine } from 'seedraft/client/engine';
 import { describe, expect, test } from 'vitest';
@@ -9,11 +10,11 @@ const ABC = ['a:1', 'b:1', 'c:1'];
 /** In ms. */
 const ROUND_TRIP = 10;
 
-/** A client, and the members at each address. An address without one refuses connections. */
+/** A client and scripted members. Connections to an address without a member are refused. */
 class World {
   now = 0;
   members = new Map();
-  /** All requests but probes, as "cluster type session". */
+  /** The requests sent so far, except status requests, each as "cluster type session". */
   requests = [];
   dialed = new Set();
   onSend = () => {};
@@ -87,7 +88,7 @@ class World {
     this.#links.clear();
   }
 
-  /** Changes members, which announce a new leader or configuration. */
+  /** Updates these members, which then announce their new leader or configuration to the client. */
   change(addresses, changes) {
     for (const address of addresses) Object.assign(this.members.get(address), changes);
     if (!('leader' in changes || 'configuration' in changes)) return;
@@ -105,7 +106,7 @@ class World {
     return asked;
   }
 
-  /** Its value is the cluster that has answered. */
+  /** Sends a write, whose result is the label of the cluster that answered it. */
   write(waited = 1000, timeout = Infinity) {
     const asked = this.ask({ type: 'command', command: 1, apart: null }, timeout);
     this.wait(waited);

@@ -1,6 +1,7 @@
 /**
- * Proves over real sockets that clients, `status` and members tell a stranger of the same name from
- * their own cluster, and that clients follow a cluster that has replaced theirs.
+ * Proves over real sockets that clients, `status` and members distinguish their own cluster from
+ * another of the same name (a "stranger"), and that clients switch to a cluster that replaces
+ * theirs.
  */
 import { cpSync } from 'node:fs';
 import { defineMachine, table } from 'seedraft';
@@ -101,7 +102,7 @@ test('after a restore under the same name, a watch resets, and only restored loc
   expect((await watch.next()).value.items).toHaveLength(1);
 
   await node.stop();
-  // A restore must rename the cluster, so only a second one can give it the old name.
+  // A restore must change the cluster's name, so restore twice to get the old name back.
   const between = { cluster: 'between', address, clientAddress: await freeAddress() };
   await text(
     `restore saved --data between --cluster between --members 1=${address}/${between.clientAddress}`,

@@ -1,4 +1,4 @@
-/** Proves, with scripted members, that a request which is refused for now holds up no other call. */
+/** Proves with scripted members that a temporarily refused request does not delay other calls. */
 import { expect, test } from 'vitest';
 import { Script } from './script.ts';
 

@@ -219,7 +219,7 @@ describe('a leader', () => {
 
   it('shrinks batches and the window to fit a slow link, and lets both grow again', () => {
     expect(batchesOf(proposeMany(leader(), 100))).toEqual([100]);
-    // The queue is not bounded by this link, since the third voter may have a quick one.
+    // One slow link does not limit the queue here, since the third voter's link may be fast.
     const subject = leader({}, { voters: [1, 2, 3] });
     receipt(subject);
     expect(batchesOf(proposeMany(subject, 100))).toEqual([3, 3, 3, 3]);

@@ -1,4 +1,4 @@
-/** Proves that seeds give the recorded runs, for all that answers.test.ts leaves out. */
+/** Proves that seeds still give the recorded results, for the runs that answers.test.ts omits. */
 import { expect, test } from 'vitest';
 import { answers, isShortRun, recordedAnswers } from './answers.ts';
 

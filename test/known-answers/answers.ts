@@ -69,14 +69,14 @@ function scheduleAnswer({ cluster, steps, ...options }: Played, seed: string): s
 /** These runs take little time: the first seed of everything but the swarm and the searches. */
 export const isShortRun = (name: string): boolean => /^(?!swarm|search).* 1$/.test(name);
 
-/** Returns the recorded answers, with the runs whose names are wanted. */
+/** Returns the recorded answers, keeping only the runs that `isWanted` accepts. */
 export function recordedAnswers(isWanted: (run: string) => boolean): Answers {
   const all = JSON.parse(readFileSync(FILE, 'utf8')) as Answers;
   const runs = Object.entries(all.runs).filter(([name]) => isWanted(name));
   return { ...all, runs: Object.fromEntries(runs) };
 }
 
-/** Computes the answers, with the runs whose names are wanted. */
+/** Computes the answers, but only for the runs that `isWanted` accepts. */
 export function answers(isWanted: (run: string) => boolean = () => true): Answers {
   const result: Answers = { stream: {}, plans: {}, runs: {} };
   const addRun = (name: string, answer: () => string): void => {

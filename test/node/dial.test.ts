@@ -1,6 +1,6 @@
 /**
- * Proves that clients and members give each address of a name the longest supported round trip, and
- * still get past many addresses that do not answer.
+ * Proves that clients and members wait at least the longest supported round trip for each address
+ * of a host name, and still get past many addresses that do not answer.
  */
 import { Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';

@@ -1,4 +1,4 @@
-/** Proves that an operator sees a full client port, and can still ask its member. */
+/** Proves that a member reports a full client port, and still answers an operator's commands. */
 import { encodeClient, WIRE_VERSION } from 'seedraft/wire';
 import { expect, onTestFinished, test } from 'vitest';
 import { listen } from '../../packages/api/src/listener.ts';

@@ -1,6 +1,7 @@
 /**
- * Proves that a member bounds its work and memory for all clients in sum, and says so. A slow client
- * is one that withholds its receipts, so that nothing depends on real time.
+ * Proves that a member limits the total work and memory that it spends on clients, and reports when
+ * it does. Slow clients are imitated by withholding flow control receipts, so that nothing depends
+ * on real time.
  */
 import { get, KvMachine, put, watch } from 'seedraft/kv';
 import { expect, onTestFinished, test } from 'vitest';
@@ -12,7 +13,7 @@ const SIZE = 200_000;
 const read = (key, mode = 'stale') => ({ type: 'Query', mode, query: get('', key) });
 const times = (length, make) => Array.from({ length }, (_, n) => make(n));
 
-/** A connection has room for 250 kB, all replies for 4 MB, and all events for 2 MB. */
+/** The memory limits are 250 kB per connection, 4 MB for all replies, and 2 MB for all events. */
 async function member({ onQuery = () => {}, ...limits } = {}) {
   const asked = [];
   class Counting extends KvMachine {

@@ -97,7 +97,10 @@ export class RawClient extends Raw {
   }
 }
 
-/** Agrees on flow control, and sends receipts only in `receive`. Otherwise its link seems busy. */
+/**
+ * A client that uses flow control, but acknowledges bytes only in `receive`. At other times its
+ * link looks congested to the member.
+ */
 export class SlowClient extends RawClient {
   readonly #parts = new PartDecoder();
 

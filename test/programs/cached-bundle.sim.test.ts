@@ -35,7 +35,7 @@ test.each([
 ])('a bundle is kept until there is %s', async (_, name, content) => {
   vi.stubEnv('XDG_CACHE_HOME', writeProject({}));
   const root = writeProject(FILES);
-  // The cache distrusts a file of the millisecond in which the bundling began.
+  // Backdate the files: the cache does not trust one modified in the ms in which bundling began.
   for (const one of readdirSync(root, { recursive: true })) utimesSync(path.join(root, one), 1, 1);
   const bundle = vi.fn((one) => bundleProgram(path.join(root, 'app/main.js'), { plugins: [one] }));
   const first = await cachedBundle([], bundle);

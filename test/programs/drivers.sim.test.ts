@@ -29,7 +29,7 @@ const driverWith = (...edits) => inThisThread(configOf(...edits));
 const [CONFIG, MEMBER, STORAGE] = ['seedraft.config.ts', 'member.js', 'storage.js'];
 const NO_SYNC = [STORAGE, 'await this.#log.datasync();', ''];
 const CALM = { name: 'calm', workload: { for: '1s', clients: 2, rate: 20 } };
-/** A stuck member gets three minutes to recover, which fewer heartbeats make cheap. */
+/** A stuck member gets three simulated minutes to recover. Fewer heartbeats save CPU time there. */
 const FEW_HEARTBEATS = [
   CONFIG,
   'stringify(RAFT)',

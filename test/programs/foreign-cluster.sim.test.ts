@@ -1,6 +1,7 @@
 /**
- * Proves: programs get time before and after their faults, the model sees what the last fault has
- * left, peers on localhost meet, and what the simulator causes is not blamed on a program.
+ * Proves that programs get time to start before the faults and to recover after them, that the
+ * model checks the data after the last fault, and that peers can reach each other on localhost.
+ * Failures that the simulator itself causes are not blamed on a program.
  */
 import { symlinkSync } from 'node:fs';
 import path from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Proves that faults find the roles in a `cluster()`, also in one of a released version, and that
- * such a cluster runs the code of that version.
+ * Proves that faults can target the members of a `cluster()` by their Raft role. This also holds
+ * for a cluster of a released version, which must run that version's code.
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';

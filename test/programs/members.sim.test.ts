@@ -42,7 +42,7 @@ function upTo(rule, settles = members.settles) {
 }
 const UP_TO_STATUS = upTo("each member's status is true");
 
-/** Also checks the history of a run whose model `upTo` has removed. */
+/** Runs a scenario, and checks linearizability even if `upTo` has removed the config's model. */
 async function play(scenario, seed, config = members) {
   const run = await playMembers(scenario, seed, config);
   if (config.model === undefined)

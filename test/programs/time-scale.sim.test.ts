@@ -1,4 +1,7 @@
-/** Proves: default seeds outlast long timeouts, and the write that a split brain loses is explained. */
+/**
+ * Proves that by default some seeds have faults that outlast long timeouts, and that the report
+ * explains a write lost to a split brain.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { defineScenario, relevantPast, run, scenarioToPlan } from 'seedraft/sim';

@@ -29,7 +29,8 @@ test.for(['0.1.0', PREVIOUS])(
     const { verdict, sentence, reason, operations } = simulate(config, upgrade, 1);
     expect(verdict, sentence ?? reason ?? '').toBe('pass');
     expect(operations.acknowledged).toBeGreaterThan(100);
-    // Only a release that lacks the newest level holds the cluster back.
+    // The rest applies only to releases that lack the newest feature level, and so block raising
+    // it.
     if (version === PREVIOUS) return;
     const faults = upgrade.faults.slice(0, -1);
     expect(simulate(config, { ...upgrade, faults }, 1)).toMatchObject({

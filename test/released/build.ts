@@ -10,7 +10,7 @@ import { ROOT } from '../mutants/root.ts';
 
 const TOOL = path.join(ROOT, 'test/tools/released.mjs');
 
-/** The latest release. Each test that mixes versions runs it, besides the versions of its own. */
+/** The latest release. Every mixed-version test includes it, in addition to any older versions. */
 export const PREVIOUS = '0.7.0';
 
 /** Returns the folder of the build, or null if this machine cannot make it. */

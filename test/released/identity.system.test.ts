@@ -1,6 +1,6 @@
 /**
- * Proves that released members answer a Status that directly follows the hello, and that it tells
- * today's client when their cluster was created again.
+ * Proves that members of released versions answer a Status request sent right after the hello, and
+ * that the current client can tell from the answer that the cluster was recreated.
  */
 import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test } from 'vitest';

@@ -487,8 +487,8 @@ describe('between members', () => {
       firstIncomplete: 0,
       command: { add: 1, to: 'x' },
     });
-    // The leader says it is committed; the entry itself does not come, and is gone when the
-    // follower hears again. After much longer, the follower would end the request for its lag.
+    // The follower learns that the entry is committed, but does not receive it before the leader
+    // compacts it away. Keep the wait short, or the follower would end the request because it lags.
     cluster.run(CONFIG.electionTimeoutMax * 1.2);
     cluster.call(leader, SNAPSHOT);
     expect(cluster.replies.has(asked)).toBe(false);

@@ -1,4 +1,4 @@
-/** Proves that the second manifest is installed once, and that no command goes on without it. */
+/** Proves that .config/dev-tools is installed only once, and that commands stop if that fails. */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';

@@ -1,4 +1,6 @@
-/** Proves that retention deletes around objects that are held, at a bounded cost. */
+/**
+ * Proves that retention skips locked objects and deletes the rest, with a limit on failed attempts.
+ */
 import { expect, test } from 'vitest';
 import { backupStore, runTask } from '../../packages/server/src/s3/backup-store.ts';
 import { S3Failure } from '../../packages/server/src/s3/failure.ts';

@@ -77,7 +77,9 @@ export class FaultyProxy {
   /** Returns the fault of a request, if it has one. */
   choose: (operation: Operation) => Fault | undefined = () => undefined;
   readonly struck: { readonly fault: Fault; readonly operation: Operation }[] = [];
-  /** Runs before the answer to a completion, and may send its head and white space. */
+  /**
+   * Runs before the response that completes a multipart upload. It may send headers and whitespace.
+   */
   beforeCompletion: (response: ServerResponse) => unknown = () => {};
   requests = 0;
   readonly #target: string;

@@ -1,4 +1,4 @@
-/** Proves that a member's backup keeps being read while a slow upload takes none of it. */
+/** Proves that a backup is still read from the member while a slow upload consumes no data. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { readAhead } from '../../packages/server/src/s3/read-ahead.ts';
 

@@ -122,7 +122,7 @@ export class S3Server {
   now: () => number = () => Date.now();
   /** If false, the metadata of written objects is lost. */
   keepsMetadata = true;
-  /** As under a retention policy, a younger object can be neither overwritten nor deleted. */
+  /** Imitates object lock: an object younger than this cannot be overwritten or deleted. */
   lockMs = 0;
   readonly refusedByLock = { overwrites: 0, deletions: 0 };
   /** A policy refuses objects without these headers. */

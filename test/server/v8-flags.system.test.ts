@@ -25,7 +25,7 @@ test("the simulator's flags can change while another thread compiles", () => {
   const options = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
   const limits = flagsFor(SIMULATOR_FLAGS, process.versions.node).filter((one) => /=/.test(one));
   const defaults = limits.map((one) => options.match(`default: (${one.split('=')[0]}=\\d+)`)[1]);
-  // The inner function has a size for which the limits decide whether it is inlined.
+  // The inner function is sized so that V8's inlining limits decide whether it is inlined.
   const code = `
     const { setFlagsFromString } = require('node:v8');
     for (let n = 0; n < 200; n += 1) {

@@ -1,6 +1,7 @@
 /**
- * Tests `bare: true`. Proves that it finds planted bugs of the core, that a find is one cluster
- * which replays, shrinks and is recorded, that its faults strike, and that it refuses the others.
+ * Proves that `bare: true` finds planted bugs in the Raft core, and reports each failure as a
+ * single cluster that can be replayed, shrunk and recorded. Supported faults take effect, and
+ * unsupported ones are rejected.
  */
 import * as fc from 'fast-check';
 import { assertPass, parseScenario, simulate } from 'seedraft';

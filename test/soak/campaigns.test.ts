@@ -1,4 +1,6 @@
-/** Proves that no campaign can rot unnoticed: a test runs it, or it cannot run in CI. */
+/**
+ * Proves that every soak campaign that can run in CI is run by a test, so none breaks unnoticed.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';

@@ -20,7 +20,7 @@ const { values } = parseArgs({
 });
 
 const report = new Report('readme', values.json);
-// The other user cannot read the versions that .ci/setup installs in root's home.
+// The unprivileged user cannot read the Node versions that .ci/setup installs in root's home.
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-versions-'));
 chmodSync(folder, 0o755);
 

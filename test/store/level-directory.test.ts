@@ -67,7 +67,7 @@ describe('foreign files in the directory', () => {
       mkdirSync(path.join(directory, name));
       writeFileSync(path.join(directory, name, 'large'), new Uint8Array(1_000_000));
       chmodSync(path.join(directory, name), 0o000);
-      // Only root could remove the folder as it is.
+      // Restore the permissions, or only root could remove the folder.
       onTestFinished(() => chmodSync(path.join(directory, name), 0o700));
     }
     expect(await running.bytesOnDisk()).toBe(before);

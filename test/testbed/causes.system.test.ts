@@ -1,6 +1,7 @@
 /**
- * Proves: the first five lines name a mistake, once; a pass is brief; output fits the terminal;
- * shrinking ends on time with a result, whatever a candidate does; and its test compiles.
+ * Proves that a failure's cause is printed once, within the first five lines, that a pass prints
+ * little, and that output fits the terminal. Shrinking returns a result on time whatever the user's
+ * code does, and the regression test that it writes compiles.
  */
 import {
   existsSync,

@@ -1,4 +1,7 @@
-/** Proves that a short command loads the simulator no more often than it must, at no risk. */
+/**
+ * Proves that a short CLI command loads the simulator in as few threads as possible, and that
+ * reusing threads does not change its results.
+ */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
@@ -6,7 +9,7 @@ import { ROOT } from '../mutants/root.ts';
 import { writeProject } from '../programs/project.ts';
 import { BIN, runProgram } from '../tools/command.ts';
 
-/** It tells whether the main thread has loaded the simulator, and makes its output a terminal. */
+/** A preload script that reports whether the main thread loaded the simulator, and fakes a TTY. */
 const SPY = `if (require('node:worker_threads').isMainThread) {
   Object.assign(process.stdout, { isTTY: true, columns: 60 });
   process.on('exit', () => {
@@ -19,7 +22,7 @@ const SPY = `if (require('node:worker_threads').isMainThread) {
   });
 }`;
 
-/** The config notes each thread that evaluates it. `holder` keeps the number of its runs. */
+/** A config that logs each thread that evaluates it, and counts its runs in the object `holder`. */
 const configWith = (holder: string, firstFailing: number): string => `
   import { appendFileSync } from 'node:fs';
   import { threadId } from 'node:worker_threads';
@@ -42,7 +45,10 @@ const configWith = (holder: string, firstFailing: number): string => `
   };`;
 
 const REQUIRED = "process.getBuiltinModule('module').createRequire(import.meta.url)('./empty.cjs')";
-/** Nothing watches this object, so only the second evaluation's error tells of the first. */
+/**
+ * The check for global state does not look at this object. State left there shows only as an error
+ * when the config is evaluated again.
+ */
 const UNWATCHED = 'Atomics';
 
 const TESTS = `import { scenarioTests } from 'seedraft';
@@ -94,7 +100,7 @@ test.each([
   const words = [BIN, 'shrink', 'tiny', '--seed', '1', '--runs', '3', '--for', '1h'];
   const { noted, ...exited } = await node(words, configWith(holder, 1));
   expect(exited).toMatchObject({ code: 10, threads });
-  // The seeds have another evaluation than the shrinking.
+  // The config is evaluated once for shrinking, and again for sampling seeds.
   expect(noted.filter((thread) => !thread.endsWith(':0')).length).toBeGreaterThan(1);
 });
 

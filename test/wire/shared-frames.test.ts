@@ -1,4 +1,7 @@
-/** Proves that a frame which shares its value, and each part of it, has the bytes of a plain one. */
+/**
+ * Proves that frames which share a value's buffer have the same bytes as ordinary frames, also when
+ * they are sent in parts.
+ */
 import fc from 'fast-check';
 import { encodeClient } from 'seedraft/wire';
 import { expect, test } from 'vitest';

@@ -57,10 +57,12 @@ export class ChaosCluster {
    * which is not a finding.
    */
   readonly #withPortTaken = new Set<LocalMember>();
-  /** How often each member has ended by itself. */
+  /** How often each member's process has exited without being told to. */
   readonly #failures = new Map<ChaosMember, number>();
   readonly #failing = new AbortController();
-  /** Aborted once so many members keep ending by themselves that the others are no majority. */
+  /**
+   * Aborted once so many members keep exiting unexpectedly that the rest cannot form a majority.
+   */
   readonly failed: AbortSignal = this.#failing.signal;
   #local!: LocalCluster;
   #isStopping = false;
@@ -358,7 +360,7 @@ export class ChaosCluster {
     timer.unref();
   }
 
-  /** A restart may cure a member, so it counts as failing only from its second end. */
+  /** A restart may fix a member, so it counts as failing only after its second unexpected exit. */
   #countFailure(member: ChaosMember): void {
     this.#failures.set(member, (this.#failures.get(member) ?? 0) + 1);
     const remaining = this.members.filter(({ status }) => status !== 'gone');

@@ -30,8 +30,8 @@ export interface ConnectOptions {
   /** `host:port` of some members; the client learns the others from them. */
   readonly endpoints: readonly string[];
   /**
-   * The cluster's name. Default: that of the first member that answers. The client moves to another
-   * cluster of this name only when no member of its own answers any more.
+   * The cluster's name. By default, the client uses the name that the first member reports. It
+   * switches to another cluster with this name only if its original cluster no longer answers.
    */
   readonly clusterId?: string;
   readonly token?: string;

@@ -501,8 +501,8 @@ export type Event =
   | { readonly type: 'SnapshotInstalled'; readonly snapshot: SnapshotMetadata }
   | { readonly type: 'SnapshotNeeded'; readonly reason: 'bytes' | 'lagging follower' }
   /**
-   * The leader steps down, since its links cannot carry the load. Before the driver sends the
-   * messages of this step, it should discard earlier ones that still wait for a link.
+   * The leader steps down, because its links cannot carry the load. Before sending this step's
+   * messages, the driver should discard any earlier ones that are still queued.
    */
   | { readonly type: 'LinksOverloaded'; readonly uncommittedBytes: number }
   | { readonly type: 'HighWater'; readonly uncommittedBytes: number }

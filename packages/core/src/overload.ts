@@ -35,7 +35,7 @@ const MAX_BACKOFF = 480;
 /** A period in which the queue is too long for the links, with the queued bytes per size class. */
 export interface Overload extends Readonly<Record<SizeClass, number>> {
   readonly since: number;
-  /** The queue was last seen at more than half of its limit at this time. */
+  /** The last time at which the queue was more than half full. */
   readonly busyAt: number;
   readonly committedBytes: number;
   /** The value of `committedBytes` at the last refusal, or -1. */
@@ -44,8 +44,8 @@ export interface Overload extends Readonly<Record<SizeClass, number>> {
 }
 
 /**
- * Measures how long the entries queued at one instant take to commit. Receipts also give a link's
- * rate, but followers send them only for large messages.
+ * Measures how long the entries queued at one instant take to commit. Followers also report a
+ * link's rate (receipts.ts), but only while they receive a large message.
  */
 export interface QueueSample {
   readonly at: number;
@@ -81,7 +81,7 @@ function queueLimit(raft: RaftState): number {
   return Math.max(rate, MIN_BANDWIDTH) * raft.config.electionTimeoutMax;
 }
 
-/** Returns the overload, which begins when the queue exceeds its limit. */
+/** Returns the current period of overload, if any. One begins when the queue exceeds its limit. */
 function detectOverload(raft: RaftState): Overload | undefined {
   if (raft.overload !== undefined) return raft.overload;
   if (isQueueShort(raft) || raft.uncommittedBytes <= queueLimit(raft)) return undefined;

@@ -157,8 +157,8 @@ export function isQuorumGranted(raft: RaftState, granted: readonly MemberId[]): 
 }
 
 /**
- * The values that quorums are computed for: matched index, answered round, last contact, the end
- * of the promise, and the rate of the link.
+ * The values that quorums are computed for: a follower's matched index, its last answered heartbeat
+ * round, its last contact, the end of its promise not to vote, and its link's rate.
  */
 export type Measure = 'matchIndex' | 'ackedRound' | 'lastContact' | 'promisedUntil' | 'linkRate';
 
@@ -205,7 +205,10 @@ function peerValue(raft: RaftState, progress: Progress, measure: Measure): numbe
   return measure === 'lastContact' ? progress.lastContact : progress.promisedUntil;
 }
 
-/** How long the rate in a receipt limits the queue, as a multiple of `electionTimeoutMax`. */
+/**
+ * How long a link rate that a follower has reported is used to limit the leader's queue, as a
+ * multiple of `electionTimeoutMax`.
+ */
 const RATE_TIMEOUTS = 30;
 
 function linkRate(raft: RaftState, progress: Progress): number {

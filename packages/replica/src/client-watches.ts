@@ -73,7 +73,7 @@ export class ClientWatches {
     return this.#open.get(requestId)?.isCurrent() ? this.#replica.appliedIndex : 0;
   }
 
-  /** Ends all watches as lost, and returns their number. */
+  /** Ends all watches, tells the client that they were lost, and returns how many there were. */
   loseAll(): number {
     const { size } = this.#open;
     for (const requestId of this.#open.keys()) this.#refuse(requestId, 'WATCH_LOST');

@@ -30,8 +30,8 @@ export class Lag {
   #isOverdue = false;
   #checkedAt = 0;
   /**
-   * One slow message is allowed unlimited time. Allowing more would let a member on a slow link lag
-   * without bound.
+   * A single large message may take any time to arrive without counting as lag. Excusing several
+   * would let a member on a slow link fall behind without limit.
    */
   #slowMessage: 'none' | 'arriving' | 'arrived' = 'none';
 
@@ -70,7 +70,8 @@ export class Lag {
     if (rpc.type !== 'AppendEntries' && rpc.type !== 'InstallSnapshot') return;
     if (rpc.term < this.#leaderTerm) return;
     const index = rpc.type === 'AppendEntries' ? rpc.leaderCommit : rpc.snapshot.lastIncludedIndex;
-    // An earlier leader's commits may be lost for good, if disks were restored from old copies.
+    // Forget the commit index of an earlier leader. If disks were restored from old copies, its
+    // entries may no longer exist.
     const known = rpc.term === this.#leaderTerm ? this.leaderCommitIndex : 0;
     this.leaderCommitIndex = Math.max(known, index);
     this.#leaderTerm = rpc.term;

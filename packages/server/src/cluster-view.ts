@@ -74,8 +74,8 @@ export interface ClusterView {
 }
 
 /**
- * A member of the cluster that has given most of these answers. In a tie, the one whose configuration
- * lists more of their addresses wins, and then the first.
+ * Returns a member of the cluster that gave the most answers. In a tie, prefers the member whose
+ * configuration lists more of the addresses that were asked, and then the earlier answer.
  */
 export function mostAnswering(answers: readonly Answer[]): MemberStatus | undefined {
   const statuses = answers.flatMap(({ status }) => status ?? []);
@@ -89,8 +89,9 @@ export function mostAnswering(answers: readonly Answer[]): MemberStatus | undefi
 }
 
 /**
- * Members of one cluster may share no incarnation while they bootstrap or join, or after a restore.
- * But their ids are then not bound yet.
+ * Whether `status` comes from a different cluster than `own`. Having no incarnation in common does
+ * not prove that: during a bootstrap or a join, or after a restore, the configuration has not
+ * recorded the members' incarnations yet.
  */
 function isStranger(status: MemberStatus, own: MemberStatus): boolean {
   if (isSameCluster(status, own)) return false;
@@ -389,7 +390,8 @@ export function advice(
 ): string[] {
   const { rows, leader, voters, answering, hasMajority, spare } = view;
   const lines = [...describeMixedMachines(view), ...describeMixedHosts(view)];
-  // A member that answers at a new address has no line that would name a stranger at its old one.
+  // If a member has moved, its row does not mention another cluster that answers at its old
+  // address, so report that separately.
   for (const stranger of view.strangers) {
     if (!rows.some(({ address, isStarted }) => address === stranger && isStarted))
       lines.push(`A stranger: ${describeStranger(stranger)}`);

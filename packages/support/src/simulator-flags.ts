@@ -15,8 +15,9 @@ export const SIMULATING = [
 ];
 
 /**
- * The simulator has thousands of lukewarm functions, and with V8's defaults the optimising compiler
- * takes a third of a short campaign. These only change how V8 optimises and collects garbage.
+ * The simulator has thousands of moderately hot functions. With V8's defaults, optimising them
+ * takes a third of a short campaign's time. These flags affect only optimisation and garbage
+ * collection.
  */
 export const SIMULATOR_FLAGS: V8Flags = [
   // Skips the interpreter, in which the first runs would spend a tenth of their time.

@@ -48,7 +48,7 @@ function shippedName(file: string): string | null {
   return isShipped ? withSlashes(relative).replace(FILE, '') : null;
 }
 
-/** `name` is the `file` of a scenario's source. */
+/** Whether a scenario comes with seedraft. `name` is the `file` field of its source. */
 export const isShipped = (name: string): boolean =>
   existsSync(path.join(shippedFolder(), `${name}.yaml`));
 

@@ -208,8 +208,9 @@ export class Flow<T> {
   }
 
   /**
-   * A long wait for a receipt shows that the round trip has grown since it was measured. Returns
-   * the window for the longer one, or 0. With the old one, the window could never grow again.
+   * A long wait for a receipt shows that the round-trip time has grown since it was measured.
+   * Returns the send window for the longer round trip, or 0. A window computed from the outdated
+   * measurement could never grow again.
    */
   #windowAfterWait(bytes: number, now: number): number {
     const wait = now - this.#awaitedAt;

@@ -1,6 +1,6 @@
 /**
- * Tells clusters of the same name apart. Each data directory has a random incarnation, so two members
- * that report a common one belong to the same cluster.
+ * Distinguishes clusters that have the same name. Each data directory has a random id, called its
+ * incarnation. Two members belong to the same cluster if there is an incarnation that both report.
  */
 import type { Configuration } from 'seedraft/core';
 
@@ -9,7 +9,7 @@ interface Reported {
   readonly configuration: Configuration;
 }
 
-/** A member's own incarnation, and those that its configuration has bound. */
+/** Returns a member's own incarnation, and those that its configuration records for the members. */
 export function incarnationsOf({ incarnation, configuration }: Reported): string[] {
   const all = [incarnation, ...configuration.members.map((member) => member.incarnation)];
   return all.filter((one) => one !== '');

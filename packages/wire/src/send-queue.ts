@@ -50,7 +50,9 @@ interface Leaving extends Result {
 interface HeldReply<T> {
   readonly frame: T;
   readonly index: number;
-  /** The sequence number of the last live result that this reply may have to wait for. */
+  /**
+   * The sequence number of the last live query result that may have to be sent before this reply.
+   */
   readonly lastResult: number;
 }
 
@@ -152,7 +154,7 @@ export class SendQueue<T, V extends { readonly size: number }> {
     this.#releaseReplies(this.#event, this.#eventNumber);
   }
 
-  /** Writes everything that waits, before the connection is closed. */
+  /** Writes all queued frames. Call this before closing the connection. */
   flush(): void {
     do {
       this.#flow.flush();

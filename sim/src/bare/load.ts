@@ -1,4 +1,6 @@
-/** Proposals and reads at random times. They enter a member directly, and are never repeated. */
+/**
+ * Generates proposals and reads at random times. They bypass the network, and are never retried.
+ */
 
 import type { Message, Reply } from 'seedraft/core';
 import { NO_SUCCESS } from '../engine/outcomes.ts';
@@ -9,7 +11,9 @@ import type { Stream } from '../time/random.ts';
 import type { BareMember } from './member.ts';
 import type { BareWorld } from './world.ts';
 
-/** The share of the requests that stay with a random member, in ppm. Others go to its leader. */
+/**
+ * The share of requests, in ppm, that go to a random member. The rest go to that member's leader.
+ */
 const ANYWHERE = 250_000;
 
 type Mode = 'write' | 'linearizable' | 'lease';
@@ -52,7 +56,7 @@ export class Load {
     this.#world.scheduleClient(0, this.#world.now + pause, 0);
   }
 
-  /** Each call makes the same draws, so that shrinking a plan changes few of its requests. */
+  /** Every call consumes the same random draws, so that shrinking a plan changes few requests. */
   wake(): void {
     const { members } = this.#world;
     const random = this.#random;

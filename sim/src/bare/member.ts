@@ -19,7 +19,7 @@ import type { Clock } from '../time/clock.ts';
 import { BareDisk, type Input } from './disk.ts';
 import type { BareWorld } from './world.ts';
 
-/** There is no state machine, so all states have one digest, and all snapshots the same bytes. */
+/** There is no state machine, so every state has the same digest and the same snapshot bytes. */
 const DIGEST = { hi: 0, lo: 0 };
 const SNAPSHOT = new Uint8Array(100);
 
@@ -104,7 +104,7 @@ export class BareMember extends Process implements MemberView {
   #receive(at: number, flight: Flight): void {
     const rpc = flight.message as PeerMessage;
     this.#world.network.recycle(flight);
-    // As in the replica, the answer of a removed member must not depose a leader (S15).
+    // Like the replica, ignore replies from a removed member, which could depose the leader (S15).
     if (!memberOf(this.raft!.configuration, rpc.from) && rpc.type.endsWith('Reply')) return;
     this.#step({ type: 'Receive', at, rpc });
   }
@@ -150,7 +150,8 @@ export class BareMember extends Process implements MemberView {
   takeSnapshot(): void {
     if (this.raft === null || this.raft.lastApplied <= this.#snapshotIndex) return;
     const snapshot = this.raft.snapshotMetadata(SNAPSHOT.length);
-    // A member that was added knows no configuration until it applies an entry with one (S19).
+    // A newly added member has no configuration to put into a snapshot until it has applied a
+    // configuration entry (S19).
     if (snapshot.configuration.members.length === 0) return;
     this.#snapshotIndex = snapshot.lastIncludedIndex;
     this.disk.storeSnapshot(snapshot);

@@ -73,7 +73,10 @@ export class BareNemesis extends Injector<BareMember> {
     this.#world.member(id).request((at) => ({ type: 'PeerDown', at, id: gone }));
   }
 
-  /** Asks the leader once. If there is none, it asks the next one at the moment of its election. */
+  /**
+   * Sends the change to the leader, without retries. If there is no leader, sends it as soon as one
+   * is elected.
+   */
   changeMembership(changes: ChangeMembership['changes'], mode: ChangeMembership['mode']): void {
     const id = this.#world.load.nextId();
     const ask = (): void =>

@@ -65,7 +65,7 @@ export class BareSystem implements System {
     return this.world.plan.faults.length === 0 ? this.#outcomeOfLoad() : PASS;
   }
 
-  /** A series of clusters is judged as a whole. */
+  /** If a seed runs a series of clusters, successes are counted over the whole series. */
   #outcomeOfLoad(): RunOutcome {
     const { plan, load } = this.world;
     return seriesSeed(plan.seed) === plan.seed ? outcomeOfLoad(load.counts) : PASS;

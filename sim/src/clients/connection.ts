@@ -135,7 +135,7 @@ export class MemberConnections {
   #hellos: Submission[] = [];
   readonly #watches = new Map<Connection, Watching>();
   readonly watches = new ServedWatches();
-  /** The connections whose reads wait for room. */
+  /** The connections whose reads are deferred, because too many replies are still unsent. */
   readonly #full = new Set<Flows>();
   #leader: MemberId = 0;
   #configurationIndex: Index = 0;

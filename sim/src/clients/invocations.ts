@@ -163,7 +163,8 @@ export abstract class Invocations implements Observer {
         const ask = this.subject.askFor(intent);
         return 'command' in ask && isSame(ask.command, command);
       });
-      // No operations are assigned to a partly applied entry yet, so any equal operation will do.
+      // If the entry is only partly applied, no operation has been matched to it yet. Any operation
+      // with an equal command can then be taken as its sender.
       const sender =
         senders.find((one) => claimOf(one) === index) ??
         senders.find((one) => index > this.#appliedTo && claimOf(one) === 0);

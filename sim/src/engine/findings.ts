@@ -41,7 +41,7 @@ export class RunFindings {
     this.#sought = sought;
   }
 
-  /** Makes this object decide about the findings of all checks that run within `action`. */
+  /** Runs `action`. Meanwhile, this object decides whether checks continue after a finding. */
   during<T>(action: () => T): T {
     const outer = active;
     active = this;
@@ -85,7 +85,7 @@ type Finding = Violation | MachineFailure;
 export class HeldFinding {
   finding: Finding | null = null;
 
-  /** Takes what a check has thrown, and throws it again unless further checks are to run. */
+  /** Stores a finding that a check has thrown. Rethrows it if no further checks need to run. */
   hold(thrown: unknown): void {
     const held = this.finding;
     // Ignore an error in a user's rule or model, since the held finding may have caused it.

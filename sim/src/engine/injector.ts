@@ -24,7 +24,7 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
   readonly plan: Plan;
   /** Number of injected faults by class. */
   readonly counts = new Map<string, number>();
-  /** How often each fault has struck, by its name. */
+  /** How often each fault took effect, by its name. */
   readonly strikes: Record<string, number> = {};
   readonly #engine: Engine<P>;
   readonly #faultNamed: (name: string) => Fault | null;

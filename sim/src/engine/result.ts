@@ -110,8 +110,8 @@ export interface RunResult {
    */
   readonly searched?: Readonly<Record<'runs' | 'events' | 'simulatedMicros', number>>;
   /**
-   * If the seed ran a series of bare clusters, the plan of the last cluster, which this result
-   * describes. If all clusters passed, `searched` and the counts below are their totals.
+   * Set if the seed ran a series of clusters with `bare: true`. It is the plan of the last cluster,
+   * which this result describes. If all passed, `searched` and the counts below cover the series.
    */
   readonly cluster?: Plan;
   /** @internal A hash over all clusters of a series that has passed. */

@@ -1,6 +1,6 @@
 /**
- * Counts the steps of a schedule that are faults, under the names that timed runs give them. A lost
- * or late message is no fault of its own there either.
+ * Counts the faults among a schedule's steps, under the names that they have in runs with simulated
+ * time. As in those runs, a single lost or delayed message does not count as a fault.
  */
 
 export const DISK_STEPS = [

@@ -99,7 +99,7 @@ export class UserMistake extends Error {
   }
 }
 
-/** A chain of causes may be a cycle. */
+/** Limits the depth, because `error.cause` may form a cycle. */
 const MAX_CAUSES = 4;
 
 /** Formats an error as `Error: no price, caused by RangeError: no such currency`. */

@@ -63,7 +63,7 @@ export interface System {
   heal(): Phase<RunOutcome>;
   /** Checks the results that clients received. */
   checkHistory(): RunOutcome;
-  /** Checks a run that has ended early against the model only. Open calls have unknown outcomes. */
+  /** Checks only linearizability, for a run that ended early. Open calls have unknown outcomes. */
   checkHistorySoFar?(): RunOutcome;
   /** Tells which of the user's end-of-run checks have run, except those counted elsewhere. */
   finalChecks?(): Readonly<Record<string, boolean>>;

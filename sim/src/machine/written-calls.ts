@@ -1,4 +1,4 @@
-/** Sends the `workload.calls` of a scenario to a class, in place of its own workload. */
+/** Sends a scenario's `workload.calls` to a state machine class, instead of generated calls. */
 import type { RunSetting, UserClient, UserOperation } from './system.ts';
 
 /** The ending of the note for a run that did not send all of its scripted calls. */

@@ -151,7 +151,7 @@ export interface WorkloadPlan {
   readonly backoff?: boolean;
   /**
    * For programs: the factor by which the plan's times have been stretched. Clients slow down by
-   * half of it, and the limit of events grows. Default: 1.
+   * half this factor, and the run may have more events. Default: 1.
    */
   readonly timeScale?: number;
   /** For programs: the longest time that faults wait for the first successful operation. */

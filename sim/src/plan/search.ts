@@ -25,7 +25,7 @@ export const SEARCH_SUFFIX = '+search';
 
 export const isSearchSeed = (seed: string): boolean => seed.endsWith(SEARCH_SUFFIX);
 
-/** The seed `7+cluster3` is the third of the bare clusters that seed 7 runs. */
+/** The seed `7+cluster3` names the third cluster that seed 7 runs with `bare: true`. */
 export const clusterSeed = (seed: string, number: number): string => `${seed}+cluster${number}`;
 
 export const seriesSeed = (seed: string): string => seed.replace(/\+cluster\d+$/, '');

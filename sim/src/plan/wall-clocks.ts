@@ -1,7 +1,7 @@
 /**
- * The dates on the members with tables or an archive. Each clock is a little wrong, and in some
- * runs one is a year ahead. Apart from that and from `wall-clock-step` they follow true time,
- * whatever monotonic clocks do.
+ * Simulates the wall clocks of members that have tables or an archive. Each clock has a small
+ * offset, and in some runs one is a year ahead. The fault `wall-clock-step` moves them, but faults
+ * of monotonic clocks do not.
  */
 import { isVoterIn, type MemberId } from 'seedraft/core';
 import type { Micros } from '../time/clock.ts';

@@ -320,7 +320,7 @@ function numberOf(type: PeerMessage['type']): number {
   return type === 'AppendEntriesReply' ? 1 : MESSAGE_TYPES.indexOf(type);
 }
 
-/** For each of MESSAGE_TYPES, the rules that list it. */
+/** Returns, for each message type, the rules that want to see messages of that type. */
 function byType(all: readonly Hooks[], list: 'sends' | 'receives'): Hooks[][] {
   const rules = MESSAGE_TYPES.map((): Hooks[] => []);
   for (const rule of all) for (const type of rule[list] ?? []) rules[numberOf(type)]!.push(rule);

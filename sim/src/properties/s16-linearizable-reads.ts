@@ -84,7 +84,7 @@ export class LinearizableReads extends Rule implements Hooks {
     this.#hasLeases = plan.raft.leaseReads && isTimed;
   }
 
-  /** Earlier promises hold, but a boot with a longer timeout cannot extend them. */
+  /** Promises not to vote stay valid after a restart, but a longer timeout does not extend them. */
   onBoot({ id }: MemberShadow): void {
     this.#lastContact[id] = undefined;
   }

@@ -93,7 +93,9 @@ export class Bounds extends Rule implements Hooks {
    * it is deposed, it holds an answer to each until its new term is durable.
    */
   readonly #forwarded: Index[][] = [];
-  /** The bounds of memory assume clients that wait for their answers, which bare cores lack. */
+  /**
+   * The memory bounds assume that clients wait for answers. With `bare: true`, the load does not.
+   */
   readonly #boundsMemory = !this.ledger.world.plan.bare;
 
   onBoot({ id, forgotten, repairUntil }: MemberShadow): void {

@@ -93,7 +93,7 @@ function checkedPersist(persist: Persist, limits: EffectLimits): Persist {
   frozen(persist.tag);
   Object.freeze(persist);
   if (records === given && send === persist.send && replies === persist.replies) return persist;
-  // A spread would give each result a hidden class of its own.
+  // With object spread, V8 would create a new hidden class for each result, which is slow.
   return Object.freeze(
     Object.assign({}, persist, { records }, send && { send }, replies && { replies }),
   );

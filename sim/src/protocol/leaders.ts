@@ -1,7 +1,7 @@
 /**
- * Counts the changes of leader in a run, by the protocol's `leads`. Since `state()` may be costly,
- * a member is asked only when it starts, times out, broadcasts or answers a client. A leader that
- * does none of these is missed. The longer nothing changes, the more of these steps are skipped.
+ * Counts leader changes in a run, using the protocol's `leads` function. Since `state()` may be
+ * costly, a member is checked only when it starts, times out, broadcasts or answers a client. A
+ * leader that does none of these is missed. Checks become rarer while the leader stays the same.
  */
 
 import type { SimProtocolMember } from './member.ts';
@@ -12,7 +12,9 @@ const ASKED_PER_SKIP = 8;
 export class Leaders {
   changes = 0;
   readonly #protocol: Protocol;
-  /** By member id: whether it led when last asked. A deposed leader may claim to lead for long. */
+  /**
+   * Whether each member claimed to lead when last checked. A deposed one may do so for a long time.
+   */
   readonly #hasLed: boolean[] = [];
   #latest = 0;
   #askedInVain = 0;

@@ -284,7 +284,7 @@ export class SimProtocolMember extends Process implements MemberView {
     world.checked({ type: 'step', member: this.name, input, effects });
   }
 
-  /** One function serves all steps, and finds the input of each in a field. */
+  /** Reads its input from a field, so that no closure has to be allocated for each step. */
   readonly #callStep = (): ProtocolEffects => {
     const instance = this.instance!;
     const input = this.#input!;

@@ -7,7 +7,7 @@ import type { ProtocolEffects, ProtocolInput } from './protocol.ts';
 
 interface Service {
   readonly f: string;
-  /** Its requests in the order of their arrival, unless they were refused. */
+  /** The operation's requests that were not refused, in the order of their arrival. */
   arrivals: { readonly id: number; readonly position: number }[];
   /** Its answers, which may have been lost. */
   readonly answers: { readonly position: number; readonly output: unknown }[];

@@ -43,7 +43,7 @@ const TIME_AFTER_SCHEDULE = 3_000_000;
 const ANSWERS_AFTER_SCHEDULE = 6;
 const SETTLES_HINT = 'If members only need time to settle, set `settles` in the protocol';
 
-/** What follows from a valid protocol alone. The short runs of a search share it. */
+/** Data that depends only on the validated protocol, so that all runs of a search can share it. */
 export interface ProtocolSetup {
   readonly classes: ReadonlySet<string>;
   readonly ignored: Ignored;

@@ -72,7 +72,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   /** The moments that the current step has reached. */
   #reached: string[] = [];
   debugging: Debugging = {};
-  /** The final state enters the hash twice. */
+  /** Cached, because the digests of the final state are added to the run's hash twice. */
   #finalDigests: readonly Digest[] | undefined;
   #isLogging = false;
   #requestId = 0;
@@ -83,7 +83,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     this.leaders = protocol.leads ? new Leaders(protocol) : null;
     this.network.sizeOfClientMessage = sizeOfClientMessage;
     this.roster = rosterOf(protocol, plan.members.length);
-    // V8 reads a frozen list slowly.
+    // Copy the array, because V8 reads frozen arrays slowly.
     this.names = [...this.roster.members];
     this.date = plan.date === undefined ? 0 : millisOfDate(plan.date);
     // A clock's offset may be negative, so shift all clocks until none starts before the plan's
@@ -129,7 +129,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     this.checked({ type: 'crash', member: member.name });
   }
 
-  /** Takes back a flight that a member has received. */
+  /** Releases the object of a delivered message, so that it can be reused. */
   recycle(flight: Flight): void {
     this.network.recycle(flight);
   }

@@ -1,8 +1,8 @@
 /**
  * Selects the majority that the liveness phase heals (`core` in the code; see liveness.ts): random
- * members that have a quorum of every configuration that may be in force. Everything that was
- * committed must be on a disk of the healed majority. Liveness cannot be demanded in two cases:
- * damage that the atlas knows of, and a bootstrap that a lost disk prevents.
+ * members that have a quorum of every configuration that may be in force. Every committed entry
+ * must be on one of their disks. Progress is not required in two cases: if faults/atlas.ts has
+ * recorded damage that prevents it, and if a lost disk prevents the bootstrap.
  */
 
 import { type Configuration, changedMember, type Entry, type MemberId } from 'seedraft/core';
@@ -74,8 +74,8 @@ class CorePicker {
 
     const lacking = missing();
     if (lacking !== undefined) this.#giveUp(lacking);
-    // Add some more members to test catching up and larger majorities, unless the healed majority
-    // was chosen to be hard.
+    // Add more members to test catching up and larger majorities, unless this run deliberately
+    // heals a majority for which recovery is difficult.
     const latest = configurations[0]!;
     for (const shadow of order) {
       const known = latest.members.some(({ id }) => id === shadow.id);

@@ -34,7 +34,7 @@ export class MajorityService implements Observer {
   readonly #world: World;
   readonly #allowed: Micros;
   readonly #open = new Set<ClientOperation>();
-  /** By client: how long its operations have waited in vain since its last success. */
+  /** For each client, how long it has waited on failed operations since its last success. */
   readonly #waited = new Map<number, Micros>();
   #isEnded = false;
 

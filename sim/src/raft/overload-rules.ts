@@ -12,7 +12,7 @@ import type { World } from './world.ts';
 
 export class OverloadRules implements Observer {
   readonly #world: World;
-  /** By leader and follower: the rate in a receipt, if that was the follower's last message. */
+  /** The link rate that each follower reported to each leader, if that was its latest message. */
   readonly #rates = new Map<MemberId, Map<MemberId, { rate: number; at: number }>>();
   /** By member: when it last handed over because of its links, on its own clock. */
   readonly #handedOverAt = new Map<MemberId, number>();

@@ -11,7 +11,7 @@ import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { Order, SimMember } from './member.ts';
 
-/** A real member needs about a ms for this many bytes of a scan. */
+/** A real member scans about this many bytes per ms. */
 const BYTES_PER_MS = 25_000;
 
 export class ReadWork {

@@ -18,7 +18,9 @@ export function longestRoundTrip({ network, disk, turn }: Plan): Micros {
   return 2 * latency + longest(disk.write) + longest(disk.fsync) + 3 * turn;
 }
 
-/** Whether nothing in the plan hinders progress, apart from its faults and its bandwidth. */
+/**
+ * Whether the plan's settings allow steady progress, leaving aside its faults and its bandwidth.
+ */
 export function isSound(plan: Plan): boolean {
   const { network, raft, workload } = plan;
   const { drop, duplicate, reorder, corrupt, truncate } = network;

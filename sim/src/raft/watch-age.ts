@@ -10,7 +10,7 @@ import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { SimMember } from './member.ts';
 
-/** Checks one member in one boot. All times are ms on its clock. */
+/** Checks one member from its start until it stops. All times are in ms on that member's clock. */
 export class WatchAge {
   readonly #member: SimMember;
   /** The commit indexes that its leader has reported and that it has not applied, oldest first. */
@@ -23,7 +23,7 @@ export class WatchAge {
   }
 
   onStep(message: Message): void {
-    // A large entry may take any time to arrive.
+    // Restart the timing, since there is no limit on how long a large entry may take to arrive.
     if (message.type === 'Arriving') this.#commits = [];
     else if (message.type === 'Receive' && message.rpc.type === 'AppendEntries')
       this.#onAppend(message.at, message.rpc);

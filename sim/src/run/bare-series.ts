@@ -11,7 +11,10 @@ import { clusterSeed } from '../plan/search.ts';
 import { scenarioToPlan } from '../scenario/draw-plan.ts';
 import type { Scenario } from '../scenario/schema.ts';
 
-/** This takes half as long as a seed of `swarm` and one of `steps` together. */
+/**
+ * The budget of events for one seed. It is chosen so that `bare` gets a third of the time when it
+ * runs with the scenarios `swarm` and `steps`.
+ */
 const EVENTS = 50_000;
 /** This bounds a series whose clusters have hardly any events. */
 const MAX_CLUSTERS = 200;

@@ -101,7 +101,9 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
   }
 }
 
-/** A plan that expects a violation ends at its first finding, known or not. */
+/**
+ * If the plan expects a violation, the run ends at its first finding, even one listed in `known`.
+ */
 export function findingsOf(plan: Plan, { own, sought = soughtBy(own) }: RunOptions): RunFindings {
   return new RunFindings(plan.expect === 'pass' ? sought : {});
 }
@@ -254,7 +256,10 @@ export class Run {
     return outcome && this.#findings.listedIn(this.#conclude(this.#withHistorySoFar(outcome)));
   }
 
-  /** A wrong answer shows only in the history, so a known finding after it would hide it. */
+  /**
+   * Checks linearizability for a run that a known finding has ended. Otherwise an earlier wrong
+   * answer would go unnoticed.
+   */
   #withHistorySoFar(ended: RunOutcome): RunOutcome {
     const [{ identity, rule }, findings] = [ended, this.#findings];
     if (identity === undefined || rule === 'LIN' || !findings.goesOnAfter(identity)) return ended;
@@ -327,7 +332,8 @@ export class Run {
     const choices = world.choices.words();
     const definition = system.definitionOf?.(outcome.rule);
     const counts = system.counts();
-    // Only with known findings can a campaign pass without one complete run.
+    // Known findings may end every run early while the campaign still passes. So record whether the
+    // end-of-run checks ever ran.
     const final = Object.entries(
       (soughtBy(this.#options.own)?.known && system.finalChecks?.()) ?? {},
     ).map(([name, hasRun]) => ({
@@ -342,7 +348,7 @@ export class Run {
     }
 
     return {
-      // A spread in first place would give each result a hidden class of its own.
+      // If this literal began with a spread, V8 would create a new hidden class for each result.
       verdict,
       ...outcome,
       ...(definition !== undefined && { definition }),

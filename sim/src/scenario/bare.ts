@@ -1,6 +1,7 @@
 /**
- * Draws a cluster of bare cores. It lives for a few seconds, with a fault every few heartbeats:
- * nothing has to recover, and most bugs of the core need several faults within one election.
+ * Generates a random scenario for `bare: true`. It lasts a few seconds, with a fault every few
+ * heartbeats. Faults are this dense because recovery is not checked, and most bugs in the Raft core
+ * need several faults within one election.
  */
 
 import { faultNamed } from '../faults/index.ts';

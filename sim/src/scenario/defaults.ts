@@ -19,7 +19,7 @@ export const DEFAULTS = {
  */
 export const PROGRAM_LOAD_DIVISOR = 4;
 
-/** The time by which the written faults of a scenario must end, in µs. */
+/** The time by which the faults listed in a scenario must end, in µs. */
 export function endOfFaults(workload: {
   readonly for?: number | undefined;
   readonly timeScale?: number | undefined;

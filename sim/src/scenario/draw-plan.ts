@@ -94,7 +94,7 @@ function planTables(scenario: Scenario, seed: string, isSettling: boolean): Plan
   return { ...plan, ...(tables && { tables }) };
 }
 
-/** Bare cores have no frames, no history and no liveness phase. */
+/** With `bare: true` there is no message encoding, no client history and no liveness phase. */
 const OF_BARE_CORES = { bare: false, bytes: false, blackBox: false, liveness: false };
 
 function planBare(scenario: Scenario, seed: string, options: PlanOptions): Plan {

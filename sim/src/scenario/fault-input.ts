@@ -6,8 +6,8 @@ import type { SHAPES } from '../faults/partition.ts';
 import type { TARGET_WORDS } from '../faults/target.ts';
 
 /**
- * Editors complete these words. Any other value compiles too, and is checked when the scenario is
- * read, since a word in a variable has the type `string`.
+ * Editors suggest these strings. Other values also compile, because a string held in a variable has
+ * the type `string`. They are validated when the scenario is read.
  */
 type Suggested<Word> = Word | readonly Word[] | NonNullable<unknown> | null | undefined;
 

@@ -55,7 +55,10 @@ export function withLongFault(plan: Plan, draw: Draw): Plan {
   };
 }
 
-/** If every link is slow, no leader is better, and the handovers must end (S26.overload). */
+/**
+ * If all links are slow, changing the leader does not help, so members must stop passing the
+ * leadership around (S26.overload).
+ */
 function slowLinks(draw: Draw, names: readonly string[], bandwidth: number): Fault[] {
   return draw.chance('all links', 150_000)
     ? [{ fault: 'network', parameters: { bandwidth } }]
@@ -103,7 +106,8 @@ function drawFault(draw: Draw, names: readonly string[]): Fault[] {
 }
 
 /**
- * Changes all links from one member, or all links to it. The fault from it to itself does nothing.
+ * Changes all links from one member, or all links to it. Its link to itself is included,
+ * harmlessly.
  */
 function onLinks(draw: Draw, names: readonly string[], knobs: Fault['parameters']): Fault[] {
   const member = draw.pick('member', ['leader', 'leader', 'n1']);

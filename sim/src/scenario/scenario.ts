@@ -33,7 +33,7 @@ export function readScenario(
     if (!distinct.has(key)) distinct.set(key, problem);
   }
   const problems = [...distinct.values()].map((problem) => ({
-    // An example would repeat the very setting that is refused.
+    // Omit the example if it would show the same setting that was just refused.
     ...(!problem.message.endsWith(NOT_BARE) && { example: exampleFor(problem, value, members) }),
     ...problem,
   }));

@@ -219,7 +219,10 @@ const workloadSchema = z.strictObject({
   readers: ratio().optional(),
   /** For programs: clients and faults slow down while a service is down. */
   backoff: z.boolean().optional(),
-  /** For programs: stretches drawn faults and the default duration, and slows clients down. */
+  /**
+   * For programs: multiplies the times of random faults and the default duration, and slows clients
+   * down.
+   */
   timeScale: z.int().min(1).max(100).optional(),
   /** For programs: the longest time that faults wait for the first successful operation. */
   warmUp: duration().optional(),

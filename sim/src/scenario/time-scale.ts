@@ -17,7 +17,7 @@ const SCALES = [
 ];
 /** The longest wait for the first successful operation, in µs. */
 export const WARM_UP = 60_000_000;
-/** The share of the stretched seeds, in ppm, whose hosts have one long outage each. */
+/** Among seeds with stretched times, the share in ppm in which each host gets one long outage. */
 const OUTAGES_IN_TURN = 700_000;
 /** Hosts fail in this many groups. A third is a minority, whose loss the others should survive. */
 const TURNS = 3;
@@ -26,7 +26,7 @@ const TURNS = 3;
  */
 const STRETCHED = ['restart', 'within'];
 
-/** `draw` plans a scenario at the usual pace. Written faults keep their times. */
+/** `draw` makes the unscaled plan. Faults that the scenario lists explicitly are not scaled. */
 export function withTimeScale(
   scenario: Scenario,
   programs: SimulatedPrograms,

@@ -240,7 +240,7 @@ function checkDrill({ drill, liveness }: Scenario): Problem[] {
 
 export const NOT_BARE = 'needs whole members; remove it, or remove "bare: true"';
 
-/** Refuses what bare cores would ignore, since the run would pass without testing it. */
+/** Rejects settings that have no effect with `bare: true`, since a pass would be misleading. */
 function checkBare(scenario: Scenario): Problem[] {
   if (!scenario.bare) return [];
   const { cluster, workload, schedule, archive, calls, races, drill, bytes, blackBox } = scenario;

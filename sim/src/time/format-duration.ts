@@ -1,4 +1,4 @@
-/** This is apart from units.ts, so that printing a duration does not load zod. */
+/** Kept separate from units.ts, so that printing a duration does not load zod. */
 import { MICROS } from 'seedraft/codec';
 
 /** The shortest exact way to write it: 1500000 -> 1500ms, 2000000 -> 2s. */

@@ -72,7 +72,7 @@ export class Stream {
     return this.#signedAt(ordinal) >>> 0;
   }
 
-  /** V8 passes a signed word in a register, but allocates half of all unsigned ones. */
+  /** Returns a signed 32-bit value, because V8 allocates unsigned values above 2^31 on the heap. */
   #signedAt(ordinal: number): number {
     let x = (this.#low + Math.imul(ordinal, 0x9e3779b9)) | 0;
     x = Math.imul(x ^ (x >>> 16), 0x21f0aaad);
@@ -164,7 +164,7 @@ class KeyedDraw implements Draw {
   readonly #randomness: Randomness;
   readonly #scope: string;
   readonly #id: number;
-  /** Finding a stream by its whole key costs far more than a draw. */
+  /** Caches the streams, since deriving one from its key costs far more than drawing a number. */
   readonly #streams = new Map<string, Stream>();
 
   constructor(randomness: Randomness, scope: string, id: number) {

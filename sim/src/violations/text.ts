@@ -57,7 +57,7 @@ export function msg(words: TemplateStringsArray, ...parts: readonly Part[]): Tex
   return join(all, '');
 }
 
-/** Joins parts like `Array.join`, and merges their subjects. Every fault that strikes calls it. */
+/** Joins parts like `Array.join`, and merges their subjects. This runs for every injected fault. */
 export function join(parts: readonly Part[], separator = ', '): Text {
   const members: string[] = [];
   const terms: Term[] = [];

@@ -11,14 +11,14 @@ interface Cluster {
   /** The leader's process id, and its uplink if the case has proxies. */
   readonly pid: number;
   readonly uplink: SlowLink | undefined;
-  /** The large calls. */
+  /** The load of large calls, which is measured separately from that of small calls. */
   readonly load: Load;
 }
 
 export interface Case {
   /** In ms. */
   readonly lasts: number;
-  /** Whether service cannot be normal while it lasts, so that recovery counts from its end. */
+  /** Whether normal service is impossible during the fault. Recovery is then timed from its end. */
   readonly isOverload?: boolean;
   /** The members' uplinks in Mbit/s. Without it there are no proxies. */
   readonly megabits?: number;
@@ -78,7 +78,7 @@ export const CASES: Readonly<Record<string, Case>> = {
       worker.on('message', (isOk: boolean) => load.record(began, isOk));
       return async () => {
         await worker.terminate();
-        // A scan that starves must not vanish from the share, so all that are open count as failed.
+        // Count unfinished scans as failed, or starved scans would not lower the success rate.
         for (let open = 0; open < SCANS.atOnce; open += 1) load.record(began, false);
       };
     },

@@ -1,4 +1,7 @@
-/** The greedy reader has its own thread, so that its answers do not delay the measured calls. */
+/**
+ * A client that scans as fast as it can. It runs in its own thread, so that handling its answers
+ * does not delay the measured calls.
+ */
 import { parentPort, workerData } from 'node:worker_threads';
 import { SCANS } from './cases.ts';
 import { type Order, systemOf } from './order.ts';

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:degraded` compares how real clusters of this build, of a release and of etcd serve
- * while their leader half works or is overloaded (../README.md).
+ * `npm run bench:degraded` measures how well real clusters serve clients while their leader is
+ * degraded or overloaded. It compares this build, a release and etcd (../README.md).
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

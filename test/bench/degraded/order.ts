@@ -1,4 +1,4 @@
-/** Describes one run of the benchmark: a case for a system. */
+/** Describes one run of the benchmark: which case to run, and on which system. */
 import { etcd } from '../links/etcd.ts';
 import { ours } from '../links/ours.ts';
 import { type Site, type System, siteAt } from '../links/system.ts';

@@ -18,7 +18,9 @@ export interface Result {
   /** The calls that began during the fault. */
   readonly small: Share;
   readonly large: Share;
-  /** The ms until service was normal, or without `isNormal` until the run gave up. */
+  /**
+   * The ms until service was normal again. If `isNormal` is false, the ms until the run gave up.
+   */
   readonly recovery: number;
   readonly isNormal: boolean;
   readonly terms: number;
@@ -27,9 +29,11 @@ export interface Result {
 /** Times are in ms. */
 const TIMEOUT = 5000;
 const SMALL_PER_SECOND = 20;
-/** Service is normal once all small calls succeed `within` this time, `for` so long. */
+/**
+ * Service is normal once every small call has succeeded in `within` ms for a period of `for` ms.
+ */
 const NORMAL = { within: 500, for: 3000 };
-/** The limits for each step before the fault, and for the fault together with the recovery. */
+/** The timeouts for each setup step, and for the fault and the recovery together. */
 const MAX_START = 60_000;
 const MAX_RUN = 45_000;
 

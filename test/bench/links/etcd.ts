@@ -85,7 +85,7 @@ export function etcd({ folder, portsOf }: Site): System {
   };
 }
 
-/** etcd's own client takes the members in turn, and so would keep calling a slow one. */
+/** etcd's own client uses round-robin, and so would keep calling a slow member. */
 async function followLeader(system: System, portsOf: Site['portsOf']): Promise<Caller> {
   const sessions = new Map<number, ClientHttp2Session>();
   let leader = FOUNDERS[0]!;

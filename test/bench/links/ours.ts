@@ -12,7 +12,9 @@ import { FOUNDERS, HOST, JOINER, OBSERVER, type Site, type System } from './syst
 /** Effectively no timeout, since the benchmark has its own limit for each job. */
 const CALL_TIMEOUT_MS = 3_600_000;
 
-/** The members and `caller` are those of the build in this folder. */
+/**
+ * `build` is the folder of the seedraft build that provides the members and the `caller` client.
+ */
 export function ours({ folder, portsOf }: Site, build = ROOT): System {
   const at = (port: number): string => `${HOST}:${port}`;
   const clientOf = (id: number): string => at(portsOf(id).dialledClient);

@@ -22,7 +22,7 @@ export class Network {
 
   constructor(server) {
     this.server = server;
-    // The jitter of the client's backoff would make each run another one.
+    // Remove the jitter from the client's backoff, so that runs are repeatable.
     const random = vi.spyOn(Math, 'random').mockReturnValue(0.5);
     onTestFinished(() => random.mockRestore());
     vi.stubGlobal('fetch', (url, init) => this.#fetch(url, init));

@@ -1,6 +1,6 @@
 /**
- * Proves what model.sim.test.ts is too small for: counts across leaves and their cost, the limits
- * and the deployment of a multi-index, and what a log shows of a table.
+ * Tests what the small tables of model.sim.test.ts cannot: counts that span tree leaves and their
+ * cost, the limits and the deployment of a multi-index, and how a table looks when it is logged.
  */
 import { inspect } from 'node:util';
 import fc from 'fast-check';

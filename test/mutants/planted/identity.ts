@@ -1,4 +1,6 @@
-/** Bugs with which a client takes another cluster, or another history, for its own. */
+/**
+ * Planted bugs that make a client trust another cluster, or overlook that the log was rolled back.
+ */
 import type { ProgramMutant } from '../mutant.ts';
 
 const NEW_SESSION = 'a client follows a new history, in a new session';

@@ -340,7 +340,7 @@ test('a failure shrinks to few steps with small ids, and its regression test als
     const { rule, schedule } = play(own, SEARCH, one);
     return rule !== null && schedule.at(-1) !== 'heal';
   });
-  // A shrink that is ended at its time limit knows its runs only from these calls.
+  // If shrinking is stopped at its time limit, this callback is the only count of its runs.
   let told = 1;
   const { plan, sample, runs } = shrink(own, planOf(own, SEARCH, seed), Infinity, () => told++);
   expect(told).toBe(runs);

@@ -41,7 +41,7 @@ export const FAULTS: Readonly<Record<string, (between: Between) => readonly Faul
   'disk-full': () => [{ 'disk-full': 'leader' }],
 };
 
-/** Large values cost much CPU time, so the load has them only where links limit their speed. */
+/** Large values cost much CPU time, so they are used only with faults that slow down the links. */
 export const WITH_LARGE_VALUES = [
   'packet-loss',
   'latency',

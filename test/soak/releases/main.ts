@@ -18,9 +18,12 @@ import { STORES } from './setting.ts';
 import { isWorse, leastPairs, looksWorse, mean, pValue, type Sample } from './statistics.ts';
 
 const CHECKOUT = 'checkout';
-/** By baseline and measure: the loss that is accepted beyond the margin, in the measure's unit. */
+/**
+ * Known regressions that are accepted, by baseline and measure. Each value is added to the
+ * measure's margin, in the same unit.
+ */
 const TRADE_OFFS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
-  // The first window is smaller, so that an upload on a slow link cannot cost a client its lock.
+  // The initial send window is now smaller, so that a slow upload cannot delay a lock's renewal.
   '0.7.0': { 'kv/high-latency, large write, longest outage': 1 },
 };
 const { values: flags } = parseArgs({
@@ -60,8 +63,8 @@ let runs = 0;
 type History = readonly SeenOperation[];
 
 async function runSide(side: keyof typeof releases, what: Case, seed: string): Promise<History> {
-  // Each side has its own noise. Otherwise a release would equal itself in every byte, and that
-  // comparison would say nothing about false alarms.
+  // Each release gets different random latencies and timeouts. Otherwise comparing a release with
+  // itself would give identical runs, and could not reveal false alarms.
   const { operations, problem } = await releases[side](what, seed, side);
   if (problem !== null) wrong.push(`${flags[side]}, seed ${seed}: ${problem}`);
   runs += 1;
@@ -123,7 +126,7 @@ for (const what of cases) {
 
 const suspects = first.filter(looksWorse);
 const isSuspect = (row: Row): boolean => suspects.some(({ title }) => title === row.title);
-// Stopping early can only clear a case, so it adds no false alarms.
+// A case stops early only if it no longer looks worse, so stopping adds no false alarms.
 const isCleared = (rows: readonly Row[]): boolean => !rows.filter(isSuspect).some(looksWorse);
 const second: Row[] = [];
 for (const what of new Set(suspects.map((row) => row.what))) {

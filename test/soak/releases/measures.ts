@@ -1,4 +1,4 @@
-/** What clients have seen of a run, as numbers of which the larger is the worse. */
+/** Measures the service that clients got during a run. For every measure, larger is worse. */
 import type { SeenOperation } from 'seedraft/programs';
 import { LOAD_BEGINS, RUN_ENDS, TIMEOUT } from './setting.ts';
 

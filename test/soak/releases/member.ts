@@ -23,7 +23,7 @@ const options = {
   insecure: true,
 };
 
-/** The simulator restarts the member, but accepts this end only after a fault of its disk. */
+/** Exits the process. The simulator restarts it, but fails the run unless its disk had a fault. */
 function fail(reason: unknown): never {
   console.error(`the member has stopped: ${reason}`);
   process.exit(1);

@@ -1,4 +1,4 @@
-/** What the members, the clients and the plans of the comparison agree on. */
+/** Constants shared by the members, the clients and the fault plans of the release comparison. */
 
 export const MEMBERS = ['store-1', 'store-2', 'store-3'];
 export const CLIENT_PORT = 7001;

@@ -1,6 +1,6 @@
 /** Tells a real difference between two releases from noise. */
 
-/** The chance that a whole comparison of two equal releases reports anything is at most this. */
+/** The maximum probability that comparing two equal releases reports any regression. */
 const FALSE_ALARMS = 0.01;
 
 /** One measure under the same plans of faults, in the same order. Larger values are worse. */
@@ -41,8 +41,9 @@ export function pValue({ baseline, candidate, margin }: Sample): number {
 }
 
 /**
- * Judges one of so many suspects, which share the allowance for false alarms (Bonferroni). The
- * sample must not contain the runs that made it a suspect.
+ * Whether the candidate is significantly worse. `suspects` is the number of measures being
+ * retested, which divides the significance level (Bonferroni). The sample must not contain the runs
+ * that raised the suspicion.
  */
 export const isWorse = (sample: Sample, suspects: number): boolean =>
   looksWorse(sample) && pValue(sample) <= FALSE_ALARMS / suspects;

@@ -1,4 +1,7 @@
-/** Proves that the failure of a class shrinks to its few calls, with hardly any runs of a cluster. */
+/**
+ * Proves that a failure of a state machine class shrinks to the few calls that cause it, and that
+ * shrinking rarely needs to simulate a cluster.
+ */
 import { shrinkRun } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';

@@ -1,4 +1,7 @@
-/** Proves that a known finding hides no other finding of its step, and no wrong answer before it. */
+/**
+ * Proves that a finding listed in `known` hides neither another finding in the same step, nor an
+ * earlier wrong answer.
+ */
 import {
   assertFixed,
   defineMachine,
@@ -82,7 +85,7 @@ describe.each([
   const found = (old, fresh) => simulate(counter(hasTables, [old, fresh], [old]), scenario, 1);
 
   test.each(bugs)('the known bug "%s" hides no other of its step', (old) => {
-    // Module state makes any two runs differ, so hosts cannot be compared beside it.
+    // Skip this pair: module state makes any two runs differ, which masks a dependence on the host.
     const isIndependent = (one) => [one, old].sort().join() !== 'host,module';
     for (const fresh of bugs.filter(isIndependent))
       expect(found(old, fresh).identity, fresh).toMatchObject(FINDINGS[fresh]);

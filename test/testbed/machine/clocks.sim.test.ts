@@ -1,4 +1,7 @@
-/** Proves that handlers read their members' clocks, that `time` does not, and that checks allow for both. */
+/**
+ * Proves that `Date` in a handler shows the member's own skewed clock, that the handler's `time`
+ * does not, and that the checks accept both.
+ */
 import { defineMachine, parseScenario, simulate, table, testMachine } from 'seedraft';
 import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';

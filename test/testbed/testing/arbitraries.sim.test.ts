@@ -1,4 +1,7 @@
-/** Proves that `scenarios()` draws skew, shrinks each cause away, fits a protocol, and is typed. */
+/**
+ * Proves that `scenarios()` generates clock skew, shrinks away faults that a failure does not need,
+ * respects what a protocol supports, and has correct types.
+ */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import path from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * Proves that each property of the manual shrinks to its one cause, passes without it, and leaves
- * one run folder that the printed command replays. So does a property with a matcher.
+ * Proves that each property test in the manual shrinks to the one cause of its failure, passes
+ * without that cause, and leaves one run folder that the printed command replays. The same holds
+ * for a property test that uses a matcher.
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * The client of `seedraft fuzz members`. It reads and writes a few keys that all clients share, in
- * one of the members' protocols. Beside that it does rounds of tasks that its seed combines.
+ * The client of `seedraft fuzz members`. It reads and writes a few keys that all clients share,
+ * over one of the protocols that members serve. It also runs rounds: random sets of concurrent
+ * tasks, such as scans and watches (client/round.ts).
  */
 
 import { hostname } from 'node:os';
@@ -30,7 +31,7 @@ const NATIVE_SHARE = 0.4;
 const PROBE_ONE_IN = 20;
 /** The shortest time between two jobs of a client, in ms. */
 const JOB_INTERVAL = 2500;
-/** The same for its rounds under faults. */
+/** The shortest time between two rounds of a client in a run with faults, in ms. */
 const ROUND_INTERVAL = 4000;
 /** The time after the faults in which clients must get all that they ask for, in ms. */
 const SERVED_WITHIN = 30_000;
@@ -76,10 +77,11 @@ export default async function iterate({
 }: ClientIteration): Promise<void> {
   const scenario = process.env.SCENARIO ?? '';
   if (isTimed(scenario)) {
-    // No other traffic may share the links of a timed round.
+    // These rounds have time limits that assume no other traffic, so later iterations do nothing.
     if (iteration > 1) return;
     const runRounds = drawTimedRounds(scenario);
-    // A campaign begins with a short run, in which some operation must succeed.
+    // Start with a simple call: a campaign's first run is short, and needs one successful
+    // operation.
     await readOrWrite(client, iteration);
     return runRounds();
   }
@@ -110,7 +112,10 @@ export default async function iterate({
   await readOrWrite(client, iteration);
 }
 
-/** Under faults the members' state has a low limit, and several clients share the CPU time. */
+/**
+ * Runs with faults use only small rounds, because members then have a low limit on the size of
+ * their state, and several clients share the CPU time.
+ */
 function isSmall({ tasks }: Round): boolean {
   const { written, read, messages } = costOf(tasks);
   return written <= 12_000 && read <= 200_000 && messages <= 30;

@@ -1,23 +1,23 @@
 /** Where the members of `seedraft fuzz members` serve each protocol. */
 export const MEMBERS = ['store-1', 'store-2', 'store-3'];
 /**
- * The scenarios without faults, by their names in `process.env.SCENARIO`. The client sets their
- * links, and begins only what must end within `lasts` ms.
+ * The scenarios without faults, keyed by the value of `process.env.SCENARIO`. In them the client
+ * sets the speed of the links, and starts only work that should finish within `lasts` ms.
  */
 export const TIMED_RUNS: Readonly<Record<string, { areSlow: boolean; lasts: number }>> = {
   'slow-links': { areSlow: true, lasts: 75_000 },
   'fast-links': { areSlow: false, lasts: 12_000 },
 };
 export const isTimed = (scenario = ''): boolean => Object.hasOwn(TIMED_RUNS, scenario);
-/** The scenario in which the client often sends a query directly behind a command. */
+/** The scenario in which the client often sends a query without awaiting the command before it. */
 export const PIPELINING = 'pipelining';
-/** The scenario in which clients meet clusters that have the name of theirs, and their ports. */
+/** The scenario in which several clusters have the same name, and the ports that they use. */
 export const OTHER_CLUSTERS = 'other-clusters';
 export const SPARE_PEER_PORTS = { own: 7200, stranger: 7210 };
 export const SPARE_CLIENT_PORT = 7201;
 export const HTTP_PORT = 7002;
 export const PEER_PORTS = [7000, 7010];
-/** The ports of preload.ts: for the peers and clients of its cluster, and for the checks. */
+/** The ports that preload.ts opens: its cluster's peer port and client port, and one for checks. */
 export const JOBS_PORT = 7100;
 export const JOBS_CLIENT_PORT = 7101;
 export const JOBS_HTTP_PORT = 7103;

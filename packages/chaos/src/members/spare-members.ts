@@ -1,6 +1,6 @@
 /**
- * Further members in the process of each `seedraft serve`, which the client starts and stops. The
- * scenario `other-clusters` makes its clusters of them. All these clusters have the same name.
+ * Runs extra members inside each `seedraft serve` process, which the test client starts and stops.
+ * The scenario `other-clusters` uses them to form several clusters with the same name.
  */
 import { cpSync } from 'node:fs';
 import { hostname } from 'node:os';

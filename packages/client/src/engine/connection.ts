@@ -34,13 +34,19 @@ const WATCHING_FACTOR = 2;
  * locks would expire, and the member would seem unresponsive.
  */
 const RESERVE = 16;
-/** Reads leave another one in this many credits to commands, since a member may defer reads. */
+/**
+ * A further 1/64 of the credits (slots for open requests) is reserved for commands. A member may
+ * defer reads, which could otherwise occupy every slot.
+ */
 const FOR_COMMANDS = 64;
 
 /**
- * What a member's status has shown (identity.ts). A member that is `behind` belongs to the client's
- * cluster, but lacks committed entries, and gets only requests that any member can answer. An `unknown`
- * member or a `stranger` gets only those that name its address.
+ * What the client has concluded from a member's status (identity.ts).
+ *
+ * `own`: the member belongs to the client's cluster. `behind`: it does too, but lacks committed
+ * entries, so it gets only requests that any member can answer. `stranger`: it belongs to another
+ * cluster of the same name. `unknown`: its status has not been checked yet. The last two get only
+ * requests that the caller explicitly sends to their address.
  */
 export type Standing = 'own' | 'behind' | 'unknown' | 'stranger';
 
@@ -59,7 +65,7 @@ export class Connection {
   leader = 0;
   leaderAddress = '';
   state: 'dialing' | 'greeting' | 'ready' | 'closed' = 'dialing';
-  /** A client that knows no cluster yet takes any member for its own. */
+  /** Until the client has identified its cluster, it trusts whichever member it reaches. */
   standing: Standing = 'own';
   /** Limit of open requests, and their current number. */
   credits = 0;
@@ -120,7 +126,9 @@ export class Connection {
     return false;
   }
 
-  /** Whether it has reached a member of the client's cluster, whose hints can be followed. */
+  /**
+   * Whether the member belongs to the client's cluster, so that its leader hints can be followed.
+   */
   get isTrusted(): boolean {
     return this.state === 'ready' && (this.standing === 'own' || this.standing === 'behind');
   }

@@ -146,7 +146,7 @@ export class Engine {
     if (at !== undefined) connection.openTime = at - connection.startedAt;
     this.#links.opened(connection);
     if (!this.#identity.isKnown) return;
-    // The probe follows the hello at once, so that waiting for its answer costs no round trip.
+    // The status request is sent right after the hello, so this check adds no round trip.
     this.#identity.challenge(connection);
     this.#outbox.submit(at ?? connection.startedAt, connection, new Unit('probe', []));
   }
@@ -380,7 +380,7 @@ export class Engine {
       this.#onLeaderNamed(at);
     }
     if (connection.standing !== 'behind') return;
-    // A leader's status can show that the entries which this member lacks are not lost.
+    // Ask the leader too: its status can show that the entries which this member lacks still exist.
     for (const other of this.#links.all) {
       if (other.isTrusted && other.standing === 'own' && other.leader === other.member)
         this.#outbox.identify(at, other);
@@ -412,7 +412,10 @@ export class Engine {
       this.#outbox.identify(at, this.#links.to(at, address));
   }
 
-  /** Closes the connection if it has requests for the cluster, since their answers must not count. */
+  /**
+   * Stops trusting a connection. It is closed if it has open requests that were meant for the
+   * client's cluster, because their answers must be ignored.
+   */
   #distrust(at: number, connection: Connection, standing: 'unknown' | 'stranger'): void {
     connection.standing = standing;
     const units = [...connection.open.values()];
@@ -420,7 +423,7 @@ export class Engine {
       this.#hangUp(at, connection, 'its member may have another history');
   }
 
-  /** Goes on in the history of this member. Sessions and watches of the old one end. */
+  /** Switches to this member's cluster and log. Sessions and watches from the old log end. */
   #adopt(at: number, status: MemberStatus): void {
     for (const connection of this.#links.all) {
       if (connection.state !== 'ready') continue;
@@ -433,7 +436,7 @@ export class Engine {
     for (const call of [...this.#ledger.calls]) {
       const { ask, unit } = call;
       if (unit?.session) this.#sessions.expired(unit.session);
-      // The watch of a live query that has not begun would wait for an index of the old log.
+      // A live query whose watch has not started yet would wait for an index of the old log.
       if (ask.type === 'watch' && ask.needsLeader === true) this.#giveUp(call, 'WATCH_LOST');
     }
   }
@@ -647,7 +650,7 @@ export class Engine {
 
   #finish(at: number): void {
     const { current } = this.#links;
-    // In another history, the same id may be the session of another client.
+    // If the log was replaced or rolled back, this session id may now belong to another client.
     const isSameHistory = current?.standing === 'own' && !this.#identity.takeRestart();
     if (isSameHistory && current.state === 'ready' && current.hasCredit) {
       const end = this.#sessions.end();

@@ -1,28 +1,31 @@
 /**
- * What the client knows of its cluster and its history, and what follows for each connection.
+ * Checks that each connection leads to the client's own cluster, and that the cluster's log has not
+ * been rolled back.
  *
- * A name does not identify a cluster, and a session's id is a log index, which means another session
- * in another history. So a new connection is used only once its member's status shows an incarnation
- * that the client knows, and a log that reaches every index that the client had seen committed.
+ * Two clusters can have the same name. A session id is a log index, so in a different log (another
+ * "history") the same id may belong to another client. The client therefore uses a new connection
+ * only after the member's status shows two things: a known incarnation (the random id of a data
+ * directory), and a log that reaches the highest index that the client has seen committed.
  */
 import type { MemberStatus } from 'seedraft/wire';
 import { incarnationsOf } from '#wire';
 import type { Connection, Standing } from './connection.ts';
 
 /**
- * A deposed leader lacks committed entries too, until it steps down. So a leader that may be one gets
- * this many ms before the client concludes that the entries are lost.
+ * A leader that lacks committed entries may have been rolled back, or may be deposed without
+ * knowing it yet. The client gives it this many ms to step down before concluding that the entries
+ * are lost.
  */
 const DEPOSED_MS = 5000;
 
-/** The entries that a member has not yet been seen to have. */
+/** The committed entries, up to `index`, that a member must have before it is fully trusted. */
 interface RequiredEntries {
   readonly index: number;
   /** When the client first saw that index committed. */
   readonly seenAt: number;
-  /** False if it lacked them, and has had no leader since that could have sent them. */
+  /** False if the member lacked the entries, and has not followed a leader since then. */
   mayHave: boolean;
-  /** Since when its leader is known to lack them, or Infinity. */
+  /** When the client found that the member's leader also lacks the entries, or Infinity. */
   lackedSince: number;
 }
 
@@ -33,13 +36,19 @@ export class Identity {
   /** The highest index that the client has seen committed, and when it first saw it. */
   #committed = 0;
   #committedAt = -Infinity;
-  /** By term, a committed index that its leader lacked. It was deposed, or rolled back. */
+  /**
+   * Maps a term to a committed index that the leader of that term lacked. Such a leader was either
+   * deposed or rolled back.
+   */
   readonly #lackedInTerm = new Map<number, number>();
-  /** When a leader of the client's own history last answered, and an index that its log had. */
+  /** When a trusted leader last answered, and an index that its log contained at that time. */
   #confirmed = { at: -Infinity, index: 0 };
-  /** When a member last sent a frame. A host may vanish long before its connections end. */
+  /** When a member last sent a frame. A dead host's connections may stay open much longer. */
   #heardAt = Infinity;
-  /** When the client lost contact, until a member is found that was running then. */
+  /**
+   * When the client lost contact with the cluster. Reset to Infinity once it reaches a member that
+   * has not restarted since that time.
+   */
   #disconnectedAt = Infinity;
   /** False while the client has met only members that wait to bootstrap or to join. */
   isSettled = false;
@@ -48,7 +57,7 @@ export class Identity {
     return this.#incarnations.size > 0;
   }
 
-  /** Notes the index of an answer from the client's own history. */
+  /** Records a committed index, taken from the answer of a trusted member. */
   onCommitted(at: number, index: number, isFromLeader: boolean): void {
     if (isFromLeader && index >= this.#committed) this.#confirmed = { at, index };
     if (index <= this.#committed) return;
@@ -56,7 +65,7 @@ export class Identity {
     this.#committedAt = at;
   }
 
-  /** Must be called before the connection's first status is requested. */
+  /** Marks a connection as unchecked. Call this before requesting its member's first status. */
   challenge(connection: Connection): void {
     connection.standing = 'unknown';
     this.#required.set(connection, {
@@ -72,12 +81,15 @@ export class Identity {
     const required = this.#required.get(connection);
     if (required !== undefined && leader !== 0 && leader !== connection.member)
       required.mayHave = true;
-    // If the leader is the same, the news is a change of membership.
+    // An announcement that names the same leader as before means that the membership has changed.
     const hasChanged = leader === connection.leader || !this.isSettled;
     return this.isKnown && (hasChanged || connection.standing === 'behind');
   }
 
-  /** Judges a member by its status, and learns from it unless it is a stranger. */
+  /**
+   * Classifies a member by its status. If it belongs to the client's cluster, the incarnations that
+   * it reports are remembered.
+   */
   judge(at: number, connection: Connection, status: MemberStatus): Standing | 'rolled back' {
     const reported = incarnationsOf(status);
     if (this.isKnown && !reported.some((one) => this.#incarnations.has(one))) return 'stranger';
@@ -100,15 +112,17 @@ export class Identity {
       return 'own';
     }
 
-    // A deposed leader may append up to the index that it lacked, but can never commit it.
+    // A deposed leader can append entries at the index that it lacked, but cannot commit them. So a
+    // commit there proves a rollback.
     if (lacked !== undefined && commitIndex >= lacked) return 'rolled back';
     if (isLeader && lacked === undefined && status.lastIndex < required.index)
       this.#lackedInTerm.set(term, required.index);
-    // A leader has every entry that was committed before its election, and so before its start.
+    // This leader started, and so was elected, after the entries were committed. Raft guarantees
+    // that it has them, unless the log was rolled back.
     if (isLeader && startedAt > required.seenAt) return 'rolled back';
     required.mayHave = !isLeader && leader !== 0;
     const isLacked = isLeader || (leader !== 0 && leaderCommitIndex < required.index);
-    // A leader has shown the entries since, so this member's view was merely stale.
+    // A leader has since reported that it has the entries, so this member was only out of date.
     if (this.#confirmed.at >= required.lackedSince && this.#confirmed.index >= required.index)
       required.lackedSince = Infinity;
     required.lackedSince = isLacked ? Math.min(required.lackedSince, at) : Infinity;
@@ -121,8 +135,9 @@ export class Identity {
   }
 
   /**
-   * Returns, once, whether every member that the client has reached has restarted while it was
-   * disconnected. Their logs may then have been rolled back, and have outgrown the old ones since.
+   * Returns whether all members reached so far restarted while the client was disconnected, and
+   * resets that flag. If they did, a rollback could go unnoticed, because the new log may already
+   * be longer than the old one.
    */
   takeRestart(): boolean {
     const hasRestarted = this.#disconnectedAt < Infinity;
@@ -130,7 +145,7 @@ export class Identity {
     return hasRestarted;
   }
 
-  /** Forgets the old history, and takes that of this member. */
+  /** Forgets the old cluster and log, and treats this member's cluster as the client's own. */
   adopt(status: MemberStatus): void {
     this.#incarnations.clear();
     this.#required = new WeakMap();
@@ -152,7 +167,7 @@ export function hasBegun({ lastIndex, leader }: MemberStatus): boolean {
   return lastIndex > 0 || leader !== 0;
 }
 
-/** Whether the answer to a probe identifies its member, as that of every released version does. */
+/** Whether a status has the fields that identify the cluster. All released versions send them. */
 export function isIdentified(value: unknown): value is MemberStatus {
   const status = value as Partial<MemberStatus> | null;
   const members = status?.configuration?.members;

@@ -176,7 +176,7 @@ export class Links {
     return true;
   }
 
-  /** Begins to use a connection that has reached the client's cluster, and follows its hint. */
+  /** Starts using a connection to a member of the client's cluster, and follows its leader hint. */
   admit(at: number, connection: Connection): void {
     if (connection === this.#wayBack) this.#returnTo(at, connection);
     // The current member was slow, and others were dialed meanwhile: the first one to answer is
@@ -267,7 +267,8 @@ export class Links {
   /** Backs off from a member that is the right one but must be asked later. */
   pause(at: number, connection: Connection, unit: Unit): void {
     if (unit.isLocal) connection.unfitUntil = at + this.#options.backoff.initial;
-    // A watch beyond the member's limit is refused again and again, and would hold up all calls.
+    // Do not back off for a refused watch. A member at its limit of watches refuses it repeatedly,
+    // and each backoff would delay all other calls.
     if (unit.epoch !== this.epoch || unit.kind === 'watch') return;
     this.epoch += 1;
     this.#failures = Math.max(this.#failures, IMMEDIATE_SWITCHES) + 1;
@@ -315,8 +316,8 @@ export class Links {
   }
 
   /**
-   * Ignores a silent leader, or a stranger at its address, since followers continue to name it until
-   * the next election.
+   * Ignores a hint to a leader that is silent, or whose address now belongs to another cluster.
+   * Followers keep naming such a leader until the next election.
    */
   #suggest(at: number, address: string): boolean {
     const known = this.#byAddress.get(address);

@@ -41,7 +41,10 @@ export class Outbox {
   readonly #writes = new Fifo<Call>();
   /** Requests for the leader: all others, and repeated writes. */
   readonly #units = new Fifo<Unit>();
-  /** Reads that have had their turn in `#units`, but no credit. Repeated writes pass them. */
+  /**
+   * Reads that reached the front of `#units` while the connection had no credit for them. They wait
+   * here, so that they do not block retried writes.
+   */
   readonly #reads = new Fifo<Unit>();
   /** Requests for any member. */
   readonly #locals = new Fifo<Unit>();
@@ -200,14 +203,15 @@ export class Outbox {
   }
 
   /**
-   * Sends a Status request, which shows that the member is alive, which cluster it belongs to, and
-   * the members' addresses. Without a credit nothing can be sent, and only the silence counts.
+   * Sends a Status request. The answer shows that the member is alive, which cluster it belongs to,
+   * and the members' addresses. If the connection has no credit left, nothing is sent, and the
+   * member is judged only by how long it stays silent.
    */
   probe(at: number, connection: Connection): void {
     if (connection.mayProbe) this.submit(at, connection, new Unit('probe', []));
   }
 
-  /** Probes a member, unless the answer to a probe is still to come. */
+  /** Requests a member's status, unless such a request is already open. */
   identify(at: number, connection: Connection): void {
     if (!connection.isProbing) this.probe(at, connection);
   }
@@ -298,7 +302,8 @@ export class Outbox {
   }
 
   #mayAsk(connection: Connection, isUrgent = false): boolean {
-    // A busy leader keeps room for renewals, so they do not wait for the answer to another request.
+    // An overloaded leader still accepts session renewals, so send them without waiting for the
+    // request that is searching for the leader.
     const isHeld = this.#links.isSearching && !(isUrgent && this.refused.isLeaderBusy);
     if (isHeld && this.#searchRequest?.connection === connection) return false;
     return isUrgent ? connection.hasUrgentCredit : connection.hasCredit;

@@ -70,7 +70,9 @@ export class SessionKeeper {
     if (session !== null && session.aliveAt < this.#trustedFrom) this.retire();
   }
 
-  /** Keeps the session only for the writes whose outcome is unknown. All others get a new one. */
+  /**
+   * From now on, the session only retries writes of unknown outcome. Other writes use a new one.
+   */
   retire(): void {
     if (this.session !== null) this.session.isRetired = true;
     this.session = null;

@@ -1,16 +1,22 @@
 /**
- * Decides whether a stranger has replaced the client's cluster, as after a restore or a new bootstrap.
- * When the search for a leader meets a stranger, every known address is asked once. The client adopts
- * another cluster only if no member of its own has answered, and either most of its endpoints have
- * answered as that cluster, or this has gone on for ADOPT_AFTER_MS.
+ * Decides whether another cluster has replaced the client's, as after a restore or a new bootstrap.
+ * A "stranger" here is a member of another cluster that has the same name.
+ *
+ * When the client meets a stranger while looking for the leader, it starts a round in which it asks
+ * every known address once. It switches clusters only if no member of its own cluster answers. In
+ * addition, either most of its endpoints must belong to the other cluster, or only strangers must
+ * have answered for ADOPT_AFTER_MS.
  */
 import type { MemberStatus } from 'seedraft/wire';
 import { isSameCluster } from '#wire';
 import { hasBegun } from './identity.ts';
 
-/** The manual states this time. */
+/** The manual quotes this value, so change both together. */
 const ADOPT_AFTER_MS = 30_000;
-/** The client's cluster may be back while nobody asks, so a pause counts for at most this many ms. */
+/**
+ * A gap between two attempts adds at most this many ms to the time waited, because the client's
+ * cluster may have been reachable during the gap.
+ */
 const MAX_GAP_MS = 5000;
 
 export const STRANGER = `it belongs to another cluster of the same name, which this client uses only if its own gives no answer for ${ADOPT_AFTER_MS / 1000} s`;
@@ -19,16 +25,16 @@ export class Survey {
   readonly #endpoints: readonly string[];
   /** The addresses that have neither answered nor failed in this round. */
   readonly #pending = new Set<string>();
-  /** The strangers of this round, by address. */
+  /** The members of other clusters that have answered in this round, by address. */
   readonly #strangers = new Map<string, MemberStatus>();
-  /** The latest stranger, if only strangers have answered since. */
+  /** The status that started the latest round. Reset to null when the client's cluster answers. */
   #met: MemberStatus | null = null;
-  /** For how many ms only strangers have answered, and when that was last counted. */
+  /** For how many ms only other clusters have answered, and when that total was last updated. */
   #waited = 0;
   #countedAt = 0;
-  /** Whether a member, which may be the client's own, has refused its status in this round. */
+  /** Whether a member refused to report its status in this round, so its cluster is unknown. */
   #hasRefusal = false;
-  /** Whether a member has answered that this stranger's cluster may have left behind. */
+  /** Whether a known member has answered, but may be out of date (see `mayBeLeftBehind`). */
   #hasLeftover = false;
 
   constructor(endpoints: readonly string[]) {
@@ -77,7 +83,9 @@ export class Survey {
     this.#strangers.clear();
   }
 
-  /** Ends a complete round. Returns a member of the cluster to adopt, or null. */
+  /**
+   * Ends the round if no address is pending. Returns a member of the cluster to switch to, or null.
+   */
   conclude(at: number): MemberStatus | null {
     if (this.#met === null || this.#pending.size > 0 || this.#strangers.size === 0) return null;
     const isOverdue = this.#waited + Math.min(at - this.#countedAt, MAX_GAP_MS) >= ADOPT_AFTER_MS;
@@ -90,7 +98,7 @@ export class Survey {
     return hasMost || isOverdue ? best : null;
   }
 
-  /** How many endpoints have answered as this member's cluster. */
+  /** How many of the client's endpoints belong to the same cluster as this member. */
   #endpointsOf(status: MemberStatus): number {
     return this.#endpoints.filter((address) => {
       const answer = this.#strangers.get(address);
@@ -100,9 +108,10 @@ export class Survey {
 }
 
 /**
- * Whether `other` may be a later state of the cluster of `own`, although they share no incarnation:
- * `own` was cut off before its id was bound, or while all members were replaced. Such a member must
- * not keep the client from its cluster for ever.
+ * Whether `own` may be an outdated member of the cluster of `other`, although they share no
+ * incarnation. That happens if `own` was cut off before the configuration recorded its incarnation,
+ * or while all members were replaced. Its answers must not stop the client from ever switching to
+ * `other`.
  */
 function mayBeLeftBehind(own: MemberStatus, other: MemberStatus): boolean {
   const isBound = ({ id, configuration }: MemberStatus, wanted: number): boolean =>

@@ -61,7 +61,7 @@ const WRITES: readonly RequestFrame['request']['type'][] = [
 interface OpenRequest {
   readonly type: RequestFrame['request']['type'];
   readonly kind: ReplyKind;
-  /** The request is kept only if it is a query, which may have to run again. */
+  /** Only queries are kept here, because a deferred query may have to run again. */
   readonly query: Extract<RequestFrame['request'], { type: 'Query' }> | null;
 }
 

@@ -28,7 +28,7 @@ export class ClientOutput implements Watcher {
   /** The bytes that are counted in the member's ReplyMemory. */
   #unsent = 0;
   #excess = 0;
-  /** Whether an answer was too large for the member's memory, and none has fitted since. */
+  /** True from when an answer does not fit into the memory for replies until a later one does. */
   #awaitsMemory = false;
   /** A timer checks for a stalled client, since one that stops reading triggers no event. */
   #cancelCheck: Cancel | null = null;
@@ -144,7 +144,7 @@ export class ClientOutput implements Watcher {
     this.check();
   }
 
-  /** Writes everything that waits, before the connection is closed. */
+  /** Writes all queued frames. Call this before closing the connection. */
   flush(): void {
     this.#queue.flush();
   }
@@ -157,8 +157,9 @@ export class ClientOutput implements Watcher {
   }
 
   /**
-   * Counts the unsent bytes anew, and disconnects a client that has stopped reading. Its receipts
-   * show that more reliably than the socket does, since the kernel accepts bytes in bursts.
+   * Recounts the unsent bytes, and disconnects a client that has stopped reading. The client's
+   * receipts (acknowledgements of bytes read) show its progress more reliably than the socket does,
+   * since the kernel accepts bytes in bursts.
    */
   check(): void {
     if (this.isClosed) return;
@@ -180,7 +181,8 @@ export class ClientOutput implements Watcher {
     const { clock, limits } = this.#context;
     this.#cancelCheck ??= clock.after(Math.ceil(limits.stall / 4), () => {
       this.#cancelCheck = null;
-      // Without receipts a slow download looks like a stall, so tolerate it while there is room.
+      // If a client sends no receipts, a slow download looks like a stall. Tolerate that until the
+      // connection's buffer is full.
       if (this.flow.isAgreed || this.room <= 0 || this.#unsent === 0) this.check();
       else this.#checkLater();
     });

@@ -83,7 +83,7 @@ export interface ClientMetrics {
   /** The watches that were ended because their clients were too far behind. */
   slowWatches: number;
   readonly deferredReads: number;
-  /** The memory of the replies and of the events that wait for clients. */
+  /** The bytes of memory used by replies and by events that are not sent yet. */
   readonly replyBytes: number;
   readonly eventBytes: number;
 }

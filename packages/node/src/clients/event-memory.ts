@@ -64,7 +64,10 @@ export class EventMemory {
     }
   }
 
-  /** Counts a value. Returns false if the budget is full of events that are already being sent. */
+  /**
+   * Adds a value to the memory in use. Returns false if events that are already being sent have
+   * used up the budget.
+   */
   hold(value: EventValue, leavesAtOnce: boolean): boolean {
     if (value.holders === 0) {
       if (this.bytes > this.#budget && value.size > SMALL && !leavesAtOnce) return false;
@@ -80,7 +83,10 @@ export class EventMemory {
     this.bytes -= OVERHEAD + (value.holders === 0 ? value.size : 0);
   }
 
-  /** Call this after a connection has queued an event. Any connection may lose its watches. */
+  /**
+   * Call this after a connection has queued an event. If that exceeds the budget, watches are
+   * ended, possibly those of another connection.
+   */
   enforce(latest: Watcher): void {
     if (latest.eventBytes > SMALL) this.#behind.add(latest);
     if (this.bytes <= this.#budget) return;

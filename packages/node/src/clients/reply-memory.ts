@@ -21,7 +21,7 @@ export class ReplyMemory {
   readonly #unit: number;
   readonly #onRoom: () => void;
 
-  /** `onRoom` is called when all connections have got more room. */
+  /** `onRoom` is called when memory has been freed, so that every connection may buffer more. */
   constructor(clientQueueBytes: number, onRoom: () => void) {
     this.#unit = clientQueueBytes;
     this.#onRoom = onRoom;
@@ -32,7 +32,7 @@ export class ReplyMemory {
     return this.bytes < SCARCE * this.#unit ? ROOM_OF_CONNECTION * this.#unit : SMALL_BACKLOG;
   }
 
-  /** Whether all reads with large answers wait. */
+  /** Whether memory is so full that all reads with large answers are deferred. */
   get isFull(): boolean {
     return this.bytes >= FULL * this.#unit;
   }

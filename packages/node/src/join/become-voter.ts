@@ -47,7 +47,10 @@ export async function becomeVoter(
   if (!member.isStopped()) log({ type: 'Joining', step: 'this member is a voter' });
 }
 
-/** Checks the status first, since a stranger would promote and remove its own members of these ids. */
+/**
+ * Checks first that the address belongs to this cluster. Another cluster of the same name would
+ * accept the request, and promote or remove its own members with these ids.
+ */
 async function requestPromotion(
   ask: Joining['ask'],
   address: string,

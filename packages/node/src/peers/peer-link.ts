@@ -336,7 +336,7 @@ export class PeerLink implements SocketOwner, Flushable {
     if (this.#isOpen && this.#version > 1) this.#socket?.send(encodeAddressUpdate(update));
   }
 
-  /** Replaces the connection, which is the only way to take back what the kernel has buffered. */
+  /** Reconnects, which is the only way to drop the bytes that the kernel has already buffered. */
   discard(): void {
     if (!this.#isOpen) return;
     this.#socket?.reset();
@@ -414,7 +414,7 @@ export class PeerLink implements SocketOwner, Flushable {
       return;
     }
 
-    // What was queued since `discard` is meant for the next connection.
+    // Keep messages queued after `discard`, since they are meant for the next connection.
     if (this.#cause !== DISCARDED) this.#queue.clear();
     const cause = this.#cause ?? (error === '' ? CLOSED : { reason: error, code: error });
     this.#cause = null;

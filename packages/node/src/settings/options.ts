@@ -80,7 +80,7 @@ export type PeerSecurity =
   | { readonly kind: 'open' }
   /**
    * At least 16 characters, the same on every member. Authenticates connections, but does not
-   * encrypt them. While the secret is changed, other members may prove `secondSecret` instead.
+   * encrypt them. To allow rotating the secret, peers that use `secondSecret` are accepted too.
    */
   | { readonly kind: 'secret'; readonly secret: string; readonly secondSecret?: string }
   | ({ readonly kind: 'tls' } & TlsMaterial);

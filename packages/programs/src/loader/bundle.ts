@@ -81,7 +81,10 @@ const OPTIONAL: Plugin = {
 const EXPORTS = /export ?\{[^{}]*\};?(?=\s*(\n\/\/# sourceMappingURL=\S+\s*)?$)/;
 
 interface ProgramBuildOptions extends BuildOptions {
-  /** Also shares `seedraft/api` between machines, whose Lua must then be external. */
+  /**
+   * Whether simulated machines also share one copy of `seedraft/api`. Its Lua dependency must then
+   * be marked as external.
+   */
   readonly sharesApi?: boolean;
   /** A folder inside the version of seedraft that the program runs. Default: this version. */
   readonly sharedFrom?: string;

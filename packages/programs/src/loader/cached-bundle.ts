@@ -1,4 +1,4 @@
-/** Keeps a bundle in the code cache, while its files and the targets of its imports stay the same. */
+/** Caches a bundle until one of its files changes, or an import would resolve to another file. */
 import { existsSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import path from 'node:path';

@@ -133,8 +133,9 @@ export function loadOwnModule(
 }
 
 /**
- * Resolves a bundle's imports of seedraft to the shared modules. `bundle` applies the program's
- * options. The modules are those of the package that contains `folder`, by default of this one.
+ * Resolves a bundle's imports of seedraft to the modules that simulated machines share. `bundle`
+ * applies the program's options. The modules come from the copy of seedraft that contains `folder`,
+ * or by default from the running copy.
  */
 export function sharing(
   withApi: boolean,

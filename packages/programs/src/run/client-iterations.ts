@@ -10,7 +10,10 @@ import type { ProgramWorld } from './world.ts';
 /** The exports of the client's file. */
 export interface ClientModule {
   readonly default?: unknown;
-  /** Called repeatedly by the first client after the faults, for `eventually` and the model. */
+  /**
+   * The first client calls this repeatedly after the faults have ended, to provide operations for
+   * the `eventually` rules and the linearizability check.
+   */
   readonly afterwards?: unknown;
 }
 
@@ -21,7 +24,7 @@ interface Client {
   readonly host: Host;
   readonly module: ClientModule;
   readonly pauses: Stream;
-  /** Whether it is in an iteration. */
+  /** Whether the client is running an iteration of its workload. */
   isBusy: boolean;
   iterations: number;
   /** The latest pause between two iterations. */

@@ -22,7 +22,8 @@ const SUCCEEDS_WITHIN: Micros = 60_000_000;
  */
 const RESUMED = { operations: 10, within: 2_000_000 } as const;
 /**
- * Stop waiting for an operation after this many calls of `afterwards` in which only others succeed.
+ * Give up on an operation that keeps failing after this many calls of `afterwards` in which other
+ * operations succeed.
  */
 const MAX_PARTIAL_CALLS = 10;
 
@@ -39,7 +40,7 @@ export class FinalOperations {
   readonly #parts: Workload;
   /** The client that `beginEarly` started, and the number of operations at that time. */
   #early: { readonly client: string; readonly after: number } | null = null;
-  /** The operations as they were when `run` began. */
+  /** The number of operations and their history at the time that `run` was called. */
   #before: { readonly count: number; readonly history: readonly Operation[] } | null = null;
 
   constructor(parts: Workload) {

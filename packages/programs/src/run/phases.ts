@@ -113,8 +113,8 @@ export function* runWorkload(parts: Workload, isStopped: Wait['isMet']): Phase<b
     if (isStopped?.()) return true;
     world.reportFault('ready', 'the warm-up is over; faults begin');
   }
-  // Clients slow down by only half of the time scale, which doubles the number of operations. Only
-  // operations after a program's timeout can reveal the damage that it caused.
+  // Clients slow down by only half of `timeScale`, so the run has twice as many operations. More
+  // are needed, because only operations after a program's timeout can reveal its consequences.
   iterations.slowDown(Math.max(1, timeScale / 2));
   if (workload.backoff !== true || startups.length === 0) {
     nemesis.schedule();

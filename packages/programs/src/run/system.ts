@@ -360,7 +360,7 @@ export class ProgramsSystem implements System {
     if (drivers !== null)
       yield* restartInTurn(this.#workload, () => drivers.awaitProgress(this.#startups));
     this.#iterations.end();
-    // Rules count their own deadlines from this time.
+    // The user's rules measure their recovery deadlines from this time.
     seen.healed = world.deadline(0) / 1000;
     world.reportFault('healed', 'every fault is over; clients begin nothing new');
 

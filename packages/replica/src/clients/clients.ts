@@ -212,8 +212,8 @@ export class Clients {
   }
 
   /**
-   * Answers the requests that wait for committed entries which this follower is slow to receive or
-   * store.
+   * Ends requests that wait for committed entries which this follower is slow to receive or store,
+   * so that their clients can try another member.
    */
   onLag(): void {
     const { state, raft, isLeader } = this.#member;

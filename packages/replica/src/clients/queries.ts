@@ -191,7 +191,7 @@ export class Queries {
     }
   }
 
-  /** Reads run in order, until some have been deferred. Then their connections take turns. */
+  /** Reads run in order. Once some are deferred, connections are served round-robin instead. */
   #nextDue(): OpenRead | undefined {
     const { index } = this.#member.state;
     const deferred = this.#deferred;

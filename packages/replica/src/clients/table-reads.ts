@@ -87,7 +87,8 @@ export class TableReads implements WaitingReads {
   }
 
   /**
-   * Whether the read may run now. It is refused if its connection is closed, and deferred if full.
+   * Whether the read may run now. It is refused if its connection is closed, and deferred if that
+   * connection has too many unsent replies.
    */
   #admits(read: OpenRead): boolean {
     if (read.connection?.isClosed)

@@ -1,8 +1,8 @@
 /**
- * The user's code shares a thread with Raft, so it gets a budget of time. Once that is spent, all
- * of it waits until the member has handled its messages, and then another kind of work goes first.
- * Without tables, only reads have such a budget.
- * The budget also counts as spent while the definition is reloaded after a hard stop.
+ * The user's code shares a thread with Raft, so it gets a time budget. Once the budget is spent, no
+ * user code runs until the member has handled its messages, and a different kind of work then runs
+ * first. Without tables, only reads have such a budget. The budget also counts as spent while the
+ * definition is reloaded after a handler was forcibly stopped.
  */
 import type { RaftConfig } from 'seedraft/core';
 import type { Evaluation } from '../contract/evaluation.ts';

@@ -11,9 +11,7 @@ import type { Member } from '../member.ts';
 import type { Announcements, Voter } from './announcements.ts';
 import { UniqueIndexes } from './unique-indexes.ts';
 
-/**
- * A dry run that has failed begins again after these ms, since commands may have fixed the rows.
- */
+/** A failed dry run is retried after this many ms, since commands may have fixed the rows. */
 const DRY_RUN_RETRY = 10_000;
 /** The ms between two steps of the check of indexes, unless commands wait for it. */
 const INDEX_CHECK_INTERVAL = 50;

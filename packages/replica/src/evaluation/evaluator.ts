@@ -77,7 +77,7 @@ export class Evaluator {
   #term = 0;
   /** After much work, proposals wait until this time of the local clock. */
   #notBefore = 0;
-  /** When the core last refused a value, on the local clock. */
+  /** When the core last refused an entry of at least VALUE_BYTES, on the local clock. */
   #refusedAt = -Infinity;
   /**
    * The log indexes at which this leader has proposed a pause or resume. The core may have refused

@@ -71,8 +71,8 @@ export class Watches {
   }
 
   /**
-   * Ends all watches as lost, when the state is replaced, or the member stays behind or stops. They
-   * may restart at once.
+   * Ends all watches as lost. This happens when the state is replaced, or the member lags or stops.
+   * Watchers may start a new watch immediately.
    */
   loseAll(): void {
     for (const [watch, watcher] of [...this.#open]) {

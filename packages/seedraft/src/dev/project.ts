@@ -38,7 +38,7 @@ export class Project {
 
   /** Returns null unless the project has a config that imports the definition. */
   async buildConfig(): Promise<SavedConfig | null> {
-    // A start without fuzzing does not need this module.
+    // Imported lazily, because only fuzzing needs this module.
     const { defaultConfigPaths, findDefaultConfig } = await import('#testbed/config/locate');
     for (const one of defaultConfigPaths()) this.watcher.add(one);
     const file = findDefaultConfig(false);

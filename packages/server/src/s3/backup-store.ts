@@ -72,7 +72,7 @@ export function backupStore(backups: S3Backups, clusterId: string): BackupStore 
  */
 const MAX_REFUSALS = 100;
 
-/** Removes what the store permits, and then throws its first refusal, if there was one. */
+/** Deletes the objects that the store allows it to, and then throws the first refusal, if any. */
 async function removeAll(
   keys: readonly string[],
   remove: (key: string) => Promise<void>,

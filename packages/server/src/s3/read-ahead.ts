@@ -26,7 +26,7 @@ export async function* readAhead(
       const pause = Math.min(value.length / BYTES_PER_MS, MAX_PAUSE_MS);
       if (aheadBytes < MAX_PART_BYTES) timer = setTimeout(read, pause);
     };
-    // The caller gets an error when it reaches this chunk.
+    // Ignore a read error here. The caller gets it when it awaits this chunk.
     next.then(readLater, () => {});
   };
 

@@ -19,7 +19,7 @@ const DELAYS = ['restart', 'stall', 'spread', 'rejoin', 'settle', 'age', 'leave'
 /** These faults have no fixed duration: it depends on how fast the cluster reacts. */
 const SERIES = ['rolling-restart', 'reboots', 'interrupt'];
 
-/** A scenario that states its length gets no note. */
+/** Returns no warning if the scenario sets its duration explicitly. */
 export function calmTailNote(file: string, scenario: Scenario, options: PlanOptions): string[] {
   const { faults, swarm, workload, network, search, expect } = scenario;
   const isPlain = swarm.length === 0 && !network.drop && search !== 'steps' && expect === 'pass';
@@ -40,7 +40,7 @@ function plansOf(scenario: Scenario, options: PlanOptions): Plan[] {
       scenarioToPlan(scenario, `${index + 1}`, options),
     );
   } catch {
-    // The scenario's first run will report this.
+    // Ignore the error here, since the scenario's first run will report it.
     return [];
   }
 }

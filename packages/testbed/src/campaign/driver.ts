@@ -1,6 +1,4 @@
-/**
- * Runs a campaign: keeps its time, and executes the decisions of scheduler.ts on worker threads.
- */
+/** Runs a campaign: tracks elapsed time, and executes the decisions of scheduler.ts on workers. */
 import type { CampaignOptions, CampaignResult } from './campaign.ts';
 import { CampaignWorker } from './campaign-worker.ts';
 import type { Outline } from './outline.ts';

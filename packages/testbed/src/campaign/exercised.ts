@@ -1,4 +1,4 @@
-/** Reads from one run the counts that untested.ts adds up. */
+/** Extracts from a run's result the counts that untested.ts sums over the campaign. */
 
 import type { KnownFinding, Plan, RunResult, Scenario } from 'seedraft/sim';
 import { knownEntryOf, writtenFaultsOf } from '#simulator';

@@ -12,7 +12,7 @@ export interface Outlook {
   readonly finished: number;
   readonly failed: number;
   readonly maxFailures: number;
-  /** The number of units that are needed and have not begun. */
+  /** The number of units (one scenario with one seed) that still have to be started. */
   readonly waiting: number;
   /**
    * How many of the waiting units belong to the first seed, which runs even after the time limit.
@@ -36,7 +36,8 @@ export function workersRepaid(outlook: Outlook): number {
   const { elapsed, timeLeft, finished, failed, maxFailures } = outlook;
   const start = Math.min(Math.max(outlook.start, START.min), START.max);
   const hasPace = elapsed >= start;
-  // This campaign stops at its failure limit, which most bugs reach within the first few runs.
+  // Start with one worker: the campaign stops after `maxFailures`, and most bugs cause that many
+  // failures within the first few runs.
   if (!hasPace && maxFailures < Infinity) return 1;
 
   const cost = WORKER_COST * start;

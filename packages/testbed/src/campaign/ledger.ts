@@ -67,7 +67,7 @@ export class CampaignLedger {
     return [...this.#failed.values(), ...unfinished].sort((one, other) => one.unit - other.unit);
   }
 
-  /** The number of runs that have a result, but are not in the tally. */
+  /** The number of runs that have finished, but are not included in the campaign's totals. */
   get uncounted(): number {
     return new Set([...this.#finished.keys(), ...this.beyond.map(({ unit }) => unit)]).size;
   }

@@ -1,10 +1,11 @@
 /**
- * The order in which units start. It decides when a failure is found, and no result.
+ * The order in which units (one scenario with one seed) start. It affects how soon a failure is
+ * found, but never a result.
  *
- * 1. The opening: of the first units, those with the lowest cost per class of faults go first.
- *    Series of bare clusters keep their places, and so their share of the time.
- * 2. Then units go by number, that is by seed and within a seed by scenario.
- * 3. The closing: of the last units the longest go first, so that the workers end together.
+ * 1. Among the first units, those with the lowest cost per class of faults start first. Units with
+ *    `bare: true` are not moved, so that they keep their share of the time.
+ * 2. Later units start in order of their number: by seed, and within a seed by scenario.
+ * 3. Among the last units, the longest start first, so that the workers finish together.
  */
 import type { Plan } from 'seedraft/sim';
 
@@ -51,7 +52,10 @@ export interface OrderOptions {
   readonly estimateOf: (unit: number) => Estimate;
 }
 
-/** Lists the first and last units of a campaign that ends at `limit`. Only those are reordered. */
+/**
+ * Lists the units at the start and at the end of a campaign, which are the only ones that get
+ * reordered. `limit` is the unit number at which the campaign ends.
+ */
 export function sortedUnits(
   { first, scenarios, workers }: Omit<OrderOptions, 'estimateOf'>,
   limit: number,

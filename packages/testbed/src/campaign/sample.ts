@@ -6,7 +6,7 @@ const RUNS_PER_REPETITION = 32;
 const SIZE = { least: 3, most: 4 };
 /** Only this many runs from the start of the campaign are candidates. */
 const MAX_CANDIDATES = 512;
-/** The faults that make a protocol run special code, such as recovery. */
+/** The faults that make a protocol run code that is otherwise unused, such as recovery. */
 const NOTICED = ['crash', 'amnesia', 'bit-rot', 'own'];
 
 export type SampledRun = Pick<UnitResult, 'unit' | 'seed'>;

@@ -25,8 +25,9 @@ import { isFailure, type UnitResult } from './unit.ts';
 import { seedOf } from './unit-numbers.ts';
 
 /**
- * In ms, for one plan alone and in a cluster. They take a twentieth of this, so the result does not
- * depend on the host. A machine that hangs is left to the campaign, which can report it.
+ * The time limits in ms for running one plan without a cluster and with one. Runs normally take a
+ * twentieth of this, so a slow host does not change the result. If the state machine hangs, the
+ * main campaign reports that later.
  */
 const LIMITS = { alone: 2_000, cluster: 10_000 };
 /** A failure may depend on what differs in a cluster, such as the ids of sessions. */

@@ -24,7 +24,7 @@ export interface Undecided {
 export type ScenarioCounts = Record<'runs' | 'inconclusive' | 'simulatedMicros', number> & {
   /** The number of runs that hit only known findings. Absent if there are none. */
   known?: number;
-  /** Only for bare cores. A run may have many such clusters. */
+  /** The number of clusters simulated with `bare: true`. One run may simulate many. */
   bareClusters?: number;
   bareEvents?: number;
 };
@@ -104,7 +104,7 @@ class Histogram {
 export const knownRuns = ({ scenarios }: Pick<TallyRecord, 'scenarios'>): number =>
   Object.values(scenarios).reduce((sum, { known = 0 }) => sum + known, 0);
 
-/** The part of a campaign that ran on bare cores, or null if none did. */
+/** Returns the counts of the runs with `bare: true`, or null if there were none. */
 export function bareCounts({
   scenarios,
 }: Pick<TallyRecord, 'scenarios'>): Record<'clusters' | 'events', number> | null {
@@ -256,7 +256,10 @@ export class CampaignTally {
   }
 }
 
-/** Under the usual names, these counts would hide what whole members have never exercised. */
+/**
+ * Renames the counts of runs with `bare: true`. Otherwise they would hide that a case was never
+ * tested on full members.
+ */
 const ofBareCores = (counts: Counts): Counts =>
   Object.fromEntries(Object.entries(counts).map(([name, count]) => [`bare:${name}`, count]));
 

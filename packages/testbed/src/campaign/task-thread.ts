@@ -18,7 +18,9 @@ export interface TaskThread {
   /** For programs: runs plans in this thread. */
   readonly programs?: RemotePrograms;
   readonly isClosed: boolean;
-  /** Runs an errand (../errands/errands.ts). Resolves to null if this thread cannot run it. */
+  /**
+   * Runs a job of ../errands/errands.ts in this thread. Resolves to null if that is not possible.
+   */
   ask?(errand: Errand): Promise<Reply | null>;
   /** Resolves once the thread has loaded its code. */
   load(work: ParsedWork): Promise<unknown>;

@@ -1,4 +1,7 @@
-/** The worker threads of one command. They also run errands before and after its campaign. */
+/**
+ * The worker threads of one CLI command. Besides simulations they run "errands": jobs such as
+ * loading the config or formatting the report (../errands/errands.ts).
+ */
 import type { Attachments } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
 import type { Errand, ErrandName, InputOf, OutputOf } from '../errands/errands.ts';
@@ -15,7 +18,7 @@ export class Threads {
   readonly #replaced: TaskThread[] = [];
   #programs: RemotePrograms | undefined;
 
-  /** With `measures`, results come with their coverage. */
+  /** If `measures` is true, each result includes the code coverage of its run. */
   constructor(measures: boolean) {
     this.#measures = measures;
   }
@@ -26,7 +29,9 @@ export class Threads {
     this.#replaced.push(...this.#threads.splice(0));
   }
 
-  /** Starts the thread if it is new. No index may be skipped. */
+  /**
+   * Returns the thread at `index`, and starts it on first use. Threads must be started in order.
+   */
   at(index: number): TaskThread {
     this.#threads[index] ??= this.#start(index);
     return this.#threads[index];

@@ -3,11 +3,13 @@
 export interface Tried {
   /** The number of simulated clusters. A seed that runs a search starts many. */
   readonly clusters: number;
-  /** The events of those clusters. */
+  /** The total number of events simulated in those clusters. */
   readonly steps: number;
-  /** The faults that struck, by name. */
+  /** How often each fault took effect, by its name. */
   readonly faults: Readonly<Record<string, number>>;
-  /** Absent for programs, and for a protocol without `leads`. */
+  /**
+   * Absent if the leader is unknown: for programs, and for a protocol that does not define `leads`.
+   */
   readonly leaderChanges?: number;
 }
 

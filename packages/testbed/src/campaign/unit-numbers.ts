@@ -1,4 +1,4 @@
-/** Finds the scenario and the seed that the number of a unit stands for. */
+/** A unit is one scenario run with one seed. This file maps a unit's number to those two. */
 import { seedText } from './seeds.ts';
 import type { CampaignWork, ScenarioSource } from './task.ts';
 

@@ -17,7 +17,7 @@ export interface FaultCount extends Pick<MissedFault, 'id' | 'fault' | 'at'> {
   readonly missed: number;
   /** Of the missed ones: the runs that ended before its time. */
   readonly notDue: number;
-  /** A known finding has ended some run before the fault could strike. */
+  /** Set if a finding listed in `known` ended a run before the fault could take effect. */
   readonly isAfterKnown?: true;
 }
 

@@ -49,7 +49,7 @@ export async function answer(errand: Errand): Promise<Reply | null> {
   const { runErrand } = await import('../errands/errands.ts');
   try {
     const output = await runErrand(errand);
-    // Node reports a rejection that the config has left unhandled only in the next turn.
+    // Wait one turn of the event loop, so that Node reports any unhandled rejection of the config.
     await setImmediate();
     return { output };
   } catch (error) {

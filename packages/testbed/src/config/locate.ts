@@ -11,7 +11,7 @@ const EXTENSIONS = ['ts', 'mts', 'cts', 'js', 'mjs', 'cjs'];
 export const CONFIG_FILE = `${NAME}.${EXTENSIONS[0]}`;
 
 export interface BundledConfig {
-  /** It is null for the built-in system. */
+  /** Null if there is no config, in which case the built-in key-value store is tested. */
   readonly bundle: Bundle | null;
   /** The CLI arguments that select this config, for printed commands. */
   readonly words: readonly string[];
@@ -22,8 +22,8 @@ export const subjectOf = ({ bundle }: BundledConfig): string =>
   bundle?.file ?? 'the built-in key-value machine';
 
 /**
- * Bundles `--config FILE`, or else the project's config. `false` (`--no-config`) takes none. Throws
- * UsageError.
+ * Bundles the file given with `--config`, or else the project's config. If `given` is false
+ * (`--no-config`), no config is used. Throws UsageError.
  */
 export async function locateConfig(given: string | boolean | undefined): Promise<BundledConfig> {
   const defaultFile = findDefaultConfig(given === undefined);

@@ -31,7 +31,7 @@ interface Ended {
   readonly failures: readonly DetailedFailure[];
   /** The run to offer for a replay if the campaign has passed. */
   readonly example: UnitResult | undefined;
-  /** The runs to repeat if the campaign of a protocol has passed. */
+  /** The runs to repeat to find uncalled functions, if a protocol has passed the campaign. */
   readonly sample: readonly SampledRun[];
   /** The width of the terminal, which a worker cannot see. */
   readonly columns: number;

@@ -1,4 +1,4 @@
-/** Runs the search of campaign/solo.ts, if the config has a machine that needs it. */
+/** Tests the config's state machine without a cluster (campaign/solo.ts), if that applies to it. */
 import type { UserSystem } from 'seedraft/sim';
 import type { CampaignOptions, CampaignResult } from '../campaign/campaign.ts';
 import { searchWithoutCluster } from '../campaign/solo.ts';
@@ -9,7 +9,7 @@ import { runBundle } from '../config/load.ts';
 export interface Searched {
   /** It is null if the search has found nothing. */
   readonly ended: Omit<CampaignResult, 'tally'> | null;
-  /** The runs that have ended at a known finding. */
+  /** The runs that stopped at a finding which the config lists as `known`. */
   readonly known: readonly UnitResult[];
 }
 

@@ -1,4 +1,4 @@
-/** Loads the config and the scenarios of `fuzz`, and tells what the command must know of them. */
+/** Loads the config and the scenarios of `fuzz`, and summarises them for the main thread. */
 
 import { isMainThread } from 'node:worker_threads';
 import type { Expected, KnownFinding } from 'seedraft/sim';
@@ -13,12 +13,12 @@ import { findScenarios, isShipped, loadScenario, prefersSwarm } from '../scenari
 
 export interface Survey extends BundledConfig {
   readonly scenarios: readonly ScenarioSource[];
-  /** The number of scenarios that leave everything to the seed. */
+  /** The number of scenarios whose settings and faults are all chosen at random. */
   readonly randomScenarios: number;
   readonly expected: Expected;
   readonly known: readonly KnownFinding[];
   readonly warnings: readonly string[];
-  /** Notes for a campaign without failures. */
+  /** Warnings about scenarios that run long after their last fault. Shown only if nothing fails. */
   readonly calmTails: readonly string[];
   readonly hasOnlyBareCores: boolean;
   readonly hasProtocol: boolean;

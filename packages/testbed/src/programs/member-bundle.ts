@@ -37,7 +37,7 @@ const ANNOUNCE_NODE: Plugin = {
 
 const MANIFEST = /readFileSync\(new URL\('\.\.\/package\.json', import\.meta\.url\), 'utf8'\)/;
 
-/** Replaces the module that reads the package's manifest, which no simulated machine has. */
+/** Replaces the module that reads package.json, since simulated machines do not have that file. */
 function installedAs(release: string): Plugin {
   const contents = `export const TOP = '/', version = () => ${JSON.stringify(release)};`;
   return {
@@ -97,7 +97,8 @@ export async function bundleMember(
     entryPoints: [],
     stdin: { contents, resolveDir: path.dirname(main) },
     external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'],
-    // The api knows a definition by its class, and a shared api has its own copy of that class.
+    // `seedraft/api` recognises a definition by its class. If the module were shared between
+    // machines, it would have a different copy of that class than the added code.
     sharesApi: additions === undefined,
     sharedFrom: path.dirname(main),
     ...options,
@@ -110,7 +111,9 @@ export async function bundleMember(
   });
 }
 
-/** Like `bundleMember`, which takes seconds, but through the cache. The plugins are this file's. */
+/**
+ * A cached version of `bundleMember`, which takes seconds. Pass only plugins defined in this file.
+ */
 export function cachedMember(
   additions: ClusterDefinition['additions'],
   main = MAIN,

@@ -52,7 +52,7 @@ export function recordFailure(
   return recordPlan(withFound(plan, failed), failed.rule, own);
 }
 
-/** Like `recordFailure`, for a plan that already holds what its search has found. */
+/** Like `recordFailure`, but the plan already contains the failing case, so no search is needed. */
 export function recordPlan(
   plan: Plan,
   rule: string | null,

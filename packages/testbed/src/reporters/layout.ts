@@ -24,8 +24,8 @@ const WIDE =
   /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Emoji_Presentation}\uff01-\uff60]/gu;
 
 /**
- * Wraps each line between words. Its continuations are indented by `hang` more than itself. A
- * command still works when it is copied.
+ * Wraps each line between words, and indents continuation lines by an extra `hang`. Commands in the
+ * text can still be copied and run.
  */
 export function wrap(text: string, width = terminalWidth(), hang = 2): string {
   return text
@@ -112,9 +112,9 @@ function wrapCommand(command: string, width: number, indent: string): string[] {
 }
 
 /**
- * Removes the backticks around code, and colours it. They stay if the text would otherwise become a
- * command for a CI runner (escape.ts). Those of the user stay too: in a quoted value, or in the
- * failure's own `message`.
+ * Colours code spans and removes their backticks. Backticks are kept if a CI runner would otherwise
+ * read the text as a command (escape.ts). They are also kept in the user's own text: in a quoted
+ * value, or in the failure's `message`.
  */
 export function withCode(text: string, message: string | null = null): string {
   const replaced = (style: (code: string) => string): string =>

@@ -1,4 +1,4 @@
-/** What a campaign that passed has done. */
+/** Formats the summary of what a passing campaign has tested. */
 import pc from 'picocolors';
 import { sanitizeLine } from '#support/escape';
 import type { CampaignTally } from '../campaign/tally.ts';

@@ -12,7 +12,7 @@ export interface PublishFlags {
 
 export interface Publication {
   readonly exit: number;
-  /** It is an object with `--json`. */
+  /** The report as text, or as an object with `--json`. */
   readonly output: string | object;
   readonly junit: { readonly file: string; readonly xml: string } | null;
   readonly github: { readonly annotations: readonly string[]; readonly summary: string } | null;

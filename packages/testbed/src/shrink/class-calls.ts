@@ -32,13 +32,16 @@ import { runAlone, type SoloStep } from '../machine/replayed/run-alone.ts';
 import { inLogOrder, operationsOf } from './calls.ts';
 import { type RecordedDraw, recording, repeating } from './recorded-draw.ts';
 
-/** A mix or a read-only client may ask the workload several times for one operation. */
+/**
+ * A step may have several records, because an operation mix or a read-only client may call the
+ * workload repeatedly to get one operation.
+ */
 type DrawnStep = readonly RecordedDraw[] | 'restore';
 type Step = Omit<WrittenCall, 'at'> | 'restore';
 
 /** The maximum number of steps over all attempts. */
 const BUDGET = 200_000;
-/** In ms: the time for an election, and for a call or a snapshot in a calm cluster. */
+/** The ms allowed for an election, and for one call or snapshot, in a cluster without faults. */
 const [ELECTION, PAUSE] = [700, 100];
 
 /** Returns null if the failure needs a cluster, or if its calls cannot be written out. */
@@ -95,7 +98,7 @@ function callOf(client: number, { f, input, command, query, output }: UserOperat
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined)) as Step;
 }
 
-/** Whether the steps can be saved in a scenario. That holds only JSON, so no `output` function. */
+/** Whether the steps can be saved in a scenario file, which cannot hold an `output` function. */
 function isJson(steps: readonly Step[]): boolean {
   const text = JSON.stringify(steps, (_, value) => (typeof value === 'bigint' ? null : value));
   return isDeepStrictEqual(JSON.parse(text), steps);

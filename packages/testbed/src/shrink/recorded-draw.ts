@@ -40,7 +40,7 @@ export function recording(draw: UserDraw): [UserDraw, RecordedDraw] {
   return [recorder, record];
 }
 
-/** A value that was not recorded, or is no longer possible, comes from `spare`. */
+/** Replays recorded random values. If one is missing or no longer valid, `spare` supplies it. */
 export function repeating(record: RecordedDraw, spare: UserDraw): UserDraw {
   const [integers, positions] = [[...record.integers], [...record.positions]];
   const [chances, names, keys] = [[...record.chances], [...record.names], [...record.keys]];

@@ -129,7 +129,7 @@ export function findSmallest(
   if (user.view === undefined) {
     const few = shrunkAlone(start, failure, user, options.budget);
     if (few !== null) onSmaller(few);
-    // Removing a further call could leave a sequence that the workload never sends.
+    // Do not remove more calls, since the workload might never generate the remaining sequence.
     return smallestInTime(few?.plan ?? plan, failure, options, onSmaller);
   }
   const operations = operationsOf(start, user);

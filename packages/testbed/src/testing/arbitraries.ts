@@ -110,8 +110,8 @@ const ofCluster = (isBare: boolean, maxVoters = MAX_VOTERS): Tested => ({
   targets: TARGETS,
   hasClients: true,
   maxDrift: MAX_DRIFT,
-  // In a full cluster `clock-step` moves all dates alike, and so causes no skew. A bare core has no
-  // wall clock to step.
+  // Leave out the clock fault that would cause no skew. In a full cluster, `clock-step` moves the
+  // dates of all members equally. With `bare`, there is no wall clock for `wall-clock-step`.
   allows: (name) => name !== (isBare ? 'wall-clock-step' : 'clock-step'),
 });
 
@@ -181,7 +181,9 @@ function faultKinds(
             .map(({ what: value, ...when }) => ({ ...when, [name]: value })),
         ]
       : [];
-  /** Returns one arbitrary for the allowed variants, or none. */
+  /**
+   * Returns a list with one arbitrary for the allowed variants, or an empty list if there are none.
+   */
   const variants = (name: string, all: readonly string[]): fc.Arbitrary<string>[] => {
     const allowed = all.filter((one) => allows(`${name}:${one}`));
     return allowed.length === 0 ? [] : [fc.constantFrom(...allowed)];

@@ -130,7 +130,10 @@ const DEFAULT_SEEDS = 10;
 /** Without a `timeout`: after how many ms to check for a hanging handler. */
 export const LOOK_AFTER = 30_000;
 
-/** With the `wanted` finding of a regression test, nothing is printed about untested parts. */
+/**
+ * Regression tests pass `wanted`, the finding that they look for. Notes about untested parts are
+ * then not printed.
+ */
 export function scenarioRuns(
   scenario: string | ScenarioInput,
   { seeds, root = '', config: tested, failOnUntested, out = 'runs', timeout }: ScenarioRunOptions,

@@ -46,7 +46,7 @@ export class Mail {
     letters.push({ flight, id, position, number: this.#count, isDelivered: false });
   }
 
-  /** `to` is the id of the step's member. */
+  /** `to` is the id of the member that receives the message. */
   take({ from, type, ordinal, source }: Delivery, to: number): Letter | undefined {
     const { names, protocol } = this.#world;
     const box = this.#boxes[names.indexOf(from)]![to - 1]!;

@@ -31,7 +31,7 @@ export class SchedulePlayer {
    * with which message it delivered, and which step had sent that message.
    */
   readonly performed: ProtocolStep[] = [];
-  /** How many of them were faults, by name. */
+  /** How many of the performed steps were faults, by the name of the fault. */
   readonly faults: Record<string, number> = {};
   /** Called for each message that one member sends to another. */
   onSent: ((flight: Flight) => void) | null = null;

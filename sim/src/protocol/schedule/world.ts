@@ -54,7 +54,7 @@ export class ScheduledWorld extends ProtocolWorld {
     else this.sent.push(flight);
   }
 
-  /** A later step may deliver the same message again. */
+  /** Messages must stay intact, because a later step may deliver the same one again. */
   override recycle(flight: Flight): void {
     if (this.#isTimed) super.recycle(flight);
   }

@@ -5,7 +5,7 @@ import { atOnce, check, type DrawTask, textOf } from './task.ts';
 
 /** The default size of a scan's page. */
 const PAGE = 1000;
-/** A member's limit for the watches of a connection. */
+/** The maximum number of watches that a member allows on one connection. */
 const MAX_WATCHES = 1024;
 /** The overhead of an item in bytes, in addition to its value. */
 const ITEM_BYTES = 80;

@@ -7,7 +7,7 @@ import type { Round } from './round.ts';
 import { costOf } from './task.ts';
 
 export interface Links {
-  /** The rates between members, and between them and the client, in bytes per ms. */
+  /** The bandwidth between members, and between a member and the client, in bytes per ms. */
   readonly ofMembers: number;
   readonly ofClient: number;
   /** In ms. */
@@ -64,7 +64,7 @@ export async function limitLinks({ ofMembers, ofClient, ...rest }: Links): Promi
 export const describeLinks = ({ ofMembers, ofClient, roundTrip, queueBytes }: Links): string =>
   `${ofMembers / MEGABIT} Mbit/s between members, ${ofClient / MEGABIT} Mbit/s to the client, a round trip of ${roundTrip} ms, queues of ${queueBytes} bytes`;
 
-/** The time of a small call: to a member, from there to the leader, and on to a majority. */
+/** How long a small call takes: it travels to a member, then to the leader, then to a majority. */
 export const stepTime = ({ roundTrip }: Links): number => 3 * roundTrip + DISK_MS;
 
 export function allowanceOf({ target, tasks }: Round, links: Links): Allowance {

@@ -1,6 +1,6 @@
 /**
- * The scenario `other-clusters`: clients outlive their cluster's history, or find another cluster of
- * the same name at a member's address.
+ * The scenario `other-clusters`. Clients keep running while their cluster is recreated or rolled
+ * back, or while another cluster of the same name takes over a member's address.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, type ConnectOptions, connect, type SeedraftError } from 'seedraft/client';
@@ -10,12 +10,12 @@ import { MEMBERS, SPARE_CLIENT_PORT, SPARE_PEER_PORTS } from '../ports.ts';
 import type { SpareCluster } from '../spare-members.ts';
 import { pick } from './draw.ts';
 
-/** With this many, some session of a new history has the id of an old one. */
+/** With this many clients, the new cluster gives out a session id that an old client still has. */
 const CLIENTS = 5;
-/** The time for a call and for a whole case, in ms. The scenario lasts longer than that. */
+/** The timeouts of one call and of one test case, in ms. The scenario lasts longer than both. */
 const TIMEOUT = 20_000;
 const CASE_TIMEOUT = 30_000;
-/** Clients with this back-off return after others have opened their sessions. */
+/** Clients with this long backoff reconnect only after other clients have opened new sessions. */
 const LATE = { backoff: { initial: 4000, max: 4000 } };
 
 const opened: Client[] = [];
@@ -89,7 +89,10 @@ async function assertStored(
   }
 }
 
-/** A stranger takes a follower's address, and then the leader is away for a while. */
+/**
+ * A member of another cluster takes a follower's address, and then the leader is unavailable for a
+ * while.
+ */
 async function meetStranger(): Promise<void> {
   const own = clusterOn(MEMBERS);
   await start(own);
@@ -131,7 +134,7 @@ async function createAgain(): Promise<void> {
   });
 }
 
-/** Starts a cluster, and returns a copy of its volumes from before its first session. */
+/** Starts a cluster, and returns a copy of its data made before any client opened a session. */
 async function startWithCopy(hosts: readonly string[]): Promise<SpareCluster> {
   const [own, copy] = [clusterOn(hosts), clusterOn(hosts)];
   await start(own);
@@ -142,7 +145,10 @@ async function startWithCopy(hosts: readonly string[]): Promise<SpareCluster> {
   return copy;
 }
 
-/** The new log is longer than the old one by the time that the old clients write again. */
+/**
+ * Rolls the disks back while clients are idle. By the time that they write again, the new log is
+ * longer than the old one.
+ */
 async function rollBackWhileIdle(): Promise<void> {
   const hosts = pick([MEMBERS, [pick(MEMBERS)]]);
   const copy = await startWithCopy(hosts);
@@ -154,7 +160,10 @@ async function rollBackWhileIdle(): Promise<void> {
   await assertStored(hosts, 'later', await writeEach(clients, 'later'));
 }
 
-/** The old leader takes writes that it cannot commit, and the new log stays shorter than its. */
+/**
+ * Rolls the disks back after the leader has accepted writes that it cannot commit. The new log
+ * stays shorter than the old leader's log.
+ */
 async function rollBackUnderWrites(): Promise<void> {
   const copy = await startWithCopy(MEMBERS);
   const clients = await writersOf(MEMBERS, 1, LATE);
@@ -171,7 +180,9 @@ async function rollBackUnderWrites(): Promise<void> {
   await assertStored(MEMBERS, 'later', await writeEach(clients, 'later'));
 }
 
-/** Each case has the name under which its failure is exposed. */
+/**
+ * Each case has a title, the name under which it reports a failure to the rules, and a function.
+ */
 const CASES = [
   ['a stranger has the address of a member', 'strayed', meetStranger],
   ['the cluster was created again', 'foreignSession', createAgain],

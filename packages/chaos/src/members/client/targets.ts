@@ -10,7 +10,7 @@ import type { ClusterName } from '../preload.ts';
 export interface Connection {
   put(key: string, text: string, options?: { readonly timeout: number }): Promise<unknown>;
   get(key: string): Promise<unknown>;
-  /** Deletes its data. */
+  /** Deletes the data that this client has stored. */
   clear(): Promise<unknown>;
   close(): unknown;
 }
@@ -30,7 +30,7 @@ export interface Target<Opened extends Connection = Connection> {
   readonly cluster: ClusterName;
   /** The cluster's port for `seedraft/client`. */
   readonly port: number;
-  /** The sizes of a value that just fits, and of one that does not. */
+  /** The size of the largest value that a member accepts, and a size that it must refuse. */
   readonly largest: number;
   readonly tooLarge: number;
   /** How many copies of a written value may cross a link between two members. */
@@ -43,7 +43,7 @@ export interface Target<Opened extends Connection = Connection> {
 /** In ms. This is longer than any fault, so that the rules decide whether a call is too slow. */
 export const CALL_TIMEOUT = 600_000;
 const timeouts = { connect: CALL_TIMEOUT, call: CALL_TIMEOUT };
-/** A member's limit for the open requests of a connection. */
+/** The maximum number of unanswered requests that a member allows on one connection. */
 export const CREDITS = 256;
 const MAX_HTTP_BODY = 1024 * 1024;
 const { maxEntryBytes } = defaultConfig;

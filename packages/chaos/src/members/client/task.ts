@@ -9,13 +9,13 @@ export interface Cost {
   readonly read: number;
   /** The number of requests and events. */
   readonly messages: number;
-  /** How many calls it makes one after another. */
+  /** How many sequential calls the task makes. */
   readonly steps: number;
 }
 
 export interface Context<Opened extends Connection> {
   readonly connection: Opened;
-  /** Connects another client to the same data. It is closed with the round. */
+  /** Connects another client to the same data. That client is closed when the round ends. */
   open(): Promise<Opened>;
   /** Whether the run has no faults. */
   readonly isFaultless: boolean;

@@ -35,7 +35,7 @@ const ROUNDS = 4;
 /** These bound the CPU time of a round. */
 const MAX_READ_BYTES = 45_000_000;
 const MAX_STEPS = 100;
-/** An allowance for heartbeats, receipts, renewals and the checks' own calls. */
+/** Extra bytes allowed for heartbeats, flow control, session renewals and the checks' own calls. */
 const OTHER_BYTES = { once: 100_000, perMs: 10 };
 /** Connecting, a first write and cleaning up take at most this many small calls. */
 const SETUP_STEPS = 8;
@@ -71,7 +71,10 @@ export function drawTimedRounds(scenario: string): () => Promise<void> {
   };
 }
 
-/** The two clusters share the links, so a round of one can cause an election in the other. */
+/**
+ * The key-value cluster and the cluster with tables share the links, so load on one can cause an
+ * election in the other.
+ */
 const setupTime = (links: Links): number => RECOVERY_MS + SETUP_STEPS * stepTime(links);
 
 type Report = (finding: string, what: string) => void;

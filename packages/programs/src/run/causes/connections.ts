@@ -78,7 +78,7 @@ export class FailedConnections {
       const option = length === 1 ? ' Or add sharedLocalhost: true to the config.' : '';
       return `${start} each program has a host of its own. ${advice}${option}`;
     }
-    // The listener has started after this attempt.
+    // Exactly one host listens there now, so it merely started after this connection attempt.
     if (length === 1) return null;
     return `${start} ${length === 0 ? 'no host listens' : 'several hosts listen'} there. ${advice}`;
   }

@@ -118,7 +118,7 @@ export class RequestTrace {
     }
   }
 
-  /** Adds the messages with a write's value. `explain` adds what else happened until `end`. */
+  /** Adds the messages that contain the lost value. `explain` adds the other events up to `end`. */
   addLostWrite(value: string | undefined, began: Instant, end: number): void {
     this.#lost = { value, began, end };
     if (value === undefined) return;

@@ -73,9 +73,11 @@ interface FuzzFlags extends PublishFlags, ScenarioFlags, SteeringFlags, Untested
 const DEFAULT_UNIT_TIMEOUT = '5m';
 /** Without --seeds and --for, somebody is waiting for the first bug. */
 const MAX_FAILURES = 10;
-/** Loading the simulator takes no longer than this. */
+/** The time allowed for loading the simulator into the main thread. */
 const LOADING_MILLISECONDS = 2_000;
-/** A campaign that has lasted this long hardly notices that cost. */
+/**
+ * After this time the main thread loads the simulator anyway, since the cost is then negligible.
+ */
 const LONG_MILLISECONDS = 30_000;
 
 export function addFuzz(program: CliCommand): void {
@@ -154,7 +156,8 @@ async function readRequest(
   const members = path.join(TOP, 'packages/chaos/dist/members/config.js');
   const isOpenEnded = flags.seeds === undefined;
   const bundled = await locateConfig(isMembers ? shownPath(members) : flags.config);
-  // Programs have threads of another kind. A wrong guess only costs time.
+  // Start a simulator thread early, unless the config seems to have programs, which need a
+  // different kind of thread. A wrong guess only costs time.
   if (!bundled.bundle?.text.includes('seedraft/programs')) threads.at(0);
   const survey = await threads.ask('survey', { ...bundled, names });
   if (survey.bundle?.attachments) threads.usePrograms(survey.bundle.attachments);
@@ -201,7 +204,8 @@ async function fuzz(names: readonly string[], flags: FuzzFlags, threads: Threads
   const detailed = await failuresOf(request, ended, saver);
   const result = { ...ended, tally: ended.tally.record() };
   const repeated = detailed.length > 0 || ended.interrupted ? [] : sample.runs;
-  // The config is loaded for them, and a timer of its own would keep this thread from ending.
+  // Repeat these runs in a worker. They load the config, and a timer that the config starts would
+  // keep the main thread from exiting.
   if (repeated.length > 0) threads.keepOne();
   const conclude = async (failures: readonly DetailedFailure[]): Promise<number> => {
     const input = {
@@ -321,8 +325,9 @@ function execute(
     if (!quiet && request.suggestsMachine) remark(machineHint(request));
     const loading = loadBeforeLimit(request);
     try {
-      // A bug that needs no cluster ends the campaign, since most seeds would only find it again.
-      // A file of results has a line for each seed, and no place for another failure.
+      // First test the state machine without a cluster. A bug found there ends the campaign, since
+      // most seeds would only find it again. Skip this with --results, whose file can only list
+      // seeds.
       const early = flags.results === undefined ? await threads.ask('searchAlone', work) : null;
       const result = early?.ended
         ? { ...early.ended, tally: new CampaignTally() }
@@ -338,7 +343,10 @@ function execute(
   });
 }
 
-/** The time limit ends the busy workers, and leaves the report to this thread. */
+/**
+ * Loads the simulator before the time limit. The limit terminates busy workers, so the main thread
+ * must then write the report.
+ */
 function loadBeforeLimit({ forMilliseconds }: Request): NodeJS.Timeout | undefined {
   if (forMilliseconds === Infinity) return undefined;
   const latest = forMilliseconds - performance.now() - LOADING_MILLISECONDS;

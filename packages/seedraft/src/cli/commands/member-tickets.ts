@@ -73,7 +73,7 @@ async function ticket(client: Client, address: string, flags: TicketFlags) {
   });
 
   const id = reserved.reservedId;
-  // An address that has an id already gets its ticket even while the cluster has no leader.
+  // There may be no leader: an address that already has a member id gets its ticket without one.
   const others = reserved.peers.flatMap(({ clientAddress }) => clientAddress || []);
   const line = commandLine(
     'serve',

@@ -68,7 +68,8 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const own = systemOf(config, kept.record.finding);
   const breakAt = breakpointOf(flags.breakAt, kept);
   if (breakAt !== undefined) awaitDebugger();
-  // With sampled checks a failure runs up to three times, and would hit each breakpoint each time.
+  // If rules are checked only on a sample of events, a failing run is executed up to three times,
+  // and would hit each breakpoint every time.
   const runsOnce = isInDebugger(kept.plan) && kept.record.rule !== null;
   const { result, story } = followRun(
     runsOnce ? withEveryCheck(kept.plan) : kept.plan,

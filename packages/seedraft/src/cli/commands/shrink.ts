@@ -109,8 +109,8 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
 
   const record = { choices: true, history: true };
   const first = run(plan, { record, own: systemOf(activeConfig.config) });
-  // Ask for the saved finding only if another finding hides it. Otherwise the shrunk scenario
-  // should report it without being asked.
+  // Tell the shrinker which finding to look for only if the run reports a different one first.
+  // Otherwise the shrunk scenario should report the saved finding by default.
   const isHidden = one.finding && first.identity && !isSameFinding(one.finding, first.identity);
   const wanted = isHidden ? one.finding : undefined;
   const result = wanted ? run(plan, { record, own: systemOf(activeConfig.config, wanted) }) : first;

@@ -55,7 +55,10 @@ export function addStatus(program: CliCommand): void {
     });
 }
 
-/** Asks the endpoints, and all members of the cluster that most of them belong to. */
+/**
+ * Requests the status of each endpoint, and of every member of the cluster that most endpoints
+ * belong to.
+ */
 async function askCluster(
   client: Client,
   endpoints: readonly string[],
@@ -74,7 +77,7 @@ async function askCluster(
   const first = await client.status();
   const answers = await askAround(first);
   const own = mostAnswering(await Promise.all(endpoints.map(askOnce)));
-  // The client itself may have reached a stranger.
+  // The first answer may have come from another cluster of the same name.
   const isRight = own === undefined || isSameCluster(own, first);
   return combineAnswers(isRight ? answers : await askAround(own), own);
 }

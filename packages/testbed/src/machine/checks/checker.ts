@@ -40,7 +40,8 @@ export class Checker {
   }
 
   call<Hook extends keyof HookArguments>(hook: Hook, given: HookArguments[Hook]): void {
-    // After a finding of module state, a mismatch is only its consequence.
+    // Do not report a mismatch if state in module variables was already found, since that causes
+    // it.
     if (hook === 'onMismatch' && this.#held.finding?.check === 'MACHINE.module-state') return;
     for (const check of MACHINE_CHECKS) {
       const finding = (check as Hooks)[hook]?.(given, this.#kind);

@@ -85,7 +85,7 @@ export class Runner {
   /** Handlers read the rows through this view. */
   #view!: RowView;
   #isReadingDeadline = false;
-  /** What the tasks of the current step have read from skewed clocks. */
+  /** The clock values, including skew, that each task of the current step has read. */
   #readings: Map<Task, ClockReading> | undefined;
 
   /** Copies another runner, or creates an empty one for a version, which then needs `start`. */

@@ -38,7 +38,7 @@ export type RunnerStep = (CallStep | EffectStep | WaitStep | UpgradeStep) & {
    * them. The default is the previous step's seed plus one.
    */
   readonly seed?: number | undefined;
-  /** By how many ms the clocks that its handlers read are ahead of `time`. The default is 0. */
+  /** By how many ms `Date` and other clocks are ahead of `time` in this step. The default is 0. */
   readonly skew?: number | undefined;
 };
 

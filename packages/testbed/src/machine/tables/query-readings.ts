@@ -42,7 +42,9 @@ export class QueryReadings {
     this.#all.push({ request: subject as Request, index, caller, returned, answer, reading });
   }
 
-  /** A live result may stem from an earlier index, if nothing that it read was written since. */
+  /**
+   * A live query's result may have been computed at an earlier index, if its rows are unchanged.
+   */
   find({
     request: [f, input],
     index,

@@ -4,7 +4,9 @@ import { Randomness, type Root } from 'seedraft/sim';
 import { type ClockReading, FIRST_DATE, type Substitutes } from '#simulator';
 import { noteCall } from './library-state.ts';
 
-/** If the handler has read a clock, the reading is part of its seed, so every repetition gets it. */
+/**
+ * A handler's random seed, plus any clock values that it read, so that reruns see the same values.
+ */
 export type Seed = readonly [hi: number, lo: number, reading?: ClockReading];
 
 export const withReading = (seed: Seed, reading: ClockReading | undefined): Seed =>
@@ -99,7 +101,7 @@ const SUBSTITUTES = new Map<string, (source: Source, ...given: never[]) => unkno
   ['crypto.randomInt', randomInt],
 ]);
 
-/** `read` gives the clocks if the seed has no reading. */
+/** `read` supplies the clock values if the seed does not include them. */
 export function seeded(
   [hi, lo, reading]: Seed,
   read: () => ClockReading,
