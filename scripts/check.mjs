@@ -27,7 +27,9 @@ const skipsNamed = words.length === 0 || process.argv.includes('--except');
 const unknown = words.find((word) => !STEPS.some(([name]) => name.includes(word)));
 if (unknown !== undefined) {
   const names = STEPS.map(([name]) => `\n  ${name}`).join('');
-  console.error(`No step has "${unknown}" in its name. Give a word of one of these:${names}`);
+  console.error(
+    `No step has "${unknown}" in its name. Use a word from one of these names:${names}`,
+  );
   process.exit(64);
 }
 

@@ -163,9 +163,9 @@ test('the CA changes in three steps, and the second is refused before the first'
   const cluster = await underLoad('tls', flags);
   for (const [step, said] of [
     [use('of-next'), 'SIGHUP changed nothing'],
-    [`${use('of-ca')}; cat next.pem >> bundle`, 'was replaced'],
+    [`${use('of-ca')}; cat next.pem >> bundle`, 'the CA file for members has changed'],
     [use('of-next'), 'was replaced'],
-    ['cp next.pem bundle', 'was replaced'],
+    ['cp next.pem bundle', 'the certificate for members is unchanged'],
   ]) {
     sh(step);
     for (const member of cluster.members) {

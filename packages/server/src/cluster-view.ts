@@ -165,7 +165,7 @@ function whyNoWrites({ leader, rows, hasMajority }: ClusterView): string | null 
     ({ member, status }) => member?.role === 'voter' && !status!.rows?.whyNoQueries,
   )
     ? null
-    : 'No command can run until a voter whose machine fits the rows can lead.';
+    : 'No command can run until the leader is a voter whose version of the state machine is compatible with the stored rows.';
 }
 
 function describeStuckIndexes({ leader }: ClusterView): string[] {

@@ -18,7 +18,7 @@ export function importDefault(
   instance = '',
 ): Promise<unknown> {
   return new Promise((resolve, reject) => {
-    const message = `${file} has not finished loading in ${LOAD_TIMEOUT_MS / 1000} s. Remove the top-level await that waits, in it or in a file that it imports.`;
+    const message = `${file} has not finished loading in ${LOAD_TIMEOUT_MS / 1000} s. Look for a top-level await that never finishes, in that file or in one that it imports, and remove it.`;
     const timer = setTimeout(() => reject(new UsageError(message)), LOAD_TIMEOUT_MS);
     loading(file, async () => defaultOf(await importBundle(module, instance)))
       .finally(() => clearTimeout(timer))

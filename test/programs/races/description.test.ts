@@ -54,7 +54,7 @@ test('a finding has a refusal, three new rows and eight differences', () => {
     ]).differences;
   const lines = [
     'At once, the first is refused: ',
-    'Against the same requests in turn:',
+    'Compared with sending the same requests one after the other:',
     'items: 4 new rows instead of 1',
     ...[1, 2, 3].map((id) => `  {"id":${id}}`),
     ...Array(7).fill('items.n: +1 instead of +2'),

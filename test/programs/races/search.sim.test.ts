@@ -53,7 +53,11 @@ describe('the search finds', () => {
       notTried: [{ kind: 'last', reason: expect.stringContaining('nothing ran out within') }],
     });
     expect(described(result)).toEqual([
-      [headline, 'Against the same requests in turn:', 'balance: +1 instead of +2'],
+      [
+        headline,
+        'Compared with sending the same requests one after the other:',
+        'balance: +1 instead of +2',
+      ],
     ]);
     expect(result.progress).toEqual([
       'learning the steps of the client',

@@ -420,7 +420,11 @@ export class Engine {
     connection.standing = standing;
     const units = [...connection.open.values()];
     if (units.some(({ kind, address }) => kind !== 'probe' && address === null))
-      this.#hangUp(at, connection, 'its member may have another history');
+      this.#hangUp(
+        at,
+        connection,
+        'its member may belong to another cluster, or have a rolled-back log',
+      );
   }
 
   /** Switches to this member's cluster and log. Sessions and watches from the old log end. */

@@ -20,7 +20,8 @@ const MESSAGES: Readonly<
   UNKNOWN_OUTCOME:
     'The leader lost its leadership before it answered; find out by reading whether it took effect.',
   BAD_REPLY: "The reply does not fit the request; check the member's version and state machine.",
-  WRONG_CLUSTER: 'The member belongs to another cluster; check the endpoints and the cluster id.',
+  WRONG_CLUSTER:
+    'The member belongs to another cluster; check the endpoints and the cluster id. If a restore has renamed the cluster, connect again with its new name.',
   WRONG_PORT:
     'That port serves another protocol; give the client address of a member (--client-listen).',
   TLS_REQUIRED: 'The member speaks TLS; give the CA that signed its certificate (--tls-ca).',

@@ -235,7 +235,10 @@ export class ClientConnection implements SocketOwner, Asker {
       return;
     }
     if (hello.clusterId !== '' && hello.clusterId !== clusterId) {
-      this.#refuse('WRONG_CLUSTER', `this is cluster "${clusterId}", not "${hello.clusterId}"`);
+      this.#refuse(
+        'WRONG_CLUSTER',
+        `this is cluster "${clusterId}", not "${hello.clusterId}": check the address. If a restore has renamed the cluster, connect again with its new name`,
+      );
       return;
     }
     const role = credentials.roleOf(hello.token);

@@ -39,5 +39,5 @@ function flawOf(material: TlsMaterial, port: 'peers' | 'clients', address = ''):
   const refusal = whyRefused(material, port, now);
   const host = parseAddress(address)?.host;
   if (refusal !== null || host === undefined || namesHost(material, host)) return refusal;
-  return `does not name ${host}, which others dial: add it to subjectAltName`;
+  return `does not name ${host}, which others use to connect to this member: add it to subjectAltName`;
 }

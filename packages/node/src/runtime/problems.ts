@@ -45,7 +45,7 @@ export const PROBLEMS = {
   REQUESTS_REFUSED: { level: 'warn', meaning: 'too many calls or watches are open' },
   LINKS_OVERLOADED: {
     level: 'warn',
-    meaning: 'this member has handed over, because its links could not carry the writes',
+    meaning: 'this member gave up leadership, because its links could not carry the writes',
   },
   ADDRESS_DOUBTFUL: {
     level: 'warn',
@@ -147,7 +147,7 @@ export const PROBLEMS = {
   CLIENTS_SLOW: { level: 'warn', meaning: 'clients read their replies or events too slowly' },
   CLIENTS_REFUSED: {
     level: 'warn',
-    meaning: 'a client port is full, or file descriptors are short',
+    meaning: 'a client port is full, or few file descriptors are left',
   },
   // Members that start together find each other within a second.
   FOUNDING: {

@@ -123,7 +123,7 @@ export class FinalOperations {
     const [failed] = failing();
     if (!isDone() && seen.successes === successes)
       this.warnings.push(
-        `no operation of afterwards ${NONE_SUCCEEDED} Let it read the data with operation().`,
+        `no operation of afterwards() ${NONE_SUCCEEDED} Let it read the data with operation().`,
       );
     else if (failed !== undefined)
       this.warnings.push(`the operation ${failed.name} kept failing ${MISSED}`);

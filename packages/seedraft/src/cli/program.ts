@@ -97,7 +97,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     protocol: 'run or call a member of your own protocol',
     compat: "run a member with another system's command line",
     lock: 'run a command while holding a lock',
-    elect: 'elect one of several machines, or show which one is elected',
+    elect: 'elect one of your processes, or show which one is elected',
   },
   'Operate a cluster:': {
     status: 'show the leader, the members and their problems',

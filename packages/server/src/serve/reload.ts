@@ -50,13 +50,14 @@ function describeCertificate(
   after: TlsMaterial | null,
 ): string {
   if (before === null || after === null) return '';
-  const isSame = (['cert', 'key', 'ca'] as const).every(
-    (part) => String(before[part]) === String(after[part]),
-  );
-  const state = isSame
-    ? 'is unchanged'
-    : `was replaced (the old one was valid until ${dayOf(before)})`;
-  return `the certificate for ${whose} ${state}, valid until ${dayOf(after)}`;
+  const isSame = (part: 'cert' | 'key' | 'ca'): boolean =>
+    String(before[part]) === String(after[part]);
+  const state =
+    isSame('cert') && isSame('key')
+      ? 'is unchanged'
+      : `was replaced (the old one was valid until ${dayOf(before)})`;
+  const authority = isSame('ca') ? '' : `; the CA file for ${whose} has changed`;
+  return `the certificate for ${whose} ${state}, valid until ${dayOf(after)}${authority}`;
 }
 
 type Tokens = NonNullable<Credentials['clients']['tokens']>;

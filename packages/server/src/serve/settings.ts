@@ -146,7 +146,7 @@ const TABLE = {
   state: setting(
     oneOf('memory', 'disk'),
     'memory',
-    'where the state is kept; on disk it may exceed memory. Members may differ, and may change this at a restart. Tables are on disk unless you give memory',
+    'where this member keeps its state; on disk, the state may be larger than memory. Each member has its own setting, which you can change at a restart. A machine with tables uses disk unless you set this to memory',
   ),
   'state-cache': setting(
     size,

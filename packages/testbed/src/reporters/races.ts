@@ -114,7 +114,7 @@ export function searchLines({
   for (const { kind, name, reason, round } of notTried) {
     // The verdict has a line of its own for an untested step.
     if (coverage.some((step) => step.name === name && step.untested === reason)) continue;
-    const key = `${kind === 'twice' || kind === 'pair' ? '' : `${KINDS[kind]}: `}${reason}`;
+    const key = `${kind === 'twice' || kind === 'pair' ? '' : `${KINDS[kind]} `}(${reason})`;
     const call = round === undefined ? '' : ` (call ${round})`;
     byReason.set(key, [...new Set([...(byReason.get(key) ?? []), `"${name}"${call}`])]);
   }
@@ -122,8 +122,8 @@ export function searchLines({
   const paths = `${masked.slice(0, MAX_MASKED).join(', ')}${more}`;
   return [
     ...lines,
-    ...[...byReason].map(([reason, names]) => `Not tried (${reason}): ${names.join(', ')}`),
-    ...(paths === '' ? [] : [`Masked, since they also differ in turn: ${paths}`]),
+    ...[...byReason].map(([reason, names]) => `Not tried ${reason}: ${names.join(', ')}`),
+    ...(paths === '' ? [] : [`Masked, since they vary even without concurrency: ${paths}`]),
     ...notes.map((note) => `Note: ${note}`),
   ].map(sanitizeLine);
 }

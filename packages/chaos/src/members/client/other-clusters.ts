@@ -184,7 +184,7 @@ async function rollBackUnderWrites(): Promise<void> {
  * Each case has a title, the name under which it reports a failure to the rules, and a function.
  */
 const CASES = [
-  ['a stranger has the address of a member', 'strayed', meetStranger],
+  ['another cluster has taken the address of a member', 'strayed', meetStranger],
   ['the cluster was created again', 'foreignSession', createAgain],
   ['the volumes were rolled back under idle clients', 'foreignSession', rollBackWhileIdle],
   ['the volumes were rolled back under open writes', 'foreignSession', rollBackUnderWrites],

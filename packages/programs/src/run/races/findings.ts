@@ -143,7 +143,9 @@ function contextLines(
   }
   return [
     ...refusals(trial).map((text) => `At once, ${text}`),
-    ...(differences.length === 0 ? [] : ['Against the same requests in turn:']),
+    ...(differences.length === 0
+      ? []
+      : ['Compared with sending the same requests one after the other:']),
   ];
 }
 

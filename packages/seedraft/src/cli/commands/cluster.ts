@@ -102,7 +102,10 @@ export function addCluster(program: CliCommand): void {
     .use(addLatestOption)
     .use(addPauseOption)
     .use(addMomentOptions)
-    .option('--state <where>', 'memory, or disk for a state larger than memory')
+    .option(
+      '--state <where>',
+      'where members keep their state: memory, or disk if it is larger than memory',
+    )
     .option('--backup <s3://bucket/prefix>', 'write periodic backups to this location')
     .option('--backup-every <time>', 'with --backup: how often (default: 1d)')
     .option('--backup-keep <n>', 'with --backup: how many to keep (default: all)')

@@ -55,9 +55,9 @@ export function addElect(program: CliCommand): void {
     addConnectOptions(command, 'a candidate waits until elected'),
   )
     .description(
-      'With a value: waits to be elected, publishes the value, and runs the command like ' +
-        '`lock`. Without a command, prints the token and stays elected until Ctrl-C. Without a ' +
-        "value: prints the elected machine's value.",
+      'Elects one of your own processes, not the Raft leader. With a value, such as its address: waits until this process is elected, publishes the value, and runs the command like ' +
+        '`lock`. Without a command, prints the fencing token and stays elected until Ctrl-C. Without a ' +
+        'value: prints the value that the elected process has published.',
     )
     .argument('<name>')
     .argument('[value]')
