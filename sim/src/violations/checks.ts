@@ -234,7 +234,7 @@ const DEFINITIONS = {
     'On links that have low bandwidth or high latency but no faults, no election begins, unless several writes at once overload the leader.',
   ),
   'S26.overload': efficiency(
-    `After a member has given up leadership because its links were overloaded, it waits ${BOUNDS.backoffTimeouts} maximum election timeouts before it does so again, or uses its priority to become leader again.`,
+    `After a member has given up leadership because its links were overloaded, it waits at least ${BOUNDS.backoffTimeouts} maximum election timeouts before it does so again, or uses its priority to become leader again.`,
   ),
 
   'S30.commit': safety(

@@ -1,6 +1,6 @@
 /**
- * Proves that within the timing limits of a healed core every heartbeat arrives in time, and that
- * the limits leave room for variation where possible.
+ * Proves that within the timing limits of a healed majority every heartbeat arrives in time, and
+ * that the limits leave room for variation where possible.
  */
 
 import fc from 'fast-check';
