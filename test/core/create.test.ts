@@ -47,6 +47,12 @@ test('the constructor refuses settings that cannot work, and accepts unusual one
   expect(construct({ ...defaultConfig, maxLogBytes: Infinity }).role).toBe('follower');
 });
 
+test('a Propose without proposals is refused with an example', () => {
+  const raft = Raft.create({ id: 1, voters });
+  for (const proposals of [undefined, ['hello']])
+    expect(() => raft.step({ type: 'Propose', proposals })).toThrow('[{ id: 1, data: Buffer.from');
+});
+
 test('step refuses a message from a peer without its wrapper, and a Tick without the time', () => {
   const [rpc] = Raft.create({ id: 1, voters }).step({ type: 'Tick', at: 5000 }).messages;
   const raft = Raft.create({ id: rpc.to, voters });

@@ -28,12 +28,13 @@ export function expectFlag(value: boolean, name: string): void {
   if (value && value !== true && value !== 1) throw wrongShape(name, 'a boolean', value);
 }
 
-export function expectObject(value: object, name: string): void {
-  if (typeof value !== 'object' || value === null) throw wrongShape(name, 'an object', value);
+export function expectObject(value: object, name: string, remedy = ''): void {
+  if (typeof value !== 'object' || value === null)
+    throw wrongShape(name, 'an object', value, remedy);
 }
 
-export function expectList(value: readonly unknown[], name: string): void {
-  if (!Array.isArray(value)) throw wrongShape(name, 'an array', value);
+export function expectList(value: readonly unknown[], name: string, remedy = ''): void {
+  if (!Array.isArray(value)) throw wrongShape(name, 'an array', value, remedy);
 }
 
 export function expectOneOf(value: string, name: string, known: readonly string[]): void {

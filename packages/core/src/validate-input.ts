@@ -20,6 +20,7 @@ import {
 const CHANGES = ['add', 'promote', 'demote', 'remove', 'update'];
 const MODES = ['single', 'joint', 'explicit'];
 const OUTCOMES = ['committed', 'rejected', 'superseded', 'unknown'];
+const PROPOSALS_REMEDY = 'Give proposals: [{ id: 1, data: Buffer.from(text) }].';
 
 /** Checks the shape of an input of `step`, and throws TypeError if it is malformed. */
 export function validateInput(message: Message): void {
@@ -78,7 +79,7 @@ export function validateInput(message: Message): void {
       break;
     default:
       throw new TypeError(
-        `${(message as Message).type} is not an input of step. Wrap a message from a peer: { type: 'Receive', at, rpc }`,
+        `${(message as Message).type} is not an input of step. The usual inputs are Tick, Receive, Propose, Persisted and Applied. Wrap a message from a peer: { type: 'Receive', at, rpc }`,
       );
   }
 }
@@ -96,9 +97,9 @@ function validateChanges({ changes, mode }: ChangeMembership): void {
 }
 
 function validateProposals(proposals: readonly Proposal[]): void {
-  expectList(proposals, 'proposals');
+  expectList(proposals, 'proposals', PROPOSALS_REMEDY);
   for (let i = 0; i < proposals.length; i += 1) {
-    expectObject(proposals[i]!, 'A proposal');
+    expectObject(proposals[i]!, 'A proposal', PROPOSALS_REMEDY);
     expectBytes(proposals[i]!.data, "A proposal's data", 'Encode it, as with Buffer.from(text).');
   }
 }
