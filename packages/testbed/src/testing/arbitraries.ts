@@ -27,6 +27,8 @@ export interface ScenarioConstraints {
   readonly seconds?: number;
 }
 
+const OPTIONS = ['config', 'bare', 'skew', 'maxVoters', 'maxFaults', 'seconds'];
+
 type Fault = NonNullable<ScenarioInput['faults']>[number];
 
 const milliseconds = (least: number, most: number): fc.Arbitrary<string> =>
@@ -48,6 +50,11 @@ const milliseconds = (least: number, most: number): fc.Arbitrary<string> =>
  */
 export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<ScenarioInput> {
   const { config, bare = false, maxVoters, maxFaults = 6, seconds = 6, skew = true } = constraints;
+  // An unknown option only causes a warning, since released versions accept it.
+  for (const key of Object.keys(constraints).filter((one) => !OPTIONS.includes(one))) {
+    const message = `scenarios: ${key} is not an option, and is ignored. Use ${OPTIONS.join(', ')}.`;
+    process.emitWarning(message, { code: 'SEEDRAFT_INVALID_OPTION' });
+  }
   if (!(seconds >= 2)) throw new RangeError(`seconds: ${seconds}: give at least 2.`);
   if (bare && config)
     throw new RangeError(
