@@ -46,6 +46,7 @@ test.each([
 ])('%s needs only %s', async (name, cause, sentence) => {
   const failure = failures.find((one) => one.split('\n')[0].includes(name));
   expect(failure).toContain(sentence);
+  expect(failure).not.toContain('Serialized Error');
   const [, replay, config] = /Replay it: .*? (replay \S+ (.*))/.exec(failure);
   expect(await seedraft(replay)).toMatchObject({
     code: 10,

@@ -24,6 +24,11 @@ export class SimulationFailure extends Error {
     // Test runners print an error's enumerable fields, and the counters would bury the message.
     Object.defineProperty(this, 'result', { enumerable: false });
   }
+
+  /** Without this method, Vitest prints `result` even though it is not enumerable. */
+  toJSON(): object {
+    return { ...this, message: this.message, stack: this.stack };
+  }
 }
 
 /** Details about a run for the message of a failure. */
@@ -109,8 +114,7 @@ export function assertPass(result: RunResult, details: FailureDetails = {}): voi
   const frames = error.stack?.replace(/^.*/, '') ?? '';
   defineLazy(error, 'message', () => describeAndSave(result, undefined, details));
   defineLazy(error, 'stack', () => `${error.name}: ${error.message}${frames}`);
-  // A test runner would print the whole history below the commands.
-  throw Object.defineProperty(error, 'result', { enumerable: false });
+  throw error;
 }
 
 function defineLazy(error: Error, key: 'message' | 'stack', compute: () => string): void {
