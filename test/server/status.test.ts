@@ -133,14 +133,14 @@ test('the feature level is shown with what keeps it from rising', () => {
     /level 1; 2 is not possible yet: n3 still/,
   );
   expect(reported({ level: 1, highestLevel: 2, heldBack: null })).toBe(
-    'feature level 1 (member 1 supports 2)',
+    'feature level 1 (member 1 supports 2); raising it is optional',
   );
   expect(reported({ level: 2, highestLevel: 2, heldBack: null })).toBe('feature level 2');
 });
 
 test('without a leader, the feature level names the member that reported it', () => {
   const view = combineAnswers([answers(status(2, three, { level: 1, highestLevel: 2 }))]);
-  expect(levelLine(view)).toBe('feature level 1 (member 2 supports 2)');
+  expect(levelLine(view)).toBe('feature level 1 (member 2 supports 2); raising it is optional');
 });
 
 test('a leader of an older term is not shown as leader', () => {

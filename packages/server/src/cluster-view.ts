@@ -288,7 +288,7 @@ export function levelLine({ leader, rows }: ClusterView): string | null {
   }
   // The line does not advise raising the level: a new cluster of the key-value store also begins at
   // level 1, and cannot be told from an old one.
-  return `feature level ${level} (member ${known.id} supports ${highestLevel})`;
+  return `feature level ${level} (member ${known.id} supports ${highestLevel}); raising it is optional`;
 }
 
 /** A machine of `defineMachine` by its name and version. */

@@ -108,7 +108,9 @@ function fileLines({ shrunk, raw, folder, replay, picture }: ShrunkReport): stri
     ...(weakness === null ? [] : [`${pc.yellow('warning:')} ${weakness}`]),
     `${pc.bold('Replay it:')}  ${replay}`,
     `${pc.bold('Explain it:')} ${replay.replace(' replay ', ' explain ')}`,
-    ...(picture === null ? [] : [`${pc.bold('See both:')}   ${sanitizeLine(picture)}`]),
+    ...(picture === null
+      ? []
+      : [`${pc.bold('Report:')}     ${sanitizeLine(picture)} (before and after shrinking)`]),
   ];
 }
 

@@ -107,7 +107,7 @@ export function weaknessOf(plan: Plan, sample: SeedSample | undefined): string |
   if (plan.calls !== undefined || (sample?.failed ?? 0) >= WANTED_FAILURES / 2) return null;
   if (sample === undefined)
     return 'No other seed was tried, so an unrelated edit may make the test pass. Shrink again with a longer --for.';
-  return 'Too few seeds fail, so an unrelated edit may make the test pass. Shrink again with a longer --for, or raise its seeds.';
+  return 'Too few seeds fail, so an unrelated edit may make the test pass. Raise the number after `seeds:` in the test, or shrink again with a longer --for.';
 }
 
 /** Programs need `loadConfig`, which bundles them. */

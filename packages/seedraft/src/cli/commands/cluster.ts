@@ -311,7 +311,7 @@ function startupBanner(
 
   const rows = cluster.members.map(
     (member) =>
-      `  ${colourOf(member)(member.name.padEnd(3))} clients ${member.client}  members ${member.peer}  page http://${member.http}/${apisOf(member)}`,
+      `  ${colourOf(member)(member.name.padEnd(3))} clients ${member.client}  members ${member.peer}  page http://${member.http}/${apisOf(member)}  pid ${cluster.describe(member).pid}`,
   );
   const data =
     kept === null
