@@ -92,7 +92,8 @@ export async function openBackup(options: BackupOptions): Promise<Backup> {
   options.endpoints.forEach(assertAddress);
   let headerTimeout = options.silence ?? SILENCE_MS;
   for (let reason = 'no endpoint is known', dial = DIAL_MS, round = 0; ; round += 1) {
-    // A name may begin with several dead addresses, so every second round tries each only briefly.
+    // The first few addresses of a host name may be unreachable, so every second round uses Node's
+    // short default timeout per address.
     const tcpOptions = round % 2 === 0 ? DIAL_OPTIONS : {};
     let areAllSilent = true;
     for (const address of options.endpoints) {
@@ -110,7 +111,8 @@ export async function openBackup(options: BackupOptions): Promise<Backup> {
       } catch (error) {
         if (!(error instanceof RetryElsewhere)) throw error;
         reason = `${address}: ${error.message}`;
-        // The member may have lost its connection, but it may also need longer to save its state.
+        // The connection may be dead, or the member may need longer to save its state. Allow more
+        // time in case it is the latter.
         if (error.message === NO_HEADER) headerTimeout *= 2;
         areAllSilent &&= error.message === SILENT;
       }

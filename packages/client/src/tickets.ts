@@ -85,8 +85,8 @@ export async function requestId(
     const id = highestId + 1;
     const member = newcomer(id, name ?? `n${id}`, peerAddress);
     await desk.change([{ type: 'add', member }], 'single', deadline.left());
-    // Ask for the leader again, since an election may have happened during the membership change.
-    // The member id stays reserved even if this request fails.
+    // If no leader was known, ask again, since one may have been elected during the membership
+    // change. The member id stays reserved even if this request fails.
     const { leaderAddress } =
       status.leader === 0 ? await desk.status(MIN_CALL_MS).catch(() => status) : status;
     return ticketOf({ ...status, leaderAddress }, id, peerAddress);

@@ -18,7 +18,8 @@ const { charCodeAt } = String.prototype;
 export const unitAt = (text: string, at: number): number => charCodeAt.call(text, at);
 
 /**
- * Older browsers lack `isWellFormed`. It takes constant time for strings of one-byte characters.
+ * The native `isWellFormed` takes constant time for strings of one-byte characters. Older browsers
+ * lack it.
  */
 const nativeCheck = (String.prototype as { isWellFormed?(): boolean }).isWellFormed;
 

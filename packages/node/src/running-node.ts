@@ -33,7 +33,7 @@ export interface RunningNode {
   /**
    * Watches changes, and returns a function that cancels the watch, or null if the state machine
    * does not know the query. `onLost` is called if changes were missed, or the member stays behind
-   * the cluster or has stopped; no more follow.
+   * the cluster or has stopped. No changes are delivered after that.
    */
   watch(query: unknown, notify: Notify, onLost: () => void): (() => void) | null;
   /**

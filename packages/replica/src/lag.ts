@@ -15,7 +15,7 @@ const TIMEOUTS = 2;
 export class Lag {
   /** Tracked here because the core caps its commit index at the end of its own log. */
   leaderCommitIndex: Index = 0;
-  /** The watches that were ended and refused since the start. */
+  /** How many watches were ended, and how many refused, because this member was lagging. */
   endedWatches = 0;
   refusedWatches = 0;
   /** Whether the member is lagging, and has ended or refused a watch for that reason. */
@@ -40,7 +40,7 @@ export class Lag {
     this.#member = member;
   }
 
-  /** Returns whether a client may begin a watch, and counts a refusal. */
+  /** Returns whether a client may begin a watch. If not, counts the refusal. */
   admitWatch(): boolean {
     if (!this.#isBehind) return true;
     this.refusedWatches += 1;
@@ -70,8 +70,8 @@ export class Lag {
     if (rpc.type !== 'AppendEntries' && rpc.type !== 'InstallSnapshot') return;
     if (rpc.term < this.#leaderTerm) return;
     const index = rpc.type === 'AppendEntries' ? rpc.leaderCommit : rpc.snapshot.lastIncludedIndex;
-    // Forget the commit index of an earlier leader. If disks were restored from old copies, its
-    // entries may no longer exist.
+    // Forget the commit index of an earlier leader. If disks were restored from old copies, the
+    // entries up to that index may no longer exist.
     const known = rpc.term === this.#leaderTerm ? this.leaderCommitIndex : 0;
     this.leaderCommitIndex = Math.max(known, index);
     this.#leaderTerm = rpc.term;

@@ -292,12 +292,15 @@ export class Replica {
     this.#loop.enter({ type: 'Request', at, asked });
   }
 
-  /** @internal Reports that a connection whose reads may be waiting has room again, or is closed. */
+  /**
+   * @internal Resumes deferred reads. Call this when a connection's send buffer has space again, or
+   * the connection has closed.
+   */
   resumeReads(at: number): void {
     this.#loop.run(at, () => this.#components.clients.queries.resume());
   }
 
-  /** @internal How many reads have waited for room in their connection, or for their turn. */
+  /** @internal How many reads have waited for send buffer space, or for their turn. */
   get deferredReads(): number {
     return this.#components.clients.queries.deferredTotal;
   }

@@ -108,7 +108,7 @@ function strangerAt(address: string): Answer {
   return { address, status: null, code: 'WRONG_CLUSTER', why: describeStranger(address) };
 }
 
-/** `own` is one of the answers, and decides which cluster is described. */
+/** Combines the answers into a view of the cluster that `own`, one of the answers, belongs to. */
 export function combineAnswers(
   all: readonly Answer[],
   own: MemberStatus = mostAnswering(all)!,

@@ -30,8 +30,8 @@ export const SIMULATOR_FLAGS: V8Flags = [
   // if that limit falls while another thread compiles.
   ['--max-inlined-bytecode-size-cumulative=200', [20, 22, 24]],
   ['--no-turbo-loop-peeling', [20, 22, 24]],
-  // Once V8 allocates one object of each run in its old generation, that object keeps all the garbage
-  // of its run alive until a full collection.
+  // With pretenuring, V8 may allocate an object of each run directly in the old generation. That
+  // object keeps all the garbage of its run alive until a full collection.
   ['--no-allocation-site-pretenuring', [20, 22, 24]],
   // The other cores are busy with other runs.
   ['--no-parallel-scavenge', [20, 22, 24]],

@@ -232,7 +232,7 @@ export function loadScenario(source: ScenarioSource): Scenario {
   throw new UsageError(problemsOf(source, true).join('\n'));
 }
 
-/** Finds the scenario of a test, which may be an object. Throws UsageError. */
+/** Resolves the scenario that a test has given by name or as an object. Throws UsageError. */
 export function sourcesOf(scenario: string | ScenarioInput, config?: Config): ScenarioSource[] {
   const isNamed = typeof scenario === 'string';
   const scenarios = isNamed ? (config?.scenarios ?? []) : [scenario];

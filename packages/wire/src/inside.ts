@@ -1,4 +1,6 @@
-/** What the two ends of a client connection need, in production and in the simulator. */
+/**
+ * Exports the code that both ends of a client connection need, in production and in the simulator.
+ */
 
 export { DIAL_OPTIONS } from './dial.ts';
 export { incarnationsOf, isSameCluster } from './incarnations.ts';

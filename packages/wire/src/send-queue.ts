@@ -57,7 +57,8 @@ interface HeldReply<T> {
 }
 
 /**
- * Command replies wait for a live query's first answer only if at most this many bytes precede it.
+ * Command replies wait for a live query's first answer only if at most this many bytes of replies
+ * are queued ahead of that answer.
  */
 const MAX_AHEAD = 64 * 1024;
 
@@ -93,7 +94,8 @@ export class SendQueue<T, V extends { readonly size: number }> {
   reply(frame: T, reply: ClientReply, kind: ReplyKind): void {
     if (!this.#isLive || kind === 'other' || reply.type !== 'Ok') this.#sendReply(frame);
     else if (kind === 'command') {
-      // The next result may be sent before its query has seen this command, so wait for it too.
+      // The next live result may have been computed before this command was applied, so the reply
+      // may have to wait for that result too.
       const held = { frame, index: reply.index, lastResult: this.#eventNumber + 1 };
       this.#sendOrHold(held, this.#event, this.#eventNumber);
     } else {
@@ -120,7 +122,7 @@ export class SendQueue<T, V extends { readonly size: number }> {
     if (this.#isLive) this.#results.set(requestId, queued);
   }
 
-  /** Sends the reply that ends a watch, behind its events. */
+  /** Sends the reply that ends a watch, after that watch's queued events. */
   end(requestId: number, frame: T): void {
     const result = this.#results.get(requestId);
     if (result !== undefined) this.#drop(result);
@@ -129,7 +131,7 @@ export class SendQueue<T, V extends { readonly size: number }> {
     this.advance();
   }
 
-  /** Drops the events that wait. The caller must end all watches, since they now have a gap. */
+  /** Drops the queued events. The caller must end all watches, since they now have a gap. */
   dropEvents(): void {
     let queued = this.#first;
     this.#first = null;
@@ -140,7 +142,7 @@ export class SendQueue<T, V extends { readonly size: number }> {
     }
   }
 
-  /** Call this after flow control has got a receipt. */
+  /** Continues sending. Call this after flow control has handled a receipt from the client. */
   advance(): void {
     if (unwritten(this.#read) === 0) this.#read = null;
     while (unwritten(this.#event) === 0) {

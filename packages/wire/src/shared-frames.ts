@@ -1,6 +1,6 @@
 /**
  * Frames that share the bytes of an event's value. Each watcher needs a frame of its own, with its
- * request id and checksum, but a large value is not copied for it.
+ * request id and checksum, but a large value is not copied for each watcher.
  */
 import { allocate, copyInto, crc32c, crc32cChange, encode, encodeAfter } from 'seedraft/codec';
 import type { Lane } from './client.ts';
@@ -54,7 +54,7 @@ export function eventFrame(requestId: number, index: number, value: Uint8Array):
   return splitFrame(FRAME_KIND.event, head.subarray(0, -1), value.subarray(1), checksum);
 }
 
-/** Like `bytePort`. `write` gets a frame in one piece or in two. */
+/** Like `bytePort`, but `write` may get a frame in two pieces, `head` and `tail`. */
 export function sharingPort(
   now: () => number,
   write: (head: Uint8Array, tail?: Uint8Array) => void,

@@ -8,7 +8,7 @@
  * - Each call is settled exactly once, by its deadline at the latest.
  * - A failure that says `not applied` remains true.
  * - A write is applied at most once, and exactly once if it is answered.
- * - A session is not used once the client has found another history (identity.ts).
+ * - A session is not used once the client finds the log replaced or rolled back (identity.ts).
  */
 import type {
   ClientFrame,
@@ -405,7 +405,7 @@ export class Engine {
     this.#ledger.note(connection.address, STRANGER);
     this.#distrust(at, connection, 'stranger');
     if (!isCurrent) return;
-    // The next connection to this address may reach another host.
+    // Close the connection if it is idle, since a new one to this address may reach another host.
     if (connection.state === 'ready' && connection.isIdle) this.#hangUp(at, connection, STRANGER);
     else this.#links.leave(at, connection, probe, '');
     for (const address of this.#survey.pending)

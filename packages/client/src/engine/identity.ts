@@ -43,7 +43,10 @@ export class Identity {
   readonly #lackedInTerm = new Map<number, number>();
   /** When a trusted leader last answered, and an index that its log contained at that time. */
   #confirmed = { at: -Infinity, index: 0 };
-  /** When a member last sent a frame. A dead host's connections may stay open much longer. */
+  /**
+   * When the last frame arrived from a member. Loss of contact is dated from this time, because
+   * connections to a dead host may stay open much longer.
+   */
   #heardAt = Infinity;
   /**
    * When the client lost contact with the cluster. Reset to Infinity once it reaches a member that
@@ -129,7 +132,7 @@ export class Identity {
     return at - required.lackedSince >= DEPOSED_MS ? 'rolled back' : 'behind';
   }
 
-  /** Notes a frame from a member of the client's cluster. */
+  /** Records when a frame arrived from a member of the client's cluster. */
   onHeard(at: number): void {
     this.#heardAt = at;
   }

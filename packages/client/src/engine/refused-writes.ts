@@ -9,7 +9,7 @@ import type { Unit } from './unit.ts';
 
 /** A request below this size is cheap to repeat, so it is retried after the usual backoff. */
 const MIN_BYTES = 1024;
-/** Each successful write releases this many retries, so they speed up as the queue drains. */
+/** Each successful write releases this many retries, so retries speed up as the queue drains. */
 const RETRIES_PER_SUCCESS = 2;
 
 function isPaced(unit: Unit): boolean {
@@ -23,7 +23,7 @@ function hasOpenWrite({ open }: Connection): boolean {
 
 export class RefusedWrites {
   readonly waiting = new Fifo<Unit>();
-  /** Whether the latest refusal was of a large write, because the leader's queue was full. */
+  /** Whether the latest refused request was a large write that found the leader's queue full. */
   isLeaderBusy = false;
   #allowed = 0;
 

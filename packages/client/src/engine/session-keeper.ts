@@ -71,7 +71,8 @@ export class SessionKeeper {
   }
 
   /**
-   * From now on, the session only retries writes of unknown outcome. Other writes use a new one.
+   * From now on, the session only retries writes of unknown outcome. Other writes use a new
+   * session.
    */
   retire(): void {
     if (this.session !== null) this.session.isRetired = true;

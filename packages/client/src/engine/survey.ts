@@ -45,7 +45,7 @@ export class Survey {
     return this.#pending;
   }
 
-  /** Begins a round, unless one is going on. */
+  /** Begins a round, unless one is already in progress. */
   begin(at: number, status: MemberStatus, addresses: readonly string[]): void {
     this.#waited =
       this.#met === null ? 0 : this.#waited + Math.min(at - this.#countedAt, MAX_GAP_MS);

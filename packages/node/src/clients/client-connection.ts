@@ -61,7 +61,10 @@ const WRITES: readonly RequestFrame['request']['type'][] = [
 interface OpenRequest {
   readonly type: RequestFrame['request']['type'];
   readonly kind: ReplyKind;
-  /** Only queries are kept here, because a deferred query may have to run again. */
+  /**
+   * The request if it is a query, or else null. A query has to run again if its answer does not fit
+   * into the memory for replies.
+   */
   readonly query: Extract<RequestFrame['request'], { type: 'Query' }> | null;
 }
 

@@ -13,8 +13,9 @@ import type { EventValue, Watcher } from './event-memory.ts';
 import { SMALL_BACKLOG } from './reply-memory.ts';
 
 /**
- * If a socket stays over its limit for this many replies, the client is ignoring flow control. Tiny
- * replies use far more memory than their size, so the byte budget would stop the client too late.
+ * If a socket's send buffer stays over its limit for this many replies, the client is ignoring flow
+ * control. Tiny replies use far more memory than their size, so the byte budget would stop the
+ * client too late.
  */
 const MAX_EXCESS = 16_384;
 
@@ -28,7 +29,10 @@ export class ClientOutput implements Watcher {
   /** The bytes that are counted in the member's ReplyMemory. */
   #unsent = 0;
   #excess = 0;
-  /** True from when an answer does not fit into the memory for replies until a later one does. */
+  /**
+   * Set when an answer does not fit into the memory for replies. Cleared when a later answer fits
+   * while that memory is no longer full.
+   */
   #awaitsMemory = false;
   /** A timer checks for a stalled client, since one that stops reading triggers no event. */
   #cancelCheck: Cancel | null = null;
@@ -76,8 +80,9 @@ export class ClientOutput implements Watcher {
   }
 
   /**
-   * For how many ms the client has not read, or Infinity if it sends no receipts. If its receipts
-   * are up to date, the socket decides, since a client could acknowledge bytes that it never read.
+   * For how many ms the client has read nothing, or Infinity if it sends no receipts
+   * (acknowledgements of bytes read). If no receipt is outstanding, the socket's stall time is
+   * used, since a client could acknowledge bytes that it never read.
    */
   get stalledFor(): number {
     if (!this.flow.isAgreed) return Infinity;

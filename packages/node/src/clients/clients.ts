@@ -54,13 +54,14 @@ export interface ClientContext {
   ask(request: AskedRequest['request'], asker: Asker, tag: number): void;
   resumeReads(): void;
   /**
-   * These two report that a client at `host` read too slowly, and lost its connection or watches.
+   * These two methods report that a client at `host` read too slowly, and lost its connection or
+   * watches.
    */
   onCutOff(host: string): void;
   onWatchesLost(host: string, count: number): void;
   beginBackup(): boolean;
   endBackup(): void;
-  /** Returns whether the port has room for a client of this name, and counts a refusal. */
+  /** Returns whether the port has room for a client of this name. If not, counts the refusal. */
   admit(name: string): boolean;
   onEstablished(connection: ClientConnection): void;
   closed(connection: ClientConnection): void;
@@ -220,7 +221,9 @@ export class ClientConnections {
     return false;
   }
 
-  /** Describes recent refusals by a full port for an operator. Returns null if there were none. */
+  /**
+   * Returns a message for the operator if the port was recently full and refused clients, or null.
+   */
   problem(): string | null {
     return this.#ifRecent(this.#refusal);
   }

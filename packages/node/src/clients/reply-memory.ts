@@ -4,14 +4,14 @@
  * answer.
  */
 
-/** These are multiples of `clientQueueBytes`. */
+/** These thresholds for unsent bytes are multiples of `clientQueueBytes`. */
 const ROOM_OF_CONNECTION = 1 / 4;
 const SCARCE = 2;
 const FULL = 4;
 const FULL_FOR_MEDIUM = 6;
 const EXHAUSTED = 8;
 
-/** Each connection may always have this many unsent bytes, so that small reads go on. */
+/** Each connection may always have this many unsent bytes, so that small reads can run. */
 export const SMALL_BACKLOG = 32 * 1024;
 /** Some memory is reserved for answers up to this size, so that larger ones cannot block them. */
 const MEDIUM_ANSWER = 256 * 1024;

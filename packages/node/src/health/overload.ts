@@ -4,7 +4,7 @@ import type { DriverMetrics } from '../driver/driver.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { Problems } from '../runtime/problems.ts';
 
-/** How long a problem is still reported after the last refusal or handover. */
+/** How long a problem is still reported after the last refusal or leadership transfer. */
 const REPORTED_MS = 60_000;
 
 const WRITES_REFUSED =

@@ -49,7 +49,7 @@ export async function becomeVoter(
 
 /**
  * Checks first that the address belongs to this cluster. Another cluster of the same name would
- * accept the request, and promote or remove its own members with these ids.
+ * accept the request, and promote or remove its own members that have the ids in the request.
  */
 async function requestPromotion(
   ask: Joining['ask'],

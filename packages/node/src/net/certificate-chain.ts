@@ -1,5 +1,6 @@
 /**
- * Validates a certificate as a peer would in a TLS handshake. Open connections never repeat that.
+ * Validates a certificate as a peer would in a TLS handshake. A connection that is already open
+ * never validates the certificate again.
  */
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -32,14 +33,14 @@ export const endOf = ({ validTo }: X509Certificate): number => Date.parse(validT
 const isSignedBy = (one: X509Certificate, issuer: X509Certificate): boolean =>
   one.checkIssued(issuer) && one.verify(issuer.publicKey);
 
-/** Returns the certificate and its issuers, as far as the two files hold them. */
+/** Returns the certificate and those of its issuers that are found in `cert` or `ca`. */
 export function chainOf({ cert, ca }: Certificates, now: number): Chain & { isTrusted: boolean } {
   const [given, trusted] = [certificatesIn(cert) ?? [], certificatesIn(ca) ?? []];
   const isInBundle = ({ raw }: X509Certificate): boolean =>
     trusted.some((one) => one.raw.equals(raw));
   const chain = given.slice(0, 1);
   const isLater = (one: X509Certificate): number => Number(Date.parse(one.validFrom) > now);
-  // A CA that is marked as trusted ends a chain, even if it is no root.
+  // A CA that is marked as trusted ends a chain, even if it is not a root CA.
   const marked = certificatesIn(Buffer.from(ca).toString().replaceAll('BEGIN CERT', '')) ?? [];
   for (const last of chain) {
     if (marked.some(({ raw }) => raw.equals(last.raw)))
@@ -69,7 +70,8 @@ export function whyRefused(
     if (now >= endOf(one)) return `${whose}expired on ${one.validTo}: renew it`;
     if (now < Date.parse(one.validFrom))
       return `${whose}is not valid before ${one.validFrom}: wait, or set this host's clock`;
-    // Node calls the extended key usage `keyUsage`. Without it, every use is allowed.
+    // Node calls the extended key usage `keyUsage`. A certificate without that extension may be
+    // used for any purpose.
     const lacking = USAGES_FOR[port].find((use) => one.keyUsage?.includes(USAGES[use]) === false);
     if (lacking !== undefined)
       return `${whose}lacks ${lacking}: issue it with extendedKeyUsage=serverAuth,clientAuth`;
@@ -86,7 +88,7 @@ export function whyRefused(
 const KEY_USAGE = /0603551d0f(?:0101ff)?040[45]030[23]0[0-7](..)/;
 const [DIGITAL_SIGNATURE, KEY_ENCIPHERMENT, KEY_AGREEMENT] = [0x80, 0x20, 0x08];
 
-/** OpenSSL demands one of these usages, if the certificate restricts its key at all. */
+/** If a certificate has the key usage extension, OpenSSL requires one of the `accepted` flags. */
 function allowsHandshakes({ raw }: X509Certificate, port: keyof typeof USAGES_FOR): boolean {
   const flags = KEY_USAGE.exec(raw.toString('hex'))?.[1];
   const accepted = DIGITAL_SIGNATURE | KEY_AGREEMENT | (port === 'clients' ? KEY_ENCIPHERMENT : 0);

@@ -22,7 +22,7 @@ export class SimulatedFileSystem {
   readonly disk: Disk;
   readonly paths: PathCalls;
   readonly descriptors: Descriptors;
-  /** The files that power losses have changed, the latest last. */
+  /** The files that power losses have changed. The most recently changed file comes last. */
   readonly losses: Map<string, LossCause> = new Map();
   /** A file that lost data in the latest power loss because an earlier fsync had failed. */
   lostByFailedSync: string | null = null;

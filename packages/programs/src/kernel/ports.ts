@@ -19,7 +19,9 @@ export interface Localhost {
    * Returns the only machine that has bound this loopback endpoint, or else the calling machine.
    */
   machineAt(protocol: 'tcp' | 'udp', endpoint: Endpoint): number;
-  /** Records a binding, so that this machine's own connections to it stay local from now on. */
+  /**
+   * Records a binding, so that this machine's own connections to that port stay local from now on.
+   */
   onBind(protocol: 'tcp' | 'udp', binding: Binding): void;
   /**
    * Whether an ephemeral port is reserved for another machine. Replies are routed by port alone.

@@ -25,8 +25,9 @@ export interface Segment {
   /** Only in `open`. */
   readonly route?: Route | undefined;
   /**
-   * Only in `open`: whether the sender has completed its handshake by now. Real TCP rejects such a
-   * late copy by its initial sequence numbers, which are not simulated.
+   * Only in an `open` segment (SYN). Returns whether the sender has already completed its
+   * handshake, which makes this segment a delayed duplicate. Real TCP rejects such a duplicate by
+   * its initial sequence numbers, which are not simulated.
    */
   readonly isStale?: (() => boolean) | undefined;
   /** The sequence numbers that have arrived beyond `expected` (SACK). Only on a limited link. */

@@ -111,7 +111,10 @@ export class ClientIterations {
     }
   }
 
-  /** Lets an idle client call `afterwards` while others are busy. Returns its name, if any. */
+  /**
+   * Lets an idle client call `afterwards` while others are busy. Returns that client's name, or
+   * undefined if no client was started.
+   */
   pollWhileBusy(): string | undefined {
     const idle = this.#clients.findLast(({ isBusy, iterations }) => !isBusy && iterations > 0);
     if (idle === undefined || !this.areBusy || !this.hasAfterwards) return undefined;

@@ -17,13 +17,13 @@ import { awaitClients, type Workload } from './phases.ts';
 /** The time that an operation has to succeed after the faults. */
 const SUCCEEDS_WITHIN: Micros = 60_000_000;
 /**
- * Resumed clients continue for this many successes or µs, because their first success may be a
- * write, which reveals no loss.
+ * After their first success, resumed clients continue until this many operations have succeeded or
+ * this many µs have passed. The first success may be a write, which cannot reveal lost data.
  */
 const RESUMED = { operations: 10, within: 2_000_000 } as const;
 /**
  * Give up on an operation that keeps failing after this many calls of `afterwards` in which other
- * operations succeed.
+ * operations succeed. This applies only if it has never succeeded in the run.
  */
 const MAX_PARTIAL_CALLS = 10;
 
@@ -66,8 +66,8 @@ export class FinalOperations {
 
   *run(): Phase<void> {
     const { world, seen, iterations } = this.#parts;
-    // Keep early operations of kinds that the workload also uses, because other clients may have
-    // seen their effects.
+    // Keep the operations that `beginEarly` started if the workload uses operations of the same
+    // name, because other clients may have seen their effects.
     const names = new Set(this.others.map(({ name }) => name));
     const history = seen.history().filter(({ f }) => names.has(f));
     this.#before = { count: seen.operations.length, history };
@@ -92,7 +92,10 @@ export class FinalOperations {
     return outcome;
   }
 
-  /** Calls `afterwards` until each operation of its latest call has succeeded in some call. */
+  /**
+   * Calls `afterwards` repeatedly, until every operation that its latest call made has succeeded,
+   * either in that call or in an earlier one.
+   */
   *#poll(until: Micros): Phase<void> {
     const { seen, iterations } = this.#parts;
     const { finalCalls } = iterations;

@@ -113,8 +113,9 @@ export function* runWorkload(parts: Workload, isStopped: Wait['isMet']): Phase<b
     if (isStopped?.()) return true;
     world.reportFault('ready', 'the warm-up is over; faults begin');
   }
-  // Clients slow down by only half of `timeScale`, so the run has twice as many operations. More
-  // are needed, because only operations after a program's timeout can reveal its consequences.
+  // Clients slow down by only half of `timeScale`, so the run has twice as many operations. The
+  // extra operations are needed because the effects of a timeout in a program show only in
+  // operations that run after it has expired.
   iterations.slowDown(Math.max(1, timeScale / 2));
   if (workload.backoff !== true || startups.length === 0) {
     nemesis.schedule();

@@ -50,7 +50,9 @@ export class SeenRun implements Seen {
   readonly operations: Mutable<SeenOperation>[] = [];
   readonly exposed: Record<string, Record<string, unknown>> = {};
   healed: number | null = null;
-  /** The number of operations that have returned, and whose last response was no server error. */
+  /**
+   * The number of operations that have returned, and whose last response was not a server error.
+   */
   successes = 0;
   readonly clockDrift: number;
   readonly wallClockStep: number;

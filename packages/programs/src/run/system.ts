@@ -1,7 +1,8 @@
 /**
  * The user's programs and their clients as a `System`. After the faults are healed, clients start
- * no new iterations and must finish their current ones. Then the `eventually` rules must hold.
- * With a model, final operations come last.
+ * no new iterations and must finish their current ones. Then the `eventually` rules must hold. If
+ * the config has a model, a few more operations run at the end to detect lost data
+ * (final-operations.ts).
  */
 import type { RunningNode } from 'seedraft/node';
 import {

@@ -24,7 +24,7 @@ export class DeferredReads {
     return this.#ready.size > 0;
   }
 
-  /** Whether a read must wait because its connection is full, or still has blocked reads. */
+  /** Whether a read must wait because its connection has a full send buffer or blocked reads. */
   blocks({ connection }: OpenRead): boolean {
     return !hasRoom(connection) || (this.#blocked.size > 0 && this.#blocked.has(connection));
   }
@@ -38,7 +38,7 @@ export class DeferredReads {
     else (hasRoom(connection) ? this.#ready : this.#blocked).set(connection, [read]);
   }
 
-  /** Removes and returns the first read of the next connection that has room. */
+  /** Removes and returns the first read of the next connection with space in its send buffer. */
   next(): OpenRead | undefined {
     for (const [connection, queue] of this.#ready) {
       this.#ready.delete(connection);
@@ -51,7 +51,7 @@ export class DeferredReads {
     return undefined;
   }
 
-  /** Unblocks the connections that have room again. */
+  /** Unblocks the connections whose send buffers have space again. */
   resume(): void {
     for (const [connection, queue] of this.#blocked) {
       if (!hasRoom(connection)) continue;

@@ -1,8 +1,8 @@
 /**
  * Serves queries, and requests for the whole state. A read may have to wait until the log is
  * applied up to its read index, until rows are loaded from disk, or until cluster time has been
- * brought up to date (query-time.ts). It also waits for room in its connection, and for the budget
- * of time (deferred-reads.ts).
+ * brought up to date (query-time.ts). A read is also deferred while its connection's send buffer is
+ * full, or while the time slice for running reads is used up (deferred-reads.ts).
  */
 import type { Index, ProposalOutcome, ReadOutcome, RefusalCode } from 'seedraft/core';
 import type { ReadMode } from '../contract/ports.ts';

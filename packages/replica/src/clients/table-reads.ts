@@ -98,7 +98,7 @@ export class TableReads implements WaitingReads {
     return false;
   }
 
-  /** Time spent waiting for room in the connection does not count towards a read being overdue. */
+  /** Time spent waiting for send buffer space does not count towards a read being overdue. */
   #defer(read: OpenRead): void {
     read.dueSince = undefined;
     this.#deferred.add(read);

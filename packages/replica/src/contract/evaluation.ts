@@ -76,8 +76,8 @@ export interface WaitingQuery {
   /** An overdue query is not deferred again. Its client is told to retry instead. */
   readonly isOverdue: boolean;
   /**
-   * The bytes that a connection still accepts, shared by all its queries. Each answer is
-   * subtracted, and no query runs once nothing is left.
+   * The free bytes in a connection's send buffer, shared by all its queries. The size of each
+   * answer is subtracted, and no query runs once nothing is left.
    */
   readonly room?: { bytes: number };
 }

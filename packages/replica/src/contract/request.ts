@@ -78,7 +78,7 @@ export interface SwitchRequest {
 /** @internal The connection that carries a read's answer. */
 export interface ReplyRoom {
   /**
-   * How many more bytes the connection accepts. At 0 or less, its reads wait for
+   * How many more bytes fit into the connection's send buffer. At 0 or less, its reads wait for
    * `Replica.resumeReads`.
    */
   readonly room: number;

@@ -69,7 +69,10 @@ export class Budget {
     return hasRun;
   }
 
-  /** Runs work even if the budget is spent, because deferring it would block log entries. */
+  /**
+   * Runs work even if the budget is spent, because deferring it would keep log entries from being
+   * applied.
+   */
   charge(at: number, run: () => void): void {
     if (this.isSpent) run();
     else this.spendOn([{ isDue: () => true, run }], at);

@@ -18,7 +18,10 @@ export interface Watcher {
 export interface Watch {
   /** Every change after this index is reported. */
   readonly index: Index;
-  /** @internal Whether it is a live query whose latest result holds at the applied index. */
+  /**
+   * @internal Whether this watch is a live query whose latest result is still valid at the applied
+   * index.
+   */
   isCurrent(): boolean;
   /** Further calls have no effect. */
   cancel(): void;

@@ -20,7 +20,8 @@ const MAX_ANSWER_BYTES = 16 << 20;
 /** S3 sends whitespace as a keep-alive while it completes an upload. Wait at most this long. */
 const MAX_COMPLETION_MS = 30 * 60_000;
 /**
- * That whitespace is infrequent, so the idle timeout is multiplied by `slowness`, up to a minute.
+ * S3 sends its keep-alive whitespace infrequently, so the idle timeout is multiplied by `slowness`,
+ * up to a minute.
  */
 const WHITE_SPACE = { slowness: 8, maxSilence: 60_000 };
 /** Timeouts for the requests that the SDK makes on its own, to fetch credentials. */
@@ -149,7 +150,7 @@ class Watchdog {
     awaitConnection();
     request.once('socket', (socket) => {
       if (socket.connecting) {
-        // Each address of a name gets the whole timeout.
+        // Restart the connect timeout for each address of a host name.
         socket.on('connectionAttemptTimeout', awaitConnection).once('connect', () => {
           socket.off('connectionAttemptTimeout', awaitConnection);
           this.restart();

@@ -1,6 +1,7 @@
 /**
- * A member aborts a backup that is not read for 10 s, but uploading one part may take minutes. So
- * this keeps reading during the upload, at a rate below that of the slowest supported link.
+ * Reads ahead in a backup stream while a part is being uploaded to S3. A member aborts a backup
+ * that is not read for 10 s, but uploading one part may take minutes. The rate of reading ahead is
+ * below that of the slowest supported link.
  */
 import { MAX_PART_BYTES } from './parts.ts';
 

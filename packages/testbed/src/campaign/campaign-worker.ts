@@ -72,7 +72,7 @@ export class CampaignWorker {
     await this.#lent;
   }
 
-  /** Abandons the run that is under way, which ends its thread. */
+  /** Closes the worker. If a run is in progress, it is abandoned and its thread is terminated. */
   async close(): Promise<void> {
     this.isClosed = true;
     await (this.#isBusy ? this.#thread.close() : this.#lent);

@@ -82,7 +82,7 @@ export interface CampaignResult {
   readonly seeds: SeedRange;
   /** Failures after this range, and runs that timed out. They are reported, but not counted. */
   readonly beyond: readonly UnitResult[];
-  /** @internal The number of runs after this range that have a result, failed or not. */
+  /** @internal The number of runs beyond `seeds` that have a result, failed or not. */
   readonly uncounted?: number;
   /** For programs: their run without faults, which came first. It is not counted. */
   readonly withoutFaults?: UnitResult;

@@ -44,7 +44,7 @@ export class Driver {
     this.#threads = threads;
   }
 
-  /** The threads that are idle at the end stay open. */
+  /** Runs the campaign. Threads that are idle when it ends are left open. */
   async run(): Promise<CampaignResult> {
     const { signal, seeds, scenarios } = this.#options;
     const tick = (): void => this.#send({ type: 'tick', seemsToHang: this.#watch.hasSuspect });

@@ -42,7 +42,8 @@ export function exercisedBy(
       },
     ];
   });
-  // A run that expects a violation ends with it, and is not meant to reach every handler.
+  // A run that expects a violation stops at that violation, and is not meant to reach every
+  // handler.
   const hasHandlers = handlers !== undefined && plan.expect === 'pass';
   return {
     ...(written.length > 0 && { writtenFaults }),
@@ -53,7 +54,7 @@ export function exercisedBy(
 
 export function triedBy({ workload: { kind } }: Plan, result: RunResult): Tried {
   const { searched, strikes = {} } = result;
-  // Raft's rule S1 counts each election that is won after the first.
+  // For Raft, use the counter of rule S1, which counts every election won after the first one.
   const leaderChanges =
     kind === 'protocol' || kind === 'programs' ? result.leaderChanges : result.rules.S1;
   return {

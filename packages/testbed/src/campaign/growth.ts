@@ -21,15 +21,18 @@ export interface Outlook {
 }
 
 /**
- * Bounds for the measured start-up time. It is too high if it includes a server's setup, and too
- * low if the thread for programs starts later.
+ * Bounds for the measured start-up time. The measurement is too high if it includes a server's
+ * setup, and too low if the thread for programs starts later.
  */
 const START = { min: 500, max: 3_000 };
 /**
  * The cost of adding a worker, including its slow first runs, as a multiple of its start-up time.
  */
 const WORKER_COST = 3;
-/** Until its speed is measured, a campaign is assumed to do this many runs per start-up time. */
+/**
+ * Until its speed is measured, a campaign is assumed to do this many runs in the time that a worker
+ * takes to start.
+ */
 const QUICK_RUNS = 50;
 
 export function workersRepaid(outlook: Outlook): number {

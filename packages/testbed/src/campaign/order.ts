@@ -15,7 +15,10 @@ const OPENING_UNITS = 48;
 const CLOSING_UNITS = 4;
 /** A client waits for its reply, which limits its operations per second to about this. */
 const CLIENT_RATE = 20;
-/** The estimated cost of a series of bare clusters, on the same scale as that of other runs. */
+/**
+ * The estimated cost of a run that simulates a series of clusters with `bare: true`, on the scale
+ * of `Estimate.cost`.
+ */
 const SERIES_COST = 5_000;
 
 export interface Estimate {

@@ -1,4 +1,7 @@
-/** Precomputes what the campaign driver needs from the simulator, so that it need not load it. */
+/**
+ * Precomputes the data that the campaign driver needs from the simulator, so that the driver does
+ * not have to load the simulator.
+ */
 import { scenarioToPlan } from 'seedraft/sim';
 import { hasSearch } from '#simulator';
 import { planOptions } from '../config/define.ts';

@@ -33,8 +33,9 @@ export class RunSample {
   }
 
   /**
-   * Greedily picks the runs that add the most new message types, moments and faults. The longest
-   * run comes last, because code such as compaction runs only after a threshold.
+   * Greedily picks the runs that add the most new message types, moments (named points in a
+   * protocol's code) and faults. The longest run comes last, because code such as compaction runs
+   * only after a threshold.
    */
   get runs(): SampledRun[] {
     const left = this.#candidates.filter(({ unit }) => unit !== this.#longest?.unit);

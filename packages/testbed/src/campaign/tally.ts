@@ -257,8 +257,8 @@ export class CampaignTally {
 }
 
 /**
- * Renames the counts of runs with `bare: true`. Otherwise they would hide that a case was never
- * tested on full members.
+ * Prefixes the names of counters from runs with `bare: true`. If they were added to the other runs'
+ * counters, they would hide that a case was never tested on full members.
  */
 const ofBareCores = (counts: Counts): Counts =>
   Object.fromEntries(Object.entries(counts).map(([name, count]) => [`bare:${name}`, count]));

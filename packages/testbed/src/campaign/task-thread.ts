@@ -62,8 +62,8 @@ export function simulatorThread(measures: boolean): TaskThread {
 }
 
 /**
- * Programs already run in their own thread, so their plans are made in this one. An intermediate
- * worker would load the whole simulator only to wait.
+ * Programs already run in their own thread, so their plans are made in the calling thread. A worker
+ * between the two would load the whole simulator only to wait for the programs.
  */
 export function programsThread(own: RemotePrograms): TaskThread {
   let runner: UnitRunner;

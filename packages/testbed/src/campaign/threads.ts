@@ -37,14 +37,15 @@ export class Threads {
     return this.#threads[index];
   }
 
-  /** Starts a thread for the next errand, if the end of the campaign has closed them all. */
+  /** Starts a thread for the next errand, if the end of the campaign has closed all threads. */
   keepOne(): void {
     if (this.#threads.every(({ isClosed }) => isClosed)) this.at(this.#threads.length);
   }
 
   #start(index: number): TaskThread {
     if (this.#programs === undefined || this.#measures) return simulatorThread(this.#measures);
-    // The thread that has set the servers up has already loaded its code.
+    // The first worker reuses the thread that set up the servers, which has already loaded its
+    // code.
     return programsThread(index === 0 ? this.#programs : this.#programs.withOwnThread());
   }
 

@@ -13,7 +13,7 @@ export interface Tried {
   readonly leaderChanges?: number;
 }
 
-/** Adds up the counts of equal names, and sorts the names. */
+/** Sums the counts that have the same name. The result is sorted by name. */
 export function countsByName(all: readonly (readonly [string, number])[]): Tried['faults'] {
   const sums: Record<string, number> = {};
   for (const [name, count] of all.toSorted(([one], [other]) => (one < other ? -1 : 1)))

@@ -1,4 +1,7 @@
-/** A unit is one scenario run with one seed. This file maps a unit's number to those two. */
+/**
+ * A unit is one scenario run with one seed. This file maps a unit's number to its scenario and
+ * seed.
+ */
 import { seedText } from './seeds.ts';
 import type { CampaignWork, ScenarioSource } from './task.ts';
 
@@ -8,7 +11,7 @@ export function splitUnit(work: CampaignWork, unit: number): { seed: number; sce
   return { seed: Math.floor(unit / count), scenario: unit % count };
 }
 
-/** Returns the default seed of a unit. A guide may choose another. */
+/** Returns the default seed of a unit. With `--learn` or `--steer`, another may be used. */
 export const seedOf = (work: CampaignWork, unit: number): string =>
   seedText(work.root, splitUnit(work, unit).seed);
 

@@ -138,7 +138,7 @@ export function systemOf(
   if (config === null || config === undefined) return undefined;
   const [own, { known }] = [plainSystemOf(config), config];
   if (wanted !== undefined) return seeking(own, { known, wanted });
-  // Programs run in a thread that reads the config itself.
+  // Programs need not be given `known`, since their thread reads the config itself.
   if (known === undefined || 'programs' in config) return own;
   if (!withKnown.has(config)) withKnown.set(config, seeking(own, { known }));
   return withKnown.get(config);

@@ -1,6 +1,6 @@
 /**
- * Loads a config, and describes errors in it with file and position. Workers also use it, on the
- * bundled text.
+ * Loads a config, and describes errors in it with file and position. Workers also use this module,
+ * to load a config that is already bundled.
  */
 
 import { fileURLToPath } from 'node:url';
@@ -36,7 +36,10 @@ export async function findConfig(given: string | boolean | undefined): Promise<A
   return await activate(await locateConfig(given));
 }
 
-/** Runs and checks a bundled config, and completes the bundle of programs. Throws UsageError. */
+/**
+ * Runs and checks a bundled config. If the config has programs, adds them to the bundle. Throws
+ * UsageError.
+ */
 export async function activate(
   { bundle: own, words }: BundledConfig,
   mayHavePrograms = true,

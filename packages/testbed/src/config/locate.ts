@@ -1,4 +1,4 @@
-/** Finds and bundles a config. That needs no simulator, unlike running it (load.ts). */
+/** Finds and bundles a config without loading the simulator. load.ts runs the config. */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { type Bundle, bundleConfig } from '#support/bundle';

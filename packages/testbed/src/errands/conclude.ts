@@ -78,7 +78,7 @@ function reportOf({ request, result: sent, failures, example }: Ended): Campaign
     ...(flags.learn !== undefined && { learn: flags.learn }),
     ...(flags.steer !== undefined && { steer: flags.steer }),
     seeds: formatSeeds(result.seeds),
-    // Without --seeds no range was requested, so none is missing.
+    // Without --seeds no range was requested, so no seeds count as missing.
     missing: isOpenEnded ? null : formatSeeds(rest),
     isOpenEnded,
     ...(overview && { overview }),

@@ -1,4 +1,4 @@
-/** Tests the config's state machine without a cluster (campaign/solo.ts), if that applies to it. */
+/** Tests the config's state machine without a cluster (campaign/solo.ts), unless it has tables. */
 import type { UserSystem } from 'seedraft/sim';
 import type { CampaignOptions, CampaignResult } from '../campaign/campaign.ts';
 import { searchWithoutCluster } from '../campaign/solo.ts';
@@ -7,7 +7,7 @@ import { planOptions, systemOf } from '../config/define.ts';
 import { runBundle } from '../config/load.ts';
 
 export interface Searched {
-  /** It is null if the search has found nothing. */
+  /** The campaign's result if the search found a failure, or else null. */
   readonly ended: Omit<CampaignResult, 'tally'> | null;
   /** The runs that stopped at a finding which the config lists as `known`. */
   readonly known: readonly UnitResult[];
@@ -22,7 +22,8 @@ export async function searchAlone(
   if (!config || !('machine' in config) || planOptions(config).hasTables)
     return { ended: null, known };
 
-  // A run folder replays only if no earlier run has changed the variables of the module.
+  // Load a separate copy of the config. A saved run can be replayed only if no earlier run had
+  // changed the config's module-level variables.
   const load = async () => systemOf(await runBundle(options.config!, 'solo')) as UserSystem;
   const onKnown = (result: UnitResult): void => void known.push(result);
   const ended = await searchWithoutCluster({ ...options, known: config.known, onKnown }, load);

@@ -98,7 +98,7 @@ export async function bundleMember(
     stdin: { contents, resolveDir: path.dirname(main) },
     external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'],
     // `seedraft/api` recognises a definition by its class. If the module were shared between
-    // machines, it would have a different copy of that class than the added code.
+    // machines, it would have a different copy of that class than the code in `additions`.
     sharesApi: additions === undefined,
     sharedFrom: path.dirname(main),
     ...options,

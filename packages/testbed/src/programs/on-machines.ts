@@ -1,6 +1,7 @@
 /**
  * What `seedraft` resolves to in programs on simulated machines: definitions and members, but no
- * simulator. The main entry point takes these exports from here, so that the two cannot differ.
+ * simulator. The main entry point takes these exports from here, so that they are the same inside
+ * and outside a simulation.
  */
 export {
   type Base,

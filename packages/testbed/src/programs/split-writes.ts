@@ -8,7 +8,10 @@ import { isSameFinding, withoutSplitWrites } from '#simulator';
 const ADVICE =
   'This failure needs split writes: TCP may deliver one write in two reads. Buffer the bytes until a message is complete. To look for other bugs first, give the scenario network: { splitWrites: false }.';
 
-/** Repeats a failed run without split writes, and adds to its diagnosis if the finding is gone. */
+/**
+ * Repeats a failed run without split writes. If the finding then disappears, adds a note to the
+ * original run's diagnosis.
+ */
 export function withSplitAdvice(
   recorded: Recorded,
   plan: Plan,

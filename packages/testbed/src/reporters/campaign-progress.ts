@@ -1,4 +1,4 @@
-/** What a campaign prints while it goes on. */
+/** Formats the output that is printed while a campaign is running. */
 import pc from 'picocolors';
 import { NO_SUCCESS } from '#simulator/results';
 import { sanitizeBlock } from '#support/escape';
@@ -25,7 +25,7 @@ export function brokenText({ rule, sentence, outcomes = [], warnings = [] }: Uni
   const [first = ''] = (sentence ?? '').split('\n');
   const what = sanitizeBlock(rule === null ? first : `${first} (rule: ${rule})`);
   const failing = outcomes.filter(({ ok, failed }) => ok === 0 || failed > 0);
-  // Otherwise a limit of the simulator, or a mistake in the config, has ended the run.
+  // If this is false, a limit of the simulator or a mistake in the config ended the run.
   const isOfService = rule !== null || sentence === NO_SUCCESS;
   const heading = pc.yellow(
     isOfService

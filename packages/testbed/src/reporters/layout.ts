@@ -63,7 +63,10 @@ const SHELL_WORD = /(?:'[^']*'|"[^"]*"|\\.|[^ ])+/g;
 const program = (): string =>
   `(?:${escapeRegExp(commandLine())}|npx [\\w-]+|(?:npm|pnpm|yarn|bun) (?:install|add|rebuild|run))`;
 
-/** The pattern for a command within a sentence. It ends at its backtick, or else with its clause. */
+/**
+ * The pattern for a command within a sentence. The command ends at its closing backtick or, if it
+ * has none, at the end of the clause.
+ */
 const inlineCommand = (): string =>
   `\\(?(?:\`[\\w./-]+ [^\`]+\`[^ ]*|(?:${COLOUR})*${program()}(?:(?<![.,;)]) ${SHELL_WORD.source})+)`;
 

@@ -41,7 +41,7 @@ export interface RunRecord extends Pick<RunResult, 'verdict' | 'rule' | 'hash' |
   readonly configFile?: string;
   /** The version of Node that ran the programs. Absent if the run does not depend on it. */
   readonly node?: string;
-  /** Which of the run's findings was saved. Folders of 0.7.0 and earlier lack it. */
+  /** Which of the run's findings was saved. Absent in folders written by 0.7.0 or earlier. */
   readonly finding?: FindingIdentity;
   readonly sentence: string | null;
   readonly simulatedMicros: number;

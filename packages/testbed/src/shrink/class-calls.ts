@@ -44,7 +44,7 @@ const BUDGET = 200_000;
 /** The ms allowed for an election, and for one call or snapshot, in a cluster without faults. */
 const [ELECTION, PAUSE] = [700, 100];
 
-/** Returns null if the failure needs a cluster, or if its calls cannot be written out. */
+/** Returns null if the failure needs a cluster, or if its calls cannot be saved as JSON. */
 export function shrunkAlone(
   plan: Plan,
   failure: Failure,
@@ -65,7 +65,7 @@ export function shrunkAlone(
     };
     if (!fails(all)) continue;
     ddmin(all, fails);
-    // Some rules compare a restored member with another one.
+    // Try three voters as well as one, since some rules compare a restored member with another.
     for (const voters of left < 0 ? [] : [1, 3]) {
       const written = planOf(best, voters, plan, own);
       const failing = sameFailureAs(failure, { own })(written, Infinity);
@@ -140,7 +140,8 @@ function failingAlone(
 }
 
 /**
- * Rules that compare members cannot fail on a single instance, so a wrong answer counts instead.
+ * Rules that compare members cannot fail on a single instance, so a wrong answer counts as
+ * reproducing their failure.
  */
 function hasFailure(play: () => Operation[], { identity }: Failure, own: UserSystem): boolean {
   const isWrong = (): boolean => {

@@ -11,7 +11,9 @@ export interface ShrinkWork {
    * The finding to preserve while shrinking. Set if the run would otherwise report another first.
    */
   readonly wanted?: Failure['identity'];
-  /** The result of shrinking. If it is set, the thread only samples seeds for the test. */
+  /**
+   * The result of shrinking. If it is set, the thread only samples seeds for the regression test.
+   */
   readonly shrunk?: Pick<Smallest, 'plan' | 'timed'>;
   /** Maximum number of runs. */
   readonly runs: number;

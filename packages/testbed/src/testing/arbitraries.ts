@@ -102,7 +102,7 @@ interface Tested {
   readonly voters: fc.Arbitrary<number>;
   readonly targets: readonly string[];
   readonly hasClients: boolean;
-  /** In ppm. */
+  /** The maximum clock drift, in parts per million. */
   readonly maxDrift: number;
   /** Whether the system tolerates a fault or a variant of it, such as `crash` or `crash:torn`. */
   allows(name: string): boolean;

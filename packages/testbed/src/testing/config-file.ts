@@ -37,8 +37,8 @@ const answers = new WeakMap<object, Map<string, ConfigFile | null>>();
 
 /**
  * Returns the file that exports `config`, or null. The search takes seconds, so its result is
- * cached per finding. It is not shared between findings, because one may come from a rule that the
- * test has added to the config.
+ * cached per finding. It is not shared between findings, because a finding may come from a rule
+ * that the test has added to the config.
  */
 export function findConfigFile(
   config: object,
@@ -59,7 +59,7 @@ export function findConfigFile(
   return known.get(key) ?? null;
 }
 
-/** Uses a child process, since bundling is async and tests are not. */
+/** Uses a child process, since bundling is asynchronous and the callers are synchronous. */
 function search(
   testFiles: readonly string[],
   plan: Plan,

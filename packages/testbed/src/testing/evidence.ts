@@ -26,8 +26,8 @@ const noFile = (): string =>
 const latestFolders = new WeakMap<object, string>();
 
 /**
- * Saves one scenario's failures. Create it in a call from the test file, since the constructor finds
- * that file on the call stack.
+ * Saves one scenario's failures. Construct it during a call from the test file, since the
+ * constructor finds that file on the call stack.
  */
 export class Evidence {
   readonly #source: ScenarioSource;

@@ -97,7 +97,10 @@ export function rememberDetails(result: RunResult, details: LaterDetails): void 
   remembered.set(result, details);
 }
 
-/** Like `describeRun`. A failure of `simulate` also gets its cause, a run folder and commands. */
+/**
+ * Like `describeRun`. If `result` is a failure from `simulate`, also saves a run folder, and adds
+ * the diagnosis and the commands for that folder to the description.
+ */
 export const describeAndSave = (result: RunResult, test?: object, given?: FailureDetails): string =>
   describeRun(result, { ...remembered.get(result)?.(test), ...given });
 

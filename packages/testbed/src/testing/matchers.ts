@@ -14,8 +14,8 @@ interface MatcherState {
 }
 
 /**
- * Each failure of `expect.soft` keeps its own folder, since all are reported and none starts
- * shrinking.
+ * Each failure of `expect.soft` keeps its own folder, since all such failures are reported, and
+ * they do not make a property test shrink.
  */
 const described = (result: RunResult, { task, soft }: MatcherState): string =>
   describeAndSave(result, soft ? undefined : task);

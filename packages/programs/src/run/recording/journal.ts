@@ -126,7 +126,7 @@ export class Journal {
   readonly #moment: Moment;
   readonly #hostName: (id: number) => string;
   readonly #connections = new Map<number, TrackedConnection>();
-  /** By host and path: the last change, and the last fsync that has failed. */
+  /** Maps a host and path to that file's last change and its last failed fsync. */
   readonly #files = new Map<string, { readonly change?: Entry; readonly failedSync?: Entry }>();
   #order = 0;
 

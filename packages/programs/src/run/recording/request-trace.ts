@@ -278,8 +278,9 @@ export class RequestTrace {
   }
 
   /**
-   * Adds as many rare log lines and messages as fit from before the read that missed a write. They
-   * may even precede the write, because an earlier fault may have left two leaders.
+   * Adds rare log lines and messages that precede the read that missed a write, up to a total of
+   * MAX_EVENTS. They may even precede the write, because an earlier fault may have left two
+   * leaders.
    */
   #withRareSteps(steps: TimelineEntry[], faults: readonly FaultBar[]): TimelineEntry[] {
     if (this.#lost === null) return steps;
@@ -300,7 +301,7 @@ export class RequestTrace {
     return [...steps, ...rare.slice(0, Math.max(0, room))];
   }
 
-  /** Whether a fault was in force at some time between a lost write and its read. */
+  /** Whether a fault was active at any time between a lost write and the read that missed it. */
   #isBetween({ event, from, to, isLasting }: FaultBar): boolean {
     if (this.#lost === null) return false;
     return (

@@ -239,7 +239,7 @@ function failuresOf(
 ): Promise<DetailedFailure[]> {
   const all = [...tally.failures, ...beyond];
   const units = flags.results === undefined ? withoutRepeatsOfSearch(all, scenarios.length) : all;
-  // Programs run again for their folders, which takes long enough to look like a hang.
+  // With programs, repeating the failed runs to save them takes long enough to look like a hang.
   const isSlow = units.length > 0 && bundle?.attachments !== undefined;
   if (isSlow && flags.json !== true) note('saving the failed runs');
   return saver.detail(units, () => performance.now() < forMilliseconds);
@@ -290,7 +290,7 @@ function execute(
     const outline = await threads.ask('outline', work);
     const options: CampaignOptions = {
       ...work,
-      // The limit is that of the whole command, from its start to its last run folder.
+      // The time limit covers the whole command, from process start until the last run is saved.
       forMilliseconds: request.forMilliseconds - performance.now(),
       savedFailures: DETAILED_FAILURES,
       endsWithSearch: flags.results === undefined,
@@ -344,8 +344,8 @@ function execute(
 }
 
 /**
- * Loads the simulator before the time limit. The limit terminates busy workers, so the main thread
- * must then write the report.
+ * Schedules loading the simulator into the main thread before the time limit. Busy workers are
+ * terminated at the limit, so the main thread must then write the report.
  */
 function loadBeforeLimit({ forMilliseconds }: Request): NodeJS.Timeout | undefined {
   if (forMilliseconds === Infinity) return undefined;

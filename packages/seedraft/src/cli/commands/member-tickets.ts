@@ -73,7 +73,8 @@ async function ticket(client: Client, address: string, flags: TicketFlags) {
   });
 
   const id = reserved.reservedId;
-  // There may be no leader: an address that already has a member id gets its ticket without one.
+  // `leaderAddr` may be empty, since an address that already has a member id gets its ticket even
+  // while the cluster has no leader.
   const others = reserved.peers.flatMap(({ clientAddress }) => clientAddress || []);
   const line = commandLine(
     'serve',

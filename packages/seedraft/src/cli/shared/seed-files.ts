@@ -1,4 +1,4 @@
-/** Opens the files of `--learn`, `--steer` and `--results`, which needs the simulator. */
+/** Opens the files of `--learn`, `--steer` and `--results`. This module imports the simulator. */
 import type { PlanOptions } from 'seedraft/sim';
 import type { CampaignWork } from '#testbed/exports/campaigns';
 import { planOptions, reload } from '#testbed/exports/config';
@@ -28,7 +28,9 @@ export async function openSeedFiles(
   return { ...steered, recorder: new CorpusRecorder(flags.results, campaign, warnings) };
 }
 
-/** Returns what chooses the seeds, or null without --learn and --steer. Throws UsageError. */
+/**
+ * Returns the guide that chooses the seeds, or null without --learn and --steer. Throws UsageError.
+ */
 function guideOf(
   { learn, steer }: SteeringFlags,
   work: CampaignWork,

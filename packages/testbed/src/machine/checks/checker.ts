@@ -40,8 +40,8 @@ export class Checker {
   }
 
   call<Hook extends keyof HookArguments>(hook: Hook, given: HookArguments[Hook]): void {
-    // Do not report a mismatch if state in module variables was already found, since that causes
-    // it.
+    // Do not report a mismatch if the machine was already found to keep state in module variables,
+    // since that state causes the mismatch.
     if (hook === 'onMismatch' && this.#held.finding?.check === 'MACHINE.module-state') return;
     for (const check of MACHINE_CHECKS) {
       const finding = (check as Hooks)[hook]?.(given, this.#kind);
@@ -57,8 +57,9 @@ export class Checker {
   }
 
   /**
-   * Runs the checks of one step. A known finding is thrown only after the remaining checks and
-   * `postponed` have run. `postponed` runs the checks that would normally wait for a later step.
+   * Runs the checks of one step. A finding that the config lists as `known` is thrown only after
+   * the remaining checks and `postponed` have run. `postponed` runs the checks that would normally
+   * wait for a later step.
    */
   together(checks: () => void, postponed?: () => void): void {
     const isNested = this.#isTogether;
@@ -72,7 +73,7 @@ export class Checker {
     if (!isNested) this.#held.release();
   }
 
-  /** Whether the running step has a known finding, which is thrown at its end. */
+  /** Whether the current step has a `known` finding, which will be thrown when the step ends. */
   get holdsFinding(): boolean {
     return this.#held.finding !== null;
   }

@@ -1,7 +1,7 @@
 /**
  * The checks for a machine made by `defineMachine`. Each implements hooks from hooks.ts, and words
- * its own finding. Checks run in the order of this list, and the first finding that is not known
- * is reported.
+ * its own finding. Checks run in the order of this list, and the first finding that is not listed
+ * in the config's `known` is reported.
  */
 import {
   AmbientAccess,

@@ -95,7 +95,7 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
     try {
       answer = execute(machine, operation, { index, time, sessionId: 1 + process });
     } catch (thrown) {
-      // A known finding must not hide a wrong answer of its own step.
+      // Record the step's answer anyway, so that a `known` finding does not hide a wrong answer.
       if (answers.length > 0) record(answers[0]);
       throw thrown;
     }

@@ -42,8 +42,8 @@ export class LiveResults {
   }
 
   /**
-   * If `sent` is a member's answer, the query runs with the clock values that it read on that
-   * member.
+   * If `sent` is given, it is the answer that a member sent. The query then runs with the same
+   * clock values as it did on that member.
    */
   at(
     index: number,

@@ -43,7 +43,8 @@ export class QueryReadings {
   }
 
   /**
-   * A live query's result may have been computed at an earlier index, if its rows are unchanged.
+   * Returns the clock reading that produced this answer. Earlier indexes are searched too, since a
+   * live query is not recomputed while its rows are unchanged.
    */
   find({
     request: [f, input],

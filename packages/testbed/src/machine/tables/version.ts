@@ -23,7 +23,7 @@ export interface Conditions {
   readonly changedIndexes: ReadonlySet<string>;
   /** This is called when the task uses the clock or randomness. */
   readonly onAmbient?: () => void;
-  /** The clocks for the task's first run. By default they show its `time`. */
+  /** Returns the clock values for the task's first run. They default to the task's `time`. */
   readonly clocks?: () => ClockReading;
 }
 
