@@ -10,7 +10,7 @@ import { link } from './link/link.mjs';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const args = process.argv.slice(2);
 
-// The programs in test/dist import some of the tools.
+// The programs in test/dist import some of the packages in .config/dev-tools.
 if (!args.includes('packages/seedraft')) await import('./dev-tools.mjs');
 
 const tsc = ['node_modules/@typescript/native/bin/tsc', '-b', ...args];
@@ -20,8 +20,9 @@ await import('../packages/viewer/build.mjs').finally(() => compiled);
 const [status] = await compiled;
 if (status !== 0) process.exit(status ?? 1);
 
-// `prepare` runs before a checkout is packed or installed from git, which a consumer's `npm ci`
-// does too. It also runs at the end of the checkout's own `npm ci`.
+// npm runs `prepare` before it packs a checkout or installs it from git, and such an install can be
+// part of another project's `npm ci`. It also runs `prepare` at the end of the checkout's own
+// `npm ci`, where no package is made.
 const { npm_lifecycle_event: script, npm_command, npm_config_local_prefix = '' } = process.env;
 const isOwnInstall = npm_command === 'ci' && path.relative(root, npm_config_local_prefix) === '';
 await link(root, { isForPackage: script === 'prepare' && !isOwnInstall });

@@ -7,7 +7,10 @@ import path from 'node:path';
 import { DEV_TOOLS_BIN } from './dev-tools.mjs';
 
 const code = ['packages', 'sim', 'test'];
-/** The JavaScript files are services under test, which are written as carelessly as real ones. */
+/**
+ * The type-aware lint skips .js files. They are services under test, which are written as
+ * carelessly as real ones.
+ */
 const typed = ['--type-aware', '--ignore-pattern=*.js', ...code];
 const vitest = ['vitest', 'run', '-c', '.config/vitest.config.ts', '--project'];
 

@@ -27,7 +27,10 @@ export const DEV_TOOLS_BIN = path.join(folder, 'node_modules/.bin');
 /** This file is written last, so that an interrupted installation is repeated. */
 const STAMP = 'node_modules/.installed';
 
-/** `npm install` in the checkout follows the links, and removes the packages nested in the tools. */
+/**
+ * Whether all installed packages are still there. `npm install` in the checkout follows the
+ * symlinks to the tools, and removes the packages nested in them.
+ */
 function isComplete() {
   const list = 'node_modules/.package-lock.json';
   return has(list) && Object.keys(JSON.parse(read(list)).packages).every(has);
@@ -51,7 +54,10 @@ function install() {
   writeFileSync(path.join(folder, STAMP), wanted);
 }
 
-/** `npm ci` in the checkout removes the links, but not the packages. */
+/**
+ * Symlinks a tool into the checkout's node_modules. This is needed even if the tool is already
+ * installed, because `npm ci` in the checkout removes the symlinks.
+ */
 function linkPackage(name) {
   const [link, target] = [root, folder].map((one) => path.join(one, 'node_modules', name));
   if (existsSync(link) && realpathSync(link) === realpathSync(target)) return;

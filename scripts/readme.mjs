@@ -65,7 +65,10 @@ function run(line) {
   return stdout;
 }
 
-/** Installs our own versions of the test tools, since a new fast-check may draw other scenarios. */
+/**
+ * Pins Vitest and fast-check in a command line to the versions that this repository uses, since a
+ * newer fast-check may generate different scenarios.
+ */
 function pinned(line) {
   const { devDependencies } = JSON.parse(readFileSync(path.join(clone, 'package.json'), 'utf8'));
   return line.replaceAll(/\b(vitest|fast-check)@(\d+)/g, (written, name, major) => {

@@ -78,7 +78,8 @@ async function bundled(root, manifest, modules) {
 function writeIgnoreFiles(root, manifest, folders) {
   const read = (name) => textOf(path.join(root, name));
   const shipped = new Set([...JSON.parse(read(SHIPPED)), ...shippedDeclarations(manifest, read)]);
-  // Each folder has its own list, because npm tries every line of a list on every file below it.
+  // Each folder has its own .npmignore, because npm matches every line of such a file against every
+  // file below its folder.
   const lists = new Map();
   for (const folder of folders) {
     for (const name of builtFilesIn(path.join(root, folder))) {

@@ -36,7 +36,10 @@ export function shippedModules(manifest, code, facades) {
   return [...shipped].sort();
 }
 
-/** Returns the declarations that the package's exports lead to. `read` gives the text of a path. */
+/**
+ * Returns the .d.ts files that are reachable from the package's exports. `read` returns a file's
+ * contents.
+ */
 export function shippedDeclarations(manifest, read) {
   const exported = Object.values(manifest.exports).flatMap(({ types }) => types?.slice(2) ?? []);
   const shipped = new Set(exported);

@@ -11,8 +11,8 @@ import { ROOT } from '../mutants/root.ts';
 import { type Load, simulated } from '../programs/simulated.ts';
 
 /**
- * Carries out each request after a second, or a slow one after 90, and returns the bodies when it
- * is asked for them.
+ * An HTTP server that takes 1 s to execute a request, or 90 s if the body is "slow". When a GET
+ * arrives, this function resolves with the bodies of the executed requests.
  */
 async function member(load: Load): Promise<readonly string[]> {
   const { HttpDialect, listen } = load('.') as typeof http & typeof listener;

@@ -1,6 +1,6 @@
 /**
- * Proves: a public validator accepts the OpenAPI document, whose schemas judge inputs as a member
- * does.
+ * Proves that a third-party validator accepts the OpenAPI document, and that the document's schemas
+ * accept and reject the same inputs as a member does.
  */
 import { Validator } from '@seriousme/openapi-schema-validator';
 import Ajv from 'ajv/dist/2020.js';

@@ -1,4 +1,7 @@
-/** Proves that RESP is parsed alike from any chunks, and in linear time. */
+/**
+ * Proves that the RESP parser gives the same result however its input is split into chunks, and
+ * runs in linear time.
+ */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Parsed, RequestParser } from '../../packages/api/src/resp/codec/request-parser.ts';

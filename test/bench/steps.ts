@@ -114,7 +114,8 @@ async function measureSpeed(campaigns: readonly Campaign[], say: Say): Promise<o
 }
 
 /**
- * Plants these bugs with the other build's own patches, since ours may not apply to its sources.
+ * Plants the bugs in `build` with that build's own patches, since the patches of this checkout may
+ * not apply to its sources.
  */
 async function plantIn(build: string, bugs: readonly Mutant[], folder: string) {
   const own = <T>(name: string): Promise<T> => importFrom(build, `test/dist/mutants/${name}.js`);

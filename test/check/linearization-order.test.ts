@@ -1,6 +1,6 @@
 /**
- * Proves: the check of a claimed linearization order accepts the true order of a real object, and
- * names the contradicting pair.
+ * Proves that the check of a claimed linearization order accepts the order in which the operations
+ * really ran. For a wrong order, it names the two operations that contradict each other.
  */
 import {
   checkClaimedOrder,

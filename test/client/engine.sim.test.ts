@@ -151,8 +151,8 @@ function live(k: Knobs, sessionTimeout: number | null): Run {
   arrive();
   run.go(12_000);
   cluster.heal();
-  // An unnoticed broken connection outlasts the faults. Without a session, its next write rightly
-  // ends as `unknown`: at most one per member.
+  // A connection may have broken during the faults without the client noticing. Without a session,
+  // the next write on that connection correctly ends as `unknown`. This can happen once per member.
   const rounds = sessionTimeout === null ? MODEL_ADDRESSES.length : 0;
   for (let round = 0; round < rounds; round += 1) {
     const ask: Ask = { type: 'command', command: ['finds out', round], apart: null };

@@ -24,8 +24,9 @@ describe('hash64', () => {
             flips[o + 32]! += ((a.lo ^ b.lo) >>> o) & 1;
           }
         }
-        // 400 fair coins leave [0.3, 0.7] with probability 1e-15; 16k cells are checked. One byte
-        // has 256 inputs only.
+        // In 400 fair coin flips, the share of heads is outside [0.3, 0.7] with probability 1e-15.
+        // About 14,000 pairs of an input bit and an output bit are checked. For length 1 the trials
+        // are not independent, since there are only 256 inputs.
         for (const n of flips) {
           const rate = n / trials;
           if (rate < 0.3 || rate > 0.7) expect.fail(`length ${length} bit ${bit}: ${rate}`);
@@ -58,7 +59,8 @@ describe('hash64', () => {
       for (let j = 0; j < 200; j += 1) take(hash64(`${'\0'.repeat(i)}|${'\0'.repeat(j)}`));
 
     expect(seen.size).toBe(inputs);
-    // A random 32-bit lane would lose about n^2 / 2^33 = 1.2 of 100,000.
+    // With n = 100,000 inputs, each 32-bit half of a random hash would have about n^2 / 2^33 = 1.2
+    // collisions.
     expect(inputs - high.size).toBeLessThan(12);
     expect(inputs - low.size).toBeLessThan(12);
   });

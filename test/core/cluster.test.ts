@@ -1,6 +1,7 @@
 /**
  * Proves: a cluster of bare cores elects, replicates, reads, changes members, transfers leadership
- * and catches up. Single rules have their own tests, by tag.
+ * and catches up. The individual rules of the Raft paper have their own tests, whose titles carry
+ * the rule's tag from PAPER.md.
  */
 import { firstConfiguration, type MemberChange } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';

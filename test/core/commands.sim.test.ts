@@ -77,7 +77,8 @@ function settle(cluster: ManualCluster, invariants: Invariants): void {
   const commits = () => {
     if (invariants.committed.some(({ content }) => content === `command command ${asked}`))
       return true;
-    // If it is refused, for example during a leadership transfer, retry at the next leader.
+    // If the proposal is refused, for example during a leadership transfer, retry at the next
+    // leader.
     if (!invariants.open.has(asked) && leads(cluster))
       asked = propose(cluster, invariants, leaderOf(cluster)!);
     return false;

@@ -41,8 +41,9 @@ function livesOf(orders: Parameters<typeof perform>[2][], knobs: Partial<RaftCon
 }
 
 /**
- * The member as `ManualCluster.start` built it, captured at its first message, before its disk
- * changes. Any clock value that is not ahead will do.
+ * Returns the options with which `ManualCluster.start` created the member. Call this at the
+ * member's first message, before its disk changes. `at` can be any time that is not ahead of the
+ * member's clock.
  */
 function bootOptions(cluster: ManualCluster, member: Member): RaftOptions {
   const { id, boot, disk, bootstrap } = member;
@@ -69,7 +70,10 @@ const knobs = fc.record({
   maxAppendEntries: fc.constantFrom(1, 1024),
 });
 
-/** Prefers long lives, which exercise the most. */
+/**
+ * Generates a cluster run and picks the boot with the most messages, since it exercises the most
+ * code.
+ */
 const someLife: fc.Arbitrary<Life> = fc
   .record({ orders: fc.array(action, { minLength: 60, maxLength: 150, size: 'max' }), knobs })
   .map(({ orders, knobs: drawn }) => {

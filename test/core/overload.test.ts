@@ -1,12 +1,14 @@
 /**
  * Proves what a leader does when its links cannot carry the load: which entries it refuses, when it
- * hands over and when it must not, and how it backs off afterwards.
+ * transfers leadership and when it must not, and how it backs off after a transfer.
  */
 import { defaultConfig, entrySize } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
 import { append, Subject } from './subject.ts';
 
-/** Bytes per ms, so the queue's limit is 200 kB. */
+/**
+ * The default link rate, in bytes per ms. At this rate, the leader's queue is limited to 200 kB.
+ */
 const RATE = 100;
 const FAST = 1e6;
 const STEP = 50;
@@ -43,7 +45,7 @@ class Leader {
     return this.raft.log.lastIndex > lastIndex;
   }
 
-  /** Returns after how many ms it stepped down, or null if it still leads. */
+  /** Returns the ms that passed until the leader stepped down, or null if it still leads. */
   run(ms, load = () => {}) {
     for (let elapsed = 0; elapsed < ms; elapsed += STEP) {
       load(elapsed);

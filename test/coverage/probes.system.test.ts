@@ -1,5 +1,6 @@
 /**
- * Proves that probes leave code working, and record exactly what has run, even before a SIGKILL.
+ * Proves that code still works with coverage probes inserted, and that the probes record exactly
+ * what has run, even if the process is then killed with SIGKILL.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

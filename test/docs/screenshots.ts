@@ -1,4 +1,4 @@
-/** Takes the manual's screenshots anew, of what the product's own commands produce. */
+/** Regenerates the manual's screenshots from the pages that seedraft's own commands produce. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** Proves that each function in the tour of the architecture page is defined in the file named. */
+/**
+ * Proves that each function that the code tour in docs/project/architecture.md mentions is defined
+ * in the file that the tour names for it.
+ */
 import { expect, test } from 'vitest';
 import { read } from './manual.ts';
 

@@ -46,8 +46,8 @@ describe('answers', () => {
       scan('', 'k1', 1),
     ];
     for (const command of largeReads) {
-      // The whole batch is one entry: its first seven reads are returned, and nothing large after
-      // them.
+      // The whole batch is one log entry, so its steps share the size limit. The first seven reads
+      // fit, and every large read after them is refused.
       const steps = [...Array<typeof command>(8).fill(get('', 'k0')), command];
       const answer = machine.apply(transact([], steps), at(2 + largeReads.indexOf(command)));
       const last = (answer as Extract<KvResult, { status: 'done' }>).results.at(-1);

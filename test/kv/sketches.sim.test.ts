@@ -55,7 +55,8 @@ function addAll(
 
 describe('HyperLogLog', () => {
   // The standard error is 0.81 %. With a good hash, all these sets are within four standard errors.
-  // Counting is linear up to 1,024 registers.
+  // The sizes cover both representations: a sketch is stored as a list until more than 1,024 of its
+  // registers are set.
   test.each([1, 2, 10, 100, 1000, 3000, 20_000, 100_000])('%i elements within 3.3 percent', (n) => {
     for (const salt of n > 5000 ? [''] : ['', 'user:', 'é\u0000']) {
       const machine = new Machine();
@@ -130,8 +131,8 @@ describe('Bloom filters', () => {
       const strangers = named(0, 10_000, `stranger ${i} `);
       wrong += machine.has('b', strangers).filter(Boolean).length;
     }
-    // The rate is usually well below the limit: the filter has 5 % more bits, and a whole number of
-    // hashes.
+    // The false-positive rate is usually well below the limit, because the filter has 5 % more bits
+    // than it needs in theory, and its number of hash functions is rounded up.
     expect(wrong / 30_000).toBeLessThanOrEqual(error);
     const facts = machine.ask<'bloom'>(bloomInfo('', 'b'));
     expect(facts.error).toBeLessThanOrEqual(capacity === 1 ? 1 : error);
@@ -198,7 +199,7 @@ describe('Bloom filters', () => {
     expect(machine.size()).toBe(0);
     machine.ask(bloomAdd('', 'b', ['x']));
     expect(machine.ask(bloomReserve('', 'b', large))).toMatchObject({ status: 'conflict' });
-    // What was never written to costs nothing.
+    // The parts of a filter that were never written to take no space.
     machine.ask(bloomReserve('', 'wide', { capacity: 10_000_000, error: 0.01, fixed: true }));
     expect(machine.size()).toBeLessThan(2000);
   });

@@ -1,6 +1,7 @@
 /**
- * Proves: simulated members run the guards of real ones. A guard catches its mistake when the
- * simulator's own rules are switched off, and a rolling upgrade trips none.
+ * Proves that simulated members run the same safeguards as real members. Each safeguard catches the
+ * bug that it is meant for when the simulator's own rules are switched off, and none is triggered
+ * by a rolling upgrade.
  */
 import { defineModel } from 'seedraft/check';
 import { readScenario, run, scenarioToPlan } from 'seedraft/sim';
@@ -15,7 +16,10 @@ function runWith(tested, scenario, options) {
   return run(plan, { own: systemOf(config), ...options });
 }
 
-/** The third and every later machine adds `step`; only `total` shows it. */
+/**
+ * Returns a config whose counters can diverge: the first two machine instances add 1 to `total` per
+ * command, and all later ones add `step`. `answer` computes a command's result from `total`.
+ */
 function counters(step, answer) {
   let made = 0;
   const machine = () => {

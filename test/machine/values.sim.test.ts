@@ -1,4 +1,7 @@
-/** Proves on random values and damaged bytes that a value comes back equal, or is refused. */
+/**
+ * Proves that random storable values survive encoding and decoding unchanged, and that damaged
+ * bytes are either refused or decode to some storable value.
+ */
 import { deepStrictEqual } from 'node:assert';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';

@@ -39,7 +39,8 @@ test('a stopping leader transfers leadership first, and returns as a follower wi
   await leader.stop();
   expect(await leader.stopped).toMatchObject({ code: 'STOPPED' });
   const next = await cluster.leader();
-  // By TimeoutNow: nobody had to wait for an election timeout, so exactly one term has passed.
+  // The stopping leader sent TimeoutNow, so nobody had to wait for an election timeout, and the
+  // term has risen by exactly one.
   expect(next.status().term).toBe(term + 1);
   await cluster.put('b', '2');
   await cluster.boot(leader.id);
@@ -71,7 +72,8 @@ test('a follower that was away gets a snapshot while writes go on', async () => 
   const away = cluster.running().find((node) => node.id !== leader.id)!;
   await away.stop();
   for (let i = 0; i < 100; i += 1) await cluster.put(`k${i}`, 'v'.repeat(500));
-  // Writes go on: a snapshot that was still wanted when they stop would wait for the next entry.
+  // Keep writing, because a snapshot that is still due after the last write would not start until
+  // the next entry.
   await cluster.until('a compacted log', async () => {
     await three.put('more', 'v');
     return three.running().every((node) => node.status().firstIndex > 50);

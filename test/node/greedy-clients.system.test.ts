@@ -20,7 +20,8 @@ async function member({ onQuery = () => {}, ...limits } = {}) {
     query(query, { index }) {
       asked.push(query[2]);
       onQuery();
-      // A query that reads the time may run twice.
+      // Pass a fixed time, because a query that reads the member's time may run twice, and would
+      // then be counted twice.
       return super.query(query, { index, time: 0 });
     }
   }

@@ -32,8 +32,8 @@ const receiver = (count) => (load) =>
   });
 
 /**
- * Sends each buffer on its own connection. Resolves with the times at which the host had accepted
- * them.
+ * Sends each buffer on its own connection. Resolves with the time at which each write completed on
+ * the sending host.
  */
 const sender = (buffers) => async (load) => {
   await sleep(load, 5);

@@ -1,6 +1,6 @@
 /**
- * Proves that a cached bundle is made again after each change that could alter it.
- * code-cache.test.ts has the damaged and the unwritable cache.
+ * Proves that a cached bundle is rebuilt after each change that could alter it. code-cache.test.ts
+ * tests caches that are damaged or cannot be written.
  */
 import { mkdirSync, readdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * Proves: addresses, options and errors of the network modules are those of Node, and their clocks
- * are the machine's. Each story of the first kind runs on both, and must have the same result.
+ * Proves that the simulated network modules have the same addresses, options and errors as Node's,
+ * and use the simulated machine's clock. Each function in `STORIES` runs both on real Node and in
+ * the simulator, and must give the same result.
  */
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

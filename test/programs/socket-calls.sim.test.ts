@@ -98,7 +98,8 @@ property([fc.tuple(fc.boolean(), fc.boolean()), steps], { numRuns: 60 })(
     ]);
     const expected = results[0]!;
 
-    // Real sockets get time to reach the simulated state, and then some turns to leave it again.
+    // Wait until the real sockets reach the simulated state. Then run some more turns of the event
+    // loop, to catch any further events that the simulator did not produce.
     let patience = 10_000;
     const real = await play(realNet, isHalfOpen, calls, async (look, at) => {
       const until = Date.now() + patience;

@@ -1,6 +1,6 @@
 /**
- * Proves with real members and clients in virtual time that `kv.watch` leaves a member whose disk
- * is full, and that the operator sees why.
+ * Proves with real members and clients in virtual time that `kv.watch` switches to another member
+ * if its member's disk is full, and that the operator sees why.
  */
 import { symlinkSync } from 'node:fs';
 import path from 'node:path';

@@ -29,8 +29,8 @@ test.for(['0.1.0', PREVIOUS])(
     const { verdict, sentence, reason, operations } = simulate(config, upgrade, 1);
     expect(verdict, sentence ?? reason ?? '').toBe('pass');
     expect(operations.acknowledged).toBeGreaterThan(100);
-    // The rest applies only to releases that lack the newest feature level, and so block raising
-    // it.
+    // The rest of this test applies only to releases that lack the newest feature level. Their
+    // members prevent the cluster from raising its level.
     if (version === PREVIOUS) return;
     const faults = upgrade.faults.slice(0, -1);
     expect(simulate(config, { ...upgrade, faults }, 1)).toMatchObject({

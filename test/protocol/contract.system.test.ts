@@ -1,4 +1,7 @@
-/** Proves that real members and their client keep what the simulator promises to a protocol. */
+/**
+ * Proves that real members and their client give a custom protocol the same guarantees as the
+ * simulator does.
+ */
 import { cpSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';

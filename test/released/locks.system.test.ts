@@ -1,4 +1,7 @@
-/** Proves: clients of a release and of this version exclude each other at one lock. */
+/**
+ * Proves that a lock is mutually exclusive between clients of a released version and of this
+ * version.
+ */
 import { connect } from 'seedraft/client';
 import { expect, test } from 'vitest';
 import { NodeCluster } from '../tools/members.ts';

@@ -15,7 +15,8 @@ test('the package and the lock file have the current version', () => {
 });
 
 test('the tests that mix versions run the release before this one, which CI builds', () => {
-  // The first section is the work in progress, or the release that this commit makes.
+  // The changelog's first section is the work in progress, or the release that this commit makes.
+  // So the second section is the previous release.
   expect(read('CHANGELOG.md').match(/(?<=^## )\S+/gm)[1]).toBe(PREVIOUS);
   expect(read('.ci/setup')).toContain(PREVIOUS);
 });

@@ -1,6 +1,6 @@
 /**
- * Proves what the names of an archive promise, what retention keeps, and that no bad segment is
- * read.
+ * Proves which entries can be restored according to the object names in a log archive, which
+ * objects retention keeps, and that damaged or foreign segments are refused.
  */
 import fc from 'fast-check';
 import { crc32c, encodeAfter } from 'seedraft/codec';

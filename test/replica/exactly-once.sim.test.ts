@@ -76,7 +76,7 @@ function carryOut(cluster: TestCluster, actions: readonly Action[]): Asked[] {
   let cut = 0;
   cluster.passes = (message) => message.from !== cut && message.to !== cut;
   const submit = (to: number, request: Asked['request']) => {
-    // Mostly to the leader, or nothing would get through.
+    // Send most requests to the leader, or nothing would get through.
     const leader = cluster.members.find((m) => m.replica?.raft.role === 'leader' && m.id !== cut);
     const target = to === 1 ? to : (leader?.id ?? to);
     const { replica, boots } = cluster.member(target);
@@ -120,8 +120,8 @@ function historyOf(cluster: TestCluster): Entry[] {
 }
 
 /**
- * The same log, applied by the production code from the first entry on, with no snapshot and no
- * restart in between.
+ * Returns the state's digest after the production code has applied the whole log from its first
+ * entry, without any snapshot or restart.
  */
 function fullReplay(history: readonly Entry[]): { hi: number; lo: number } {
   const state = new ReplicatedState(

@@ -1,7 +1,8 @@
 /**
- * Proves: members that were restored one by one, each with a target of its own, make one and the
- * same jump before they take a command, through crashes, lost messages and full disks; the state is
- * kept; and no cluster jumps a second time, or after it has been used.
+ * Tests the forward jump of the log index after a restore. Members that were restored separately
+ * each have their own target index. Proves that they all jump to the same index before they accept
+ * a command, despite crashes, lost messages and full disks. The jump preserves the state. No
+ * cluster jumps twice, or after it has been used.
  */
 import { MIN_JUMP } from 'seedraft/replica';
 import { expect, test } from 'vitest';
@@ -17,7 +18,10 @@ const ADD = {
 /** Members with lower ids have higher targets. */
 const targetOf = (id: number): number => 1e15 - id * MIN_JUMP;
 
-/** A stopped cluster with a total of 7, whose members find a planned jump at their next start. */
+/**
+ * Returns a stopped cluster whose state machine holds the total 7. At its next start, each member
+ * for which `plans` is true recovers a pending index jump, as it would after a restore.
+ */
 function restored(options: ClusterOptions = {}, plans = (_id: number) => true) {
   let from = 0;
   const cluster = new TestCluster({
@@ -115,17 +119,17 @@ test('a log that lacks the committed jump cannot win, although its term is highe
   const isVote = ({ type }) => type.startsWith('RequestVote');
   for (const { id } of cluster.members) cluster.start(id);
 
-  // Member 1 proposes its jump, and keeps it to itself.
+  // Member 1 proposes its jump, but the entry reaches no other member.
   cluster.passes = (message) => !message.entries?.some(({ kind }) => kind === 'command');
   lead(1);
   cluster.run(15);
   cluster.crash(1);
-  // Member 3 leads the next term, and keeps its no-op to itself.
+  // Member 3 leads the next term, but its no-op entry reaches no other member.
   cluster.passes = isVote;
   lead(3);
   cluster.run(5);
   cluster.crash(3);
-  // Members 1 and 2 commit the jump in a third term, and make it.
+  // Members 1 and 2 commit the jump in a third term, and carry it out.
   cluster.passes = () => true;
   cluster.start(1);
   lead(1);

@@ -1,4 +1,7 @@
-/** Proves when a member that is behind committed entries ends its watches, and when it must not. */
+/**
+ * Proves when a member that lags behind the committed entries ends its clients' watches, and when
+ * it must keep them.
+ */
 import { KvMachine, put, watch } from 'seedraft/kv';
 import { ClientWatches } from 'seedraft/replica';
 import { expect, test } from 'vitest';

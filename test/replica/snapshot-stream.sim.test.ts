@@ -38,7 +38,7 @@ property([fc.array(piece, { minLength: 1, maxLength: 20 }), fc.integer({ min: 1,
       expect(chunk.length).toBeGreaterThan(0);
       expect(chunk.length).toBeLessThanOrEqual(chunkBytes);
       chunks.push(chunk);
-      // Whatever is pulled beyond this chunk is at most the rest of the piece that filled it.
+      // The writer reads lazily: it pulls no further piece once it has enough bytes for a chunk.
       const needed = pieces.slice(0, pulled - 1).map((p) => encodePiece(p.kind, p.value).length);
       expect(needed.reduce((a, b) => a + b, 0)).toBeLessThan(writer.size + chunkBytes);
     }

@@ -1,6 +1,7 @@
 /**
- * Proves that constraints outlive deployments: a unique index stays while a running voter declares
- * it, an edited index is rebuilt, and a duplicate behind the dry run holds the switch back.
+ * Proves that index constraints hold across deployments. A unique index stays while a running voter
+ * declares it, and an index whose function was edited is rebuilt. A duplicate key that is written
+ * after the dry run has passed prevents the switch to the new version.
  */
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test, vi } from 'vitest';

@@ -1,5 +1,6 @@
 /**
- * Proves which date a cluster with tables has, and when its timers, effects and live queries run.
+ * Proves how a cluster with tables determines the current date, and when its timers, effects and
+ * live queries run.
  */
 import { defineMachine, table } from 'seedraft';
 import { MIN_JUMP } from 'seedraft/replica';
@@ -132,7 +133,10 @@ describe('timers', () => {
 });
 
 describe('an effect', () => {
-  /** Returns a list that collects the runs on the present machines. A run lasts until `done`. */
+  /**
+   * Returns a list that collects the effect runs of the members' current machine instances. A run
+   * lasts until its `done` is called.
+   */
   function watchRuns(cluster) {
     const runs = [];
     for (const { id, machine } of cluster.members) {

@@ -1,4 +1,7 @@
-/** Proves: what peers outside the configuration announced costs no memory once they have left. */
+/**
+ * Proves that a member keeps no announcements in memory from peers outside its configuration, once
+ * those peers have disconnected.
+ */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { defineMachine, table } from 'seedraft';

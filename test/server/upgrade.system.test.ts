@@ -31,8 +31,8 @@ const CURRENT = fileURLToPath(new URL(`../../${BIN}`, import.meta.url));
 
 const builds = await buildsWithPrevious('0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0');
 /**
- * Upgrades are tested from the oldest release, the last one without receipts, and the newest. The
- * others are covered by shorter tests of clusters with mixed versions.
+ * Upgrades are tested from the oldest release, the last one without flow control receipts, and the
+ * newest. The others are covered by shorter tests of clusters with mixed versions.
  */
 const VERSIONS = ['0.1.0', '0.6.0', PREVIOUS] as const;
 let cluster: LocalCluster | null = null;

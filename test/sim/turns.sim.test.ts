@@ -22,7 +22,10 @@ interface Seen {
   readonly type: Message['type'];
 }
 
-/** Every step of every member with its instant, and how many requests entered together. */
+/**
+ * Runs a plan. Records every step of every member with its time, and the size of each batch of
+ * requests and of proposals.
+ */
 function watch(overrides: PlanOverrides, seed = 'turns') {
   const steps: Seen[] = [];
   const together: number[] = [];
@@ -43,7 +46,10 @@ function watch(overrides: PlanOverrides, seed = 'turns') {
   return { result, steps, together, proposed };
 }
 
-/** Without Propose: a tick may lead to a proposal of the member's own. */
+/**
+ * The order of inputs within a turn. Propose is left out, because a member may make a proposal of
+ * its own after the tick.
+ */
 const RANKS: Partial<Record<Message['type'], number>> = {
   Persisted: 0,
   Receive: 1,

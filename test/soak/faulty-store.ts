@@ -151,7 +151,8 @@ await client.close();
 await Promise.all(members.map((member) => member.process.end('SIGKILL')));
 segments = await countSegments();
 const writing = proxy.struck.length;
-// A short restore makes too few requests to be sure of a fault, so its first one is broken.
+// A short restore may make too few requests to meet a random fault, so the proxy always breaks the
+// first request.
 nextFault = 0;
 
 const wrong: string[] = [];

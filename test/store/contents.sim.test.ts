@@ -1,7 +1,7 @@
 /**
- * Proves: rows keep their contents while old contents are moved and deleted, under any updates and
- * with a crash between any two disk operations; and the space of unreferenced contents is
- * reclaimed.
+ * The values of large rows ("contents") are stored apart from the rows. Proves that every row keeps
+ * its value while old contents are moved and deleted, under any updates and with a crash between
+ * any two disk operations. Also proves that the space of unreferenced contents is reclaimed.
  */
 import fc from 'fast-check';
 import { type Batch, MemberRows, type Page, type Place, type RowEngine } from 'seedraft/store';
@@ -167,7 +167,7 @@ test('contents survive any history, with crashes between any two steps', () => {
         0,
       );
       const bytes = engine.stored.contents.reduce((sum, part) => sum + part.bytes.length, 0);
-      // Contents are deleted together with all others of the same write.
+      // Allow some extra bytes, because the contents of one write can only be deleted together.
       expect(bytes).toBeLessThanOrEqual(2 * used + POLICY.spare + 700);
     }),
     { numRuns: 60 },
@@ -189,7 +189,8 @@ test('a prefetched row is the one that was written last, in whatever order reads
         if (what === 'prefetch') rows.prefetch(['ma']);
         else if (what === 'arrive') engine.reading.pop()?.();
         else if (what === 'step') engine.step();
-        // A member keeps the rows of a batch in memory until the batch is durable.
+        // Skip reads and writes while a batch is in flight. A member keeps the rows of a batch in
+        // memory until the batch is durable.
         else if (begun > ended) continue;
         else if (what === 'get') {
           readAtOnce.mockClear();

@@ -124,7 +124,7 @@ test('a directory with nothing to continue from is refused, and nothing is creat
   expect(await forceConfiguration(joining, yes)).toMatchObject({ code: 'DIRECTORY_EMPTY' });
 });
 
-/** Entries 1..60 of one term, ten to a group. */
+/** Creates a data directory with entries 1..60 of one term, written in groups of ten. */
 async function sixty(): Promise<string> {
   const directory = scratch.fresh();
   await createMember(directory);

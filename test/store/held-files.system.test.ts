@@ -29,7 +29,7 @@ afterEach(() => {
   fs.rmSync(folder, { recursive: true, force: true });
 });
 
-/** Linux adds " (deleted)" to the name of a file that is still open. */
+/** Linux adds " (deleted)" to the name of a file that was deleted but is still open. */
 function openFiles() {
   const targets = fs.readdirSync('/proc/self/fd').map((descriptor) => {
     try {

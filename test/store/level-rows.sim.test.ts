@@ -1,7 +1,8 @@
 /**
- * The rows of a state on disk, with damaged files. Proves: after one changed byte, a start finds
- * either the complete state at one index or no state. Tables are verified while the member runs:
- * damage stops it, and the next start does not use the state.
+ * Tests damage to the files of a state whose rows are on disk. Proves that after one changed byte,
+ * a starting member finds either the complete state at one index or no state. LevelDB's table files
+ * are verified while the member runs: damage stops the member, and its next start does not use the
+ * state.
  */
 import {
   cpSync,
@@ -41,8 +42,8 @@ type State = ReadonlyMap<string, string>;
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 
 /**
- * Writes `count` batches of changes, and adds the state after each to `states`. `head` identifies
- * the state.
+ * Writes `count` batches of changes, and adds the state after each to `states`. The row `head`
+ * holds the state's position in `states`.
  */
 async function change(
   rows: LevelRows,
@@ -118,7 +119,7 @@ describe('damage while the member runs', () => {
   const write = (rows: LevelRows, puts) =>
     new Promise((resolve) => rows.write({ deletes: [], puts }, resolve));
 
-  /** A closed directory whose rows are in one table. */
+  /** Creates and closes a directory whose rows are in one LevelDB table file. */
   async function withTable() {
     const directory = mkdtempSync(path.join(place, 'data-'));
     const warnings: string[] = [];
@@ -227,7 +228,9 @@ it('the checksum of a name is that of its UTF-8 bytes, for any characters and le
 });
 
 describe('contents in separate files', () => {
-  /** A closed directory with two contents, and the file that holds them. */
+  /**
+   * Creates and closes a directory with two large row values, and finds the file that holds them.
+   */
   async function written() {
     const directory = mkdtempSync(path.join(place, 'contents-'));
     const rows = await openRows(new DurableFiles(), directory, () => {});

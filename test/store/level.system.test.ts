@@ -117,7 +117,8 @@ it('reclaims the space of the compacted log while it runs', async () => {
     await member.settled();
   }
 
-  // The last base record, and then the deletions behind it, each go with a later write.
+  // The last compaction needs two more writes. The first carries the base record, which says where
+  // the log now begins. The second carries the deletions of the older entries.
   for (let n = 0; n < 2; n += 1) {
     last += 1;
     member.store.persist(write(last, 1, entries(last, last, 1)));

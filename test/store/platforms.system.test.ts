@@ -1,4 +1,7 @@
-/** Proves that the store bears other spellings of a path, and the refusals of Windows. */
+/**
+ * Proves that the store handles different paths to the same folder, and retries when Windows
+ * refuses to rename a file that is in use.
+ */
 import { mkdirSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';

@@ -214,8 +214,8 @@ describe('other failures', () => {
 describe('gossip: members send their whole state again and again', () => {
   type Entries = Record<string, { readonly second: number; readonly value: string }>;
   /**
-   * The newest write wins, by whole seconds; of two writes within one second each member keeps what
-   * it heard first.
+   * A last-write-wins protocol whose timestamps are whole seconds. If two writes have the same
+   * timestamp, each member keeps the one that it heard of first.
    */
   const gossip = defineProtocol<{ type: 'Gossip'; entries: Entries }, Entries>({
     name: 'newest write wins',

@@ -17,7 +17,8 @@ function unused(): void {
 `;
 
 test('lines and functions that did not run are named', () => {
-  // The last place is where a bundler's own code follows a function.
+  // The last position, 10:1, stands for code that a bundler has added after the function `unused`.
+  // It must not count as a call of that function.
   expect(coverageOf(SOURCE, ['3:3', '6:3', '8:10', '10:1'])).toEqual({
     lines: 4,
     missedLines: [4, 9],

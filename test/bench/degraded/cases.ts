@@ -16,11 +16,11 @@ interface Cluster {
 }
 
 export interface Case {
-  /** In ms. */
+  /** The duration of the fault, in ms. */
   readonly lasts: number;
   /** Whether normal service is impossible during the fault. Recovery is then timed from its end. */
   readonly isOverload?: boolean;
-  /** The members' uplinks in Mbit/s. Without it there are no proxies. */
+  /** The bandwidth of each member's uplink, in Mbit/s. If it is omitted, no proxies are used. */
   readonly megabits?: number;
   /** The values that a second client writes all the time. */
   readonly values?: { readonly bytes: number; readonly perSecond: number };
@@ -84,7 +84,7 @@ export const CASES: Readonly<Record<string, Case>> = {
     },
   },
 
-  // The usual load takes a third of the leader's uplink.
+  // Before it is raised, the load uses a third of the bandwidth of the leader's uplink.
   load: {
     lasts: 20_000,
     isOverload: true,

@@ -30,7 +30,8 @@ export interface Result {
 const TIMEOUT = 5000;
 const SMALL_PER_SECOND = 20;
 /**
- * Service is normal once every small call has succeeded in `within` ms for a period of `for` ms.
+ * Service counts as normal after a period of `NORMAL.for` ms in which every small call succeeded
+ * within `NORMAL.within` ms.
  */
 const NORMAL = { within: 500, for: 3000 };
 /** The timeouts for each setup step, and for the fault and the recovery together. */
@@ -47,7 +48,7 @@ async function until(deadline: number, isMet: () => boolean | Promise<boolean>):
   return false;
 }
 
-/** Returns when the last slow or failed small call began, and at least `from`. */
+/** Returns the start time of the last slow or failed small call, or `from` if that is later. */
 function lastSlowCall(from: number): number {
   const isSlow = ({ began, ended, isOk }: Call): boolean =>
     (ended ?? performance.now()) - began > NORMAL.within || (ended !== null && !isOk);

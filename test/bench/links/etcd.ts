@@ -85,7 +85,10 @@ export function etcd({ folder, portsOf }: Site): System {
   };
 }
 
-/** etcd's own client uses round-robin, and so would keep calling a slow member. */
+/**
+ * Returns a client that sends every call to the current leader. etcd's own client uses round-robin,
+ * and so would keep calling a slow member.
+ */
 async function followLeader(system: System, portsOf: Site['portsOf']): Promise<Caller> {
   const sessions = new Map<number, ClientHttp2Session>();
   let leader = FOUNDERS[0]!;

@@ -1,6 +1,7 @@
 /**
- * Proves with a member's HTTP API that a page's live queries show one state of the rows, which has
- * the page's resolved commands, and that the page knows whether it is online.
+ * Proves, against a member's HTTP API, that all live queries of a web page show the same state of
+ * the rows, and that this state includes every command of the page that has resolved. Also proves
+ * that the page knows whether it is online.
  */
 import fc from 'fast-check';
 import { connect } from 'seedraft/browser';

@@ -1,5 +1,6 @@
 /**
- * Proves in virtual time that the tabs of a browser leave connections for commands, and stay live.
+ * Proves in virtual time that many tabs of one browser keep getting live results, and that their
+ * streams leave some of the browser's connections free for commands.
  */
 import { connect } from 'seedraft/browser';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -18,7 +19,7 @@ function fakeLocks() {
   };
 }
 
-/** Opens twelve clients of a member whose only result is its index. */
+/** Opens twelve clients of a fake member, which answers live queries with its log index. */
 async function openTabs(locks) {
   const member = { index: 1, streams: new Set(), isOffline: false };
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });

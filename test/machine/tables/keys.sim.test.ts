@@ -95,7 +95,7 @@ test('a key expires after 24 hours, under a new leader too, and leaves no row', 
   expect(machine.send(keyed('k', 'add'))).toBe(2);
   machine.date += 1;
   expect(machine.settle()).toBeGreaterThan(1);
-  // The row with the number of keys stays.
+  // Only the row that counts the idempotency keys is left over.
   expect(machine.machine.size() - bytes).toBeLessThan(30);
   expect(machine.send(keyed('k', 'add'))).toBe(3);
 });

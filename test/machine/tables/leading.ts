@@ -56,7 +56,7 @@ export class Leading extends Alone {
     this.isReal = isReal;
   }
 
-  /** Returns the runs that begin now. */
+  /** Starts the effects that are due, and returns their runs. */
   begin() {
     const { effects, evaluation } = this.machine;
     const runs = [];

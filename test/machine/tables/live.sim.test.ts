@@ -1,6 +1,6 @@
 /**
- * Proves that subscribers have current results after any steps, and that their number and their
- * inputs are limited.
+ * Proves that subscribers to live queries have current results after any sequence of steps, and
+ * that the number of subscribers and the size of their inputs are limited.
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';

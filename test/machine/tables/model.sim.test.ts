@@ -15,7 +15,7 @@ const INDEXES = {
   labels: (row) => row.labels,
 };
 
-/** What one command does, to a table or to the model. Returns what it has seen. */
+/** Performs one command's actions on a table or on the model, and returns their results. */
 function perform(rows, actions) {
   return actions.map(({ type, key, row, order, range }) => {
     if (type === 'set') return rows.set(key, structuredClone(row)).size;
@@ -230,7 +230,7 @@ test.each(['memory', 'disk'])('tables in %s agree with a sorted list', (place) =
   const seen = new Set();
   const property = fc.property(fc.array(step, { minLength: 15, maxLength: 30 }), (steps) => {
     const alone = new Alone(machine, place === 'disk' ? new Disk() : null);
-    // The applied state, and that after each unapplied entry.
+    // The first model is the applied state. It is followed by the state after each unapplied entry.
     let models = [new Model()];
     for (const { type, batch, reads, count, isStopped } of steps) {
       const some = Math.min(count, models.length - 1);

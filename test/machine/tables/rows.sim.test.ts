@@ -30,7 +30,8 @@ test('the tree agrees with a sorted list while it grows to three levels, and fre
   const open = (root) => new Tree(disk, root, (name) => new Error(`damaged: ${name}`));
   let tree = open(null);
   const model = new Map();
-  // Some names share more with their leaf than a cell can note, and some are longer than a leaf.
+  // Some names share a longer prefix than a leaf's prefix compression can encode (255 bytes), and
+  // some are longer than a whole leaf.
   const nameOf = (n) =>
     `t${n >= 11_000 ? 'x'.repeat(300) : ''}${String(n).padStart(5, '0')}${n % 997 === 1 ? '-'.repeat(3000) : ''}`;
   const heldOf = (n) => (n % 5 === 0 ? [n, -n, 1] : new Uint8Array(n % 61).fill(n));
@@ -110,7 +111,7 @@ test.each([
   alone.start();
   const stopped = expect.objectContaining({ name: 'MemberStopped', code: 'STATE_DAMAGED' });
   expect(() => alone.command('read', 199)).toThrow(stopped);
-  // Nor does it reach a backup or another member.
+  // Taking a snapshot fails too, so the damage cannot reach a backup or another member.
   if (kind !== BRANCH) expect(() => alone.chunks()).toThrow(stopped);
 });
 

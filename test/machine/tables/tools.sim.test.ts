@@ -1,6 +1,7 @@
 /**
- * Proves: the tools for backups end an endless migration, use only that of the same machine, and
- * show what a migration that passes its dry run does to the rows.
+ * Proves that the tools that work on backups stop a `migrate` that never returns, and refuse the
+ * `migrate` of a different machine. If a migration passes its dry run, they show how it changes the
+ * rows.
  */
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';

@@ -1,7 +1,8 @@
 /**
- * Proves: one start with the state in memory leaves a directory that released versions open
- * with all keys, and the member logs when that is done; a state that does not fit is refused with a
- * remedy that works, and the commands print it.
+ * Proves that a member can move its state from disk back to memory. After one start with the state
+ * in memory, released versions can open the directory and find all keys. The member logs when the
+ * move is done. A state that does not fit in memory is refused with a remedy that works, and the
+ * CLI commands print that remedy.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

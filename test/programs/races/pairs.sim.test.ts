@@ -1,5 +1,6 @@
 /**
- * Proves that steps which share data are paired at any distance, and that a pass says what it saw.
+ * Proves that the search for races pairs up steps that share data, however many steps lie between
+ * them, and that a passing search reports what it observed.
  */
 import { expect, test } from 'vitest';
 import { concurrentProblems } from '../../../packages/programs/src/run/races/concurrent-problems.ts';

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { runInProcess } from '../../tools/in-process.ts';
 import { temporaryFolder } from '../../tools/members.ts';
 
-/** The lead passes to the next member every second. */
+/** In this config, leadership passes to the next member every second. */
 const CONFIG = `function compact(log) { const inner = () => log; return inner(); }
 class Log {
   size = () => ({ entries: 0 });

@@ -1,4 +1,7 @@
-/** Proves which rows `dev` gives to a `migrate` that has changed after it ran. */
+/**
+ * Proves on which rows `seedraft dev` runs a `migrate` function that was edited after it had
+ * already run.
+ */
 import { rmSync } from 'node:fs';
 import { transformSync } from 'esbuild';
 import { defineMachine, table } from 'seedraft';
@@ -40,7 +43,8 @@ test('each save of a migrate runs on the earlier rows, and a failing one changes
 
   const early = (row, version) => (version < 3 ? `${row}!` : row);
   expect(await save(notes(2, early))).toEqual([['migrate', 'keep'], 'A']);
-  // The last edit that ran may have been meant for version 3 too.
+  // `dev` asks what to do, because the last edited `migrate` that ran may have been meant for
+  // version 3. The rows would then be converted twice.
   expect(await save(notes(3, early))).toEqual([['migrate', 'keep'], 'A']);
   expect(await save(notes(3, early), 'keep')).toEqual([undefined, 'A!']);
 });

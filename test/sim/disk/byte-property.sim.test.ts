@@ -24,12 +24,12 @@ import {
 import { TestHost } from './host.ts';
 
 /**
- * The state after one persist: the whole log, never compacted; 0 for terms that an installed
- * snapshot covers.
+ * The model's state after one persist. It holds the terms of the whole log, which is never
+ * compacted. Entries that an installed snapshot covers have the term 0.
  */
 interface State {
   readonly hardState: HardState;
-  /** terms[i] is of index i + 1. */
+  /** `terms[i]` is the term of the entry at index i + 1. */
   readonly terms: readonly number[];
 }
 
@@ -47,14 +47,17 @@ type Action =
 class Life {
   readonly host: TestHost;
   readonly disk: Disk;
-  /** states[0] is what this boot recovered; then one per persist asked for, by seq. */
+  /**
+   * `#states[0]` is the state that this boot recovered. `#states[seq]` is the state after the
+   * persist request with that sequence number.
+   */
   #states: State[] = [{ hardState: { term: 0, votedFor: 0 }, terms: [] }];
   #acknowledged = 0;
   #sealedIndex = 0;
   #snapshot: { readonly id: string; readonly bytes: Uint8Array } | null = null;
   #salt = 0;
   #damaged = false;
-  /** Errors that are met once may wait across boots. */
+  /** A restart does not reset this flag, since an injected one-time error may still be pending. */
   #wasEverDamaged = false;
   readonly outcomes: string[] = [];
   #stopped = false;
@@ -143,7 +146,7 @@ class Life {
     const own = metadata(index, terms[index - 1]! || 1, bytes);
     this.disk.writeSnapshot(own.id, 0, bytes);
     this.disk.sealSnapshot(own, Math.max(0, index - keep));
-    // From here on it may be durable; nothing at or before it is rewritten.
+    // From now on the snapshot may be durable, so the entries that it covers must not be rewritten.
     this.#sealedIndex = index;
     this.#pending.set(own.id, { index, bytes });
   }
@@ -223,7 +226,9 @@ class Life {
     return true;
   }
 
-  /** Every entry of one of these states, and nothing else. */
+  /**
+   * Checks that the recovered log is exactly that of a state in `matching`, and returns that state.
+   */
   #expectWhole(core: RecoveredMember['core'], matching: readonly State[]): State {
     const first = core.entries[0]?.index ?? (core.snapshot?.lastIncludedIndex ?? 0) + 1;
     const last = first + core.entries.length - 1;
@@ -265,8 +270,8 @@ class Life {
   }
 
   /**
-   * As a leader would: first a crash in the midst of it, which must not forget that a repair is
-   * due; then the whole log.
+   * First crashes the disk, and checks that it still reports the need for a repair. Then repairs it
+   * as a leader would, by installing a snapshot that replaces the whole log.
    */
   #repair(core: RecoveredMember['core']): void {
     this.disk.crash('drawn');
@@ -279,7 +284,7 @@ class Life {
     const bytes = snapshotBytes(700, ++this.#salt);
     const received = metadata(core.repairUntil, term, bytes);
     this.#pending.set(received.id, { index: received.lastIncludedIndex, bytes });
-    // Errors that were injected earlier may still be due: each is met once.
+    // Retry, because errors that were injected earlier may still be pending. Each occurs only once.
     for (let isHeard = false; !isHeard; ) {
       this.disk.writeSnapshot(received.id, 0, bytes);
       this.disk.persist(write(1, term, [], { hardState, snapshot: received }));
@@ -296,7 +301,7 @@ class Life {
   }
 }
 
-/** Byte for byte what was written for this index and term. */
+/** Whether the entry is byte for byte the one that was written for its index and term. */
 function isGenuine(found: Entry): boolean {
   const { data, checksum, kind } = entry(found.index, found.term, found.data.length);
   return (

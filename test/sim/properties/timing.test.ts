@@ -1,6 +1,7 @@
 /**
- * Proves that within the timing limits of a healed majority every heartbeat arrives in time, and
- * that the limits leave room for variation where possible.
+ * Tests the limits on clock drift and latency that apply to a majority once its faults are healed.
+ * Proves that within these limits every heartbeat arrives in time, and that they still allow some
+ * variation where possible.
  */
 
 import fc from 'fast-check';

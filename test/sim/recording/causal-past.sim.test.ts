@@ -1,6 +1,7 @@
 /**
- * Proves that the causal past of an event is closed under causes and precedes it, and that thinning
- * and cutting preserve order and states and report what they omit.
+ * Proves that the causal past of an event contains the causes of all its events, and no later
+ * event. Removing events with `thinned` preserves the order of the others. A recording that is cut
+ * to a range has the same states, and reports what it omits.
  */
 import {
   causalPast,
@@ -27,7 +28,7 @@ if (!read.ok) throw new Error(read.problems[0]?.message);
 const { recording } = record(scenarioToPlan(read.scenario, '2') satisfies Plan);
 const end = recording.events.length - 1;
 
-/** Kept causes, transitively. */
+/** Maps each event to its direct and indirect causes, as far as `events` records them. */
 function ancestors({ events }: Pick<Recording, 'events'>): Map<number, Set<number>> {
   const known = new Map<number, Set<number>>();
   for (const { number, causes } of events) {

@@ -1,4 +1,7 @@
-/** Proves: a failure is told in the user's terms, for classes, definitions and protocols. */
+/**
+ * Proves that a failure is described in terms of the user's code, whether that is a state machine
+ * class, a `defineMachine` definition or a protocol.
+ */
 import { checkLinearizability } from 'seedraft/check';
 import {
   defineProtocol,
@@ -212,7 +215,7 @@ test('messages are repetitions only if their whole payloads are equal', () => {
   expect(stepsWith((sent) => Math.floor(sent / 5))).toBe(2);
 });
 
-/** This once took minutes and gigabytes, so that shrinking never came back from a candidate. */
+/** Without a bound, this takes minutes and gigabytes, and shrinking hangs on a single candidate. */
 test('minimizing a counterexample creates a bounded number of states', () => {
   const operationOf = (at, f, input, output) => ({
     process: at,

@@ -1,5 +1,6 @@
 /**
- * Proves that the recording of a protocol reads little of a large state, and says nothing false.
+ * Proves that recording a protocol's run seldom reads a member's state if that state is large, and
+ * that the recording still contains nothing false.
  */
 import fc from 'fast-check';
 import { register } from 'seedraft/check';

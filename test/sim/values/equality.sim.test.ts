@@ -1,4 +1,7 @@
-/** The rules' comparisons agree with Node's, so that no rule is blind to a difference. */
+/**
+ * Proves that the equality functions that the simulator's rules use agree with Node's
+ * `isDeepStrictEqual`, so that no rule overlooks a difference.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';

@@ -1,4 +1,7 @@
-/** The kinds of faults under which releases are compared. A seed draws their times and strengths. */
+/**
+ * The kinds of faults under which releases are compared. The seed determines their timing and
+ * severity.
+ */
 import type { ScenarioInput } from 'seedraft/sim';
 
 type Fault = NonNullable<ScenarioInput['faults']>[number];

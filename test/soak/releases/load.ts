@@ -13,11 +13,14 @@ import { CLIENT_PORT, LOAD_BEGINS, LOAD_ENDS, MEMBERS, TIMEOUT } from './setting
 interface Store {
   put(key: string, text: string): Promise<unknown>;
   get(key: string): Promise<unknown>;
-  /** Yields the text of the key `prefix`, from a subscription to all keys that begin with it. */
+  /**
+   * Yields the values of the key `prefix`. It subscribes to the whole prefix, so no other key may
+   * begin with it.
+   */
   follow(prefix: string): AsyncIterable<unknown>;
 }
 
-/** This is more than a connection sends before it waits for a receipt. */
+/** This is more than a connection sends before it waits for a flow control receipt. */
 const LARGE = 'x'.repeat(400_000);
 
 const options = {

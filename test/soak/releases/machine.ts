@@ -1,4 +1,4 @@
-/** A definition with tables that does what the load needs of a key-value store. */
+/** A definition with tables that implements the key-value operations that load.ts uses. */
 import { defineMachine, table } from '#machine';
 
 /** A Standard Schema that accepts anything, since loading zod would slow every start. */

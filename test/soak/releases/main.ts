@@ -77,7 +77,10 @@ interface Row extends Sample {
   readonly unit: string;
 }
 
-/** Runs up to `count` seeds on both releases, and at least as many as `--seeds`. */
+/**
+ * Runs `count` seeds on both releases. Stops early if `isDone` returns true, but not before the
+ * number of seeds given by `--seeds` has run.
+ */
 async function compare(
   what: Case,
   round: number,

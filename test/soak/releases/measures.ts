@@ -7,7 +7,7 @@ export interface Measure {
   readonly unit: string;
   /** A smaller difference between the means of two releases is not reported. */
   readonly margin: number;
-  /** Takes the operations of one name in one run. */
+  /** Computes the measure from one run's operations that have the same name. */
   of(operations: readonly SeenOperation[]): number;
 }
 

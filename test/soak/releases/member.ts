@@ -6,7 +6,7 @@ import { NODE_STARTED } from '#server/serve/announce';
 import { machine } from './machine.ts';
 import { CLIENT_PORT, MEMBERS } from './setting.ts';
 
-/** The simulator needs the node to aim faults at the leader. */
+/** Registers the node with the simulator, which needs it to aim faults at the leader. */
 declare const MACHINE: { runs(node: unknown): void };
 (process as EventEmitter).on(NODE_STARTED, MACHINE.runs);
 

@@ -1,4 +1,6 @@
-/** Runs today's workload on the members and clients of one release, in today's simulator. */
+/**
+ * Runs the members and clients of one release with the workload and the simulator of this checkout.
+ */
 import path from 'node:path';
 import type { Plugin } from 'esbuild';
 import { cluster, defineConfig, program, type SeenOperation } from 'seedraft/programs';

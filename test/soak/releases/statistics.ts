@@ -3,7 +3,10 @@
 /** The maximum probability that comparing two equal releases reports any regression. */
 const FALSE_ALARMS = 0.01;
 
-/** One measure under the same plans of faults, in the same order. Larger values are worse. */
+/**
+ * The values of one measure for both releases. Values at the same position come from the same fault
+ * plan. Larger values are worse.
+ */
 export interface Sample {
   readonly baseline: readonly number[];
   readonly candidate: readonly number[];
@@ -16,7 +19,10 @@ export const mean = (values: readonly number[]): number =>
 export const looksWorse = ({ baseline, candidate, margin }: Sample): boolean =>
   mean(candidate) - mean(baseline) > margin;
 
-/** Differences are rounded to this share of the margin, so that their sums can be counted. */
+/**
+ * Differences are rounded to multiples of this fraction of the margin, so that the distribution of
+ * their sums fits in an array.
+ */
 const RESOLUTION = 0.1;
 
 /**
@@ -26,7 +32,7 @@ const RESOLUTION = 0.1;
  */
 export function pValue({ baseline, candidate, margin }: Sample): number {
   let observed = 0;
-  // The chance of each sum of the differences that get a plus sign.
+  // `chances[n]` is the probability that the differences that get a plus sign add up to n.
   let chances = [1];
   for (const [at, value] of candidate.entries()) {
     const size = Math.round(Math.abs(value - baseline[at]!) / (margin * RESOLUTION));

@@ -1,7 +1,8 @@
 /**
- * Proves that each property test in the manual shrinks to the one cause of its failure, passes
- * without that cause, and leaves one run folder that the printed command replays. The same holds
- * for a property test that uses a matcher.
+ * Runs the failing property tests of docs/fuzzing/properties.md, and one that uses the Vitest
+ * matcher `toPass`. Proves for each test that its scenario shrinks to the one fault that causes the
+ * failure, and passes without that fault. Each test leaves one run folder, which the printed
+ * command replays.
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';

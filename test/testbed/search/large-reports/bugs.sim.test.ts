@@ -1,6 +1,6 @@
 /**
- * Each bug breaks an invariant, so one that `npm run bench -- search` misses is a miss of the
- * search.
+ * Proves that each planted bug can break an invariant. So if `npm run bench -- search` misses one
+ * of these bugs, the search is at fault, and not the invariants.
  */
 import { testMachine } from 'seedraft';
 import { expect, test } from 'vitest';
