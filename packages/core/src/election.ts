@@ -28,8 +28,9 @@ import type { RaftState } from './state.ts';
 import { configurationInForce, isQuorumGranted, isVoterInForce } from './tracker.ts';
 
 /**
- * A member with slow links waits this many election timeouts, so that others can win first. Then it
- * campaigns anyway, because it may be the only member that can win.
+ * A member that recently stepped down because its links were overloaded waits this many election
+ * timeouts, so that others can win first. Then it campaigns anyway, because it may be the only
+ * member that can win.
  */
 const DEFERRED_TIMEOUTS = 2;
 

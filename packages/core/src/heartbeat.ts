@@ -14,7 +14,7 @@ import { considerPreferredLeader, onLastingOverload } from './transfer.ts';
 
 /**
  * F2 RS.L.1: heartbeats during idle periods prevent election timeouts. First checks whether this
- * leader still has a quorum, and links that carry its load.
+ * leader still has a quorum, and whether its links are overloaded.
  */
 export function onHeartbeatTimeout(raft: RaftState): void {
   if (raft.config.checkQuorum && hasLostQuorum(raft)) {

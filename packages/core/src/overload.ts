@@ -25,7 +25,7 @@ const MEDIUM_BYTES = 64 * 1024;
 const OVERLOAD_TIMEOUTS = 1.5;
 /**
  * Before a handover, the bytes committed during the overload must reach this multiple of the
- * largest entry. That takes two entries of a similar size.
+ * largest entry's size. So one large entry is not enough, but two of a similar size are.
  */
 const OVERLOAD_ENTRIES = 1.75;
 /** The initial and the maximum backoff after a handover, as multiples of `electionTimeoutMax`. */
@@ -53,7 +53,10 @@ export interface QueueSample {
   readonly bytes: number;
   /** A heartbeat round sent after the entries. Slow links delay it, but slow disks do not. */
   readonly round: number;
-  /** For how many heartbeats that round was unanswered. A pause of the leader counts as one. */
+  /**
+   * How many heartbeat timeouts have fired while `round` was unconfirmed. If the leader's process
+   * is paused, the whole pause counts as one timeout.
+   */
   readonly heartbeats: number;
   /** The rates of the previous two samples, in bytes per ms. A single sample may be an outlier. */
   readonly rates: readonly [number, number];
@@ -204,7 +207,7 @@ export function isBackingOff({ backoff, now }: RaftState): boolean {
   return backoff !== undefined && now < backoff.until;
 }
 
-/** The backoff doubles if the overload has come back soon after the last one. */
+/** Starts a backoff. Its length doubles if the previous backoff ended only recently. */
 export function beginBackoff(raft: RaftState): void {
   const { backoff: last, now, config } = raft;
   const length =

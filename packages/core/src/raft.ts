@@ -198,7 +198,7 @@ export class Raft {
   status(): Status {
     return statusOf(this.#raft);
   }
-  /** @internal Node's `console.log` cannot see private fields, so it gets the summary. */
+  /** @internal Makes Node's `console.log` print `status()`, as it cannot see private fields. */
   [Symbol.for('nodejs.util.inspect.custom')](): Status {
     return this.status();
   }

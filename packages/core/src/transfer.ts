@@ -160,9 +160,9 @@ function priorityOf(raft: RaftState, id: MemberId): number {
 }
 
 /**
- * The responsive voter with the highest matchIndex; if equal, the preferred one, then the lowest
- * id. A voter that has declined to take over may keep declining for minutes, so other voters that
- * have all committed entries come first.
+ * Returns the responsive voter with the highest matchIndex. Ties go to the higher priority, then to
+ * the lowest id. A voter that has declined to take over may keep declining for minutes, so other
+ * voters that have all committed entries come first.
  */
 function bestSuccessor(raft: RaftState): Progress | null {
   const willing = raft.peers.filter(

@@ -131,7 +131,7 @@ export class Connection implements Transferring {
       this.#socket.send(this.#hello);
     };
     const socket = 'name' in to ? dial(to.address, endpoint.tls, greet) : to;
-    // Each address of a name gets the whole timeout.
+    // A host name may resolve to several addresses. Restart the timeout for each one.
     socket.on('connectionAttemptTimeout', () => {
       this.#silentPings = 0;
     });

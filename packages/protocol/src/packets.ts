@@ -32,7 +32,7 @@ const FIELDS = {
   request: { tag: natural, operation: natural, client: text, f: text, input: bytes },
   output: { tag: natural, output: bytes },
   refused: { tag: natural, reason: text, ask: text },
-  /** The outcome is unknown. Without `mayRetry`, a retry would fail in the same way. */
+  /** The outcome is unknown. Unless `mayRetry` is set, a retry would fail in the same way. */
   failed: { tag: natural, reason: text },
 };
 

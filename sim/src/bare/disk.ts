@@ -111,7 +111,8 @@ export class BareDisk {
   }
 
   /**
-   * Calls `finish` when a write completes, and gives its result to the core. A crash cancels that.
+   * Calls `finish` when a write completes, and gives its result to the core. If the member crashes
+   * first, `finish` is never called.
    */
   #later(kind: number, ordinal: number, finish: () => Input): void {
     const world = this.#world;

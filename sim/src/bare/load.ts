@@ -12,7 +12,8 @@ import type { BareMember } from './member.ts';
 import type { BareWorld } from './world.ts';
 
 /**
- * The share of requests, in ppm, that go to a random member. The rest go to that member's leader.
+ * The share of requests, in ppm, that go to a random member. The rest go to whichever member a
+ * random member believes to be the leader.
  */
 const ANYWHERE = 250_000;
 
@@ -32,7 +33,7 @@ export class Load {
   readonly #random: Stream;
   readonly #plan: Record<'clients' | 'rate' | 'bytes' | 'reads' | 'leases', number>;
   readonly #open = new Map<number, Operation>();
-  /** The reads that have their index, and wait until their member has applied it. */
+  /** The reads that have got their read index, and wait for their member to apply up to it. */
   readonly #ready = new Set<Operation>();
   #lastId = 0;
 
@@ -102,7 +103,10 @@ export class Load {
     for (const open of this.#open.values()) if (open.member === id) this.#complete(open, 'info');
   }
 
-  /** Operations have no values that a model could check. S16, S17 and S21 check their indexes. */
+  /**
+   * The history is empty, because operations have no values that a model could check. The rules
+   * S16, S17 and S21 check their log indexes instead.
+   */
   history(): [] {
     return [];
   }

@@ -33,7 +33,7 @@ export class BareMember extends Process implements MemberView {
   settings: RaftConfig;
   readonly #world: BareWorld;
   readonly #snapshotEvery: number;
-  /** The last index of its newest snapshot, which may still be on its way to the disk. */
+  /** The last index in this member's newest snapshot, which may not be durable yet. */
   #snapshotIndex = 0;
   /**
    * The longest time for which this member has promised not to vote for others, across restarts.

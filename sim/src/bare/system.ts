@@ -1,4 +1,7 @@
-/** The `System` that runs a cluster of bare cores. README.md follows one event through it. */
+/**
+ * The `System` that runs a cluster of bare cores: Raft cores without a replica, a store or clients.
+ * README.md walks through the handling of one event.
+ */
 
 import { PEER_TYPES } from '../engine/link.ts';
 import { type PlayOptions, rangeOf } from '../engine/result.ts';

@@ -21,7 +21,7 @@ export class BareWorld extends Engine<BareMember> {
     this.attach(observers);
     const configuration = bootstrapConfiguration(this.plan, this.randomness);
     for (const planned of this.plan.members) this.spawn(planned, configuration);
-    // No answer travels over the network, since requests enter their members directly.
+    // `answered` does nothing, because requests and their answers bypass the network.
     this.clients = { wake: () => this.load.wake(), answered: () => {} };
     this.load.schedule();
   }

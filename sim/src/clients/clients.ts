@@ -179,7 +179,7 @@ export class Clients extends Invocations implements ClientHandlers {
     }
 
     return {
-      // Members outside the healed majority do not answer.
+      // List the healed majority first, because the other members do not answer.
       members: [...core, ...members.filter((id) => !core.includes(id))],
       silence: longest,
       // The client notices a silent member after half of `silence`, and then asks all others at

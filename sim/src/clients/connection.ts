@@ -279,7 +279,7 @@ export class MemberConnections {
     if (flows?.isFull) this.#full.add(flows);
   }
 
-  /** Whether any full connection has drained or broken since the last call. */
+  /** Whether any connection with a full send buffer has drained or broken since the last call. */
   takeRoom(): boolean {
     const { size } = this.#full;
     if (size > 0) for (const flows of this.#full) if (!flows.isFull) this.#full.delete(flows);

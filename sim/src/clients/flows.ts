@@ -24,7 +24,10 @@ const PART_HEADER =
  */
 const UNFRAMED = 40;
 
-/** With this many bytes of unsent replies, reads wait. A real member allows far more. */
+/**
+ * Reads are deferred once a connection has this many bytes of unsent replies. A real member's limit
+ * is far higher.
+ */
 const ROOM = 16 * 1024;
 
 interface QueuedEvent {

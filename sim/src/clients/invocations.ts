@@ -119,8 +119,8 @@ export abstract class Invocations implements Observer {
 
   /**
    * Returns the history for the linearizability check. For a run that ended early, pass the
-   * commands of the last entry and the last query. Their answers are checked even if no client
-   * received them.
+   * commands of the last applied entry as `latest`, and the last answered query as `query`. Their
+   * answers are checked even if no client received them.
    */
   history(latest: readonly AppliedCommand[] = [], query?: AnsweredQuery): Operation[] {
     const outside = this.operations.filter(

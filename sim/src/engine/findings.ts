@@ -15,13 +15,16 @@ import { MachineFailure } from '../violations/machine.ts';
 import { Violation } from '../violations/violation.ts';
 import { UserMistake } from './stop-reason.ts';
 
-/** A symbol key is copied with the system, and cannot be mistaken for a protocol's option. */
+/**
+ * The key under which `seeking` attaches a `Sought` to a user's system. A symbol survives object
+ * spread, and cannot be mistaken for one of a protocol's options.
+ */
 const SOUGHT = Symbol('sought');
 
 /** Wraps a user's system, so that its runs use `sought` to choose which finding to report. */
 export function seeking<Own extends object>(own: Own, sought: Sought): Own {
   if (isRecord(own)) return { ...own, [SOUGHT]: sought };
-  // A copy of a class instance would lack its methods and private fields.
+  // Use a proxy, because a copy of a class instance would lack its methods and private fields.
   return new Proxy(own, {
     get(_, key) {
       const value: unknown = key === SOUGHT ? sought : Reflect.get(own, key);

@@ -357,7 +357,10 @@ export class Network {
     this.#evict(victim);
   }
 
-  /** @internal Drops what a member has sent to its peers, as closing its connections does. */
+  /**
+   * @internal Drops a member's in-flight messages to its peers, as if it had closed its
+   * connections.
+   */
   discard(from: MemberId): void {
     for (const to of this.#topology.members) {
       const link = this.link(from, to);

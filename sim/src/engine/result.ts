@@ -79,7 +79,7 @@ export interface RunResult {
   readonly finding?: MachineFinding;
   /** Identifies the violation. A passing run has it too if its scenario expected a violation. */
   readonly identity?: FindingIdentity;
-  /** The findings that the run has met besides `identity`, and that the config lists as `known`. */
+  /** The findings other than `identity` that occurred in the run and are listed as `known`. */
   readonly known?: readonly FindingIdentity[];
   /** Describes the violation. */
   readonly sentence: string | null;
@@ -110,11 +110,12 @@ export interface RunResult {
    */
   readonly searched?: Readonly<Record<'runs' | 'events' | 'simulatedMicros', number>>;
   /**
-   * Set if the seed ran a series of clusters with `bare: true`. It is the plan of the last cluster,
-   * which this result describes. If all passed, `searched` and the counts below cover the series.
+   * The plan of the last cluster, if the seed ran a series of clusters with `bare: true`. This
+   * result describes that cluster. If all clusters passed, `searched` and the counts below are
+   * totals for the series.
    */
   readonly cluster?: Plan;
-  /** @internal A hash over all clusters of a series that has passed. */
+  /** @internal A hash over all clusters of a series. It is set only if they all passed. */
   readonly seriesHash?: string;
   /** For a search for races. */
   readonly races?: RaceReport;

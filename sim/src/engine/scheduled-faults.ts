@@ -1,6 +1,7 @@
 /**
- * Counts the faults among a schedule's steps, under the names that they have in runs with simulated
- * time. As in those runs, a single lost or delayed message does not count as a fault.
+ * Counts the steps of a schedule that are faults. Each is counted under the name that the same
+ * fault has in runs with simulated time. As in those runs, a single lost or delayed message does
+ * not count as a fault.
  */
 
 export const DISK_STEPS = [
@@ -16,7 +17,7 @@ export const DISK_STEPS = [
   'fsync-failure',
 ] as const;
 
-/** A later entry replaces an earlier one for the same step. */
+/** Maps a step's name to its fault's name. If a step is listed twice, the later entry wins. */
 const FAULT_OF_STEP: ReadonlyMap<string, string> = new Map([
   ...['crash', ...DISK_STEPS].map((name) => [name, name] as const),
   ['tear', 'crash'],

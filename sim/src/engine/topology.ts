@@ -13,7 +13,7 @@ import type { Wire } from './wire.ts';
 /** The functions of the simulated world that the network needs. */
 export interface NetworkHost {
   readonly now: Micros;
-  /** The flight arrives at `at`, when the world passes it to `Network.arrive`. */
+  /** Schedules a message's arrival: at time `at`, the world passes it to `Network.arrive`. */
   launch(flight: Flight, at: Micros): void;
 }
 
@@ -24,7 +24,8 @@ interface Override {
 }
 
 /**
- * `Network` documents the faults. Here, the function that undoes a fault must be called only once.
+ * The methods that inject faults are documented on `Network`. The undo functions that this class
+ * returns must be called only once.
  */
 export class Topology {
   readonly #host: NetworkHost;
@@ -34,7 +35,7 @@ export class Topology {
   readonly #links: Link[][] = [];
   readonly #clientLinks = new Map<number, Link>();
   readonly #overrides: Override[] = [];
-  /** Endpoints whose links with each other work permanently. */
+  /** The endpoints whose links to each other are healed for good, and those links' settings. */
   #healed: { readonly endpoints: readonly number[]; readonly calm: NetworkKnobs } | null = null;
   readonly members: MemberId[] = [];
   readonly #clients: number;
@@ -138,7 +139,7 @@ export class Topology {
       for (const to of endpoints) {
         for (const link of this.#between(from, to)) {
           link.transmitter?.flush(this.#host.now);
-          // A link that is healed again keeps the order of its messages.
+          // If the link was already healed, keep `lastArrival` so that messages stay in order.
           if (!link.healed) link.lastArrival = 0;
           this.#refreshed(link);
           link.clogs = 0;
@@ -215,7 +216,10 @@ export class Topology {
   }
 }
 
-/** A small integer, which a Map finds sooner than a large one. */
+/**
+ * Returns the Map key of a client's link. It is a small integer, because those are looked up faster
+ * than large ones.
+ */
 function clientKey(from: number, to: number): number {
   const isRequest = from >= CLIENT_BASE;
   const pair = ((isRequest ? from : to) - CLIENT_BASE) * CLIENT_BASE + (isRequest ? to : from);

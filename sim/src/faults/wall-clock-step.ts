@@ -1,4 +1,7 @@
-/** The date of a machine is set, as by NTP or an operator. Its timers and monotonic clock go on. */
+/**
+ * Steps a host's wall clock, as NTP or an operator would. Its timers and its monotonic clock are
+ * not affected.
+ */
 
 import type { MemberId } from 'seedraft/core';
 import { described, type FaultWorld } from '../engine/fault.ts';
@@ -7,7 +10,7 @@ import { signedDuration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
 import { memberFault } from './define.ts';
 
-/** The members of a protocol have only a monotonic clock. */
+/** A world with wall clocks. A protocol's world has none: its members' clocks are monotonic. */
 interface DatedWorld extends FaultWorld {
   wallClockStep(id: MemberId, by: Micros): void;
 }

@@ -137,7 +137,10 @@ export const NO_DIGEST: Digest = { hi: 0, lo: 0 };
 export interface RunSetting {
   /** @internal Called for each client command when the first member applies it. */
   readonly onApplied?: (applied: AppliedCommand) => void;
-  /** @internal Called for each query of a definition, before any known finding is thrown. */
+  /**
+   * @internal Called with each answer to a query of a `defineMachine` machine. If the query causes
+   * a finding that is listed as `known`, this is called before the finding is thrown.
+   */
   readonly onQueried?: (answered: AnsweredQuery) => void;
   /** Whether no member has the earlier version. */
   readonly isUpgraded: () => boolean;
@@ -146,7 +149,10 @@ export interface RunSetting {
   readonly root: Root;
   readonly latestDate: () => number;
   readonly limits?: Plan['tables'];
-  /** Makes all clocks in handlers show `time`, to test whether clock skew caused a finding. */
+  /**
+   * Makes every clock that a handler reads return the cluster's `time`, to test whether clock skew
+   * caused a finding.
+   */
   readonly isWithoutSkew?: boolean;
   /** The calls that the scenario lists in `workload.calls`, and how many clients send them. */
   readonly written?:

@@ -354,11 +354,11 @@ export interface Plan {
    * records that a search found it.
    */
   readonly search?: 'steps';
-  /** Members are Raft cores without replica, store or clients (bare/). */
+  /** If set, members are only Raft cores, without a replica, a store or clients (see bare/). */
   readonly bare?: true;
   /**
-   * @internal Makes the seed a series of bare clusters, which are drawn from this scenario. The
-   * other fields then describe the first of them.
+   * @internal If set, the seed runs a series of bare clusters, each generated from the scenario in
+   * this field. The plan's other fields then describe the first cluster.
    */
   readonly series?: object;
   /**

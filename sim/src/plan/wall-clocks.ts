@@ -30,7 +30,10 @@ export class WallClocks {
   #skipped = 0;
   /** The offset in ms that faults have added to each clock: its current and its highest value. */
   readonly #steps = new Map<MemberId, { readonly now: number; readonly most: number }>();
-  /** The largest offset in ms that a majority of clocks has reached. `time` never goes back. */
+  /**
+   * The largest offset in ms that a majority of clocks has ever reached. It never decreases,
+   * because the cluster's `time` never goes back.
+   */
   #reached = 0;
   /** The minimum offset of every clock after healing, in ms. */
   #leastStep = -Infinity;
@@ -60,7 +63,10 @@ export class WallClocks {
     this.#steps.set(id, { now, most: Math.max(most, now) });
   }
 
-  /** Advances clocks that are behind, since `time` and timers would stall until they caught up. */
+  /**
+   * Advances the clocks that are behind. Otherwise the cluster's `time` and its timers would stall
+   * until those clocks caught up.
+   */
   heal(): void {
     this.#leastStep = this.#majorityStep();
   }
@@ -85,8 +91,9 @@ export class WallClocks {
   }
 
   /**
-   * The largest offset that a leader may have seen on a majority. It may have sampled each clock at
-   * its highest value, and counts its own clock even while it is being removed.
+   * The largest clock offset that a leader may have seen on a majority of the voters. The leader
+   * may have sampled each clock at its highest offset. A leader that is being removed from the
+   * configuration still counts its own clock.
    */
   #majorityStep(): number {
     if (this.#steps.size === 0) return 0;

@@ -1,6 +1,4 @@
-/**
- * Follows what is durable on one member's disk, and checks that a restart recovers it (S10 and S11).
- */
+/** Tracks what is durable on a member's disk, and checks that a restart recovers it (S10, S11). */
 
 import type { HardState, Index, Persist, Term } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
@@ -9,8 +7,7 @@ import { Violation } from '../violations/violation.ts';
 import { LogShadow, type MemberShadow } from './shadow.ts';
 
 export function keepFormer(shadow: MemberShadow): void {
-  // If the disk was lost or damaged before, the state that was durable before the first time
-  // still counts.
+  // If a longer log was saved when the disk was lost or damaged earlier, keep that log.
   if (shadow.former !== null && shadow.former.lastIndex > shadow.durable.lastIndex) return;
   shadow.former = new LogShadow();
   shadow.former.copyFrom(shadow.durable);
@@ -47,16 +44,17 @@ export function adopt(shadow: MemberShadow, recovered: RecoveredMember): void {
 }
 
 /**
- * Checks a later boot. The recovered state must equal the durable one, plus as many of the writes
- * in progress as the crash kept. Entries may be missing only if recovery reports it
- * (`repairUntil`), and only up to the durable end; the old log is then kept as `former`. Recovery
- * cannot notice a disk that was rolled back as a whole.
+ * Checks a restart. The recovered state must equal the durable state plus those in-flight writes
+ * that survived the crash. Durable entries may be missing only if recovery reports a repair
+ * (`repairUntil`) that covers all of them. The old log is then kept as `former`. The check is
+ * skipped after a rollback of the whole disk, which recovery cannot detect.
  */
 export function reconcile(shadow: MemberShadow, recovered: RecoveredMember): void {
   if (shadow.forgotten > 0) {
     keepFormer(shadow);
     adopt(shadow, recovered);
-    // The crash may have kept the write that brought the lost entries back.
+    // An in-flight write may have survived the crash and restored the entries that were lost in the
+    // rollback.
     if (shadow.durable.lastIndex >= shadow.forgotten) shadow.forgotten = 0;
     return;
   }
@@ -101,17 +99,18 @@ export function reconcile(shadow: MemberShadow, recovered: RecoveredMember): voi
   const damage =
     repairUntil === 0
       ? 'without reporting damage'
-      : msg`to be repaired up to ${ref.index(repairUntil)} only`;
+      : msg`and reported lost entries only up to index ${ref.index(repairUntil)}`;
   throw new Violation(
     'S11',
-    msg`${shadow} restarted with a log that ends at ${ref.entry(index, term)} ${damage}, but ${ref.entry(lastIndex, lastTerm)} was durable before${shadow.repairUntil > repairUntil ? msg`, under repair up to ${ref.index(shadow.repairUntil)}` : ''}`,
+    msg`${shadow} restarted with a log that ends at ${ref.entry(index, term)} ${damage}, but before the restart its log was durable up to ${ref.entry(lastIndex, lastTerm)}${shadow.repairUntil > repairUntil ? msg` and it still had to restore lost entries up to index ${ref.index(shadow.repairUntil)}` : ''}`,
   );
 }
 
 /**
- * Treats durable writes as in progress again if the member had not been notified of them. Damage
- * may remove such writes: the tail marker does not name them yet, so the store sees a torn tail,
- * and no message relied on them.
+ * Treats durable writes as in progress again if the member had not been notified of them. Disk
+ * damage may remove such a write unnoticed: the store's tail marker, which records its last write,
+ * does not cover it yet, so the damage looks like a torn write. That is safe, because no message
+ * relied on the write.
  */
 function rewind(shadow: MemberShadow): void {
   const { unheard, told, toldTerm, votes } = shadow;
@@ -139,8 +138,8 @@ function isSameHardState(one: HardState, other: HardState): boolean {
 
 /**
  * Whether recovery found the durable state: the same hard state, and either the whole log or a
- * repair that covers it. A log under repair does not tell which of the writes in progress survived,
- * so the smallest number that explains the hard state is used.
+ * repair that covers it. A log under repair does not show which in-flight writes survived the
+ * crash, so the caller assumes the fewest writes that explain the recovered hard state.
  */
 function isFound(shadow: MemberShadow, recovered: RecoveredMember): boolean {
   const { hardState, repairUntil } = recovered.core;

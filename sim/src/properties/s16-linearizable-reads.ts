@@ -84,7 +84,10 @@ export class LinearizableReads extends Rule implements Hooks {
     this.#hasLeases = plan.raft.leaseReads && isTimed;
   }
 
-  /** Promises not to vote stay valid after a restart, but a longer timeout does not extend them. */
+  /**
+   * Forgets the member's last contact with its leader. Its earlier promises not to vote stay valid,
+   * but restarting with a longer election timeout must not extend them.
+   */
   onBoot({ id }: MemberShadow): void {
     this.#lastContact[id] = undefined;
   }
@@ -190,7 +193,8 @@ export class LinearizableReads extends Rule implements Hooks {
 
   #hasQuorum({ shadow, effects }: CoreStep, holds: Holds): boolean {
     if (isQuorum(shadow.configurations.latest!.configuration, holds)) return true;
-    // After it has answered the read, the step may have appended the next configuration.
+    // Also try the previous configuration: the leader may have answered the read and then appended
+    // a new configuration in the same step.
     const before = effects.persist === null ? null : this.ledger.configurationBefore;
     return before !== null && isQuorum(before, holds);
   }

@@ -94,7 +94,8 @@ export class Bounds extends Rule implements Hooks {
    */
   readonly #forwarded: Index[][] = [];
   /**
-   * The memory bounds assume that clients wait for answers. With `bare: true`, the load does not.
+   * The memory bounds assume that clients wait for answers. They are not checked with `bare: true`,
+   * where requests are sent without waiting.
    */
   readonly #boundsMemory = !this.ledger.world.plan.bare;
 

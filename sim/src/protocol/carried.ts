@@ -55,7 +55,10 @@ export function asSent<T>(value: T): T {
 const HEAD_BYTES = 9;
 const BYTES_PER_UNIT = 3;
 
-/** The result of `seal` for a primitive. Unlike that recursive function, V8 inlines this one. */
+/**
+ * Returns an upper bound on a primitive's encoded size, or Infinity if it may not be encodable.
+ * This is separate from the recursive `seal` so that V8 can inline it.
+ */
 function boundOf(value: unknown): number {
   if (typeof value === 'string')
     return isWellFormed(value) ? HEAD_BYTES + BYTES_PER_UNIT * value.length : Infinity;

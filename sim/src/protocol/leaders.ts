@@ -13,7 +13,8 @@ export class Leaders {
   changes = 0;
   readonly #protocol: Protocol;
   /**
-   * Whether each member claimed to lead when last checked. A deposed one may do so for a long time.
+   * Whether each member claimed to be the leader when last checked. A deposed leader may keep
+   * claiming that for a long time.
    */
   readonly #hasLed: boolean[] = [];
   #latest = 0;

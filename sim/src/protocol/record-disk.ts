@@ -122,7 +122,7 @@ export class RecordDisk {
     return recordsIn(this.#inFlight) + recordsIn(this.#queue);
   }
 
-  /** For a search: whether a pending write has several records. */
+  /** For a search: whether a crash could tear a pending write, because it has several records. */
   get mayTear(): boolean {
     return this.#inFlight.some(hasSeveral) || this.#queue.some(hasSeveral);
   }
@@ -134,7 +134,10 @@ export class RecordDisk {
     return write;
   }
 
-  /** Makes the first pending records durable before a crash. */
+  /**
+   * Makes the first `count` pending records durable, so that they survive a crash. Unless `mayTear`
+   * is set, the count is rounded up to whole writes.
+   */
   keepRecords(count: number, mayTear: boolean): void {
     const end = this.written + count;
     for (const write of [...this.#inFlight, ...this.#queue]) {

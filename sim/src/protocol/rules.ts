@@ -50,7 +50,7 @@ export class ProtocolRules {
     return this.#rules.some(({ watcher }) => watcher.end !== undefined);
   }
 
-  /** Only the built-in `logsAgree` has `finish`. */
+  /** Whether the user wrote any of the rules. Only the built-in rule `logsAgree` has `finish`. */
   get hasUserRule(): boolean {
     return this.#rules.some(({ watcher }) => watcher.finish === undefined);
   }

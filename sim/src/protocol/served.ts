@@ -16,7 +16,7 @@ interface Service {
 export class Served {
   readonly #byOperation = new Map<number, Service>();
   readonly #byRequest = new Map<number, Service>();
-  /** By name of the operation: the reason of its latest reply without an output. */
+  /** Maps each operation name to the reason given in its latest `refused` or `unknown` reply. */
   readonly #refusals = new Map<string, string>();
   #position = 0;
 

@@ -34,8 +34,8 @@ function tryEncodeState(
 }
 
 /**
- * Converts maps and sets to lists, in their order, and drops what is undefined. A list with holes
- * becomes an object by index. `above` has the containers around the value.
+ * Converts maps and sets to arrays in iteration order, and drops undefined values. A sparse array
+ * becomes an object keyed by index. `above` lists the containers that enclose the value.
  */
 function flattened(value: unknown, above: object[]): unknown {
   if (!isContainer(value)) return value;

@@ -1,7 +1,7 @@
 /**
- * The end of a run of a definition with tables, after the liveness phase: the healed majority
- * finishes the effects that wait (S30.end), and every live query gets its latest result
- * (S32.latest).
+ * The final checks for a definition with tables, which run after the liveness phase. The healed
+ * majority must finish all pending effects (S30.end), and every live query must receive its latest
+ * result (S32.latest).
  */
 import type { MemberId } from 'seedraft/core';
 import type { Clients } from '../clients/clients.ts';

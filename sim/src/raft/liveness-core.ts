@@ -157,8 +157,8 @@ class CorePicker {
 
   /**
    * Returns the configurations that autoPromote could create. A leader may promote any learner that
-   * was healthy until now, so all learners that can start join the healed majority, and the others
-   * count as missing voters.
+   * was healthy until now. So all learners that can start join the healed majority, and the other
+   * learners are treated as voters that are down.
    */
   #promotable(
     known: readonly Configuration[],
@@ -191,8 +191,8 @@ class CorePicker {
   }
 
   /**
-   * Whether the member is in the healed majority and able to vote: not while its disk is damaged,
-   * or entries that it acknowledged are missing.
+   * Whether the member is in the healed majority and able to vote. It cannot vote while its disk is
+   * damaged, or while entries that it acknowledged are missing.
    */
   #counts(id: MemberId): boolean {
     return this.#core.includes(id) && !this.#world.impaired.includes(id);
@@ -221,8 +221,8 @@ class CorePicker {
 }
 
 /**
- * Sorts the candidates. Those in the latest term, or with the shortest log, come first, so that the
- * healed majority depends on them.
+ * Sorts the candidates for the healed majority. Depending on `preferred`, those with the latest
+ * term or the shortest log come first, so that the majority has to rely on them.
  */
 function inOrder(
   candidates: readonly MemberShadow[],

@@ -297,7 +297,9 @@ class LivenessPhase {
     return ELECTIONS * this.#timeout + 40 * heartbeatInterval * 1000 + messages * 8 * this.#latency;
   }
 
-  /** The leader that all members of the healed majority in its configuration follow, or null. */
+  /**
+   * Returns the leader of the healed majority if all of its `#followers` follow it, or else null.
+   */
   #leader(): MemberView | null {
     for (const id of this.#core) {
       const view = this.#world.member(id);
@@ -309,9 +311,9 @@ class LivenessPhase {
   }
 
   /**
-   * Returns the members of the healed majority to which this leader replicates. One that stops
-   * because it only now detects damage is left out: it never counted as a voter, so the healed
-   * majority must work without it.
+   * Returns the members of the healed majority to which this leader replicates. A member that has
+   * stopped because it detected disk damage only after healing is left out. It was never counted
+   * towards the quorum, so the healed majority must work without it.
    */
   #followers(leader: Raft): MemberView[] {
     return leader.configuration.members

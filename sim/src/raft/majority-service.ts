@@ -82,8 +82,9 @@ export class MajorityService implements Observer {
 }
 
 /**
- * How long a client may wait. It leaves a silent member only after its own timeout, and may try
- * that member twice. Calls that share a client may also queue inside it, unseen by the leader.
+ * How long a client may have to wait. It gives up on an unresponsive member only after its own
+ * timeout, and may try that member twice. Concurrent calls may also queue inside a shared client,
+ * where the leader cannot see them.
  */
 function allowedWait({ raft, workload, faults }: Plan): Micros {
   const largest = Math.max(workload.valueBytes, ...(workload.largeValues ?? []));

@@ -1,7 +1,7 @@
 /**
- * Operations for faults and the liveness phase on a Raft cluster, beyond those for any engine
- * (engine/injector.ts): finding leaders, adding and removing members, losing disks if the atlas
- * (faults/atlas.ts) permits it, and healing the chosen majority.
+ * The Raft-specific operations that faults and the liveness phase use: finding leaders, adding and
+ * removing members, losing disks if faults/atlas.ts permits it, and healing the chosen majority.
+ * The operations that work on any simulated system are in engine/injector.ts.
  */
 
 import type { MemberChange, MemberId } from 'seedraft/core';

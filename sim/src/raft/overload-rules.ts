@@ -1,6 +1,6 @@
 /**
- * Checks a leader whose links are slow: it bounds its queue by their rate (S25.link-queue), and
- * backs off after it has handed over (S26.overload).
+ * Checks a leader whose links are slow. It must limit its queue of uncommitted entries according to
+ * the links' rate (S25.link-queue), and must back off after handing over leadership (S26.overload).
  */
 
 import { type Effects, entrySize, type MemberId, type Message, memberOf } from 'seedraft/core';
@@ -12,9 +12,12 @@ import type { World } from './world.ts';
 
 export class OverloadRules implements Observer {
   readonly #world: World;
-  /** The link rate that each follower reported to each leader, if that was its latest message. */
+  /**
+   * The link rates that followers have reported, keyed by leader and then by follower. A rate is
+   * forgotten when any other message arrives from that follower.
+   */
   readonly #rates = new Map<MemberId, Map<MemberId, { rate: number; at: number }>>();
-  /** By member: when it last handed over because of its links, on its own clock. */
+  /** When each member last stepped down because of overloaded links, by its own clock. */
   readonly #handedOverAt = new Map<MemberId, number>();
 
   constructor(world: World) {

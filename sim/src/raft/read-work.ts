@@ -16,12 +16,13 @@ const BYTES_PER_MS = 25_000;
 
 export class ReadWork {
   readonly #member: SimMember;
-  /** In ms. */
+  /** The ms spent on reads in total, and (`#ofInput`) while handling the current input. */
   #total = 0;
   #ofInput = 0;
   /**
-   * When reads must resume. Their pause begins at the first tick after the work, and ends at a
-   * tick.
+   * After spending time on reads, a member may defer further reads until the first tick at or after
+   * this time. It is Infinity until the next tick, which sets it one heartbeat interval ahead. It
+   * is null while no such pause is allowed.
    */
   #pauseEnd: number | null = null;
 
@@ -35,7 +36,7 @@ export class ReadWork {
   onReply(submission: Submission, reply: ClientReply): void {
     const flows = submission.connection?.flows;
     if (!flows || submission.request.type !== 'Query' || reply.type !== 'Ok') return;
-    // A read that has begun to load rows is finished, even if its connection has filled meanwhile.
+    // A read that has begun to load rows may finish, even if the send buffer has filled meanwhile.
     if (flows.isFull && !this.#member.rows?.isUsed) {
       throw violated(
         'S22.read-room',
@@ -65,7 +66,10 @@ export class ReadWork {
     this.#ofInput = 0;
   }
 
-  /** Whether this is a read that may be deferred, by the time budget or by a full connection. */
+  /**
+   * Whether this is a read that the member may defer, because reads may have used up their time
+   * slice or because the connection's send buffer is full.
+   */
   mayDefer(asked: Submission | Order): boolean {
     if (asked.request.type !== 'Query' && asked.request.type !== 'Capture') return false;
     return (

@@ -1,7 +1,8 @@
 /**
- * The timing requirement (Raft paper, 5.6) of a healed majority. The jitter of a heartbeat must fit
- * between the heartbeat interval and the shortest election timeout, or no leader could last. It
- * comes from clock drift, the network, turns, and clocks that show whole milliseconds.
+ * The timing requirement (Raft paper, 5.6) of a healed majority. The heartbeat interval plus a
+ * heartbeat's jitter must fit within the shortest election timeout, or no leader could last. Jitter
+ * comes from clock drift, network latency, members' processing delays (`Plan.turn`), and the
+ * rounding of clocks to whole milliseconds.
  */
 
 import type { RaftConfig } from 'seedraft/core';

@@ -13,7 +13,9 @@ import type { SimMember } from './member.ts';
 /** Checks one member from its start until it stops. All times are in ms on that member's clock. */
 export class WatchAge {
   readonly #member: SimMember;
-  /** The commit indexes that its leader has reported and that it has not applied, oldest first. */
+  /**
+   * The commit indexes that the leader has reported but this member has not applied, oldest first.
+   */
   #commits: { readonly index: Index; readonly at: number }[] = [];
   #term: Term = 0;
   #heardAt = 0;

@@ -1,6 +1,7 @@
 /**
  * Runs one seed as a series of bare clusters, until one fails or the seed's budget of events is
- * spent. Only the last cluster is observed or recorded, in a second run, and gives the result.
+ * spent. The result describes the last cluster. If the caller wants observers or a recording, that
+ * cluster is run a second time with them.
  */
 
 import { hash64, hexOf } from 'seedraft/codec';

@@ -1,8 +1,8 @@
 /**
  * Runs one seed as a search by steps: many short runs of a protocol or a Raft cluster, until one
- * fails or the seed's budget of events is spent. The last run gives the result, and is replayed as a
- * schedule with the caller's options if that can show anything new. If no run failed, the result has
- * the totals of all runs.
+ * fails or the seed's budget of events is spent. The result describes the last run. That run is
+ * replayed as a schedule with the caller's options, unless the replay is known to give the same
+ * result. If no run failed, the result has the totals of all runs.
  */
 
 import { NO_SUCCESS } from '../engine/outcomes.ts';
@@ -111,7 +111,8 @@ interface ShortRun {
   readonly result: RunResult;
   schedule(): readonly string[];
   /**
-   * For a run that passed: returns the result of a replay more cheaply, if there are no observers.
+   * A cheaper way to get the result of replaying this run. It is used only if the run passed and
+   * there are no observers.
    */
   repeat?(): RunResult;
 }

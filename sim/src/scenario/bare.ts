@@ -15,7 +15,7 @@ import type { Scenario, SwarmGroup } from './schema.ts';
 const MS = 1_000;
 const PERCENT = 10_000;
 
-/** Fills in the scenario's open settings at random. Explicit settings are kept. */
+/** Chooses random values for the settings that the scenario leaves unspecified. */
 export function drawBareScenario(scenario: Scenario, seed: string): Scenario {
   const draw = new Randomness(expandSeed(seed)).draw('bare', 0);
   const isDrawn = (group: SwarmGroup): boolean => scenario.swarm.includes(group);
@@ -114,7 +114,8 @@ const drawNetwork = (draw: Draw): Scenario['network'] => ({
 
 const drawLoad = (draw: Draw, hasLeases: boolean): Scenario['workload'] => ({
   clients: 1,
-  // Read often: only a read in its last milliseconds reveals a lease that lasts too long.
+  // Read often, because a lease that lasts too long is detected only by a read in the lease's last
+  // milliseconds.
   rate: draw.pick('rate', hasLeases ? [40, 250] : [10, 40, 120]),
   mix: { ...CALM_WORKLOAD.mix, get: draw.pick('reads', hasLeases ? [20, 200] : [0, 2, 20]) },
   reads: { linearizable: 1, lease: hasLeases ? 9 : 0, stale: 0 },
@@ -166,7 +167,8 @@ function drawFaults(
     return Array.from({ length: isOn ? weight : 0 }, () => ({ fault, adjust }));
   });
   const firstId = Math.max(written.length, ...written.map(({ id }) => (id ?? 0) + 1));
-  // A long run gets no more faults than a short one, or it would collect hundreds of members.
+  // A long run gets no more faults than a short one. Otherwise membership changes would add
+  // hundreds of members.
   const count = kinds.length === 0 ? 0 : draw.pick('faults', [12, 30, 60]);
   let time = end / 20;
   const nextTime = (): number => {

@@ -14,8 +14,8 @@ export const DEFAULTS = {
 } as const;
 
 /**
- * Divides the drawn number of clients, their rate and the duration for programs, whose operations
- * take many more events than those of a state machine.
+ * For programs, the randomly chosen number of clients, their rate and the run's duration are
+ * divided by this, because an operation takes many more events than it does on a state machine.
  */
 export const PROGRAM_LOAD_DIVISOR = 4;
 

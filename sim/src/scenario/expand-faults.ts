@@ -61,7 +61,10 @@ export function extremesOf(lines: readonly WrittenLine[], end: number): Expansio
   return [earliest, expand(lines, end, ([, most]) => most), expand(lines, end, opposite)];
 }
 
-/** Removes all explicit and random faults, including those with ranges, which are in `ranged`. */
+/**
+ * Removes all explicit and random faults. That includes `ranged`, which holds the unexpanded
+ * fault lines if any of them has a range such as `1s..3s`.
+ */
 export function withoutFaults({ ranged: _, ...scenario }: Scenario): Scenario {
   return { ...scenario, faults: [], swarm: [] };
 }

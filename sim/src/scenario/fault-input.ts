@@ -162,8 +162,9 @@ type OtherParameter =
   | 'write';
 
 /**
- * One fault: its time, its duration, and one key with its name. Its parameters are siblings of that
- * key, or nested in it. A time may be a range such as `1s..3s`, and a target may be a list.
+ * One fault. It has a start time, a duration, and one key that is the fault's name. The fault's
+ * parameters are siblings of that key, or nested under it. A time may be a range such as `1s..3s`,
+ * and a target may be a list.
  */
 export type FaultLineInput = {
   readonly at?: string | 0;

@@ -1,6 +1,7 @@
 /**
- * Gives one member of a healthy cluster one long fault, for raft/majority-service.ts. In other
- * seeds faults are short and overlap, so no rule can require progress while they last.
+ * Plans a single long fault on one member of an otherwise healthy cluster, so that
+ * raft/majority-service.ts can check that clients are still served. In other plans, faults are
+ * short and overlap, so no rule can require progress while they last.
  */
 
 import type { FaultPlan, Plan, WorkloadPlan } from '../plan/plan.ts';

@@ -40,8 +40,9 @@ export function planPrograms(named: Scenario, seed: string, programs: SimulatedP
   const scenario = withNumbers(named, programs.machines);
   const plan = withTimeScale(scenario, programs, (one) => planAtUsualPace(one, seed, programs));
   const { faults, workload } = plan;
-  // By default, do not back off if the scenario lists faults, which must keep their times, or if it
-  // is stretched, since clients should then run during the outages.
+  // `backoff` slows clients and faults down while a service is down. It is off by default if the
+  // scenario lists faults, because they must keep their times. It is also off by default if
+  // `timeScale` stretches the plan, because clients should then keep running during the outages.
   const mayBackOff = scenario.faults.length === 0 && (workload.timeScale ?? 1) === 1;
   const { backoff = mayBackOff && faults.length > 0 } = scenario.workload;
   return backoff ? { ...plan, workload: { ...workload, backoff } } : plan;

@@ -1,6 +1,7 @@
 /**
- * Stretches some plans of programs, so that faults outlast timeouts and leases of up to half a
- * minute. These choices use their own random streams, so other seeds do not depend on them.
+ * Stretches the times in some of the plans for programs, so that faults outlast timeouts and leases
+ * of up to half a minute. The choices made here use their own random streams, so they do not affect
+ * the plans that are not stretched.
  */
 import type { SimulatedPrograms } from '../engine/programs.ts';
 import { faultNamed } from '../faults/index.ts';
@@ -19,11 +20,12 @@ const SCALES = [
 export const WARM_UP = 60_000_000;
 /** Among seeds with stretched times, the share in ppm in which each host gets one long outage. */
 const OUTAGES_IN_TURN = 700_000;
-/** Hosts fail in this many groups. A third is a minority, whose loss the others should survive. */
-const TURNS = 3;
 /**
- * The fault parameters that are scaled. The others are latencies, clock errors or not durations.
+ * The hosts are split into this many groups, which fail one after another. A third of the hosts is
+ * a minority, so the rest should keep working.
  */
+const TURNS = 3;
+/** The fault parameters that are scaled. Latencies and clock errors are not scaled. */
 const STRETCHED = ['restart', 'within'];
 
 /** `draw` makes the unscaled plan. Faults that the scenario lists explicitly are not scaled. */
@@ -119,7 +121,10 @@ function drawOutages(
   });
 }
 
-/** Faults that overlap count as one outage, since a connection backs off through all of them. */
+/**
+ * Returns the length of the longest outage. Overlapping faults count as one outage, because a
+ * connection's retry backoff keeps growing until the last of them ends.
+ */
 function longestOutage(faults: readonly FaultPlan[], length: number): number {
   let [from, to, longest] = [0, 0, 0];
   for (const { fault, at, duration, parameters } of faults.toSorted(

@@ -1,7 +1,7 @@
 /** Kept separate from units.ts, so that printing a duration does not load zod. */
 import { MICROS } from 'seedraft/codec';
 
-/** The shortest exact way to write it: 1500000 -> 1500ms, 2000000 -> 2s. */
+/** Formats microseconds as s or ms if that is exact: 1500000 -> 1500ms, 2000000 -> 2s. */
 export function formatDuration(micros: number): string {
   if (micros === 0) return '0s';
   for (const unit of ['s', 'ms'] as const) {

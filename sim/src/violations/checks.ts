@@ -32,8 +32,8 @@ export const BOUNDS = {
   /** How long a watch may lag behind a known commit, as a multiple of `electionTimeoutMax`. */
   watchTimeouts: 5,
   /**
-   * How long one faulty member may delay a client: a multiple of `electionTimeoutMax`, plus the
-   * time to send a number of entries.
+   * One faulty member may delay a client by `serviceTimeouts` times `electionTimeoutMax`, plus the
+   * time needed to send `serviceEntries` log entries.
    */
   serviceTimeouts: 8,
   serviceEntries: 3,

@@ -393,7 +393,8 @@ describe('S11 acknowledged appends are durable', () => {
     const { entries } = cluster.member(1).raft.log;
     cluster.replicate(entries, [2]);
     member.crash();
-    expectViolation('S11', 'to be repaired up to 2 only, but 3@1 was durable before', () => {
+    const tooShort = 'only up to index 2, but before the restart its log was durable up to 3@1';
+    expectViolation('S11', tooShort, () => {
       member.boot({ entries: entries.slice(0, 1), repairUntil: 2 });
     });
     const other = follower();
@@ -402,7 +403,7 @@ describe('S11 acknowledged appends are durable', () => {
     forgetful.crash();
     forgetful.boot({ entries: entries.slice(0, 1), repairUntil: 3 });
     forgetful.crash();
-    expectViolation('S11', 'under repair up to 3', () => {
+    expectViolation('S11', 'had to restore lost entries up to index 3', () => {
       forgetful.boot({ entries: entries.slice(0, 1) });
     });
   });
@@ -420,7 +421,7 @@ describe('S11 acknowledged appends are durable', () => {
       member.boot({ entries: entries.slice(0, count) });
     };
     restoreWith(3);
-    expectViolation('S11', 'under repair up to 3', () => restoreWith(2));
+    expectViolation('S11', 'had to restore lost entries up to index 3', () => restoreWith(2));
   });
 
   it('lets a member under repair drop what had been overwritten before, and nothing else', () => {

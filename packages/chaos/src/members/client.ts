@@ -80,8 +80,8 @@ export default async function iterate({
     // These rounds have time limits that assume no other traffic, so later iterations do nothing.
     if (iteration > 1) return;
     const runRounds = drawTimedRounds(scenario);
-    // Start with a simple call: a campaign's first run is short, and needs one successful
-    // operation.
+    // Start with a simple call. A campaign's first run is short, and it is inconclusive unless an
+    // operation succeeds.
     await readOrWrite(client, iteration);
     return runRounds();
   }

@@ -1,6 +1,6 @@
 /**
- * An application with tables. A job waits for a timer, then for an effect, and is then deleted.
- * Clients also keep texts of any size in it.
+ * A test application with tables. Each of its jobs waits for a timer, then for an effect, and is
+ * then deleted. Clients also use the application to store strings of any size.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { defineMachine, table } from '#machine';

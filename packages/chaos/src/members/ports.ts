@@ -11,13 +11,16 @@ export const TIMED_RUNS: Readonly<Record<string, { areSlow: boolean; lasts: numb
 export const isTimed = (scenario = ''): boolean => Object.hasOwn(TIMED_RUNS, scenario);
 /** The scenario in which the client often sends a query without awaiting the command before it. */
 export const PIPELINING = 'pipelining';
-/** The scenario in which several clusters have the same name, and the ports that they use. */
+/** The scenario in which several clusters have the same name. They use the `SPARE_` ports below. */
 export const OTHER_CLUSTERS = 'other-clusters';
 export const SPARE_PEER_PORTS = { own: 7200, stranger: 7210 };
 export const SPARE_CLIENT_PORT = 7201;
 export const HTTP_PORT = 7002;
 export const PEER_PORTS = [7000, 7010];
-/** The ports that preload.ts opens: its cluster's peer port and client port, and one for checks. */
+/**
+ * The ports that preload.ts opens: the peer, client and HTTP ports of the cluster that runs
+ * jobs.ts, and a control port for checks.
+ */
 export const JOBS_PORT = 7100;
 export const JOBS_CLIENT_PORT = 7101;
 export const JOBS_HTTP_PORT = 7103;

@@ -47,8 +47,9 @@ export class DrivenGroup {
   }
 
   /**
-   * `seed` is the part of the options' seed that the driver has chosen, and `causeOfLoss` explains
-   * any missing write. Throws a Violation.
+   * Checks and records a member's start, and throws a Violation if it breaks a rule. `seed` is the
+   * part of `options.seed` that the user's driver chose. `causeOfLoss` is the explanation to report
+   * if a write turns out to be lost.
    */
   onBoot(
     host: string,

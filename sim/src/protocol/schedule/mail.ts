@@ -5,7 +5,10 @@ import { CLIENT_TYPES } from '../contract.ts';
 import type { ProtocolWorld } from '../world.ts';
 import type { Delivery } from './step.ts';
 
-/** A sent message. `id` and `position` identify the step that sent it. */
+/**
+ * A sent message. `id` identifies the step that sent it. `position` is its index among that step's
+ * messages of the same type on the same link.
+ */
 interface Letter extends NonNullable<Delivery['source']> {
   readonly flight: Flight;
   /** Its position among all messages. */
@@ -63,7 +66,8 @@ export class Mail {
 }
 
 /**
- * Finds the message that a step sent. If that step was removed, uses the newest of the same type.
+ * Finds the message that a step sent. If there is none, for example because the step was removed,
+ * returns the newest undelivered message of the same type.
  */
 function sentBy(
   { id, position }: Pick<Letter, 'id' | 'position'>,

@@ -54,7 +54,10 @@ export class ScheduledWorld extends ProtocolWorld {
     else this.sent.push(flight);
   }
 
-  /** Messages must stay intact, because a later step may deliver the same one again. */
+  /**
+   * Message objects are not reused while a schedule plays, because a later step may deliver the
+   * same message again.
+   */
   override recycle(flight: Flight): void {
     if (this.#isTimed) super.recycle(flight);
   }

@@ -1,4 +1,4 @@
-/** Tells whether a machine with tables fails only because its handlers read their members' clocks. */
+/** Tells whether a machine with tables fails only because its handlers read skewed clocks. */
 import type { RunResult } from '../../engine/result.ts';
 import { CLOCK_READ } from '../../machine/application.ts';
 import type { UserSystem } from '../../machine/system.ts';
@@ -7,7 +7,7 @@ import { isSameFinding } from '../../violations/identity.ts';
 export const USE_TIME =
   "Likely cause: clock skew, since this does not happen without it. Date and performance.now() read the clocks of one member, and can go back. Use the handler's time, which cannot: run(state, input, { time }).";
 
-/** `run` repeats the plan of the failed run on a system. */
+/** `run` must rerun the failed run's plan on the system that it is given. */
 export function needsSkew(
   { notes, identity }: RunResult,
   own: UserSystem,
@@ -17,6 +17,7 @@ export function needsSkew(
   const fails = (system: UserSystem): boolean => isSameFinding(identity, run(system).identity);
   const forRun: UserSystem['forRun'] = (setting) =>
     own.forRun!({ ...setting, isWithoutSkew: true });
-  // Also confirm that it still fails with skew: module state can make any rerun pass.
+  // Also confirm that a rerun with skew still fails. Module-level state in the user's code could
+  // make every rerun pass.
   return !fails({ ...own, forRun }) && fails(own);
 }

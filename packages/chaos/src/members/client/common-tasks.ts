@@ -1,4 +1,4 @@
-/** The tasks that every client can do. */
+/** The tasks that run on all three client libraries (targets.ts). */
 import { setTimeout as wait } from 'node:timers/promises';
 import { openBackup } from 'seedraft/client';
 import { expose } from 'seedraft/programs';
@@ -6,7 +6,7 @@ import { around, pick, sizeAmong } from './draw.ts';
 import { CALL_TIMEOUT, CREDITS, endpointsAt, isClientError } from './targets.ts';
 import { atOnce, check, type DrawTask, type Task, textOf } from './task.ts';
 
-/** The limits of a client's batch, and of its first send window. */
+/** The limits of one batch of commands, and the initial size of a client's send window. */
 const BATCH = { commands: 64, bytes: 64 * 1024 };
 const FIRST_WINDOW = 256 * 1024;
 /** The size of a backup in bytes, without the data that the round has written. */
@@ -56,8 +56,8 @@ export const commands: DrawTask = ({ concurrency }) => {
 };
 
 /**
- * A burst of reads. Large bursts total either less or more than 32 MiB, to test that limit of a
- * member's queue for one connection.
+ * A burst of reads. The replies to a large burst total either less or more than 32 MiB, to test
+ * both sides of a member's limit on unsent replies per connection (`clientQueueBytes`).
  */
 export const reads: DrawTask = ({ concurrency }) => {
   const count = sizeAmong([3, 20], [100, ...around(CREDITS)]);

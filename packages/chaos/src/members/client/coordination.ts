@@ -15,9 +15,12 @@ const LOCKS = ['north', 'south'];
 const ELECTION = 'chair';
 const WATCHED = 'watched';
 const COUNTER = 'counter';
-/** Clients up to this number watch. */
+/** A client opens watches only if its number is at most this value. */
 const WATCHERS = 3;
-/** Longer than the ttl of locks, so that an answer can come after it; shorter than long waits. */
+/**
+ * In ms. This is longer than the ttl of the contended locks, so that an answer can arrive after the
+ * lock has expired. It is shorter than the longest wait for a lock.
+ */
 const CALL_TIMEOUT = 5000;
 
 let client: Client | null = null;
@@ -115,7 +118,7 @@ async function awaitExpiry({ client, key }: { client: Client; key: string }): Pr
   const { ttl, api } = request;
   const kv = client.kv(api === 'redis' ? 'default' : WATCHED);
   await operation('ttl', request, async () => {
-    // At any member, so that followers forward it.
+    // Send the Redis command to a random member, so that forwarding by followers is tested too.
     if (api === 'redis') await askRedis(pick(MEMBERS), [['SET', key, '', 'PX', `${ttl}`]]);
     else await kv.put(key, '', { ttl });
     for (let pause = 0.7 * ttl; ; pause = ttl / 5) {
@@ -126,7 +129,10 @@ async function awaitExpiry({ client, key }: { client: Client; key: string }): Pr
   await wait(1000 * Math.random());
 }
 
-/** Mirrors each key's revision from a watch. The counter reveals a missed or repeated change. */
+/**
+ * Keeps a local copy of each key's revision, updated by a watch. The key `COUNTER` must grow by one
+ * with each of its events, so a missed or repeated change is detected.
+ */
 async function mirror(kv: Kv): Promise<void> {
   let revisions = new Map<string, number>();
   let count = 0;
@@ -154,7 +160,7 @@ async function observe(client: Client): Promise<void> {
   throw new Error('the watch of an election ended by itself');
 }
 
-/** Exposes the stored revisions, which the mirrors must equal. */
+/** Exposes the watched keys' stored revisions. The copies that `mirror` keeps must match them. */
 export async function exposeWatched(): Promise<void> {
   const page = await client
     ?.kv(WATCHED)

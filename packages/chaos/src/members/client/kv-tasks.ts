@@ -82,8 +82,8 @@ export const watches: DrawTask<KvConnection> = () => {
 };
 
 /**
- * Holds a lock during the round. Its renewals may be delayed by log entries, but not by the
- * client's other traffic.
+ * Holds a lock during the round. Its ttl allows for renewals that wait behind the round's writes,
+ * but not for delays caused by the client's other traffic.
  */
 export const lock: DrawTask<KvConnection> = () => ({
   title: 'a lock',

@@ -10,7 +10,10 @@ import { MEMBERS, SPARE_CLIENT_PORT, SPARE_PEER_PORTS } from '../ports.ts';
 import type { SpareCluster } from '../spare-members.ts';
 import { pick } from './draw.ts';
 
-/** With this many clients, the new cluster gives out a session id that an old client still has. */
+/**
+ * This many clients are enough for a recreated cluster to issue a session id that a client of the
+ * old cluster still uses.
+ */
 const CLIENTS = 5;
 /** The timeouts of one call and of one test case, in ms. The scenario lasts longer than both. */
 const TIMEOUT = 20_000;

@@ -88,7 +88,10 @@ async function statusOf(ask: Ask): Promise<MemberStatus | null> {
   return reply.type === 'Ok' ? (reply.value as MemberStatus) : null;
 }
 
-/** `seedraft/client` would batch, retry and redirect requests, and so hide their order. */
+/**
+ * Speaks the wire protocol directly on the socket. `seedraft/client` would batch, retry and
+ * redirect requests, and so hide their order.
+ */
 function greet(socket: Socket): Ask {
   const decoder = new FrameDecoder();
   const resolvers: ((reply: ClientReply) => void)[] = [];

@@ -35,7 +35,7 @@ export interface Target<Opened extends Connection = Connection> {
   readonly tooLarge: number;
   /** How many copies of a written value may cross a link between two members. */
   readonly copies: number;
-  /** How many calls the client has under way at a time. */
+  /** The maximum number of calls that the client has in flight at once. */
   readonly concurrency: number;
   open(name: string): Promise<Opened>;
 }
@@ -83,7 +83,7 @@ export const TABLES: Target<TablesConnection> = {
   port: JOBS_CLIENT_PORT,
   largest: maxEntryBytes / 2 - 20 * 1024,
   tooLarge: maxEntryBytes / 2 + 1,
-  // An entry holds the input and the changed row.
+  // A log entry holds the value twice: in the command's input and in the changed row.
   copies: 2,
   concurrency: CREDITS,
   open: async (name) =>
@@ -98,7 +98,7 @@ export const BROWSER: Target<TablesConnection> = {
   name: 'the browser client',
   largest: MAX_HTTP_BODY - 1024,
   tooLarge: MAX_HTTP_BODY + 1,
-  // A follower forwards the input to the leader.
+  // The log entry holds two copies, and a follower forwards a third to the leader.
   copies: 3,
   concurrency: 1,
   async open(name) {

@@ -53,7 +53,7 @@ export function costOf(tasks: readonly Pick<Task, 'cost'>[]): Cost {
   };
 }
 
-/** Returns a text of this size from which `Number.parseInt` reads the number. */
+/** Returns `number` as a string padded to `size`. `Number.parseInt` reads the number back. */
 export const textOf = (size: number, number = 0): string => `${number} `.padEnd(size, 'x');
 
 export const atOnce = <T>(count: number, act: (at: number) => Promise<T>): Promise<T[]> =>

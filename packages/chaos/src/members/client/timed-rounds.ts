@@ -39,7 +39,10 @@ const MAX_STEPS = 100;
 const OTHER_BYTES = { once: 100_000, perMs: 10 };
 /** Connecting, a first write and cleaning up take at most this many small calls. */
 const SETUP_STEPS = 8;
-/** An overload writes at `factor` times the bandwidth between members. Times are in ms. */
+/**
+ * To overload a cluster, the client writes at up to `factor` times the bandwidth between members.
+ * Times are in ms.
+ */
 const OVERLOAD = { factor: 10, lasts: 3000, timeout: 2000, share: 0.6, sizes: [20_000, 200_000] };
 
 /**
@@ -72,14 +75,18 @@ export function drawTimedRounds(scenario: string): () => Promise<void> {
 }
 
 /**
- * The key-value cluster and the cluster with tables share the links, so load on one can cause an
- * election in the other.
+ * The time allowed for setting up a round and cleaning up after it. It includes time for an
+ * election: the key-value cluster and the cluster with tables share the links, so load on one can
+ * cause an election in the other.
  */
 const setupTime = (links: Links): number => RECOVERY_MS + SETUP_STEPS * stepTime(links);
 
 type Report = (finding: string, what: string) => void;
 
-/** Runs `act`, which takes at most `time` ms, with a client that has found the leader. */
+/**
+ * Runs `act` with a client that has found the leader. Reports the round as late if it takes longer
+ * than `time` ms plus the setup time.
+ */
 async function withReadyClients(
   { target, title, time }: { target: Target; title: string; time: number },
   links: Links,
