@@ -294,8 +294,8 @@ export class Kv {
   }
 
   /**
-   * Creates a ring with `size` vnodes (1 to 16,384) and no nodes. Returns a conflict if it exists
-   * with another size or strategy.
+   * Creates a ring with `size` vnodes (1 to 16,384) and no nodes. Returns a conflict if the ring
+   * already exists.
    */
   ringSize(
     name: string,

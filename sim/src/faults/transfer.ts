@@ -21,7 +21,7 @@ export const transfer = defineFault({
     to: target().default('follower'),
     /** The request names no successor, so the leader chooses one. */
     unnamed: z.boolean().optional(),
-    /** The operator immediately sends a second request with another successor. */
+    /** The operator immediately sends a second request, with a random successor. */
     again: z.boolean().optional(),
     /** Delay of the leader's messages to its successor. */
     late: duration().optional(),
