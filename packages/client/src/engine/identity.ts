@@ -61,7 +61,7 @@ export class Identity {
   }
 
   /** Records a committed index, taken from the answer of a trusted member. */
-  onCommitted(at: number, index: number, isFromLeader: boolean): void {
+  onCommitted(at: number, index: number, isFromLeader = false): void {
     if (isFromLeader && index >= this.#committed) this.#confirmed = { at, index };
     if (index <= this.#committed) return;
     this.#committed = index;
