@@ -1,6 +1,7 @@
 /**
- * Builds the code before a tier of tests runs. The quick tier needs only the package, as `npm ci`
- * builds it. The other tiers need a full build, which adds test/dist and .config/dev-tools.
+ * Builds the code before a tier of tests runs. The quick tier needs only packages/seedraft, built
+ * the same way as by `npm ci`. The other tiers need a full build, which adds test/dist and
+ * .config/dev-tools.
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

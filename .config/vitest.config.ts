@@ -6,8 +6,9 @@
  * - `x.system.test.ts` needs processes, servers, browsers or compilers. `x.alone.system.test.ts`
  *   runs after all other files.
  *
- * `x.bookkeeping.test.ts` compares the code with lists and the README; `npm run check` runs those.
- * `x.ci.test.ts` runs a command that needs a registry or what .ci/setup installs.
+ * `npm run check` runs the `x.bookkeeping.test.ts` files. They check that the README and lists,
+ * such as those of exports and error codes, still match the code.
+ * `x.ci.test.ts` runs a command that needs a package registry, or a tool that .ci/setup installs.
  */
 import { availableParallelism } from 'node:os';
 import path from 'node:path';

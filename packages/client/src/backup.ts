@@ -47,8 +47,9 @@ export interface BackupOptions {
   /** Time until the first byte, ms. Default 10 000. */
   readonly timeout?: number;
   /**
-   * The backup fails if a member sends nothing, or almost nothing, for this many ms. Before the
-   * first byte, the next member is asked instead. Default 10 000.
+   * The backup fails if a member sends nothing, or almost nothing, for this many ms. If the
+   * download has not begun yet, the client tries the next member instead of failing.
+   * Default 10 000.
    */
   readonly silence?: number;
   readonly signal?: AbortSignal;
@@ -92,8 +93,8 @@ export async function openBackup(options: BackupOptions): Promise<Backup> {
   options.endpoints.forEach(assertAddress);
   let headerTimeout = options.silence ?? SILENCE_MS;
   for (let reason = 'no endpoint is known', dial = DIAL_MS, round = 0; ; round += 1) {
-    // The first few addresses of a host name may be unreachable, so every second round uses Node's
-    // short default timeout per address.
+    // A host name may resolve to several IP addresses, which Node tries in turn. Every second round
+    // uses Node's shorter default timeout per address, to get past unreachable ones in time.
     const tcpOptions = round % 2 === 0 ? DIAL_OPTIONS : {};
     let areAllSilent = true;
     for (const address of options.endpoints) {

@@ -63,8 +63,9 @@ export class Sockets implements DrivenPort {
   readonly #events: PortEvents;
   readonly #links = new Map<number, Link>();
   /**
-   * The endpoints whose last connection attempt timed out. The first few addresses of a host name
-   * may be unreachable, so every second retry uses Node's short default timeout per address.
+   * The endpoints whose last connection attempt timed out. A host name may resolve to several IP
+   * addresses, which Node tries in turn. Every second retry uses Node's shorter default timeout per
+   * address, to get past unreachable ones in time.
    */
   readonly #timedOut = new Set<string>();
 

@@ -86,7 +86,8 @@ export async function requestId(
     const member = newcomer(id, name ?? `n${id}`, peerAddress);
     await desk.change([{ type: 'add', member }], 'single', deadline.left());
     // If no leader was known, ask again, since one may have been elected during the membership
-    // change. The member id stays reserved even if this request fails.
+    // change. Ignore a failure of this status request, because the new member's id is already
+    // reserved.
     const { leaderAddress } =
       status.leader === 0 ? await desk.status(MIN_CALL_MS).catch(() => status) : status;
     return ticketOf({ ...status, leaderAddress }, id, peerAddress);

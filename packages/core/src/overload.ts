@@ -1,10 +1,12 @@
 /**
  * Handles a leader whose links are too slow for its load. Followers start no election while they
- * still receive bytes (receipts.ts), so the leader must act by itself. It limits its queue of
- * uncommitted entries by the time needed to send them, and hands over if the overload lasts.
+ * still receive bytes (receipts.ts), so the leader must act by itself. It refuses new entries when
+ * its queue of uncommitted entries would take too long to send. If the overload lasts, it hands
+ * leadership over to another member.
  *
  * Invariants: nothing here affects a queue that the slowest supported link can send within an
- * election timeout. A single entry is never refused, and never causes a handover.
+ * election timeout. An entry that is alone in the queue is never refused and never causes a
+ * handover.
  */
 import { entrySize } from './log.ts';
 import type { Index } from './message.ts';
@@ -14,7 +16,7 @@ import { quorumOf, UNLIMITED_RATE } from './tracker.ts';
 
 /**
  * Small, medium and large entries each have their own quota in the queue. So large values cannot
- * crowd out session renewals and ticks, which are small, and other writes can still queue behind a
+ * crowd out small entries, such as session renewals. Other writes can also still queue behind a
  * large value.
  */
 type SizeClass = 'small' | 'medium' | 'large';
@@ -24,15 +26,22 @@ const MEDIUM_BYTES = 64 * 1024;
 /** How long an overload must last before a handover, as a multiple of `electionTimeoutMax`. */
 const OVERLOAD_TIMEOUTS = 1.5;
 /**
- * Before a handover, the bytes committed during the overload must reach this multiple of the
- * largest entry's size. So one large entry is not enough, but two of a similar size are.
+ * An overloaded leader steps down only after it has committed enough bytes during the overload:
+ * this factor times the size of the largest entry. So one large entry cannot make it step down, but
+ * two of a similar size can.
  */
 const OVERLOAD_ENTRIES = 1.75;
-/** The initial and the maximum backoff after a handover, as multiples of `electionTimeoutMax`. */
+/**
+ * After stepping down because of an overload, a member lets others lead for a while. These are the
+ * initial and the maximum length of that period, as multiples of `electionTimeoutMax`.
+ */
 const FIRST_BACKOFF = 60;
 const MAX_BACKOFF = 480;
 
-/** A period in which the queue is too long for the links, with the queued bytes per size class. */
+/**
+ * A period in which the leader has more uncommitted entries than its links can send in time. The
+ * fields `small`, `medium` and `large` count the uncommitted bytes in each size class.
+ */
 export interface Overload extends Readonly<Record<SizeClass, number>> {
   readonly since: number;
   /** The last time at which the queue was more than half full. */
@@ -105,8 +114,10 @@ function detectOverload(raft: RaftState): Overload | undefined {
 }
 
 /**
- * Decides whether the queue has room for an entry. The entry's own size is added to the limit. So a
- * large entry is admitted among smaller ones, and the links do not idle between two large entries.
+ * Decides whether the queue has room for an entry. The bytes already queued in the entry's size
+ * class may exceed the limit by up to `size`. This margin keeps smaller entries from starving a
+ * larger one. It also lets a second large entry queue behind the first, so that the links do not go
+ * idle.
  */
 export function admit(raft: RaftState, size: number): boolean {
   const overload = detectOverload(raft);
@@ -132,7 +143,8 @@ export function noteCommitted(raft: RaftState, index: Index): void {
     overload[classOf(size)] -= size;
     overload.committedBytes += size;
   }
-  // After a refusal, a short queue may only mean that the clients are about to retry.
+  // If the leader has refused a write, a short queue does not end the overload yet, because the
+  // clients may be about to retry.
   raft.overload = isBusy(raft) || overload.refusedAfter >= 0 ? overload : undefined;
 }
 
@@ -159,9 +171,10 @@ export function checkOverload(raft: RaftState): boolean {
 }
 
 /**
- * Whether the leader is just draining a burst of writes, which an election would discard. That is
- * assumed if it refused nothing in the last quarter of the overload, and has already committed
- * about as many bytes as remain.
+ * Whether the overload looks like a burst of writes that is nearly over. The leader should then
+ * stay, because an election would discard the queued writes. Two conditions must hold:
+ * - The leader refused no write while it committed the last quarter of `committedBytes`.
+ * - The bytes still queued are at most `committedBytes` plus the queue's limit.
  */
 function isEnding(raft: RaftState, { committedBytes, refusedAfter }: Overload): boolean {
   const isRefusing = 4 * refusedAfter >= 3 * committedBytes;
@@ -207,7 +220,10 @@ export function isBackingOff({ backoff, now }: RaftState): boolean {
   return backoff !== undefined && now < backoff.until;
 }
 
-/** Starts a backoff. Its length doubles if the previous backoff ended only recently. */
+/**
+ * Starts a backoff. During a backoff, this member lets others lead (see `isBackingOff`). If the
+ * previous backoff ended only recently, the new one lasts twice as long, up to MAX_BACKOFF.
+ */
 export function beginBackoff(raft: RaftState): void {
   const { backoff: last, now, config } = raft;
   const length =

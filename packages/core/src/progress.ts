@@ -79,8 +79,8 @@ export class Progress {
    */
   declare link?: MeasuredLink;
   /**
-   * Set if this follower has a higher priority, but was not ready to take over. Like `link`, the
-   * property is absent until needed.
+   * Set if this follower has a higher priority than the leader, but declined a leadership transfer
+   * because it was not ready. Like `link`, the property is absent until needed.
    */
   declare hasDeclined?: true;
 

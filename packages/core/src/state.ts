@@ -214,7 +214,8 @@ export class RaftState {
   /** Size of the log in bytes after the last compaction. */
   compactedBytes = 0;
 
-  // ---- overload (overload.ts). Like `forwardQueued`, the fields are absent until they are needed.
+  // ---- overload (overload.ts). These fields are not initialized until they are needed, because
+  // the hashes of stored runs cover every field that exists.
   declare overload?: Overload | undefined;
   declare queueSample?: QueueSample | undefined;
   declare backoff?: Backoff;

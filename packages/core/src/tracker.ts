@@ -157,8 +157,12 @@ export function isQuorumGranted(raft: RaftState, granted: readonly MemberId[]): 
 }
 
 /**
- * The values that quorums are computed for: a follower's matched index, its last answered heartbeat
- * round, its last contact, the end of its promise not to vote, and its link's rate.
+ * The per-follower values that `quorumOf` can compute a quorum over:
+ * - `matchIndex`: the last entry that the follower is known to have.
+ * - `ackedRound`: the last heartbeat round that it answered.
+ * - `lastContact`: when the leader last heard from it.
+ * - `promisedUntil`: until when it has promised not to vote for another member.
+ * - `linkRate`: the speed of the link to it.
  */
 export type Measure = 'matchIndex' | 'ackedRound' | 'lastContact' | 'promisedUntil' | 'linkRate';
 
@@ -206,8 +210,8 @@ function peerValue(raft: RaftState, progress: Progress, measure: Measure): numbe
 }
 
 /**
- * How long a link rate that a follower has reported is used to limit the leader's queue, as a
- * multiple of `electionTimeoutMax`.
+ * The leader limits its queue by the link rates that followers report. A reported rate expires
+ * after this multiple of `electionTimeoutMax`.
  */
 const RATE_TIMEOUTS = 30;
 

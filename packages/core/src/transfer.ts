@@ -1,9 +1,12 @@
 /**
  * Leadership transfer (dissertation 3.10): lets the target catch up, then tells it to start an
  * election, or gives up in bounded time. Also how a leader that must step down (removed, stuck
- * disk, overloaded links) hands over. Invariants: a transfer sends TimeoutNow only to a target with
- * the whole log, and the leader appends nothing from then on; the lease ends before TimeoutNow is
- * sent; `transferred` is only reported when the target leads.
+ * disk, overloaded links) hands over.
+ *
+ * Invariants:
+ * - A transfer sends TimeoutNow only to a target that has the whole log.
+ * - The leader gives up its lease before it sends TimeoutNow, and appends nothing afterwards.
+ * - The outcome `transferred` is reported only once the target is the leader.
  */
 import type { MemberId } from './configuration.ts';
 import { isDiskSlow } from './durability.ts';
@@ -160,9 +163,10 @@ function priorityOf(raft: RaftState, id: MemberId): number {
 }
 
 /**
- * Returns the responsive voter with the highest matchIndex. Ties go to the higher priority, then to
- * the lowest id. A voter that has declined to take over may keep declining for minutes, so other
- * voters that have all committed entries come first.
+ * Chooses a successor among the responsive voters. It first considers those that have all committed
+ * entries and have not declined to take over, since a voter that declined may keep declining for
+ * minutes. If there are none, it considers the rest. The highest matchIndex wins. Ties go to the
+ * higher priority, then to the lowest id.
  */
 function bestSuccessor(raft: RaftState): Progress | null {
   const willing = raft.peers.filter(
@@ -217,8 +221,9 @@ export function onSlowDisk(raft: RaftState): void {
 }
 
 /**
- * A leader whose links stay overloaded steps down, since a transfer would wait for the whole queue.
- * Its log is the longest, so the others must be able to elect a successor without its vote.
+ * A leader whose links stay overloaded steps down at once, since a normal leadership transfer would
+ * first have to send the whole queue. It does so only if the responsive followers form a quorum by
+ * themselves. Its log is the longest, so it would refuse to vote for any of them.
  */
 export function onLastingOverload(raft: RaftState): void {
   if (raft.transfer !== null || isBackingOff(raft)) return;

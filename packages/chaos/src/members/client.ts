@@ -77,11 +77,12 @@ export default async function iterate({
 }: ClientIteration): Promise<void> {
   const scenario = process.env.SCENARIO ?? '';
   if (isTimed(scenario)) {
-    // These rounds have time limits that assume no other traffic, so later iterations do nothing.
+    // The first call of `iterate` runs all the rounds. Later calls do nothing, because the rounds'
+    // time limits assume that there is no other traffic.
     if (iteration > 1) return;
     const runRounds = drawTimedRounds(scenario);
-    // Start with a simple call. A campaign's first run is short, and it is inconclusive unless an
-    // operation succeeds.
+    // Start with a simple call. The first run of `seedraft fuzz` is short, and a run counts as
+    // inconclusive unless an operation succeeds.
     await readOrWrite(client, iteration);
     return runRounds();
   }
@@ -113,8 +114,8 @@ export default async function iterate({
 }
 
 /**
- * Runs with faults use only small rounds, because members then have a low limit on the size of
- * their state, and several clients share the CPU time.
+ * Whether a round is small enough for a run with faults. In such a run, members have a low limit on
+ * the size of their state, and several clients share the CPU time.
  */
 function isSmall({ tasks }: Round): boolean {
   const { written, read, messages } = costOf(tasks);

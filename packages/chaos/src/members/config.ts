@@ -132,8 +132,10 @@ export default defineConfig({
     'after an overload the cluster is soon as quick as before': lacks('backlog'),
     'calls have the right results, and fail only under faults': lacks('wrongResult'),
     "no query overtakes its connection's commands": lacks('overtaking'),
+    // Each reply must be valid in the protocol that the client used, such as HTTP or Redis.
     'every answer is one of its protocol': lacks('badAnswer'),
     'a client stays with its cluster': lacks('strayed'),
+    // After its cluster is recreated or rolled back, a client must carry on in a new session.
     'a client follows a new history, in a new session': lacks('foreignSession'),
   },
   settles: 90_000,

@@ -1,6 +1,7 @@
 /**
- * A test application with tables. Each of its jobs waits for a timer, then for an effect, and is
- * then deleted. Clients also use the application to store strings of any size.
+ * A test application with tables. Each of its jobs waits for a timer, then runs an effect (async
+ * work outside the state machine), and is then deleted. Clients also use the application to store
+ * strings of any size.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { defineMachine, table } from '#machine';

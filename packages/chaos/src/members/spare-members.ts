@@ -1,6 +1,6 @@
 /**
- * Runs extra members inside each `seedraft serve` process, which the test client starts and stops.
- * The scenario `other-clusters` uses them to form several clusters with the same name.
+ * Lets the test client start and stop an extra member inside each `seedraft serve` process. The
+ * scenario `other-clusters` uses these members to form several clusters with the same name.
  */
 import { cpSync } from 'node:fs';
 import { hostname } from 'node:os';

@@ -405,7 +405,8 @@ export class Engine {
     this.#ledger.note(connection.address, STRANGER);
     this.#distrust(at, connection, 'stranger');
     if (!isCurrent) return;
-    // Close the connection if it is idle, since a new one to this address may reach another host.
+    // Close the connection if it is idle. The address may lead to a different host next time, and
+    // that host may belong to the client's cluster.
     if (connection.state === 'ready' && connection.isIdle) this.#hangUp(at, connection, STRANGER);
     else this.#links.leave(at, connection, probe, '');
     for (const address of this.#survey.pending)
@@ -440,7 +441,8 @@ export class Engine {
     for (const call of [...this.#ledger.calls]) {
       const { ask, unit } = call;
       if (unit?.session) this.#sessions.expired(unit.session);
-      // A live query whose watch has not started yet would wait for an index of the old log.
+      // End the watches of live queries, even those that have not started yet. Otherwise a live
+      // query would wait for the new log to reach an index that came from the old log.
       if (ask.type === 'watch' && ask.needsLeader === true) this.#giveUp(call, 'WATCH_LOST');
     }
   }

@@ -23,14 +23,17 @@ interface RequiredEntries {
   readonly index: number;
   /** When the client first saw that index committed. */
   readonly seenAt: number;
-  /** False if the member lacked the entries, and has not followed a leader since then. */
+  /**
+   * Whether the member's log may contain these entries. It becomes false when the member is found
+   * to lack them, and true again once the member follows a leader, which can send them.
+   */
   mayHave: boolean;
   /** When the client found that the member's leader also lacks the entries, or Infinity. */
   lackedSince: number;
 }
 
 export class Identity {
-  /** The incarnations of present and former members. */
+  /** The incarnations (ids of data directories) of present and former members. */
   readonly #incarnations = new Set<string>();
   #required = new WeakMap<Connection, RequiredEntries>();
   /** The highest index that the client has seen committed, and when it first saw it. */
@@ -79,19 +82,23 @@ export class Identity {
     });
   }
 
-  /** Notes the leader that a member has announced. Returns whether to ask for its status again. */
+  /**
+   * Notes the leader that a member has announced. Returns whether the client should request the
+   * announcing member's status again.
+   */
   onNews(connection: Connection, leader: number): boolean {
     const required = this.#required.get(connection);
     if (required !== undefined && leader !== 0 && leader !== connection.member)
       required.mayHave = true;
-    // An announcement that names the same leader as before means that the membership has changed.
+    // A member sends an update when the leader or the membership changes. So if the leader is the
+    // same as before, the membership has changed.
     const hasChanged = leader === connection.leader || !this.isSettled;
     return this.isKnown && (hasChanged || connection.standing === 'behind');
   }
 
   /**
-   * Classifies a member by its status. If it belongs to the client's cluster, the incarnations that
-   * it reports are remembered.
+   * Classifies a member by its status. If the member belongs to the client's cluster, the client
+   * remembers the incarnations (ids of data directories) in that status.
    */
   judge(at: number, connection: Connection, status: MemberStatus): Standing | 'rolled back' {
     const reported = incarnationsOf(status);
@@ -115,8 +122,8 @@ export class Identity {
       return 'own';
     }
 
-    // A deposed leader can append entries at the index that it lacked, but cannot commit them. So a
-    // commit there proves a rollback.
+    // The leader of this term was seen without the committed entry at index `lacked`. If it were
+    // merely deposed, it could never commit that index. So if it has, the log was rolled back.
     if (lacked !== undefined && commitIndex >= lacked) return 'rolled back';
     if (isLeader && lacked === undefined && status.lastIndex < required.index)
       this.#lackedInTerm.set(term, required.index);
@@ -138,9 +145,9 @@ export class Identity {
   }
 
   /**
-   * Returns whether all members reached so far restarted while the client was disconnected, and
-   * resets that flag. If they did, a rollback could go unnoticed, because the new log may already
-   * be longer than the old one.
+   * Returns whether all members reached so far restarted while the client was disconnected. If they
+   * did, a rollback could go unnoticed, because the new log may already be longer than the old one.
+   * Each such restart is reported only once.
    */
   takeRestart(): boolean {
     const hasRestarted = this.#disconnectedAt < Infinity;

@@ -42,8 +42,8 @@ export class Outbox {
   /** Requests for the leader: all others, and repeated writes. */
   readonly #units = new Fifo<Unit>();
   /**
-   * Reads that reached the front of `#units` while the connection had no credit for them. They wait
-   * here, so that they do not block retried writes.
+   * Reads that reached the front of `#units` while the connection had too many open requests to
+   * take another read. They wait here, so that they do not block retried writes.
    */
   readonly #reads = new Fifo<Unit>();
   /** Requests for any member. */
@@ -204,8 +204,8 @@ export class Outbox {
 
   /**
    * Sends a Status request. The answer shows that the member is alive, which cluster it belongs to,
-   * and the members' addresses. If the connection has no credit left, nothing is sent, and the
-   * member is judged only by how long it stays silent.
+   * and the members' addresses. If the connection is at its limit of open requests, nothing is
+   * sent. The client can then detect a dead member only by how long it stays silent.
    */
   probe(at: number, connection: Connection): void {
     if (connection.mayProbe) this.submit(at, connection, new Unit('probe', []));
@@ -302,8 +302,8 @@ export class Outbox {
   }
 
   #mayAsk(connection: Connection, isUrgent = false): boolean {
-    // An overloaded leader still accepts session renewals, so send them without waiting for the
-    // request that is searching for the leader.
+    // While the client looks for the leader, it sends only one request at a time. Session renewals
+    // are exempt if the leader is merely overloaded, because it still accepts them.
     const isHeld = this.#links.isSearching && !(isUrgent && this.refused.isLeaderBusy);
     if (isHeld && this.#searchRequest?.connection === connection) return false;
     return isUrgent ? connection.hasUrgentCredit : connection.hasCredit;

@@ -14,8 +14,8 @@ import { hasBegun } from './identity.ts';
 /** The manual quotes this value, so change both together. */
 const ADOPT_AFTER_MS = 30_000;
 /**
- * A gap between two attempts adds at most this many ms to the time waited, because the client's
- * cluster may have been reachable during the gap.
+ * The time between two answers from other clusters counts towards ADOPT_AFTER_MS, but only up to
+ * this many ms. During a longer gap, the client's own cluster may have been reachable.
  */
 const MAX_GAP_MS = 5000;
 
@@ -27,7 +27,10 @@ export class Survey {
   readonly #pending = new Set<string>();
   /** The members of other clusters that have answered in this round, by address. */
   readonly #strangers = new Map<string, MemberStatus>();
-  /** The status that started the latest round. Reset to null when the client's cluster answers. */
+  /**
+   * The status of the other cluster's member that made the client start its latest round of status
+   * requests. Reset to null when the client's cluster answers.
+   */
   #met: MemberStatus | null = null;
   /** For how many ms only other clusters have answered, and when that total was last updated. */
   #waited = 0;
@@ -108,10 +111,11 @@ export class Survey {
 }
 
 /**
- * Whether `own` may be an outdated member of the cluster of `other`, although they share no
- * incarnation. That happens if `own` was cut off before the configuration recorded its incarnation,
- * or while all members were replaced. Its answers must not stop the client from ever switching to
- * `other`.
+ * Whether `own` may be an outdated member of the same cluster as `other`, even though the two
+ * statuses have no incarnation (id of a data directory) in common. This happens if `own` was cut
+ * off before its incarnation was added to the configuration, or if all members were replaced while
+ * it was cut off. Answers from such a member may delay the client's switch to `other`, but must not
+ * prevent it.
  */
 function mayBeLeftBehind(own: MemberStatus, other: MemberStatus): boolean {
   const isBound = ({ id, configuration }: MemberStatus, wanted: number): boolean =>

@@ -54,7 +54,10 @@ export function fromJson(json: unknown, root: string, depth = 0): unknown {
   return value;
 }
 
-/** Avoids `mapValues`, whose extra frames could overflow the stack before the depth limit. */
+/**
+ * This uses a loop because `mapValues` adds stack frames at each level of nesting. With those
+ * frames, deep JSON could overflow the stack before `fromJson` rejects it as too deep.
+ */
 function recordFrom(json: object, root: string, depth: number): object {
   const copy: Record<string, unknown> = { ...json };
   const keys = Object.keys(copy);

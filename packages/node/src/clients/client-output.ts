@@ -14,8 +14,8 @@ import { SMALL_BACKLOG } from './reply-memory.ts';
 
 /**
  * If a socket's send buffer stays over its limit for this many replies, the client is ignoring flow
- * control. Tiny replies use far more memory than their size, so the byte budget would stop the
- * client too late.
+ * control. A limit on bytes alone would stop such a client too late, because a tiny reply takes far
+ * more memory than its length in bytes.
  */
 const MAX_EXCESS = 16_384;
 
@@ -26,12 +26,12 @@ export class ClientOutput implements Watcher {
   readonly #watches: ClientWatches;
   readonly #disconnect: () => void;
   readonly #queue: SendQueue<OutgoingFrame, EventValue>;
-  /** The bytes that are counted in the member's ReplyMemory. */
+  /** This connection's unsent bytes, as last reported to the member's `ReplyMemory`. */
   #unsent = 0;
   #excess = 0;
   /**
-   * Set when an answer does not fit into the memory for replies. Cleared when a later answer fits
-   * while that memory is no longer full.
+   * Set when an answer does not fit into the memory for replies. Cleared by a later answer, if that
+   * answer fits and the memory is no longer full.
    */
   #awaitsMemory = false;
   /** A timer checks for a stalled client, since one that stops reading triggers no event. */
@@ -81,8 +81,8 @@ export class ClientOutput implements Watcher {
 
   /**
    * For how many ms the client has read nothing, or Infinity if it sends no receipts
-   * (acknowledgements of bytes read). If no receipt is outstanding, the socket's stall time is
-   * used, since a client could acknowledge bytes that it never read.
+   * (acknowledgements of bytes read). If the client owes no receipt, this returns how long the
+   * socket has been stalled. That catches a client that acknowledges bytes without reading them.
    */
   get stalledFor(): number {
     if (!this.flow.isAgreed) return Infinity;
@@ -186,8 +186,8 @@ export class ClientOutput implements Watcher {
     const { clock, limits } = this.#context;
     this.#cancelCheck ??= clock.after(Math.ceil(limits.stall / 4), () => {
       this.#cancelCheck = null;
-      // If a client sends no receipts, a slow download looks like a stall. Tolerate that until the
-      // connection's buffer is full.
+      // If a client does not acknowledge the bytes that it reads, a slow download looks like a
+      // stall. Tolerate that until the connection's buffer is full.
       if (this.flow.isAgreed || this.room <= 0 || this.#unsent === 0) this.check();
       else this.#checkLater();
     });
@@ -202,9 +202,10 @@ export class ClientOutput implements Watcher {
   }
 
   /**
-   * Queued results of live queries do not count, because each query has at most one. A client that
-   * sends no receipts has a lower limit when memory is full, because its events wait in the socket,
-   * where they cannot be dropped.
+   * Whether the client has too many unread bytes to be sent another event. Queued results of live
+   * queries do not count, because each query has at most one. When memory is full, the limit is
+   * lower for a client that does not acknowledge the bytes that it reads. Its events wait in the
+   * socket, where they cannot be dropped.
    */
   #isTooFarBehind(): boolean {
     const { limits, replies, senderOf } = this.#context;

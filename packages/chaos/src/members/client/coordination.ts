@@ -15,11 +15,12 @@ const LOCKS = ['north', 'south'];
 const ELECTION = 'chair';
 const WATCHED = 'watched';
 const COUNTER = 'counter';
-/** A client opens watches only if its number is at most this value. */
+/** Only the first clients, `client-1` to `client-<WATCHERS>`, open watches here. */
 const WATCHERS = 3;
 /**
- * In ms. This is longer than the ttl of the contended locks, so that an answer can arrive after the
- * lock has expired. It is shorter than the longest wait for a lock.
+ * In ms. This timeout is longer than the ttl of the contended locks, so the reply that grants a
+ * lock can arrive after that lock has expired. It is shorter than the longest time that a client
+ * waits to acquire a lock.
  */
 const CALL_TIMEOUT = 5000;
 
@@ -130,8 +131,8 @@ async function awaitExpiry({ client, key }: { client: Client; key: string }): Pr
 }
 
 /**
- * Keeps a local copy of each key's revision, updated by a watch. The key `COUNTER` must grow by one
- * with each of its events, so a missed or repeated change is detected.
+ * Keeps a local copy of each key's revision, updated by a watch. To detect a missed or repeated
+ * event, it checks that each event for the key `COUNTER` raises the value by exactly one.
  */
 async function mirror(kv: Kv): Promise<void> {
   let revisions = new Map<string, number>();
@@ -160,7 +161,10 @@ async function observe(client: Client): Promise<void> {
   throw new Error('the watch of an election ended by itself');
 }
 
-/** Exposes the watched keys' stored revisions. The copies that `mirror` keeps must match them. */
+/**
+ * Reads the watched keys' revisions from the cluster, and passes them to the test's rules. The
+ * local copies that `mirror` keeps must match these revisions.
+ */
 export async function exposeWatched(): Promise<void> {
   const page = await client
     ?.kv(WATCHED)

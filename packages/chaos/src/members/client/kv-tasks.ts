@@ -7,12 +7,13 @@ import { atOnce, check, type DrawTask, textOf } from './task.ts';
 const PAGE = 1000;
 /** The maximum number of watches that a member allows on one connection. */
 const MAX_WATCHES = 1024;
-/** The overhead of an item in bytes, in addition to its value. */
+/** How many bytes a key-value pair takes on the wire, not counting the value. */
 const ITEM_BYTES = 80;
 const SHORTEST_TTL = 3000;
 
 /**
- * Scans keys. A page of results is also limited to 8 MiB, which nine of the largest values exceed.
+ * Scans keys. A page of results holds at most `PAGE` keys and at most 8 MiB. The sizes test both
+ * limits: for example, eight values of 1 MB fit in one page, but nine do not.
  */
 export const scans: DrawTask<KvConnection> = () => {
   const keys = sizeAmong([3, 8, 9], around(PAGE));
@@ -82,8 +83,9 @@ export const watches: DrawTask<KvConnection> = () => {
 };
 
 /**
- * Holds a lock during the round. Its ttl allows for renewals that wait behind the round's writes,
- * but not for delays caused by the client's other traffic.
+ * Holds a lock during the round. The round's writes may delay the lock's renewals, so the ttl is
+ * extended to cover that delay. Other traffic, such as reads, must not hold up renewals, so the ttl
+ * has no allowance for it.
  */
 export const lock: DrawTask<KvConnection> = () => ({
   title: 'a lock',

@@ -1,4 +1,7 @@
-/** Chooses the network links of a run without faults, and computes how long a round may take. */
+/**
+ * Chooses the speed of the network links for a run without faults. It also computes how long a
+ * round (a set of concurrent tasks, see round.ts) may take on those links.
+ */
 import { defaultConfig } from 'seedraft/core';
 import { control } from '../inspect.ts';
 import { MEMBERS } from '../ports.ts';
@@ -15,7 +18,10 @@ export interface Links {
   readonly queueBytes: number;
 }
 
-/** The time and the traffic that a round is allowed. Times are in ms. */
+/**
+ * How long a round (a set of concurrent tasks) may take, and how many bytes it may send. Times are
+ * in ms.
+ */
 export interface Allowance {
   readonly time: number;
   readonly bytes: number;
@@ -76,7 +82,8 @@ export function allowanceOf({ target, tasks }: Round, links: Links): Allowance {
   const queued = ((written - largest) * target.copies) / links.ofMembers;
   const isOverload = queued > defaultConfig.electionTimeoutMin;
   const ofBytes = isOverload ? SLACK.overload * transfer + RECOVERY_MS : SLACK.usual * transfer;
-  // A value is sent to the leader and to each follower. One more copy is allowed as a margin.
+  // The client uploads each value once, and the leader sends it to each follower. The upload is
+  // counted twice to leave a margin.
   const bytes = 2 * written + (MEMBERS.length - 1) * logged + SLACK.usual * read + 3 * overhead;
   return {
     time: Math.ceil(ofBytes + steps * stepTime(links) + EXTRA_MS),

@@ -11,11 +11,14 @@ import type { SpareCluster } from '../spare-members.ts';
 import { pick } from './draw.ts';
 
 /**
- * This many clients are enough for a recreated cluster to issue a session id that a client of the
- * old cluster still uses.
+ * A recreated cluster issues session ids from the start again. With this many clients, a new client
+ * gets an id that a client of the old cluster still uses.
  */
 const CLIENTS = 5;
-/** The timeouts of one call and of one test case, in ms. The scenario lasts longer than both. */
+/**
+ * The timeouts of one call and of one test case, in ms. The scenario runs for long enough that
+ * either timeout can fire.
+ */
 const TIMEOUT = 20_000;
 const CASE_TIMEOUT = 30_000;
 /** Clients with this long backoff reconnect only after other clients have opened new sessions. */
@@ -184,7 +187,8 @@ async function rollBackUnderWrites(): Promise<void> {
 }
 
 /**
- * Each case has a title, the name under which it reports a failure to the rules, and a function.
+ * Each test case is `[title, finding, play]`. If `play` throws, the error is exposed under the name
+ * `finding`, which makes a rule in ../config.ts fail.
  */
 const CASES = [
   ['another cluster has taken the address of a member', 'strayed', meetStranger],

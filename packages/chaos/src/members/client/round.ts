@@ -62,7 +62,10 @@ export const titleOf = ({ target, tasks }: Round): string =>
 
 export type Clients = Pick<Context<Connection>, 'connection' | 'open'>;
 
-/** Records `act` as an operation, and gives it clients whose data is deleted afterwards. */
+/**
+ * Calls `act` with a connected client and a function that opens more. Afterwards it deletes their
+ * data and closes them. The run's history records all of this as one operation.
+ */
 export async function withClients(
   target: Target,
   title: string,

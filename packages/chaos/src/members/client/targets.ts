@@ -40,7 +40,10 @@ export interface Target<Opened extends Connection = Connection> {
   open(name: string): Promise<Opened>;
 }
 
-/** In ms. This is longer than any fault, so that the rules decide whether a call is too slow. */
+/**
+ * In ms. This is longer than any fault, so a slow call does not time out. The rules in ../config.ts
+ * decide whether it took too long.
+ */
 export const CALL_TIMEOUT = 600_000;
 const timeouts = { connect: CALL_TIMEOUT, call: CALL_TIMEOUT };
 /** The maximum number of unanswered requests that a member allows on one connection. */
@@ -58,7 +61,7 @@ export const KV: Target<KvConnection> = {
   name: 'the key-value client',
   cluster: 'store',
   port: PORTS.native,
-  // This leaves room for the key and the session.
+  // The log entry also holds the key and the client's session data, so leave 1 KiB for them.
   largest: maxEntryBytes - 1024,
   tooLarge: maxEntryBytes + 1,
   copies: 1,

@@ -1,7 +1,7 @@
 /**
- * Runs rounds without faults, on links whose bandwidth the client has set. The client can therefore
- * compute how long each round may take. It reports delays and excess traffic to the rules in
- * ../config.ts.
+ * Runs rounds (sets of concurrent tasks) without faults, on network links whose bandwidth the
+ * client has set. The client can therefore compute how long each round may take. It reports delays
+ * and excess traffic to the rules in ../config.ts.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { expose } from 'seedraft/programs';
@@ -46,9 +46,9 @@ const SETUP_STEPS = 8;
 const OVERLOAD = { factor: 10, lasts: 3000, timeout: 2000, share: 0.6, sizes: [20_000, 200_000] };
 
 /**
- * Draws the links and the rounds, and returns a function that runs them. Everything is drawn up
- * front because the client libraries also use `Math.random`. Otherwise a change to a library would
- * change the rounds of a seed.
+ * Picks random link speeds and random rounds, and returns a function that runs the rounds.
+ * Everything is picked up front because the client libraries also use `Math.random`. Otherwise a
+ * change to a library would change the rounds of a seed.
  */
 export function drawTimedRounds(scenario: string): () => Promise<void> {
   const { areSlow, lasts } = TIMED_RUNS[scenario]!;
