@@ -91,7 +91,7 @@ async function assertStored(
     if (outcome === 'unknown' && mayBeUnknown) continue;
     if (outcome !== 'stored') throw new Error(`a write failed with ${outcome}`);
     if ((await kv.get(`${prefix}-${at}`)) === null)
-      throw new Error('a write was answered as stored, and its key is absent');
+      throw new Error('a write was acknowledged, but its key is absent');
   }
 }
 

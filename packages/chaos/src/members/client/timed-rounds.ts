@@ -124,7 +124,7 @@ function timeRound(round: Round, links: Links): Promise<void> {
     if (after.term > before.term && !isOverload)
       report('election', `the term rose from ${before.term} to ${after.term}`);
     else if (after.slowClients > before.slowClients)
-      report('cut', 'a member has disconnected it as too slow');
+      report('cut', 'a member has disconnected the client as too slow');
     else if (sent > allowed)
       report('flood', `${sent} bytes were sent, where ${Math.round(allowed)} are enough`);
     else if (late !== '') report('late', `not done after ${time} ms: ${late}`);
@@ -172,7 +172,11 @@ function overload(target: Target, size: number, links: Links): Promise<void> {
     const until = performance.now() + recovery;
     while (!(await tryPut('small', '', quick))) {
       if (performance.now() < until) await wait(quick);
-      else return report('backlog', `${recovery} ms later, a small write takes over ${quick} ms`);
+      else
+        return report(
+          'backlog',
+          `${recovery} ms after the overload, a small write takes over ${quick} ms`,
+        );
     }
   });
 }
