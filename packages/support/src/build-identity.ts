@@ -56,7 +56,8 @@ function buildHash(): string {
 function git(folder: string, ...args: string[]): string {
   try {
     const stdio = ['ignore', 'pipe', 'ignore'] as ('ignore' | 'pipe')[];
-    // Otherwise `git status` locks the index, and leaves the lock behind if it is killed.
+    // Without --no-optional-locks, `git status` locks the index, and leaves the lock behind if it
+    // is killed.
     return execFileSync('git', ['--no-optional-locks', ...args], {
       cwd: folder,
       encoding: 'utf8',

@@ -26,12 +26,13 @@ export const SIMULATOR_FLAGS: V8Flags = [
   ['--interrupt-budget=250000', [20]],
   ['--ticks-before-optimization=1', [20]],
   ['--bytecode-size-allowance-per-tick=100000', [20]],
-  // Compiles smaller graphs. --max-inlined-bytecode-size must stay as it is: V8 aborts the process
-  // if that limit falls while another thread compiles.
+  // Inlines less, so that the optimiser has less code to compile. Do not lower
+  // --max-inlined-bytecode-size too: V8 aborts the process if that limit falls while another thread
+  // compiles.
   ['--max-inlined-bytecode-size-cumulative=200', [20, 22, 24]],
   ['--no-turbo-loop-peeling', [20, 22, 24]],
-  // With pretenuring, V8 may allocate an object of each run directly in the old generation. That
-  // object keeps all the garbage of its run alive until a full collection.
+  // With pretenuring, V8 may allocate some of a run's objects directly in the old generation. After
+  // the run, everything that those objects refer to stays in memory until a full collection.
   ['--no-allocation-site-pretenuring', [20, 22, 24]],
   // The other cores are busy with other runs.
   ['--no-parallel-scavenge', [20, 22, 24]],

@@ -48,7 +48,7 @@ function shippedName(file: string): string | null {
   return isShipped ? withSlashes(relative).replace(FILE, '') : null;
 }
 
-/** Whether a scenario comes with seedraft. `name` is the `file` field of its source. */
+/** Whether a scenario comes with seedraft. Pass `ScenarioSource.file` as `name`. */
 export const isShipped = (name: string): boolean =>
   existsSync(path.join(shippedFolder(), `${name}.yaml`));
 
@@ -236,7 +236,8 @@ export function loadScenario(source: ScenarioSource): Scenario {
 export function sourcesOf(scenario: string | ScenarioInput, config?: Config): ScenarioSource[] {
   const isNamed = typeof scenario === 'string';
   const scenarios = isNamed ? (config?.scenarios ?? []) : [scenario];
-  // Inline scenarios are looked up in a config, so a stub is needed if there is none.
+  // `findScenarios` looks for scenario objects in a config. If the test gave no config, put its
+  // scenario in a stub config.
   const holder = { ...(config ?? ({} as Config)), scenarios };
   const activeConfig = { config: config || !isNamed ? holder : null, bundle: null, words: [] };
   return findScenarios([isNamed ? scenario : scenario.name], activeConfig);

@@ -67,12 +67,15 @@ export function backupStore(backups: S3Backups, clusterId: string): BackupStore 
 }
 
 /**
- * Deletion continues after a refusal, because only a few objects may be locked. It stops after this
- * many, because the store may refuse them all.
+ * If the store refuses to delete an object, `removeAll` continues, because only a few objects may
+ * be locked. It gives up after this many refusals, because the store may refuse every object.
  */
 const MAX_REFUSALS = 100;
 
-/** Deletes the objects that the store allows it to, and then throws the first refusal, if any. */
+/**
+ * Deletes the objects, and skips those that the store refuses to delete. Afterwards, throws the
+ * first refusal, if any.
+ */
 async function removeAll(
   keys: readonly string[],
   remove: (key: string) => Promise<void>,

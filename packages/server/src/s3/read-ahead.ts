@@ -1,7 +1,7 @@
 /**
  * Reads ahead in a backup stream while a part is being uploaded to S3. A member aborts a backup
- * that is not read for 10 s, but uploading one part may take minutes. The rate of reading ahead is
- * below that of the slowest supported link.
+ * that is not read for 10 s, but uploading one part may take minutes. This module reads ahead more
+ * slowly than the slowest supported link can upload.
  */
 import { MAX_PART_BYTES } from './parts.ts';
 

@@ -10,7 +10,10 @@ import {
 import { formatDuration } from '#simulator';
 
 const SECOND = 1_000_000;
-/** The suggested length leaves this much time to recover under load. */
+/**
+ * The warning suggests running the workload for this long after the last fault, so that the cluster
+ * can recover under load.
+ */
 const RECOVERY = 2 * SECOND;
 /** How many seeds are sampled. Fault times may be ranges, and so differ between seeds. */
 const SEEDS = 16;

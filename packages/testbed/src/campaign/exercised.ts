@@ -54,7 +54,8 @@ export function exercisedBy(
 
 export function triedBy({ workload: { kind } }: Plan, result: RunResult): Tried {
   const { searched, strikes = {} } = result;
-  // For Raft, use the counter of rule S1, which counts every election won after the first one.
+  // For Raft, use the counter of the Election Safety rule (S1). It counts every election won after
+  // the first one.
   const leaderChanges =
     kind === 'protocol' || kind === 'programs' ? result.leaderChanges : result.rules.S1;
   return {

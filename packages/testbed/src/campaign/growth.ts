@@ -21,8 +21,9 @@ export interface Outlook {
 }
 
 /**
- * Bounds for the measured start-up time. The measurement is too high if it includes a server's
- * setup, and too low if the thread for programs starts later.
+ * Bounds for the measured start-up time. The measurement is too high if it includes setting up a
+ * database server. It is too low if the thread that runs the user's Node services starts only
+ * afterwards.
  */
 const START = { min: 500, max: 3_000 };
 /**
@@ -39,8 +40,8 @@ export function workersRepaid(outlook: Outlook): number {
   const { elapsed, timeLeft, finished, failed, maxFailures } = outlook;
   const start = Math.min(Math.max(outlook.start, START.min), START.max);
   const hasPace = elapsed >= start;
-  // Start with one worker: the campaign stops after `maxFailures`, and most bugs cause that many
-  // failures within the first few runs.
+  // Start with one worker. If there is a bug, the first few runs usually reach `maxFailures`, which
+  // ends the campaign.
   if (!hasPace && maxFailures < Infinity) return 1;
 
   const cost = WORKER_COST * start;

@@ -2,8 +2,9 @@
  * The order in which units (one scenario with one seed) start. It affects how soon a failure is
  * found, but never a result.
  *
- * 1. Among the first units, those with the lowest cost per class of faults start first. Units with
- *    `bare: true` are not moved, so that they keep their share of the time.
+ * 1. Among the first units, those that are cheap and enable many kinds of fault start first. Units
+ *    that simulate only the Raft core (`bare: true`) are not moved, so that they keep their share
+ *    of the time.
  * 2. Later units start in order of their number: by seed, and within a seed by scenario.
  * 3. Among the last units, the longest start first, so that the workers finish together.
  */
@@ -16,8 +17,8 @@ const CLOSING_UNITS = 4;
 /** A client waits for its reply, which limits its operations per second to about this. */
 const CLIENT_RATE = 20;
 /**
- * The estimated cost of a run that simulates a series of clusters with `bare: true`, on the scale
- * of `Estimate.cost`.
+ * With `bare: true` (only the Raft core), one run may simulate many clusters in a row. This is the
+ * estimated cost of such a run, on the scale of `Estimate.cost`.
  */
 const SERIES_COST = 5_000;
 
@@ -56,8 +57,8 @@ export interface OrderOptions {
 }
 
 /**
- * Lists the units at the start and at the end of a campaign, which are the only ones that get
- * reordered. `limit` is the unit number at which the campaign ends.
+ * Lists the numbers of the first and last runs of a campaign. Only these runs get reordered.
+ * `limit` is one more than the number of the last run.
  */
 export function sortedUnits(
   { first, scenarios, workers }: Omit<OrderOptions, 'estimateOf'>,
@@ -88,7 +89,7 @@ export class UnitOrder {
     this.#isOpening = false;
   }
 
-  /** Counts the units below `limit` that have not been taken. */
+  /** Counts the runs with a number below `limit` that `take` has not returned yet. */
   countBelow(limit: number): number {
     return this.#waiting.filter((unit) => unit < limit).length + Math.max(0, limit - this.#next);
   }

@@ -17,7 +17,7 @@ export interface Outline {
   readonly hasSearch: boolean;
   readonly hasPrograms: boolean;
   readonly hasHandlers: boolean;
-  /** Cost estimates by unit number, for the units that order.ts may reorder. */
+  /** The estimated cost of each run that order.ts may reorder, keyed by the run's number. */
   readonly estimates: ReadonlyMap<number, Estimate>;
 }
 
@@ -49,7 +49,7 @@ export async function outlineOf(
     try {
       estimates.set(unit, estimateOf(scenarioToPlan(scenario, seedOf(work, unit), planned)));
     } catch {
-      // The worker that runs this unit will report the error.
+      // Ignore the error here. The worker that runs this scenario and seed will report it.
     }
   }
   return {

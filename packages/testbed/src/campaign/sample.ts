@@ -1,7 +1,7 @@
 /** Chooses the few runs of a campaign that are repeated to see which functions they call. */
 import type { UnitResult } from './unit.ts';
 
-/** One run in this many is repeated, within the limits below. */
+/** The campaign repeats one run per `RUNS_PER_REPETITION` runs, within the limits of `SIZE`. */
 const RUNS_PER_REPETITION = 32;
 const SIZE = { least: 3, most: 4 };
 /** Only this many runs from the start of the campaign are candidates. */

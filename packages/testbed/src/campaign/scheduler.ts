@@ -89,8 +89,8 @@ const OPENING_SHARE = 0.2;
 /** Each scenario runs twice for one seed in this many. */
 const TWICE_EVERY = 32;
 /**
- * Saving a failure takes this many times as long as the run did, because the run is repeated with
- * observers, on freshly loaded user code.
+ * Saving a failure takes this many times as long as the run did, because saving reloads the user's
+ * code, repeats the run, and records its events.
  */
 const SAVING_FACTOR = 2;
 /** The first one is also recorded, explained and drawn, by code that has not run before. */

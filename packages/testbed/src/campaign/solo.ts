@@ -25,9 +25,9 @@ import { isFailure, type UnitResult } from './unit.ts';
 import { seedOf } from './unit-numbers.ts';
 
 /**
- * The time limits in ms for running one plan without a cluster and with one. Runs normally take a
- * twentieth of this, so a slow host does not change the result. If the state machine hangs, the
- * main campaign reports that later.
+ * The time limits in ms for one run: `alone` without a cluster, and `cluster` with one. Runs
+ * normally take a twentieth of this, so a slow host does not change the result. If the state
+ * machine hangs, the main campaign reports that later.
  */
 const LIMITS = { alone: 2_000, cluster: 10_000 };
 /** A failure may depend on what differs in a cluster, such as the ids of sessions. */

@@ -24,7 +24,10 @@ export interface Undecided {
 export type ScenarioCounts = Record<'runs' | 'inconclusive' | 'simulatedMicros', number> & {
   /** The number of runs that hit only known findings. Absent if there are none. */
   known?: number;
-  /** The number of clusters simulated with `bare: true`. One run may simulate many. */
+  /**
+   * The number of clusters that ran only the Raft core (`bare: true`). One run may simulate many
+   * clusters.
+   */
   bareClusters?: number;
   bareEvents?: number;
 };
@@ -104,7 +107,10 @@ class Histogram {
 export const knownRuns = ({ scenarios }: Pick<TallyRecord, 'scenarios'>): number =>
   Object.values(scenarios).reduce((sum, { known = 0 }) => sum + known, 0);
 
-/** Returns the counts of the runs with `bare: true`, or null if there were none. */
+/**
+ * Counts the clusters and events of the runs that simulated only the Raft core (`bare: true`).
+ * Returns null if there were no such runs.
+ */
 export function bareCounts({
   scenarios,
 }: Pick<TallyRecord, 'scenarios'>): Record<'clusters' | 'events', number> | null {
@@ -257,8 +263,8 @@ export class CampaignTally {
 }
 
 /**
- * Prefixes the names of counters from runs with `bare: true`. If they were added to the other runs'
- * counters, they would hide that a case was never tested on full members.
+ * Gives separate names to the counters of runs that simulate only the Raft core (`bare: true`). A
+ * combined count could hide that a case was never tested on members with a store and clients.
  */
 const ofBareCores = (counts: Counts): Counts =>
   Object.fromEntries(Object.entries(counts).map(([name, count]) => [`bare:${name}`, count]));

@@ -13,9 +13,12 @@ export interface TaskThread {
   readonly id: number | undefined;
   /** The user's function that is running, or in which the thread has died. */
   readonly running?: RunningHandler;
-  /** For programs: describes which hosts keep the run busy by exchanging messages. */
+  /**
+   * If the thread simulates Node services: says which hosts keep sending messages to each other, to
+   * explain why a run takes long.
+   */
   readonly exchange?: string | null;
-  /** For programs: runs plans in this thread. */
+  /** If the thread simulates Node services: the handle for running a simulation in it. */
   readonly programs?: RemotePrograms;
   readonly isClosed: boolean;
   /**
@@ -51,7 +54,8 @@ export function simulatorThread(measures: boolean): TaskThread {
     running,
     load: async (work) => (await started).run(work, { name: 'load' }),
     run: (task, signal) => pool!.run(task, { signal }),
-    // Refuse errands while measuring coverage, since their code would count towards the next run.
+    // While measuring coverage, refuse jobs other than runs. The code that such a job executes
+    // would count as covered by the next run.
     ask: async (errand) => (measures ? null : (await started).run(errand, { name: 'answer' })),
     async close() {
       isClosed = true;
@@ -62,8 +66,9 @@ export function simulatorThread(measures: boolean): TaskThread {
 }
 
 /**
- * Programs already run in their own thread, so their plans are made in the calling thread. A worker
- * between the two would load the whole simulator only to wait for the programs.
+ * Simulated Node services (`programs`) already have their own thread, so the calling thread
+ * prepares each run and sends it there directly. An extra worker thread would load the whole
+ * simulator only to wait for the services.
  */
 export function programsThread(own: RemotePrograms): TaskThread {
   let runner: UnitRunner;

@@ -37,15 +37,18 @@ export class Threads {
     return this.#threads[index];
   }
 
-  /** Starts a thread for the next errand, if the end of the campaign has closed all threads. */
+  /**
+   * Starts a new thread if all threads are closed, as they may be when the campaign ends. Later
+   * jobs, such as formatting the report, run in the new thread.
+   */
   keepOne(): void {
     if (this.#threads.every(({ isClosed }) => isClosed)) this.at(this.#threads.length);
   }
 
   #start(index: number): TaskThread {
     if (this.#programs === undefined || this.#measures) return simulatorThread(this.#measures);
-    // The first worker reuses the thread that set up the servers, which has already loaded its
-    // code.
+    // The first worker reuses the thread that set up the config's database servers, because that
+    // thread has already loaded its code.
     return programsThread(index === 0 ? this.#programs : this.#programs.withOwnThread());
   }
 

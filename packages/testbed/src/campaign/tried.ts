@@ -1,14 +1,18 @@
 /** Counts of what a campaign has tested. The order in which runs are added does not matter. */
 
 export interface Tried {
-  /** The number of simulated clusters. A seed that runs a search starts many. */
+  /**
+   * The number of simulated clusters. One seed may simulate many clusters in its search for a
+   * failure.
+   */
   readonly clusters: number;
   /** The total number of events simulated in those clusters. */
   readonly steps: number;
   /** How often each fault took effect, by its name. */
   readonly faults: Readonly<Record<string, number>>;
   /**
-   * Absent if the leader is unknown: for programs, and for a protocol that does not define `leads`.
+   * Absent if the simulator cannot tell which member leads. This is so for the user's Node
+   * services, and for a protocol that does not define `leads`.
    */
   readonly leaderChanges?: number;
 }

@@ -11,7 +11,10 @@ export function splitUnit(work: CampaignWork, unit: number): { seed: number; sce
   return { seed: Math.floor(unit / count), scenario: unit % count };
 }
 
-/** Returns the default seed of a unit. With `--learn` or `--steer`, another may be used. */
+/**
+ * Returns the default seed for the run with the number `unit`. With `--learn` or `--steer`, the run
+ * may get a different seed.
+ */
 export const seedOf = (work: CampaignWork, unit: number): string =>
   seedText(work.root, splitUnit(work, unit).seed);
 

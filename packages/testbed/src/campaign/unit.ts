@@ -33,7 +33,7 @@ export interface UnitResult
   /** What failed in the user's machine: an invariant, a line, or an operation. See `identity`. */
   readonly culprit?: string;
   readonly acknowledged: number;
-  /** The number of clusters, if the unit simulated bare cores. */
+  /** The number of simulated clusters. Set only if they ran the Raft core alone (`bare: true`). */
   readonly bareClusters?: number;
   /** Whether this unit also ran a second time, after others, for a comparison. */
   readonly twice: boolean;
@@ -134,7 +134,7 @@ export function withUnrepeatableServer(
   return { ...unit, verdict: 'nondeterminism', rule: 'determinism', sentence: unrepeatable };
 }
 
-/** Creates a placeholder result for a unit that timed out, or in which seedraft itself failed. */
+/** Creates a placeholder result for a run that timed out, or in which seedraft itself failed. */
 export function failedUnit(
   work: CampaignWork,
   { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>,

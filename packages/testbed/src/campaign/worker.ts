@@ -53,8 +53,8 @@ export async function answer(errand: Errand): Promise<Reply | null> {
     await setImmediate();
     return { output };
   } catch (error) {
-    // Only the first errand reports a config error. Later errands evaluate the config a second
-    // time, which may fail here but succeed in another thread.
+    // Report a config error only from `survey`, the job that loads the config first. Later jobs
+    // evaluate the config a second time, which may fail here but succeed in another thread.
     if (error instanceof UsageError && errand.name === 'survey') return { usage: error.message };
     throw error;
   }

@@ -138,7 +138,8 @@ export function systemOf(
   if (config === null || config === undefined) return undefined;
   const [own, { known }] = [plainSystemOf(config), config];
   if (wanted !== undefined) return seeking(own, { known, wanted });
-  // Programs need not be given `known`, since their thread reads the config itself.
+  // Simulated Node services (`programs`) run in a thread that loads the config itself, so that
+  // thread already has the list of `known` bugs.
   if (known === undefined || 'programs' in config) return own;
   if (!withKnown.has(config)) withKnown.set(config, seeking(own, { known }));
   return withKnown.get(config);

@@ -37,8 +37,8 @@ export async function findConfig(given: string | boolean | undefined): Promise<A
 }
 
 /**
- * Runs and checks a bundled config. If the config has programs, adds them to the bundle. Throws
- * UsageError.
+ * Runs and checks a bundled config. If the config has programs (Node services that run on simulated
+ * hosts), adds them to the bundle. Throws UsageError.
  */
 export async function activate(
   { bundle: own, words }: BundledConfig,

@@ -27,15 +27,18 @@ interface Marked {
 
 interface MarkedConfig {
   readonly config: Config;
-  /** The outermost named functions that were not called so far, as `compact (log.ts:4)`. */
+  /**
+   * Lists the named functions that have not been called, in the form `compact (log.ts:4)`. Omits
+   * functions that are nested in another uncalled function.
+   */
   uncalled(): string[];
 }
 
 export async function loadMarked(module: string): Promise<MarkedConfig> {
   const files = filesOfBundle(module);
   const text = files.map(({ code }) => code).join('');
-  // Blank out all but the user's files, including the bundler's helpers before the first file.
-  // Using spaces preserves the offsets.
+  // Keep only the user's files. Blank out the other files, and the helpers that the bundler puts
+  // before the first file. Using spaces preserves the offsets.
   const own = files.map(({ code, isOwn }) =>
     isOwn && code.startsWith('//') ? code : ' '.repeat(code.length),
   );

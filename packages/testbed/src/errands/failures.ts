@@ -39,12 +39,14 @@ interface Failed extends BundledConfig {
 }
 
 /**
- * Returns the system from a copy of the config that the campaign has not used, so a failure that
- * depends on earlier runs does not recur. Programs need no copy, because each run reloads them.
+ * Loads the system under test from a copy of the config that the campaign has not used. State that
+ * earlier runs left in the config's variables then cannot cause the failure again. Simulated Node
+ * services (`programs`) need no such copy, because each run reloads them.
  */
 async function untouchedSystem(bundle: BundledConfig['bundle']): Promise<RunOptions['own']> {
-  // The main thread runs no units, so it can reuse its first copy. It is also the fallback for
-  // configs that cannot be evaluated twice.
+  // The campaign's runs never use the main thread's copy of the config, so that copy can be reused.
+  // If a config cannot be evaluated twice, this call fails in a worker, and the main thread takes
+  // over the job.
   return systemOf(bundle && (await runBundle(bundle, isMainThread ? '' : 'failures')));
 }
 

@@ -1,4 +1,7 @@
-/** Tests the config's state machine without a cluster (campaign/solo.ts), unless it has tables. */
+/**
+ * Tests the config's state machine without a cluster (campaign/solo.ts). Skips a state machine that
+ * keeps its state in tables.
+ */
 import type { UserSystem } from 'seedraft/sim';
 import type { CampaignOptions, CampaignResult } from '../campaign/campaign.ts';
 import { searchWithoutCluster } from '../campaign/solo.ts';
@@ -18,7 +21,7 @@ export async function searchAlone(
 ): Promise<Searched> {
   const known: UnitResult[] = [];
   const config = options.config && (await runBundle(options.config));
-  // With tables, each seed has a search of its own.
+  // Skip a state machine with tables: the campaign tests it without a cluster as part of each seed.
   if (!config || !('machine' in config) || planOptions(config).hasTables)
     return { ended: null, known };
 

@@ -97,8 +97,9 @@ export async function bundleMember(
     entryPoints: [],
     stdin: { contents, resolveDir: path.dirname(main) },
     external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'],
-    // `seedraft/api` recognises a definition by its class. If the module were shared between
-    // machines, it would have a different copy of that class than the code in `additions`.
+    // `seedraft/api` recognises a definition by its class. If the simulated machines shared that
+    // module, it would have one copy of the class, and the extra files bundled here (`additions`)
+    // would have another.
     sharesApi: additions === undefined,
     sharedFrom: path.dirname(main),
     ...options,
@@ -112,7 +113,8 @@ export async function bundleMember(
 }
 
 /**
- * A cached version of `bundleMember`, which takes seconds. Pass only plugins defined in this file.
+ * Calls `bundleMember` and caches the result, because bundling takes seconds. Pass only plugins
+ * defined in this file.
  */
 export function cachedMember(
   additions: ClusterDefinition['additions'],

@@ -1,7 +1,7 @@
 /**
- * What `seedraft` resolves to in programs on simulated machines: definitions and members, but no
- * simulator. The main entry point takes these exports from here, so that they are the same inside
- * and outside a simulation.
+ * A program on a simulated machine gets this module when it imports `seedraft`. The program can
+ * define state machines and start members, but cannot use the simulator. The main entry point takes
+ * these exports from here, so that they are the same inside and outside a simulation.
  */
 export {
   type Base,

@@ -114,7 +114,8 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
     const options = { sought, record: { choices: true, history: true } };
     const { result, recording } = this.#run({ plan, options, isRecorded: true });
     const recorded = { result, recording: recording! };
-    // Recorded replies of real servers are valid only for this exact plan, so do not vary it.
+    // `withSplitAdvice` repeats the run with other network settings. Skip it if the run replays
+    // recorded replies of real servers, since those replies fit only the original run.
     if (this.#replies.has(keyOf(plan))) return recorded;
     return withSplitAdvice(recorded, plan, (other) => this.play(other, { sought }));
   }

@@ -52,7 +52,10 @@ export function recordFailure(
   return recordPlan(withFound(plan, failed), failed.rule, own);
 }
 
-/** Like `recordFailure`, but the plan already contains the failing case, so no search is needed. */
+/**
+ * Like `recordFailure`, but the caller has already applied `withFound`. So `plan` describes the
+ * failing run itself, not the search that found the run.
+ */
 export function recordPlan(
   plan: Plan,
   rule: string | null,

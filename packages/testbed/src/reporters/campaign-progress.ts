@@ -20,7 +20,7 @@ export function campaignProgress(current: CampaignProgress, runs: number, least:
   return `${wallSeconds.toFixed(0)} s: ${units}${of} runs, ${failed} failed`;
 }
 
-/** Tells how programs failed in their run without faults. */
+/** Describes how the user's Node services failed in the trial run, which injects no faults. */
 export function brokenText({ rule, sentence, outcomes = [], warnings = [] }: UnitResult): string {
   const [first = ''] = (sentence ?? '').split('\n');
   const what = sanitizeBlock(rule === null ? first : `${first} (rule: ${rule})`);

@@ -89,9 +89,10 @@ function briefCounts(report: CampaignReport): string {
 }
 
 /**
- * Reports the runs beyond the last complete seed. Runs start out of order, so after an early stop
- * they may be the majority. After a normal end they are omitted, because there are few and their
- * number depends on the workers.
+ * Reports the number of runs after an early stop. The campaign's totals include a seed only when
+ * all its scenarios have run. Runs start out of order, so after an early stop most runs may be
+ * missing from the totals. After a normal end, the missing runs are not reported: there are few,
+ * and their number depends on the workers.
  */
 function earlyEndText(report: CampaignReport): string | null {
   const { tally, interrupted, uncounted = 0 } = report.result;
@@ -186,7 +187,7 @@ function statisticsLines(result: CampaignReport['result'], failed: number): stri
   ];
 }
 
-/** `areListed` means that the overview already lists what was not tested. */
+/** Pass `areListed` if the report's summary (overview.ts) already lists what was not tested. */
 function vacuityLines({ isEnforced, gaps, runs, remedy }: Vacuity, areListed = false): string[] {
   if (isEnforced) {
     const lines = gaps.map((gap) => `${pc.yellow('never exercised:')} ${sanitizeLine(gap)}`);

@@ -52,7 +52,8 @@ function addScenarioSuite(
   failed: readonly DetailedFailure[],
   { seeds, result }: CampaignReport,
 ): void {
-  // Also consult the tally: the report omits failed runs whose bug the search has found too.
+  // `failed` may be incomplete, so also count the failures in the campaign's totals. The report
+  // omits a failed run if the search without a cluster found the same bug.
   const tallied = result.tally.failures.filter(({ scenario }) => scenario === name).length;
   const counted = Math.min(Math.max(failed.length, tallied), counts.runs);
   const passed = counts.runs - counts.inconclusive - (counts.known ?? 0) - counted;

@@ -33,18 +33,25 @@ import { inLogOrder, operationsOf } from './calls.ts';
 import { type RecordedDraw, recording, repeating } from './recorded-draw.ts';
 
 /**
- * A step may have several records, because an operation mix or a read-only client may call the
- * workload repeatedly to get one operation.
+ * Each record holds the random values for one call of the workload's `next`. A step may have
+ * several records, because a client may call `next` until it gets the kind of operation that it
+ * wants, such as a read.
  */
 type DrawnStep = readonly RecordedDraw[] | 'restore';
 type Step = Omit<WrittenCall, 'at'> | 'restore';
 
 /** The maximum number of steps over all attempts. */
 const BUDGET = 200_000;
-/** The ms allowed for an election, and for one call or snapshot, in a cluster without faults. */
+/**
+ * In a cluster without faults, an election is given `ELECTION` ms, and each call or snapshot is
+ * given `PAUSE` ms.
+ */
 const [ELECTION, PAUSE] = [700, 100];
 
-/** Returns null if the failure needs a cluster, or if its calls cannot be saved as JSON. */
+/**
+ * Shrinks the failure on one instance of the state machine. Returns null if the failure occurs only
+ * in a cluster, or if the failing calls cannot be saved as JSON.
+ */
 export function shrunkAlone(
   plan: Plan,
   failure: Failure,
@@ -65,7 +72,8 @@ export function shrunkAlone(
     };
     if (!fails(all)) continue;
     ddmin(all, fails);
-    // Try three voters as well as one, since some rules compare a restored member with another.
+    // Try three voters as well as one. Some rules need several members: they compare a member that
+    // was restored from a snapshot with another member.
     for (const voters of left < 0 ? [] : [1, 3]) {
       const written = planOf(best, voters, plan, own);
       const failing = sameFailureAs(failure, { own })(written, Infinity);
@@ -104,7 +112,10 @@ function isJson(steps: readonly Step[]): boolean {
   return isDeepStrictEqual(JSON.parse(text), steps);
 }
 
-/** Runs the workload on the recorded draws. Returns its steps if they fail, or else null. */
+/**
+ * Generates calls by running the workload on the recorded random values, and runs them on one
+ * instance. Returns the steps taken if they reproduce the failure, or else null.
+ */
 function failingAlone(
   steps: readonly DrawnStep[],
   plan: Plan,
@@ -140,8 +151,8 @@ function failingAlone(
 }
 
 /**
- * Rules that compare members cannot fail on a single instance, so a wrong answer counts as
- * reproducing their failure.
+ * Whether `play` reproduces the failure. A rule that compares members cannot fail on a single
+ * instance. If the original run broke such a rule, any wrong answer counts as the same failure.
  */
 function hasFailure(play: () => Operation[], { identity }: Failure, own: UserSystem): boolean {
   const isWrong = (): boolean => {

@@ -1,6 +1,6 @@
 /**
- * Records the random values that a workload draws for one operation, so that they can be replayed
- * when the client is in another state.
+ * Records the random values that a workload draws for one operation. Shrinking replays these values
+ * after it has removed earlier operations, which may have changed the client's state.
  */
 import type { UserDraw } from 'seedraft/sim';
 

@@ -129,7 +129,8 @@ export function findSmallest(
   if (user.view === undefined) {
     const few = shrunkAlone(start, failure, user, options.budget);
     if (few !== null) onSmaller(few);
-    // Do not remove more calls, since the workload might never generate the remaining sequence.
+    // Do not go on to delete single calls from the list. That could leave a sequence of calls that
+    // the workload would never generate.
     return smallestInTime(few?.plan ?? plan, failure, options, onSmaller);
   }
   const operations = operationsOf(start, user);
@@ -281,6 +282,9 @@ export function shrunkRunOf(
   };
 }
 
-/** Raft schedules support only full members with the key-value workload. */
+/**
+ * A Raft run can be rewritten as a schedule (an explicit list of steps) only if it has the
+ * key-value workload, and simulates whole members rather than the Raft core alone (`bare`).
+ */
 const isUnschedulable = ({ workload: { kind }, bare }: Plan): boolean =>
   bare || isUsersSystem(kind) || isBuiltInSystem(kind);

@@ -8,11 +8,13 @@ export interface ShrinkWork {
   readonly plan: Plan;
   readonly failure: Failure;
   /**
-   * The finding to preserve while shrinking. Set if the run would otherwise report another first.
+   * The finding to preserve while shrinking. It is set if the run has several findings, and would
+   * report a different one by default.
    */
   readonly wanted?: Failure['identity'];
   /**
-   * The result of shrinking. If it is set, the thread only samples seeds for the regression test.
+   * The result of shrinking. If it is set, the thread skips shrinking. It only tries other seeds,
+   * to see how often the regression test would hit the failure.
    */
   readonly shrunk?: Pick<Smallest, 'plan' | 'timed'>;
   /** Maximum number of runs. */

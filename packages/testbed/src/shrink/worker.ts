@@ -28,9 +28,9 @@ function sampleSeeds(smallest: NonNullable<typeof shrunk>, own: typeof options.o
 }
 
 /**
- * Samples seeds for the regression test on freshly loaded user code, because the test will not see
- * the state that shrinking left behind. If this thread cannot reset that state, a new thread does
- * the sampling.
+ * Tries other seeds, to see how often the regression test would hit the failure. Reloads the user's
+ * code first, because the test will not see the state that shrinking left behind. If this thread
+ * cannot reset that state, a new thread tries the seeds instead.
  */
 async function sampleAfresh(smallest: NonNullable<typeof shrunk>): Promise<void> {
   if (globalState() !== pristine) return;

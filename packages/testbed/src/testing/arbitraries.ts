@@ -118,7 +118,8 @@ const ofCluster = (isBare: boolean, maxVoters = MAX_VOTERS): Tested => ({
   hasClients: true,
   maxDrift: MAX_DRIFT,
   // Leave out the clock fault that would cause no skew. In a full cluster, `clock-step` moves the
-  // dates of all members equally. With `bare`, there is no wall clock for `wall-clock-step`.
+  // dates of all members equally. The Raft core alone (`bare`) has no wall clock that
+  // `wall-clock-step` could move.
   allows: (name) => name !== (isBare ? 'wall-clock-step' : 'clock-step'),
 });
 

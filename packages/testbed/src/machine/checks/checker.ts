@@ -32,7 +32,7 @@ export class Checker {
   #timerRuns = 0;
   readonly #held = new HeldFinding();
   #isTogether = false;
-  /** Whether a finding was already pending when the current step's state was last checked. */
+  /** Whether `#held` had a finding, not yet thrown, after the last `checkState` of this step. */
   #isBroken = false;
 
   constructor(kind: CheckedKind) {
@@ -78,7 +78,10 @@ export class Checker {
     return this.#held.finding !== null;
   }
 
-  /** Checks each of the user's invariants or rules, and continues after a known finding. */
+  /**
+   * Checks each of the user's invariants or rules. If one fails with a bug that the config lists as
+   * `known`, the rest are still checked.
+   */
   each(names: Iterable<string>, check: (name: string) => void): void {
     this.together(() => {
       for (const name of names) this.#held.attempt(() => check(name));
@@ -139,7 +142,8 @@ export class Checker {
     });
     const timers = Array.from(spec.timers, ([name, timer]) => {
       const run: typeof timer.run = (state, context) => {
-        // A later handler must not be blamed for an invariant that is broken already.
+        // If an invariant is already broken, throw that failure now, so that this timer is not
+        // blamed for it.
         if (this.#isBroken) this.#held.release();
         this.timer = name;
         timer.run(state, context);

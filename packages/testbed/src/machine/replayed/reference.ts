@@ -102,8 +102,9 @@ export class Reference {
   }
 
   /**
-   * Compares a member's step, which `take` executes, with the reference machine. If both give the
-   * same answer, it is passed to `onAnswer` before any known finding of the step is thrown.
+   * Compares a member's step, which `take` executes, with the reference machine. If the member and
+   * the reference give the same answer, `onAnswer` receives that answer. This happens even if the
+   * step then throws for a bug that the config lists as `known`.
    */
   check(step: MachineStep, before: Before, take: () => Outcome, onAnswer: OnAnswer): Outcome {
     let outcome!: Outcome;

@@ -95,7 +95,8 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
     try {
       answer = execute(machine, operation, { index, time, sessionId: 1 + process });
     } catch (thrown) {
-      // Record the step's answer anyway, so that a `known` finding does not hide a wrong answer.
+      // The step may have answered, and then thrown for a bug that the config lists as `known`.
+      // Record the answer, so that it is still checked.
       if (answers.length > 0) record(answers[0]);
       throw thrown;
     }

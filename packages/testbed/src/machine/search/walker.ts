@@ -282,7 +282,8 @@ export class Walker implements Situation {
   #take(unseeded: RunnerStep, drawn?: DrawnCall): Taken {
     const { session, random, log, guide, features } = this.#parts;
     const seed = random.seed();
-    // Calls in a burst get no skew, so that they stay identical and can be printed as a loop.
+    // A burst repeats the last few calls many times. Its calls get no clock skew, so that they stay
+    // identical and can be printed as a loop.
     const maySkew = session.readsClocks && this.#burst === undefined;
     const skew = maySkew ? SKEWS[seed % (SKEWS.length / SKEWED_SHARE)] : undefined;
     const step = skew === undefined ? { seed, ...unseeded } : { seed, skew, ...unseeded };

@@ -289,7 +289,8 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
 
   #readClocks(task: Task): ClockReading {
     if (!this.#isWithoutSkew) return this.#host.readClocks!();
-    // Do not read a query's `time`: the member tracks that access, and would behave differently.
+    // Do not read `task.time` for a query. The member would notice the access, and treat the query
+    // as one whose answer depends on the time.
     return clocksAt(task.kind === 'query' ? this.rows.head.date : task.time);
   }
 

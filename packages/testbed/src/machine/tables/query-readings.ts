@@ -22,8 +22,8 @@ interface Answered {
   readonly caller: unknown;
   readonly returned: unknown;
   /**
-   * The encoded answer, which preserves the order of keys and entries. Absent for an operation from
-   * a history.
+   * The encoded answer, which preserves the order of keys and entries. Absent if the query comes
+   * from the clients' recorded history, which has only the decoded value.
    */
   readonly answer?: Answer;
 }

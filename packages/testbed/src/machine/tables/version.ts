@@ -23,7 +23,10 @@ export interface Conditions {
   readonly changedIndexes: ReadonlySet<string>;
   /** This is called when the task uses the clock or randomness. */
   readonly onAmbient?: () => void;
-  /** Returns the clock values for the task's first run. They default to the task's `time`. */
+  /**
+   * Returns the clock values for the task's first execution; repeats take them from `seed`. By
+   * default, the clocks show the task's `time`.
+   */
   readonly clocks?: () => ClockReading;
 }
 
