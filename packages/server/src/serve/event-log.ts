@@ -137,7 +137,7 @@ function describeRaft(event: RaftEvent): string {
     case 'SnapshotNeeded':
       return `needs a snapshot (${event.reason})`;
     case 'LinksOverloaded':
-      return `hands over, with ${event.uncommittedBytes} bytes still queued on its overloaded links`;
+      return `hands over leadership, with ${event.uncommittedBytes} bytes still queued on its overloaded links`;
     case 'HighWater':
       return `refuses writes until fewer bytes are uncommitted: now ${event.uncommittedBytes}`;
     case 'LowWater':

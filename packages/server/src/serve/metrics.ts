@@ -149,7 +149,7 @@ function raft(page: Page, raft: NodeMetrics['raft']): void {
       raft.writesRefusedTotal,
     ],
     overload_handovers_total: [
-      'Times that this member handed over because its links could not carry the writes.',
+      'Times that this member handed over leadership because its links could not carry the writes.',
       raft.overloadHandoversTotal,
     ],
     watches_ended_behind_total: [
@@ -295,10 +295,16 @@ function resources(
       'Maximum number of clients on the native client port.',
       clients.maxEstablished,
     ],
-    client_reply_bytes: ['Bytes of replies that wait for native clients.', clients.replyBytes],
-    client_event_bytes: ['Memory of the events that wait for native clients.', clients.eventBytes],
+    client_reply_bytes: [
+      'Bytes of replies waiting to be sent to native clients.',
+      clients.replyBytes,
+    ],
+    client_event_bytes: [
+      'Memory used by events of watches and live queries waiting to be sent to native clients.',
+      clients.eventBytes,
+    ],
     reads_deferred_total: [
-      'Reads that waited for earlier replies of their connection, or for their turn.',
+      'Reads delayed because their connection had too many unsent replies, or the member was busy.',
       clients.deferredReads,
     ],
     client_requests_refused_total: [
@@ -306,7 +312,7 @@ function resources(
       clients.refusedRequests,
     ],
     slow_watches_ended_total: [
-      'Watches and live queries of native clients ended because too many events waited.',
+      'Watches and live queries of native clients ended because too many events were waiting to be sent.',
       clients.slowWatches,
     ],
     slow_clients_disconnected_total: [

@@ -51,7 +51,7 @@ export async function activate(
     'machine' in config ? await hostWarnings(config, own, reads) : ruleWarnings(config);
   loadWarnings.set(config, warnings);
   if (!('programs' in config)) return { config, bundle: own, words };
-  if (!mayHavePrograms) throw new Error('programs cannot be passed on to another thread');
+  if (!mayHavePrograms) throw new Error('a config with programs must be loaded in the main thread');
   const { withPrograms } = await import('../programs/bundle.ts');
   return { config, bundle: await withPrograms(own, config, own.file), words };
 }

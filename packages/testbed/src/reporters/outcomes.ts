@@ -58,7 +58,7 @@ export function mostlyFailedLines(outcomes: readonly OperationOutcomes[] = []): 
   const failed = outcomes.reduce((sum, one) => sum + one.failed, 0);
   const all = outcomes.reduce((sum, { ok, open }) => sum + ok + open, failed);
   if (2 * failed <= all) return [];
-  const warning = `most operations failed (${number(failed)} of ${number(all)}), so this pass shows little. If the programs need more time, give the scenario workload: { timeScale: 5, warmUp: 60s }.`;
+  const warning = `most operations failed (${number(failed)} of ${number(all)}), so this pass shows little. If the programs need more time, add workload: { timeScale: 5, warmUp: 60s } to the scenario.`;
   return caveatLines({ warnings: [warning] });
 }
 

@@ -123,7 +123,11 @@ export function searchLines({
   return [
     ...lines,
     ...[...byReason].map(([reason, names]) => `Not tried ${reason}: ${names.join(', ')}`),
-    ...(paths === '' ? [] : [`Masked, since they vary even without concurrency: ${paths}`]),
+    ...(paths === ''
+      ? []
+      : [
+          `Masked (not compared in full), since these values vary even without concurrency: ${paths}`,
+        ]),
     ...notes.map((note) => `Note: ${note}`),
   ].map(sanitizeLine);
 }

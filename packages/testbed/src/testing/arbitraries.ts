@@ -58,7 +58,7 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
   if (!(seconds >= 2)) throw new RangeError(`seconds: ${seconds}: give at least 2.`);
   if (bare && config)
     throw new RangeError(
-      'bare tests only the Raft core, and cannot be combined with config: remove one of them.',
+      'The option bare tests only the Raft core, so it cannot be combined with the option config. Remove one of them.',
     );
   const tested =
     config && 'protocol' in config
