@@ -219,7 +219,8 @@ describe('a leader', () => {
 
   it('shrinks batches and the window to fit a slow link, and lets both grow again', () => {
     expect(batchesOf(proposeMany(leader(), 100))).toEqual([100]);
-    // One slow link does not limit the queue here, since the third voter's link may be fast.
+    // With three voters, the leader accepts all proposals although one link is slow. It may still
+    // reach a majority quickly through the other follower.
     const subject = leader({}, { voters: [1, 2, 3] });
     receipt(subject);
     expect(batchesOf(proposeMany(subject, 100))).toEqual([3, 3, 3, 3]);

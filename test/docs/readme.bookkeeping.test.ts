@@ -1,6 +1,7 @@
 /**
- * Proves that the README's commands work on this build, and print what it shows. `-u` rewrites its
- * output. pages.system.test.ts does the same for the other pages, and explains the kinds of blocks.
+ * Proves that the README's commands work on this build, and print the output that the README shows.
+ * With Vitest's `-u`, the test updates that output in the README. The other pages are tested by
+ * pages.system.test.ts, which also explains the kinds of code blocks.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

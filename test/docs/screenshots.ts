@@ -59,7 +59,10 @@ async function serving(
   }
 }
 
-/** A page for `runPage`, in which Multi-Paxos answers before its write is durable. */
+/**
+ * Markdown whose code blocks `runPage` executes. They break Multi-Paxos so that it answers before
+ * its write is durable, and then fuzz it.
+ */
 const FAILING_RUN = `
 ~~~yaml split.yaml
 name: split

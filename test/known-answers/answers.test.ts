@@ -1,6 +1,6 @@
 /**
- * Proves that seeds give the recorded draws, plans and short runs. answers.sim.test.ts has the
- * other runs.
+ * Proves that each seed still gives the recorded random numbers, generated settings and faults, and
+ * results of short runs. The other runs are checked in answers.sim.test.ts.
  */
 import { expect, test } from 'vitest';
 import { answers, isShortRun, recordedAnswers } from './answers.ts';

@@ -66,7 +66,7 @@ function scheduleAnswer({ cluster, steps, ...options }: Played, seed: string): s
   return runAnswer(run(plan, options));
 }
 
-/** These runs take little time: the first seed of everything but the swarm and the searches. */
+/** Selects the quick runs: those with seed 1 whose names do not begin with "swarm" or "search". */
 export const isShortRun = (name: string): boolean => /^(?!swarm|search).* 1$/.test(name);
 
 /** Returns the recorded answers, keeping only the runs that `isWanted` accepts. */
@@ -76,7 +76,10 @@ export function recordedAnswers(isWanted: (run: string) => boolean): Answers {
   return { ...all, runs: Object.fromEntries(runs) };
 }
 
-/** Computes the answers, but only for the runs that `isWanted` accepts. */
+/**
+ * Computes the current values of everything that is recorded for the seeds. Skips the simulations
+ * whose names `isWanted` rejects.
+ */
 export function answers(isWanted: (run: string) => boolean = () => true): Answers {
   const result: Answers = { stream: {}, plans: {}, runs: {} };
   const addRun = (name: string, answer: () => string): void => {

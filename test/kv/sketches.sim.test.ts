@@ -199,7 +199,7 @@ describe('Bloom filters', () => {
     expect(machine.size()).toBe(0);
     machine.ask(bloomAdd('', 'b', ['x']));
     expect(machine.ask(bloomReserve('', 'b', large))).toMatchObject({ status: 'conflict' });
-    // The parts of a filter that were never written to take no space.
+    // A Bloom filter takes space only for the parts in which a bit has been set.
     machine.ask(bloomReserve('', 'wide', { capacity: 10_000_000, error: 0.01, fixed: true }));
     expect(machine.size()).toBeLessThan(2000);
   });

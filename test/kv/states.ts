@@ -6,7 +6,7 @@ import { show } from '../../sim/src/properties/kv-model.ts';
 
 export const at = (index: number, time = 0) => ({ index, time, sessionId: 0 });
 
-/** Queries a machine for its state, in the form of the reference model. */
+/** Returns the machine's state as text, in the same format as the reference model's `state()`. */
 export function stateOf(machine: KvMachine): string {
   const rows: string[] = [];
   for (const chunk of drain(machine.snapshot()).slice(1)) {

@@ -1,6 +1,7 @@
 /**
- * Tests rarely taken branches in the handling of a machine's values: size estimates, digests,
- * references to shared objects as 0.3.0 encoded them, and error messages.
+ * Tests rarely taken branches in the code that handles a state machine's values. It covers size
+ * estimates, digests and error messages. It also decodes references to shared objects that were
+ * written by version 0.3.0.
  */
 import { defineMachine, RejectedError, reject } from 'seedraft';
 import { expect, test } from 'vitest';
@@ -70,8 +71,9 @@ test('references that 0.3.0 wrapped are repaired, also behind bytes that look li
   const parts = [
     [0x84, 0x43, 0xd8, 0x1d, 0x00],
     ...listOf(0x2_0000, () => [0xd8, 0x1c, 0x80]),
-    // The ids have only 16 bits, so id 0 can mean object 0 or object 65,536. This is the shortest
-    // list that is unambiguous: if it began at object 65,536, it would run past the last object.
+    // The ids have only 16 bits, so id 0 can mean object 0 or object 65,536. The next list refers
+    // to 65,537 consecutive objects, which is just enough to be unambiguous. If it began at object
+    // 65,536, it would run past the last object.
     ...listOf(0x1_0001, reference),
     ...listOf(0x2_0000, reference),
   ];

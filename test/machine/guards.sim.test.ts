@@ -1,7 +1,7 @@
 /**
- * Proves that simulated members run the same safeguards as real members. Each safeguard catches the
- * bug that it is meant for when the simulator's own rules are switched off, and none is triggered
- * by a rolling upgrade.
+ * Proves that simulated members run the same safeguards as real members. With the simulator's own
+ * checks switched off, each safeguard must catch the bug that it is meant for. A rolling upgrade
+ * must trigger none of the safeguards.
  */
 import { defineModel } from 'seedraft/check';
 import { readScenario, run, scenarioToPlan } from 'seedraft/sim';

@@ -1,6 +1,7 @@
 /**
- * A definition with tables in two versions, and a model of it that has neither tables nor indexes.
- * It has timers, an exception, randomness, dates, and a migration that changes an index.
+ * Two versions of a state machine with tables, and a reference model that uses neither tables nor
+ * indexes. The state machine uses timers, randomness and dates. One command sometimes throws, and
+ * the migration to version 2 changes an index.
  */
 import { defineMachine, reject, table } from 'seedraft';
 import * as z from 'zod';

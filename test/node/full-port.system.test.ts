@@ -1,4 +1,7 @@
-/** Proves that a member reports a full client port, and still answers an operator's commands. */
+/**
+ * Proves that a member reports when it has reached its limit of client connections, and still
+ * answers an operator's commands.
+ */
 import { encodeClient, WIRE_VERSION } from 'seedraft/wire';
 import { expect, onTestFinished, test } from 'vitest';
 import { listen } from '../../packages/api/src/listener.ts';

@@ -35,7 +35,8 @@ test.each([
 ])('a bundle is kept until there is %s', async (_, name, content) => {
   vi.stubEnv('XDG_CACHE_HOME', writeProject({}));
   const root = writeProject(FILES);
-  // Backdate the files: the cache does not trust one modified in the ms in which bundling began.
+  // Backdate the files. A bundle is not cached if a source file was modified in or after the
+  // millisecond in which bundling began.
   for (const one of readdirSync(root, { recursive: true })) utimesSync(path.join(root, one), 1, 1);
   const bundle = vi.fn((one) => bundleProgram(path.join(root, 'app/main.js'), { plugins: [one] }));
   const first = await cachedBundle([], bundle);

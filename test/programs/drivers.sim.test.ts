@@ -29,7 +29,10 @@ const driverWith = (...edits) => inThisThread(configOf(...edits));
 const [CONFIG, MEMBER, STORAGE] = ['seedraft.config.ts', 'member.js', 'storage.js'];
 const NO_SYNC = [STORAGE, 'await this.#log.datasync();', ''];
 const CALM = { name: 'calm', workload: { for: '1s', clients: 2, rate: 20 } };
-/** A stuck member gets three simulated minutes to recover. Fewer heartbeats save CPU time there. */
+/**
+ * A stuck member gets three simulated minutes to recover. This edit of the config makes heartbeats
+ * rarer, so that simulating those minutes takes less CPU time.
+ */
 const FEW_HEARTBEATS = [
   CONFIG,
   'stringify(RAFT)',

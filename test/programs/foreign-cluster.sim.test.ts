@@ -1,7 +1,8 @@
 /**
- * Proves that programs get time to start before the faults and to recover after them, that the
- * model checks the data after the last fault, and that peers can reach each other on localhost.
- * Failures that the simulator itself causes are not blamed on a program.
+ * Tests the simulation of a user's own cluster of Node programs. Proves that the programs get time
+ * to start before the faults and to recover after them. The data is checked against the model after
+ * the last fault, and peers can reach each other on localhost. Failures that the simulator itself
+ * causes are not blamed on a program.
  */
 import { symlinkSync } from 'node:fs';
 import path from 'node:path';
@@ -36,7 +37,10 @@ async function seedraft(cwd, command) {
   return (stdout + stderr).replaceAll(/\s+/g, ' ');
 }
 
-/** A register in memory, which answers only while `serves` holds. */
+/**
+ * Creates a project with an HTTP server that keeps one value in memory. `serves` is a JavaScript
+ * expression. While it is false, the server sends empty responses.
+ */
 function store({
   serves = 'true',
   client = '',

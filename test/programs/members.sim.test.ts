@@ -36,7 +36,8 @@ function upTo(rule, settles = members.settles) {
   const rules = Object.entries(members.eventually);
   const count = rules.findIndex(([name]) => name === rule) + 1;
   expect(count).toBeGreaterThan(0);
-  // With a model, the run would go on until `afterwards` has made all its checks.
+  // Remove the model. With a model, the run would go on until the client program's `afterwards`
+  // function had made all its final checks.
   const { model: _, ...config } = members;
   return { ...config, settles, eventually: Object.fromEntries(rules.slice(0, count)) };
 }

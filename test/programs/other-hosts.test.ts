@@ -11,7 +11,7 @@ import { inSimulator, writeProject } from './project.ts';
 test.runIf(`${process.platform} ${process.arch}` === 'linux x64')(
   'the constants are those of Linux',
   () => {
-    // A Node that was built for glibc before 2.26 has this second name of SIGSYS.
+    // Ignore SIGUNUSED, an alias of SIGSYS that exists if Node was built for glibc before 2.26.
     const { SIGUNUSED: _, ...signals } = os.constants.signals;
     expect([FS_CONSTANTS, OS_CONSTANTS]).toEqual([fs.constants, { ...os.constants, signals }]);
   },

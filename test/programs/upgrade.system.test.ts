@@ -29,8 +29,9 @@ test.for(['0.1.0', PREVIOUS])(
     const { verdict, sentence, reason, operations } = simulate(config, upgrade, 1);
     expect(verdict, sentence ?? reason ?? '').toBe('pass');
     expect(operations.acknowledged).toBeGreaterThan(100);
-    // The rest of this test applies only to releases that lack the newest feature level. Their
-    // members prevent the cluster from raising its level.
+    // The feature level is the format version that a cluster may write. The rest of this test needs
+    // an old release that lacks the newest level. While a member runs such a release, the cluster
+    // cannot move to that level.
     if (version === PREVIOUS) return;
     const faults = upgrade.faults.slice(0, -1);
     expect(simulate(config, { ...upgrade, faults }, 1)).toMatchObject({

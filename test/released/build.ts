@@ -27,7 +27,7 @@ export async function releasedBuild(version = '0.1.0'): Promise<string | null> {
   }
 }
 
-/** Returns the builds of these versions and of `PREVIOUS`, by version. */
+/** Maps each of these versions, and `PREVIOUS`, to the result of `releasedBuild`. */
 export async function buildsWithPrevious(
   ...versions: readonly string[]
 ): Promise<Record<string, string | null>> {

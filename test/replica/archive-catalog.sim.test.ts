@@ -1,6 +1,7 @@
 /**
- * Proves which entries can be restored according to the object names in a log archive, which
- * objects retention keeps, and that damaged or foreign segments are refused.
+ * Tests the log archive. Given the names of the stored objects, it checks which log entries can be
+ * restored and which objects the retention policy keeps. Also proves that a segment of the log is
+ * refused if it is damaged or belongs to another cluster history.
  */
 import fc from 'fast-check';
 import { crc32c, encodeAfter } from 'seedraft/codec';

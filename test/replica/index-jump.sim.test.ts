@@ -2,7 +2,7 @@
  * Tests the forward jump of the log index after a restore. Members that were restored separately
  * each have their own target index. Proves that they all jump to the same index before they accept
  * a command, despite crashes, lost messages and full disks. The jump preserves the state. No
- * cluster jumps twice, or after it has been used.
+ * cluster jumps twice, or after it has accepted a command since the restore.
  */
 import { MIN_JUMP } from 'seedraft/replica';
 import { expect, test } from 'vitest';
@@ -19,8 +19,9 @@ const ADD = {
 const targetOf = (id: number): number => 1e15 - id * MIN_JUMP;
 
 /**
- * Returns a stopped cluster whose state machine holds the total 7. At its next start, each member
- * for which `plans` is true recovers a pending index jump, as it would after a restore.
+ * Returns a stopped cluster whose state machine holds the total 7. If `plans(id)` is true, that
+ * member next starts as it would after a restore: its recovered state says that the log index has
+ * yet to jump.
  */
 function restored(options: ClusterOptions = {}, plans = (_id: number) => true) {
   let from = 0;

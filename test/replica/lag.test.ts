@@ -9,7 +9,10 @@ import { CONFIG, incarnationOf, TestCluster } from './cluster.ts';
 
 const TIMEOUT = CONFIG.electionTimeoutMax;
 
-/** Starts a cluster with a client's watch at a follower. `ends` collects the reply codes. */
+/**
+ * Starts a cluster, and lets a client watch keys through a follower. When the follower ends the
+ * watch, the code of its reply is added to `ends`.
+ */
 function watched() {
   const cluster = new TestCluster({ machine: () => new KvMachine() });
   cluster.settle();

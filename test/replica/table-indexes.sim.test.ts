@@ -1,7 +1,8 @@
 /**
  * Proves that index constraints hold across deployments. A unique index stays while a running voter
- * declares it, and an index whose function was edited is rebuilt. A duplicate key that is written
- * after the dry run has passed prevents the switch to the new version.
+ * declares it, and an index whose function was edited is rebuilt. A new version first checks the
+ * existing rows in a dry run. If a duplicate key is written after that check, the cluster must not
+ * switch to the new version.
  */
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test, vi } from 'vitest';

@@ -134,8 +134,9 @@ describe('timers', () => {
 
 describe('an effect', () => {
   /**
-   * Returns a list that collects the effect runs of the members' current machine instances. A run
-   * lasts until its `done` is called.
+   * Stubs side effects on the members' current state machine instances. Returns a list that gets an
+   * item whenever a member starts an effect. The effect runs until the test calls the item's
+   * `done`.
    */
   function watchRuns(cluster) {
     const runs = [];

@@ -1,6 +1,6 @@
 /**
- * Proves that a member keeps no announcements in memory from peers outside its configuration, once
- * those peers have disconnected.
+ * Peers announce facts about themselves, such as their memory limits. Proves that a member forgets
+ * these facts when a peer disconnects, unless the peer is in the cluster's configuration.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';

@@ -78,7 +78,8 @@ export class FaultyProxy {
   choose: (operation: Operation) => Fault | undefined = () => undefined;
   readonly struck: { readonly fault: Fault; readonly operation: Operation }[] = [];
   /**
-   * Runs before the response that completes a multipart upload. It may send headers and whitespace.
+   * Runs before the proxy answers a request to complete a multipart upload. The hook may send
+   * headers and whitespace, as S3 does to keep the connection alive.
    */
   beforeCompletion: (response: ServerResponse) => unknown = () => {};
   requests = 0;

@@ -1,4 +1,7 @@
-/** Proves that a backup is still read from the member while a slow upload consumes no data. */
+/**
+ * A member aborts a backup stream that is not read for 10 s. Proves that `readAhead` keeps reading
+ * the stream while a slow upload takes no data.
+ */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { readAhead } from '../../packages/server/src/s3/read-ahead.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Proves that a member judges a certificate as a real handshake does, and that three members change
- * their secret and their CA by the manual's steps while no write fails.
+ * Proves that a member's check of its own certificate agrees with a real TLS handshake. Also proves
+ * that no write fails while three members rotate their secret and their CA as the manual describes.
  */
 import { execSync } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,7 @@
 /**
- * Proves that `bare: true` finds planted bugs in the Raft core, and reports each failure as a
- * single cluster that can be replayed, shrunk and recorded. Supported faults take effect, and
+ * A scenario with `bare: true` simulates only the Raft core, without store, state machine or
+ * clients. Proves that this finds planted bugs in the core. One seed may run many clusters, but the
+ * one that fails can be replayed, shrunk and recorded alone. Supported faults take effect, and
  * unsupported ones are rejected.
  */
 import * as fc from 'fast-check';

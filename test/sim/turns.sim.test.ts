@@ -47,8 +47,8 @@ function watch(overrides: PlanOverrides, seed = 'turns') {
 }
 
 /**
- * The order of inputs within a turn. Propose is left out, because a member may make a proposal of
- * its own after the tick.
+ * A member processes all its pending inputs at once (a "turn"), in this order. Propose is left out,
+ * because a member may make a proposal of its own after the tick.
  */
 const RANKS: Partial<Record<Message['type'], number>> = {
   Persisted: 0,

@@ -15,7 +15,10 @@ export interface Campaign {
    * test runs the campaign. No bound on real time may decide a smoke run.
    */
   readonly smoke: string | { readonly none: 'installs from the registry' | 'is the test suite' };
-  /** A test or a page of the manual that already fuzzes the same config, in place of a smoke run. */
+  /**
+   * Names a test or a page of the manual that already fuzzes the same config. If this is set, the
+   * tests skip the smoke run.
+   */
   readonly provenBy?: string;
 }
 

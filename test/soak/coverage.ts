@@ -1,6 +1,7 @@
 /**
- * `npm run soak -- coverage`: the lines of client, node, api, kv and the browser client that
- * `seedraft fuzz swarm` and `seedraft fuzz members` reach together, and what they never reach.
+ * `npm run soak -- coverage` measures the combined line coverage of `seedraft fuzz swarm` and
+ * `seedraft fuzz members`, and lists the code that neither reaches. It covers the packages client,
+ * node, api and kv, and the browser client.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';

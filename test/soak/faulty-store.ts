@@ -2,7 +2,8 @@
  * Proves that a log archive can be written and restored over a bad network. Real members reach the
  * store through a proxy that breaks one request in twenty. Each restore through that proxy must
  * give exactly the keys and values that were written. With `--retention` the members delete old
- * backups and segments meanwhile, and with `--locked` the store protects young objects.
+ * backups and segments meanwhile. With `--locked` the store refuses to delete or overwrite recently
+ * written objects.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -27,7 +28,10 @@ const PREFIX = `s3://${BUCKET}/seedraft/`;
 const KEYS = 200;
 const ARCHIVE_EVERY_MS = 20;
 const RETENTION = '--archive 4s --backup-every 2s --backup-keep 2';
-/** The lock outlasts the retention, so that deletions are refused at first. */
+/**
+ * With `--locked`, S3 object lock protects each object for this long. That is longer than the
+ * members retain objects, so their first attempts to delete one are refused.
+ */
 const LOCK_MS = 12_000;
 
 const { values } = parseArgs({

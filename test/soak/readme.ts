@@ -1,6 +1,7 @@
 /**
  * Proves that the README works with each supported Node and npm, for a user who is not root.
- * `--node` and `--npm` list major versions. The README is that of HEAD, so commit first.
+ * `--node` and `--npm` list major versions. It tests the README as committed in HEAD, so commit
+ * your changes first.
  */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';

@@ -167,7 +167,8 @@ test('contents survive any history, with crashes between any two steps', () => {
         0,
       );
       const bytes = engine.stored.contents.reduce((sum, part) => sum + part.bytes.length, 0);
-      // Allow some extra bytes, because the contents of one write can only be deleted together.
+      // Allow some extra bytes, because large values that were written together can only be deleted
+      // together.
       expect(bytes).toBeLessThanOrEqual(2 * used + POLICY.spare + 700);
     }),
     { numRuns: 60 },
@@ -189,8 +190,8 @@ test('a prefetched row is the one that was written last, in whatever order reads
         if (what === 'prefetch') rows.prefetch(['ma']);
         else if (what === 'arrive') engine.reading.pop()?.();
         else if (what === 'step') engine.step();
-        // Skip reads and writes while a batch is in flight. A member keeps the rows of a batch in
-        // memory until the batch is durable.
+        // Skip reads and writes while a batch is in flight. A real member does not read a batch's
+        // rows from disk at that time, because it keeps them in memory until the batch is durable.
         else if (begun > ended) continue;
         else if (what === 'get') {
           readAtOnce.mockClear();

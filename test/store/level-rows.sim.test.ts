@@ -119,7 +119,9 @@ describe('damage while the member runs', () => {
   const write = (rows: LevelRows, puts) =>
     new Promise((resolve) => rows.write({ deletes: [], puts }, resolve));
 
-  /** Creates and closes a directory whose rows are in one LevelDB table file. */
+  /**
+   * Writes rows to a new directory, and closes the store once they are in one LevelDB table file.
+   */
   async function withTable() {
     const directory = mkdtempSync(path.join(place, 'data-'));
     const warnings: string[] = [];
@@ -229,7 +231,8 @@ it('the checksum of a name is that of its UTF-8 bytes, for any characters and le
 
 describe('contents in separate files', () => {
   /**
-   * Creates and closes a directory with two large row values, and finds the file that holds them.
+   * Writes two large row values to a new directory, and closes the store. Returns the directory and
+   * the file that holds the values.
    */
   async function written() {
     const directory = mkdtempSync(path.join(place, 'contents-'));

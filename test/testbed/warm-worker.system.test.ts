@@ -22,7 +22,10 @@ const SPY = `if (require('node:worker_threads').isMainThread) {
   });
 }`;
 
-/** A config that logs each thread that evaluates it, and counts its runs in the object `holder`. */
+/**
+ * Returns the source of a config that logs each thread that evaluates it. The config counts the
+ * simulated runs in `holder.runs`, and fails from run number `firstFailing` on.
+ */
 const configWith = (holder: string, firstFailing: number): string => `
   import { appendFileSync } from 'node:fs';
   import { threadId } from 'node:worker_threads';
@@ -46,8 +49,9 @@ const configWith = (holder: string, firstFailing: number): string => `
 
 const REQUIRED = "process.getBuiltinModule('module').createRequire(import.meta.url)('./empty.cjs')";
 /**
- * The check for global state does not look at this object. State left there shows only as an error
- * when the config is evaluated again.
+ * A worker is not reused if the config has changed global state, but that check overlooks this
+ * object. So the config above is evaluated again in the same worker, finds its own state in this
+ * object, and throws.
  */
 const UNWATCHED = 'Atomics';
 
@@ -100,7 +104,8 @@ test.each([
   const words = [BIN, 'shrink', 'tiny', '--seed', '1', '--runs', '3', '--for', '1h'];
   const { noted, ...exited } = await node(words, configWith(holder, 1));
   expect(exited).toMatchObject({ code: 10, threads });
-  // The config is evaluated once for shrinking, and again for sampling seeds.
+  // Workers evaluate the config once to shrink the failure, and again to find failing seeds for the
+  // regression test.
   expect(noted.filter((thread) => !thread.endsWith(':0')).length).toBeGreaterThan(1);
 });
 

@@ -5,7 +5,10 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ROOT } from '../mutants/root.ts';
 
-/** The copy gets a link to this folder, whose packages do not import `seedraft`. */
+/**
+ * This folder is symlinked instead of copied. That is safe because its packages do not import
+ * `seedraft`, and so cannot load the original code.
+ */
 const DEV_TOOLS = '.config/dev-tools';
 const LEFT_OUT = [DEV_TOOLS, '.config', '.git', 'node_modules', 'runs', 'coverage', '.seedraft'];
 

@@ -154,8 +154,8 @@ test('the window grows again after the round trip has become longer', () => {
   );
   flow.onReceipt(0);
   flow.send(new Uint8Array(1_000_000), 1_000_000, 0);
-  // One receipt acknowledges each send window. If the window kept its initial size, the transfer
-  // would need 15 round trips.
+  // Once per round trip, the receiver acknowledges all bytes sent so far. If the send window kept
+  // its initial size, the transfer would need 15 round trips.
   for (now = 400; now <= 5 * 400; now += 400) flow.onReceipt(written);
   expect(flow.backlog).toBe(0);
 });

@@ -1,4 +1,4 @@
-/** Small definitions for the tests of commands, queries and timers. */
+/** Small state machines for the tests of commands, queries and timers. */
 import { defineMachine, table } from 'seedraft';
 import { Alone, Disk, handlers } from './alone.ts';
 

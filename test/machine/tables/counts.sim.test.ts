@@ -1,6 +1,7 @@
 /**
- * Tests what the small tables of model.sim.test.ts cannot: counts that span tree leaves and their
- * cost, the limits and the deployment of a multi-index, and how a table looks when it is logged.
+ * These tests complement model.sim.test.ts, whose tables are small. They check the result and the
+ * cost of counting rows across many leaves of the tree. They also cover the limits and deployment
+ * of a `multiIndex`, and how a table looks when it is logged.
  */
 import { inspect } from 'node:util';
 import fc from 'fast-check';

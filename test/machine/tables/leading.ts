@@ -1,4 +1,4 @@
-/** A definition with effects, and a leader that runs them. */
+/** A state machine whose commands request side effects, and a test leader that performs them. */
 import { defineMachine, reject, table } from 'seedraft';
 import { z } from 'zod';
 import { encodeAnswer } from '#machine';
@@ -56,7 +56,7 @@ export class Leading extends Alone {
     this.isReal = isReal;
   }
 
-  /** Starts the effects that are due, and returns their runs. */
+  /** Starts the side effects that are due. Returns the attempts, which `end` can finish. */
   begin() {
     const { effects, evaluation } = this.machine;
     const runs = [];
@@ -65,7 +65,9 @@ export class Leading extends Alone {
     return runs;
   }
 
-  /** Ends a run, and commits what the machine proposes. */
+  /**
+   * Finishes an attempt that `begin` returned, and commits the commands that the machine proposes.
+   */
   end(run, ending) {
     run?.done(ending);
     for (const { command, done } of this.proposed.splice(0))

@@ -230,7 +230,8 @@ test.each(['memory', 'disk'])('tables in %s agree with a sorted list', (place) =
   const seen = new Set();
   const property = fc.property(fc.array(step, { minLength: 15, maxLength: 30 }), (steps) => {
     const alone = new Alone(machine, place === 'disk' ? new Disk() : null);
-    // The first model is the applied state. It is followed by the state after each unapplied entry.
+    // `models[0]` holds the expected state after all applied entries. `models[n]` holds the
+    // expected state after n more entries, which are not applied yet.
     let models = [new Model()];
     for (const { type, batch, reads, count, isStopped } of steps) {
       const some = Math.min(count, models.length - 1);

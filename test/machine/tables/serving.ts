@@ -1,4 +1,4 @@
-/** A definition with live queries, and a machine that serves them. */
+/** A state machine with queries, and a test helper that serves subscriptions to those queries. */
 import { defineMachine, table } from 'seedraft';
 import { encodeRequest, encodeState } from '#machine';
 import { Alone, handlers, resultOf } from './alone.ts';

@@ -1,4 +1,7 @@
-/** Planted bugs in the handling of partly received messages, their receipts, and overload. */
+/**
+ * Planted bugs in how members handle and acknowledge partly received messages, and in how a leader
+ * handles overload.
+ */
 
 import type { Mutant } from '../mutant.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Proves that the search for races pairs up steps that share data, however many steps lie between
- * them, and that a passing search reports what it observed.
+ * A step is one operation of a client, such as an HTTP request. Proves that the search for races
+ * runs two steps concurrently if they share data, however many steps lie between them. Also proves
+ * that a search that finds no race reports what it observed.
  */
 import { expect, test } from 'vitest';
 import { concurrentProblems } from '../../../packages/programs/src/run/races/concurrent-problems.ts';

@@ -1,4 +1,4 @@
-/** Proves that a passing campaign says what it has tried, and notes what it has not. */
+/** Proves that when `seedraft fuzz` passes, it prints what it has tried and what it has not. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';

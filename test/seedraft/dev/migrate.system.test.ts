@@ -1,6 +1,6 @@
 /**
- * Proves on which rows `seedraft dev` runs a `migrate` function that was edited after it had
- * already run.
+ * A user may edit a `migrate` function after `seedraft dev` has already run it. Tests whether the
+ * edited function then runs on the original rows, on the migrated rows, or not at all.
  */
 import { rmSync } from 'node:fs';
 import { transformSync } from 'esbuild';
@@ -43,8 +43,8 @@ test('each save of a migrate runs on the earlier rows, and a failing one changes
 
   const early = (row, version) => (version < 3 ? `${row}!` : row);
   expect(await save(notes(2, early))).toEqual([['migrate', 'keep'], 'A']);
-  // `dev` asks what to do, because the last edited `migrate` that ran may have been meant for
-  // version 3. The rows would then be converted twice.
+  // `dev` has already rerun an edited `migrate`, which the user may have written for version 3.
+  // Migrating to version 3 could then convert the rows twice, so `dev` asks what to do.
   expect(await save(notes(3, early))).toEqual([['migrate', 'keep'], 'A']);
   expect(await save(notes(3, early), 'keep')).toEqual([undefined, 'A!']);
 });

@@ -190,8 +190,8 @@ test('a copied directory and a new cluster of the same name write nothing into t
 
   const values = async ({ id }, from = '') =>
     (await lines(`changes ${PREFIX} --history ${id}${from} --json`)).map(({ after }) => after);
-  // The other clusters' backups make the original cluster take a new backup. Without --from 0,
-  // `changes` would start at that new backup.
+  // The original cluster took a new backup when it restarted, because the other two clusters had
+  // written backups to the same prefix. Without --from 0, `changes` would start at that new backup.
   expect([await values(original, ' --from 0'), await values(copy), await values(fresh)]).toEqual([
     ['original', 'again'],
     ['copy'],

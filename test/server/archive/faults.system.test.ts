@@ -12,7 +12,7 @@ import { z } from 'zod';
 import { until } from '../../tools/until.ts';
 import { ANY, deployment, PREFIX } from './deployment.ts';
 
-/** To how many random points in time each archive is restored. Soak tests use more. */
+/** Each archive is restored to this many random points in time. Soak tests use more. */
 const MOMENTS = process.env.SEEDRAFT_PROPERTIES === undefined ? 5 : 20;
 
 /** Each version stores the sum under another name. */

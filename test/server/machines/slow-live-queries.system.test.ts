@@ -1,6 +1,7 @@
 /**
- * Proves in which order a member sends live results and replies to a client whose link is busy. The
- * client withholds its receipts, so that nothing depends on real time.
+ * Tests the order in which a member sends replies and the results of live queries to a client whose
+ * link is busy. The client imitates a busy link by not acknowledging the bytes that it receives, so
+ * nothing depends on real time.
  */
 import { defineMachine, table } from 'seedraft';
 import { encodeClient } from 'seedraft/wire';
@@ -26,7 +27,10 @@ const batch = (...commands) => ({
 });
 const call = (name) => command(encodeRequest(name, undefined));
 
-/** Returns once the first result is partly sent. The ids of the requests begin at 1. */
+/**
+ * Starts a member, and sends it `requests` from a slow client, with ids counted from 1. Returns
+ * once the member has sent part of the first large query result.
+ */
 async function busyLink(requests = [WATCH], clientQueueBytes = 2 ** 25) {
   const cluster = await NodeCluster.start(1, {
     machine,
@@ -53,7 +57,7 @@ async function busyLink(requests = [WATCH], clientQueueBytes = 2 ** 25) {
   }
 
   const indexes = [];
-  /** Sends receipts from now on, and returns the next results and replies. */
+  /** Lets the client acknowledge bytes, and returns the next `count` query results and replies. */
   async function receive(count) {
     const received = [];
     while (received.length < count) {

@@ -24,8 +24,8 @@ import {
 import { TestHost } from './host.ts';
 
 /**
- * The model's state after one persist. It holds the terms of the whole log, which is never
- * compacted. Entries that an installed snapshot covers have the term 0.
+ * What the disk should hold after a persist request. `terms` covers the whole log, since this model
+ * never compacts it. Entries that an installed snapshot covers have the term 0.
  */
 interface State {
   readonly hardState: HardState;

@@ -1,7 +1,7 @@
 /**
- * Tests the limits on clock drift and latency that apply to a majority once its faults are healed.
- * Proves that within these limits every heartbeat arrives in time, and that they still allow some
- * variation where possible.
+ * When the simulator heals the faults of a majority, it limits those members' clock drift and
+ * latency. Proves that within these limits every heartbeat arrives in time. Also proves that the
+ * limits still allow some drift and latency if the timeouts leave room for them.
  */
 
 import fc from 'fast-check';

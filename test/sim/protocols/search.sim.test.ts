@@ -340,7 +340,8 @@ test('a failure shrinks to few steps with small ids, and its regression test als
     const { rule, schedule } = play(own, SEARCH, one);
     return rule !== null && schedule.at(-1) !== 'heal';
   });
-  // If shrinking is stopped at its time limit, this callback is the only count of its runs.
+  // The callback must count every run. If shrinking is stopped at its time limit, there is no other
+  // way to learn how many runs it made.
   let told = 1;
   const { plan, sample, runs } = shrink(own, planOf(own, SEARCH, seed), Infinity, () => told++);
   expect(told).toBe(runs);

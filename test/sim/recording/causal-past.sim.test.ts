@@ -1,7 +1,8 @@
 /**
- * Proves that the causal past of an event contains the causes of all its events, and no later
- * event. Removing events with `thinned` preserves the order of the others. A recording that is cut
- * to a range has the same states, and reports what it omits.
+ * Proves that `causalPast` returns all direct and indirect causes of an event, and no later event.
+ * Removing events with `thinned` preserves the causal order of the remaining ones. A recording that
+ * is cut to a range of events shows the same states as the full recording, and reports what it
+ * omits.
  */
 import {
   causalPast,

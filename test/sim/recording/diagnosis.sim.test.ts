@@ -215,7 +215,10 @@ test('messages are repetitions only if their whole payloads are equal', () => {
   expect(stepsWith((sent) => Math.floor(sent / 5))).toBe(2);
 });
 
-/** Without a bound, this takes minutes and gigabytes, and shrinking hangs on a single candidate. */
+/**
+ * Without a limit on states, this check would take minutes and gigabytes. Shrinking would then hang
+ * on a single one of the scenarios that it tries.
+ */
 test('minimizing a counterexample creates a bounded number of states', () => {
   const operationOf = (at, f, input, output) => ({
     process: at,

@@ -11,7 +11,10 @@ import { property } from '../../tools/property.ts';
 
 const SWARM = defineScenario({ name: 'swarm', swarm: 'all' });
 
-/** Prints the plan as the text of a scenario file, and parses that text back into a plan. */
+/**
+ * A plan holds the concrete settings and faults that a scenario yields for one seed. This prints a
+ * plan as a scenario file, and parses that text back into a plan.
+ */
 function again(plan: Plan): Plan {
   const parsed = parseScenario(stringify(planToScenario(plan)));
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
@@ -21,8 +24,8 @@ function again(plan: Plan): Plan {
 describe('a printed plan', () => {
   property([fc.string({ minLength: 1, maxLength: 8 })], { numRuns: 60 })('is the plan', (seed) => {
     const plan = scenarioToPlan(SWARM, seed);
-    // `swarm` is not printed. It only records which fault classes were enabled when the plan was
-    // generated, and does not affect the run.
+    // `plan.swarm` is not printed. It only lists the fault classes from which the faults were
+    // chosen, and does not affect the run.
     expect(again(plan)).toEqual({ ...plan, swarm: [] });
   });
 

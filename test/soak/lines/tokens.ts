@@ -9,7 +9,7 @@ import path from 'node:path';
  */
 export type Token = readonly [offset: number, place: string];
 
-/** The measured folders below `packages`, by their names in the report. */
+/** Maps each name in the coverage report to the folder in `packages` that is measured for it. */
 export const FOLDERS: Readonly<Record<string, string>> = {
   client: 'client/src',
   node: 'node/src',

@@ -8,11 +8,13 @@ type Fault = NonNullable<ScenarioInput['faults']>[number];
 /** Returns a whole number between the two, inclusive. */
 type Between = (least: number, most: number) => number;
 
-/** A scenario numbers the hosts in the order of the config. */
+/** A scenario calls the hosts n1, n2 and so on, in the order in which the config lists them. */
 const MEMBERS = ['n1', 'n2', 'n3'];
 const BUSY_CLIENT = 'n4';
 
-/** The link from a member to itself does not exist, and the simulator skips its fault. */
+/**
+ * The list may include a fault on a link from a member to itself. The simulator skips that fault.
+ */
 const linksFrom = (from: string, knobs: object): Fault[] =>
   MEMBERS.map((to) => ({ network: { from, to, ...knobs } }));
 const linksInto = (to: string, knobs: object): Fault[] =>
@@ -57,7 +59,7 @@ export const WITH_LARGE_VALUES = [
 /** The faults end before the load does, so that a slow recovery counts too. */
 export function drawFaults(kind: string, between: Between): Fault[] {
   const times = { at: `${between(5000, 6000)}ms`, for: `${between(12_000, 14_000)}ms` };
-  // A stall has a length of its own, and takes no `for`.
+  // A `disk-stall` fault takes its duration from `stall`, and does not accept `for`.
   const when = kind === 'disk-stall' ? { at: times.at } : times;
   return FAULTS[kind]!(between).map((fault) => ({ ...when, ...fault }));
 }

@@ -14,8 +14,8 @@ interface Store {
   put(key: string, text: string): Promise<unknown>;
   get(key: string): Promise<unknown>;
   /**
-   * Yields the values of the key `prefix`. It subscribes to the whole prefix, so no other key may
-   * begin with it.
+   * Yields each value of the key named `prefix`. The subscription covers all keys that begin with
+   * `prefix`, so that key must be the only one.
    */
   follow(prefix: string): AsyncIterable<unknown>;
 }

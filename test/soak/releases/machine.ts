@@ -1,4 +1,6 @@
-/** A definition with tables that implements the key-value operations that load.ts uses. */
+/**
+ * A state machine that stores texts in a table, with the key-value operations that load.ts uses.
+ */
 import { defineMachine, table } from '#machine';
 
 /** A Standard Schema that accepts anything, since loading zod would slow every start. */

@@ -1,7 +1,8 @@
 /**
- * Compares what clients get from two releases under the same plans of faults, and fails if the
- * candidate is worse than the baseline. A first round runs every case. A second round runs those
- * that looked worse on new seeds, and only that round decides.
+ * Compares how well two releases serve clients under the same faults, and fails if the candidate is
+ * worse than the baseline. A case combines a kind of store with a kind of fault. A first round runs
+ * every case. If the candidate looks worse in a case, a second round repeats that case with new
+ * seeds. Only the second round decides.
  */
 import { randomUUID } from 'node:crypto';
 import { parseArgs } from 'node:util';
@@ -97,7 +98,7 @@ async function compare(
   }
 }
 
-/** Returns a row for each operation and measure. */
+/** Returns one row of the report for each combination of an operation's name and a measure. */
 function rowsOf(what: Case, baseline: readonly History[], candidate: readonly History[]): Row[] {
   const names = new Set([...baseline, ...candidate].flat().map(({ name }) => name));
   return [...names].sort().flatMap((operation) =>
@@ -129,7 +130,8 @@ for (const what of cases) {
 
 const suspects = first.filter(looksWorse);
 const isSuspect = (row: Row): boolean => suspects.some(({ title }) => title === row.title);
-// A case stops early only if it no longer looks worse, so stopping adds no false alarms.
+// The second round stops a comparison early only if the candidate no longer looks worse in it. So
+// stopping early adds no false alarms.
 const isCleared = (rows: readonly Row[]): boolean => !rows.filter(isSuspect).some(looksWorse);
 const second: Row[] = [];
 for (const what of new Set(suspects.map((row) => row.what))) {

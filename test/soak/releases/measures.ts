@@ -5,9 +5,9 @@ import { LOAD_BEGINS, RUN_ENDS, TIMEOUT } from './setting.ts';
 export interface Measure {
   readonly name: string;
   readonly unit: string;
-  /** A smaller difference between the means of two releases is not reported. */
+  /** A regression is reported only if the means of the two releases differ by more than this. */
   readonly margin: number;
-  /** Computes the measure from one run's operations that have the same name. */
+  /** Computes the measure for one kind of operation in one run, such as all its reads. */
   of(operations: readonly SeenOperation[]): number;
 }
 

@@ -6,7 +6,7 @@ import { NODE_STARTED } from '#server/serve/announce';
 import { machine } from './machine.ts';
 import { CLIENT_PORT, MEMBERS } from './setting.ts';
 
-/** Registers the node with the simulator, which needs it to aim faults at the leader. */
+/** Registers the node with the simulator, so that the simulator can aim faults at the leader. */
 declare const MACHINE: { runs(node: unknown): void };
 (process as EventEmitter).on(NODE_STARTED, MACHINE.runs);
 
@@ -23,7 +23,10 @@ const options = {
   insecure: true,
 };
 
-/** Exits the process. The simulator restarts it, but fails the run unless its disk had a fault. */
+/**
+ * Exits the process, which the simulator then restarts. The exit fails the run unless this member's
+ * disk had a fault.
+ */
 function fail(reason: unknown): never {
   console.error(`the member has stopped: ${reason}`);
   process.exit(1);

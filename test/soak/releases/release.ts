@@ -25,15 +25,16 @@ export interface ReleaseRun {
 }
 
 /**
- * `seed` draws the plan of faults. Latencies and election timeouts also depend on `noise`. Only one
- * run may be active at a time, because programs replace the globals of the process.
+ * `seed` determines the faults. Latencies and election timeouts also depend on `noise`. Only one
+ * run may be active at a time, because the globals of this process are replaced while simulated
+ * programs run.
  */
 export type RunRelease = (what: Case, seed: string, noise: string) => Promise<ReleaseRun>;
 
 const SOURCE = path.join(ROOT, 'test/soak/releases');
 const LOAD = 'load.ts';
 
-/** Resolves the workload's private imports of seedraft in another build. */
+/** Makes `#` imports in this folder, such as `#machine`, resolve to the release in `resolveDir`. */
 function importsFrom(resolveDir: string): Plugin {
   return {
     name: 'release',

@@ -1,9 +1,9 @@
-/** Constants shared by the members, the clients and the fault plans of the release comparison. */
+/** Constants shared by the files that compare two releases. */
 
 export const MEMBERS = ['store-1', 'store-2', 'store-3'];
 export const CLIENT_PORT = 7001;
 
-/** The cluster runs either the key-value store or a definition with tables. */
+/** The cluster runs either the built-in key-value store or the state machine in machine.ts. */
 export const STORES = ['kv', 'tables'] as const;
 export type StoreName = (typeof STORES)[number];
 

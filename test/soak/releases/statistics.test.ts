@@ -1,4 +1,7 @@
-/** Proves that the comparison of releases measures what it says, and tells a change from noise. */
+/**
+ * Proves that the comparison of releases computes failure rates and outages correctly, and
+ * distinguishes a real regression from noise.
+ */
 import seedrandom from 'seedrandom';
 import { expect, test } from 'vitest';
 import { MEASURES } from './measures.ts';

@@ -4,8 +4,8 @@
 const FALSE_ALARMS = 0.01;
 
 /**
- * The values of one measure for both releases. Values at the same position come from the same fault
- * plan. Larger values are worse.
+ * The values of one measure for both releases. Values at the same position come from runs with the
+ * same faults. Larger values are worse.
  */
 export interface Sample {
   readonly baseline: readonly number[];
@@ -20,19 +20,20 @@ export const looksWorse = ({ baseline, candidate, margin }: Sample): boolean =>
   mean(candidate) - mean(baseline) > margin;
 
 /**
- * Differences are rounded to multiples of this fraction of the margin, so that the distribution of
- * their sums fits in an array.
+ * `pValue` rounds each difference to a multiple of `margin * RESOLUTION`. Sums of differences can
+ * then serve as array indexes.
  */
 const RESOLUTION = 0.1;
 
 /**
- * The exact, one-sided permutation test for pairs. If the releases are equal, each difference is as
- * likely to have one sign as the other. This returns the share of all choices of signs whose sum is
- * at least the observed one.
+ * Runs an exact, one-sided, paired permutation test. If the releases are equal, each difference
+ * between them is as likely to be positive as negative. Returns the probability that the
+ * differences, given random signs, add up to at least their observed sum.
  */
 export function pValue({ baseline, candidate, margin }: Sample): number {
   let observed = 0;
-  // `chances[n]` is the probability that the differences that get a plus sign add up to n.
+  // Suppose each difference gets a random sign. `chances[n]` is then the probability that the
+  // positive differences add up to n.
   let chances = [1];
   for (const [at, value] of candidate.entries()) {
     const size = Math.round(Math.abs(value - baseline[at]!) / (margin * RESOLUTION));
@@ -48,12 +49,15 @@ export function pValue({ baseline, candidate, margin }: Sample): number {
 
 /**
  * Whether the candidate is significantly worse. `suspects` is the number of measures being
- * retested, which divides the significance level (Bonferroni). The sample must not contain the runs
- * that raised the suspicion.
+ * retested. The significance level is divided by that number (Bonferroni correction). The sample
+ * must not contain the runs that raised the suspicion.
  */
 export const isWorse = (sample: Sample, suspects: number): boolean =>
   looksWorse(sample) && pValue(sample) <= FALSE_ALARMS / suspects;
 
-/** With fewer pairs than this, `isWorse` is false even if every pair is worse. */
+/**
+ * Returns the smallest number of seeds with which `isWorse` can be true. With fewer, the result is
+ * not significant even if the candidate is worse on every seed.
+ */
 export const leastPairs = (suspects: number): number =>
   Math.ceil(Math.log2(suspects / FALSE_ALARMS));

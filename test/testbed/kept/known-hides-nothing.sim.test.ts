@@ -1,6 +1,6 @@
 /**
- * Proves that a finding listed in `known` hides neither another finding in the same step, nor an
- * earlier wrong answer.
+ * A config can list failures that the user already knows about in `known`. Proves that such a
+ * failure hides neither a different failure in the same step, nor an earlier wrong answer.
  */
 import {
   assertFixed,
@@ -40,7 +40,10 @@ function fail(): never {
   throw new RangeError('full', { cause: new TypeError('no room') });
 }
 
-/** Each bug strikes in the third command, except that `early` gives a wrong answer before it. */
+/**
+ * Returns a config for a counter with the given `bugs`. They take effect from the third command on.
+ * Only the bug `early` gives wrong answers from the first command on.
+ */
 function counter(hasTables: boolean, bugs: string[], known: string[]) {
   const strikes = (bug, { count }) => count >= 3 && bugs.includes(bug);
   let runs = 0;
@@ -85,7 +88,8 @@ describe.each([
   const found = (old, fresh) => simulate(counter(hasTables, [old, fresh], [old]), scenario, 1);
 
   test.each(bugs)('the known bug "%s" hides no other of its step', (old) => {
-    // Skip this pair: module state makes any two runs differ, which masks a dependence on the host.
+    // Do not combine the bugs `module` and `host`. `module` makes any two executions differ, so it
+    // masks the difference that `host` causes.
     const isIndependent = (one) => [one, old].sort().join() !== 'host,module';
     for (const fresh of bugs.filter(isIndependent))
       expect(found(old, fresh).identity, fresh).toMatchObject(FINDINGS[fresh]);
@@ -127,7 +131,10 @@ test.each([1, 2, 3])('among equal calls in flight, only a wrong answer fails, se
   }
 });
 
-/** From the count 3 on, the query has a known bug: it breaks a rule, or changes the state. */
+/**
+ * Returns a config whose query has a bug that is listed in `known`. Once the count reaches 3, the
+ * query breaks a rule (with tables) or changes the state (without tables).
+ */
 function queried(hasTables: boolean, error: number) {
   const commands = { add: (state) => ++state.count };
   const machine = defineMachine({
