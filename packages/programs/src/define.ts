@@ -264,8 +264,8 @@ export interface Seen {
   /** The values that running programs have exposed, by machine and name. */
   readonly exposed: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /**
-   * The time in ms at which recovery deadlines start: the end of all faults, plus `workload.grace`.
-   * Null until the faults have ended.
+   * The time in ms at which the last fault ended, plus `workload.grace`. A rule such as "a leader
+   * is elected within 5 s" should count from this time. Null until the faults have ended.
    */
   readonly healed: number | null;
   /**

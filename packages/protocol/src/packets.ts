@@ -41,7 +41,7 @@ type Read<Reader> = Reader extends (value: unknown) => infer Value ? Value : nev
 
 /** Fields that older versions neither send nor read. */
 interface Optional {
-  /** Reports a slow transfer (transfers.ts). */
+  /** `isBusy` tells the other side that a slow transfer is still in progress (transfers.ts). */
   readonly ping: { readonly isBusy?: unknown };
   readonly failed: { readonly mayRetry?: unknown };
 }

@@ -68,7 +68,10 @@ export class ClientWatches {
     this.#end(requestId, { type: 'Ok', index: this.#replica.appliedIndex, value: null });
   }
 
-  /** The applied index if the latest result of this live query is still current, or else 0. */
+  /**
+   * Returns the member's applied index if the latest result of this live query is still valid at
+   * that index. Otherwise returns 0.
+   */
   currentIndex(requestId: number): Index {
     return this.#open.get(requestId)?.isCurrent() ? this.#replica.appliedIndex : 0;
   }

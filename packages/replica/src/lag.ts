@@ -3,7 +3,8 @@
  * Such a member still hears its leader and answers probes, so its watchers would wrongly conclude
  * that nothing changes. Requests that wait for those entries are also redirected to other members.
  *
- * One committed entry is timed at a time, so a lag is noticed within twice the limit. No timer is
+ * The member measures how long the newest committed entry takes to be applied, and only then picks
+ * another entry. So noticing a lag can take twice the time that TIMEOUTS allows. No timer is
  * needed, since heartbeats or election timeouts keep arriving as inputs.
  */
 import type { Index, PeerMessage, Term } from 'seedraft/core';
@@ -30,8 +31,8 @@ export class Lag {
   #isOverdue = false;
   #checkedAt = 0;
   /**
-   * A single large message may take any time to arrive without counting as lag. Excusing several
-   * would let a member on a slow link fall behind without limit.
+   * The time that a large message takes to arrive does not count as lag. This holds for only one
+   * message per awaited entry, or else a member on a slow link could fall behind without limit.
    */
   #slowMessage: 'none' | 'arriving' | 'arrived' = 'none';
 
@@ -78,8 +79,8 @@ export class Lag {
   }
 
   /**
-   * Starts timing an entry. A lagging member counts as lagging until it applies an entry in time,
-   * or has applied all committed entries.
+   * Starts timing the entry at index `committed`. The member stops counting as lagging if it
+   * applied the previous timed entry in time, or has applied all committed entries.
    */
   #await(committed: Index): void {
     this.#isBehind = this.#isOverdue && this.#member.state.index < committed;
@@ -90,7 +91,10 @@ export class Lag {
     this.#slowMessage = 'none';
   }
 
-  /** Runs repeatedly while the member lags, because new in-process watches cannot be refused. */
+  /**
+   * Runs repeatedly while the member lags. Code in the member's own process can start watches
+   * without asking `admitWatch`, and those watches must be ended too.
+   */
   #endWatches(): void {
     const { watches } = this.#member.state;
     this.#isBehind = true;

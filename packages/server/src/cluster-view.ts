@@ -89,9 +89,9 @@ export function mostAnswering(answers: readonly Answer[]): MemberStatus | undefi
 }
 
 /**
- * Whether `status` comes from a different cluster than `own`. Having no incarnation in common does
- * not prove that: during a bootstrap or a join, or after a restore, the configuration has not
- * recorded the members' incarnations yet.
+ * Whether `status` comes from a different cluster than `own`. `isSameCluster` compares the ids of
+ * the members' data directories (incarnations), and so may miss a member of the same cluster.
+ * During a bootstrap or a join, or after a restore, the configuration lacks those ids.
  */
 function isStranger(status: MemberStatus, own: MemberStatus): boolean {
   if (isSameCluster(status, own)) return false;
@@ -108,7 +108,10 @@ function strangerAt(address: string): Answer {
   return { address, status: null, code: 'WRONG_CLUSTER', why: describeStranger(address) };
 }
 
-/** Combines the answers into a view of the cluster that `own`, one of the answers, belongs to. */
+/**
+ * Combines the answers into a view of one cluster. If several clusters have answered, the member
+ * `own` decides which of them is shown.
+ */
 export function combineAnswers(
   all: readonly Answer[],
   own: MemberStatus = mostAnswering(all)!,
@@ -390,8 +393,8 @@ export function advice(
 ): string[] {
   const { rows, leader, voters, answering, hasMajority, spare } = view;
   const lines = [...describeMixedMachines(view), ...describeMixedHosts(view)];
-  // If a member has moved, its row does not mention another cluster that answers at its old
-  // address, so report that separately.
+  // Another cluster may answer at an address that no started member has, for example after a member
+  // has moved. No member's row reports that cluster, so give it a line of its own.
   for (const stranger of view.strangers) {
     if (!rows.some(({ address, isStarted }) => address === stranger && isStarted))
       lines.push(`A stranger: ${describeStranger(stranger)}`);

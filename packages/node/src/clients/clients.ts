@@ -22,7 +22,7 @@ import { ReplyMemory } from './reply-memory.ts';
  */
 const CLI_NAME = 'seedraft command';
 const RESERVED_FOR_CLI = 32;
-/** The budget for all waiting events, as a multiple of `clientQueueBytes`. */
+/** The memory limit for all unsent watch events, as a multiple of `clientQueueBytes`. */
 const EVENT_BUDGET = 2;
 
 export type Notify = (index: number, change: unknown) => void;
@@ -61,7 +61,10 @@ export interface ClientContext {
   onWatchesLost(host: string, count: number): void;
   beginBackup(): boolean;
   endBackup(): void;
-  /** Returns whether the port has room for a client of this name. If not, counts the refusal. */
+  /**
+   * Returns whether the port has room for another client, and counts a refusal if not. The client's
+   * name matters because a few extra connections are reserved for the CLI.
+   */
   admit(name: string): boolean;
   onEstablished(connection: ClientConnection): void;
   closed(connection: ClientConnection): void;

@@ -41,8 +41,8 @@ export class EventMemory {
   #willForget = false;
 
   /**
-   * A user's class may mutate an object and report it again, so encodings are cached by identity
-   * only if `areValuesImmutable`.
+   * If `areValuesImmutable`, an object that was just encoded is not encoded again. That is unsafe
+   * for a user's state machine class, which may mutate an object between two events.
    */
   constructor(budget: number, clock: HostClock, areValuesImmutable: boolean) {
     this.#budget = budget;
@@ -65,8 +65,8 @@ export class EventMemory {
   }
 
   /**
-   * Adds a value to the memory in use. Returns false if events that are already being sent have
-   * used up the budget.
+   * Counts a queued event and its value as memory in use. Returns false instead if the value is new
+   * and large, has to wait, and the budget is already exceeded.
    */
   hold(value: EventValue, leavesAtOnce: boolean): boolean {
     if (value.holders === 0) {
@@ -102,8 +102,8 @@ export class EventMemory {
   }
 
   /**
-   * Reuses a recent value with equal bytes. A live query with many subscribers runs several times,
-   * and produces the same bytes each time.
+   * Reuses a recent value with equal bytes. A live query notifies many subscribers in batches. It
+   * runs again for each batch, and often produces the same bytes.
    */
   #share(source: unknown, bytes: Uint8Array): EventValue {
     if (bytes.length > SMALL) {

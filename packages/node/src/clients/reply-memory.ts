@@ -43,7 +43,8 @@ export class ReplyMemory {
   }
 
   /**
-   * Only replies that cannot be deferred, such as the results of commands, can reach this limit.
+   * Whether the unsent replies have reached the highest threshold. Reads are deferred well below
+   * it, so only other replies, such as the results of commands, can fill this much memory.
    */
   get isExhausted(): boolean {
     return this.bytes >= EXHAUSTED * this.#unit;

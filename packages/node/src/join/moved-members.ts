@@ -47,9 +47,10 @@ function differences(member: Member, { movedTo, facts }: Observation): Partial<M
 }
 
 /**
- * Returns a no-op membership change that writes the members' incarnations to the log, where the
- * other members learn them. A first leader that has restarted since the bootstrap needs this: it
- * knows all incarnations from its disk, and so would otherwise propose no change.
+ * Returns a no-op membership change. Its log entry tells all members each other's incarnations (the
+ * random ids of their data directories). The cluster's first leader usually proposes a change when
+ * it learns these ids. But after a restart it already has them from its disk, and so finds nothing
+ * to change.
  */
 function firstRecord({ members }: Configuration): readonly MemberChange[] {
   const isBound = members.length > 1 && members.every(({ incarnation }) => incarnation !== '');

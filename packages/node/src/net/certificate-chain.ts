@@ -1,6 +1,6 @@
 /**
- * Validates a certificate as a peer would in a TLS handshake. A connection that is already open
- * never validates the certificate again.
+ * Validates a certificate as a peer would in a TLS handshake. Working connections do not prove that
+ * a certificate is still valid, because TLS checks it only when a connection opens.
  */
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -40,14 +40,15 @@ export function chainOf({ cert, ca }: Certificates, now: number): Chain & { isTr
     trusted.some((one) => one.raw.equals(raw));
   const chain = given.slice(0, 1);
   const isLater = (one: X509Certificate): number => Number(Date.parse(one.validFrom) > now);
-  // A CA that is marked as trusted ends a chain, even if it is not a root CA.
+  // A CA whose PEM header says TRUSTED CERTIFICATE ends a chain, even if it is not a root CA.
   const marked = certificatesIn(Buffer.from(ca).toString().replaceAll('BEGIN CERT', '')) ?? [];
   for (const last of chain) {
     if (marked.some(({ raw }) => raw.equals(last.raw)))
       return Object.assign(chain, { isTrusted: true });
     if (last.subject === last.issuer && last.verify(last.publicKey))
       return Object.assign(chain, { isTrusted: isInBundle(last) });
-    // Like OpenSSL, prefer an issuer from the CA file, and a currently valid one if it was renewed.
+    // Like OpenSSL, prefer an issuer from the CA file. A renewed issuer may have several
+    // certificates, so prefer one that is valid now.
     const [issuer] = [trusted, given].flatMap((all) =>
       all
         .filter((one) => !chain.includes(one) && isSignedBy(last, one))
@@ -84,7 +85,10 @@ export function whyRefused(
   return `does not chain to a CA in the CA file: add the certificate of ${oneLine(chain.at(-1)?.issuer)} to that file on all members or, if it is an intermediate, to the end of the certificate's own file`;
 }
 
-/** The DER of the key usage extension, up to its first byte of flags. Node does not expose it. */
+/**
+ * Matches the DER encoding of the key usage extension, and captures its first byte of flags. Node
+ * has no API for reading this extension.
+ */
 const KEY_USAGE = /0603551d0f(?:0101ff)?040[45]030[23]0[0-7](..)/;
 const [DIGITAL_SIGNATURE, KEY_ENCIPHERMENT, KEY_AGREEMENT] = [0x80, 0x20, 0x08];
 

@@ -63,7 +63,7 @@ export class ConnectionLimit {
     return true;
   }
 
-  /** Counts a connection that a port has refused at its own limit. */
+  /** Counts a connection that was refused because its port already has `limit` connections. */
   noteFullPort(port: number, limit: number): void {
     this.#refused += 1;
     this.#refusedAt = performance.now();

@@ -114,7 +114,10 @@ export class FrameSocket implements Flushable {
     this.#decoder.limit(maxPayload);
   }
 
-  /** Queues a frame until the end of this event-loop turn. `tail` is an optional second part. */
+  /**
+   * Queues a frame until the end of this event-loop turn. A frame may be passed in two buffers,
+   * with its remaining bytes in `tail`.
+   */
   send(frame: Uint8Array, tail?: Uint8Array): void {
     if (this.#isClosing) return;
     this.#frames.push(frame);

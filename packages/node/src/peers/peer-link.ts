@@ -414,7 +414,8 @@ export class PeerLink implements SocketOwner, Flushable {
       return;
     }
 
-    // Keep messages queued after `discard`, since they are meant for the next connection.
+    // If `discard` closed the connection, keep the queue. Its messages were added after that call,
+    // and are meant for the next connection.
     if (this.#cause !== DISCARDED) this.#queue.clear();
     const cause = this.#cause ?? (error === '' ? CLOSED : { reason: error, code: error });
     this.#cause = null;

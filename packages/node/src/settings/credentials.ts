@@ -108,7 +108,8 @@ export class Credentials {
 
 /**
  * Throws if a working certificate would be replaced by an unusable one. Other flaws are only
- * reported as health problems, because a refused reload would also delay revoking tokens.
+ * reported as health problems. Throwing rejects the whole reload of credentials, so client tokens
+ * that the reload should revoke stay valid.
  */
 function assertNoWorse(
   port: 'peers' | 'clients',

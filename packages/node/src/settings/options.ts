@@ -136,7 +136,10 @@ export interface NodeLimits {
   readonly maxClientConnections: number;
   /** The maximum number of open requests per client connection. */
   readonly credits: number;
-  /** The limits for clients' unsent replies and events are fractions and multiples of this. */
+  /**
+   * Scales the memory limits for replies and watch events that are not yet sent to clients. For
+   * example, all unsent events together may use twice this many bytes.
+   */
   readonly clientQueueBytes: number;
   /** The maximum number of watches per client connection. */
   readonly maxWatches: number;

@@ -24,7 +24,8 @@ export interface Localhost {
    */
   onBind(protocol: 'tcp' | 'udp', binding: Binding): void;
   /**
-   * Whether an ephemeral port is reserved for another machine. Replies are routed by port alone.
+   * Whether an ephemeral port is reserved for another machine. Machines must use different ports,
+   * because only the port tells which machine a reply to `localhost` is for.
    */
   isReserved(port: number): boolean;
 }

@@ -86,7 +86,10 @@ interface ProgramBuildOptions extends BuildOptions {
    * be marked as external.
    */
   readonly sharesApi?: boolean;
-  /** A folder inside the version of seedraft that the program runs. Default: this version. */
+  /**
+   * Selects the installation of seedraft that the program imports, by naming a folder inside it.
+   * The default is the running installation.
+   */
   readonly sharedFrom?: string;
 }
 

@@ -133,9 +133,9 @@ export function loadOwnModule(
 }
 
 /**
- * Resolves a bundle's imports of seedraft to the modules that simulated machines share. `bundle`
- * applies the program's options. The modules come from the copy of seedraft that contains `folder`,
- * or by default from the running copy.
+ * Returns an esbuild plugin that makes all simulated machines import the same instances of
+ * seedraft's modules. `bundle` applies the program's options. To take the modules from another
+ * installation of seedraft, pass a `folder` inside that installation.
  */
 export function sharing(
   withApi: boolean,

@@ -27,10 +27,11 @@ interface Client {
   /** Whether the client is running an iteration of its workload. */
   isBusy: boolean;
   iterations: number;
-  /** The latest pause between two iterations. */
+  /** The timer that starts the client's next iteration. It may have fired already. */
   pause?: Timer;
   /**
-   * Tells when the client should stop calling `afterwards`. Set only while a call runs or is due.
+   * Returns true when the client should stop polling, that is, calling the user's `afterwards`
+   * function repeatedly. Undefined while the client is not polling.
    */
   isPollingDone?: (() => boolean) | undefined;
 }
@@ -43,7 +44,10 @@ export function assertClient(module: ClientModule): void {
 }
 
 export class ClientIterations {
-  /** The operations of each completed call of `afterwards` after the last iteration. */
+  /**
+   * Holds one list of operations for each completed call of the user's `afterwards` function. Calls
+   * that began while a client was still running an iteration are left out.
+   */
   readonly finalCalls: (readonly SeenOperation[])[] = [];
   readonly #world: ProgramWorld;
   readonly #seen: SeenRun;
@@ -99,7 +103,7 @@ export class ClientIterations {
     this.#isStopped = true;
   }
 
-  /** Starts the loops again, at the planned rate. No client may be busy. */
+  /** Restarts each client's loop at the workload's normal rate. All clients must be idle. */
   resume(): void {
     this.#isStopped = false;
     this.#rate = 1_000_000;

@@ -76,8 +76,8 @@ const IN_TYPESCRIPT = /^ +at .*\.[cm]?tsx?:\d+/;
 
 /**
  * Returns a hint if compiling with esbuild may have caused the error, or else ''. `isCalmStart`
- * means that the program crashed while starting without faults, which presumably works outside the
- * simulator.
+ * means that the program crashed during a start without faults. The program presumably starts fine
+ * outside the simulator, so such a crash points to the compiler.
  */
 export function compilerAdvice(thrown: unknown, isCalmStart: boolean): string {
   if (!(thrown instanceof TypeError || thrown instanceof ReferenceError)) return '';

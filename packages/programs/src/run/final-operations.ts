@@ -1,6 +1,7 @@
 /**
- * Runs a few more operations after the last fault, so that the model can detect lost data. They may
- * reveal a violation, but otherwise do not change the verdict of a run.
+ * Runs a few more operations after the last fault, so that the linearizability check can detect
+ * lost data. These final operations may reveal a violation, but otherwise do not change the verdict
+ * of a run.
  */
 import type { Model, Operation } from 'seedraft/check';
 import type { Micros } from 'seedraft/sim';
@@ -14,16 +15,18 @@ import {
 import type { SeenOperation } from '../define.ts';
 import { awaitClients, type Workload } from './phases.ts';
 
-/** The time that an operation has to succeed after the faults. */
+/** How long to wait for operations to succeed after the faults have ended. */
 const SUCCEEDS_WITHIN: Micros = 60_000_000;
 /**
- * After their first success, resumed clients continue until this many operations have succeeded or
- * this many µs have passed. The first success may be a write, which cannot reveal lost data.
+ * If the user defines no `afterwards` function, the clients resume their normal workload. After the
+ * first success they continue until this many operations have succeeded or this many µs have
+ * passed. One success is not enough, since it may be a write, which cannot reveal lost data.
  */
 const RESUMED = { operations: 10, within: 2_000_000 } as const;
 /**
- * Give up on an operation that keeps failing after this many calls of `afterwards` in which other
- * operations succeed. This applies only if it has never succeeded in the run.
+ * The user's `afterwards` function is repeated until all its operations have succeeded. But an
+ * operation that has never succeeded in the run may be unable to. Stop waiting for such an
+ * operation after this many partly successful calls.
  */
 const MAX_PARTIAL_CALLS = 10;
 
@@ -47,7 +50,7 @@ export class FinalOperations {
     this.#parts = parts;
   }
 
-  /** All operations but the final ones. */
+  /** The operations of the normal workload, without those that this class has started. */
   get others(): readonly SeenOperation[] {
     const early = this.#early;
     return this.#parts.seen.operations
@@ -56,7 +59,8 @@ export class FinalOperations {
   }
 
   /**
-   * Lets an idle client read now, before running iterations overwrite the evidence of a lost write.
+   * Lets an idle client start the final reads now. Clients that are still busy could otherwise
+   * overwrite the evidence of a lost write.
    */
   beginEarly(): void {
     const { seen, iterations } = this.#parts;
@@ -66,8 +70,9 @@ export class FinalOperations {
 
   *run(): Phase<void> {
     const { world, seen, iterations } = this.#parts;
-    // Keep the operations that `beginEarly` started if the workload uses operations of the same
-    // name, because other clients may have seen their effects.
+    // Save the history that `check` falls back on. It includes an operation from `beginEarly` if
+    // the normal workload also uses that operation's name, because other clients may have seen its
+    // effect.
     const names = new Set(this.others.map(({ name }) => name));
     const history = seen.history().filter(({ f }) => names.has(f));
     this.#before = { count: seen.operations.length, history };

@@ -31,7 +31,7 @@ const FULL_RATE: Micros = 200_000;
 /** After that, they slow down by this factor, or by more, so that a start counts as `FULL_RATE`. */
 const BACKOFF = 10;
 
-/** While clients wait for a first success, they slow down further after each such interval. */
+/** While clients wait for an operation to succeed, they halve their rate at this interval. */
 const SLOWER_AFTER: Micros = 500_000;
 
 /** Returns true if `isStopped` has ended the wait. */
@@ -113,9 +113,9 @@ export function* runWorkload(parts: Workload, isStopped: Wait['isMet']): Phase<b
     if (isStopped?.()) return true;
     world.reportFault('ready', 'the warm-up is over; faults begin');
   }
-  // Clients slow down by only half of `timeScale`, so the run has twice as many operations. The
-  // extra operations are needed because the effects of a timeout in a program show only in
-  // operations that run after it has expired.
+  // `timeScale` makes faults and the run last longer, for programs with long timeouts. Clients slow
+  // down by only half that factor, which doubles the number of operations. More are needed because
+  // only operations that run after a timeout has expired can show its effects.
   iterations.slowDown(Math.max(1, timeScale / 2));
   if (workload.backoff !== true || startups.length === 0) {
     nemesis.schedule();
@@ -141,8 +141,9 @@ export function* runWorkload(parts: Workload, isStopped: Wait['isMet']): Phase<b
 }
 
 /**
- * Lets the clients run until `isMet`. They slow down to about one iteration a second, since each
- * failed write makes the history harder to check.
+ * Lets the clients run until `isMet`. They slow down to about one iteration a second, to limit the
+ * number of failed writes. Each failed write may or may not have taken effect, so the
+ * linearizability check has to try both cases.
  */
 export function* awaitClients(
   { world, iterations }: Workload,

@@ -366,8 +366,9 @@ export class ProgramsSystem implements System {
     world.reportFault('healed', 'every fault is over; clients begin nothing new');
 
     yield* awaitRecovery(world, this.#startups);
-    // Start the final reads early only if there are no rules. A model allows a read at any time,
-    // but a rule may assume that the clients have stopped.
+    // Start the final reads while clients are still busy, unless the user has written rules (custom
+    // assertions). The linearizability check allows a read at any time, but a rule may assume that
+    // the final reads come after all other operations.
     const { model, ...withoutModel } = this.#config;
     if (model !== undefined && !hasRules(withoutModel)) this.#final.beginEarly();
     if (drivers !== null) yield* drivers.awaitProgress(this.#startups);
@@ -381,7 +382,8 @@ export class ProgramsSystem implements System {
       throw Object.assign(new Violation(ANSWERED, message), { operation: open?.name });
     }
 
-    // A rule about the time after `healed` would check nothing if the run ended before it.
+    // Keep running until the grace period ends, which is the time in `seen.healed`. A user's rule
+    // may look only at what happens from then on, and would otherwise check nothing.
     if (world.now < world.graceEnd && (hasRules(withoutModel) || this.#config.sometimes))
       yield { until: world.graceEnd, isMet: null };
 

@@ -84,7 +84,10 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   sharedChanges: SharedChanges = { names: [], isUndone: true };
   /** The bytes that all programs have written to connections. */
   writtenBytes = 0;
-  /** The end of the grace period after the faults. No recovery timeout starts before this time. */
+  /**
+   * The end of the grace period after the faults. The time limits within which the programs must
+   * recover count from this time at the earliest.
+   */
   graceEnd: Micros = 0;
   /** Returns true for an error that does not end the run. */
   tolerates: ((error: Error) => boolean) | null = null;
@@ -111,7 +114,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     return new Clock(origin + clock.offset, clock.drift);
   }
 
-  /** Returns when a recovery timeout expires. It starts now, or at the end of the grace period. */
+  /** Returns the time `timeout` after now or after the grace period, whichever is later. */
   deadline(timeout: Micros): Micros {
     return Math.max(this.now, this.graceEnd) + timeout;
   }

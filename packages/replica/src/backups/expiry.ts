@@ -16,8 +16,8 @@ export class Expiry {
   readonly #plan: BackupPlan;
   readonly #source: BackupSource;
   /**
-   * A deletion that the store refused. A bucket with object lock refuses to delete recent objects,
-   * which must not stop the deletion of older ones.
+   * The error from a deletion that the store refused. It is saved instead of thrown, so that older
+   * objects are still deleted when a bucket's object lock protects the recent ones.
    */
   refusal: Error | null = null;
 
@@ -87,8 +87,9 @@ export class Expiry {
         this.#source,
       );
     if ((yield* remove(expired)) === null) return;
-    // Expiry markers are newer than the segments around them, and so may still be locked. They are
-    // empty, so a refusal to delete them is ignored.
+    // Retry the segments and the `expired` markers separately. A marker is an empty object that
+    // stands for segments deleted earlier. It was written later than the segments around it, so the
+    // bucket's object lock may still protect it. Leaving a marker behind is harmless.
     this.refusal = yield* remove(expired.filter(({ kind }) => kind !== 'expired'));
     yield* remove(expired.filter(({ kind }) => kind === 'expired'));
   }

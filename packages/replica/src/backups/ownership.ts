@@ -74,8 +74,8 @@ export function* renewClaims(
   const current = listed.filter((name) => members.some((one) => name.startsWith(`${one}/`)));
   for (const name of new Set([`${incarnation}/${source.directory.id}`, ...current])) {
     const write = store.writeEmpty(folder + name);
-    // A bucket with object lock refuses to overwrite a recent claim. That is harmless, because a
-    // locked claim cannot expire either.
+    // A bucket with object lock refuses to overwrite a recently written object. That is harmless,
+    // because the bucket's lifecycle rule cannot delete a locked object either.
     yield* listed.includes(name) ? refusalOf(write, source) : write;
   }
 }

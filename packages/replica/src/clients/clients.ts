@@ -212,8 +212,8 @@ export class Clients {
   }
 
   /**
-   * Ends requests that wait for committed entries which this follower is slow to receive or store,
-   * so that their clients can try another member.
+   * Called when this member lags behind the commit index. A follower then ends the requests that
+   * wait for entries it has not yet received or stored, so that clients can try another member.
    */
   onLag(): void {
     const { state, raft, isLeader } = this.#member;

@@ -46,7 +46,10 @@ export class Queries {
   readonly #queryTime: QueryTime;
   readonly #reads = new Reads();
   readonly #deferred = new DeferredReads();
-  /** The time budget of reads. With tables, reads use the budget of the user's handlers instead. */
+  /**
+   * Limits how long reads may block the thread. If the state machine is defined with tables, its
+   * reads share one budget with the rest of the user's code instead.
+   */
   readonly #budget: Budget;
   readonly #work: Work[] = [{ isDue: () => this.#isDue(), run: () => this.#serveAll() }];
   /** The read whose rows are being loaded (state on disk only). */
@@ -191,7 +194,10 @@ export class Queries {
     }
   }
 
-  /** Reads run in order. Once some are deferred, connections are served round-robin instead. */
+  /**
+   * Returns the next read to run. Reads normally run in order. But while deferred reads are ready
+   * to run, the connections take turns.
+   */
   #nextDue(): OpenRead | undefined {
     const { index } = this.#member.state;
     const deferred = this.#deferred;
@@ -206,7 +212,8 @@ export class Queries {
   serveHeld(): void {
     const held = this.#held;
     if (held === null || this.#member.state.isHeld) return;
-    // Reads that need the disk are also served round-robin by connection.
+    // Move the other due reads into their connections' queues, so that connections take turns at
+    // loading rows from disk.
     if (held.connection !== undefined) this.#deferDue();
     this.#budget.charge(this.#member.now, () => {
       const reply = this.#serve(held);
@@ -240,8 +247,8 @@ export class Queries {
   }
 
   /**
-   * Refuses the reads that wait for entries after `index`, which cannot be applied for now. By
-   * default, the reason is a full disk.
+   * Call this when the entries after `index` cannot be applied for now. It refuses the reads that
+   * wait for those entries.
    */
   refuseBeyond(index: Index, reason: string = DISK_FULL): void {
     this.#refuseAsNotReady(this.#reads.beyond(index), reason);

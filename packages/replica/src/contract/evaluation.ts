@@ -76,8 +76,8 @@ export interface WaitingQuery {
   /** An overdue query is not deferred again. Its client is told to retry instead. */
   readonly isOverdue: boolean;
   /**
-   * The free bytes in a connection's send buffer, shared by all its queries. The size of each
-   * answer is subtracted, and no query runs once nothing is left.
+   * The free bytes in a connection's send buffer. All queries of the connection share this object,
+   * and each subtracts its answer's size from `bytes`. They stop running once no bytes are left.
    */
   readonly room?: { bytes: number };
 }
@@ -104,7 +104,10 @@ export interface LiveQueries {
   readonly readsTime: boolean;
   /** `index` is the last applied one. */
   isDue(index: Index): boolean;
-  /** Tells whether the watch with this query has delivered the result for `index`. */
+  /**
+   * `isCurrent` returns whether a live query's subscriber already has the result for log index
+   * `index` or later. `query` is the object with which it subscribed.
+   */
   readonly progress: { isCurrent(query: object, index: Index): boolean };
   /** Runs some of those that are due, and returns the ms that this took. */
   run(index: Index, budget?: number): number;

@@ -1,8 +1,10 @@
 /**
- * The user's code shares a thread with Raft, so it gets a time budget. Once the budget is spent, no
- * user code runs until the member has handled its messages, and a different kind of work then runs
- * first. Without tables, only reads have such a budget. The budget also counts as spent while the
- * definition is reloaded after a handler was forcibly stopped.
+ * The user's code shares a thread with Raft, so it gets a time budget. Once the budget is spent,
+ * user code waits until the member has handled its messages. The kind of work that spent the
+ * budget, such as reads, then goes to the back of the queue.
+ *
+ * If the state machine is not defined with tables, only its reads have a budget. After a handler
+ * was forcibly stopped, the user's code is reloaded, and the budget counts as spent meanwhile.
  */
 import type { RaftConfig } from 'seedraft/core';
 import type { Evaluation } from '../contract/evaluation.ts';
@@ -70,8 +72,8 @@ export class Budget {
   }
 
   /**
-   * Runs work even if the budget is spent, because deferring it would keep log entries from being
-   * applied.
+   * Calls `run` now, even if the budget is spent. Use this for work that must finish before more
+   * log entries can be applied.
    */
   charge(at: number, run: () => void): void {
     if (this.isSpent) run();

@@ -34,9 +34,10 @@ import type { Budget } from './budget.ts';
 import { commandsOf, groupsOf, ProposalQueue, type Queued } from './proposal-queue.ts';
 
 /**
- * If the core refuses an entry, the results of the proposals evaluated with it or after it are
- * invalid too. So after the refusal of an entry of at least this size, proposals are evaluated one
- * at a time for a few election timeouts.
+ * The leader evaluates proposals (runs their handlers) before it appends them, and each sees the
+ * changes of the earlier ones. If the core refuses an entry, the results from the same and later
+ * batches are therefore invalid too. So after the core refuses an entry of at least this size, the
+ * leader evaluates proposals one at a time for a few election timeouts.
  */
 const VALUE_BYTES = 512;
 const CAUTIOUS_TIMEOUTS = 10;
@@ -77,7 +78,7 @@ export class Evaluator {
   #term = 0;
   /** After much work, proposals wait until this time of the local clock. */
   #notBefore = 0;
-  /** When the core last refused an entry of at least VALUE_BYTES, on the local clock. */
+  /** The local time at which the core last refused an entry of at least VALUE_BYTES. */
   #refusedAt = -Infinity;
   /**
    * The log indexes at which this leader has proposed a pause or resume. The core may have refused

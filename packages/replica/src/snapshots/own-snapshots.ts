@@ -163,7 +163,8 @@ export class OwnSnapshots {
   begin(state: ReplicatedState, keep = this.#policy.keep, hasBytes = true): void {
     const snapshot = state.disk?.saved?.snapshot ?? state.metadata;
     const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
-    // The next snapshot may already be due, if many entries were applied while rows were saved.
+    // Entries that were applied while the state was being written to disk are not in this snapshot.
+    // If there are enough of them, the next snapshot is already due.
     const later = state.index - index;
     this.#entries = later >= this.#policy.everyEntries ? later : 0;
 

@@ -74,8 +74,8 @@ export class Watches {
   }
 
   /**
-   * Ends all watches as lost. This happens when the state is replaced, or the member lags or stops.
-   * Watchers may start a new watch immediately.
+   * Cancels all watches, and calls each watcher's `onLost`. This happens when the state is
+   * replaced, or the member lags or stops. Watchers may start a new watch immediately.
    */
   loseAll(): void {
     for (const [watch, watcher] of [...this.#open]) {

@@ -78,7 +78,8 @@ export class FailedConnections {
       const option = length === 1 ? ' Or add sharedLocalhost: true to the config.' : '';
       return `${start} each program has a host of its own. ${advice}${option}`;
     }
-    // Exactly one host listens there now, so it merely started after this connection attempt.
+    // Exactly one host listens on the port now, so the address is right. The program just tried to
+    // connect before that host was listening.
     if (length === 1) return null;
     return `${start} ${length === 0 ? 'no host listens' : 'several hosts listen'} there. ${advice}`;
   }

@@ -32,7 +32,10 @@ export interface Entry extends Instant {
     | 'operation';
   readonly host: string;
   readonly line: string;
-  /** For data lost from a file: the last change of that file, or its failed fsync. */
+  /**
+   * Set if this entry reports that a file lost data. It points to the entry for the file's last
+   * change, or for its failed fsync.
+   */
   readonly cause?: Entry;
 }
 

@@ -20,13 +20,14 @@ export const SMALL_NUMBER: RegExp = /^\d{1,2}$/;
 const MAX_CARRIERS = 8;
 const MAX_LINES = 10;
 const MAX_RARE_MESSAGES = 4;
-/** A kind of message is rare if the most frequent one occurs this many times as often. */
+/** A kind of message is rare if its count is at most 1/RARE of the most common kind's count. */
 const RARE = 5;
 
 const valuesOf = (data: unknown): string[] => fieldsIn(data, '').map(fieldValue);
 
 /**
- * Returns the lost write if the failure is that an earlier operation's value is missing, or null.
+ * If the run failed because a read missed a value that was written earlier, returns that write and
+ * that read. Otherwise returns null.
  */
 export function lostWriteOf(
   { header: { about }, operations }: Recording,
@@ -116,7 +117,10 @@ export const isAmongServers = ({ from, to }: Message): boolean =>
 export const isEmptyAnswer = ({ type, detail }: Message): boolean =>
   /^2\d\d$/.test(type) && /^(OK|Created|Accepted|No Content)?( OK| \{\}| null)?$/.test(detail);
 
-/** The last message of each rare kind that one server has read from another, such as a vote. */
+/**
+ * Finds the kinds of messages that servers rarely send each other, such as votes. For each kind,
+ * returns the last message that was received during `events`.
+ */
 export function rareMessages({ arrivals }: Journal, events: Events): Message[] {
   const telling = arrivals.filter(
     (one) =>

@@ -39,7 +39,10 @@ const MAX_REQUESTS = 4;
 const MAX_ENTRIES = 4;
 const MAX_FAULTS = 6;
 const MAX_DETAILS = 3;
-/** An explanation with more events drops the earliest ones, which would include the lost write. */
+/**
+ * The explanation of a failure shows a limited number of events, and drops the earliest ones. Stay
+ * within this many events, so that the lost write is not dropped.
+ */
 const MAX_EVENTS = 39;
 const PREVIEW = 80;
 /** In µs: what is this close follows directly, and a message that takes longer is late. */
@@ -68,7 +71,10 @@ export class RequestTrace {
   readonly #followed = new Set<Transaction>();
   /** For each time in which a host worked on an operation: all its statements. */
   readonly #sequences: (readonly Message[])[] = [];
-  /** The span from the start of a lost write to the end of the read that missed it. */
+  /**
+   * Describes a lost write: its value, when it began, and the number of the event at which the
+   * value was found missing.
+   */
   #lost: {
     readonly value: string | undefined;
     readonly began: Instant;
@@ -118,7 +124,10 @@ export class RequestTrace {
     }
   }
 
-  /** Adds the messages that contain the lost value. `explain` adds the other events up to `end`. */
+  /**
+   * Adds the messages that contain a lost write's value to the trace. `end` is the event at which
+   * the value was found missing. Later, `explain` adds other events that led up to it.
+   */
   addLostWrite(value: string | undefined, began: Instant, end: number): void {
     this.#lost = { value, began, end };
     if (value === undefined) return;
@@ -126,7 +135,10 @@ export class RequestTrace {
       if (this.#transactions.of(message) === undefined) this.#addMessage(message);
   }
 
-  /** Drops empty replies between servers, and messages on unbroken connections before `since`. */
+  /**
+   * Removes routine messages from the trace: all empty replies between servers, and whatever was
+   * sent before `since` on a connection that never broke.
+   */
   dropRoutine(since: Instant): void {
     for (const message of this.#messages) {
       const { sent, read, connection } = message;
@@ -278,9 +290,9 @@ export class RequestTrace {
   }
 
   /**
-   * Adds rare log lines and messages that precede the read that missed a write, up to a total of
-   * MAX_EVENTS. They may even precede the write, because an earlier fault may have left two
-   * leaders.
+   * If a read has missed a write, adds rare log lines and messages from before that read, until the
+   * trace has MAX_EVENTS events. Some may be older than the write, because an earlier fault may
+   * have left two leaders.
    */
   #withRareSteps(steps: TimelineEntry[], faults: readonly FaultBar[]): TimelineEntry[] {
     if (this.#lost === null) return steps;

@@ -1,6 +1,6 @@
 /**
  * `seedraft fuzz`: runs scenarios on worker threads until the seeds or the time run out. This file
- * must not import the simulator, and asks a worker for whatever needs it.
+ * must not import the simulator. It hands tasks that need the simulator to a worker.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -76,7 +76,8 @@ const MAX_FAILURES = 10;
 /** The time allowed for loading the simulator into the main thread. */
 const LOADING_MILLISECONDS = 2_000;
 /**
- * After this time the main thread loads the simulator anyway, since the cost is then negligible.
+ * In a campaign with a long time limit, the main thread loads the simulator after this time instead
+ * of just before the limit. By then, loading adds little to the total time.
  */
 const LONG_MILLISECONDS = 30_000;
 
@@ -156,8 +157,9 @@ async function readRequest(
   const members = path.join(TOP, 'packages/chaos/dist/members/config.js');
   const isOpenEnded = flags.seeds === undefined;
   const bundled = await locateConfig(isMembers ? shownPath(members) : flags.config);
-  // Start a simulator thread early, unless the config seems to have programs, which need a
-  // different kind of thread. A wrong guess only costs time.
+  // Start a simulator thread early, unless the config seems to import `seedraft/programs`. Such a
+  // config simulates whole Node programs, which need a different kind of thread. A wrong guess only
+  // costs time.
   if (!bundled.bundle?.text.includes('seedraft/programs')) threads.at(0);
   const survey = await threads.ask('survey', { ...bundled, names });
   if (survey.bundle?.attachments) threads.usePrograms(survey.bundle.attachments);
@@ -204,8 +206,8 @@ async function fuzz(names: readonly string[], flags: FuzzFlags, threads: Threads
   const detailed = await failuresOf(request, ended, saver);
   const result = { ...ended, tally: ended.tally.record() };
   const repeated = detailed.length > 0 || ended.interrupted ? [] : sample.runs;
-  // Repeat these runs in a worker. They load the config, and a timer that the config starts would
-  // keep the main thread from exiting.
+  // A few sampled runs are repeated to see which functions they call. Keep a worker for that, since
+  // the runs load the user's config, whose timers could keep the main thread from exiting.
   if (repeated.length > 0) threads.keepOne();
   const conclude = async (failures: readonly DetailedFailure[]): Promise<number> => {
     const input = {
@@ -239,7 +241,8 @@ function failuresOf(
 ): Promise<DetailedFailure[]> {
   const all = [...tally.failures, ...beyond];
   const units = flags.results === undefined ? withoutRepeatsOfSearch(all, scenarios.length) : all;
-  // With programs, repeating the failed runs to save them takes long enough to look like a hang.
+  // Saving a failed run means running it again. When whole Node programs are simulated, that takes
+  // long enough to look like a hang.
   const isSlow = units.length > 0 && bundle?.attachments !== undefined;
   if (isSlow && flags.json !== true) note('saving the failed runs');
   return saver.detail(units, () => performance.now() < forMilliseconds);
@@ -344,8 +347,8 @@ function execute(
 }
 
 /**
- * Schedules loading the simulator into the main thread before the time limit. Busy workers are
- * terminated at the limit, so the main thread must then write the report.
+ * Makes the main thread load the simulator before the time limit. Writing the report needs the
+ * simulator, and no worker may be left to do it, since busy workers are terminated at the limit.
  */
 function loadBeforeLimit({ forMilliseconds }: Request): NodeJS.Timeout | undefined {
   if (forMilliseconds === Infinity) return undefined;

@@ -73,7 +73,7 @@ async function ticket(client: Client, address: string, flags: TicketFlags) {
   });
 
   const id = reserved.reservedId;
-  // `leaderAddr` may be empty, since an address that already has a member id gets its ticket even
+  // `leaderAddr` may be empty. If the address already has a member id, `requestId` succeeds even
   // while the cluster has no leader.
   const others = reserved.peers.flatMap(({ clientAddress }) => clientAddress || []);
   const line = commandLine(

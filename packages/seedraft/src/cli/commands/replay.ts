@@ -68,8 +68,9 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const own = systemOf(config, kept.record.finding);
   const breakAt = breakpointOf(flags.breakAt, kept);
   if (breakAt !== undefined) awaitDebugger();
-  // If rules are checked only on a sample of events, a failing run is executed up to three times,
-  // and would hit each breakpoint every time.
+  // For speed, a run may check its rules on only a sample of events, and be repeated with all
+  // checks if it fails. In a debugger, enable all checks from the start, so that the run executes
+  // once and breakpoints are not hit again.
   const runsOnce = isInDebugger(kept.plan) && kept.record.rule !== null;
   const { result, story } = followRun(
     runsOnce ? withEveryCheck(kept.plan) : kept.plan,

@@ -109,8 +109,9 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
 
   const record = { choices: true, history: true };
   const first = run(plan, { record, own: systemOf(activeConfig.config) });
-  // Tell the shrinker which finding to look for only if the run reports a different one first.
-  // Otherwise the shrunk scenario should report the saved finding by default.
+  // A run may hit several bugs, and by default reports the first. If the folder was saved for a
+  // different bug, tell the shrinker to look for that one. Otherwise name no bug, so that a plain
+  // run of the shrunk scenario still reports the saved one.
   const isHidden = one.finding && first.identity && !isSameFinding(one.finding, first.identity);
   const wanted = isHidden ? one.finding : undefined;
   const result = wanted ? run(plan, { record, own: systemOf(activeConfig.config, wanted) }) : first;

@@ -29,7 +29,8 @@ export async function openSeedFiles(
 }
 
 /**
- * Returns the guide that chooses the seeds, or null without --learn and --steer. Throws UsageError.
+ * Returns the object that chooses seeds for --learn or --steer, or null if neither flag is given.
+ * Throws UsageError.
  */
 function guideOf(
   { learn, steer }: SteeringFlags,

@@ -36,7 +36,7 @@ export interface SelectedRun {
   readonly source: string;
   /** The run folder, or null if a scenario was given. */
   readonly folder: string | null;
-  /** The finding that the folder was saved for. */
+  /** Identifies the bug that the run folder was saved for, since one run may hit several. */
   readonly finding?: FindingIdentity | undefined;
   /** Set if another build recorded the folder. */
   readonly recordedElsewhere: RecordedRun | null;
