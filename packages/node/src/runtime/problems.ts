@@ -60,7 +60,7 @@ export const PROBLEMS = {
     level: 'warn',
     meaning: 'a member runs a version that is too old to read new entries of the log',
   },
-  CERTIFICATE_UNUSABLE: { level: 'warn', meaning: 'new connections would refuse a certificate' },
+  CERTIFICATE_UNUSABLE: { level: 'warn', meaning: 'a certificate would fail new TLS handshakes' },
   CERTIFICATE_ENDS: { level: 'warn', meaning: 'a certificate expires soon, or has expired' },
   NO_LEADER: {
     level: 'warn',

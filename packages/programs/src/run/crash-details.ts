@@ -85,7 +85,7 @@ export function compilerAdvice(thrown: unknown, isCalmStart: boolean): string {
   const isOfNamespace = MISUSED_NAMESPACE.test(thrown.message);
   if (!IN_TYPESCRIPT.test(top) || !(isOfNamespace || isCalmStart)) return '';
   const difference = isOfNamespace
-    ? 'always has esModuleInterop, so what `import * as` gives cannot be called or changed'
+    ? 'always has esModuleInterop on, so a namespace from `import * as` cannot be called or changed'
     : 'differs from tsc in imports, class fields and declared enums';
   return `\nesbuild has compiled this file, and ${difference}. If the output of tsc works, run that instead: program('./dist/main.js').`;
 }

@@ -367,7 +367,7 @@ function firstLine(request: Request): string {
 }
 
 const machineHint = ({ words }: Request): string =>
-  `tip: this tests your machine faster than swarm: ${commandLine('fuzz', 'machine', ...words)}`;
+  `tip: this command tests your state machine faster than the swarm scenario: ${commandLine('fuzz', 'machine', ...words)}`;
 
 /** Tells of a run while the campaign goes on, with the command that repeats it. */
 function runLine(
