@@ -74,7 +74,7 @@ export async function benchProtocols(
   return report;
 }
 
-/** A search that did not find its bug enters the mean with its full time limit. */
+/** For the average, a search that missed its bug counts as having taken the whole time limit. */
 function summaryOf(mistakes: readonly Hunt[][]): string {
   const isFound = ({ found }: Hunt): boolean => found < Infinity;
   const always = mistakes.filter((hunts) => hunts.every(isFound)).length;

@@ -52,7 +52,10 @@ class World {
     });
   }
 
-  /** Starts a cluster whose first member leads. Its sessions all get the id `session`. */
+  /**
+   * Starts a cluster whose first member leads. The cluster gives every session the same id: the
+   * option `session`, or 7 by default.
+   */
   start(cluster, addresses, { firstId = 1, ...more } = {}) {
     this.stop(...addresses);
     this.wait(1);

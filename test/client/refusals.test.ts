@@ -4,7 +4,7 @@ import { Script } from './script.ts';
 
 const VALUE = 'x'.repeat(100_000);
 
-/** Writes `count` values, of which the leader's queue takes the first `taken`. */
+/** Sends `count` writes. The leader queues the first `taken`, and refuses the rest. */
 function overloading(count, taken) {
   const s = new Script();
   const connection = s.withSession(64);

@@ -1,6 +1,7 @@
 /**
- * Proves: a cluster of bare cores stays safe under hostile schedules and messages, and a fork or a
- * restored state behaves like its original.
+ * Proves that a cluster of Raft cores stays safe under hostile event orders and messages. Also
+ * proves that a core that was copied with `fork`, or restored from a saved state, behaves like the
+ * original.
  */
 import { Raft } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';

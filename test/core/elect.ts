@@ -1,4 +1,4 @@
-/** Gives a cluster of bare cores its first leader. */
+/** Runs a cluster of Raft cores until its first leader has committed an entry. */
 import { expect } from 'vitest';
 import type { Node, World } from './world.ts';
 

@@ -117,12 +117,15 @@ export class RecordDisk {
     this.#transientFault.crash();
   }
 
-  /** For a search: the number of records in all pending writes. */
+  /**
+   * The number of records in all pending writes. The fuzzer uses it to choose how many survive a
+   * crash.
+   */
   get pendingRecords(): number {
     return recordsIn(this.#inFlight) + recordsIn(this.#queue);
   }
 
-  /** For a search: whether a crash could tear a pending write, because it has several records. */
+  /** Whether a pending write has several records, so that a crash could keep only some of them. */
   get mayTear(): boolean {
     return this.#inFlight.some(hasSeveral) || this.#queue.some(hasSeveral);
   }

@@ -1,7 +1,7 @@
 /**
- * The final checks for a definition with tables, which run after the liveness phase. The healed
- * majority must finish all pending effects (S30.end), and every live query must receive its latest
- * result (S32.latest).
+ * The final checks for a user's state machine with tables. They run after the liveness phase, which
+ * ends all faults on a majority of the members. The healed majority must finish all pending effects
+ * (S30.end), and every live query must receive its latest result (S32.latest).
  */
 import type { MemberId } from 'seedraft/core';
 import type { Clients } from '../clients/clients.ts';

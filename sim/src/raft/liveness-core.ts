@@ -1,8 +1,9 @@
 /**
- * Selects the majority that the liveness phase heals (`core` in the code; see liveness.ts): random
- * members that have a quorum of every configuration that may be in force. Every committed entry
- * must be on one of their disks. Progress is not required in two cases: if faults/atlas.ts has
- * recorded damage that prevents it, and if a lost disk prevents the bootstrap.
+ * Selects the members whose faults end in the liveness phase (see liveness.ts). The code calls them
+ * `core`. They are chosen at random, but must form a quorum in every configuration that may be in
+ * force. Every committed entry must be on one of their disks. The cluster need not make progress in
+ * two cases: if damaged or lost disks leave no quorum (see faults/atlas.ts), and if a lost disk
+ * prevents the bootstrap.
  */
 
 import { type Configuration, changedMember, type Entry, type MemberId } from 'seedraft/core';
@@ -34,8 +35,9 @@ export interface CoreWorld extends RaftFaultWorld {
 export class LivenessImpossible extends Error {}
 
 /**
- * Selects the healed majority and starts its members. Throws an Excuse, a Violation of S6 if
- * committed entries are lost, or an Error if the simulator has a bug.
+ * Selects the healed majority and starts its members. Throws `LivenessImpossible` if damaged or
+ * lost disks rule out progress, a Violation of S6 if committed entries are lost, or an Error if the
+ * simulator has a bug.
  */
 export function pickCore(world: CoreWorld, ledger: Ledger): MemberId[] {
   return new CorePicker(world, ledger).pick();

@@ -35,9 +35,9 @@ export interface LivenessHost extends CoreWorld {
   freezeFaults(): void;
   /**
    * Heals the chosen majority for good. Its links, also those to clients, lose and reorder nothing,
-   * and have a latency in [latency / 2, latency]. Its members are not slow, their clocks stay
-   * within `drift`, and their turns and disk operations take at most `latency`. Existing damage to
-   * data remains. Returns the time by which all messages in transit have arrived.
+   * and have a latency in [latency / 2, latency]. Its members are not slow, and their clocks stay
+   * within `drift`. Each processing delay and each disk operation takes at most `latency`. Existing
+   * damage to data remains. Returns the time by which all messages in transit have arrived.
    */
   healCore(core: readonly MemberId[], limits: HealedLimits): Micros;
   /**
@@ -311,9 +311,9 @@ class LivenessPhase {
   }
 
   /**
-   * Returns the members of the healed majority to which this leader replicates. A member that has
-   * stopped because it detected disk damage only after healing is left out. It was never counted
-   * towards the quorum, so the healed majority must work without it.
+   * Returns the members of the healed majority to which this leader replicates. Leaves out a member
+   * that detected damage to its disk after healing, and therefore stopped. Such a member was never
+   * counted towards the quorum, so the others must work without it.
    */
   #followers(leader: Raft): MemberView[] {
     return leader.configuration.members

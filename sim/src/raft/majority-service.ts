@@ -38,7 +38,9 @@ export class MajorityService implements Observer {
   readonly #waited = new Map<number, Micros>();
   #isEnded = false;
 
-  /** Returns null unless the plan has one faulty member and is otherwise healthy. */
+  /**
+   * Returns null unless exactly one member will have a fault in this run, and all else is healthy.
+   */
   static of(world: World): MajorityService | null {
     const isChecked = world.rules?.includes('S25') ?? true;
     return isChecked && hasHealthyMajority(world.plan) ? new MajorityService(world) : null;

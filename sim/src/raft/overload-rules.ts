@@ -13,8 +13,9 @@ import type { World } from './world.ts';
 export class OverloadRules implements Observer {
   readonly #world: World;
   /**
-   * The link rates that followers have reported, keyed by leader and then by follower. A rate is
-   * forgotten when any other message arrives from that follower.
+   * The link rates that followers have reported, keyed by leader and then by follower. A follower
+   * reports its rate in a `Receipt` message. The rate is forgotten when any other message arrives
+   * from that follower.
    */
   readonly #rates = new Map<MemberId, Map<MemberId, { rate: number; at: number }>>();
   /** When each member last stepped down because of overloaded links, by its own clock. */

@@ -1,6 +1,7 @@
 /**
- * Models the cost of reads in runs with limited bandwidth, where answers have a size. Checks
- * S22.read-room and S22.read-time, and tells other rules when a read may be deferred.
+ * Charges a member time for each read, in proportion to the size of the reply. This applies only to
+ * runs with limited bandwidth, since only they model the sizes of replies. Checks S22.read-room and
+ * S22.read-time, and tells other rules when a read may be deferred.
  */
 
 import type { ClientReply } from 'seedraft/replica';
@@ -16,13 +17,16 @@ const BYTES_PER_MS = 25_000;
 
 export class ReadWork {
   readonly #member: SimMember;
-  /** The ms spent on reads in total, and (`#ofInput`) while handling the current input. */
+  /**
+   * `#total` counts all ms spent on reads. `#ofInput` counts only the ms spent on reads while
+   * handling the current input.
+   */
   #total = 0;
   #ofInput = 0;
   /**
    * After spending time on reads, a member may defer further reads until the first tick at or after
-   * this time. It is Infinity until the next tick, which sets it one heartbeat interval ahead. It
-   * is null while no such pause is allowed.
+   * this time. Such reads set this field to Infinity, and the next tick sets it to one heartbeat
+   * interval after that tick. The field is null while no such pause is allowed.
    */
   #pauseEnd: number | null = null;
 

@@ -2,7 +2,8 @@
  * Checks a cluster's guarantees when its links have low bandwidth or high latency, and nothing else
  * is wrong: it keeps its leader (S26.link), completes what the links can carry (S25.link-wait), and
  * sends the payload only a few times (S25.link-bytes). The checks begin once all members know one
- * leader. They end when an overloaded leader hands over, which discards what it had queued.
+ * leader. They end when an overloaded leader gives up leadership, because its queued data is then
+ * discarded.
  */
 
 import { tryEncode } from 'seedraft/codec';
@@ -105,8 +106,8 @@ export class SlowLinkRules implements Observer {
   }
 
   /**
-   * The links count as overloaded if sending all open writes except the largest takes half an
-   * election timeout.
+   * Adds up the sizes of all pending writes except the largest. The links count as overloaded if
+   * they need at least half an election timeout to send that many bytes.
    */
   #onWrite(id: number, bytes: number): void {
     const sizes = [...this.#writes.set(id, bytes).values()];

@@ -1,4 +1,7 @@
-/** The conditions under which rules may require progress even before the faults have ended. */
+/**
+ * Decides whether a run's settings are mild enough that the cluster must make progress even before
+ * the faults have ended.
+ */
 
 import type { Plan } from '../plan/plan.ts';
 import { largestDrift } from '../plan/settings.ts';
@@ -19,7 +22,8 @@ export function longestRoundTrip({ network, disk, turn }: Plan): Micros {
 }
 
 /**
- * Whether the plan's settings allow steady progress, leaving aside its faults and its bandwidth.
+ * Whether the run's settings let the cluster make steady progress. Injected faults and bandwidth
+ * limits are not considered.
  */
 export function isSound(plan: Plan): boolean {
   const { network, raft, workload } = plan;

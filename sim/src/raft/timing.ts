@@ -1,14 +1,15 @@
 /**
- * The timing requirement (Raft paper, 5.6) of a healed majority. The heartbeat interval plus a
- * heartbeat's jitter must fit within the shortest election timeout, or no leader could last. Jitter
- * comes from clock drift, network latency, members' processing delays (`Plan.turn`), and the
- * rounding of clocks to whole milliseconds.
+ * At the end of a run, a majority of the members is freed from faults ("healed"), and must meet
+ * Raft's timing requirement (Raft paper, 5.6). The heartbeat interval plus a heartbeat's jitter
+ * must fit within the shortest election timeout, or no leader could last. Jitter comes from clock
+ * drift, network latency, members' processing delays (`Plan.turn`), and the rounding of clocks to
+ * whole milliseconds.
  */
 
 import type { RaftConfig } from 'seedraft/core';
 import type { Micros } from '../time/clock.ts';
 
-/** The limits for the environment of a healed majority. */
+/** Delays and clock drift stay within these limits for the members whose faults have ended. */
 export interface HealedLimits {
   /** Maximum duration of a message, a turn, or a disk operation. */
   readonly latency: Micros;

@@ -25,7 +25,7 @@ export class WatchAge {
   }
 
   onStep(message: Message): void {
-    // Restart the timing, since there is no limit on how long a large entry may take to arrive.
+    // Start measuring the member's lag afresh, since a large entry may take any time to arrive.
     if (message.type === 'Arriving') this.#commits = [];
     else if (message.type === 'Receive' && message.rpc.type === 'AppendEntries')
       this.#onAppend(message.at, message.rpc);

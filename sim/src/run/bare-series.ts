@@ -1,7 +1,8 @@
 /**
- * Runs one seed as a series of bare clusters, until one fails or the seed's budget of events is
- * spent. The result describes the last cluster. If the caller wants observers or a recording, that
- * cluster is run a second time with them.
+ * Simulates one cluster after another from a single seed, until one fails or the seed's budget of
+ * events is spent. The clusters are "bare": they consist only of Raft cores, without replicas,
+ * stores or clients. The result describes the last cluster. If the caller wants observers or a
+ * recording, that cluster is run a second time with them.
  */
 
 import { hash64, hexOf } from 'seedraft/codec';
@@ -13,11 +14,11 @@ import { scenarioToPlan } from '../scenario/draw-plan.ts';
 import type { Scenario } from '../scenario/schema.ts';
 
 /**
- * The budget of events for one seed. It is chosen so that `bare` gets a third of the time when it
- * runs with the scenarios `swarm` and `steps`.
+ * The budget of events for one seed. It is chosen so that the scenario `bare` gets a third of the
+ * time when it is fuzzed together with the scenarios `swarm` and `steps`.
  */
 const EVENTS = 50_000;
-/** This bounds a series whose clusters have hardly any events. */
+/** Limits how many clusters one seed runs, in case each uses very little of the event budget. */
 const MAX_CLUSTERS = 200;
 
 export function runBareSeries(

@@ -1,4 +1,7 @@
-/** The breakpoint of `replay --break-at` for Raft and machines. Protocols have their own. */
+/**
+ * `replay --break-at` stops here when it replays seedraft's Raft or a user's state machine.
+ * Protocols have their own breakpoint.
+ */
 
 /**
  * The arguments exist to be inspected in the debugger: the event's number, and either the members

@@ -102,7 +102,8 @@ export function run(plan: Plan, options: RunOptions = {}): RunResult {
 }
 
 /**
- * If the plan expects a violation, the run ends at its first finding, even one listed in `known`.
+ * If the scenario expects a violation, the run ends at the first one, even if the config lists that
+ * bug as `known`.
  */
 export function findingsOf(plan: Plan, { own, sought = soughtBy(own) }: RunOptions): RunFindings {
   return new RunFindings(plan.expect === 'pass' ? sought : {});
@@ -257,8 +258,8 @@ export class Run {
   }
 
   /**
-   * Checks linearizability for a run that a known finding has ended. Otherwise an earlier wrong
-   * answer would go unnoticed.
+   * If the run stopped at a bug that the config lists as `known`, checks that the history up to
+   * there is linearizable. Otherwise an earlier wrong answer would go unnoticed.
    */
   #withHistorySoFar(ended: RunOutcome): RunOutcome {
     const [{ identity, rule }, findings] = [ended, this.#findings];
@@ -332,8 +333,8 @@ export class Run {
     const choices = world.choices.words();
     const definition = system.definitionOf?.(outcome.rule);
     const counts = system.counts();
-    // Known findings may end every run early while the campaign still passes. So record whether the
-    // end-of-run checks ever ran.
+    // A bug that the config lists as `known` does not fail the fuzzing, but it may end every run
+    // early. So record whether the end-of-run checks ever ran.
     const final = Object.entries(
       (soughtBy(this.#options.own)?.known && system.finalChecks?.()) ?? {},
     ).map(([name, hasRun]) => ({

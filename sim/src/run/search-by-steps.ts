@@ -1,8 +1,8 @@
 /**
  * Runs one seed as a search by steps: many short runs of a protocol or a Raft cluster, until one
- * fails or the seed's budget of events is spent. The result describes the last run. That run is
- * replayed as a schedule with the caller's options, unless the replay is known to give the same
- * result. If no run failed, the result has the totals of all runs.
+ * fails or the seed's budget of events is spent. The result describes the last run. The steps of
+ * the last run are replayed with the caller's options. This replay is skipped if it is known to
+ * give the same result. If no run failed, the result has the totals of all runs.
  */
 
 import { NO_SUCCESS } from '../engine/outcomes.ts';
@@ -176,8 +176,8 @@ function shortRun(
   if (result.rule === RECOVERS && !mustRecover)
     return { result: { ...result, ...PASS }, schedule: () => schedule().slice(0, -1) };
   if (result.verdict !== 'pass') return hasSteps ? { result, schedule } : null;
-  // Replaying a schedule does not call the workload. A user's check may depend on those calls,
-  // which only an actual replay can show.
+  // A replay of the recorded steps does not call the user's `workload`. A user's check may rely on
+  // `workload` being called, and the only way to find out is to run the replay.
   const mayDiffer = own.workload && (own.history || system!.world.rules.hasUserRule);
   const again = (): System =>
     new ProtocolSystem(plan, own, { ...(rules && { rules }) }, system!.player!.performed, setup);

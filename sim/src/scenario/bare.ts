@@ -122,12 +122,16 @@ const drawLoad = (draw: Draw, hasLeases: boolean): Scenario['workload'] => ({
 });
 
 /**
- * Overrides the default parameters of a fault where they are too slow or too mild for bare cores.
+ * Overrides a fault's default parameters. Some defaults are too slow or too mild for these short
+ * runs, which simulate only the Raft core.
  */
 type Adjust = (draw: Draw, names: readonly string[]) => FaultLine['parameters'];
 
 const brief = (draw: Draw): number => draw.pick('brief', [1, 1, 30, 200]) * MS;
-/** Names the target explicitly, so that the fault applies even if only a few voters are left. */
+/**
+ * Targets a member by name, such as `n2`. With a target such as `follower`, `demote` would be
+ * skipped when only a few voters are left.
+ */
 const anyMember: Adjust = (draw, names) => ({ target: draw.pick('member', names) });
 
 const FAULTS: readonly (readonly [name: string, weight: number, adjust?: Adjust])[] = [

@@ -41,8 +41,9 @@ export function planPrograms(named: Scenario, seed: string, programs: SimulatedP
   const plan = withTimeScale(scenario, programs, (one) => planAtUsualPace(one, seed, programs));
   const { faults, workload } = plan;
   // `backoff` slows clients and faults down while a service is down. It is off by default if the
-  // scenario lists faults, because they must keep their times. It is also off by default if
-  // `timeScale` stretches the plan, because clients should then keep running during the outages.
+  // scenario lists faults, because those faults must happen at the listed times. It is also off by
+  // default if `timeScale` makes the faults last longer, because clients should then keep running
+  // during the outages.
   const mayBackOff = scenario.faults.length === 0 && (workload.timeScale ?? 1) === 1;
   const { backoff = mayBackOff && faults.length > 0 } = scenario.workload;
   return backoff ? { ...plan, workload: { ...workload, backoff } } : plan;

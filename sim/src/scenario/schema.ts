@@ -220,13 +220,18 @@ const workloadSchema = z.strictObject({
   /** For programs: clients and faults slow down while a service is down. */
   backoff: z.boolean().optional(),
   /**
-   * For programs: multiplies the times of random faults and the default duration, and slows clients
-   * down.
+   * For programs: random faults start later and last longer by this factor, and the run's default
+   * duration grows by it too. Clients also slow down.
    */
   timeScale: z.int().min(1).max(100).optional(),
-  /** For programs: the longest time that faults wait for the first successful operation. */
+  /**
+   * For programs: faults begin once an operation has succeeded, or after this time at the latest.
+   */
   warmUp: duration().optional(),
-  /** For programs: how long after the last fault the recovery deadlines start. */
+  /**
+   * For programs: extra time to recover after the last fault. The time limits for recovery start
+   * only when it has passed.
+   */
   grace: duration().optional(),
   /** For a protocol: share of the operations that begin at a random member. */
   roaming: ratio().optional(),
@@ -268,7 +273,10 @@ export const SWARM_GROUPS = [
 ] as const;
 export type SwarmGroup = (typeof SWARM_GROUPS)[number];
 
-/** Any step may set its random seed, and the skew in ms between its handlers' clocks and `time`. */
+/**
+ * Any step may set its random `seed` and a `skew`. The skew is the difference in ms between the
+ * clock that a handler reads with `Date` and the `time` that the handler is passed.
+ */
 const ambient = { seed: z.int().optional(), skew: z.int().min(-1e12).max(1e12).optional() };
 const json = z.unknown().optional();
 /** A wait is in ms, up to a hundred years. */
@@ -339,8 +347,8 @@ export const scenarioSchema = z.strictObject({
    */
   search: z.enum(['steps', 'time']).optional(),
   /**
-   * Members are Raft cores without replica, store or clients, which is much faster. With `swarm`,
-   * each seed runs a series of such clusters.
+   * Members are Raft cores without replica, store or clients, which is much faster. If `swarm`
+   * randomizes the scenario, each seed runs many such clusters, one after another.
    */
   bare: z.boolean().optional(),
   /** The day on which clocks start (see Plan.date). Scenarios with `swarm` get a default. */

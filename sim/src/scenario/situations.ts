@@ -60,7 +60,7 @@ const EXCLUSIVE_SHARE = 700_000;
 /** How many seeds get slow links, in ppm: among fault-free seeds, and among those with faults. */
 const SLOW_CALM_SHARE = 300_000;
 const SLOW_SHARE = 50_000;
-/** Among seeds with faults, the share in ppm that gets only a single long fault. */
+/** The probability, in ppm, that a run with faults gets one long fault and no others. */
 const LONG_FAULT_SHARE = 80_000;
 
 export function withSituations(plan: Plan, randomness: Randomness, isCalm: boolean): Plan {

@@ -1,7 +1,7 @@
 /**
- * Stretches the times in some of the plans for programs, so that faults outlast timeouts and leases
- * of up to half a minute. The choices made here use their own random streams, so they do not affect
- * the plans that are not stretched.
+ * When the simulator tests a user's Node programs, it makes some runs and their faults last longer.
+ * The faults then outlast timeouts and leases of up to half a minute. The choices made here use
+ * their own random streams, so they do not affect the other runs.
  */
 import type { SimulatedPrograms } from '../engine/programs.ts';
 import { faultNamed } from '../faults/index.ts';
@@ -16,9 +16,9 @@ const SCALES = [
   { scale: 5, percent: 30 },
   { scale: 25, percent: 8 },
 ];
-/** The longest wait for the first successful operation, in µs. */
+/** Faults begin once an operation has succeeded, or after this many µs at the latest. */
 export const WARM_UP = 60_000_000;
-/** Among seeds with stretched times, the share in ppm in which each host gets one long outage. */
+/** The probability, in ppm, that a stretched run gives each host one long outage. */
 const OUTAGES_IN_TURN = 700_000;
 /**
  * The hosts are split into this many groups, which fail one after another. A third of the hosts is
@@ -28,7 +28,10 @@ const TURNS = 3;
 /** The fault parameters that are scaled. Latencies and clock errors are not scaled. */
 const STRETCHED = ['restart', 'within'];
 
-/** `draw` makes the unscaled plan. Faults that the scenario lists explicitly are not scaled. */
+/**
+ * Calls `draw` to choose the run's settings and faults, and may then scale their times. Faults that
+ * the scenario lists explicitly are not scaled.
+ */
 export function withTimeScale(
   scenario: Scenario,
   programs: SimulatedPrograms,

@@ -240,7 +240,10 @@ function checkDrill({ drill, liveness }: Scenario): Problem[] {
 
 export const NOT_BARE = 'needs whole members; remove it, or remove "bare: true"';
 
-/** Rejects settings that have no effect with `bare: true`, since a pass would be misleading. */
+/**
+ * `bare: true` simulates only the Raft core, so some settings have no effect. This rejects them,
+ * since a pass would wrongly suggest that they were tested.
+ */
 function checkBare(scenario: Scenario): Problem[] {
   if (!scenario.bare) return [];
   const { cluster, workload, schedule, archive, calls, races, drill, bytes, blackBox } = scenario;

@@ -68,7 +68,10 @@ export function modeEdits(): Edit[] {
   ];
 }
 
-/** Returns null if the plan has no split writes. */
+/**
+ * Stops TCP from delivering one small write in two reads. Returns null if that is already ruled
+ * out.
+ */
 export function withoutSplitWrites(plan: Plan): Plan | null {
   if (plan.workload.kind !== 'programs' || plan.network.splitWrites === false) return null;
   return { ...plan, network: { ...plan.network, splitWrites: false } };

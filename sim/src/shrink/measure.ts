@@ -25,8 +25,8 @@ export function planSize(plan: Plan): number {
   for (const { clock, log } of members) {
     size += (clock.offset !== 0 ? 1 : 0) + (clock.drift !== 0 ? 1 : 0) + (log?.length ?? 0);
   }
-  // Split writes count as complexity although they are the default, since the reader of a failure
-  // has to consider them.
+  // `splitWrites` lets TCP deliver one small write in two reads. It counts as complexity even where
+  // it is the default, since whoever debugs the failure has to consider it.
   const { splitWrites = workload.kind === 'programs', ...network } = plan.network;
   size +=
     Number(splitWrites) + differences(network, CALM_NETWORK) + differences(plan.disk, CALM_DISK);

@@ -107,7 +107,7 @@ export class Stream {
 }
 
 /**
- * Scales 32 bits to [0, n) by the high part of the product. The product may need 64 bits, and a
+ * Scales 32 bits to [0, n) by computing floor(bits * n / 2^32). The product may need 64 bits, and a
  * double holds 53, so it is computed in two parts.
  */
 export function scale(bits: number, n: number): number {

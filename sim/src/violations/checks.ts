@@ -37,7 +37,11 @@ export const BOUNDS = {
    */
   serviceTimeouts: 8,
   serviceEntries: 3,
-  /** The backoff after a member's links were overloaded, as a multiple of `electionTimeoutMax`. */
+  /**
+   * A member that has given up leadership because of overloaded links must wait this many times
+   * `electionTimeoutMax`. Only then may it give up leadership for that reason again, or use its
+   * priority to become leader.
+   */
   backoffTimeouts: 30,
   /** The ms for which a member with tables may put off work that could run, to do it in steps. */
   wakeUpDelay: 20,

@@ -31,7 +31,7 @@ export interface KnownFinding extends Partial<FindingIdentity> {
 /** Decides which finding a run reports if it has several. */
 export interface Sought {
   readonly known?: readonly KnownFinding[] | undefined;
-  /** The finding that a run folder or a regression test is meant to reproduce. */
+  /** The failure that a saved run or a regression test is meant to reproduce. */
   readonly wanted?: FindingIdentity | undefined;
 }
 

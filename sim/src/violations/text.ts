@@ -57,7 +57,10 @@ export function msg(words: TemplateStringsArray, ...parts: readonly Part[]): Tex
   return join(all, '');
 }
 
-/** Joins parts like `Array.join`, and merges their subjects. This runs for every injected fault. */
+/**
+ * Joins parts like `Array.join`, and collects the members, terms, indexes and operations that they
+ * mention. This must be fast, because it runs for every injected fault.
+ */
 export function join(parts: readonly Part[], separator = ', '): Text {
   const members: string[] = [];
   const terms: Term[] = [];

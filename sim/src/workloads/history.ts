@@ -62,8 +62,9 @@ export function historyOf(
 }
 
 /**
- * Drops the operations that follow the last answered one in the log. No answer depends on them, and
- * a finding may have ended the run while their entry was only partly applied.
+ * Drops the operations that follow the last answered one in the log. No answer depends on these
+ * operations. Also, a violation may have stopped the run while their log entry was only partly
+ * applied.
  */
 export function upToLastAnswer(history: readonly Operation[]): Operation[] {
   const indexOf = ({ witness }: Operation): number => witness?.index ?? 0;

@@ -8,10 +8,13 @@ import type { Order } from './order.ts';
 
 interface Cluster {
   readonly order: Order;
-  /** The leader's process id, and its uplink if the case has proxies. */
+  /**
+   * `pid` is the leader's process id. `uplink` throttles what the leader sends, and exists only if
+   * the case sets `megabits`.
+   */
   readonly pid: number;
   readonly uplink: SlowLink | undefined;
-  /** The load of large calls, which is measured separately from that of small calls. */
+  /** Makes and records the large calls. Small calls are measured separately. */
   readonly load: Load;
 }
 
@@ -22,7 +25,7 @@ export interface Case {
   readonly isOverload?: boolean;
   /** The bandwidth of each member's uplink, in Mbit/s. If it is omitted, no proxies are used. */
   readonly megabits?: number;
-  /** The values that a second client writes all the time. */
+  /** Throughout the run, a second client writes values of this size at this rate. */
   readonly values?: { readonly bytes: number; readonly perSecond: number };
   prepare?(caller: Caller): Promise<void>;
   /** Begins the fault, and returns a function that ends it. */
@@ -84,7 +87,7 @@ export const CASES: Readonly<Record<string, Case>> = {
     },
   },
 
-  // Before it is raised, the load uses a third of the bandwidth of the leader's uplink.
+  // Writes normally use a third of the leader's uplink. The fault multiplies their rate by ten.
   load: {
     lasts: 20_000,
     isOverload: true,

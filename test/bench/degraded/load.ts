@@ -12,7 +12,7 @@ export class Load {
   perSecond = 0;
   readonly calls: Call[] = [];
 
-  /** Goes on until the process ends. */
+  /** Calls `act` at the given rate until the process ends. */
   async run(perSecond: number, act: (count: number) => Promise<unknown>): Promise<never> {
     this.perSecond = perSecond;
     for (let due = performance.now(); ; due += 1000 / this.perSecond) {

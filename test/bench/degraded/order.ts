@@ -10,7 +10,7 @@ export interface Order {
   readonly folder: string;
   readonly firstPort: number;
   readonly hasProxies: boolean;
-  /** The factor for the duration of the fault. */
+  /** The duration of the fault is multiplied by this. */
   readonly scale: number;
 }
 

@@ -34,7 +34,7 @@ const SMALL_PER_SECOND = 20;
  * within `NORMAL.within` ms.
  */
 const NORMAL = { within: 500, for: 3000 };
-/** The timeouts for each setup step, and for the fault and the recovery together. */
+/** `MAX_START` limits each setup step. `MAX_RUN` limits the fault plus the recovery. */
 const MAX_START = 60_000;
 const MAX_RUN = 45_000;
 

@@ -27,7 +27,7 @@ interface Box {
 export class Mail {
   readonly #world: ProtocolWorld;
   readonly #classes: ReadonlySet<string>;
-  /** By sender and receiver. */
+  /** Holds one box per link, indexed first by sender and then by receiver. */
   readonly #boxes: readonly (readonly Box[])[];
   #count = 0;
 

@@ -7,7 +7,7 @@ import { isSameFinding } from '../../violations/identity.ts';
 export const USE_TIME =
   "Likely cause: clock skew, since this does not happen without it. Date and performance.now() read the clocks of one member, and can go back. Use the handler's time, which cannot: run(state, input, { time }).";
 
-/** `run` must rerun the failed run's plan on the system that it is given. */
+/** `run(system)` must repeat the failed run on `system`, with the same settings and faults. */
 export function needsSkew(
   { notes, identity }: RunResult,
   own: UserSystem,

@@ -47,7 +47,8 @@ export function wrongAnswer(evidence: Evidence, impossible: ImpossibleHistory): 
   if (!impossible.isOutput) return found;
 
   const isMachine = system === 'class' || system === 'definition';
-  // Keep the rule's own message, since only it contains an answer that never reached the client.
+  // The wrong answer never reached the client, so it appears only in the message of the violated
+  // rule. Keep that message.
   if (isMachine && failing.outcome !== 'ok' && impossible.expected.length > 0) return found;
   return {
     ...found,
