@@ -138,7 +138,7 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     id: 'L8',
     name: 'Valid requests succeed',
     definition:
-      'In a drill every valid request succeeds within the time limit: sessions, writes, reads, snapshots, backups, transfers, changes of members and a higher feature level. Only a transient refusal, such as `OVERLOADED`, may come first.',
+      'During the drill, a final phase that puts the recovered cluster under load, every valid request succeeds within the time limit. This covers sessions, writes, reads, snapshots, backups, leadership transfers, membership changes and raising the feature level (the format version). A request may first be refused, but only with a transient error such as `OVERLOADED`.',
     antecedent: 'requests of drills',
     catches: ['HANDOVER-IGNORED', 'PROMOTE-AT-REST', 'NO-PREFERENCE', 'STORED-ONE-BY-ONE'],
   },
@@ -146,7 +146,7 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     id: 'L9',
     name: 'Progress under load',
     definition:
-      'Under the load of a drill, the leader does not change. Within the time limit, operations complete, members catch up, and `autoPromote` promotes learners.',
+      'During the drill, a final phase that puts the recovered cluster under load, the leader does not change. Within the time limit, operations complete, members catch up, and `autoPromote` promotes learners.',
     antecedent: 'members that had to keep up with the load of a drill',
     catches: ['AUTO-PROMOTE-DEAD', 'SENT-SNAPSHOT-DROPPED', 'LARGE-STORED-ENTRY'],
   },

@@ -78,7 +78,7 @@ export class MajorityService implements Observer {
     if (waited <= this.#allowed) return waited;
     throw violated(
       'S25.majority',
-      msg`client ${client} has waited ${seconds(waited)} for a success, most recently with ${ref.operation(id)}, although only one member has a fault and the others could serve it within ${seconds(this.#allowed)}`,
+      msg`client ${client} has waited ${seconds(waited)} for a success (its latest attempt is ${ref.operation(id)}), although only one member has a fault and the others could serve the client within ${seconds(this.#allowed)}`,
     );
   }
 }

@@ -77,7 +77,7 @@ export class OverloadRules implements Observer {
     if (ahead <= BOUNDS.workFactor * (rate * timeout + size)) return;
     throw violated(
       'S25.link-queue',
-      msg`${member} appends an entry behind ${ahead} bytes in entries of the same size, which take its quickest link ${Math.floor(ahead / rate)} ms`,
+      msg`${member} appends an entry, although ${ahead} bytes of equally large entries are still uncommitted. Its fastest link needs ${Math.floor(ahead / rate)} ms to send them`,
     );
   }
 
@@ -95,7 +95,7 @@ export class OverloadRules implements Observer {
     if (elapsed >= BOUNDS.backoffTimeouts * electionTimeoutMax || !this.#isChecked('S26')) return;
     throw violated(
       'S26.overload',
-      msg`${member} has handed over because of its links, and ${what} after ${elapsed} ms`,
+      msg`${member} gave up leadership because its links were overloaded, and ${what} only ${elapsed} ms later`,
     );
   }
 }

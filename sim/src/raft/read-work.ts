@@ -52,7 +52,7 @@ export class ReadWork {
     if (this.#ofInput > BOUNDS.readTime) {
       throw violated(
         'S22.read-time',
-        msg`${this.#member} goes on answering reads after ${this.#ofInput} ms, without handling its messages`,
+        msg`${this.#member} answers another read, although it has already spent ${this.#ofInput} ms on reads without handling its messages`,
       );
     }
     const work = Math.floor(sizeOf({ submission, reply }) / BYTES_PER_MS);

@@ -112,7 +112,7 @@ export function findingsOf(plan: Plan, { own, sought = soughtBy(own) }: RunOptio
 function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
   if (plan.bare && isUsersSystem(plan.workload.kind))
     return refused(
-      'bare: true tests the Raft core, and nothing of your config: add --no-config, or remove it from the scenario',
+      'bare: true tests only the Raft core, so it cannot test your config: add --no-config, or remove "bare: true" from the scenario',
     );
   const runner = withoutClusterFor(plan, own);
   if (runner !== undefined) return { kind: 'without cluster', runner };
@@ -124,7 +124,7 @@ function kindOfRun(plan: Plan, own: RunOptions['own']): RunKind {
     (command === undefined) !== (query === undefined);
   if (calls !== undefined && !isDefinition && !(kind === 'own' && calls.every(fitsClass)))
     return refused(
-      'workload.calls needs a machine of defineMachine, or a class and a command or query in each call: name its file with --config',
+      'workload.calls needs a state machine: name its file with --config. If the machine is a class, each call must have either a command or a query',
     );
   const unfit = plan.workload.kind === 'protocol' ? null : onlyForProtocols(plan);
   if (unfit !== null) return refused(unfit);
@@ -197,7 +197,7 @@ function systemOf(plan: Plan, { own, ...options }: RunOptions): System {
 }
 
 const UNDECIDED =
-  'the history before a finding could not be checked against the model, so it may contain a wrong answer';
+  'a bug ended the run, and the earlier answers could not be checked against the model, so one of them may be wrong';
 
 /**
  * One run, in steps that its driver requests. Between them the host's globals are restored, so the

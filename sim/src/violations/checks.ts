@@ -170,7 +170,7 @@ const DEFINITIONS = {
     `A member in contact with its leader stops serving watches and live queries once it has left a committed entry unapplied for ${BOUNDS.watchTimeouts} election timeouts, unless a large message is arriving.`,
   ),
   'S23.leaderless': efficiency(
-    'A member that knows no leader lets no request wait, except for a deferred read.',
+    'A member that knows no leader lets no request wait. Only a read may wait, if reads have used up their time slice or the send buffer is full.',
   ),
   'S23.wake-up': efficiency(
     `After each input, a member leaves nothing waiting that could run, unless its timer is due at once, or with tables within ${BOUNDS.wakeUpDelay} ms.`,
@@ -238,7 +238,7 @@ const DEFINITIONS = {
     'On links that have low bandwidth or high latency but no faults, no election begins, unless several writes at once overload the leader.',
   ),
   'S26.overload': efficiency(
-    `After a member has given up leadership because its links were overloaded, it waits at least ${BOUNDS.backoffTimeouts} maximum election timeouts before it does so again, or uses its priority to become leader again.`,
+    `After a member has given up leadership because its links were overloaded, it waits at least ${BOUNDS.backoffTimeouts} maximum election timeouts. Until then, it neither gives up leadership for that reason again, nor uses its priority to become leader.`,
   ),
 
   'S30.commit': safety(
@@ -278,7 +278,7 @@ const DEFINITIONS = {
     'A restore to a time includes no command that was appended after that time. With tables, it includes every earlier change. If a clock was wrong, the restore may be refused.',
   ),
   'S34.complete': safety(
-    'Once cluster and store are healed, the archive reaches the last entry. Each gap is declared, and no healed member could have filled it.',
+    'Once the faults of the cluster and the archive store have ended, the archive reaches the last log entry. It may skip entries only if it marks the gap, and no healed member could have uploaded them.',
   ),
   'S34.restorable': safety(
     'Whenever a leader says that the archive is up to date, and the store has lost nothing since its last check, a restore reaches its state. Once cluster and store are healed, the present can be restored.',
@@ -301,7 +301,7 @@ const DEFINITIONS = {
     'All data that a member has confirmed with `Persisted`, or has loaded at its start, survives a power loss.',
   ),
   'DRIVER.restart': safety(
-    'A member restarts with the stored state that results from all its writes, its own `id`, the same `voters` and a new `seed`.',
+    'A member restarts with the same `id`, the same `voters` and a new `seed`. The state that it loads is the result of all its writes.',
   ),
   'DRIVER.snapshot': safety(
     '`InstallSnapshot` carries the bytes that it names, and `SnapshotStored` reports only bytes that have arrived.',

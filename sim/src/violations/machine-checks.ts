@@ -15,13 +15,13 @@ export const MACHINE_PROMISES = {
   'MACHINE.upgrade':
     'Every operation that the earlier version of the machine accepts behaves the same in the current version. With tables, rows can be migrated, and each version can handle the rows that it reads during the upgrade.',
   'MACHINE.effect':
-    'The command that receives the result of an effect accepts the input of that effect together with the result.',
+    'When an effect finishes, the schema of its `onResult` command accepts the `{ input, result }` of that effect.',
   'MACHINE.idempotent':
     'An effect that calls an external system twice passes its idempotency key, or is idempotent.',
   'MACHINE.index': 'The entries of an index are what its function returns for the rows.',
   'MACHINE.limit': 'No operation on tables exceeds a limit.',
   'MACHINE.transaction':
-    'With tables, an operation has the same outcome as if it had run on the committed rows.',
+    'With tables, an operation has the same outcome when the simulator runs it again on the committed rows.',
   'MACHINE.snapshot': 'A machine that restored a snapshot behaves like one that did not.',
   'MACHINE.exception': 'No function of the machine throws.',
 } as const;
