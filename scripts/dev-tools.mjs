@@ -1,7 +1,7 @@
 #!/usr/bin/env node
-// Installs the packages of .config/dev-tools, unless they match its lock file already. Running or
-// importing this file does that. Each package is then linked into the checkout's node_modules, so
-// that scripts, tests and their temporary projects import it like any other.
+// Running or importing this file installs the packages of .config/dev-tools, unless the installed
+// ones already match the lock file. Each package is then linked into the checkout's node_modules,
+// so that scripts, tests and their temporary projects import it like any other.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -43,7 +43,8 @@ function install() {
   if (has(STAMP) && read(STAMP) === wanted && isComplete()) return;
 
   console.error('Installing the packages of .config/dev-tools.');
-  // Windows starts npm only through a shell. The caller's stdout may be JSON, so npm gets stderr.
+  // Windows starts npm only through a shell. npm's output is redirected to stderr, because the
+  // calling script may be printing JSON to stdout.
   const options = { cwd: folder, shell: true, stdio: ['ignore', 2, 2] };
   if (spawnSync('npm ci --prefix . --include=dev --prefer-offline', options).status !== 0) {
     console.error(

@@ -3,7 +3,7 @@
 // an empty project. There `seedraft init` must write tests that pass, types that check and a config
 // that fuzzes; shipped scenarios must be found; and a program with a member must run. Needs a
 // registry, or npm's cache, for the dependencies. pnpm, yarn and Jest are tried too.
-// PACKED_TARBALL names a package file of this checkout, which is then not packed again.
+// If PACKED_TARBALL is set, the script tests that tarball instead of packing the checkout itself.
 //
 //   --keep DIR         keeps the tested tarballs, for publishing
 //   --with PACKAGE...  tests only the tools, in these versions (give it last)

@@ -78,8 +78,8 @@ async function bundled(root, manifest, modules) {
 function writeIgnoreFiles(root, manifest, folders) {
   const read = (name) => textOf(path.join(root, name));
   const shipped = new Set([...JSON.parse(read(SHIPPED)), ...shippedDeclarations(manifest, read)]);
-  // Each folder has its own .npmignore, because npm matches every line of such a file against every
-  // file below its folder.
+  // Write one .npmignore per folder. A single long one would be slow, because npm matches each of
+  // its lines against every file below it.
   const lists = new Map();
   for (const folder of folders) {
     for (const name of builtFilesIn(path.join(root, folder))) {
@@ -92,7 +92,9 @@ function writeIgnoreFiles(root, manifest, folders) {
   for (const [list, text] of lists) replaceFile(list, text);
 }
 
-/** Lists the files in `dist`, but skips `dist/tsc`, which holds half of them. */
+/**
+ * Lists the files in `dist`. To save time it skips `dist/tsc`, which is large and never shipped.
+ */
 function builtFilesIn(dist) {
   return readdirSync(dist, { withFileTypes: true })
     .filter(({ name }) => name !== 'tsc')

@@ -29,8 +29,8 @@ const MIN_WINDOW = 2 * RECEIPT_BYTES;
 const IDLE_WINDOW = 256 * 1024;
 /**
  * The rate assumed until a link is measured, in bytes per ms: the minimum that the manual supports.
- * A lock renewal cannot overtake bytes in transit, so a larger first window could make a lock
- * expire.
+ * A higher guess could put too many bytes in transit. A client's request to renew a lock would wait
+ * behind them, and the lock could expire.
  */
 const SLOW_LINK = 64;
 const MIN_PART = 8 * 1024;
@@ -143,8 +143,8 @@ export class Flow<T> {
   }
 
   /**
-   * Queues a frame behind the others in its lane. With `lane` null, sends it at once. Returns null
-   * if all of it was written.
+   * Adds a frame to the send queue that `lane` selects. If `lane` is null, the frame skips the
+   * queues and is written at once. Returns null if the whole frame was written.
    */
   send(frame: T, size: number, lane: Lane | null): Progress | null {
     if (this.#sent === 0) this.#startedAt = this.#port.now();
@@ -208,9 +208,9 @@ export class Flow<T> {
   }
 
   /**
-   * A long wait for a receipt shows that the round-trip time has grown since it was measured.
-   * Returns the send window for the longer round trip, or 0. A window computed from the outdated
-   * measurement could never grow again.
+   * If the peer took unusually long to acknowledge `bytes`, the round-trip time has grown since it
+   * was measured. This method then returns a send window that fits the longer round trip, and
+   * otherwise 0. Without it, the outdated measurement would keep the window small for ever.
    */
   #windowAfterWait(bytes: number, now: number): number {
     const wait = now - this.#awaitedAt;

@@ -9,7 +9,10 @@ interface Reported {
   readonly configuration: Configuration;
 }
 
-/** Returns a member's own incarnation, and those that its configuration records for the members. */
+/**
+ * Returns the incarnations (ids of data directories) that a member knows: its own, and those in its
+ * cluster configuration.
+ */
 export function incarnationsOf({ incarnation, configuration }: Reported): string[] {
   const all = [incarnation, ...configuration.members.map((member) => member.incarnation)];
   return all.filter((one) => one !== '');

@@ -14,13 +14,19 @@ import { type Flow, laneOf, type Progress } from './client-flow.ts';
 interface SendPort<T, V> {
   sizeOf(frame: T): number;
   eventFrame(requestId: number, index: number, value: V): T;
-  /** The applied index if the latest result of this live query is still current, or else 0. */
+  /**
+   * Returns the member's applied index if this live query's latest result is still up to date.
+   * Otherwise returns 0.
+   */
   currentIndex(requestId: number): number;
   /** Called once for each event, when it is written, replaced or dropped. */
   release?(value: V): void;
 }
 
-/** Decides how a reply is ordered against live results. `result` is a live query's first answer. */
+/**
+ * The kind of a reply decides whether it must stay in order with the results of live queries. A
+ * reply of the kind `result` is itself the first answer to a live query.
+ */
 export type ReplyKind = 'command' | 'result' | 'other';
 
 export function replyKindOf(request: RequestFrame['request']): ReplyKind {
@@ -30,7 +36,10 @@ export function replyKindOf(request: RequestFrame['request']): ReplyKind {
   return request.type === 'Query' && 'after' in Object(request.query) ? 'result' : 'other';
 }
 
-/** A queued event, or the reply that ends a watch. If both are null, the event was dropped. */
+/**
+ * A queued event (`value`), or the reply that ends a watch (`end`). If `value` and `end` are both
+ * null, the event was dropped.
+ */
 interface Queued<T, V> {
   readonly requestId: number;
   index: number;
@@ -57,8 +66,8 @@ interface HeldReply<T> {
 }
 
 /**
- * Command replies wait for a live query's first answer only if at most this many bytes of replies
- * are queued ahead of that answer.
+ * The reply to a command may be held back until a live query's first answer has been sent. It is
+ * not held back if more than this many bytes of replies were queued ahead of that answer.
  */
 const MAX_AHEAD = 64 * 1024;
 
@@ -79,7 +88,10 @@ export class SendQueue<T, V extends { readonly size: number }> {
   readonly #held: HeldReply<T>[] = [];
   #heldBytes = 0;
 
-  /** `isLive` means that all watches are live queries, as in a definition with tables. */
+  /**
+   * Set `isLive` if every watch is a live query, which sends a new result whenever its data
+   * changes. This is the case for applications that are built on tables.
+   */
   constructor(flow: Flow<T>, port: SendPort<T, V>, isLive: boolean) {
     this.#flow = flow;
     this.#port = port;
@@ -94,8 +106,8 @@ export class SendQueue<T, V extends { readonly size: number }> {
   reply(frame: T, reply: ClientReply, kind: ReplyKind): void {
     if (!this.#isLive || kind === 'other' || reply.type !== 'Ok') this.#sendReply(frame);
     else if (kind === 'command') {
-      // The next live result may have been computed before this command was applied, so the reply
-      // may have to wait for that result too.
+      // The reply may have to wait for two live query results: the one being sent, and the next
+      // one. The next one may also have been computed before this command was applied.
       const held = { frame, index: reply.index, lastResult: this.#eventNumber + 1 };
       this.#sendOrHold(held, this.#event, this.#eventNumber);
     } else {
@@ -142,7 +154,10 @@ export class SendQueue<T, V extends { readonly size: number }> {
     }
   }
 
-  /** Continues sending. Call this after flow control has handled a receipt from the client. */
+  /**
+   * Continues sending. Call this after flow control has handled a receipt, in which the client
+   * acknowledges bytes.
+   */
   advance(): void {
     if (unwritten(this.#read) === 0) this.#read = null;
     while (unwritten(this.#event) === 0) {
@@ -175,7 +190,10 @@ export class SendQueue<T, V extends { readonly size: number }> {
     return this.#flow.send(frame, size, laneOf(size, false));
   }
 
-  /** Sends the held replies that need not wait for `result`, which is being sent or is next. */
+  /**
+   * `result` is the live query result that is being sent, or is about to be. Sends each held reply
+   * that no longer has to wait, and keeps holding the others.
+   */
   #releaseReplies(result: Result | null, number: number): void {
     if (this.#held.length === 0) return;
     for (const held of this.#held.splice(0)) {

@@ -39,7 +39,7 @@ export function encodeEventValue(value: unknown): Uint8Array | null {
 
 const checksums = new WeakMap<Uint8Array, number>();
 
-/** `value` comes from `encodeEventValue`. */
+/** Builds the frame for one event. `value` must be the result of `encodeEventValue`. */
 export function eventFrame(requestId: number, index: number, value: Uint8Array): OutgoingFrame {
   const head = encodeAfter(HEADER_BYTES, [requestId, index, null]);
   // Replace the encoded null by the value, without the value's one-byte array header.
@@ -84,8 +84,9 @@ function partOf({ head, tail }: SplitFrame, lane: Lane, from: number, to: number
 function splitFrame(kind: number, head: Uint8Array, tail: Uint8Array, ofTail: number): SplitFrame {
   const length = head.length + tail.length;
   const ofHead = readChecksum(sealHead(kind, head, length));
-  // Continuing a CRC equals XORing it into the next four bytes. So the two checksums can be
-  // combined without reading the tail again.
+  // Starting a CRC from an earlier checksum has the same effect as XORing that checksum into the
+  // first four bytes of the data. So the checksums of head and tail can be combined without reading
+  // the tail again.
   let sum = ofTail;
   if (tail.length < 4) sum = crc32c(tail, ofHead);
   else for (let n = 0; n < 4; n += 1) sum ^= crc32cChange(ofHead >>> (8 * n), tail.length - 1 - n);

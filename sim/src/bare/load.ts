@@ -57,7 +57,10 @@ export class Load {
     this.#world.scheduleClient(0, this.#world.now + pause, 0);
   }
 
-  /** Every call consumes the same random draws, so that shrinking a plan changes few requests. */
+  /**
+   * Every call draws the same amount of random numbers. So when shrinking simplifies a failing run,
+   * most of its requests stay the same.
+   */
   wake(): void {
     const { members } = this.#world;
     const random = this.#random;

@@ -36,7 +36,8 @@ export class BareMember extends Process implements MemberView {
   /** The last index in this member's newest snapshot, which may not be durable yet. */
   #snapshotIndex = 0;
   /**
-   * The longest time for which this member has promised not to vote for others, across restarts.
+   * With lease reads, a member promises its leader not to vote for others for an election timeout.
+   * This is the longest such timeout that the member has had in any of its boots.
    */
   #promised = 0;
 
@@ -104,7 +105,8 @@ export class BareMember extends Process implements MemberView {
   #receive(at: number, flight: Flight): void {
     const rpc = flight.message as PeerMessage;
     this.#world.network.recycle(flight);
-    // Like the replica, ignore replies from a removed member, which could depose the leader (S15).
+    // Ignore replies from a removed member, as a production member does. Such a reply could depose
+    // the leader (rule S15).
     if (!memberOf(this.raft!.configuration, rpc.from) && rpc.type.endsWith('Reply')) return;
     this.#step({ type: 'Receive', at, rpc });
   }

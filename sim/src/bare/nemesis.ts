@@ -1,4 +1,7 @@
-/** Applies faults to bare cores. Network and clock faults are handled in engine/injector.ts. */
+/**
+ * Injects faults into a cluster whose members are only Raft cores. Network and clock faults are
+ * handled in engine/injector.ts.
+ */
 
 import { type ChangeMembership, type MemberId, memberOf } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';
@@ -11,8 +14,8 @@ import type { BareMember } from './member.ts';
 import type { BareWorld } from './world.ts';
 
 /**
- * The faults that bare cores support. All others need a replica, a store, clients or an operator
- * who retries.
+ * The faults that work when members are only Raft cores. The others need something that such a run
+ * lacks: the rest of a member, its storage engine, clients, or an operator who retries.
  */
 export const BARE_FAULTS: readonly string[] = [
   ...['network', 'clog', 'swizzle', 'hold', 'late-messages', 'partition'],

@@ -18,7 +18,7 @@ import { outcomeOfLoad } from './load.ts';
 import { BareNemesis } from './nemesis.ts';
 import { BareWorld } from './world.ts';
 
-/** These rules are skipped, because bare cores have no sessions or state machines. */
+/** These rules are skipped, because a Raft core on its own has no sessions or state machine. */
 const OF_REPLICAS = ['S18', 'S20', 'S24', 'S28', 'S29'];
 
 const NO_SUCCESS_NOTE =
@@ -61,14 +61,17 @@ export class BareSystem implements System {
   }
 
   /**
-   * Bare runs have no healing phase, so with faults it is possible that no request succeeds. Such a
-   * run passes with a note.
+   * A run with `bare: true` does not end with a fault-free phase, so faults may make every request
+   * fail. Such a run still passes, with a warning.
    */
   checkHistory(): RunOutcome {
     return this.world.plan.faults.length === 0 ? this.#outcomeOfLoad() : PASS;
   }
 
-  /** If a seed runs a series of clusters, successes are counted over the whole series. */
+  /**
+   * Checks that some request succeeded. If this cluster is one of several that a seed runs in a
+   * row, run/bare-series.ts checks their total instead.
+   */
   #outcomeOfLoad(): RunOutcome {
     const { plan, load } = this.world;
     return seriesSeed(plan.seed) === plan.seed ? outcomeOfLoad(load.counts) : PASS;

@@ -1,4 +1,4 @@
-/** The engine (engine/engine.ts), with bare cores as its processes. */
+/** The simulation engine (engine/engine.ts) for a cluster whose members are only Raft cores. */
 
 import { type Configuration, EMPTY_CONFIGURATION, type MemberId } from 'seedraft/core';
 import { Engine } from '../engine/engine.ts';

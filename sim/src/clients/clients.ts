@@ -179,7 +179,7 @@ export class Clients extends Invocations implements ClientHandlers {
     }
 
     return {
-      // List the healed majority first, because the other members do not answer.
+      // List `core` first. Faults have ended only on those members, and the others do not answer.
       members: [...core, ...members.filter((id) => !core.includes(id))],
       silence: longest,
       // The client notices a silent member after half of `silence`, and then asks all others at
@@ -425,7 +425,8 @@ export class Clients extends Invocations implements ClientHandlers {
     else if (!this.#retired) this.#awaitNext(client);
   }
 
-  // Clients of the liveness phase (liveness.ts), which ask only the healed majority and never give
+  // The methods below serve the liveness check at the end of a run (liveness.ts). It ends all
+  // faults on a majority of the members, `core`. Its clients ask only those members, and never give
   // up.
 
   submitFresh(core: readonly MemberId[], first: MemberId): ClientOperation {

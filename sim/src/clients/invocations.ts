@@ -163,8 +163,9 @@ export abstract class Invocations implements Observer {
         const ask = this.subject.askFor(intent);
         return 'command' in ask && isSame(ask.command, command);
       });
-      // If the entry is only partly applied, no operation has been matched to it yet. Any operation
-      // with an equal command can then be taken as its sender.
+      // Find the client operation that sent this command. If the run ended partway through applying
+      // the log entry, no operation has been matched to the entry's index yet. In that case, take
+      // any unmatched operation with an equal command.
       const sender =
         senders.find((one) => claimOf(one) === index) ??
         senders.find((one) => index > this.#appliedTo && claimOf(one) === 0);
@@ -226,7 +227,7 @@ export abstract class Invocations implements Observer {
   }
 }
 
-/** The position of the last invocation or completion. */
+/** Invocations and completions are numbered in the order they happen. Returns the last number. */
 function endOf(operations: readonly Invocation[]): number {
   return operations.reduce(
     (most, { invoked, returned }) => Math.max(most, returned < Infinity ? returned : invoked),

@@ -1,7 +1,8 @@
 /**
- * Chooses which finding a run reports. A run ends in the step of its first finding. If that finding
- * is listed as known, or the caller wants a different one, the step's remaining checks still run,
- * so that no finding is hidden.
+ * Chooses which finding (a bug that a check has detected) a run reports. A run ends in the first
+ * step in which a check fails. The user may have listed that bug as `known`, or the caller may be
+ * trying to reproduce a different one. In these cases the step's remaining checks still run, so
+ * that the first bug does not hide another.
  */
 import { isRecord } from 'seedraft/codec';
 import {
@@ -16,12 +17,15 @@ import { Violation } from '../violations/violation.ts';
 import { UserMistake } from './stop-reason.ts';
 
 /**
- * The key under which `seeking` attaches a `Sought` to a user's system. A symbol survives object
- * spread, and cannot be mistaken for one of a protocol's options.
+ * The key under which `seeking` stores its argument `sought` on the system under test. A symbol
+ * survives object spread, and cannot be mistaken for one of a protocol's options.
  */
 const SOUGHT = Symbol('sought');
 
-/** Wraps a user's system, so that its runs use `sought` to choose which finding to report. */
+/**
+ * Attaches `sought` to the system under test, without changing the original. If a run of the
+ * returned system finds several bugs, `sought` decides which one is reported.
+ */
 export function seeking<Own extends object>(own: Own, sought: Sought): Own {
   if (isRecord(own)) return { ...own, [SOUGHT]: sought };
   // Use a proxy, because a copy of a class instance would lack its methods and private fields.
@@ -44,7 +48,10 @@ export class RunFindings {
     this.#sought = sought;
   }
 
-  /** Runs `action`. Meanwhile, this object decides whether checks continue after a finding. */
+  /**
+   * Runs `action`. If a check fails during `action`, this object decides whether the remaining
+   * checks still run.
+   */
   during<T>(action: () => T): T {
     const outer = active;
     active = this;
@@ -55,7 +62,10 @@ export class RunFindings {
     }
   }
 
-  /** Notes a finding, and returns whether further checks are to run. */
+  /**
+   * Call this when a check has found a bug. Returns true if the remaining checks should still run:
+   * the user has listed the bug as `known`, or the caller is looking for a different one.
+   */
   goesOnAfter(identity: FindingIdentity): boolean {
     const { known, wanted } = this.#sought;
     if (knownEntryOf(known, identity) === undefined)
@@ -64,7 +74,10 @@ export class RunFindings {
     return true;
   }
 
-  /** Prefers the wanted finding, then one that is not known. In a tie, the earlier finding wins. */
+  /**
+   * Whether to report `later` instead of `earlier`. The bug that the caller wants to reproduce
+   * ranks first, and bugs that the user has listed as `known` rank last. In a tie, `earlier` wins.
+   */
   prefers(later: FindingIdentity, earlier: FindingIdentity): boolean {
     const { known, wanted } = this.#sought;
     const rank = (one: FindingIdentity): number =>
@@ -72,7 +85,10 @@ export class RunFindings {
     return rank(later) < rank(earlier);
   }
 
-  /** Adds to a result the known findings that occurred in its run, other than the reported one. */
+  /**
+   * Sets `known` in the result to the bugs that the run hit and that the user has listed as known.
+   * The bug that the result itself reports is left out.
+   */
   listedIn<Result extends { readonly identity?: FindingIdentity }>(result: Result): Result {
     const reported = identityText(result.identity ?? {});
     const known = [...this.#known].flatMap(([text, one]) => (text === reported ? [] : one));
@@ -84,14 +100,15 @@ let active = new RunFindings();
 
 type Finding = Violation | MachineFailure;
 
-/** Holds a finding back until the other checks of its step have run. */
+/** Delays the error of a failed check until the other checks of the same step have run. */
 export class HeldFinding {
   finding: Finding | null = null;
 
   /** Stores a finding that a check has thrown. Rethrows it if no further checks need to run. */
   hold(thrown: unknown): void {
     const held = this.finding;
-    // Ignore an error in a user's rule or model, since the held finding may have caused it.
+    // If an earlier check has already found a bug, ignore an error in the user's rule or model. The
+    // bug may have caused that error.
     if (held !== null && thrown instanceof UserMistake) return;
     const isFinding = thrown instanceof Violation || thrown instanceof MachineFailure;
     if (!isFinding || !active.goesOnAfter(thrown.identity())) {

@@ -191,7 +191,10 @@ export class Link {
     this.factor = asymmetry(knobs.asymmetry, randomness.own('network.asymmetry', from, to));
   }
 
-  /** The random streams are created lazily, because a run that follows a schedule needs none. */
+  /**
+   * The random streams are created lazily. A run needs none if its scenario lists every event in
+   * `schedule`.
+   */
   get draws(): LinkDraws {
     this.#draws ??= new LinkDraws(this.#randomness, this.from, this.to);
     return this.#draws;

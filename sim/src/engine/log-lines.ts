@@ -12,8 +12,8 @@ export function withConsole<T>(take: (values: readonly unknown[]) => boolean, ac
   const { console } = globalThis as unknown as { console: Console };
   const originals = METHODS.map((name) => [name, console[name]] as const);
   for (const [name, original] of originals) {
-    // V8 allocates a function that is assigned directly to a property in its old generation, which
-    // would keep the whole run in memory. A local variable avoids that.
+    // Assign the function to a local variable first. If it were assigned directly to a property, V8
+    // would allocate it in the heap's old generation, where it would keep the whole run in memory.
     const redirect = (...values: unknown[]): void => {
       // `take` may itself print the line.
       const redirected = console[name];

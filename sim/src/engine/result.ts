@@ -29,7 +29,10 @@ export interface Debugging {
 export interface PlayOptions {
   /** @internal */
   readonly debugging?: Debugging;
-  /** @internal Which finding to report. Defaults to the choice attached to the user's system. */
+  /**
+   * @internal Decides which bug to report if the run finds several. The default is the value that
+   * `seeking` has attached to the system under test.
+   */
   readonly sought?: Sought | undefined;
   /** Observers that are called before the rules, and so also see the step that breaks one. */
   readonly earlyObservers?: (world: WorldView) => readonly Observer[];
@@ -79,7 +82,7 @@ export interface RunResult {
   readonly finding?: MachineFinding;
   /** Identifies the violation. A passing run has it too if its scenario expected a violation. */
   readonly identity?: FindingIdentity;
-  /** The findings other than `identity` that occurred in the run and are listed as `known`. */
+  /** The bugs from the user's `known` list that this run hit, apart from the one in `identity`. */
   readonly known?: readonly FindingIdentity[];
   /** Describes the violation. */
   readonly sentence: string | null;
@@ -110,12 +113,15 @@ export interface RunResult {
    */
   readonly searched?: Readonly<Record<'runs' | 'events' | 'simulatedMicros', number>>;
   /**
-   * The plan of the last cluster, if the seed ran a series of clusters with `bare: true`. This
-   * result describes that cluster. If all clusters passed, `searched` and the counts below are
-   * totals for the series.
+   * With `bare: true` (Raft cores only), one seed may run several clusters in a row. This field
+   * then holds the settings and faults of the last cluster, which is the one that this result
+   * describes. If all clusters passed, `searched` and the counts below are totals over all of them.
    */
   readonly cluster?: Plan;
-  /** @internal A hash over all clusters of a series. It is set only if they all passed. */
+  /**
+   * @internal If the seed ran several clusters with `bare: true` and all of them passed, this
+   * combines the hashes of their runs.
+   */
   readonly seriesHash?: string;
   /** For a search for races. */
   readonly races?: RaceReport;
@@ -123,7 +129,8 @@ export interface RunResult {
   readonly unrepeatable?: string;
   readonly faults: Readonly<Record<string, number>>;
   /**
-   * @internal How often each fault took effect. `faults` may count one fault in several classes.
+   * @internal How often each fault took effect. Unlike `faults`, this counts by the fault's name,
+   * and not by variants such as `disk-error:read`.
    */
   readonly strikes?: Readonly<Record<string, number>>;
   /** @internal For a protocol with `leads`: how often another member was seen to take the lead. */

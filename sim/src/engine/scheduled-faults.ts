@@ -1,7 +1,7 @@
 /**
- * Counts the steps of a schedule that are faults. Each is counted under the name that the same
- * fault has in runs with simulated time. As in those runs, a single lost or delayed message does
- * not count as a fault.
+ * Counts the faults in a run whose scenario lists every event as a step in `schedule`. The counts
+ * use the same fault names as ordinary runs do: for example, the step `wipe` counts as `amnesia`. A
+ * single lost or delayed message does not count as a fault.
  */
 
 export const DISK_STEPS = [
@@ -17,7 +17,10 @@ export const DISK_STEPS = [
   'fsync-failure',
 ] as const;
 
-/** Maps a step's name to its fault's name. If a step is listed twice, the later entry wins. */
+/**
+ * Maps the name of a step in a `schedule` to the fault that it counts as. If a name occurs twice
+ * below, the later entry wins.
+ */
 const FAULT_OF_STEP: ReadonlyMap<string, string> = new Map([
   ...['crash', ...DISK_STEPS].map((name) => [name, name] as const),
   ['tear', 'crash'],

@@ -65,7 +65,10 @@ export interface System {
   checkHistory(): RunOutcome;
   /** Checks only linearizability, for a run that ended early. Open calls have unknown outcomes. */
   checkHistorySoFar?(): RunOutcome;
-  /** Tells which of the user's end-of-run checks have run, except those counted elsewhere. */
+  /**
+   * Tells whether each of the user's end-of-run checks has run, such as `history` or `settled`. A
+   * system leaves out the checks that it already reports in `counts`.
+   */
   finalChecks?(): Readonly<Record<string, boolean>>;
   /** Converts an error thrown by an event or a check to an outcome. */
   outcomeOfError(thrown: unknown): RunOutcome;

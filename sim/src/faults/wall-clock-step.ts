@@ -10,7 +10,10 @@ import { signedDuration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
 import { memberFault } from './define.ts';
 
-/** A world with wall clocks. A protocol's world has none: its members' clocks are monotonic. */
+/**
+ * A simulation whose hosts have wall clocks. The simulation of a user's protocol is not one, since
+ * its members have only monotonic clocks.
+ */
 interface DatedWorld extends FaultWorld {
   wallClockStep(id: MemberId, by: Micros): void;
 }

@@ -138,8 +138,9 @@ export interface RunSetting {
   /** @internal Called for each client command when the first member applies it. */
   readonly onApplied?: (applied: AppliedCommand) => void;
   /**
-   * @internal Called with each answer to a query of a `defineMachine` machine. If the query causes
-   * a finding that is listed as `known`, this is called before the finding is thrown.
+   * @internal Called with each answer to a query of a `defineMachine` machine. If the query hits a
+   * bug that the user has listed as `known`, this is still called, before the error for that bug is
+   * thrown.
    */
   readonly onQueried?: (answered: AnsweredQuery) => void;
   /** Whether no member has the earlier version. */

@@ -8,8 +8,8 @@ export const unsentNotes = (count: number): string[] =>
   count > 0 ? [`the run has ended before ${count} ${UNSENT}`] : [];
 
 /**
- * A placeholder for a client that has no calls left. It cannot send a dummy query instead, because
- * no query is valid for every class.
+ * A placeholder for a client that has no calls left. The client cannot send a dummy query instead,
+ * because there is no query that every user's state machine would accept.
  */
 export const NO_CALL: UserOperation = { f: 'no call', command: null };
 

@@ -31,7 +31,10 @@ export interface NetworkKnobs {
    * The bytes that may wait for a link's bandwidth. Further messages are lost. Default: no limit.
    */
   readonly queueBytes?: number | undefined;
-  /** For programs: whether TCP may deliver one small write in two reads. Default: true. */
+  /**
+   * For programs (simulated Node services): whether TCP may deliver one small write in two reads.
+   * Default: true.
+   */
   readonly splitWrites?: boolean | undefined;
 }
 
@@ -150,13 +153,19 @@ export interface WorkloadPlan {
   /** For programs: clients and faults slow down while a service is down, which extends the run. */
   readonly backoff?: boolean;
   /**
-   * For programs: the factor by which the plan's times have been stretched. Clients slow down by
-   * half this factor, and the run may have more events. Default: 1.
+   * For simulated Node services: random faults last this many times longer, and the run's limit on
+   * events is this many times higher. Clients slow down by half this factor. Default: 1.
    */
   readonly timeScale?: number;
-  /** For programs: the longest time that faults wait for the first successful operation. */
+  /**
+   * For simulated Node services: faults start only after an operation has succeeded, or after this
+   * much time.
+   */
   readonly warmUp?: number;
-  /** For programs: how long after the last fault the recovery deadlines start. */
+  /**
+   * For simulated Node services: the time limits for recovery start this long after the last fault
+   * has ended.
+   */
   readonly grace?: number;
   /** For a protocol: the share of the operations, in ppm, that begin at a random member. */
   readonly roaming?: number;
@@ -354,11 +363,15 @@ export interface Plan {
    * records that a search found it.
    */
   readonly search?: 'steps';
-  /** If set, members are only Raft cores, without a replica, a store or clients (see bare/). */
+  /**
+   * If set, each member is only a Raft core. The run has no state machine, storage engine or
+   * clients (see bare/).
+   */
   readonly bare?: true;
   /**
-   * @internal If set, the seed runs a series of bare clusters, each generated from the scenario in
-   * this field. The plan's other fields then describe the first cluster.
+   * @internal A scenario with `bare: true`. If it is set, the seed runs several clusters in a row,
+   * and generates each from this scenario. The other fields of this object describe the first
+   * cluster.
    */
   readonly series?: object;
   /**

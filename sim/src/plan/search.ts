@@ -1,4 +1,7 @@
-/** Plans and seed names for two searches: tables without a cluster, and series of bare clusters. */
+/**
+ * Helpers for two special kinds of run. One searches for bugs by calling an application's handlers
+ * without a cluster. The other runs several clusters of Raft cores in a row (`bare: true`).
+ */
 import type { Plan } from './plan.ts';
 
 /**
@@ -25,7 +28,10 @@ export const SEARCH_SUFFIX = '+search';
 
 export const isSearchSeed = (seed: string): boolean => seed.endsWith(SEARCH_SUFFIX);
 
-/** The seed `7+cluster3` names the third cluster that seed 7 runs with `bare: true`. */
+/**
+ * With `bare: true` (Raft cores only), one seed may run several clusters in a row. Each gets a seed
+ * of its own: `7+cluster3` is the third cluster of seed 7.
+ */
 export const clusterSeed = (seed: string, number: number): string => `${seed}+cluster${number}`;
 
 export const seriesSeed = (seed: string): string => seed.replace(/\+cluster\d+$/, '');

@@ -1,7 +1,7 @@
 /**
- * Simulates the wall clocks of members that have tables or an archive. Each clock has a small
- * offset, and in some runs one is a year ahead. The fault `wall-clock-step` moves them, but faults
- * of monotonic clocks do not.
+ * Simulates the members' wall clocks, for clusters that run an application on tables or archive
+ * their log. Each clock has a small offset, and in some runs one clock is a year ahead. The fault
+ * `wall-clock-step` moves a wall clock. Faults that act on monotonic clocks do not affect it.
  */
 import { isVoterIn, type MemberId } from 'seedraft/core';
 import type { Micros } from '../time/clock.ts';

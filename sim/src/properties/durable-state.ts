@@ -107,10 +107,10 @@ export function reconcile(shadow: MemberShadow, recovered: RecoveredMember): voi
 }
 
 /**
- * Treats durable writes as in progress again if the member had not been notified of them. Disk
- * damage may remove such a write unnoticed: the store's tail marker, which records its last write,
- * does not cover it yet, so the damage looks like a torn write. That is safe, because no message
- * relied on the write.
+ * Treats durable writes as in progress again if the member had not been told that they completed.
+ * Disk damage may remove such a write without recovery noticing. The store keeps a marker of its
+ * last write, but has not yet advanced the marker to this one, so the damage looks like a torn
+ * write. Losing the write is safe, because no message relied on it.
  */
 function rewind(shadow: MemberShadow): void {
   const { unheard, told, toldTerm, votes } = shadow;
@@ -137,9 +137,10 @@ function isSameHardState(one: HardState, other: HardState): boolean {
 }
 
 /**
- * Whether recovery found the durable state: the same hard state, and either the whole log or a
- * repair that covers it. A log under repair does not show which in-flight writes survived the
- * crash, so the caller assumes the fewest writes that explain the recovered hard state.
+ * Whether the member has recovered everything that was durable. Its term and vote must match. Its
+ * log must either be complete, or be marked for repair up to at least the last durable index. In
+ * the second case, the log does not show which in-flight writes survived the crash. The caller then
+ * assumes that only the writes needed to explain the term and vote survived.
  */
 function isFound(shadow: MemberShadow, recovered: RecoveredMember): boolean {
   const { hardState, repairUntil } = recovered.core;

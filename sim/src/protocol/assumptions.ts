@@ -32,7 +32,10 @@ export function mayGoDown(protocol: Protocol, members: readonly Member[], member
   return group.filter((other) => other !== member && isDown(other)).length < limit;
 }
 
-/** How many disks may be lost: in this role if `mayLose` is given by role, or else in total. */
+/**
+ * Returns how many disks may be lost. If `mayLose` has a number per role, the limit applies to the
+ * members with `role`. Otherwise it applies to the whole cluster.
+ */
 export function lossLimitOf({ mayLose }: Pick<Protocol, 'mayLose'>, role: string | null): number {
   if (typeof mayLose !== 'object' || mayLose === null) return mayLose ?? 0;
   return Object.hasOwn(mayLose, role!) ? mayLose[role!]! : 0;

@@ -49,7 +49,8 @@ export class Leaders {
     try {
       return this.#protocol.leads!(instance!.state()) === true;
     } catch {
-      // Statistics must not fail a run. A fault that targets the leader will report this error.
+      // The user's `leads` or `state` threw. Ignore that here, since statistics must not fail a
+      // run. A fault that targets the leader calls the same functions, and does report the error.
       return false;
     }
   }

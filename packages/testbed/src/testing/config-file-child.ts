@@ -30,7 +30,8 @@ async function tryFile(file: string, wanted: Wanted): Promise<ConfigFile | null>
   const source = readFileSync(file, 'utf8');
   if (wanted.testFiles.includes(path.resolve(file)) || !SIGNS.every((one) => one.test(source)))
     return null;
-  // Import the simulator lazily, since a test with an inline config often has no file to try.
+  // Import the simulator lazily. If the test defines its config inline, often no file gets past the
+  // check above.
   const { run } = await import('seedraft/sim');
   const { systemOf } = await import('../config/define.ts');
   const { findConfig } = await import('../config/load.ts');

@@ -37,8 +37,8 @@ const answers = new WeakMap<object, Map<string, ConfigFile | null>>();
 
 /**
  * Returns the file that exports `config`, or null. The search takes seconds, so its result is
- * cached per finding. It is not shared between findings, because a finding may come from a rule
- * that the test has added to the config.
+ * cached. Each distinct failure has its own cache entry, because a failure may come from a rule
+ * that the test has added, and that the config in the file lacks.
  */
 export function findConfigFile(
   config: object,

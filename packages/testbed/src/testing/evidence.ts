@@ -59,8 +59,8 @@ export class Evidence {
   }
 
   /**
-   * Like `keep`, but replaces this test's earlier folder, since a property test fails many times
-   * while it shrinks.
+   * Saves a failed run as `keep` does, but first deletes the run that this test saved before.
+   * Otherwise a property test would leave a folder for every failure while it shrinks.
    */
   replace(run: FailedRun, test: object = {}): string[] {
     const earlier = latestFolders.get(test);

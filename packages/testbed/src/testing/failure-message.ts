@@ -105,9 +105,10 @@ export const describeAndSave = (result: RunResult, test?: object, given?: Failur
   describeRun(result, { ...remembered.get(result)?.(test), ...given });
 
 /**
- * Asserts that the verdict is `pass`. Any other, even `inconclusive`, throws SimulationFailure. A
- * result of `simulate` is diagnosed and saved in `runs` when the error's message or stack is first
- * read, so a property saves only its last counterexample.
+ * Asserts that the verdict is `pass`. Any other, even `inconclusive`, throws SimulationFailure. If
+ * the result came from `simulate`, the run is also diagnosed and saved in the folder `runs`. This
+ * happens only when the error's message or stack is first read, so a property test saves only its
+ * last counterexample.
  */
 export function assertPass(result: RunResult, details: FailureDetails = {}): void {
   if (result.verdict === 'pass') return;

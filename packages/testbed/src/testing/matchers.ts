@@ -14,8 +14,8 @@ interface MatcherState {
 }
 
 /**
- * Each failure of `expect.soft` keeps its own folder, since all such failures are reported, and
- * they do not make a property test shrink.
+ * A test normally keeps only its last failed run on disk, because shrinking fails many times. With
+ * `expect.soft`, every failed run is kept: each is reported, and none starts shrinking.
  */
 const described = (result: RunResult, { task, soft }: MatcherState): string =>
   describeAndSave(result, soft ? undefined : task);

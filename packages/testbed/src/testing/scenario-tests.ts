@@ -131,8 +131,8 @@ const DEFAULT_SEEDS = 10;
 export const LOOK_AFTER = 30_000;
 
 /**
- * Regression tests pass `wanted`, the finding that they look for. Notes about untested parts are
- * then not printed.
+ * A regression test passes `wanted`, the bug that it tries to reproduce. In that case, no notes are
+ * printed about what the runs left untested.
  */
 export function scenarioRuns(
   scenario: string | ScenarioInput,

@@ -14,10 +14,10 @@ import { type LaterDetails, rememberDetails } from './failure-message.ts';
 
 /**
  * Runs one scenario with one seed in this process, and returns the result. The same arguments
- * always give the same run. `scenario` is an object, a file, the name of a scenario in the config,
- * or that of a shipped one. If the run passes, `untested` in the result lists what it did not test.
- * Throws UsageError if there is no such scenario. If `tested` is `undefined`, the built-in
- * key-value store is tested.
+ * always give the same run. `scenario` is an object, a file's path, or a name. A name refers to a
+ * scenario in the config, or to one that ships with seedraft. If the run passes, `untested` in the
+ * result lists what it did not test. Throws UsageError if there is no such scenario. If `tested` is
+ * `undefined`, the built-in key-value store is tested.
  *
  * @example
  * ```ts

@@ -74,7 +74,7 @@ export interface TestMachine<State = Any, Commands = Any, Queries = Any>
   time: number;
   /** The random values of the next step follow from this. Each step adds 1. */
   seed: number;
-  /** By how many ms `Date` and the other clocks in handlers are ahead of `time`. Initially 0. */
+  /** Inside handlers, `Date` and the other clocks are this many ms ahead of `time`. Initially 0. */
   skew: number;
   /** With the option `before`: migrates the rows, and goes on with the current version. */
   upgrade(): void;

@@ -3,8 +3,9 @@
 const QUOTED_OR_CODE = /"(?:[^"\\]|\\.)*"|`([^`]+)`/g;
 
 /**
- * Splits a text into alternating plain and code parts. Backticks from the user are kept as they
- * are: those in a quoted value, or in the failure's own `message`.
+ * Splits a text into alternating plain and code parts. Backticks that came from the user do not
+ * mark code. So backticks are left in place inside a double-quoted value, and around text that also
+ * has them in the failure's `message`.
  */
 export function splitAtCode(text: string, message: string | null = null): string[] {
   const parts: string[] = [];

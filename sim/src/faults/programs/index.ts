@@ -1,6 +1,6 @@
 /**
- * The faults that are chosen at random only for programs. A cluster's scenario may still list
- * `wall-clock-step` explicitly.
+ * The fuzzer picks these faults only when it tests programs (Node services on simulated hosts). A
+ * scenario for a Raft cluster may still list `wall-clock-step` explicitly.
  */
 import type { Fault } from '../../engine/fault.ts';
 import { wallClockStep } from '../wall-clock-step.ts';

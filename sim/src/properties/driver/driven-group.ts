@@ -48,8 +48,8 @@ export class DrivenGroup {
 
   /**
    * Checks and records a member's start, and throws a Violation if it breaks a rule. `seed` is the
-   * part of `options.seed` that the user's driver chose. `causeOfLoss` is the explanation to report
-   * if a write turns out to be lost.
+   * core's random seed, without what `Raft.create` appends to it. A member must not use it twice.
+   * `causeOfLoss` is the explanation to report if a write turns out to be lost.
    */
   onBoot(
     host: string,

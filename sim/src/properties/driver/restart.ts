@@ -20,8 +20,9 @@ const voteText = (term: Term, vote: number): Text =>
 
 /**
  * Replaces the writes in progress by the part that has survived a restart. Throws a Violation if
- * the recovered state contradicts what was written. `cause` says why writes were lost, if that is
- * known, and replaces the usual advice.
+ * the recovered state contradicts what was written. If the caller knows why writes were lost, it
+ * passes the reason as `cause`. The Violation's message then gives that reason instead of general
+ * advice.
  */
 export function checkRestart(
   ledger: Ledger,
