@@ -22,7 +22,7 @@ import { BareWorld } from './world.ts';
 const OF_REPLICAS = ['S18', 'S20', 'S24', 'S28', 'S29'];
 
 const NO_SUCCESS_NOTE =
-  'no request to bare cores succeeded in at least one run: raise workload.for, or end the faults sooner';
+  'in at least one run with bare: true, no request succeeded: raise workload.for, or end the faults sooner';
 
 export class BareSystem implements System {
   readonly world: BareWorld;

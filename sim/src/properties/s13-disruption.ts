@@ -37,7 +37,7 @@ export class NoDisruption extends Rule implements Hooks {
     id: 'S13',
     name: 'PreVote changes nothing; a leader without a majority steps down',
     definition:
-      'PreVote changes no durable state. Messages from a former leader do not reset the election timer. A message from the current leader does, even while it is still arriving, at 128 kbit/s or more. With CheckQuorum, a leader steps down if it has not heard from a quorum for two election timeouts plus one heartbeat.',
+      'PreVote changes no durable state. Messages from a former leader do not reset the election timer. A message from the current leader resets the timer. A partly received message counts too, if its bytes arrive at 128 kbit/s or more. With CheckQuorum, a leader steps down if it has not heard from a quorum for two election timeouts plus one heartbeat.',
     antecedent:
       'PreVotes and messages of older leaders received, and quorum checks by leaders that had not heard from everybody',
     catches: ['M14', 'M28', 'CHECK-QUORUM-OFF', 'STALE-LEADER', 'TRICKLE'],

@@ -54,7 +54,7 @@ export class FairElections extends Rule implements Hooks {
     id: 'S26',
     name: 'Elections are neither forced nor delayed',
     definition:
-      'A follower waits at least an election timeout for its leader. Only a voter whose log needs no repair starts an election, and with PreVote only if a quorum would elect it. Except in a leadership transfer, a member grants no vote while a lease that it granted before a restart may still hold. With CheckQuorum, the same applies for an election timeout after it has heard from its leader, unless that leader is reported down.',
+      'A follower waits at least an election timeout for its leader. Only a voter whose log needs no repair starts an election, and with PreVote only if a quorum would elect it. Except in a leadership transfer, a member grants no vote while a lease that it granted before a restart may still hold. With CheckQuorum, a member also grants no vote for an election timeout after it has heard from its leader, except in a transfer or if that leader is reported down.',
     antecedent: 'requests for a vote or a pre-vote received',
     catches: [
       'ONE-PRE-VOTE',

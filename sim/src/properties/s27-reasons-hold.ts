@@ -24,7 +24,7 @@ export class ReasonsHold extends Rule implements Hooks {
     id: 'S27',
     name: 'Reasons hold',
     definition:
-      'The reason given for a refusal is true, for example that another member leads or that the log is full. A member emits an event whenever it changes its role or truncates its log. The events `HighWater` and `LowWater`, with which a leader reports its backlog of uncommitted entries, alternate.',
+      'The reason given for a refusal is true, for example that another member leads or that the log is full. A member emits an event whenever it changes its role or truncates its log. A leader reports its backlog of uncommitted entries with the events `HighWater` and `LowWater`, which must alternate.',
     antecedent: 'requests that a member refused',
     catches: ['FULL-TOO-SOON', 'OPEN-LEAK', 'LOCK-AT-LIMIT', 'QUOTA-LEAK'],
   };

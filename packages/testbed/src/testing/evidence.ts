@@ -20,7 +20,7 @@ export interface FailedRun {
 }
 
 const noFile = (): string =>
-  `No file that this test imports has a default export that repeats this run. Export the config as the default of a file. If it is one already, \`${commandLine('fuzz', '--config', 'YOUR_CONFIG')}\` may show why it runs differently there. Then`;
+  `To replay this run, make its config the default export of a file. No default export of the files that this test imports reproduces the run. If you already export the config, \`${commandLine('fuzz', '--config', 'YOUR_CONFIG')}\` may show why it behaves differently outside the test. Then`;
 
 /** The folder that a matcher has last saved in each test. */
 const latestFolders = new WeakMap<object, string>();

@@ -63,5 +63,5 @@ export function replayCalls<
   const ended = withTestLimit(limit, () => rejectionOf(calls));
   if ('problem' in ended) throw new SimulationFailure(ended.problem);
   if (ended.value)
-    console.warn(`note: the calls of the regression test ended early: ${ended.value.message}`);
+    console.warn(`note: the regression test's replay ended early: ${ended.value.message}`);
 }
