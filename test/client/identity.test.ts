@@ -412,3 +412,26 @@ describe('rolled-back volumes', () => {
     expect(sent).toEqual(['cancel', 'goodbye']);
   });
 });
+
+test.each([
+  ['the leader', false],
+  ['a follower if the leader hangs', true],
+])("a watch that begins between the leader's welcome and its status goes to %s", (_, isHung) => {
+  const world = new World(['b:1']);
+  world.start('follower', ABC);
+  world.change(['a:1'], { cluster: 'leader' });
+  const beginWatch = () => {
+    world.change(['a:1'], { isHung });
+    world.ask(WATCH);
+  };
+  const received = world.engine.received.bind(world.engine);
+  world.engine.received = (at, link, frame) => {
+    received(at, link, frame);
+    if (frame.type !== 'welcome' || frame.id !== 1) return;
+    beginWatch();
+    world.engine.flush(at);
+  };
+  world.ask({ type: 'greeting' });
+  world.wait(1500);
+  expect(world.requests).toEqual([isHung ? 'follower Watch' : 'leader Watch']);
+});

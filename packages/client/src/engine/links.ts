@@ -127,9 +127,16 @@ export class Links {
   /** A connection that is ready for requests that any member can answer. */
   anyReady(at: number): Connection | null {
     const isFit = (c: Connection) =>
-      c.isTrusted && c.unfitUntil <= at && c.hasCredit && !c.isSilent;
-    if (this.current !== null && isFit(this.current)) return this.current;
-    for (const connection of this.#connections.values()) if (isFit(connection)) return connection;
+      c.state === 'ready' && c.unfitUntil <= at && c.hasCredit && !c.isSilent;
+    const { current } = this;
+    if (current !== null && isFit(current)) {
+      if (current.isTrusted) return current;
+      // The current member is probably the leader, and its status is about to arrive. Without this
+      // wait, a watch that begins right after connecting would stay on a follower.
+      if (current.standing === 'unknown' && current.isProbing) return null;
+    }
+    for (const other of this.#connections.values())
+      if (other.isTrusted && isFit(other)) return other;
     return null;
   }
 
