@@ -56,6 +56,9 @@ async function openTables(): Promise<Store> {
 const open = process.env.STORE === 'tables' ? openTables : openKv;
 const hasLargeValues = process.env.LARGE_VALUES === 'true';
 const loadBegins = wait(LOAD_BEGINS);
+// A client that connects while a new cluster is still forming may subscribe on a follower instead
+// of the leader. A fault of the leader or a follower would then strike the releases differently.
+const clusterHasFormed = wait(LOAD_BEGINS - 1000);
 
 type Action = (count: number) => Promise<unknown>;
 
@@ -96,5 +99,6 @@ if (hostname() === 'app-1') {
 } else {
   await store.put('counter', '0');
   if (hasLargeValues) void repeat('large write', 2500, () => store.put('large', LARGE));
+  await clusterHasFormed;
   void repeat('update of an idle client', 1000, update(store, await open(), 'counter'));
 }
