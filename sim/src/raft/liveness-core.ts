@@ -224,7 +224,8 @@ class CorePicker {
 
 /**
  * Sorts the candidates for the healed majority. Depending on `preferred`, those with the latest
- * term or the shortest log come first, so that the majority has to rely on them.
+ * term or the shortest log come first. Such members make recovery hardest, and once they are
+ * chosen, no quorum can form without them.
  */
 function inOrder(
   candidates: readonly MemberShadow[],
