@@ -25,7 +25,12 @@ const CHECKOUT = 'checkout';
  */
 const TRADE_OFFS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   // The initial send window is now smaller, so that a slow upload cannot delay a lock's renewal.
-  '0.7.0': { 'kv/high-latency, large write, longest outage': 1 },
+  // The idle client's updates are written through the same connection as the large values.
+  '0.7.0': {
+    'high-latency, large write, longest outage': 1,
+    'high-latency, large write, failures': 4,
+    'high-latency, update of an idle client, longest outage': 0.6,
+  },
 };
 const { values: flags } = parseArgs({
   options: {
@@ -110,7 +115,8 @@ function rowsOf(what: Case, baseline: readonly History[], candidate: readonly Hi
         what,
         title,
         unit,
-        margin: margin + (TRADE_OFFS[flags.baseline]?.[title] ?? 0),
+        margin:
+          margin + (TRADE_OFFS[flags.baseline]?.[`${what.fault}, ${operation}, ${name}`] ?? 0),
         baseline: baseline.map(measure),
         candidate: candidate.map(measure),
       };
