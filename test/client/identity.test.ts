@@ -176,6 +176,12 @@ function withSession(endpoints = ABC) {
 const UNKNOWN = { code: 'SESSION_EXPIRED', outcome: 'unknown' };
 const WATCH = { type: 'watch', query: 1, onEvent: () => {} };
 
+test('the first write takes a round trip each for dial, hello, session and write', () => {
+  const world = new World();
+  world.start('old', ABC);
+  expect(world.write().took).toBe(4 * ROUND_TRIP);
+});
+
 describe('an ordinary failover', () => {
   test('keeps the session, and takes a round trip each for dial, hello and write', () => {
     const world = withSession();

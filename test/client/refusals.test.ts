@@ -36,6 +36,14 @@ test('refused values go on if the write that they wait for fails', () => {
   expect(s.next().request.sequence).toBe(sent[1].request.sequence);
 });
 
+test('refused values do not wait for a large query', () => {
+  const { s, sent } = overloading(2, 1);
+  s.ask({ type: 'query', mode: 'linearizable', query: VALUE });
+  expect(s.next().request.type).toBe('Query');
+  s.refuse(sent[0], 'STATE_LIMIT');
+  expect(s.next().request.sequence).toBe(sent[1].request.sequence);
+});
+
 test("a renewal does not wait while the client waits for room in the leader's queue", () => {
   const { s } = overloading(1, 0);
   s.wait(20);

@@ -95,6 +95,8 @@ test('backups run one at a time; a client that disconnects or stalls frees the s
   const first = await openBackup({ endpoints: [clientAddress] });
   const second = await asking(clientAddress);
   expect(await second.message()).toMatchObject({ reply: { code: 'OVERLOADED' } });
+  // The count would make the member report that its clients make too many calls.
+  expect((await cluster.node(1).metrics()).transport.clients.refusedRequests).toBe(0);
   first.close();
   await bytesOf(await openBackup({ endpoints: [clientAddress] }));
 

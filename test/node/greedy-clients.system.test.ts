@@ -5,6 +5,8 @@
  */
 import { get, KvMachine, put, watch } from 'seedraft/kv';
 import { expect, onTestFinished, test } from 'vitest';
+import { ClientOutput } from '../../packages/node/src/clients/client-output.ts';
+import { ReplyMemory } from '../../packages/node/src/clients/reply-memory.ts';
 import { metricsText } from '../../packages/server/src/serve/metrics.ts';
 import { command, NodeCluster } from '../tools/members.ts';
 import { SlowClient } from './raw.ts';
@@ -147,4 +149,21 @@ test('at the budget of memory, the connection furthest behind loses its watches,
     expect(await client.receive(2)).toMatchObject([{ type: 'event' }, { type: 'event' }]);
   expect(await metrics()).toMatchObject({ eventBytes: 0, slowWatches: 1, slowClients: 0 });
   expect(await page()).toContain('seedraft_problem{code="CLIENTS_SLOW"');
+});
+
+test('tiny replies cut a client off only if many of them find its socket over the limit', () => {
+  const limits = { stall: 600_000, clientQueueBytes: 1_000_000 };
+  const clock = { now: () => 0, after: () => () => {} };
+  const replies = new ReplyMemory(limits.clientQueueBytes, () => {});
+  const socket = { backlog: 0, stalledFor: 0, isClosing: false, send: () => {} };
+  const output = new ClientOutput({ limits, clock, replies }, socket, null, () => {
+    socket.isClosing = true;
+  });
+  const isCutOffAfter = (count) => {
+    for (let n = 0; n < count; n += 1) output.send(new Uint8Array(16));
+    return socket.isClosing;
+  };
+  expect(isCutOffAfter(20_000)).toBe(false);
+  socket.backlog = limits.clientQueueBytes + 1;
+  expect([isCutOffAfter(1_000), isCutOffAfter(20_000)]).toEqual([false, true]);
 });

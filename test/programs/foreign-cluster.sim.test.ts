@@ -95,6 +95,20 @@ describe('after the faults', () => {
     expect((await simulate(store({ client: AFTERWARDS, later }), scenario)).rule).toBe('LIN');
   });
 
+  test('with rules, the final reads wait for unfinished iterations', async () => {
+    const root = store({
+      client: AFTERWARDS,
+      later: `client === 1
+        ? new Promise((done) => setTimeout(done, 2000)).then(() => operation('write', 'v2', () => call('v2')))
+        : null`,
+      config: `model: register(), always: { last: ({ operations }) =>
+        !operations.map(({ name }) => name).join().includes('read,write') }`,
+    });
+    const { verdict, outcomes } = await simulate(root, { workload: { ...workload, clients: 2 } });
+    expect(verdict).toBe('pass');
+    expect(outcomes.map(({ operation }) => operation)).toContain('read');
+  });
+
   test.each([AFTERWARDS, ''])(
     'final successes alone give no pass, but may fail: %s',
     async (client) => {

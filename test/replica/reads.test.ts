@@ -3,6 +3,7 @@
  * not wait.
  */
 import { describe, expect, test } from 'vitest';
+import { DeferredReads } from '../../packages/replica/src/clients/deferred-reads.ts';
 import { TestCluster } from './cluster.ts';
 
 const query = (mode: 'linearizable' | 'lease' | 'stale', about: unknown = 'x') =>
@@ -127,4 +128,15 @@ test('a member without a state refuses a stale read, instead of answering from a
   cluster.passes = () => true;
   cluster.settle();
   expect(cluster.call(3, query('stale'))).toMatchObject({ type: 'Ok', value: 1 });
+});
+
+test('the reads of a full connection are not ready, and so defer no others, until it has room', () => {
+  const deferred = new DeferredReads();
+  const read = { connection: { room: 0, isClosed: false } };
+  deferred.add(read);
+  deferred.resume();
+  expect(deferred.hasReady).toBe(false);
+  read.connection.room = 1;
+  deferred.resume();
+  expect(deferred.next()).toBe(read);
 });

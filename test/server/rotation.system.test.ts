@@ -106,6 +106,12 @@ test.each([
   expect(problemOf(credentials, 'elsewhere:1')).toContain(problem);
 });
 
+test('an expired certificate raises only one problem', () => {
+  const credentials = using(material('of-expired expired'));
+  expect(expiringCertificate(credentials)).toContain('expired on');
+  expect(watchCertificates(credentials, () => undefined)()).toBeNull();
+});
+
 /** Starts three members and a writer. `end` throws if a write has failed. */
 async function underLoad(name: string, security: string) {
   const port = await freePorts(9);

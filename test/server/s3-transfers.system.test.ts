@@ -444,3 +444,23 @@ test.each([
   await bucket.with({ silence: 60_000 }).write('large', {}, source(LARGE));
   expect([completions, stored('large').equals(LARGE)]).toEqual([attempts, true]);
 });
+
+test('a stalled answer to the creation of an upload gets no extra time', async () => {
+  let hasGivenUp = false;
+  const onResponse = ({ request: { method, socket } }) => {
+    if (method !== 'POST' || !proxy.endpoint.endsWith(`:${socket.remotePort}`)) return;
+    unsubscribe('http.client.response.finish', onResponse);
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'], shouldClearNativeTimers: true });
+    setImmediate(() => {
+      vi.advanceTimersByTime(50_000);
+      vi.useRealTimers();
+      hasGivenUp = socket.destroyed;
+      socket.destroy();
+    });
+  };
+  subscribe('http.client.response.finish', onResponse);
+  onTestFinished(() => void unsubscribe('http.client.response.finish', onResponse));
+  inject(['silence in the answer'], 'create');
+  await bucket.with({ silence: 50_000 }).write('large', {}, source(LARGE));
+  expect([proxy.struck.length, hasGivenUp]).toEqual([1, true]);
+});

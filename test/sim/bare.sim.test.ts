@@ -116,6 +116,26 @@ test.each([
   }
 });
 
+test('each read is answered once, also if it waits for its member to apply entries', () => {
+  const workload = { rate: 200, mix: { get: 1, put: 1 }, for: '2s' };
+  const reads = [];
+  const observer = {
+    onInvoke: (operation) => operation.readOnly && reads.push(operation),
+  };
+  // Followers fall behind, since they get one entry in each round trip.
+  const cluster = { raft: { maxAppendEntries: 1, maxInflightMessages: 1 } };
+  const result = run(planOf('1', { swarm: 'none', cluster, workload }), {
+    observers: () => [observer],
+  });
+  assertPass(result);
+  const unanswered = reads.filter(
+    ({ outcome, invokedAt }) => outcome === 'open' && invokedAt < 1.5e6,
+  );
+  expect(unanswered).toEqual([]);
+  expect(result.operations.reads).toBeGreaterThan(100);
+  expect(result.operations.reads).toBe(reads.filter(({ outcome }) => outcome === 'ok').length);
+});
+
 test('reads that still wait at the end of a run are no leak', () => {
   const workload = { rate: 2_000, mix: { get: 1 }, for: '1s' };
   const faults = [{ at: '850ms', partition: 'isolate-leader' }];

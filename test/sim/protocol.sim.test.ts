@@ -486,7 +486,11 @@ describe('the contract of a member', () => {
 
 describe('a disk', () => {
   /** Writes three records at once at its start; what each boot found is kept here. */
-  function booting(faults: ScenarioInput['faults'], over: Partial<Protocol<Message, State>> = {}) {
+  function booting(
+    faults: ScenarioInput['faults'],
+    over: Partial<Protocol<Message, State>> = {},
+    seed = '1',
+  ) {
     const boots: { records: Record<string, unknown>; damaged: readonly string[] }[] = [];
     const heard: unknown[] = [];
     const own = echo({
@@ -509,7 +513,7 @@ describe('a disk', () => {
       ...over,
     });
     const scenario = { name: 'disk', faults, workload: { for: '3s' } } as ScenarioInput;
-    const result = runOf(own, scenario, '1');
+    const result = runOf(own, scenario, seed);
     expect([result.verdict, result.sentence ?? result.reason]).toEqual(['pass', null]);
     return { boots, heard, result };
   }
@@ -529,8 +533,11 @@ describe('a disk', () => {
     const left = (disk: string) => booting(crash(disk, '50us')).boots[1]?.records;
     expect(left('kept')).toEqual({ a: 1, b: [2], c: { d: 3 } });
     expect(left('dropped')).toEqual({});
-    const torn = Object.keys(left('torn') ?? {});
-    expect(['a', 'b', 'c'].slice(0, torn.length)).toEqual(torn);
+    withSomeSeed('a write of which only a part is kept', 1, (seed) => {
+      const torn = Object.keys(booting(crash('torn', '50us'), {}, seed).boots[1]!.records);
+      expect(['a', 'b', 'c'].slice(0, torn.length)).toEqual(torn);
+      return torn.length === 1 || torn.length === 2;
+    });
   });
 
   test('that fails a write stops its member, which comes back', () => {

@@ -22,7 +22,7 @@ import {
 } from 'seedraft/sim';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { ddmin } from '../../sim/src/shrink/ddmin.ts';
-import { knobEdits, timingEdits } from '../../sim/src/shrink/edits.ts';
+import { knobEdits, modeEdits, timingEdits } from '../../sim/src/shrink/edits.ts';
 import type * as Lab from '../mutants/lab.ts';
 import { ROOT } from '../mutants/root.ts';
 import { importWithBug } from '../tools/planted.ts';
@@ -197,6 +197,19 @@ test('whichever knob is reset, the plan can still be written as a scenario', () 
     }
   }
   expect(tried).toBeGreaterThan(150);
+});
+
+test('no edit adds splitWrites to a plan without programs, or turns split writes back on', () => {
+  const valuesAfterEdits = (plan: Plan) =>
+    new Set(
+      [...modeEdits(), ...knobEdits(plan)].map(
+        ({ apply }) => (apply(plan) ?? plan).network.splitWrites,
+      ),
+    );
+  const plan = swarm('1');
+  expect(valuesAfterEdits(plan)).toEqual(new Set([undefined]));
+  const network = { ...plan.network, splitWrites: false };
+  expect(valuesAfterEdits({ ...plan, network })).toEqual(new Set([false]));
 });
 
 test('the brief scenario of a plan reproduces that plan, and has no redundant settings', () => {
