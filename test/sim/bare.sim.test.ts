@@ -116,6 +116,11 @@ test.each([
   }
 });
 
+test('every cluster of a seed is checked with only the chosen rules', () => {
+  const { rules } = run(planOf('1'), { rules: ['S1'] });
+  expect(Object.keys(rules).filter((id) => rules[id] > 0)).toEqual(['S1']);
+});
+
 test('each read is answered once, also if it waits for its member to apply entries', () => {
   const workload = { rate: 200, mix: { get: 1, put: 1 }, for: '2s' };
   const reads = [];

@@ -25,6 +25,7 @@ import {
   violation,
 } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { reasonOf } from '../../sim/src/protocol/describe-event.ts';
 import { withSomeSeed } from '../tools/seeds.ts';
 import { Counter, distinct, type Effects, echo, hasty, type Message } from './counter-protocol.ts';
 
@@ -482,6 +483,11 @@ describe('the contract of a member', () => {
       /counter has 2 to 4 members, and the plan has 1/,
     );
   });
+});
+
+test('a trace tells a refusal from an unknown outcome', () => {
+  expect(reasonOf({ refused: 'no leader' })).toBe('refused: no leader');
+  expect(reasonOf({ unknown: 'deposed' })).toBe('outcome unknown: deposed');
 });
 
 describe('a disk', () => {

@@ -84,6 +84,12 @@ describe.each(KINDS.filter((kind) => kind !== 'protocol'))('in a run of a %s', (
   test.each(offered)('%s', (id, proof) => expectCaught(id, proof, lab.SYSTEMS[kind]));
 });
 
+test('a read that waits for room in its connection is no lost wake-up', () => {
+  const { in: burst } = RULE_PROOFS['S22.read-room'];
+  const result = play(undefined, burst, 1, { rules: ['S23'] });
+  expect(result).toMatchObject({ sentence: null, verdict: 'pass' });
+});
+
 describe.each(['definition', 'class'])('with sampled checks of a %s', (kind) => {
   const SAMPLED = { checks: 'sampled' };
   const RESTORED = {

@@ -188,6 +188,7 @@ test('a campaign that is killed as soon as it has named two findings has saved b
   expect(await closed).toEqual([null, 'SIGKILL']);
 
   const seeds = [...text.matchAll(/seed (\d+) failed \(/g)].map(([, seed]) => seed);
+  expect(text).toMatch(new RegExp(`Saved: .* replay runs/crashes-seed-${seeds[0]}`));
   for (const seed of seeds) {
     const { code, stdout } = await runInProcess({ cwd }, 'replay', `runs/crashes-seed-${seed}`);
     expect([code, stdout]).toEqual([10, expect.stringContaining('replayed: hash')]);
