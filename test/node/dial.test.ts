@@ -63,7 +63,7 @@ function dialProtocol(onClosed) {
 
 function dialStore(onClosed) {
   const request = { protocol: 'http:', hostname: 'localhost', port: 1, path: '/', headers: {} };
-  new HttpHandler().handle(request).catch(onClosed);
+  void new HttpHandler().handle(request).catch(onClosed);
 }
 
 test.each([
