@@ -36,6 +36,30 @@ it('queued reads are not forwarded when the pending request is refused with a gr
   expect(seen.messages).toEqual([]);
 });
 
+it.each([
+  ['an older request', -1, []],
+  ['the first request', 0, [1]],
+  ['the retry', 1, [1, 2]],
+  ['a request that was never sent', 2, []],
+])('after a retry, the answer to %s serves only earlier reads', (_, offset, served) => {
+  const subject = new Subject({ log: [1] });
+  const read = (id) => subject.step({ type: 'Read', id, mode: 'readIndex' });
+  subject.ask(append([1, 1], []));
+  const [{ id }] = only(read(1), 'ReadIndex');
+  read(2);
+  let retries = [];
+  while (retries.length === 0) {
+    subject.ask(append([1, 1], []));
+    retries = only(subject.wait(10), 'ReadIndex');
+  }
+  expect(retries).toMatchObject([{ id: id + 1 }]);
+  read(3);
+  const seen = subject.ask({ type: 'ReadIndexReply', id: id + offset, index: 1, refusal: null });
+  expect(seen.replies).toMatchObject(served.map((id) => ({ id, result: { outcome: 'ready' } })));
+  // The third read gets its request once the latest one is answered.
+  expect(only(seen, 'ReadIndex')).toHaveLength(offset === 1 ? 1 : 0);
+});
+
 it('a repairing follower whose probe was lost gets a snapshot when what it lacks was compacted meanwhile', () => {
   const subject = new Subject({ log: [1, 1, 1, 1], config: { maxAppendEntries: 1 } });
   subject.elect(3);

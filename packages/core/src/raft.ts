@@ -396,7 +396,7 @@ function tick(raft: RaftState): void {
     if (raft.now >= diskDeadline(raft)) transfer.onSlowDisk(raft);
     if (raft.now >= raft.heartbeatDeadline) onHeartbeatTimeout(raft);
   } else if (raft.now >= electionDeadline(raft)) election.onElectionTimeout(raft);
-  if (raft.now >= raft.readRetryAt) read.askForReadIndex(raft);
+  if (raft.now >= raft.readRetryAt) read.retryReadIndex(raft);
 }
 
 /** A member that can neither start an election nor lose a leader does not need a timer. */

@@ -167,7 +167,7 @@ export function handleReadIndex(raft: RaftState, rpc: ReadIndex): void {
   else queueRead(raft, rpc.id, rpc.from);
 }
 
-/** One request is in flight at a time, for all reads that arrived before it was sent. */
+/** Reads that arrive while a request is in flight wait, and then share the next request. */
 function readThroughLeader(raft: RaftState, id: number): void {
   if (raft.leader === 0) {
     rejectRead(raft, id, 0, 'NO_LEADER');
@@ -188,10 +188,16 @@ function readThroughLeader(raft: RaftState, id: number): void {
 }
 
 /**
- * Repeats the same request if its answer is late. Whichever copy is answered, its index was taken
- * after the reads arrived.
+ * Asks again if the answer is late. Reads that have arrived meanwhile get a new request now, since
+ * they could expire while they wait for two slow answers in a row. Without such reads the same
+ * request is repeated: whichever copy is answered, its index was taken after the reads arrived.
  */
-export function askForReadIndex(raft: RaftState): void {
+export function retryReadIndex(raft: RaftState): void {
+  if (raft.forwardedReads.at(-1)?.request === 0) sendWaitingReads(raft);
+  else askForReadIndex(raft);
+}
+
+function askForReadIndex(raft: RaftState): void {
   // This step lost the leader: there is nobody to ask, and the end of the step rejects these reads.
   if (raft.leader === 0) return;
   raft.readRetryAt = raft.now + raft.config.electionTimeoutMin;
@@ -204,17 +210,21 @@ export function askForReadIndex(raft: RaftState): void {
   });
 }
 
+/** An answer serves all reads that arrived before its request was first sent. */
 export function handleReadIndexReply(raft: RaftState, rpc: ReadIndexReply): void {
-  if (raft.readRequest === 0 || rpc.id !== raft.readRequest) return;
+  // A higher id belongs to a request from before a restart, whose index may be outdated.
+  if (raft.readRequest === 0 || rpc.id > raft.readRequest) return;
   const reads = raft.forwardedReads;
   let done = 0;
-  while (done < reads.length && reads[done]!.request === rpc.id) {
-    const { id } = reads[done]!;
+  while (done < reads.length) {
+    const { id, request } = reads[done]!;
+    if (request === 0 || request > rpc.id) break;
     if (rpc.refusal === null) answerRead(raft, id, 0, rpc.index);
     else rejectRead(raft, id, 0, rpc.refusal);
     done += 1;
   }
   reads.splice(0, done);
+  if (rpc.id !== raft.readRequest) return;
   raft.readRequest = 0;
   raft.readRetryAt = Infinity;
   if (reads.length > 0) sendWaitingReads(raft);
@@ -224,11 +234,9 @@ function sendWaitingReads(raft: RaftState): void {
   const request = raft.nextRequest;
   raft.readRequest = request;
   raft.nextRequest += 1;
-  raft.forwardedReads = raft.forwardedReads.map(({ id, expiresAt }) => ({
-    id,
-    request,
-    expiresAt,
-  }));
+  raft.forwardedReads = raft.forwardedReads.map((read) =>
+    read.request === 0 ? { id: read.id, request, expiresAt: read.expiresAt } : read,
+  );
   askForReadIndex(raft);
 }
 

@@ -240,7 +240,7 @@ export class RaftState {
   forwardTerm: Term = 0;
   forwardLeader: MemberId = 0;
   nextRequest: number;
-  /** The ReadIndex request that is waiting for its reply, or 0. */
+  /** The latest ReadIndex request that is waiting for its reply, or 0. */
   readRequest: number;
   readRetryAt: number = Infinity;
 

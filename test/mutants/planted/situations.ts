@@ -97,10 +97,10 @@ export const situations: readonly Mutant[] = [
     id: 'READ-RETRIED',
     title: 'a repeated request for a read index also stands for the reads that came since',
     file: 'packages/core/src/read.ts',
-    find: '  raft.readRetryAt = raft.now + raft.config.electionTimeoutMin;',
+    find: '  if (raft.forwardedReads.at(-1)?.request === 0) sendWaitingReads(raft);',
     replace:
       '  raft.forwardedReads = raft.forwardedReads.map((one) => ({ ...one, request: raft.readRequest }));\n' +
-      '  raft.readRetryAt = raft.now + raft.config.electionTimeoutMin;',
+      '  if (raft.forwardedReads.at(-1)?.request === 0) sendWaitingReads(raft);',
     expectedRule: 'S17',
     scenarios: [],
     source: 'dissertation, section 6.4: the read index is taken after the read has arrived',

@@ -132,6 +132,11 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'isArriving ? this.#takeAll() : this.#reads.beyond(commitIndex)',
     replace: '[]',
   },
+  'reads-behind-a-slow-request': {
+    file: 'packages/core/src/read.ts',
+    find: 'raft.forwardedReads.at(-1)?.request === 0',
+    replace: 'raft.forwardedReads.length < 0',
+  },
   'reads-beside-half-a-snapshot': [
     {
       file: 'packages/replica/src/clients/queries.ts',

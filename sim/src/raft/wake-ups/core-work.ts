@@ -18,7 +18,7 @@ export class CoreWork {
   readonly transfers = new Set<number>();
   readonly #reads = new Set<number>();
   readonly #raft: Raft;
-  /** The id of the ReadIndex that the leader has not answered, or 0. */
+  /** The id of the latest ReadIndex that the leader has not answered, or 0. */
   #readRequest = 0;
   /** The member that got the last TimeoutNow of the running transfer, or 0. */
   #successor: MemberId = 0;
