@@ -4,11 +4,45 @@
 name: reads behind a slow request
 story: Messages to the leader are slow, and a client sends several reads to a follower at once. Each read must succeed in time.
 seeds: [21, 50]
-cluster: { voters: 3, raft: { electionTimeout: [150, 300], heartbeatInterval: 50, forwardProposals: false, leaseReads: true } }
+cluster:
+  {
+    voters: 3,
+    raft:
+      {
+        electionTimeout: [150, 300],
+        heartbeatInterval: 50,
+        forwardProposals: false,
+        leaseReads: true,
+      },
+  }
 network: { latency: 3ms }
 workload:
-  { clients: 4, callers: 4, rate: 40, mix: { get: 1, put: 1 }, watchers: 50%, timeout: 300ms, retries: 20, for: 7s }
+  {
+    clients: 4,
+    callers: 4,
+    rate: 40,
+    mix: { get: 1, put: 1 },
+    watchers: 50%,
+    timeout: 300ms,
+    retries: 20,
+    for: 7s,
+  }
 faults:
-  - { at: 1s, for: 6s, network: { from: n1, to: leader, latency: { distribution: uniform, minimum: 150ms, mean: 150ms } } }
-  - { at: 1s, for: 6s, network: { from: n2, to: leader, latency: { distribution: uniform, minimum: 150ms, mean: 150ms } } }
-  - { at: 1s, for: 6s, network: { from: n3, to: leader, latency: { distribution: uniform, minimum: 150ms, mean: 150ms } } }
+  - {
+      at: 1s,
+      for: 6s,
+      network:
+        { from: n1, to: leader, latency: { distribution: uniform, minimum: 150ms, mean: 150ms } },
+    }
+  - {
+      at: 1s,
+      for: 6s,
+      network:
+        { from: n2, to: leader, latency: { distribution: uniform, minimum: 150ms, mean: 150ms } },
+    }
+  - {
+      at: 1s,
+      for: 6s,
+      network:
+        { from: n3, to: leader, latency: { distribution: uniform, minimum: 150ms, mean: 150ms } },
+    }
