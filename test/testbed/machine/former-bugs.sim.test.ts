@@ -14,14 +14,33 @@ import { ROOT } from '../../mutants/root.ts';
 import { switchable } from '../../mutants/switchable.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 
+const LOG = Array(20).fill(1);
+
 const BUGS = [
   {
-    id: 'a member that repairs its log and has lost its snapshot need not take one',
+    id: 'a member that repairs its log and has no snapshot need not take one',
     file: 'sim/src/raft/member-progress-rules.ts',
     find: '(raft.repairUntil > 0 && raft.configurationIndex === 0)',
     replace: 'false',
     machine: 'boxOffice',
-    seed: 'c9341b8b8484/273',
+    // n2 is isolated, so it has no snapshot yet when its log is damaged. It then catches up slowly.
+    scenario: {
+      name: 'repair without a snapshot',
+      cluster: {
+        voters: 3,
+        logs: { n1: LOG, n2: LOG, n3: LOG },
+        raft: { preVote: false, maxAppendEntries: 1, maxInflightMessages: 1 },
+        snapshot: { everyEntries: 1, keep: 1000 },
+      },
+      network: { latency: '15ms' },
+      workload: { for: '4s', rate: 10 },
+      liveness: false,
+      faults: [
+        { at: '0s', for: '1s', partition: { around: 'n2' } },
+        { at: '800ms', 'record-rot': 'n2', restart: '100ms' },
+      ],
+    },
+    seed: 2,
     sentence: /since its snapshot and takes none/,
   },
   {
