@@ -3,7 +3,8 @@
  */
 import { inspect } from 'node:util';
 import * as current from 'seedraft';
-import { expect, onTestFinished, test } from 'vitest';
+import { connect } from 'seedraft/client';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
@@ -21,7 +22,8 @@ const placeOf = async (id) => ({
   clientAddress: await freeAddress(),
 });
 
-withRelease('a pause names the member of 0.5.0, and works once that is upgraded', async () => {
+/** Starts n1 in this version and n2 in 0.5.0. */
+async function startMixed() {
   const places = [await placeOf(1), await placeOf(2)];
   const folders = places.map(() => temporaryFolder());
   const start = (version, at) =>
@@ -29,15 +31,48 @@ withRelease('a pause names the member of 0.5.0, and works once that is upgraded'
       { ...places[at], peers: places.toSpliced(at, 1), data: folders[at] },
       version.createNode,
     );
-  const nodes = await Promise.all([start(current, 0), start(old, 1)]);
+  return { start, nodes: await Promise.all([start(current, 0), start(old, 1)]) };
+}
+
+const elect = (leader, nodes) =>
+  until('the leader and its follower', () =>
+    leader.campaign().then(
+      () => nodes.every((one) => one.status().leader === leader.id),
+      () => false,
+    ),
+  );
+
+withRelease.each([
+  ['comes from a newer follower', {}],
+  ['names no leader yet', { leader: 0, leaderAddress: '' }],
+])('a leader of 0.5.0 is recognised if the first status %s', async (_, change) => {
+  const { nodes } = await startMixed();
+  await elect(nodes[1], nodes);
+  const first = { ...nodes[0].status(), ...change };
+  const client = await connect({
+    endpoints: [nodes[0].clientAddress],
+    timeouts: { call: 5000, connect: 60_000 },
+  });
+  onTestFinished(() => client.close());
+  // A busy host must not make the later status requests time out.
+  const ask = client.status.bind(client);
+  const status = vi.spyOn(client, 'status');
+  status.mockImplementation((options) => ask({ ...options, timeout: 60_000 }));
+  const send = (type) => {
+    status.mockResolvedValueOnce(first);
+    return client.setSwitches({ type, switches: ['commands'] });
+  };
+
+  await expect(send('Pause')).rejects.toThrow('n2 still runs 0.5.0');
+  expect(await send('Resume')).toEqual([]);
+  if (change.leader !== 0)
+    expect(status.mock.calls[1]).toMatchObject([{ address: nodes[1].clientAddress }]);
+});
+
+withRelease('a pause names the member of 0.5.0, and works once that is upgraded', async () => {
+  const { start, nodes } = await startMixed();
   for (const leader of nodes) {
-    await until('the leader', () =>
-      leader.campaign().then(
-        () => true,
-        () => false,
-      ),
-    );
-    await until('its follower', () => nodes.every((one) => one.status().leader === leader.id));
+    await elect(leader, nodes);
     for (const asked of nodes) {
       expect((await run(asked, 'pause commands timers')).stderr).toContain('n2 still runs 0.5.0');
       expect((await run(asked, 'resume commands')).stdout).toBe(
@@ -52,8 +87,8 @@ withRelease('a pause names the member of 0.5.0, and works once that is upgraded'
   nodes[1] = await start(current, 1);
   await until('the introductions', () => nodes.every((one) => one.status().heldBack === null));
   expect((await run(nodes[0], 'pause commands')).stdout).toContain('feature level is now 5');
-  const { connect } = await importReleased(build, 'packages/client/dist/index.js');
-  const client = await connect({ endpoints: [nodes[0].clientAddress] });
+  const oldClient = await importReleased(build, 'packages/client/dist/index.js');
+  const client = await oldClient.connect({ endpoints: [nodes[0].clientAddress] });
   onTestFinished(() => client.close());
   await expect(client.kv().put('k', 'w')).rejects.toMatchObject({
     code: 'STATE_LIMIT',

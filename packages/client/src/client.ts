@@ -17,7 +17,7 @@ import type { MemberStatus } from 'seedraft/wire';
 import { acquire, type LockOptions } from './acquire.ts';
 import type { CallOptions, Driver } from './driver.ts';
 import type { Answered, Ask } from './engine/index.ts';
-import { failure } from './error.ts';
+import { failure, SeedraftError } from './error.ts';
 import { type Holder, type HolderOptions, holders } from './holders.ts';
 import { Kv } from './kv.ts';
 import type { Lock } from './lock.ts';
@@ -40,6 +40,8 @@ import { Watcher } from './watch.ts';
 export interface AddressOptions extends CallOptions {
   readonly address?: string;
 }
+
+const QUICK_STATUS: CallOptions = { timeout: 2000 };
 
 export class Client {
   readonly #driver: Driver;
@@ -152,22 +154,31 @@ export class Client {
   /** @internal Resolves with those of commands and timers that are paused afterwards. */
   async setSwitches(request: SwitchRequest): Promise<readonly Switch[]> {
     // A member of 0.5.0 would not understand the request, and drop the connection.
-    const old = await this.#memberWithoutSwitches();
-    if (old !== undefined) {
-      if (request.type === 'Resume') return [];
-      const why = `${old.name} still runs ${old.version}, which cannot pause`;
-      throw failure('LEVEL_HELD_BACK', `${why}: upgrade every member, then try again`);
+    let old = await this.#memberWithoutSwitches();
+    if (old === undefined) {
+      try {
+        const ask = { type: 'admin', request, address: null } as const;
+        return await this.#driver.ask(ask, {}, answered<Switch[]>);
+      } catch (error) {
+        // Such a member may have been elected since the check.
+        if (error instanceof SeedraftError && error.outcome === 'unknown')
+          old = await this.#memberWithoutSwitches(QUICK_STATUS).catch(() => undefined);
+        if (old === undefined) throw error;
+      }
     }
-    return this.#driver.ask({ type: 'admin', request, address: null }, {}, answered<Switch[]>);
+    if (request.type === 'Resume') return [];
+    const why = `${old.name} still runs ${old.version}, which cannot pause`;
+    throw failure('LEVEL_HELD_BACK', `${why}: upgrade every member, then try again`);
   }
 
   /** Looks at the connected member and at the leader, which knows about the others. */
-  async #memberWithoutSwitches(): Promise<MemberStatus | undefined> {
-    const asked = await this.status();
+  async #memberWithoutSwitches(options?: CallOptions): Promise<MemberStatus | undefined> {
+    const asked = await this.status(options);
     if (asked.paused === undefined) return asked;
-    if (asked.heldBack == null || asked.leaderAddress === '') return undefined;
+    const isUpgraded = asked.level === asked.highestLevel;
+    if (isUpgraded || asked.role === 'leader' || asked.leaderAddress === '') return undefined;
     // The leader may have just failed, which must not prevent a pause.
-    const leader = await this.status({ address: asked.leaderAddress, timeout: 2000 }).catch(
+    const leader = await this.status({ ...QUICK_STATUS, address: asked.leaderAddress }).catch(
       () => asked,
     );
     return leader.paused === undefined ? leader : undefined;
