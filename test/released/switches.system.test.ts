@@ -54,10 +54,13 @@ withRelease.each([
     timeouts: { call: 5000, connect: 60_000 },
   });
   onTestFinished(() => client.close());
-  // A busy host must not make the later status requests time out.
+  // A busy host must neither change the leader for the later status requests, nor time them out.
   const ask = client.status.bind(client);
   const status = vi.spyOn(client, 'status');
-  status.mockImplementation((options) => ask({ ...options, timeout: 60_000 }));
+  status.mockImplementation(async (options) => {
+    await elect(nodes[1], nodes);
+    return ask({ ...options, timeout: 60_000 });
+  });
   const send = (type) => {
     status.mockResolvedValueOnce(first);
     return client.setSwitches({ type, switches: ['commands'] });
