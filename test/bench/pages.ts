@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import type * as browser from 'seedraft/browser';
 import { ROOT } from '../mutants/root.ts';
+import { PREVIOUS } from '../released/build.ts';
 import { folderOf } from './campaigns/report.ts';
 import { interleaveAsync, median } from './rounds.ts';
 import type bank from './tables/bank.ts';
@@ -23,7 +24,7 @@ const PAUSE = 1000;
 
 export async function benchPages(rounds: number, say: (line: string) => void): Promise<object> {
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-bench-'));
-  const builds = { '0.5.0': folderOf('0.5.0'), '0.6.0': folderOf('0.6.0'), 'this build': ROOT };
+  const builds = { '0.5.0': folderOf('0.5.0'), [PREVIOUS]: folderOf(PREVIOUS), 'this build': ROOT };
   const started: BankMember[] = [];
   try {
     const contestants: Record<string, () => Promise<number>> = {};
