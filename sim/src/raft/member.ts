@@ -1,7 +1,7 @@
 /**
  * One simulated member of a Raft cluster: a process (engine/process.ts: inbox, ticks, pauses) that
  * runs a production Replica with a disk and a state machine. It implements the replica's Transport
- * and Tracer, and is its disk's host. It passes inputs to the replica and makes no decisions.
+ * and Tracer. It passes inputs to the replica and makes no decisions.
  */
 
 import type {
@@ -32,7 +32,7 @@ import {
   VALIDATION_LEVEL,
 } from 'seedraft/replica';
 import { MemberConnections, type Submission } from '../clients/connection.ts';
-import type { Disk, DiskHost } from '../disk/disk.ts';
+import type { Disk } from '../disk/disk.ts';
 import type { HandlerFault } from '../engine/fault.ts';
 import type { Flight, Part } from '../engine/link.ts';
 import type { Network } from '../engine/network.ts';
@@ -45,11 +45,11 @@ import { unhandledError } from '../properties/s22-bounds.ts';
 import type { ChangesByIndex } from '../properties/watch-oracle.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
-import type { Stream } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { CheckedRows } from './checked-rows.ts';
 import type { CheckedStore } from './checked-store.ts';
+import { DiskEvents } from './disk-events.ts';
 import { DiskFaults } from './disk-faults.ts';
 import { checkHandshakeFrames } from './handshake.ts';
 import { Limits } from './limits.ts';
@@ -91,10 +91,11 @@ export type MemberWorld = ProcessWorld &
     readonly network: Pick<Network, 'sendPeer' | 'sendReply'> & Partial<Pick<Network, 'discard'>>;
   };
 
-export class SimMember extends Process implements MemberView, Transport, Tracer, DiskHost {
+export class SimMember extends Process implements MemberView, Transport, Tracer {
   readonly #world: MemberWorld;
   incarnation = '';
   disk: Disk | null = null;
+  readonly diskEvents: DiskEvents;
   /** The disk as the replica uses it. */
   store: CheckedStore | null = null;
   rows: CheckedRows | null = null;
@@ -143,12 +144,12 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   readonly #connections = new MemberConnections(this, (submitted) =>
     this.#world.network.sendReply(this.id, submitted.submission.client, submitted),
   );
-  readonly #streams = new Map<string, Stream>();
 
   constructor(world: MemberWorld, id: MemberId, name: string, time: Clock) {
     super(world, id, name, time);
     this.#world = world;
     this.settings = world.plan.raft;
+    this.diskEvents = new DiskEvents(this, world);
   }
 
   get diskFaults(): MemberView['diskFaults'] {
@@ -173,6 +174,12 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   get status(): 'up' | 'down' | 'paused' | 'gone' {
     if (this.replica === null) return this.gone ? 'gone' : 'down';
     return this.pauses > 0 ? 'paused' : 'up';
+  }
+  get auditsAll(): boolean {
+    return this.#world.plan.audits === 'all';
+  }
+  get hasTables(): boolean {
+    return this.machine?.evaluation !== undefined;
   }
   get isRunning(): boolean {
     return this.replica !== null;
@@ -593,68 +600,5 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       observer.onSession(this, sessionId, sequence, kind, index);
     }
     this.#world.hosting -= 1;
-  }
-
-  // --- DiskHost
-
-  get auditsAll(): boolean {
-    return this.#world.plan.audits === 'all';
-  }
-  get hasTables(): boolean {
-    return this.machine?.evaluation !== undefined;
-  }
-  after(delay: Micros, action: () => void): void {
-    this.#world.scheduleDisk(this, delay, action);
-  }
-  draw(purpose: string): number {
-    let stream = this.#streams.get(purpose);
-    if (stream === undefined) {
-      stream = this.#world.randomness.stream(`disk.${purpose}`, this.id);
-      this.#streams.set(purpose, stream);
-    }
-    return stream.uint32();
-  }
-  persisted(seq: number): void {
-    this.#world.completed(this, EventKind.Persisted, seq, null);
-  }
-  persistFailed(seq: number, code: string): void {
-    this.store!.refused(code, this.#world.now);
-    this.#world.completed(this, EventKind.PersistFailed, seq, code);
-  }
-  snapshotWritten(id: string, offset: number): void {
-    this.#world.completed(this, EventKind.SnapshotWritten, offset, id);
-  }
-  snapshotSealed(id: string): void {
-    this.#world.completed(this, EventKind.SnapshotSealed, 0, id);
-  }
-  snapshotRead(id: string, offset: number, bytes: Uint8Array): void {
-    this.#world.completed(this, EventKind.SnapshotRead, offset, { id, bytes });
-  }
-  snapshotFailed(id: string, code: string): void {
-    this.store!.refused(code, this.#world.now);
-    this.#world.completed(this, EventKind.SnapshotFailed, 0, { id, code });
-  }
-  entriesRead(from: number, entries: readonly Entry[]): void {
-    this.#world.completed(this, EventKind.EntriesRead, from, entries);
-  }
-  rowsRead(token: number, rows: readonly Row[], isLast: boolean): void {
-    this.#world.completed(this, EventKind.RowsRead, token, { rows, isLast });
-  }
-  rowsWritten(token: number): void {
-    this.#world.completed(this, EventKind.RowsWritten, token, null);
-  }
-  rowsFailed(token: number, code: string): void {
-    this.store!.refused(code, this.#world.now);
-    this.#world.completed(this, EventKind.RowsFailed, token, code);
-  }
-  bootstrapWritten(): void {
-    this.#world.completed(this, EventKind.BootstrapWritten, 0, null);
-  }
-  bootstrapFailed(code: string): void {
-    this.store!.refused(code, this.#world.now);
-    this.#world.completed(this, EventKind.BootstrapFailed, 0, code);
-  }
-  durable(seq: number): void {
-    for (const observer of this.#world.observers.durable) observer.onDurable(this, seq);
   }
 }

@@ -181,7 +181,7 @@ export class Roster {
     member.forgotten = 0;
     member.replayRecords = [];
     member.disk = this.#disk({
-      host: member,
+      host: member.diskEvents,
       knobs: this.#world.plan.disk,
       hasRows: this.#world.plan.state !== undefined,
       incarnation: bootstrap.incarnation,
