@@ -64,7 +64,10 @@ export class Replica {
     return this.#state.watches;
   }
 
-  /** @internal Whether the member lags in applying commits, and how many watches that affected. */
+  /**
+   * @internal Tells whether the member is too slow to apply committed entries. It also counts the
+   * watches that the member has ended or refused for that reason.
+   */
   get lag(): Lag {
     return this.#components.lag;
   }

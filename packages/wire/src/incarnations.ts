@@ -1,6 +1,7 @@
 /**
  * Distinguishes clusters that have the same name. Each data directory has a random id, called its
- * incarnation. Two members belong to the same cluster if there is an incarnation that both report.
+ * incarnation. A member reports its own incarnation and those of its peers. Two members belong to
+ * the same cluster if their reports have an incarnation in common.
  */
 import type { Configuration } from 'seedraft/core';
 

@@ -1,6 +1,7 @@
 /**
- * The Raft-specific operations that faults and the liveness phase use: finding leaders, adding and
- * removing members, losing disks if faults/atlas.ts permits it, and healing the chosen majority.
+ * The operations with which the simulator injects faults into a Raft cluster: it finds leaders,
+ * adds and removes members, and loses disks if faults/atlas.ts permits it. When the faults end, it
+ * heals a majority of the members, so that the liveness rules can check that they recover.
  * The operations that work on any simulated system are in engine/injector.ts.
  */
 

@@ -98,8 +98,8 @@ export class FinalOperations {
   }
 
   /**
-   * Calls `afterwards` repeatedly, until every operation that its latest call made has succeeded,
-   * either in that call or in an earlier one.
+   * Calls the program's `afterwards` function again and again, until each of its operations has
+   * succeeded once. The operations need not all succeed in the same call.
    */
   *#poll(until: Micros): Phase<void> {
     const { seen, iterations } = this.#parts;

@@ -114,7 +114,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     return new Clock(origin + clock.offset, clock.drift);
   }
 
-  /** Returns the time `timeout` after now or after the grace period, whichever is later. */
+  /** Returns the deadline for a timeout that starts now. It does not run during the grace period. */
   deadline(timeout: Micros): Micros {
     return Math.max(this.now, this.graceEnd) + timeout;
   }
