@@ -13,7 +13,8 @@ import {
   type Localhost,
   Ports,
 } from './ports.ts';
-import { Connection, type Cut, otherEnd, type Route, resetOf, type Segment } from './tcp.ts';
+import { Connection, type Cut } from './tcp.ts';
+import { otherEnd, type Route, resetOf, type Segment } from './tcp-segment.ts';
 import type { Timers } from './timers.ts';
 
 const TIME_WAIT_MS = 60_000;

@@ -1,46 +1,9 @@
+/** One end of a simulated TCP connection. */
 import { BUFFER_BYTES, type Pacer } from './pacer.ts';
 import type { Endpoint } from './ports.ts';
+import { otherEnd, type Route, type Segment } from './tcp-segment.ts';
 import type { TcpStack } from './tcp-stack.ts';
 import type { Timer } from './timers.ts';
-
-/**
- * A segment on the network. `connection` is the number of the receiving end. The two ends of a
- * connection have adjacent numbers, and that of the dialing side is even.
- */
-export interface Segment {
-  readonly type: 'Segment';
-  readonly connection: number;
-  readonly kind: 'open' | 'data' | 'end' | 'ack' | 'reset';
-  /** The destination port; only in `open`. */
-  readonly port: number;
-  /**
-   * The sequence number in its direction. `open`, `end` and each byte of data use one number.
-   */
-  readonly sequence: number;
-  readonly bytes: Uint8Array | null;
-  /** Everything before this sequence number of the other direction has arrived. */
-  readonly expected: number;
-  /** The number of bytes that may follow `expected`. */
-  readonly window: number;
-  /** Only in `open`. */
-  readonly route?: Route | undefined;
-  /**
-   * Only in an `open` segment (SYN). Returns whether the sender has already completed its
-   * handshake, which makes this segment a delayed duplicate. Real TCP rejects such a duplicate by
-   * its initial sequence numbers, which are not simulated.
-   */
-  readonly isStale?: (() => boolean) | undefined;
-  /** The sequence numbers that have arrived beyond `expected` (SACK). Only on a limited link. */
-  readonly early?: readonly number[] | undefined;
-  /** The program gets these bytes only together with those of the next segment. */
-  readonly isPartial?: boolean | undefined;
-}
-
-/** Where a connection comes from, and the address that it was dialed to. */
-export interface Route {
-  readonly source: Endpoint;
-  readonly destination: string;
-}
 
 /** The error code with which a connection ended, or null if both sides closed it. */
 export type CloseReason = 'ECONNREFUSED' | 'ECONNRESET' | 'ETIMEDOUT' | 'EPIPE' | null;
@@ -80,23 +43,6 @@ const SEGMENT_BYTES = 64 * 1024;
  */
 const PROBE_EVERY_MS = 1000;
 const MAX_PROBES = 10;
-
-export function otherEnd(id: number): number {
-  return id % 2 === 0 ? id + 1 : id - 1;
-}
-
-export function resetOf(connection: number, expected: number): Segment {
-  return {
-    type: 'Segment',
-    connection,
-    kind: 'reset',
-    port: 0,
-    sequence: 0,
-    bytes: null,
-    expected,
-    window: 0,
-  };
-}
 
 /** A NAT or proxy has forgotten a connection. When that is over, it answers with resets. */
 export interface Cut {

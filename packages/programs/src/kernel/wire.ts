@@ -3,7 +3,7 @@
  * as loss, and packets are never encoded.
  */
 import { CALM_NETWORK, type Wire } from '#simulator';
-import type { Segment } from './tcp.ts';
+import type { Segment } from './tcp-segment.ts';
 import type { Datagram } from './udp-socket.ts';
 
 export type Packet = Segment | Datagram;

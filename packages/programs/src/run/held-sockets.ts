@@ -1,7 +1,7 @@
 /**
  * The truth about a program's connections, against which `fuzz members` checks a member's status.
  */
-import { otherEnd } from '../kernel/tcp.ts';
+import { otherEnd } from '../kernel/tcp-segment.ts';
 import type { Host } from './host.ts';
 import type { ProgramWorld } from './world.ts';
 

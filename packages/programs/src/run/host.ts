@@ -10,7 +10,7 @@ import { Backlog } from '../kernel/backlog.ts';
 import { OS_CONSTANTS } from '../kernel/constants.ts';
 import { SimulatedFileSystem } from '../kernel/file-system.ts';
 import { addressOf, HTTPS_PORT } from '../kernel/ports.ts';
-import type { Segment } from '../kernel/tcp.ts';
+import type { Segment } from '../kernel/tcp-segment.ts';
 import { type TcpHost, TcpStack } from '../kernel/tcp-stack.ts';
 import { type Timer, Timers } from '../kernel/timers.ts';
 import { UdpStack } from '../kernel/udp-stack.ts';

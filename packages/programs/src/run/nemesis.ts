@@ -25,7 +25,7 @@ import {
   UserMistake,
 } from '#simulator';
 import { OS_CONSTANTS } from '../kernel/constants.ts';
-import { otherEnd } from '../kernel/tcp.ts';
+import { otherEnd } from '../kernel/tcp-segment.ts';
 import type { CommitCut } from '../servers/machine.ts';
 import type { Host } from './host.ts';
 import type { Startup } from './startup.ts';

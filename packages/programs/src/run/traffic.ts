@@ -5,7 +5,8 @@
  */
 import type { MemberView } from 'seedraft/sim';
 import type { StruckMessage, TrafficCut } from '#simulator';
-import { type Connection, otherEnd } from '../kernel/tcp.ts';
+import type { Connection } from '../kernel/tcp.ts';
+import { otherEnd } from '../kernel/tcp-segment.ts';
 import type { Session } from '../servers/sessions/session.ts';
 import type { Host } from './host.ts';
 import { sessionFor } from './recording/payloads.ts';

@@ -2,7 +2,8 @@
  * Watches the two requests of a trial, and orders them. It only delays bytes on their way, as a
  * network may, so every order that it makes can also happen in production.
  */
-import { type Connection, otherEnd } from '../../kernel/tcp.ts';
+import type { Connection } from '../../kernel/tcp.ts';
+import { otherEnd } from '../../kernel/tcp-segment.ts';
 import type { Answer, Statement } from '../../servers/sessions/session.ts';
 import type { Host } from '../host.ts';
 import type { ProgramWorld } from '../world.ts';

@@ -1,7 +1,8 @@
 /** Decodes the connections of all programs from their start, also between trials. */
 import type { Phase } from '#simulator';
 import type { TcpActivity } from '../../kernel/activity.ts';
-import { type Connection, otherEnd } from '../../kernel/tcp.ts';
+import type { Connection } from '../../kernel/tcp.ts';
+import { otherEnd } from '../../kernel/tcp-segment.ts';
 import type { Answer, Session } from '../../servers/sessions/session.ts';
 import type { Host } from '../host.ts';
 import type { Machine } from '../machines.ts';
