@@ -1,5 +1,5 @@
 /**
- * Proves: the backup of a definition without tables, also one of 0.3.0, is refused by one with
+ * Proves: the backup of a definition without tables, also an old one, is refused by one with
  * tables, with a command that converts it; the result restores; and nothing is dropped without a
  * word.
  */
@@ -13,10 +13,10 @@ import { documented } from '../server/machines/documented.ts';
 import { runProgram } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
-import { importReleased, releasedBuild } from './build.ts';
+import { buildsWithPrevious, importReleased } from './build.ts';
 
 const { defineMachine, table } = current;
-const released = await releasedBuild('0.3.0');
+const builds = await buildsWithPrevious('0.3.0');
 const HOUR = 3_600_000;
 
 const withTables = ({ defineMachine, table }) =>
@@ -29,9 +29,10 @@ const withTables = ({ defineMachine, table }) =>
     queries: { holds: ({ holds }) => [...holds.by.end] },
   });
 
-test.skipIf(released === null)(
-  'the printed command converts a backup of 0.3.0, which then restores',
-  async () => {
+test.for(Object.entries(builds))(
+  'the printed command converts a backup of %s, which then restores',
+  async ([, released], { skip }) => {
+    if (released === null) return skip('the released version is not here');
     const old = await importReleased(released, 'packages/seedraft/dist/index.js');
     const machine = old.defineMachine({
       name: 'holds',

@@ -7,11 +7,12 @@
  */
 import { HIGHEST_LEVEL, type Replica } from 'seedraft/replica';
 import { expect, test } from 'vitest';
-import { releasedBuild } from '../released/build.ts';
+import { importReleased, PREVIOUS, releasedBuild } from '../released/build.ts';
 import { releasedReplica } from '../released/replica.ts';
 import { CONFIG, TestCluster } from './cluster.ts';
 
 const released = await releasedBuild();
+const previous = await releasedBuild(PREVIOUS);
 
 const ADD = { add: 1, to: 'total' };
 
@@ -203,10 +204,14 @@ class Rolling {
 }
 
 test.for([
-  ['as this code plays it', undefined],
-  ['by its own code', released === null ? null : await releasedReplica(released)],
+  ['this code at a lower level', undefined],
+  ['0.1.0', released === null ? null : await releasedReplica(released)],
+  [
+    `${PREVIOUS} at a lower level`,
+    previous && (await importReleased(previous, 'packages/replica/dist/index.js')).Replica,
+  ],
 ] as const)(
-  'the version before, %s: nobody forks, and no level is lost',
+  'if the older members run %s, no member diverges and no level is lost',
   ([, earlier], { skip }) => {
     if (earlier === null) return skip('the released version is not here');
     const sum = { raised: 0, stopped: 0, refused: 0, alone: 0, changed: 0 };
