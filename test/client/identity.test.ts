@@ -376,6 +376,22 @@ describe('rolled-back volumes', () => {
     expect(world.requests).not.toContain('old Command 7');
   });
 
+  test('are noticed although a follower with the old log still serves a watch', () => {
+    const world = withSession();
+    world.change(ABC, { leader: 9, forwards: true });
+    world.change(['b:1'], { lastIndex: 40 });
+    world.ask({ type: 'status', address: 'b:1' });
+    world.wait(1000);
+    const events = [];
+    world.ask({ ...WATCH, onEvent: (index) => events.push(index) });
+    world.wait(5000);
+    expect(events).toEqual([50]);
+    world.change(['b:1'], { leader: 9 });
+    world.wait(100);
+    world.write();
+    expect(world.requests).toContain('old OpenSession');
+  });
+
   test('are noticed if the log grows in the term of a leader that lacked entries', () => {
     const world = withSession();
     const open = world.write(1);
