@@ -16,10 +16,10 @@ import type bank from './tables/bank.ts';
 import { openHttp } from './tables/live.ts';
 import { type BankMember, openAccounts, startBank } from './tables/members.ts';
 
-const CLIENT = 'packages/machine/dist/browser/index.js';
-const PAGES = 150;
+const CLIENT_MODULE = 'packages/machine/dist/browser/index.js';
+const CLIENTS = 150;
 const ROUND_MILLISECONDS = 4000;
-/** Each page pauses for this many ms between its commands, on average. */
+/** Each browser client pauses for this many ms between its commands, on average. */
 const PAUSE = 1000;
 
 export async function benchPages(rounds: number, say: (line: string) => void): Promise<object> {
@@ -31,14 +31,14 @@ export async function benchPages(rounds: number, say: (line: string) => void): P
     for (const [name, build] of Object.entries(builds)) {
       const { members, client } = await startBank(path.join(folder, name), [], { build });
       started.push(...members);
-      await openAccounts(client, 0, 2 * PAGES);
+      await openAccounts(client, 0, 2 * CLIENTS);
       await client.close();
       const urls = await Promise.all(members.map(openHttp));
-      const module = await import(pathToFileURL(path.join(build, CLIENT)).href);
+      const module = await import(pathToFileURL(path.join(build, CLIENT_MODULE)).href);
       contestants[name] = () => medianCommand(module, urls);
     }
     const medians = await interleaveAsync(rounds, contestants);
-    say(`\npages: the median command of ${PAGES} pages with three live queries each`);
+    say(`\npages: the median command of ${CLIENTS} browser clients with three live queries each`);
     for (const [name, time] of Object.entries(medians))
       say(`  ${name}: ${time.toFixed(2)} ms (${(time / medians['0.5.0']!).toFixed(2)}x)`);
     return medians;
@@ -49,20 +49,20 @@ export async function benchPages(rounds: number, say: (line: string) => void): P
 }
 
 /**
- * Returns the median latency of a bank transfer. Each browser page pays the next page's account,
+ * Returns the median latency of a bank transfer. Each client pays the next client's account,
  * and has live queries on both accounts and on one that never changes.
  */
 async function medianCommand({ connect }: typeof browser, urls: string[]): Promise<number> {
-  const pages = Array.from({ length: PAGES }, (_, from) => ({
+  const clients = Array.from({ length: CLIENTS }, (_, from) => ({
     client: connect<typeof bank>({ urls: [urls[from % urls.length]!] }),
     from,
-    to: (from + 1) % PAGES,
+    to: (from + 1) % CLIENTS,
   }));
   const drain = async (results: AsyncIterable<unknown>): Promise<void> => {
     for await (const _ of results);
   };
-  const followed = pages.flatMap(({ client, from, to }) =>
-    [from, to, PAGES + from].map((account) => client.live.balance(account)),
+  const followed = clients.flatMap(({ client, from, to }) =>
+    [from, to, CLIENTS + from].map((account) => client.live.balance(account)),
   );
   await Promise.all(followed.map((results) => results.next()));
   for (const results of followed) void drain(results);
@@ -71,7 +71,7 @@ async function medianCommand({ connect }: typeof browser, urls: string[]): Promi
   const end = performance.now() + ROUND_MILLISECONDS;
   const pause = (): number => -PAUSE * Math.log(1 - Math.random());
   await Promise.all(
-    pages.map(async ({ client, ...input }) => {
+    clients.map(async ({ client, ...input }) => {
       for (let wait = pause(); performance.now() + wait < end; wait = pause()) {
         await sleep(wait);
         const began = performance.now();
@@ -80,6 +80,6 @@ async function medianCommand({ connect }: typeof browser, urls: string[]): Promi
       }
     }),
   );
-  for (const { client } of pages) client.close();
+  for (const { client } of clients) client.close();
   return median(times);
 }

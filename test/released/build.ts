@@ -10,7 +10,10 @@ import { ROOT } from '../mutants/root.ts';
 
 const TOOL = path.join(ROOT, 'test/tools/released.mjs');
 
-/** The latest release. Every mixed-version test includes it, in addition to any older versions. */
+/**
+ * The latest release. A test that mixes versions includes it, unless the test is about a bug or a
+ * missing feature of one older release.
+ */
 export const PREVIOUS = '0.7.0';
 
 /** Returns the folder of the build, or null if this machine cannot make it. */

@@ -1,7 +1,7 @@
 /** Proves that the tests, scenarios and results in `findings`, which 0.6.0 wrote, still work. */
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { Project } from '../testbed/kept/project.ts';
+import { Project } from '../testbed/regression-tests/project.ts';
 import { runInProcess } from '../tools/in-process.ts';
 
 const project = new Project();

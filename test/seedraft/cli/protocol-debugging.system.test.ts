@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import WebSocket from 'ws';
-import { Project } from '../../testbed/kept/project.ts';
+import { Project } from '../../testbed/regression-tests/project.ts';
 import { BIN } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { temporaryFolder } from '../../tools/members.ts';

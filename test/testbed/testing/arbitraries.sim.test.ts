@@ -15,7 +15,7 @@ import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
 import { COMMON_KEYS, STEPS } from '../../../sim/src/scenario/fault-line.ts';
 import { keysOf } from '../../../sim/src/scenario/schema-walk.ts';
 import { TOP } from '../../docs/run-page.ts';
-import { Project } from '../kept/project.ts';
+import { Project } from '../regression-tests/project.ts';
 
 const sample = (constraints: object, numRuns: number) =>
   fc.sample(scenarios(constraints), { seed: 1, numRuns });

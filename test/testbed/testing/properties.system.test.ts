@@ -9,7 +9,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { read } from '../../docs/manual.ts';
 import { runInProcess } from '../../tools/in-process.ts';
-import { Project } from '../kept/project.ts';
+import { Project } from '../regression-tests/project.ts';
 
 const project = new Project();
 afterAll(() => project.remove());

@@ -6,7 +6,7 @@ import pc from 'picocolors';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { shellWord } from '#support/shell';
 import { brokenRule, checkJson } from '../rules.ts';
-import { weaknessOf } from '../shrink/kept-test.ts';
+import { weaknessOf } from '../shrink/regression-test.ts';
 import type { ShrunkRun } from '../shrink/shrink-run.ts';
 import { type Cause, causeLines, ruleText, storyLines } from './failure.ts';
 import { lastEvent } from './last-event.ts';

@@ -18,7 +18,7 @@ import { recordFailure } from '../report/record-run.ts';
 import { testFile as unitTestFile } from '../reporters/search.ts';
 import { CONFIG_FILE } from '../run-folder/record.ts';
 import { parseScenario } from '../scenario-file.ts';
-import { keptTest, searchTest } from './kept-test.ts';
+import { regressionTest, searchTest } from './regression-test.ts';
 import { membersOf, planOptionsFor, scenarioOf } from './scenario.ts';
 import type { SeedSample } from './seeds.ts';
 
@@ -66,7 +66,7 @@ export function artifactsOf(
   const unitTest = plan.calls && recordFailure(plan, result, own)?.header.diagnosis?.test;
   const test = unitTest
     ? unitTestFile(unitTest, config, 'vitest', ['assertFixed']) + searchTest(result)
-    : keptTest({ plan, result, scenario: kept, sample, config });
+    : regressionTest({ plan, result, scenario: kept, sample, config });
   const isRecorded = config.endsWith(`/${CONFIG_FILE}`);
   return { scenario, testFile, test: isRecorded ? RECORDED_CONFIG + test : test };
 }

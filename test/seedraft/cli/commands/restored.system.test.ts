@@ -33,7 +33,7 @@ test('a member joins, leads and is removed, and the configuration can be forced'
   expect(await text(`debug force-configuration ${data} --yes`)).toContain('seedraft-forced-');
 });
 
-test("rows are imported and exported, and a page's live query follows its command", async () => {
+test("rows are imported and exported, and a browser client's live query follows its command", async () => {
   const machine = defineMachine({
     state: () => ({ rows: table() }),
     commands: { add: ({ rows }) => void rows.set(rows.size, 'row') },

@@ -4,7 +4,7 @@ import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { expect, test, vi } from 'vitest';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { shrinkCalls, withoutCluster } from '../../../packages/testbed/src/shrink/calls.ts';
-import { keptTest } from '../../../packages/testbed/src/shrink/kept-test.ts';
+import { regressionTest } from '../../../packages/testbed/src/shrink/regression-test.ts';
 
 const calls = [1, 2, 3, 4].map((input) => ({ at: 1000 * input, f: 'deposit', input }));
 const calm = scenarioToPlan(defineScenario({ name: 'calm' }), '1');
@@ -37,6 +37,6 @@ test('shrinking does not search without a cluster for a violation of Raft', () =
 
 test('a generated test has one line for each call of a long list', () => {
   const result = { sentence: 'Money is lost.', identity: { rule: 'LIN' } };
-  const text = keptTest({ plan, result, scenario: { workload: { calls } }, config: '' });
+  const text = regressionTest({ plan, result, scenario: { workload: { calls } }, config: '' });
   expect(text.match(/^ +\{"at": \d+, "f": "deposit", "input": \d\},$/gm)).toHaveLength(4);
 });

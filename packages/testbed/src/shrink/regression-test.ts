@@ -3,7 +3,7 @@ import { isUsersSystem, type Plan, type RunResult, type ScenarioInput } from 'se
 import { identityText } from '#simulator';
 import { type SeedSample, seedsFor, WANTED_FAILURES } from './seeds.ts';
 
-export interface Kept {
+export interface ShrunkFailure {
   readonly plan: Plan;
   readonly result: RunResult;
   /** The scenario that reproduces `plan` when it is run with the plan's seed. */
@@ -25,8 +25,8 @@ const ORIGINAL_SEEDS = 5;
 const isWrittenOut = ({ calls, schedule, workload }: Plan): boolean =>
   (calls ?? schedule ?? workload.calls) !== undefined;
 
-export function keptTest(kept: Kept): string {
-  const { plan, result, scenario, sample } = kept;
+export function regressionTest(failure: ShrunkFailure): string {
+  const { plan, result, scenario, sample } = failure;
   const seed = `seed: ${JSON.stringify(plan.seed)}`;
   const hasShrunk = plan.schedule !== undefined || !sample?.failsAsShrunk;
   const runs = [
@@ -42,18 +42,18 @@ export function keptTest(kept: Kept): string {
         ]),
   ];
   const isOfUser = isUsersSystem(plan.workload.kind);
-  const original = originalOf(kept);
+  const original = originalOf(failure);
   const scenarios = [...runs, ...(original ? [{ name: 'original', ...original }] : [])];
   const title = `${plan.scenario}: ${identityText(result.identity!)} is fixed`;
   const header = [
     `${result.sentence?.replace(/\.$/, '')}.`,
-    `${methodText(kept)}${isOfUser ? ' If you move this file, update its imports.' : ''}`,
+    `${methodText(failure)}${isOfUser ? ' If you move this file, update its imports.' : ''}`,
   ];
 
   return `/**
 ${header.map(commentLines).join('\n *\n')}
  */
-${importsOf(kept).join('\n')}
+${importsOf(failure).join('\n')}
 
 ${scenarios.map((one) => `const ${one.name}: ScenarioInput = ${literalOf(one.scenario)};\n`).join('\n')}
 test(${JSON.stringify(title)}, { timeout: ${TIMEOUT} }, () => {
@@ -69,7 +69,7 @@ test(${JSON.stringify(title)}, { timeout: ${TIMEOUT} }, () => {
  * The unshrunk scenario, if the test should run it too. The shrunk run is minimal, so a changed
  * limit or timeout could make it miss a bug that still exists.
  */
-const originalOf = ({ plan, sample }: Kept): SeedSample['original'] | undefined =>
+const originalOf = ({ plan, sample }: ShrunkFailure): SeedSample['original'] | undefined =>
   isUsersSystem(plan.workload.kind) && !sample?.isOriginal ? sample?.original : undefined;
 
 /** Generates a second test for a definition with tables, which searches for the finding anew. */
@@ -80,8 +80,8 @@ test(${JSON.stringify(`no search finds ${identityText(identity!)}`)}, { timeout:
 });
 `;
 
-function methodText(kept: Kept): string {
-  const { plan, sample } = kept;
+function methodText(failure: ShrunkFailure): string {
+  const { plan, sample } = failure;
   if (plan.calls !== undefined) return 'The test repeats the calls that led to this.';
   const held = plan.schedule ? 'steps' : 'calls and faults';
   const first = isWrittenOut(plan)
@@ -94,7 +94,7 @@ function methodText(kept: Kept): string {
   const seeds = seedsFor(sample);
   const among = seeds === tried ? 'them' : `the first ${tried}`;
   const second = `It runs the ${isOriginal ? 'original' : 'shrunk'} scenario on ${seeds} seeds; ${failed} of ${among} failed when it was written.`;
-  const third = originalOf(kept)
+  const third = originalOf(failure)
     ? 'Then it looks for the same finding in the original scenario.'
     : [];
   return [first, second, third, weaknessOf(plan, sample) ?? []].flat().join(' ');
@@ -111,7 +111,7 @@ export function weaknessOf(plan: Plan, sample: SeedSample | undefined): string |
 }
 
 /** Programs need `loadConfig`, which bundles them. */
-function importsOf({ plan: { workload }, config }: Kept): string[] {
+function importsOf({ plan: { workload }, config }: ShrunkFailure): string[] {
   const file = JSON.stringify(config);
   const isPrograms = workload.kind === 'programs';
   return [
