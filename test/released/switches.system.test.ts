@@ -72,6 +72,18 @@ withRelease.each([
     expect(status.mock.calls[1]).toMatchObject([{ address: nodes[1].clientAddress }]);
 });
 
+/** An upgraded cluster needs no status from its leader, which could delay a pause by 2 s. */
+async function expectOneStatusRequest(node) {
+  const client = await connect({ endpoints: [node.clientAddress] });
+  onTestFinished(() => client.close());
+  await until('the level', () => node.status().level === 5);
+  const status = vi
+    .spyOn(client, 'status')
+    .mockResolvedValue({ ...node.status(), role: 'follower' });
+  await client.setSwitches({ type: 'Pause', switches: ['commands'] });
+  expect(status).toHaveBeenCalledOnce();
+}
+
 withRelease('a pause names the member of 0.5.0, and works once that is upgraded', async () => {
   const { start, nodes } = await startMixed();
   for (const leader of nodes) {
@@ -90,6 +102,7 @@ withRelease('a pause names the member of 0.5.0, and works once that is upgraded'
   nodes[1] = await start(current, 1);
   await until('the introductions', () => nodes.every((one) => one.status().heldBack === null));
   expect((await run(nodes[0], 'pause commands')).stdout).toContain('feature level is now 5');
+  await expectOneStatusRequest(nodes[0]);
   const oldClient = await importReleased(build, 'packages/client/dist/index.js');
   const client = await oldClient.connect({ endpoints: [nodes[0].clientAddress] });
   onTestFinished(() => client.close());
