@@ -4,7 +4,7 @@
  */
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { isUsersSystem, type Plan } from 'seedraft/sim';
+import { isUsersSystem, type Plan, type RunResult } from 'seedraft/sim';
 import { buildIdentity } from '#support/build-identity';
 import type { Bundle } from '#support/bundle';
 import { UsageError } from '#support/exit-codes';
@@ -24,6 +24,7 @@ import {
   type RunRecord,
   sha256,
 } from './record.ts';
+import { trappedCallText } from './trapped-call.ts';
 
 /** The contents of a folder for running its plan again. */
 export interface RecordedRun {
@@ -230,8 +231,18 @@ function versionMismatch(folder: string, record: RecordFields, config: ConfigHer
 export const lacksConfig = ({ record, plan }: Pick<RunFolder, 'record' | 'plan'>): boolean =>
   record.config === null && isUsersSystem(plan.workload.kind);
 
-/** The error that asks for `--config`. `other` is a config that failed to reproduce the run. */
-export function configNeeded(folder: string, command: string, other?: string): UsageError {
+/**
+ * The error that asks for `--config`. `other` is a config that failed to reproduce the run, and
+ * `result` is how its run ended.
+ */
+export function configNeeded(
+  folder: string,
+  command: string,
+  other?: string,
+  result?: RunResult,
+): UsageError {
+  const trapped = other && result && trappedCallText(other, result);
+  if (trapped) return new UsageError(`${folder} was recorded by a test. ${trapped}`);
   const tried = other === undefined ? '' : `, and ${other} does not reproduce the run`;
   return new UsageError(
     `${folder} was recorded by a test whose config is not the default export of a file${tried}. ` +

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { build } from 'esbuild';
-import type { ConfigFile, Wanted } from './config-file.ts';
+import type { SearchResult, Wanted } from './config-file.ts';
 
 const ANSWER = 3;
 /** Loading a file runs it, so only those are tried that look like a config or a definition. */
@@ -26,7 +26,7 @@ async function importsOf(testFile: string): Promise<string[]> {
   return [...files];
 }
 
-async function tryFile(file: string, wanted: Wanted): Promise<ConfigFile | null> {
+async function tryFile(file: string, wanted: Wanted): Promise<SearchResult | null> {
   const source = readFileSync(file, 'utf8');
   if (wanted.testFiles.includes(path.resolve(file)) || !SIGNS.every((one) => one.test(source)))
     return null;
@@ -35,19 +35,24 @@ async function tryFile(file: string, wanted: Wanted): Promise<ConfigFile | null>
   const { run } = await import('seedraft/sim');
   const { systemOf } = await import('../config/define.ts');
   const { findConfig } = await import('../config/load.ts');
+  const { trappedCallText } = await import('../run-folder/trapped-call.ts');
   const { config, bundle, words } = await findConfig(file);
-  const { hash, verdict, rule } = run(wanted.plan, { own: systemOf(config, wanted.identity) });
-  if (hash !== wanted.hash || verdict !== wanted.verdict || rule !== wanted.rule) return null;
+  const result = run(wanted.plan, { own: systemOf(config, wanted.identity) });
+  const { hash, verdict, rule } = result;
+  if (hash !== wanted.hash || verdict !== wanted.verdict || rule !== wanted.rule) {
+    const cause = trappedCallText(file, result);
+    return cause === null ? null : { cause };
+  }
   return { bundle: { file: bundle!.file, text: bundle!.text, hash: bundle!.hash }, words };
 }
 
 const wanted = (await json(process.stdin)) as Wanted;
 const imports = await Promise.all(wanted.testFiles.map((one) => importsOf(one).catch(() => [])));
+let answer: SearchResult = { cause: null };
 for (const file of new Set(imports.flat())) {
-  const found = await tryFile(file, wanted).catch(() => null);
-  if (found === null) continue;
-  writeFileSync(ANSWER, JSON.stringify(found));
-  break;
+  answer = (await tryFile(file, wanted).catch(() => null)) ?? answer;
+  if ('words' in answer) break;
 }
+writeFileSync(ANSWER, JSON.stringify(answer));
 // The user's code may have left a timer or a socket open.
 process.exit(0);

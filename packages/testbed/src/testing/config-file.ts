@@ -14,6 +14,13 @@ export interface ConfigFile {
   readonly words: readonly string[];
 }
 
+/** No file reproduces the run. `cause` says why, if that is known. */
+export interface NoConfigFile {
+  readonly cause: string | null;
+}
+
+export type SearchResult = ConfigFile | NoConfigFile;
+
 export interface Wanted extends Pick<RunResult, 'hash' | 'verdict' | 'rule'> {
   readonly testFiles: readonly string[];
   readonly plan: Plan;
@@ -33,10 +40,10 @@ export function callingFiles(): string[] {
   return userFilesOf(error);
 }
 
-const answers = new WeakMap<object, Map<string, ConfigFile | null>>();
+const answers = new WeakMap<object, Map<string, SearchResult>>();
 
 /**
- * Returns the file that exports `config`, or null. The search takes seconds, so its result is
+ * Returns the file that exports `config`, if any. The search takes seconds, so its result is
  * cached. Each distinct failure has its own cache entry, because a failure may come from a rule
  * that the test has added, and that the config in the file lacks.
  */
@@ -45,8 +52,8 @@ export function findConfigFile(
   testFiles: readonly string[],
   plan: Plan,
   result: RunResult,
-): ConfigFile | null {
-  const known = answers.get(config) ?? new Map<string, ConfigFile | null>();
+): SearchResult {
+  const known = answers.get(config) ?? new Map<string, SearchResult>();
   answers.set(config, known);
   const key = JSON.stringify([
     testFiles,
@@ -56,7 +63,7 @@ export function findConfigFile(
     result.identity,
   ]);
   if (!known.has(key)) known.set(key, search(testFiles, plan, result));
-  return known.get(key) ?? null;
+  return known.get(key)!;
 }
 
 /** Uses a child process, since bundling is asynchronous and the callers are synchronous. */
@@ -64,7 +71,7 @@ function search(
   testFiles: readonly string[],
   plan: Plan,
   { hash, verdict, rule, identity }: RunResult,
-): ConfigFile | null {
+): SearchResult {
   const wanted: Wanted = { testFiles, plan, hash, verdict, rule, identity };
   const child = fileURLToPath(new URL('./config-file-child.js', import.meta.url));
   const { status, output } = spawnSync(process.execPath, [child], {
@@ -76,5 +83,5 @@ function search(
     timeout: TIMEOUT,
   });
   const answer = status === 0 && output[3];
-  return answer ? (JSON.parse(answer) as ConfigFile) : null;
+  return answer ? (JSON.parse(answer) as SearchResult) : { cause: null };
 }

@@ -11,7 +11,7 @@ import type { Config } from '../config/define.ts';
 import { loadedFrom } from '../config/load.ts';
 import { findDefaultConfig } from '../config/locate.ts';
 import { writeRunFolder } from '../run-folder/write.ts';
-import { type ConfigFile, callingFiles, findConfigFile } from './config-file.ts';
+import { callingFiles, findConfigFile, type SearchResult } from './config-file.ts';
 
 export interface FailedRun {
   readonly plan: Plan;
@@ -83,14 +83,18 @@ export class Evidence {
 
   #keep(run: FailedRun, again?: string): string[] {
     const { plan, result } = run;
-    const found = this.#fileOf(run);
     // A scenario that is written in the test has no name on the command line.
     const source = this.#source.origin === undefined ? this.#source.file : '';
+    const getsFolder = result.verdict !== 'inconclusive' && result.verdict !== 'mistake';
+    // The search for the config's file takes seconds, and here no command would name that file.
+    if (!getsFolder && source === '' && plan.races !== 'all') return command('Replay it', again);
+
+    const found = this.#fileOf(run);
     const lines: string[] = [];
     let folder: string | undefined;
     try {
-      if (result.verdict !== 'inconclusive' && result.verdict !== 'mistake') {
-        const bundle = found?.bundle ?? null;
+      if (getsFolder) {
+        const bundle = 'words' in found ? found.bundle : null;
         folder = shownPath(writeRunFolder(this.#out, { source, plan, result, bundle }));
         this.#folder = path.resolve(folder);
       }
@@ -98,10 +102,11 @@ export class Evidence {
       lines.push(line('No run folder', (error as Error).message));
     }
 
-    if (found === null) {
+    if ('cause' in found) {
       const replay = commandLine('replay', folder ?? '', '--config', 'YOUR_CONFIG');
-      const kept =
-        folder === undefined ? [] : [line('Run folder', folder), `${noFile()}: ${replay}`];
+      // The trapped call may belong to another config that the test imports, so both hints appear.
+      const hints = [`${noFile()}: ${replay}`, ...(found.cause === null ? [] : [found.cause])];
+      const kept = folder === undefined ? [] : [line('Run folder', folder), ...hints];
       return [...lines, ...command('Replay it', again), ...kept];
     }
 
@@ -121,10 +126,10 @@ export class Evidence {
     return lines;
   }
 
-  #fileOf({ plan, result }: FailedRun): ConfigFile | null {
+  #fileOf({ plan, result }: FailedRun): SearchResult {
     if (!isUsersSystem(plan.workload.kind))
       return { bundle: null, words: findDefaultConfig(false) === undefined ? [] : ['--no-config'] };
-    if (this.#config === undefined) return null;
+    if (this.#config === undefined) return { cause: null };
     return (
       loadedFrom.get(this.#config) ?? findConfigFile(this.#config, this.#testFiles, plan, result)
     );

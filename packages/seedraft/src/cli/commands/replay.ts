@@ -81,7 +81,7 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const isChanged = Boolean(kept.record.config) && kept.record.config !== bundle?.hash;
   if (isChanged) assertNoMistake(result);
   const { agrees, message } = agreementOf(kept, result, { own, isChanged });
-  if (!agrees && lacksConfig(kept)) throw configNeeded(path, 'replay', bundle?.file);
+  if (!agrees && lacksConfig(kept)) throw configNeeded(path, 'replay', bundle?.file, result);
 
   const folder = shownPath(path);
   const again = commandLine('replay', folder, ...words);

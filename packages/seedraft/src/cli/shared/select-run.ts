@@ -59,9 +59,9 @@ export async function selectRun(
     if (otherBuild !== null) {
       note(`${name} was recorded by ${otherBuild}: its plan runs with the code of this build.`);
     } else if (lacksConfig(recorded)) {
-      const { hash, rule } = run(plan, { own: systemOf(activeConfig.config, record.finding) });
-      if (hash !== record.hash || rule !== record.rule)
-        throw configNeeded(name, command, activeConfig.bundle?.file);
+      const result = run(plan, { own: systemOf(activeConfig.config, record.finding) });
+      if (result.hash !== record.hash || result.rule !== record.rule)
+        throw configNeeded(name, command, activeConfig.bundle?.file, result);
     } else if (record.config && record.config !== activeConfig.bundle?.hash) {
       note(`${name} was recorded with other code: its plan runs with the current protocol.`);
     }

@@ -1,0 +1,17 @@
+/**
+ * Explains why a failure from a test runner cannot be replayed. The command line traps the clock
+ * and random numbers before it loads a config, but a test has loaded its imports before it calls
+ * seedraft. So a library that stores such a function when it loads escapes the traps in a test.
+ */
+import type { RunResult } from 'seedraft/sim';
+import { sanitizeLine } from '#support/escape';
+
+/** Returns null unless the run of the config in `file` ended at a trapped function. */
+export function trappedCallText(file: string, { sentence }: RunResult): string | null {
+  if (!sentence?.includes('AmbientAccess')) return null;
+  return (
+    `Outside the test, ${file} fails in another way: ${sanitizeLine(sentence)}. ` +
+    'A test misses such a call if a library has stored the function while it loaded, and its runs then cannot be replayed. ' +
+    'See "Libraries that use the clock or random numbers" in docs/fuzzing/properties.md in the package.'
+  );
+}
