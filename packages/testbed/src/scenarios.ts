@@ -235,6 +235,10 @@ export function loadScenario(source: ScenarioSource): Scenario {
 /** Resolves the scenario that a test has given by name or as an object. Throws UsageError. */
 export function sourcesOf(scenario: string | ScenarioInput, config?: Config): ScenarioSource[] {
   const isNamed = typeof scenario === 'string';
+  if (!isNamed && typeof scenario?.name !== 'string')
+    throw new UsageError(
+      "A scenario needs a name, as in { name: 'calm', workload: { for: '2s' } }.",
+    );
   const scenarios = isNamed ? (config?.scenarios ?? []) : [scenario];
   // `findScenarios` looks for scenario objects in a config. If the test gave no config, put its
   // scenario in a stub config.

@@ -1,12 +1,14 @@
 /**
  * Proves that `scenarios()` generates clock skew, shrinks away faults that a failure does not need,
- * respects what a protocol supports, and has correct types.
+ * respects what a protocol supports, keeps its clients busy, makes a machine restore snapshots, and
+ * has correct types. Also proves that `simulate` explains a malformed config or scenario.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import * as fc from 'fast-check';
-import { simulate } from 'seedraft';
+import { assertPass, simulate } from 'seedraft';
+import { defineModel } from 'seedraft/check';
 import { scenarios } from 'seedraft/fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import paxos from '../../../examples/multi-paxos/seedraft.config.ts';
@@ -56,6 +58,89 @@ test.each([
 ])('%s passes its scenarios', (_, config) => {
   for (const scenario of sample({ config, seconds: 2 }, 8))
     expect(simulate(config, scenario, 1)).toMatchObject({ sentence: null, reason: null });
+});
+
+/** Answers every request after `delay` ms. */
+const answering = (delay) => ({
+  protocol: {
+    name: 'answering',
+    members: 1,
+    messages: ['None'],
+    workload: () => ({ next: () => ({ f: 'ping' }) }),
+    history() {},
+    member: () => ({
+      state: () => null,
+      step: ({ type, at, request }) =>
+        type === 'Request' && at >= delay
+          ? { replies: [{ request: request.id, output: null }] }
+          : undefined,
+    }),
+  },
+});
+
+test("a lost request does not silence a protocol's client for the whole run", () => {
+  const config = answering(0);
+  const verdicts = sample({ config, seconds: 2 }, 100).map(
+    (scenario, seed) => simulate(config, scenario, seed).verdict,
+  );
+  expect(new Set(verdicts)).toEqual(new Set(['pass']));
+});
+
+test('a run that is too short for any answer says how to lengthen it, which works', () => {
+  const config = answering(2500);
+  const run = (seconds) => {
+    const [scenario] = sample({ config, seconds, maxFaults: 0, skew: false }, 1);
+    assertPass(simulate(config, scenario, 1));
+  };
+  expect(() => run(2)).toThrow('raise the option `seconds`');
+  run(6);
+});
+
+/** A counter without a model. */
+const counter = (restores) => ({
+  machine() {
+    let count = 0;
+    return {
+      apply: () => ++count,
+      query: () => count,
+      snapshot: () => [count].values(),
+      restore([saved]) {
+        count = restores ? saved : 0;
+      },
+    };
+  },
+  workload: () => ({ next: () => ({ f: 'add', command: 1 }) }),
+});
+const model = defineModel({
+  name: 'counter',
+  initial: 0,
+  operations: { add: { apply: (count) => ({ state: count + 1, output: count + 1 }) } },
+});
+
+test.each([
+  [true, [0, 0]],
+  [false, [6, 40]],
+])('many scenarios make a machine restore a snapshot; it can: %s', (restores, [least, most]) => {
+  const config = { ...counter(restores), model };
+  const failures = sample({ config, seconds: 2 }, 40).filter(
+    (scenario, seed) => simulate(config, scenario, seed).verdict !== 'pass',
+  );
+  expect(failures.length).toBeGreaterThanOrEqual(least);
+  expect(failures.length).toBeLessThanOrEqual(most);
+});
+
+test.each([
+  [counter(true), 'model must be a model'],
+  [{ ...counter(true), model, workload: undefined }, 'workload must be a function'],
+  [{}, 'machine must be a function'],
+])('simulate names the flaw of a malformed config: %#', (config, flaw) => {
+  const result = simulate(config, { name: 'calm', workload: { for: '1s' } }, 1);
+  expect(result).toMatchObject({ verdict: 'mistake', reason: expect.stringContaining(flaw) });
+  expect(() => assertPass(result)).toThrow(flaw);
+});
+
+test('a scenario without a name is refused with an example', () => {
+  expect(() => simulate(undefined, { workload: { for: '1s' } }, 1)).toThrow("{ name: 'calm'");
 });
 
 test('a protocol gets nothing that it rules out', () => {

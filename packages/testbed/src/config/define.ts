@@ -201,8 +201,7 @@ export async function validateConfig(value: unknown): Promise<string | null> {
   const ofKnown = validateKnown(config.known);
   if (ofKnown !== null) return ofKnown;
   if ('programs' in config) return (await import('#programs/config')).validatePrograms(config);
-  const problem =
-    'protocol' in config ? validateProtocol(config.protocol) : validateMachine(config);
+  const problem = validateSystem(config);
   if (problem !== null) return problem;
 
   const known = Object.keys('protocol' in config ? PROTOCOL_KEYS : MACHINE_KEYS);
@@ -210,6 +209,12 @@ export async function validateConfig(value: unknown): Promise<string | null> {
   return unknownKey === undefined
     ? null
     : `${unknownKey} is not a config key; the keys are ${known.join(', ')}`;
+}
+
+/** Checks the protocol or the machine of a config. Returns an error message, or null. */
+export function validateSystem(given: object): string | null {
+  const config = given as Record<string, unknown>;
+  return 'protocol' in config ? validateProtocol(config.protocol) : validateMachine(config);
 }
 
 function validateMachine(config: Readonly<Record<string, unknown>>): string | null {

@@ -6,13 +6,13 @@ import * as fc from 'fast-check';
 import { type Protocol, type ScenarioInput, validateProtocol } from 'seedraft/sim';
 import { classesFor, maxDriftOf, sizesOf } from '#simulator';
 import { UsageError } from '#support/exit-codes';
-import type { Config } from '../config/define.ts';
+import { type Config, configOf } from '../config/define.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 
 export interface ScenarioConstraints {
   /**
    * The system under test. Required for a protocol, so that scenarios use only the cluster sizes
-   * and faults that it supports.
+   * and faults that it supports. For a state machine, it makes members take and restore snapshots.
    */
   readonly config?: Config | AnyDefinition | undefined;
   /** Tests the Raft core without replica, store or clients, which is much faster. Default false. */
@@ -33,6 +33,17 @@ type Fault = NonNullable<ScenarioInput['faults']>[number];
 
 const milliseconds = (least: number, most: number): fc.Arbitrary<string> =>
   fc.integer({ min: least, max: most }).map((time) => `${time}ms`);
+
+/** A protocol's client has time for this many requests in a run, even if none is answered. */
+const ATTEMPTS = 6;
+/** The default timeout of a scenario's clients, in ms. */
+const MAX_TIMEOUT = 2_000;
+
+/**
+ * A short run never reaches the default threshold for a snapshot. With these settings, a member
+ * restores a snapshot whenever it restarts or falls behind.
+ */
+const frequentSnapshots = fc.constant({ everyEntries: 5, keep: 0 });
 
 /**
  * Random scenarios with partitions, dropped messages, clock skew and crashes, which a correct
@@ -60,11 +71,12 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
     throw new RangeError(
       'The option bare tests only the Raft core, so it cannot be combined with the option config. Remove one of them.',
     );
-  const tested =
-    config && 'protocol' in config
-      ? ofProtocol(config.protocol, maxVoters)
-      : ofCluster(bare, maxVoters);
+  const isProtocol = !!config && 'protocol' in config;
+  const tested = isProtocol ? ofProtocol(config.protocol, maxVoters) : ofCluster(bare, maxVoters);
+  const hasMachine = !!config && 'machine' in configOf(config);
   const kinds = faultKinds(tested, seconds * 1000, skew);
+  // With the default timeout, one lost request would silence its client for a whole short run.
+  const timeout = `${Math.min(MAX_TIMEOUT, Math.floor((seconds * 1000) / ATTEMPTS))}ms`;
 
   return fc
     .record({
@@ -78,8 +90,10 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
           ? fc.constant([])
           : fc.array(fc.oneof(...kinds), { maxLength: maxFaults }),
       clocks: skew ? fc.array(skewedClock(tested), { maxLength: MAX_VOTERS }) : fc.constant([]),
+      // A new field would change what a seed draws, so it exists only for a machine.
+      ...(hasMachine && { snapshot: fc.option(frequentSnapshots, { nil: undefined }) }),
     })
-    .map(({ voters, network, clients, rate, keys, faults, clocks }) => {
+    .map(({ voters, network, clients, rate, keys, faults, clocks, snapshot }) => {
       const skewed = clocks
         .slice(0, voters)
         .flatMap((clock, at) =>
@@ -88,10 +102,13 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
       return {
         name: 'generated',
         ...(bare && { bare }),
-        cluster: { voters },
+        cluster: { voters, ...(snapshot && { snapshot }) },
         ...(network && { network }),
         ...(skewed.length > 0 && { clocks: Object.fromEntries(skewed) }),
-        workload: { ...(tested.hasClients && { clients, rate, keys }), for: `${seconds}s` },
+        workload: {
+          ...(tested.hasClients && { clients, rate, keys, ...(isProtocol && { timeout }) }),
+          for: `${seconds}s`,
+        },
         faults,
       };
     });

@@ -1,10 +1,10 @@
 /** Runs one scenario in this process, for tests. */
-import { run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
-import { withFound } from '#simulator';
+import { type RunResult, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
+import { NO_SUCCESS, withFound } from '#simulator';
 import { withUntested } from '../campaign/exercised.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import type { JudgedResult } from '../campaign/untested.ts';
-import { type Config, configOf, planOptions, systemOf } from '../config/define.ts';
+import { type Config, configOf, planOptions, systemOf, validateSystem } from '../config/define.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { runWithStory } from '../reporters/recent-events.ts';
@@ -35,16 +35,34 @@ export function simulate(
   const [source] = sourcesOf(scenario, config);
   const parsed = loadScenario(source!);
   const plan = scenarioToPlan(parsed, String(seed), planOptions(config));
-  const result = run(plan, {
+  const ended = run(plan, {
     own: systemOf(config),
     record: { history: true, choices: true },
     debugging: { onLog: (line) => console.log(line) },
   });
+  const result = withConfigProblem(ended, config);
   const { choices: _, ...judged } = withUntested(parsed, plan, result);
   if (result.verdict !== 'pass')
     rememberDetails(judged, detailsOf({ plan: withFound(plan, result), result }, source!, config));
   return judged;
 }
+
+/**
+ * If a malformed config has broken the run, names its flaw in place of the resulting TypeError. The
+ * config is not refused in advance, since a run that ends early may never need the missing part.
+ */
+function withConfigProblem(result: RunResult, config: Config | undefined): RunResult {
+  const isBroken = result.verdict === 'error' || result.verdict === 'mistake';
+  const problem = isBroken && config && !('programs' in config) && validateSystem(config);
+  return problem ? { ...result, verdict: 'mistake', sentence: null, reason: problem } : result;
+}
+
+/** Whether a scenario of `scenarios()` ended before any operation had succeeded. */
+const isTooShort = ({ plan, result }: FailedRun): boolean =>
+  plan.scenario === 'generated' && result.reason === NO_SUCCESS;
+
+const TOO_SHORT =
+  'This run has tested nothing. If your system needs more time to answer, raise the option `seconds` of scenarios().';
 
 function detailsOf(failed: FailedRun, source: ScenarioSource, config?: Config): LaterDetails {
   const evidence = new Evidence(source, config, 'runs');
@@ -56,7 +74,7 @@ function detailsOf(failed: FailedRun, source: ScenarioSource, config?: Config): 
       seed: plan.seed,
       diagnosis: recording?.header.diagnosis,
       story: recording ? runWithStory(plan, own).story : [],
-      lines: evidence.replace(failed, test),
+      lines: [...evidence.replace(failed, test), ...(isTooShort(failed) ? [TOO_SHORT] : [])],
     };
   };
 }
