@@ -39,7 +39,8 @@ export function runWithStory(
           const repair = repairUntil > 0 ? `, with entries missing up to ${repairUntil}` : '';
           add(`${member.name} starts from its disk in term ${hardState.term}${repair}`);
         },
-        onLiveness: (core) => add(`liveness phase: only ${core.map(name).join(', ')} are healed`),
+        onLiveness: (core) =>
+          add(`liveness phase: faults end only for ${core.map(name).join(', ')}`),
         onStep: (member, _message, effects) => {
           for (const event of effects.events) {
             if (

@@ -87,7 +87,7 @@ function summaryOf(
   const restorer = sides.findLast(({ restored }) => restored > 0);
   if (first.member === second.member) {
     const how = restorer === second ? 'restored a snapshot' : 'started again';
-    return [`${first.member} has another state than before it ${how}`, when];
+    return [`${first.member} has a different state than before it ${how}`, when];
   }
   const why =
     restorer === undefined
