@@ -11,7 +11,7 @@ import config from './seedraft.config.ts';
 
 test('no two workers have the same job', async () => {
   await fc.assert(
-    fc.property(scenarios({ seconds: 2 }), fc.nat(999), (scenario, seed) => {
+    fc.property(scenarios({ config, seconds: 2 }), fc.nat(999), (scenario, seed) => {
       expect(simulate(config, scenario, seed)).toPass();
     }),
     { numRuns: 20 },

@@ -60,40 +60,60 @@ test.each([
     expect(simulate(config, scenario, 1)).toMatchObject({ sentence: null, reason: null });
 });
 
-/** Answers every request after `delay` ms. */
-const answering = (delay) => ({
+/** Ignores requests during the first `start` ms, and then answers each after `latency` ms. */
+const answering = (start, latency = 0) => ({
   protocol: {
     name: 'answering',
     members: 1,
     messages: ['None'],
     workload: () => ({ next: () => ({ f: 'ping' }) }),
     history() {},
-    member: () => ({
-      state: () => null,
-      step: ({ type, at, request }) =>
-        type === 'Request' && at >= delay
-          ? { replies: [{ request: request.id, output: null }] }
-          : undefined,
-    }),
+    member() {
+      const waiting = [];
+      return {
+        state: () => null,
+        step({ type, at, request }) {
+          if (type === 'Request' && at >= start) waiting.push([at + latency, request.id]);
+          const due = waiting.splice(0, waiting.filter(([time]) => time <= at).length);
+          const replies = due.map(([, id]) => ({ request: id, output: null }));
+          return { replies, deadline: waiting[0]?.[0] ?? null };
+        },
+      };
+    },
   },
 });
 
-test("a lost request does not silence a protocol's client for the whole run", () => {
-  const config = answering(0);
-  const verdicts = sample({ config, seconds: 2 }, 100).map(
+test.each([0, 400])('runs are conclusive despite lost requests and answers after %i ms', (ms) => {
+  const config = answering(0, ms);
+  const verdicts = sample({ config, seconds: 2, maxFaults: 0 }, 100).map(
     (scenario, seed) => simulate(config, scenario, seed).verdict,
   );
   expect(new Set(verdicts)).toEqual(new Set(['pass']));
 });
 
-test('a run that is too short for any answer says how to lengthen it, which works', () => {
-  const config = answering(2500);
-  const run = (seconds) => {
+test.each([
+  ['starts late', answering(2500), {}],
+  ['answers slowly', answering(0, 2500), { timeout: '5s' }],
+])('if a protocol %s, the remedy for the inconclusive run works', (_, config, more) => {
+  const run = (seconds, workload) => {
     const [scenario] = sample({ config, seconds, maxFaults: 0, skew: false }, 1);
+    Object.assign(scenario.workload, workload);
     assertPass(simulate(config, scenario, 1));
   };
-  expect(() => run(2)).toThrow('raise the option `seconds`');
-  run(6);
+  expect(() => run(2)).toThrow(/raise the option `seconds`.*`workload.timeout`/);
+  run(6, more);
+});
+
+test('the hint about seconds is only for generated scenarios without a success', () => {
+  const messageOf = (config, scenario) => {
+    try {
+      assertPass(simulate(config, { workload: { for: '1s' }, ...scenario }, 1));
+    } catch (error) {
+      return error.message;
+    }
+  };
+  expect(messageOf(answering(2500), { name: 'written' })).toMatch(/no operation succeeded\s*$/);
+  expect(messageOf({}, { name: 'generated' })).not.toContain('`seconds`');
 });
 
 /** A counter without a model. */
@@ -140,7 +160,8 @@ test.each([
 });
 
 test('a scenario without a name is refused with an example', () => {
-  expect(() => simulate(undefined, { workload: { for: '1s' } }, 1)).toThrow("{ name: 'calm'");
+  for (const scenario of [{ workload: { for: '1s' } }, undefined])
+    expect(() => simulate(undefined, scenario, 1)).toThrow("{ name: 'calm'");
 });
 
 test('a protocol gets nothing that it rules out', () => {

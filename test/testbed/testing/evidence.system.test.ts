@@ -126,6 +126,8 @@ describe('a failure under vitest', () => {
     }
     writeFileSync(path.join(cwd, 'moved.ts'), exported('4'));
     expect((await runInProcess({ cwd }, 'replay', folder, '--config', 'moved.ts')).code).toBe(10);
+    const explained = await runInProcess({ cwd }, 'explain', folder, '--config', 'moved.ts');
+    expect(explained.stderr).not.toContain('YOUR_CONFIG');
   });
 
   test('leaves a run folder, whereas a passing run does not', () => {

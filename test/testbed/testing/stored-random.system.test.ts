@@ -35,16 +35,41 @@ import config from './config.ts';
 test('one', () => assertPass(simulate(config, { name: '${name}', workload: { for: '1s' } }, 1)), 400_000);`,
 });
 
-test('each message names the call that escaped', async () => {
-  project.write('stored', filesOf('stored', ''));
-  const cause = /stored.config\.ts fails in another way: .*crypto\.getRandomValues was called/s;
-  expect((await project.vitest('stored')).output).toMatch(cause);
+const DEFINITION = `import { defineMachine } from 'seedraft';
+import { newId } from './library.ts';
+export default defineMachine({
+  state: () => ({ count: 0 }),
+  commands: { add: (state) => void (state.count += 1 + 0 * newId()) },
+  invariants: { 'stays small': ({ count }) => count < 3 },
+});`;
+
+test.each([
+  ['protocol', {}],
+  ['definition', { 'config.ts': DEFINITION }],
+])('each message names the call that escaped from a %s', async (name, files) => {
+  project.write(name, { ...filesOf(name, ''), ...files });
+  const cause = /YOUR_CONFIG.*config\.ts fails in another way: .*crypto\.getRandomValues/s;
+  expect((await project.vitest(name)).output).toMatch(cause);
   for (const command of ['replay', 'explain']) {
     const { code, stderr } = await seedraft(
-      `${command} runs/stored-seed-1 --config stored/config.ts`,
+      `${command} runs/${name}-seed-1 --config ${name}/config.ts`,
     );
     expect([code, stderr.replace(/\s+/g, ' ')]).toEqual([64, expect.stringMatching(cause)]);
   }
+});
+
+test('`explain` refuses a config that repeats the events but breaks another rule', async () => {
+  const files = filesOf('inline', "import './fixed-random.ts';");
+  const renamed = files['config.ts'].replace("'never'", "'other'");
+  const inline = files['one.test.ts'].replace(
+    "import config from './config.ts';",
+    files['config.ts'].replace('export default', 'const config ='),
+  );
+  project.write('inline', { ...files, 'renamed.ts': renamed, 'one.test.ts': inline });
+  await project.vitest('inline');
+  const explain = (file) => seedraft(`explain runs/inline-seed-1 --config inline/${file}`);
+  expect((await explain('renamed.ts')).code).toBe(64);
+  expect((await explain('config.ts')).code).not.toBe(64);
 });
 
 test('with the remedy of the manual, the printed command replays the failure', async () => {

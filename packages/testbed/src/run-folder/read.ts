@@ -242,11 +242,11 @@ export function configNeeded(
   result?: RunResult,
 ): UsageError {
   const trapped = other && result && trappedCallText(other, result);
-  if (trapped) return new UsageError(`${folder} was recorded by a test. ${trapped}`);
   const tried = other === undefined ? '' : `, and ${other} does not reproduce the run`;
   return new UsageError(
     `${folder} was recorded by a test whose config is not the default export of a file${tried}. ` +
-      `Export it from a file, and pass that file: ${commandLine(command, folder, '--config', 'YOUR_CONFIG')}`,
+      `Export it from a file, and pass that file: ${commandLine(command, folder, '--config', 'YOUR_CONFIG')}` +
+      (trapped ? `\n${trapped}` : ''),
   );
 }
 

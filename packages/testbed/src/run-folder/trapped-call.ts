@@ -7,8 +7,9 @@ import type { RunResult } from 'seedraft/sim';
 import { sanitizeLine } from '#support/escape';
 
 /** Returns null unless the run of the config in `file` ended at a trapped function. */
-export function trappedCallText(file: string, { sentence }: RunResult): string | null {
-  if (!sentence?.includes('AmbientAccess')) return null;
+export function trappedCallText(file: string, { sentence, identity }: RunResult): string | null {
+  if (sentence === null) return null;
+  if (identity?.rule !== 'MACHINE.ambient' && !sentence.includes('AmbientAccess')) return null;
   return (
     `Outside the test, ${file} fails in another way: ${sanitizeLine(sentence)}. ` +
     'A test misses such a call if a library has stored the function while it loaded, and its runs then cannot be replayed. ' +

@@ -34,10 +34,11 @@ type Fault = NonNullable<ScenarioInput['faults']>[number];
 const milliseconds = (least: number, most: number): fc.Arbitrary<string> =>
   fc.integer({ min: least, max: most }).map((time) => `${time}ms`);
 
-/** A protocol's client has time for this many requests in a run, even if none is answered. */
-const ATTEMPTS = 6;
-/** The default timeout of a scenario's clients, in ms. */
-const MAX_TIMEOUT = 2_000;
+/**
+ * A protocol's client waits 2 s for the answer to a lost request, which can be the whole run. So a
+ * protocol gets more clients. A shorter timeout would instead fail protocols that answer slowly.
+ */
+const PROTOCOL_CLIENTS = { min: 8, max: 13 };
 
 /**
  * A short run never reaches the default threshold for a snapshot. With these settings, a member
@@ -75,14 +76,12 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
   const tested = isProtocol ? ofProtocol(config.protocol, maxVoters) : ofCluster(bare, maxVoters);
   const hasMachine = !!config && 'machine' in configOf(config);
   const kinds = faultKinds(tested, seconds * 1000, skew);
-  // With the default timeout, one lost request would silence its client for a whole short run.
-  const timeout = `${Math.min(MAX_TIMEOUT, Math.floor((seconds * 1000) / ATTEMPTS))}ms`;
 
   return fc
     .record({
       voters: tested.voters,
       network: fc.option(lossyNetwork(tested), { nil: undefined }),
-      clients: fc.integer({ min: 1, max: 6 }),
+      clients: fc.integer(isProtocol ? PROTOCOL_CLIENTS : { min: 1, max: 6 }),
       rate: fc.constantFrom(20, 60, 120),
       keys: fc.integer({ min: 1, max: 5 }),
       faults:
@@ -105,10 +104,7 @@ export function scenarios(constraints: ScenarioConstraints = {}): fc.Arbitrary<S
         cluster: { voters, ...(snapshot && { snapshot }) },
         ...(network && { network }),
         ...(skewed.length > 0 && { clocks: Object.fromEntries(skewed) }),
-        workload: {
-          ...(tested.hasClients && { clients, rate, keys, ...(isProtocol && { timeout }) }),
-          for: `${seconds}s`,
-        },
+        workload: { ...(tested.hasClients && { clients, rate, keys }), for: `${seconds}s` },
         faults,
       };
     });

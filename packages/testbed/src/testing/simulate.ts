@@ -48,13 +48,15 @@ export function simulate(
 }
 
 /**
- * If a malformed config has broken the run, names its flaw in place of the resulting TypeError. The
+ * If a malformed config has broken the run, names its flaw before the resulting error. The
  * config is not refused in advance, since a run that ends early may never need the missing part.
  */
 function withConfigProblem(result: RunResult, config: Config | undefined): RunResult {
   const isBroken = result.verdict === 'error' || result.verdict === 'mistake';
   const problem = isBroken && config && !('programs' in config) && validateSystem(config);
-  return problem ? { ...result, verdict: 'mistake', sentence: null, reason: problem } : result;
+  if (!problem) return result;
+  const reason = `${problem}. The run ended with: ${result.sentence ?? result.reason}`;
+  return { ...result, verdict: 'mistake', sentence: null, reason };
 }
 
 /** Whether a scenario of `scenarios()` ended before any operation had succeeded. */
@@ -62,7 +64,7 @@ const isTooShort = ({ plan, result }: FailedRun): boolean =>
   plan.scenario === 'generated' && result.reason === NO_SUCCESS;
 
 const TOO_SHORT =
-  'This run has tested nothing. If your system needs more time to answer, raise the option `seconds` of scenarios().';
+  'This run has tested nothing. If your system needs more time to start, raise the option `seconds` of scenarios(). If an answer takes over 2 s, also set `workload.timeout` in the scenario.';
 
 function detailsOf(failed: FailedRun, source: ScenarioSource, config?: Config): LaterDetails {
   const evidence = new Evidence(source, config, 'runs');
