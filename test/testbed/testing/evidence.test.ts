@@ -5,7 +5,7 @@ import { Evidence } from '../../../packages/testbed/src/testing/evidence.ts';
 test('an inconclusive run can be run again by its name and seed', () => {
   const run = {
     plan: { seed: '7', workload: { kind: 'kv' } },
-    result: { verdict: 'inconclusive' },
+    result: { verdict: 'inconclusive', rule: null },
   };
   const lines = new Evidence({ file: 'calm.yaml' }, undefined, 'runs').keep(run);
   expect(lines).toEqual([expect.stringMatching(/^Run it again: .*run calm\.yaml --seed 7/)]);
