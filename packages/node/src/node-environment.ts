@@ -6,6 +6,7 @@ import type { Socket } from 'node:net';
 import type { StateMachine } from 'seedraft/replica';
 import { encodeClient, encodeRefusal } from 'seedraft/wire';
 import type { ReplicaDriver } from './driver/driver.ts';
+import { watchHeadroom } from './driver/headroom.ts';
 import { StoreInbox } from './driver/store-inbox.ts';
 import { TableSupervisor } from './driver/supervisor.ts';
 import { askMember } from './join/ask-member.ts';
@@ -54,6 +55,8 @@ export class NodeEnvironment {
   readonly machine: StateMachine;
   /** Present for a definition with tables. */
   readonly supervisor: TableSupervisor | null;
+  /** The replica and the list of problems share this cached check, so that they always agree. */
+  readonly isDiskNearlyFull: () => boolean;
   readonly inbox = new StoreInbox();
   readonly peerSockets = emptyMetrics();
   readonly clientSockets = emptyMetrics();
@@ -92,6 +95,7 @@ export class NodeEnvironment {
     const { directory, durability = 'default', state = 'memory' } = options;
     this.storage =
       options.storage ?? levelStorage(directory, durability, state, this.machine?.machineInfo);
+    this.isDiskNearlyFull = watchHeadroom(options, this.machine, this.clock);
     this.#unsubscribe = settings.credentials.onReplaced(() => this.#renew());
   }
 

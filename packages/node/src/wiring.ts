@@ -10,7 +10,6 @@ import { type Requests, withCallers } from './driver/callers.ts';
 import { type Asker, ReplicaDriver, type ReplicaDriverOptions } from './driver/driver.ts';
 import { servedMachine } from './driver/served-machine.ts';
 import type { TableSupervisor } from './driver/supervisor.ts';
-import { watchHeadroom } from './health/headroom.ts';
 import { stuckWatch } from './health/machine-guards.ts';
 import { entriesOf } from './health/status.ts';
 import { addressesOf, announcedFacts } from './join/advertised-addresses.ts';
@@ -230,7 +229,7 @@ function replicaOptions(
     ...(rows && { rows: { store: rows, isUsed: isOnDisk, cacheBytes: settings.stateCacheBytes } }),
     snapshot: settings.snapshot,
     maxStateBytes: settings.maxStateBytes,
-    isDiskNearlyFull: watchHeadroom(environment),
+    isDiskNearlyFull: environment.isDiskNearlyFull,
     maxHeapBytes: settings.maxHeapBytes,
     capacity: stateCapacity(),
     maxOpenRequests: settings.maxOpenRequests,

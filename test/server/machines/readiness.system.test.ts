@@ -52,7 +52,7 @@ test('a nearly full disk accepts only deletions, and a full one is not ready', a
     syncBuiltinESMExports();
   });
   const { start, get, seedraft } = await plan();
-  const { commands } = await start(
+  const member = await start(
     define('last', {
       commands: {
         add: ({ rows }) => void rows.set(rows.size + 1, 'Bob'),
@@ -60,6 +60,7 @@ test('a nearly full disk accepts only deletions, and a full one is not ready', a
       },
     }),
   );
+  const { commands } = member;
   const add = () =>
     commands.add(undefined, PATIENT).then(
       () => 'added',
@@ -68,8 +69,14 @@ test('a nearly full disk accepts only deletions, and a full one is not ready', a
   expect(await add()).toBe('added');
   expect(await get('metrics')).toMatch(/^seedraft_state_limit_bytes\S* 9007199254740991$/m);
 
+  // The member caches its measurement. Even a status from just before the disk fills up must not
+  // hide the problem once a write has been refused.
+  const measuredAt = performance.now();
+  await until('the cached measurement to expire', () => performance.now() - measuredAt > 100);
+  member.status();
   volume.bavail = 200;
   await expect.poll(add).toBe('STATE_LIMIT');
+  expect(member.status().problems.map(({ code }) => code)).toContain('STATE_LIMIT');
   expect(await get('readyz')).toMatch(/^200 .*The volume of .*data is nearly full/s);
   expect(await commands.remove(undefined, PATIENT)).toBe(true);
   // The same free space is plenty on a small volume.

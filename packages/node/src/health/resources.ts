@@ -11,7 +11,6 @@ import { type ConnectionMetrics, connectionLimit } from '../net/connection-limit
 import type { NodeEnvironment } from '../node-environment.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { Problems } from '../runtime/problems.ts';
-import { watchHeadroom } from './headroom.ts';
 import { describeBuiltInSize } from './tables.ts';
 
 /** Free space on the volume of the data directory. */
@@ -73,14 +72,13 @@ export function watchResources(
   driver: () => ReplicaDriver,
   clients: ClientConnections,
 ): ResourceWatch {
-  const { options, settings, clock, problems } = environment;
-  const isNearlyFull = watchHeadroom(environment);
+  const { options, settings, clock, problems, isDiskNearlyFull } = environment;
   const space = () => (options.storage === undefined ? spaceOf(options.directory) : null);
   watchAll(problems, {
     ...settings,
     clock,
     space,
-    lacksHeadroom: () => isNearlyFull() && driver().replica.raft.role === 'leader',
+    lacksHeadroom: () => isDiskNearlyFull() && driver().replica.raft.role === 'leader',
     writeAge: writeAge(clock, () => driver().replica.raft),
     stateBytes: () => machine.size?.() ?? 0,
     heapBytes: () => machine.heapBytes?.() ?? 0,

@@ -1,7 +1,9 @@
 /** A full disk refuses even deletions, so a leader stops the growth of the state shortly before. */
 import { statfsSync } from 'node:fs';
+import type { StateMachine } from 'seedraft/replica';
 import { RESERVE_BYTES } from 'seedraft/store/level';
-import type { NodeEnvironment } from '../node-environment.ts';
+import type { HostClock } from '../runtime/clock.ts';
+import type { NodeOptions } from '../settings/options.ts';
 
 /** This is room for the entries of deletions, and for the compaction that frees their space. */
 const HEADROOM_BYTES = 192 << 20;
@@ -9,7 +11,11 @@ const MAX_SHARE_OF_VOLUME = 1 / 4;
 const MEASURE_EVERY_MS = 50;
 
 /** Returns a function that tells whether the volume is nearly full. It is cheap to call. */
-export function watchHeadroom({ options, machine, clock }: NodeEnvironment): () => boolean {
+export function watchHeadroom(
+  options: NodeOptions,
+  machine: StateMachine,
+  clock: HostClock,
+): () => boolean {
   const knowsDeletions = machine.evaluation || (machine.neverGrows && !machine.definedMachine);
   if (options.maxStateBytes !== undefined || options.storage !== undefined || !knowsDeletions)
     return () => false;
