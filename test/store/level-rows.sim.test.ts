@@ -127,8 +127,7 @@ describe('damage while the member runs', () => {
     const warnings: string[] = [];
     const open = (policy = {}) =>
       openRows(new DurableFiles(), directory, (message) => warnings.push(message), {
-        ...VERIFICATION,
-        ...policy,
+        verification: { ...VERIFICATION, ...policy },
       });
     const first = await open();
     await write(first, [head, ...['ma', 'mz'].map((key) => ({ key, value: sealRow(key, value) }))]);
@@ -258,7 +257,9 @@ describe('contents in separate files', () => {
     const { directory, file } = await written();
     writeFileSync(file, damage(readFileSync(file)));
     const open = () =>
-      openRows(new DurableFiles(), directory, () => {}, { ...VERIFICATION, bytesBefore });
+      openRows(new DurableFiles(), directory, () => {}, {
+        verification: { ...VERIFICATION, bytesBefore },
+      });
     const rows = await open();
     expect(rows.get('ma')).toBeNull();
     await rows.close();
@@ -269,7 +270,9 @@ describe('contents in separate files', () => {
     writeFileSync(file, flip(readFileSync(file)));
     const warnings: string[] = [];
     const warn = (message: string) => warnings.push(message);
-    const rows = await openRows(new DurableFiles(), directory, warn, VERIFICATION);
+    const rows = await openRows(new DurableFiles(), directory, warn, {
+      verification: VERIFICATION,
+    });
     await expect.poll(() => warnings).toEqual([expect.stringContaining(`${file} is damaged`)]);
     await rows.close();
   });

@@ -94,7 +94,8 @@ export class NodeEnvironment {
     if (this.supervisor !== null) evaluation?.supervise(this.supervisor);
     const { directory, durability = 'default', state = 'memory' } = options;
     this.storage =
-      options.storage ?? levelStorage(directory, durability, state, this.machine?.machineInfo);
+      options.storage ??
+      levelStorage(directory, durability, state, this.machine?.machineInfo, options.thresholds);
     this.isDiskNearlyFull = watchHeadroom(options, this.machine, this.clock);
     this.#unsubscribe = settings.credentials.onReplaced(() => this.#renew());
   }

@@ -8,6 +8,7 @@ import type {
   ReplicaOptions,
   StateMachine,
 } from 'seedraft/replica';
+import type { StoreThresholds } from 'seedraft/store/level';
 import type { MemberStatus } from 'seedraft/wire';
 import type { Address } from '../net/address.ts';
 import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
@@ -227,6 +228,8 @@ export interface NodeOptions {
   readonly codeTracer?: CodeTracer;
   /** @internal Evaluates the modules of a definition anew, and returns a machine of those. */
   readonly reloadMachine?: (() => Promise<StateMachine>) | undefined;
+  /** @internal Soak tests make these small. */
+  readonly thresholds?: StoreThresholds;
   readonly security?: Security;
   /** Replaces `security`, if certificates and tokens may change during the start or later. */
   readonly credentials?: Credentials;

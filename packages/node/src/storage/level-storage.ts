@@ -1,6 +1,11 @@
 /** Adapts the store's LevelDB engine to `Storage`. */
 import type { MachineInfo } from 'seedraft/replica';
-import { beginJoin, createDirectory, openDirectory } from 'seedraft/store/level';
+import {
+  beginJoin,
+  createDirectory,
+  openDirectory,
+  type StoreThresholds,
+} from 'seedraft/store/level';
 import { openFor } from './machine-match.ts';
 import type { Storage } from './storage.ts';
 
@@ -9,11 +14,12 @@ export function levelStorage(
   durability: 'default' | 'paranoid',
   state: 'memory' | 'disk',
   machine: MachineInfo | null = null,
+  thresholds?: StoreThresholds,
 ): Storage {
   return {
     open: (events, onFailure) =>
       openFor(machine, directory, () =>
-        openDirectory({ directory, durability, state, events, onFailure }),
+        openDirectory({ directory, durability, state, thresholds, events, onFailure }),
       ),
     beginJoin: (identity, over) => beginJoin(directory, identity, undefined, over),
     create: (identity, configuration) => createDirectory(directory, identity, configuration),

@@ -56,6 +56,7 @@ export function contentFilesIn(folder: string): { readonly name: string; readonl
 export class ContentFiles {
   readonly #files: DurableFiles;
   readonly #folder: string;
+  readonly #fileBytes: number;
   readonly #names: DirectoryNames;
   /** The files, in order of offset. */
   #parts: readonly LogFile[];
@@ -65,10 +66,11 @@ export class ContentFiles {
   readonly #reads = new Set<Promise<unknown>>();
   #coldUntil = 0;
 
-  constructor(files: DurableFiles, folder: string) {
+  constructor(files: DurableFiles, folder: string, fileBytes = FILE_BYTES) {
     files.makeDirectory(folder);
     this.#files = files;
     this.#folder = folder;
+    this.#fileBytes = fileBytes;
     this.#names = new DirectoryNames(folder);
     this.#parts = contentFilesIn(folder).map(({ from }) => this.#open(from, 'r+'));
   }
@@ -92,7 +94,7 @@ export class ContentFiles {
   async append(place: number, contents: Uint8Array): Promise<void> {
     if (this.#isTorn || place < this.#end) this.cut(place);
     let part = this.#parts.at(-1);
-    if (part === undefined || place - part.from > FILE_BYTES) {
+    if (part === undefined || place - part.from > this.#fileBytes) {
       part = this.#open(place, 'w+');
       this.#parts = [...this.#parts, part];
     }

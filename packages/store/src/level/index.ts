@@ -43,4 +43,6 @@ export { refuseOccupied } from './restore.ts';
 /** @internal */
 export { openScratchRows, type ScratchRows } from './scratch-rows.ts';
 /** @internal */
+export type { StoreThresholds } from './thresholds.ts';
+/** @internal */
 export { freeBytesOf, RESERVE_BYTES } from './volume.ts';

@@ -16,7 +16,8 @@ import { bytesBelow, type DurableFiles, RealDirectory } from './files.ts';
 import { HeldFiles } from './held-files.ts';
 import { RowCompactor } from './row-compactor.ts';
 import { contentsIn, earlierIn, locationOf, newestIn, numbersIn } from './row-folders.ts';
-import { type RowFiles, RowVerifier, VERIFICATION, type Verification } from './row-verifier.ts';
+import { type RowFiles, RowVerifier, VERIFICATION } from './row-verifier.ts';
+import type { StoreThresholds } from './thresholds.ts';
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
 
 /**
@@ -55,19 +56,20 @@ export async function openRows(
   files: DurableFiles,
   directory: string,
   onDamage: (message: string) => void,
-  verification = VERIFICATION,
+  thresholds: StoreThresholds = {},
 ): Promise<LevelRows> {
+  const { bytesBefore } = { ...VERIFICATION, ...thresholds.verification };
   const newest = newestIn(directory);
   const location = locationOf(directory, newest);
   const reader = new RealDirectory(location);
   const tables = newest === 0 ? null : tablesOf(reader);
-  const isVerified = tables === null || bytesIn(location, '.ldb') <= verification.bytesBefore;
+  const isVerified = tables === null || bytesIn(location, '.ldb') <= bytesBefore;
   const isUsable =
     tables !== null && (!isVerified || tables.every((name) => isTableWhole(reader, name)));
 
-  const rows = new LevelRows(files, directory, newest, verification, onDamage);
+  const rows = new LevelRows(files, directory, newest, thresholds, onDamage);
   await rows.begin(isUsable);
-  const isSmall = rows.contentBytes <= verification.bytesBefore;
+  const isSmall = rows.contentBytes <= bytesBefore;
   if (await rows.hasContents(isSmall)) void rows.verify(isVerified && isSmall);
   else await rows.replace();
   return rows;
@@ -76,7 +78,7 @@ export async function openRows(
 export class LevelRows implements RowEngine {
   readonly #files: DurableFiles;
   readonly #directory: string;
-  readonly #verification: Verification;
+  readonly #thresholds: StoreThresholds;
   readonly #onDamage: (message: string) => void;
   #number: number;
   #opened: Opened | null = null;
@@ -94,10 +96,10 @@ export class LevelRows implements RowEngine {
     files: DurableFiles,
     directory: string,
     number: number,
-    verification: Verification,
+    thresholds: StoreThresholds,
     onDamage: (message: string) => void,
   ) {
-    this.#verification = verification;
+    this.#thresholds = thresholds;
     this.#onDamage = onDamage;
     this.#files = files;
     this.#directory = directory;
@@ -112,20 +114,24 @@ export class LevelRows implements RowEngine {
     }
 
     const location = locationOf(this.#directory, this.#number);
-    const contents = new ContentFiles(this.#files, contentsIn(location));
+    const { rowsDatabase, verification, valueLogFileBytes } = this.#thresholds;
+    const contents = new ContentFiles(this.#files, contentsIn(location), valueLogFileBytes);
     if (bytesIn(location, '.log') > RECOVERY.writeBufferSize) {
       await (await openDatabase(location, 'either', RECOVERY)).close();
     }
 
-    const database = await openDatabase(location, 'either', TUNING);
+    const database = await openDatabase(location, 'either', { ...TUNING, ...rowsDatabase });
     const opened = { database, location, contents };
-    const verifier = new RowVerifier(opened, this.#verification);
-    const compactor = new RowCompactor({
-      database,
-      location,
-      isFrozen: () => this.#views.size > 0,
-      delete: (keys) => this.#deleteForCompactor(keys),
-    });
+    const verifier = new RowVerifier(opened, { ...VERIFICATION, ...verification });
+    const compactor = new RowCompactor(
+      {
+        database,
+        location,
+        isFrozen: () => this.#views.size > 0,
+        delete: (keys) => this.#deleteForCompactor(keys),
+      },
+      this.#thresholds.compactor,
+    );
     const names = new DirectoryNames(location);
     this.#opened = { ...opened, names, verifier, compactor, heldFiles: new HeldFiles(location) };
     this.#isDamaged = false;

@@ -35,6 +35,7 @@ import { readJump } from './planned-jump.ts';
 import { type Refused, refusalOf } from './refusal.ts';
 import { LOST_STATE_REMEDY, otherVoters, repairRemedy } from './remedy.ts';
 import { hasRows, keepEarlier } from './row-folders.ts';
+import type { StoreThresholds } from './thresholds.ts';
 import { type Usable, verify } from './verify.ts';
 
 export interface LevelOptions {
@@ -43,6 +44,7 @@ export interface LevelOptions {
   readonly durability: 'default' | 'paranoid';
   /** Default: `memory`. */
   readonly state?: 'memory' | 'disk';
+  readonly thresholds?: StoreThresholds | undefined;
   /** Called on later turns, never within a call of the store. */
   readonly events: StoreEvents;
   /** Called at most once, after which the member must stop. */
@@ -152,8 +154,11 @@ class Start {
     const isOnDisk = this.#options.state === 'disk';
     this.#rows =
       isOnDisk || hasRows(directory)
-        ? await openRows(this.#files, directory, (message) =>
-            this.#options.onFailure(message, STATE_DAMAGED),
+        ? await openRows(
+            this.#files,
+            directory,
+            (message) => this.#options.onFailure(message, STATE_DAMAGED),
+            this.#options.thresholds,
           )
         : null;
 
@@ -257,9 +262,10 @@ class Start {
     { member, resumption }: Usable,
     warning: string | null,
   ): Promise<Opening> {
-    const { directory, durability, onFailure } = this.#options;
+    const { directory, durability, thresholds, onFailure } = this.#options;
     const rows = this.#rows;
-    const database = await openDatabase(folder, 'existing', rows === null ? {} : LOG_TUNING);
+    const tuning = { ...(rows && LOG_TUNING), ...thresholds?.logDatabase };
+    const database = await openDatabase(folder, 'existing', tuning);
     const engine = new LevelEngine({
       database,
       directory: folder,
@@ -297,7 +303,7 @@ class Start {
       outcome: 'open',
       identity,
       store: later.wrap(store),
-      rows: rows && new MemberRows(rows, events, identity.incarnation),
+      rows: rows && new MemberRows(rows, events, identity.incarnation, thresholds?.valueLog),
       recovered: member,
       warning,
       ...(isLeavingDisk && { rowsForgotten: new Promise<void>((done) => store.forgetRows(done)) }),

@@ -11,11 +11,19 @@ import type { Database } from './database.ts';
 import { bytesBelow } from './files.ts';
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
 
-/** Less garbage than this is not worth a pass. */
-const MIN_GARBAGE = 16 << 20;
-/** Overwritten rows take up to this much in the upper levels, which LevelDB compacts by itself. */
-const ORDINARY_GARBAGE = 1 << 30;
-const SLICE_BYTES = 32 << 20;
+export interface CompactorLimits {
+  /** Less garbage than this is not worth a pass. */
+  readonly minGarbage: number;
+  /** Overwritten rows take up to this much in the upper levels, which LevelDB compacts itself. */
+  readonly ordinaryGarbage: number;
+  readonly sliceBytes: number;
+}
+
+const LIMITS: CompactorLimits = {
+  minGarbage: 16 << 20,
+  ordinaryGarbage: 1 << 30,
+  sliceBytes: 32 << 20,
+};
 /** A compaction writes the write buffer and a slice before it deletes any file. */
 const WORKING_BYTES = 128 << 20;
 const ROWS_PER_READ = 2048;
@@ -35,6 +43,7 @@ interface CompactedRows {
 
 export class RowCompactor {
   readonly #rows: CompactedRows;
+  readonly #limits: CompactorLimits;
   readonly #abortController = new AbortController();
   #isRunning = false;
   #stateBytes: number | null = null;
@@ -43,8 +52,9 @@ export class RowCompactor {
   #bytesAfterPass = 0;
   #batches = 0;
 
-  constructor(rows: CompactedRows) {
+  constructor(rows: CompactedRows, limits: Partial<CompactorLimits> = {}) {
     this.#rows = rows;
+    this.#limits = { ...LIMITS, ...limits };
   }
 
   /** Takes the size of the state after a durable batch. */
@@ -58,16 +68,17 @@ export class RowCompactor {
   beginIfDue(): void {
     const state = this.#stateBytes;
     if (state === null || this.#isRunning || this.#rows.isFrozen()) return;
+    const { minGarbage, ordinaryGarbage } = this.#limits;
     const peak = this.#peakBytes;
-    const hasShrunk = state <= Math.min(0.75 * peak, peak - MIN_GARBAGE / 4);
+    const hasShrunk = state <= Math.min(0.75 * peak, peak - minGarbage / 4);
     if (!hasShrunk && this.#batches < BATCHES_PER_MEASUREMENT) return;
     this.#batches = 0;
     if (!this.#hasRoom()) return;
     this.#peakBytes = hasShrunk ? state : peak;
 
     const allowed = hasShrunk
-      ? 2 * state + MIN_GARBAGE
-      : 2 * Math.max(state, this.#bytesAfterPass) + ORDINARY_GARBAGE;
+      ? 2 * state + minGarbage
+      : 2 * Math.max(state, this.#bytesAfterPass) + ordinaryGarbage;
     if (this.#measureFiles() <= allowed) return;
     this.#isRunning = true;
     this.#run().then(
@@ -123,7 +134,7 @@ export class RowCompactor {
 
   async #readSlice(from: string): Promise<{ before: string; bytes: number }> {
     let [before, bytes] = [from, 0];
-    while (before !== LAST && bytes < SLICE_BYTES) {
+    while (before !== LAST && bytes < this.#limits.sliceBytes) {
       this.#abortController.signal.throwIfAborted();
       const { rows, isLast } = await this.#rows.database.read(before, LAST, ROWS_PER_READ);
       for (const { key, value } of rows) bytes += key.length + value.length;
