@@ -3,11 +3,13 @@
  * is opened. Compression is off, because our own reader must be able to verify every byte; every
  * write is synced. Errors are converted to codes here.
  */
-import type { ClassicLevel, DatabaseOptions } from 'classic-level';
+import type { ClassicLevel, DatabaseOptions, Iterator, IteratorOptions } from 'classic-level';
 import { offHeap } from 'seedraft/codec';
 import type { Batch, WriteFailure } from '../format/engine.ts';
 import type { Page } from '../rows/rows.ts';
 import { codeOf } from './refusal.ts';
+import { SnapshotGuard, withBriefSnapshot } from './snapshot-guard.ts';
+import { PAGE_BYTES, View } from './view.ts';
 
 type Level = ClassicLevel<string, Uint8Array>;
 
@@ -23,6 +25,7 @@ export interface Database {
    * about 256 KiB, but at least one if any exists.
    */
   read(from: string, before: string, limit: number, view?: View): Promise<Page>;
+  /** The view must be closed. It may or may not see a write that is in progress. */
   freeze(): View;
   /** Compacts a range of keys in LevelDB's own thread, which frees the space of deleted values. */
   compact(first: string, last: string): Promise<void>;
@@ -41,9 +44,6 @@ export type Tuning = Pick<
  * several bytes lies across the end of that, it looks up the truncated key.
  */
 const AS_BYTES = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const;
-
-/** A LevelDB snapshot. It must be closed. */
-export type View = ReturnType<Level['snapshot']>;
 
 /**
  * Opens a database that must exist (`existing`), must not (`fresh`), or is created if needed
@@ -71,15 +71,18 @@ export async function openDatabase(
     throw thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown;
   }
 
+  const guard = new SnapshotGuard();
   return {
-    write: (batch) => writeSynced(level, batch),
+    write: (batch) => writeSynced(level, guard, batch),
     // Single reads must not displace blocks that compactions need from the cache.
-    get: async (key) => (await level.get(key, { fillCache: false })) ?? null,
-    getMany: async (keys) => (await level.getMany([...keys])).map((value) => value ?? null),
+    get: async (key) => (await guard.get(() => level.get(key, { fillCache: false }))) ?? null,
+    getMany: async (keys) =>
+      (await guard.get(() => level.getMany([...keys]))).map((value) => value ?? null),
     getNow: (key) => level.getSync<Buffer, Uint8Array>(Buffer.from(key), AS_BYTES) ?? null,
-    read: (from, before, limit, view) => readPage(level, from, before, limit, view),
-    freeze: () => level.snapshot(),
-    compact: (first, last) => level.compactRange(first, last),
+    read: (from, before, limit, view) =>
+      view?.read(from, before, limit) ?? readPage(level, from, before, limit),
+    freeze: () => new View(iterate(level, {}), (key) => findKeyBefore(level, key)),
+    compact: (first, last) => guard.compact(() => level.compactRange(first, last)),
     sizeOf: (from, before) => level.approximateSize(from, before),
     close: () => level.close(),
   };
@@ -97,7 +100,11 @@ function withCodeOfMissingBinary(thrown: unknown): never {
 /** A larger batch is handed to LevelDB over several turns. It is written as a whole. */
 const BYTES_PER_TURN = 1 << 20;
 
-async function writeSynced(level: Level, { deletes, puts }: Batch): Promise<void> {
+async function writeSynced(
+  level: Level,
+  guard: SnapshotGuard,
+  { deletes, puts }: Batch,
+): Promise<void> {
   const batch = level.batch();
   for (const key of deletes) batch.del(key);
   let bytes = 0;
@@ -109,20 +116,29 @@ async function writeSynced(level: Level, { deletes, puts }: Batch): Promise<void
     batch.put(key, offHeap(value));
     bytes += value.length;
   }
-  await batch.write({ sync: true });
+  await guard.write(() => batch.write({ sync: true }));
 }
 
-const PAGE_BYTES = 256 << 10;
-
-async function readPage(
+function iterate(
   level: Level,
-  from: string,
-  before: string,
-  limit: number,
-  view?: View,
-): Promise<Page> {
-  const range = { gte: from, lt: before, fillCache: false, highWaterMarkBytes: PAGE_BYTES };
-  const iterator = level.iterator(view === undefined ? range : { ...range, snapshot: view });
+  range: IteratorOptions<string, Uint8Array>,
+): Iterator<Level, string, Uint8Array> {
+  return withBriefSnapshot(level, (snapshot) =>
+    level.iterator({ snapshot, fillCache: false, highWaterMarkBytes: PAGE_BYTES, ...range }),
+  );
+}
+
+async function findKeyBefore(level: Level, key: string): Promise<string | undefined> {
+  const iterator = iterate(level, { lt: key, reverse: true, values: false });
+  try {
+    return (await iterator.nextv(1))[0]?.[0];
+  } finally {
+    await iterator.close();
+  }
+}
+
+async function readPage(level: Level, from: string, before: string, limit: number): Promise<Page> {
+  const iterator = iterate(level, { gte: from, lt: before });
   try {
     const found = await iterator.nextv(limit);
     // A page may also end early because of its size in bytes, so a short one need not be the last.

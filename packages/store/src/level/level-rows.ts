@@ -10,7 +10,7 @@ import { type FoundRows, HEAD_KEY, type Page, type RowEngine, STATE_REMEDY } fro
 import type { Place } from '../rows/sealed-row.ts';
 import { spaceIn } from '../rows/value-log.ts';
 import { ContentFiles } from './content-files.ts';
-import { isCorrupt, openDatabase, type View, WRITE_FAILED } from './database.ts';
+import { isCorrupt, openDatabase, WRITE_FAILED } from './database.ts';
 import { DirectoryNames } from './directory-names.ts';
 import { bytesBelow, type DurableFiles, RealDirectory } from './files.ts';
 import { HeldFiles } from './held-files.ts';
@@ -18,6 +18,7 @@ import { RowCompactor } from './row-compactor.ts';
 import { contentsIn, earlierIn, locationOf, newestIn, numbersIn } from './row-folders.ts';
 import { type RowFiles, RowVerifier, VERIFICATION } from './row-verifier.ts';
 import type { StoreThresholds } from './thresholds.ts';
+import type { View } from './view.ts';
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
 
 /**

@@ -27,7 +27,6 @@ function boundOf(included: Encoded | undefined, excluded: Encoded | undefined): 
 export class Cursor {
   readonly #database: Database;
   readonly #snapshot: Snapshot;
-  readonly #isOwnSnapshot: boolean;
   readonly #lower: Bound | null;
   readonly #upper: Bound | null;
   readonly #isReverse: boolean;
@@ -38,8 +37,8 @@ export class Cursor {
   constructor(database: Database, range: Range, snapshot: Snapshot | undefined) {
     const { gt, gte, lt, lte, reverse = false, limit = -1 } = range;
     this.#database = database;
-    this.#snapshot = snapshot ?? database.snapshot();
-    this.#isOwnSnapshot = snapshot === undefined;
+    // An iterator of LevelDB keeps its rows, also after the snapshot that it was given is released.
+    this.#snapshot = database.snapshot(snapshot);
     this.#lower = boundOf(gte, gt);
     this.#upper = boundOf(lte, lt);
     this.#isReverse = reverse;
@@ -76,6 +75,6 @@ export class Cursor {
   }
 
   close(): void {
-    if (this.#isOwnSnapshot) this.#database.release(this.#snapshot);
+    this.#database.release(this.#snapshot);
   }
 }

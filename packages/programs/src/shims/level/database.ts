@@ -57,14 +57,15 @@ export class Database {
 
   // --- reading
 
-  snapshot(): Snapshot {
+  /** Takes a snapshot of the present, or a copy of one that is still open. */
+  snapshot(original?: Snapshot): Snapshot {
     if (this.#snapshots.size === 0) {
       for (const key of this.#deleted) this.#keys!.splice(this.#indexOf(key), 1);
       this.#deleted.clear();
     }
-    const snapshot = { writes: this.#writes };
+    const snapshot = { writes: original?.writes ?? this.#writes };
     this.#snapshots.add(snapshot);
-    this.#newestSnapshot = this.#writes;
+    this.#newestSnapshot = Math.max(this.#newestSnapshot, snapshot.writes);
     return snapshot;
   }
 
