@@ -1,7 +1,6 @@
 /** A full disk refuses even deletions, so a leader stops the growth of the state shortly before. */
-import { statfsSync } from 'node:fs';
 import type { StateMachine } from 'seedraft/replica';
-import { RESERVE_BYTES } from 'seedraft/store/level';
+import { measureVolume, RESERVE_BYTES } from 'seedraft/store/level';
 import type { HostClock } from '../runtime/clock.ts';
 import type { NodeOptions } from '../settings/options.ts';
 
@@ -30,8 +29,8 @@ export function watchHeadroom(
 /** The store itself reports a volume that is full or cannot be read. */
 function isNearlyFull(directory: string): boolean {
   try {
-    const { blocks, bavail, bsize } = statfsSync(directory);
-    const [size, free] = [blocks * bsize - RESERVE_BYTES, bavail * bsize - RESERVE_BYTES];
+    const volume = measureVolume(directory);
+    const [size, free] = [volume.size - RESERVE_BYTES, volume.free - RESERVE_BYTES];
     return free >= 0 && free < Math.min(HEADROOM_BYTES, MAX_SHARE_OF_VOLUME * size);
   } catch {
     return false;

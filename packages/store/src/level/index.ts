@@ -45,4 +45,4 @@ export { openScratchRows, type ScratchRows } from './scratch-rows.ts';
 /** @internal */
 export type { StoreThresholds } from './thresholds.ts';
 /** @internal */
-export { freeBytesOf, RESERVE_BYTES } from './volume.ts';
+export { freeBytesOf, measureVolume, RESERVE_BYTES } from './volume.ts';

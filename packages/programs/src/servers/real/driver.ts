@@ -1,9 +1,10 @@
 /** Starts the driver of one server (native/driver), and talks to it synchronously. */
 import { spawnSync } from 'node:child_process';
-import { closeSync, constants, openSync, readSync, statfsSync, writeSync } from 'node:fs';
+import { closeSync, constants, openSync, readSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
+import { freeBytesOf } from 'seedraft/store/level';
 import { type Frame, framesOf, ServerError, type ServerLink } from '../frames.ts';
 import type { Native } from './native.ts';
 
@@ -28,8 +29,7 @@ const STUCK = 3;
 
 function parentFolder(): string {
   try {
-    const { bavail, bsize } = statfsSync(IN_MEMORY);
-    return bavail * bsize >= MIN_FREE_BYTES ? IN_MEMORY : tmpdir();
+    return freeBytesOf(IN_MEMORY) >= MIN_FREE_BYTES ? IN_MEMORY : tmpdir();
   } catch {
     return tmpdir();
   }
