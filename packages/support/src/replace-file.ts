@@ -1,10 +1,12 @@
 import { statSync, writeFileSync } from 'node:fs';
+import { partialName, removeAbandoned } from '#partial-file';
 import { renameWithRetries } from '#rename';
 import { removePartialFile } from './write-problem.ts';
 
 /** Replaces a file atomically: readers see the old or the new text, even after a kill. */
 export function replaceFile(file: string, text: string): void {
-  const draft = `${file}.${process.pid}`;
+  const draft = partialName(file);
+  removeAbandoned(file);
   try {
     writeFileSync(draft, text, { mode: statSync(file, { throwIfNoEntry: false })?.mode });
     renameWithRetries(draft, file);

@@ -1,6 +1,6 @@
 /**
- * Reads and writes backup files (format: backup/backup.ts). A file is written as `FILE.partial`,
- * and renamed only when it is complete and durable. It replaces another one only on request. A
+ * Reads and writes backup files (format: backup/backup.ts). A file is written under a name of its
+ * own, and renamed only when it is complete and durable. It replaces another one only on request. A
  * backup is used only after every byte of it was checked.
  */
 import { closeSync, existsSync, fsyncSync, openSync, readSync, rmSync } from 'node:fs';
@@ -8,8 +8,9 @@ import path from 'node:path';
 import { type BackupAbout, BackupEncoder, openBackupRecord } from '../backup/backup.ts';
 import { BackupCheck, type BackupPlace } from '../backup/backup-check.ts';
 import type { ChunkIndex } from '../format/chunk.ts';
-import { DurableFiles, writeFully } from './files.ts';
-import { fileRefusalOf, type Refused, refused } from './refusal.ts';
+import { DurableFiles, tryLink, writeFully } from './files.ts';
+import { partialName, removeAbandoned } from './partial-file.ts';
+import { codeOf, fileRefusalOf, type Refused, refused } from './refusal.ts';
 
 export interface WrittenBackup {
   readonly outcome: 'ok';
@@ -51,11 +52,11 @@ export async function writeBackup(
   const exists = (): boolean => !options.overwrite && existsSync(file);
   if (exists()) return fileExists(file);
 
-  const unfinished = `${file}.partial`;
+  const unfinished = partialName(file);
   let descriptor = -1;
   try {
-    rmSync(unfinished, { force: true });
-    descriptor = openSync(unfinished, 'w', 0o600);
+    removeAbandoned(file);
+    descriptor = openSync(unfinished, 'wx', 0o600);
     let fileBytes = 0;
     for await (const part of bytes) {
       writeFully(descriptor, part, fileBytes);
@@ -63,12 +64,14 @@ export async function writeBackup(
     }
 
     fsyncSync(descriptor);
-    // Checked again, since writing may have taken hours.
-    if (exists()) return fileExists(file);
-    new DurableFiles().rename(unfinished, path.resolve(file));
+    const files = new DurableFiles();
+    // Another job may have made the file meanwhile. Unlike a rename, a link never replaces it.
+    if (!options.overwrite && tryLink(unfinished, file)) files.remove(path.resolve(unfinished));
+    else if (exists()) return fileExists(file);
+    else files.rename(unfinished, path.resolve(file));
     return { outcome: 'ok', fileBytes };
   } catch (thrown) {
-    return fileRefusalOf(thrown, file);
+    return codeOf(thrown) === 'EEXIST' ? fileExists(file) : fileRefusalOf(thrown, file);
   } finally {
     if (descriptor >= 0) {
       closeSync(descriptor);

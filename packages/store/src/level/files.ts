@@ -5,10 +5,12 @@
  */
 import {
   closeSync,
+  copyFileSync,
   existsSync,
   fstatSync,
   fsyncSync,
   ftruncateSync,
+  linkSync,
   mkdirSync,
   openSync,
   readdirSync,
@@ -19,7 +21,7 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import type { Directory } from '../leveldb-reader/directory.ts';
-import { codeOf } from './refusal.ts';
+import { codeOf, orElse } from './refusal.ts';
 import { renameWithRetries } from './rename.ts';
 
 /**
@@ -121,6 +123,12 @@ export class DurableFiles {
     this.syncDirectory(path.dirname(to));
   }
 
+  /** Gives a file a second name, which is not yet durable. FAT and some shares have no links. */
+  linkOrCopy(from: string, to: string): void {
+    this.#before(`link ${from}`);
+    if (!tryLink(from, to)) copyFileSync(from, to);
+  }
+
   remove(name: string): void {
     this.#before(`remove ${name}`);
     rmSync(name, { recursive: true, force: true, maxRetries: 5 });
@@ -148,6 +156,17 @@ export class DurableFiles {
     } finally {
       closeSync(descriptor);
     }
+  }
+}
+
+/** Makes a hard link. Returns false between file systems, and on those that have none. */
+export function tryLink(from: string, to: string): boolean {
+  try {
+    linkSync(from, to);
+    return true;
+  } catch (thrown) {
+    if (codeOf(thrown) === 'ENOENT' || codeOf(thrown) === 'EEXIST') throw thrown;
+    return false;
   }
 }
 
@@ -179,13 +198,4 @@ export function bytesBelow(
     sum += entry.isDirectory() ? bytesBelow(name) : orElse(0, () => statSync(name).size);
   }
   return sum;
-}
-
-function orElse<T>(fallback: T, read: () => T): T {
-  try {
-    return read();
-  } catch (thrown) {
-    if (codeOf(thrown) === null) throw thrown;
-    return fallback;
-  }
 }

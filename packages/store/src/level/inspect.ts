@@ -3,7 +3,7 @@
  * The log is read from a copy and checked as at a start, and nothing is repaired. Tables never
  * change, so they are hard-linked where the file system allows it.
  */
-import { copyFileSync, linkSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { SnapshotMetadata } from 'seedraft/core';
@@ -12,7 +12,7 @@ import { TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import { scanLevelDirectory } from '../leveldb-reader/scan.ts';
 import { recover, type Verdict } from '../recovery/recovery.ts';
 import { examineRows, stampOfRows } from './examine-rows.ts';
-import { bytesBelow, RealDirectory } from './files.ts';
+import { bytesBelow, RealDirectory, tryLink } from './files.ts';
 import { findGeneration, generationPath } from './generation.ts';
 import { IDENTITY_FILE, type Identity, readIdentity } from './identity.ts';
 import { codeOf, type Refused, refusalOf } from './refusal.ts';
@@ -121,20 +121,8 @@ function copyFiles(from: string, to: string): void {
   };
   for (const name of names.sort((one, other) => rank(one) - rank(other))) {
     const [source, target] = [path.join(from, name), path.join(to, name)];
-    if (name.endsWith('.ldb') && tryLink(source, target)) continue;
+    // Windows may refuse to delete a link to a table that a running member has open.
+    if (name.endsWith('.ldb') && process.platform !== 'win32' && tryLink(source, target)) continue;
     copyFileSync(source, target);
-  }
-}
-
-function tryLink(source: string, target: string): boolean {
-  // Windows may refuse to delete a link to a table that a running member has open.
-  if (process.platform === 'win32') return false;
-  try {
-    linkSync(source, target);
-    return true;
-  } catch (thrown) {
-    // Hard links fail between file systems, and on some of them.
-    if (codeOf(thrown) === 'ENOENT') throw thrown;
-    return false;
   }
 }

@@ -56,6 +56,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   EDQUOT: 'raise the quota or free space',
   EIO: "the disk is failing: replace it, then let a new member take this one's place: `npx seedraft serve --join ADDRESS --data NEW_DIRECTORY`",
   EBUSY: 'end the program that has it open, or exclude it from the virus scanner',
+  LEVEL_IO_ERROR: 'start again once that error is remedied',
   LEVEL_NO_BINARY:
     'use Node for x64 on Windows, or an image with glibc in place of Alpine, or compile it with `npm rebuild classic-level`',
   EMFILE: 'raise the limit of open files',
@@ -105,4 +106,14 @@ export function codeOf(thrown: unknown): string | null {
   return typeof thrown.code === 'string' && /^(E[A-Z0-9]+|LEVEL_[A-Z_]+)$/.test(thrown.code)
     ? thrown.code
     : null;
+}
+
+/** Returns `fallback` after an error of the operating system. */
+export function orElse<T>(fallback: T, read: () => T): T {
+  try {
+    return read();
+  } catch (thrown) {
+    if (codeOf(thrown) === null) throw thrown;
+    return fallback;
+  }
 }
