@@ -10,7 +10,8 @@ import path from 'node:path';
 import { type Database, isLocked, openDatabase } from './database.ts';
 import type { DurableFiles } from './files.ts';
 import { type Found, findGeneration } from './generation.ts';
-import { lockedRefusal, type Refused, refusalOf } from './refusal.ts';
+import { claimInProcess } from './process-claim.ts';
+import { lockedRefusal, type Refused, refusalOf, refused } from './refusal.ts';
 
 export const LOCK_DIRECTORY = 'lock';
 /**
@@ -29,15 +30,37 @@ export async function takeExclusively(
 ): Promise<Exclusive | Refused> {
   const location = path.join(directory, LOCK_DIRECTORY);
   files.makeDirectory(location);
+  const endClaim = await claimInProcess(location);
+  if (endClaim === null) {
+    return refused(
+      'DIRECTORY_LOCKED',
+      `${directory} is in use in this process: is this member running already? Stop it first`,
+    );
+  }
+
+  let database: Database | null = null;
+  try {
+    // The previous holder may have been killed between a rename and its sync.
+    files.syncDirectory(directory);
+    database = await openLock(files, location);
+  } finally {
+    if (database === null) endClaim();
+  }
+  if (database === null) return lockedRefusal(directory);
+  let releasing: Promise<void> | undefined;
+  return { release: () => (releasing ??= database.close().finally(endClaim)) };
+}
+
+/** Returns null if another process holds the lock. */
+async function openLock(files: DurableFiles, location: string): Promise<Database | null> {
   // Within one process, LevelDB tells locks apart by their paths. Only the native function gives
   // each path one case, but it fails on some volumes of Windows.
   const canonical = (process.platform === 'darwin' ? realpathSync.native : realpathSync)(location);
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const database: Database = await openDatabase(canonical, 'either');
-      return { release: () => database.close() };
+      return await openDatabase(canonical, 'either');
     } catch (thrown) {
-      if (isLocked(thrown)) return lockedRefusal(directory);
+      if (isLocked(thrown)) return null;
       if (attempt === ATTEMPTS) throw thrown;
       clear(files, location);
     }
