@@ -12,16 +12,19 @@ import {
   read,
   readdirSync,
   readSync,
+  statSync,
   write,
 } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { allocate, firstFrom } from 'seedraft/codec';
+import { READ_ATTEMPTS } from '../leveldb-reader/directory.ts';
 import { coalesceReads } from '../rows/coalesce-reads.ts';
 import { lengthOfWhole, type Place } from '../rows/sealed-row.ts';
 import type { Space } from '../rows/value-log.ts';
-import { DirectoryNames } from './directory-names.ts';
+import { DirectoryNames, removedError } from './directory-names.ts';
 import type { DurableFiles } from './files.ts';
+import { codeOf } from './refusal.ts';
 
 const NAME = /^[0-9a-f]{14}$/;
 /** A file larger than this gets no further writes. */
@@ -45,6 +48,7 @@ interface LogFile {
   readonly from: number;
   readonly file: string;
   readonly descriptor: number;
+  readonly inode: bigint;
 }
 
 /** Lists the files of a value log, in order of offset. */
@@ -65,6 +69,8 @@ export class ContentFiles {
   #isTorn = false;
   readonly #reads = new Set<Promise<unknown>>();
   #coldUntil = 0;
+  /** The stamp of the folder at the last complete check. */
+  #checkedAt: bigint | null = null;
 
   constructor(files: DurableFiles, folder: string, fileBytes = FILE_BYTES) {
     files.makeDirectory(folder);
@@ -112,6 +118,24 @@ export class ContentFiles {
     this.#isTorn = false;
   }
 
+  /** Returns undefined if each file still has its name, and otherwise a promise that rejects. */
+  check(): Promise<never> | undefined {
+    const stamp = this.#names.stamp();
+    if (stamp !== null && stamp === this.#checkedAt) return undefined;
+    try {
+      const options = { bigint: true, throwIfNoEntry: false } as const;
+      const missing = this.#parts.filter(
+        ({ file, inode }) => statSync(file, options)?.ino !== inode,
+      );
+      if (missing.length > 0) return Promise.reject(removedError(missing.map(({ file }) => file)));
+      this.#checkedAt = stamp;
+    } catch (thrown) {
+      // The next call tries again.
+      if (codeOf(thrown) === null) throw thrown;
+    }
+    return undefined;
+  }
+
   /** Trims the files to the recorded extent of the log. Returns false if part of it is missing. */
   begin({ first, next }: Space): boolean {
     const isWhole = this.#parts.every(({ from, descriptor }, at) => {
@@ -138,12 +162,14 @@ export class ContentFiles {
     const part = this.#partOf(place);
     if (part === undefined) return null;
     const bytes = allocate(length);
-    try {
-      const found = readSync(part.descriptor, bytes, 0, length, place - part.from);
-      return found === length ? bytes : null;
-    } catch {
-      return null;
+    for (let attempt = 1; attempt <= READ_ATTEMPTS; attempt += 1) {
+      try {
+        if (readSync(part.descriptor, bytes, 0, length, place - part.from) === length) return bytes;
+      } catch {
+        // The error may pass.
+      }
     }
+    return null;
   }
 
   /** Reads ranges. The result is null for each one that cannot be read. */
@@ -177,9 +203,13 @@ export class ContentFiles {
     if (part === undefined) return null;
     const bytes = allocate(length);
     const reading = new Promise<Uint8Array | null>((resolve) => {
-      read(part.descriptor, bytes, 0, length, place - part.from, (error, found) =>
-        resolve(error === null && found === length ? bytes : null),
-      );
+      const attempt = (left: number): void =>
+        read(part.descriptor, bytes, 0, length, place - part.from, (error, found) => {
+          if (error === null && found === length) resolve(bytes);
+          else if (left > 1) attempt(left - 1);
+          else resolve(null);
+        });
+      attempt(READ_ATTEMPTS);
     });
     this.#reads.add(reading);
     await reading;
@@ -222,7 +252,8 @@ export class ContentFiles {
 
   #open(from: number, flags: 'r+' | 'w+'): LogFile {
     const file = path.join(this.#folder, from.toString(16).padStart(14, '0'));
-    return { from, file, descriptor: openSync(file, flags, 0o600) };
+    const descriptor = openSync(file, flags, 0o600);
+    return { from, file, descriptor, inode: fstatSync(descriptor, { bigint: true }).ino };
   }
 
   #partOf(place: number): LogFile | undefined {

@@ -4,7 +4,7 @@
  */
 import { closeSync, fstatSync, fsync, openSync } from 'node:fs';
 
-type Sync = (descriptor: number, done: (error: Error | null) => void) => void;
+export type Sync = (descriptor: number, done: (error: Error | null) => void) => void;
 
 /**
  * One tick of the kernel's clock, in nanoseconds. Two changes within it have the same modification
@@ -16,10 +16,8 @@ export class DirectoryNames {
   readonly #sync: Sync;
   /** The open directory, or -1 on Windows, which cannot sync directories. */
   readonly #descriptor: number;
-  /**
-   * Modification time of the directory at the last sync, or null if a later change could have the
-   * same time.
-   */
+  #lastStamp: bigint | null = null;
+  /** The stamp at the last sync. */
   #syncedAt: bigint | null = null;
 
   constructor(directory: string, sync: Sync = fsync) {
@@ -27,16 +25,21 @@ export class DirectoryNames {
     this.#descriptor = process.platform === 'win32' ? -1 : openSync(directory, 'r');
   }
 
-  /** Syncs the directory. Returns undefined if nothing has changed, as in nearly all calls. */
-  sync(): Promise<void> | undefined {
-    if (this.#descriptor === -1) return undefined;
+  /** The directory's modification time, or null if a later change could have the same time. */
+  stamp(): bigint | null {
+    if (this.#descriptor === -1) return 0n;
     const changedAt = fstatSync(this.#descriptor, { bigint: true }).mtimeNs;
-    if (changedAt === this.#syncedAt) return undefined;
+    if (changedAt === this.#lastStamp) return changedAt;
+    this.#lastStamp = BigInt(Date.now()) * 1_000_000n - changedAt > TICK ? changedAt : null;
+    return this.#lastStamp;
+  }
 
-    const isSettled = BigInt(Date.now()) * 1_000_000n - changedAt > TICK;
+  /** Syncs the directory. Returns undefined if nothing has changed, as in nearly all calls. */
+  sync(stamp = this.stamp()): Promise<void> | undefined {
+    if (this.#descriptor === -1 || (stamp !== null && stamp === this.#syncedAt)) return undefined;
     return new Promise((resolve, reject) => {
       this.#sync(this.#descriptor, (error) => {
-        this.#syncedAt = isSettled ? changedAt : null;
+        this.#syncedAt = stamp;
         if (error === null) resolve();
         else reject(error);
       });
@@ -46,4 +49,12 @@ export class DirectoryNames {
   close(): void {
     if (this.#descriptor !== -1) closeSync(this.#descriptor);
   }
+}
+
+/** The error for files that vanished while they were in use. */
+export function removedError(files: readonly string[]): Error {
+  const more = files.length > 1 ? ` and ${files.length - 1} more files` : '';
+  return new Error(
+    `another program has removed or replaced ${files[0]}${more}; keep clean-up jobs and log rotation out of the data directory`,
+  );
 }

@@ -9,11 +9,12 @@
  */
 import { closeSync, fdatasync, openSync } from 'node:fs';
 import type { Batch, Engine } from '../format/engine.ts';
-import { SLOT_OFFSETS, type Slot } from '../format/tail-marker.ts';
+import { SLOT_OFFSETS, type Slot, TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import type { MemberStore } from '../log/member-store.ts';
 import { type Database, WRITE_FAILED } from './database.ts';
-import { DirectoryNames } from './directory-names.ts';
 import { isLinked, writeFully } from './files.ts';
+import { IDENTITY_FILE } from './identity.ts';
+import { LiveFiles } from './live-files.ts';
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
 
 /**
@@ -21,6 +22,12 @@ import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
  * risk of `durability: default`.
  */
 const TAIL_MARKER_DELAY = 100;
+/**
+ * A check of the rows' files is followed by a pause of this many times its duration, since it lists
+ * thousands of tables while they are compacted.
+ */
+const ROWS_CHECK_RATIO = 100;
+const MAX_ROWS_CHECK_PAUSE_MS = 500;
 
 export interface LevelEngineOptions {
   readonly database: Database;
@@ -29,6 +36,8 @@ export interface LevelEngineOptions {
   readonly tailMarkerFile: string;
   /** Called once, after which the member must stop. */
   readonly onFailure: (message: string) => void;
+  /** Rejects if a file of the rows is missing, without which the log is of no use. */
+  readonly checkRows?: () => Promise<never> | undefined;
   readonly freeBytes?: (directory: string) => number;
   readonly sync?: (descriptor: number, done: (error: Error | null) => void) => void;
   readonly syncNames?: (descriptor: number, done: (error: Error | null) => void) => void;
@@ -40,7 +49,8 @@ export class LevelEngine implements Engine {
   readonly #tailMarker: number;
   readonly #freeBytes: (directory: string) => number;
   readonly #sync: (descriptor: number, done: (error: Error | null) => void) => void;
-  readonly #names: DirectoryNames;
+  readonly #names: LiveFiles;
+  #nextRowsCheck = 0;
   #store: MemberStore | null = null;
   #timer: NodeJS.Timeout | null = null;
   #inFlight = 0;
@@ -58,7 +68,12 @@ export class LevelEngine implements Engine {
     this.#tailMarker = openSync(options.tailMarkerFile, 'r+');
     this.#freeBytes = options.freeBytes ?? freeBytesOf;
     this.#sync = options.sync ?? fdatasync;
-    this.#names = new DirectoryNames(options.directory, options.syncNames);
+    this.#names = new LiveFiles(
+      options.database,
+      options.directory,
+      [TAIL_MARKER_FILE, IDENTITY_FILE],
+      options.syncNames,
+    );
   }
 
   /** Sets the store that receives completions; must be called first. */
@@ -84,10 +99,22 @@ export class LevelEngine implements Engine {
       .write(batch)
       // LevelDB may have started a new log file, whose name it syncs only much later.
       .then(() => this.#names.sync())
+      .then(() => this.#checkRows())
       .then(
         () => this.#end((store) => store.written(token)),
         (thrown: unknown) => this.#failWrite(token, 'a write failed', thrown),
       );
+  }
+
+  #checkRows(): Promise<never> | undefined {
+    const { checkRows } = this.#options;
+    if (checkRows === undefined) return undefined;
+    const began = performance.now();
+    if (began < this.#nextRowsCheck) return undefined;
+    const failure = checkRows();
+    const pause = Math.min(ROWS_CHECK_RATIO * (performance.now() - began), MAX_ROWS_CHECK_PAUSE_MS);
+    if (failure === undefined) this.#nextRowsCheck = began + pause;
+    return failure;
   }
 
   writeWitness(token: number, slot: Slot, bytes: Uint8Array, sync: boolean): void {
@@ -178,9 +205,9 @@ export class LevelEngine implements Engine {
 
     this.#isClosed = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
+    await this.#names.close();
     await this.#database.close();
     closeSync(this.#tailMarker);
-    this.#names.close();
   }
 
   /**

@@ -10,10 +10,11 @@ import { type FoundRows, HEAD_KEY, type Page, type RowEngine, STATE_REMEDY } fro
 import type { Place } from '../rows/sealed-row.ts';
 import { spaceIn } from '../rows/value-log.ts';
 import { ContentFiles } from './content-files.ts';
-import { isCorrupt, openDatabase, WRITE_FAILED } from './database.ts';
-import { DirectoryNames } from './directory-names.ts';
+import { isCorrupt, WRITE_FAILED } from './database.ts';
 import { bytesBelow, type DurableFiles, RealDirectory } from './files.ts';
 import { HeldFiles } from './held-files.ts';
+import { LiveFiles } from './live-files.ts';
+import { openReplayed } from './log-replay.ts';
 import { RowCompactor } from './row-compactor.ts';
 import { contentsIn, earlierIn, locationOf, newestIn, numbersIn } from './row-folders.ts';
 import { type RowFiles, RowVerifier, VERIFICATION } from './row-verifier.ts';
@@ -39,7 +40,7 @@ const RECOVERY = { ...TUNING, writeBufferSize: 10 << 20 };
 export const LOG_TUNING = { writeBufferSize: 16 << 20 };
 
 interface Opened extends RowFiles {
-  readonly names: DirectoryNames;
+  readonly names: LiveFiles;
   readonly verifier: RowVerifier;
   readonly compactor: RowCompactor;
   readonly heldFiles: HeldFiles;
@@ -69,11 +70,17 @@ export async function openRows(
     tables !== null && (!isVerified || tables.every((name) => isTableWhole(reader, name)));
 
   const rows = new LevelRows(files, directory, newest, thresholds, onDamage);
-  await rows.begin(isUsable);
-  const isSmall = rows.contentBytes <= bytesBefore;
-  if (await rows.hasContents(isSmall)) void rows.verify(isVerified && isSmall);
-  else await rows.replace();
-  return rows;
+  try {
+    await rows.begin(isUsable);
+    const isSmall = rows.contentBytes <= bytesBefore;
+    if (await rows.hasContents(isSmall)) void rows.verify(isVerified && isSmall);
+    else await rows.replace();
+    return rows;
+  } catch (thrown) {
+    // The next start in this process would find the database locked.
+    await rows.close();
+    throw thrown;
+  }
 }
 
 export class LevelRows implements RowEngine {
@@ -118,10 +125,10 @@ export class LevelRows implements RowEngine {
     const { rowsDatabase, verification, valueLogFileBytes } = this.#thresholds;
     const contents = new ContentFiles(this.#files, contentsIn(location), valueLogFileBytes);
     if (bytesIn(location, '.log') > RECOVERY.writeBufferSize) {
-      await (await openDatabase(location, 'either', RECOVERY)).close();
+      await (await openReplayed(this.#files, location, RECOVERY)).close();
     }
 
-    const database = await openDatabase(location, 'either', { ...TUNING, ...rowsDatabase });
+    const database = await openReplayed(this.#files, location, { ...TUNING, ...rowsDatabase });
     const opened = { database, location, contents };
     const verifier = new RowVerifier(opened, { ...VERIFICATION, ...verification });
     const compactor = new RowCompactor(
@@ -133,7 +140,7 @@ export class LevelRows implements RowEngine {
       },
       this.#thresholds.compactor,
     );
-    const names = new DirectoryNames(location);
+    const names = new LiveFiles(database, location);
     this.#opened = { ...opened, names, verifier, compactor, heldFiles: new HeldFiles(location) };
     this.#isDamaged = false;
   }
@@ -145,6 +152,11 @@ export class LevelRows implements RowEngine {
         resolve();
       }),
     );
+  }
+
+  /** Returns undefined if no file is missing, and otherwise a promise that rejects. */
+  checkFiles(): Promise<never> | undefined {
+    return this.#opened?.names.check() ?? this.#opened?.contents.check();
   }
 
   noteSize(stateBytes: number): void {
@@ -223,6 +235,7 @@ export class LevelRows implements RowEngine {
       await database.write(batch);
       // LevelDB may have started a new log file, whose name it syncs only much later.
       await names.sync();
+      await this.checkFiles();
       return null;
     });
   }
@@ -338,7 +351,7 @@ export class LevelRows implements RowEngine {
     for (const view of this.#views.keys()) this.release(view);
     opened?.verifier.end();
     opened?.compactor.end();
-    opened?.names.close();
+    await opened?.names.close();
     await opened?.heldFiles.close();
     await opened?.database.close();
     await opened?.contents.close();

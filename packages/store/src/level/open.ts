@@ -11,7 +11,7 @@ import type { StoreEvents } from '../format/store-events.ts';
 import { SLOT_OFFSETS, TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import { MemberStore } from '../log/member-store.ts';
 import { MemberRows, recoverRows, STATE_DAMAGED } from '../rows/rows.ts';
-import { openDatabase } from './database.ts';
+import type { Database } from './database.ts';
 import { type Exclusive, takeExclusively } from './exclusive.ts';
 import { DurableFiles } from './files.ts';
 import { isSnapshotLost } from './force.ts';
@@ -30,12 +30,14 @@ import { type Identity, repairIdentity } from './identity.ts';
 import { LaterEvents } from './later-store.ts';
 import { LevelEngine, type LevelEngineOptions } from './level-engine.ts';
 import { type LevelRows, LOG_TUNING, openRows } from './level-rows.ts';
+import { openReplayed, restoreAllLogs } from './log-replay.ts';
 import { ownBytes, refusalOfAbandoned } from './own-files.ts';
 import { readJump } from './planned-jump.ts';
-import { type Refused, refusalOf } from './refusal.ts';
-import { LOST_STATE_REMEDY, otherVoters, repairRemedy } from './remedy.ts';
-import { hasRows, keepEarlier } from './row-folders.ts';
+import { orElse, type Refused, refusalOf, refused } from './refusal.ts';
+import { LOST_STATE_REMEDY, otherVoters, repairRemedy, unreadableRemedy } from './remedy.ts';
+import { hasRows, keepEarlier, locationOf, newestIn, numbersIn } from './row-folders.ts';
 import type { StoreThresholds } from './thresholds.ts';
+import { findUnreadable } from './unreadable-file.ts';
 import { type Usable, verify } from './verify.ts';
 
 export interface LevelOptions {
@@ -118,8 +120,11 @@ export async function openDirectory(
     return refusalOf(thrown, directory);
   } finally {
     if (opening?.outcome !== 'open') {
-      await start?.close();
-      await held?.release();
+      try {
+        await start?.close();
+      } finally {
+        await held?.release();
+      }
     }
   }
 }
@@ -130,6 +135,9 @@ class Start {
   readonly #files: DurableFiles;
   readonly #held: Exclusive;
   #rows: LevelRows | null = null;
+  /** The number of the rows that this start found, as long as it may go back to them. */
+  #rowsBefore = Infinity;
+  #database: Database | null = null;
 
   constructor(options: LevelOptions, machine: Machine, files: DurableFiles, held: Exclusive) {
     this.#options = options;
@@ -138,19 +146,28 @@ class Start {
     this.#held = held;
   }
 
-  /** Cleans up after a refusal. */
+  /** Cleans up after a refusal. Rows that seemed damaged count again, since the error may pass. */
   async close(): Promise<void> {
+    await this.#database?.close();
     await this.#rows?.close();
+    this.#rows = null;
+    const { directory } = this.#options;
+    orElse(undefined, () => {
+      for (const number of numbersIn(directory))
+        if (number > this.#rowsBefore) this.#files.remove(locationOf(directory, number));
+    });
   }
 
-  async run(): Promise<Opening> {
+  async run(isRepeated = false): Promise<Opening> {
     const { directory } = this.#options;
     const found = findGeneration(directory);
     // An interrupted creation leaves an unfinished generation, which stays until the next creation.
     if (found.newest === 0) return refusalOfUnfinishedRestore(directory) ?? { outcome: 'empty' };
     removeUnfinished(this.#files, directory, found);
     const folder = generationPath(directory, found.newest);
+    restoreAllLogs(this.#files, directory);
 
+    this.#rowsBefore = newestIn(directory);
     const isOnDisk = this.#options.state === 'disk';
     this.#rows =
       isOnDisk || hasRows(directory)
@@ -172,6 +189,13 @@ class Start {
     const { identity, verdict } = verified;
     if (verdict.outcome === 'empty') return { outcome: 'joining', identity };
 
+    const configuration = latestConfiguration(verdict.member);
+    const isAlone = otherVoters(identity.id, configuration).length === 0;
+    const isUnderRepair = verdict.member.core.repairUntil > 0;
+    if (isAlone && isUnderRepair && verdict.rewrite !== null && !isRepeated)
+      return this.#runAgain(folder);
+    this.#rowsBefore = Infinity;
+
     const warnings: string[] = [];
     if (!verified.isIdentityWhole) {
       repairIdentity(this.#files, folder, identity);
@@ -181,13 +205,11 @@ class Start {
 
     const jump = readJump(folder);
     const ready = await this.#makeReady(verdict, found.newest, identity, jump);
-    const isUnderRepair = verdict.member.core.repairUntil > 0;
+    const database = await this.#openLog(ready, verdict);
     if (isUnderRepair) keepReplaced(this.#files, directory);
     else removeReplaced(this.#files, directory);
 
     const summary = `${folder}: ${warnings.join('; ')}`;
-    const configuration = latestConfiguration(verdict.member);
-    const isAlone = otherVoters(identity.id, configuration).length === 0;
     const isStateLost =
       isUnderRepair &&
       isAlone &&
@@ -200,7 +222,26 @@ class Start {
 
     const usable = await this.#withRows(verdict, saved, isAlone);
     const member = jump === undefined ? usable.member : { ...usable.member, jump };
-    return this.#serve(ready, identity, { ...usable, member }, warning);
+    return this.#serve(ready, database, identity, { ...usable, member }, warning);
+  }
+
+  /**
+   * Nobody can send a lone voter what it gives up. So it does that only if the disk reports no
+   * error, and a second reading shows the damage too.
+   */
+  async #runAgain(folder: string): Promise<Opening> {
+    const { directory } = this.#options;
+    await this.close();
+    const rows = hasRows(directory) ? [locationOf(directory, newestIn(directory))] : [];
+    for (const location of [folder, ...rows]) {
+      const file = findUnreadable(location);
+      if (file !== null)
+        return refused(
+          'DIRECTORY_UNUSABLE',
+          `${file} cannot be read (EIO). ${unreadableRemedy(directory)}`,
+        );
+    }
+    return this.run(true);
   }
 
   /**
@@ -249,28 +290,38 @@ class Start {
     if (verdict.cut !== null) {
       files.truncate(path.join(folder, verdict.cut.file), verdict.cut.offset);
     }
-    if (verdict.tailMarker !== null) {
-      const { slot, bytes } = verdict.tailMarker;
-      files.overwrite(path.join(folder, TAIL_MARKER_FILE), SLOT_OFFSETS[slot], bytes);
-    }
     return folder;
+  }
+
+  /**
+   * After a kill, the last group may be only in the system's cache. It is durable once the database
+   * is open, and only then may the tail marker name it, or files be deleted because of it.
+   */
+  async #openLog(folder: string, { tailMarker }: Usable): Promise<Database> {
+    const tuning = { ...(this.#rows && LOG_TUNING), ...this.#options.thresholds?.logDatabase };
+    this.#database = await openReplayed(this.#files, folder, tuning);
+    if (tailMarker !== null) {
+      const { slot, bytes } = tailMarker;
+      this.#files.overwrite(path.join(folder, TAIL_MARKER_FILE), SLOT_OFFSETS[slot], bytes);
+    }
+    return this.#database;
   }
 
   async #serve(
     folder: string,
+    database: Database,
     identity: Identity,
     { member, resumption }: Usable,
     warning: string | null,
   ): Promise<Opening> {
     const { directory, durability, thresholds, onFailure } = this.#options;
     const rows = this.#rows;
-    const tuning = { ...(rows && LOG_TUNING), ...thresholds?.logDatabase };
-    const database = await openDatabase(folder, 'existing', tuning);
     const engine = new LevelEngine({
       database,
       directory: folder,
       tailMarkerFile: path.join(folder, TAIL_MARKER_FILE),
       onFailure,
+      ...(rows && { checkRows: () => rows.checkFiles() }),
       ...(this.#machine.freeBytes && { freeBytes: this.#machine.freeBytes }),
       ...(this.#machine.sync && { sync: this.#machine.sync }),
       ...(this.#machine.syncNames && { syncNames: this.#machine.syncNames }),

@@ -12,6 +12,9 @@ import { type Refused, refused } from './refusal.ts';
 /** The folder in which the member of a user's protocol keeps its records. */
 export const RECORDS_DIRECTORY = 'records';
 
+/** The folders in which LevelDB may have been opened. */
+export const DATABASE_FOLDER = /^((store|rows)-\d{6,}|records)$/;
+
 const OWN_FILES =
   /^(store-\d{6,}(\.new|\.kept|\.old)?|rows-\d{6,}(\.old)?|last-stop(-before)?\.json|last-commit\.json(\.new)?|replay-hashes(\.new)?|running-handler|promised-\d+|directory(-\d+){4}|machine-[\w.-]+\.mark)$/;
 /** Created by ext4, by network storage with snapshots, and by desktops. */

@@ -10,9 +10,10 @@ import type { Put } from '../format/engine.ts';
 import { encodeRecord, openRecord } from '../format/record.ts';
 import { recordsOf } from '../leveldb-reader/scan.ts';
 import { type Database, openDatabase } from './database.ts';
-import { DirectoryNames } from './directory-names.ts';
 import { type Exclusive, takeExclusively } from './exclusive.ts';
 import { DurableFiles, isLinked, RealDirectory, writeFully } from './files.ts';
+import { LiveFiles } from './live-files.ts';
+import { openReplayed, restoreAllLogs } from './log-replay.ts';
 import { isFree, RECORDS_DIRECTORY } from './own-files.ts';
 import { type Refused, refusalOf, refused } from './refusal.ts';
 
@@ -54,6 +55,7 @@ export async function openRecords(
   const files = new DurableFiles();
   const folder = path.join(directory, RECORDS_DIRECTORY);
   let lock: Exclusive | null = null;
+  let database: Database | null = null;
   try {
     if (!existsSync(folder)) {
       if (existsSync(directory) && !isFree(directory))
@@ -68,12 +70,15 @@ export async function openRecords(
     lock = taken;
 
     if (!existsSync(folder)) await create(files, folder);
+    restoreAllLogs(files, directory);
     const contents = readContents(folder);
     if ('outcome' in contents) return contents;
-    const store = new RecordStore(folder, await openDatabase(folder, 'existing'), lock, contents);
+    database = await openReplayed(files, folder);
+    const store = new RecordStore(folder, database, lock, contents);
     lock = null;
     return { outcome: 'open', store, records: contents.records };
   } catch (thrown) {
+    await database?.close();
     return refusalOf(thrown, directory);
   } finally {
     await lock?.release();
@@ -141,7 +146,7 @@ function readContents(folder: string): Contents | Refused {
 export class RecordStore {
   readonly #database: Database;
   readonly #lock: Exclusive;
-  readonly #names: DirectoryNames;
+  readonly #names: LiveFiles;
   readonly #tail: number;
   readonly #stored: Map<string, Stored>;
   #seq: number;
@@ -155,7 +160,7 @@ export class RecordStore {
     this.#database = database;
     this.#lock = lock;
     this.#tail = openSync(path.join(folder, TAIL), 'r+');
-    this.#names = new DirectoryNames(folder);
+    this.#names = new LiveFiles(database, folder, [TAIL]);
     this.#stored = contents.stored;
     this.#seq = contents.seq;
     this.#sum = contents.sum;
@@ -178,8 +183,8 @@ export class RecordStore {
 
   async close(): Promise<void> {
     await this.#lastBatch.catch(() => {});
+    await this.#names.close();
     await this.#database.close();
-    this.#names.close();
     closeSync(this.#tail);
     await this.#lock.release();
   }

@@ -8,6 +8,14 @@ export const LOST_STATE_REMEDY =
   'No other voter has the state, and the log cannot rebuild it, so this member waits. The damaged files stay in its directory. ' +
   'Stop it, and restore a backup into a new directory: `npx seedraft restore --help`';
 
+/** The remedy for the only voter, whose disk reports errors. */
+export function unreadableRemedy(directory: string): string {
+  return (
+    'No other voter has its contents, so nothing was given up: start again if the error has passed. ' +
+    `If it stays, \`${forcingCommand(directory)}\` keeps everything that is intact, and first lists what is lost; or restore a backup: \`npx seedraft restore --help\``
+  );
+}
+
 export function otherVoters(id: MemberId, { members }: Configuration): readonly Member[] {
   return members.filter((member) => member.role === 'voter' && member.id !== id);
 }

@@ -6,6 +6,7 @@ import { readdirSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
+import { READ_ATTEMPTS } from '../leveldb-reader/directory.ts';
 import { hasFooter, verifyTable } from '../leveldb-reader/table-reader.ts';
 import { isRowWhole } from '../rows/rows.ts';
 import type { ContentFiles } from './content-files.ts';
@@ -87,7 +88,7 @@ export class RowVerifier {
   }
 
   /** The file stays open, since LevelDB may merge its damage into other tables and delete it. */
-  async #isDamaged(file: string): Promise<boolean> {
+  async #isDamaged(file: string, attempt = 1): Promise<boolean> {
     let handle: FileHandle | undefined;
     try {
       handle = await open(file);
@@ -103,7 +104,8 @@ export class RowVerifier {
     } catch (thrown) {
       // A compaction has deleted it.
       if (codeOf(thrown) === 'ENOENT') return false;
-      if (codeOf(thrown) === 'EIO') return true;
+      if (codeOf(thrown) === 'EIO')
+        return attempt === READ_ATTEMPTS || (await this.#isDamaged(file, attempt + 1));
       throw thrown;
     } finally {
       await handle?.close();

@@ -26,6 +26,9 @@ export interface FileContents {
  */
 const PAGE_BYTES = 4096;
 
+/** A read may fail once, as when a network disk reconnects. Only this many failures are damage. */
+export const READ_ATTEMPTS = 3;
+
 /** Reads a whole file in as many reads as needed. */
 export function readWhole(directory: Directory, name: string): FileContents {
   return readExtent(directory, name, 0, directory.size(name));
@@ -43,14 +46,17 @@ export function readExtent(
   const end = offset + length;
   let at = offset;
   let wanted = length;
+  let failures = 0;
   while (at < end) {
     const part = directory.read(name, at, Math.min(wanted, end - at));
     if (part !== null && part.length > 0) {
       bytes.set(part, at - offset);
       at += part.length;
+      failures = 0;
     } else if (wanted > PAGE_BYTES) {
       wanted = PAGE_BYTES;
-    } else {
+    } else if (++failures === READ_ATTEMPTS) {
+      failures = 0;
       unreadable.push(at);
       at = Math.min(end, (Math.floor(at / PAGE_BYTES) + 1) * PAGE_BYTES);
     }

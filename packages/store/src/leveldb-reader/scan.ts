@@ -30,7 +30,19 @@ export const manifestName = (number: number): string => `MANIFEST-${numbered(num
 
 const LOG_NAME = /^(\d+)\.log$/;
 const TABLE_NAME = /^(\d+)\.ldb$/;
-const MANIFEST_LINE = /^(MANIFEST-\d+)\n$/;
+export const MANIFEST_LINE = /^(MANIFEST-\d+)\n$/;
+
+/** The logs among `names` that LevelDB replays, the oldest first. */
+export function liveLogs(version: Version, names: readonly string[]): string[] {
+  const numbers = names.flatMap((name) => LOG_NAME.exec(name)?.[1] ?? []).map(Number);
+  return numbers
+    .filter((number) => isLive(version, number))
+    .sort((one, other) => one - other)
+    .map(logName);
+}
+
+const isLive = ({ logNumber, previousLogNumber }: Version, log: number): boolean =>
+  log >= logNumber || log === previousLogNumber;
 
 export function scanLevelDirectory(directory: Directory): Scan {
   return new DirectoryScan(directory).scan();
@@ -182,12 +194,12 @@ class DirectoryScan {
   }
 
   #liveLogs(version: Version, present: readonly number[]): number[] {
-    const { logNumber, previousLogNumber } = version;
+    const { logNumber } = version;
     if (!present.includes(logNumber)) {
       const reason = 'is missing, but the MANIFEST names it';
       this.#add('damage', logName(logNumber), { offset: 0, reason });
     }
-    return present.filter((number) => number >= logNumber || number === previousLogNumber);
+    return present.filter((number) => isLive(version, number));
   }
 
   #readTable(number: number, size: number | null): void {

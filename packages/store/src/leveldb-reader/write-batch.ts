@@ -16,6 +16,12 @@ export interface Change {
   readonly value: Uint8Array | null;
 }
 
+/** The sequence of the last change in a write batch. */
+export function lastSequence(bytes: Uint8Array): number {
+  const reader = new ByteReader(bytes);
+  return reader.fixed64() + reader.fixed32() - 1;
+}
+
 /** Decodes a write batch. Returns null if it is malformed. */
 export function decodeWriteBatch(bytes: Uint8Array, decodeKey = textOfKey): Change[] | null {
   const reader = new ByteReader(bytes);

@@ -1,0 +1,45 @@
+/** Follows the MANIFEST of a database that may be open, and reads each of its edits only once. */
+import { utf8Decode } from 'seedraft/codec';
+import { type Directory, readExtent } from './directory.ts';
+import { LOG_BLOCK_BYTES } from './log-format.ts';
+import { readLog } from './log-reader.ts';
+import { CURRENT_FILE, MANIFEST_LINE } from './scan.ts';
+import { Version } from './version.ts';
+
+export class ManifestFollower {
+  readonly #directory: Directory;
+  readonly #version = new Version();
+  /** LevelDB begins a new MANIFEST only when it opens the database. */
+  readonly name: string;
+  /** The offset of the last edit that was applied. */
+  #applied = -1;
+
+  /** This and `read` throw if a file is missing or cannot be read. */
+  constructor(directory: Directory) {
+    this.#directory = directory;
+    const name = MANIFEST_LINE.exec(utf8Decode(this.#bytesFrom(CURRENT_FILE, 0)) ?? '')?.[1];
+    if (name === undefined) throw unreadableError(CURRENT_FILE);
+    this.name = name;
+  }
+
+  /** Applies the edits that are complete by now. Every call returns the same object. */
+  read(): Version {
+    const from = Math.floor(Math.max(this.#applied, 0) / LOG_BLOCK_BYTES) * LOG_BLOCK_BYTES;
+    for (const { offset, bytes } of readLog(this.#bytesFrom(this.name, from)).records) {
+      if (from + offset <= this.#applied) continue;
+      this.#version.apply(bytes);
+      this.#applied = from + offset;
+    }
+    return this.#version;
+  }
+
+  #bytesFrom(name: string, offset: number): Uint8Array {
+    const length = Math.max(0, this.#directory.size(name) - offset);
+    const { bytes, unreadable } = readExtent(this.#directory, name, offset, length);
+    if (unreadable.length > 0) throw unreadableError(name);
+    return bytes;
+  }
+}
+
+const unreadableError = (name: string): Error =>
+  Object.assign(new Error(`EIO: ${name} cannot be read`), { code: 'EIO' });
