@@ -239,6 +239,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('hard-stops'),
     smoke: '--stops 20 --members 1 --election-timeout 600ms',
   },
+  month: {
+    title: 'a month in an hour: keys and tables on disk, with small thresholds',
+    command: program('month/main'),
+    smoke: '--seconds 0 --short',
+  },
   platforms: {
     title: "a user's first steps on Windows, and a replay on arm64",
     command: program('platforms'),

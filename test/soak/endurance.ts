@@ -5,11 +5,10 @@
  * sampled every second. It passes if neither grows during the second half, and all members end in
  * the same state.
  */
-import { readdirSync, statSync } from 'node:fs';
-import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { connect } from 'seedraft/client';
 import { type Member, ProcessCluster } from '../tools/members/processes.ts';
+import { type Growth, isGrowing, measureGrowth, NOISE_BYTES } from './growth.ts';
 import { megabytes, Report } from './report.ts';
 import { timeoutsFor } from './timeouts.ts';
 import { Writers } from './writers.ts';
@@ -31,12 +30,6 @@ const EARLY_SNAPSHOTS = { snapshot: { everyEntries: 50, keep: 10, storedBytes: 0
 /** A run goes on for at most this long after its duration, until the member has caught up. */
 const OVERTIME_MS = 120_000;
 const PROGRESS_EVERY = 15;
-/**
- * Growth from the third to the last quarter of the run that counts as noise: a fraction of the
- * mean, and a number of bytes.
- */
-const NOISE = 0.1;
-const NOISE_BYTES = 8e6;
 
 interface Sample {
   /** ms since the writing began. */
@@ -121,17 +114,7 @@ const statusesOf = (cluster: ProcessCluster) =>
 
 async function sample(member: Member, at: number): Promise<Sample> {
   const { metrics } = await member.stats();
-  return { at, resident: metrics.process.residentBytes, disk: diskBytes(member.directory) };
-}
-
-/** The total size of all files in a directory. */
-function diskBytes(directory: string): number {
-  let bytes = 0;
-  for (const name of readdirSync(directory, { recursive: true }) as string[]) {
-    // A file may be deleted between the listing and this call.
-    bytes += statSync(path.join(directory, name), { throwIfNoEntry: false })?.size ?? 0;
-  }
-  return bytes;
+  return { at, resident: metrics.process.residentBytes, disk: metrics.store.diskBytes };
 }
 
 /** True if the member lags by no more than a moment's writes at full speed. */
@@ -140,41 +123,22 @@ async function hasCaughtUp(late: Member, leader: Member): Promise<boolean> {
   return known.status.commitIndex - own.status.appliedIndex < 5000;
 }
 
-interface Growth {
-  /**
-   * Resident memory in bytes: the means of the first and second half of the samples, and the peak.
-   */
-  readonly resident: readonly [first: number, second: number, peak: number];
-  readonly disk: readonly [first: number, second: number, peak: number];
-}
+type Growths = Readonly<Record<'resident' | 'disk', Growth>>;
 
-function growthOf(samples: readonly Sample[]): Growth {
-  const middle = Math.floor(samples.length / 2);
-  const of = (read: (sample: Sample) => number) => {
-    const values = samples.map(read);
-    return [
-      mean(values.slice(0, middle)),
-      mean(values.slice(middle)),
-      Math.max(0, ...values),
-    ] as const;
-  };
-  return { resident: of(({ resident }) => resident), disk: of(({ disk }) => disk) };
-}
+const growthOf = (samples: readonly Sample[]): Growths => ({
+  resident: measureGrowth(samples.map(({ resident }) => resident)),
+  disk: measureGrowth(samples.map(({ disk }) => disk)),
+});
 
-const mean = (values: readonly number[]): number =>
-  values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length);
-
-function errorsOf(name: string, growth: Growth): string[] {
-  return Object.entries(growth).flatMap(([what, [first, second]]) => {
-    const allowed = Math.max(NOISE * first, NOISE_BYTES);
-    if (second - first <= allowed) return [];
-    return [
-      `${name}: ${what} grows, from ${megabytes(first)} to ${megabytes(second)} MB on average`,
-    ];
+function errorsOf(name: string, growths: Growths): string[] {
+  return Object.entries(growths).flatMap(([what, growth]) => {
+    if (!isGrowing(growth, NOISE_BYTES)) return [];
+    const [first, second] = growth.map(megabytes);
+    return [`${name}: ${what} grows, from ${first} to ${second} MB on average`];
   });
 }
 
-const shown = ([first, second, peak]: Growth['disk']): string =>
+const shown = ([first, second, peak]: Growth): string =>
   `${megabytes(first)} -> ${megabytes(second)} MB (at most ${megabytes(peak)})`;
 
 function lineOf(samples: Map<Member, Sample[]>, writers: Writers, late: Member): string {

@@ -226,7 +226,14 @@ function replicaOptions(
       options.archive &&
       archiveOptions(options.archive, identity.clusterId, context.dataDirectory, environment.inbox),
     store,
-    ...(rows && { rows: { store: rows, isUsed: isOnDisk, cacheBytes: settings.stateCacheBytes } }),
+    ...(rows && {
+      rows: {
+        ...options.thresholds?.rows,
+        store: rows,
+        isUsed: isOnDisk,
+        cacheBytes: settings.stateCacheBytes,
+      },
+    }),
     snapshot: settings.snapshot,
     maxStateBytes: settings.maxStateBytes,
     isDiskNearlyFull: environment.isDiskNearlyFull,

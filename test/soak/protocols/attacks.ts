@@ -4,8 +4,8 @@
  * leaked.
  */
 
+import type { MemberMetrics } from '../../tools/members/parent.ts';
 import type { Member, ProcessCluster } from '../../tools/members/processes.ts';
-import type { MemberMetrics } from '../../tools/members/program.ts';
 import { until } from '../../tools/until.ts';
 import { megabytes } from '../report.ts';
 import { ANSWER_MS, Line } from './line.ts';

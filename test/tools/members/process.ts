@@ -40,6 +40,8 @@ export class MemberProcess {
     const { file, args, cwd, env, hasIpc = false } = this.#command;
     const child = spawn(file, args, {
       stdio: ['ignore', 'pipe', 'pipe', hasIpc ? 'ipc' : 'ignore'],
+      // Queries and their answers contain bytes, which JSON would not carry.
+      serialization: 'advanced',
       cwd,
       env: { ...process.env, ...env },
     });

@@ -2,12 +2,14 @@
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import type { ProtocolName } from 'seedraft/api';
+import type { ClientReply } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 import { ROOT } from '../../mutants/root.ts';
 import { freePort } from '../../node/free-ports.ts';
 import { Cluster, HOST, planMembers } from './cluster.ts';
+import type { MemberMetrics, ParentRequest } from './parent.ts';
 import { MemberProcess } from './process.ts';
-import type { MemberMetrics, MemberOptions } from './program.ts';
+import type { MemberOptions } from './program.ts';
 
 const PROGRAM = path.join(ROOT, 'test/dist/tools/members/program.js');
 
@@ -19,7 +21,7 @@ export interface ClusterOptions {
   readonly protocols?: readonly ProtocolName[];
   /** Returns the address to advertise, given the port that member `id` listens on. */
   readonly advertise?: (id: number, port: number) => Promise<string>;
-  /** Another build of program.ts. */
+  /** Another build of program.ts, or another program that calls `serveParent`. */
   readonly program?: string;
 }
 
@@ -88,7 +90,7 @@ export class Member {
   isRunning = false;
   /** Pending requests, in the order in which they will be answered. */
   readonly #asked: {
-    resolve(stats: MemberMetrics): void;
+    resolve(answer: unknown): void;
     reject(error: Error): void;
   }[] = [];
 
@@ -118,7 +120,7 @@ export class Member {
 
   async start(): Promise<void> {
     const child = this.process.start().child!;
-    child.on('message', (stats) => this.#asked.shift()?.resolve(stats as MemberMetrics));
+    child.on('message', (answer) => this.#asked.shift()?.resolve(answer));
     child.on('close', () => {
       for (const { reject } of this.#asked.splice(0)) reject(this.#failure());
     });
@@ -128,9 +130,12 @@ export class Member {
   }
 
   stats(): Promise<MemberMetrics> {
-    if (!this.process.isRunning) return Promise.reject(this.#failure());
-    this.process.child!.send('stats');
-    return this.#nextMessage();
+    return this.#ask('stats') as Promise<MemberMetrics>;
+  }
+
+  /** Queries this member's own state, whereas a client would turn to another if this one is slow. */
+  query(query: unknown): Promise<ClientReply> {
+    return this.#ask({ query }) as Promise<ClientReply>;
   }
 
   async status(): Promise<MemberStatus> {
@@ -151,7 +156,14 @@ export class Member {
     await this.process.end('SIGKILL');
   }
 
-  #nextMessage(): Promise<MemberMetrics> {
+  #ask(request: ParentRequest): Promise<unknown> {
+    if (!this.process.isRunning) return Promise.reject(this.#failure());
+    // If the member has just ended, the end of its process rejects the request.
+    this.process.child!.send(request, () => {});
+    return this.#nextMessage();
+  }
+
+  #nextMessage(): Promise<unknown> {
     return new Promise((resolve, reject) => this.#asked.push({ resolve, reject }));
   }
 

@@ -229,7 +229,9 @@ export interface NodeOptions {
   /** @internal Evaluates the modules of a definition anew, and returns a machine of those. */
   readonly reloadMachine?: (() => Promise<StateMachine>) | undefined;
   /** @internal Soak tests make these small. */
-  readonly thresholds?: StoreThresholds;
+  readonly thresholds?: StoreThresholds & {
+    readonly rows?: Omit<NonNullable<ReplicaOptions['rows']>, 'store' | 'isUsed'>;
+  };
   readonly security?: Security;
   /** Replaces `security`, if certificates and tokens may change during the start or later. */
   readonly credentials?: Credentials;
