@@ -63,6 +63,8 @@ export {
 /** @internal */
 export { rowsInForce, withRows } from './format/without-bytes.ts';
 /** @internal */
+export { ByteWriter } from './leveldb-reader/byte-writer.ts';
+/** @internal */
 export { type Directory, readWhole } from './leveldb-reader/directory.ts';
 /** @internal */
 export {
@@ -78,6 +80,8 @@ export {
 /** @internal */
 export { readLog } from './leveldb-reader/log-reader.ts';
 /** @internal */
+export { writeBatch, writeFrames } from './leveldb-reader/log-writer.ts';
+/** @internal */
 export {
   CURRENT_FILE,
   isTableWhole,
@@ -88,8 +92,9 @@ export {
   tablesOf,
 } from './leveldb-reader/scan.ts';
 /** @internal */
+export { BLOCK_TRAILER_BYTES } from './leveldb-reader/table-block.ts';
+/** @internal */
 export {
-  BLOCK_TRAILER_BYTES,
   FOOTER_BYTES,
   readTable,
   TABLE_MAGIC,

@@ -1,19 +1,17 @@
 /**
- * Writes LevelDB's formats as LevelDB does: log framing, write batches, version edits, and sorted
- * tables (uncompressed). packages/store/src/leveldb-reader reads these formats, both here and from
+ * Writes LevelDB's formats as LevelDB does: version edits, and sorted tables (uncompressed).
+ * packages/store/src/leveldb-reader writes its logs, and reads all these formats, both here and from
  * the real LevelDB.
  */
-import { copyInto, crc32c, utf8Encode } from 'seedraft/codec';
+import { copyInto, utf8Encode } from 'seedraft/codec';
 import {
-  type Batch,
+  ByteWriter,
   bytesOfKey,
-  FIRST,
   FULL,
   fragmentChecksum,
   LAST,
   LOG_BLOCK_BYTES,
   LOG_HEADER_BYTES,
-  MIDDLE,
   maskChecksum,
   TABLE_MAGIC,
   TAG_COMPARATOR,
@@ -25,6 +23,7 @@ import {
   type TableFile,
   TYPE_DELETION,
   TYPE_VALUE,
+  writeFrames,
 } from 'seedraft/store';
 
 /** Converts between keys as the simulator holds them (strings) and as files do (bytes). */
@@ -36,148 +35,9 @@ export interface KeyCoding {
 
 export const TEXT_KEYS: KeyCoding = { encode: bytesOfKey };
 
-/** A growing byte string with LevelDB's primitive types. */
-export class ByteWriter {
-  #bytes = new Uint8Array(1024);
-  #length = 0;
-
-  get length(): number {
-    return this.#length;
-  }
-
-  /** Empties the writer. Earlier results of `view` become invalid. */
-  reset(): this {
-    this.#length = 0;
-    return this;
-  }
-
-  byte(value: number): this {
-    const at = this.#reserve(1);
-    this.#bytes[at] = value;
-    return this;
-  }
-
-  fixed16(value: number): this {
-    const at = this.#reserve(2);
-    this.#bytes[at] = value;
-    this.#bytes[at + 1] = value >>> 8;
-    return this;
-  }
-
-  fixed32(value: number): this {
-    const at = this.#reserve(4);
-    const bytes = this.#bytes;
-    bytes[at] = value;
-    bytes[at + 1] = value >>> 8;
-    bytes[at + 2] = value >>> 16;
-    bytes[at + 3] = value >>> 24;
-    return this;
-  }
-
-  /** Writes a non-negative safe integer in eight bytes. */
-  fixed64(value: number): this {
-    return this.fixed32(value >>> 0).fixed32(Math.floor(value / 0x1_0000_0000));
-  }
-
-  zeros(count: number): this {
-    const at = this.#reserve(count);
-    this.#bytes.fill(0, at, at + count);
-    return this;
-  }
-
-  /** Writes a non-negative safe integer as a varint. */
-  varint(value: number): this {
-    let rest = value;
-    while (rest >= 128) {
-      this.byte(128 + (rest % 128));
-      rest = Math.floor(rest / 128);
-    }
-    return this.byte(rest);
-  }
-
-  /** Writes bytes[from, to). */
-  raw(bytes: Uint8Array, from = 0, to = bytes.length): this {
-    const at = this.#reserve(to - from);
-    copyInto(this.#bytes, at, bytes, from, to);
-    return this;
-  }
-
-  prefixed(bytes: Uint8Array): this {
-    return this.varint(bytes.length).raw(bytes);
-  }
-
-  /** Writes a key, prefixed by its length. */
-  key(key: string, { encode }: KeyCoding): this {
-    // Nearly all keys are ASCII, so the characters can be written directly.
-    const before = this.#length;
-    this.varint(key.length);
-    const at = this.#reserve(key.length);
-    for (let i = 0; i < key.length; i += 1) {
-      const unit = key.charCodeAt(i);
-      if (unit > 0x7f) {
-        this.#length = before;
-        return this.prefixed(encode(key));
-      }
-      this.#bytes[at + i] = unit;
-    }
-    return this;
-  }
-
-  /** The CRC32C of the bytes written since `from`. */
-  checksum(from: number): number {
-    return crc32c(this.#bytes, 0, from, this.#length);
-  }
-
-  /** A view of the written bytes, valid until the next write or reset. */
-  view(): Uint8Array {
-    return new Uint8Array(this.#bytes.buffer, 0, this.#length);
-  }
-
-  /** A copy of the written bytes. */
-  take(): Uint8Array {
-    return this.#bytes.slice(0, this.#length);
-  }
-
-  #reserve(length: number): number {
-    const at = this.#length;
-    const end = at + length;
-    if (end > this.#bytes.length) this.#grow(end);
-    this.#length = end;
-    return at;
-  }
-
-  #grow(needed: number): void {
-    const larger = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
-    larger.set(this.#bytes);
-    this.#bytes = larger;
-  }
-}
-
 /** The framed bytes of a record that is appended at `offset` of a log. */
 export function frameRecord(record: Uint8Array, offset: number): Uint8Array {
   return writeFrames(new ByteWriter(), record, offset).take();
-}
-
-/** Like `frameRecord`, into an empty writer. */
-export function writeFrames(writer: ByteWriter, record: Uint8Array, offset: number): ByteWriter {
-  let from = 0;
-  let isFirst = true;
-  do {
-    let left = LOG_BLOCK_BYTES - ((offset + writer.length) % LOG_BLOCK_BYTES);
-    if (left < LOG_HEADER_BYTES) {
-      writer.zeros(left);
-      left = LOG_BLOCK_BYTES;
-    }
-    const length = Math.min(record.length - from, left - LOG_HEADER_BYTES);
-    const to = from + length;
-    const isLast = to === record.length;
-    const type = isFirst ? (isLast ? FULL : FIRST) : isLast ? LAST : MIDDLE;
-    writer.fixed32(fragmentChecksum(type, record, from, to));
-    writer.fixed16(length).byte(type).raw(record, from, to);
-    from = to;
-    isFirst = false;
-  } while (from < record.length);
-  return writer;
 }
 
 /** Returns what LevelDB reads of a damaged log: it skips the rest of a block after a bad record. */
@@ -198,18 +58,6 @@ export function withoutDamagedBlocks(log: Uint8Array): Uint8Array {
     bytes.fill(0, at, end);
   }
   return bytes;
-}
-
-export function writeBatch(
-  writer: ByteWriter,
-  batch: Batch,
-  firstSequence: number,
-  keys = TEXT_KEYS,
-): ByteWriter {
-  writer.fixed64(firstSequence).fixed32(batch.deletes.length + batch.puts.length);
-  for (const key of batch.deletes) writer.byte(TYPE_DELETION).key(key, keys);
-  for (const { key, value } of batch.puts) writer.byte(TYPE_VALUE).key(key, keys).prefixed(value);
-  return writer;
 }
 
 export interface TableRow {

@@ -13,6 +13,7 @@
 import { utf8Decode, utf8Encode } from 'seedraft/codec';
 import {
   type Batch,
+  ByteWriter,
   CURRENT_FILE,
   decodeWriteBatch,
   logName,
@@ -24,11 +25,12 @@ import {
   type TableFile,
   tableName,
   Version,
+  writeBatch,
+  writeFrames,
 } from 'seedraft/store';
 import type { SimulatedFiles } from './files.ts';
 import {
   type BuiltTable,
-  ByteWriter,
   buildTable,
   encodeVersionEdit,
   frameRecord,
@@ -36,8 +38,6 @@ import {
   type TableRow,
   TEXT_KEYS,
   withoutDamagedBlocks,
-  writeBatch,
-  writeFrames,
 } from './level-format.ts';
 
 /** Number of level-0 tables that starts a merge. */
@@ -218,7 +218,12 @@ export class SimulatedLevel {
 
   /** Encodes a batch for the log. The result must be used at once, because its buffer is shared. */
   #framed(batch: Batch): Uint8Array {
-    const record = writeBatch(batchBytes.reset(), batch, this.#sequence + 1, this.#keys).view();
+    const record = writeBatch(
+      batchBytes.reset(),
+      batch,
+      this.#sequence + 1,
+      this.#keys.encode,
+    ).view();
     return writeFrames(logBytes.reset(), record, this.#files.size(this.#logName)).view();
   }
 
