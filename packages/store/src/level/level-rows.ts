@@ -12,6 +12,7 @@ import { spaceIn } from '../rows/value-log.ts';
 import { ContentFiles } from './content-files.ts';
 import { isCorrupt, WRITE_FAILED } from './database.ts';
 import { bytesBelow, type DurableFiles, RealDirectory } from './files.ts';
+import { describeHealing, type Healing, healRows, markHealed } from './heal.ts';
 import { HeldFiles } from './held-files.ts';
 import { LiveFiles } from './live-files.ts';
 import { openReplayed } from './log-replay.ts';
@@ -19,6 +20,7 @@ import { RowCompactor } from './row-compactor.ts';
 import { contentsIn, earlierIn, locationOf, newestIn, numbersIn } from './row-folders.ts';
 import { type RowFiles, RowVerifier, VERIFICATION } from './row-verifier.ts';
 import type { StoreThresholds } from './thresholds.ts';
+import { withUnhealedKeys } from './unhealed-keys.ts';
 import type { View } from './view.ts';
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
 
@@ -50,9 +52,9 @@ interface Opened extends RowFiles {
 const UNREADABLE = new Uint8Array(0);
 
 /**
- * Opens the rows of a directory; they are created if there are none, and emptied if they are
- * damaged. `onDamage` is called if that is found later: then the next start empties them, and the
- * member must stop.
+ * Opens the rows of a directory; they are created if there are none, healed if an earlier release
+ * has opened them, and emptied if they are damaged. `onDamage` is called if that is found later:
+ * then the next start empties them, and the member must stop.
  */
 export async function openRows(
   files: DurableFiles,
@@ -68,10 +70,11 @@ export async function openRows(
   const isVerified = tables === null || bytesIn(location, '.ldb') <= bytesBefore;
   const isUsable =
     tables !== null && (!isVerified || tables.every((name) => isTableWhole(reader, name)));
+  const healing = isUsable ? await healRows(files, location) : null;
 
   const rows = new LevelRows(files, directory, newest, thresholds, onDamage);
   try {
-    await rows.begin(isUsable);
+    await rows.begin(healing);
     const isSmall = rows.contentBytes <= bytesBefore;
     if (await rows.hasContents(isSmall)) void rows.verify(isVerified && isSmall);
     else await rows.replace();
@@ -84,6 +87,8 @@ export async function openRows(
 }
 
 export class LevelRows implements RowEngine {
+  /** Says how many keys the start has healed, or is null if there were none. */
+  warning: string | null = null;
   readonly #files: DurableFiles;
   readonly #directory: string;
   readonly #thresholds: StoreThresholds;
@@ -114,9 +119,10 @@ export class LevelRows implements RowEngine {
     this.#number = number;
   }
 
-  /** Opens the database, or a new, empty one if it is not usable. */
-  async begin(isUsable: boolean): Promise<void> {
-    if (!isUsable) {
+  /** Opens the healed database, or a new, empty one if there is none. */
+  async begin(healing: Healing | null): Promise<void> {
+    this.warning = healing && describeHealing(healing);
+    if (healing === null) {
       this.#number += 1;
       this.#files.makeDirectory(locationOf(this.#directory, this.#number));
     }
@@ -128,7 +134,8 @@ export class LevelRows implements RowEngine {
       await (await openReplayed(this.#files, location, RECOVERY)).close();
     }
 
-    const database = await openReplayed(this.#files, location, { ...TUNING, ...rowsDatabase });
+    const level = await openReplayed(this.#files, location, { ...TUNING, ...rowsDatabase });
+    const database = healing?.unsaved.size ? withUnhealedKeys(level, healing.unsaved) : level;
     const opened = { database, location, contents };
     const verifier = new RowVerifier(opened, { ...VERIFICATION, ...verification });
     const compactor = new RowCompactor(
@@ -143,6 +150,7 @@ export class LevelRows implements RowEngine {
     const names = new LiveFiles(database, location);
     this.#opened = { ...opened, names, verifier, compactor, heldFiles: new HeldFiles(location) };
     this.#isDamaged = false;
+    if (database === level) markHealed(this.#files, location);
   }
 
   #deleteForCompactor(deletes: readonly string[]): Promise<void> {
@@ -317,7 +325,7 @@ export class LevelRows implements RowEngine {
   /** Switches to a new, empty database. */
   async replace(): Promise<void> {
     await this.#close();
-    await this.begin(false);
+    await this.begin(null);
     void this.verify(true);
   }
 

@@ -69,8 +69,8 @@ export interface OpenDirectory {
   readonly rows: RowStore | null;
   readonly recovered: RecoveredMember;
   /**
-   * Describes repaired damage, and entries that are missing until a leader sends them; null if
-   * there are none.
+   * Describes repaired damage, healed keys, and entries that are missing until a leader sends them;
+   * null if there are none.
    */
   readonly warning: string | null;
   /**
@@ -222,7 +222,8 @@ class Start {
 
     const usable = await this.#withRows(verdict, saved, isAlone);
     const member = jump === undefined ? usable.member : { ...usable.member, jump };
-    return this.#serve(ready, database, identity, { ...usable, member }, warning);
+    const all = [warning, this.#rows?.warning].filter(Boolean).join('; ');
+    return this.#serve(ready, database, identity, { ...usable, member }, all || null);
   }
 
   /**
