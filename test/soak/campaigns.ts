@@ -133,6 +133,12 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('level'),
     smoke: INSTALLS,
   },
+  stores: {
+    title: 'the log and the rows on the real LevelDB, against every model of them',
+    command: program('stores'),
+    full: '--seeds 300',
+    smoke: '--seeds 1',
+  },
   coverage: {
     title: 'the lines that swarm and members reach',
     command: program('coverage'),

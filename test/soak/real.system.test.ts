@@ -36,6 +36,10 @@ test('faulty-store', async () => {
   expect(Math.min(faults.writing, faults.restoring)).toBeGreaterThan(0);
 });
 
+test('stores', async () => {
+  expect((await smoke('stores')).stdout).toMatch(/Tests +2 passed \(2\)/);
+});
+
 test('platforms', async () => {
   const { passed } = (await smoke('platforms', '--json')).json();
   expect(passed).toEqual(expect.arrayContaining(['replay on host', 'cluster on host']));

@@ -188,11 +188,12 @@ class ObjectDisk implements Disk {
     this.#host.after(this.#faults.readDelay(), read);
   }
 
-  readEntries(from: Index): void {
+  readEntries(from: Index, maxEntries: number): void {
     const read = (): void => {
       if (this.#faults.holds(read)) return;
       const isThere = !this.#faults.takeReadFailure() && from > this.#floor;
-      this.#host.entriesRead?.(from, isThere ? this.#entries.slice(from - this.#floor - 1) : []);
+      const first = from - this.#floor - 1;
+      this.#host.entriesRead?.(from, isThere ? this.#entries.slice(first, first + maxEntries) : []);
     };
     this.#host.after(this.#faults.readDelay(), read);
   }

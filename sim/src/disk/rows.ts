@@ -303,6 +303,7 @@ export class SimulatedRows implements RowEngine {
     this.#earlier.clear();
     this.#hidden.clear();
     this.#table.clear();
+    this.#views.clear();
     this.#audit.reset();
     this.#hasSaved = false;
     this.#contents = new ContentTable();

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Exit } from '../../../packages/programs/src/kernel/context.ts';
 import { SimulatedFileSystem } from '../../../packages/programs/src/kernel/file-system.ts';
+import { Cursor } from '../../../packages/programs/src/shims/level/cursor.ts';
 import { Database } from '../../../packages/programs/src/shims/level/database.ts';
 import { Directory } from '../../../packages/programs/src/shims/level/directory.ts';
 
@@ -127,4 +128,14 @@ test('a full disk or a failed read fails only its own call', () => {
   inject({ kind: 'read-error' });
   expect(() => second.read('key')).toThrow(failure);
   expect(second.read('key')).toEqual(SMALL);
+});
+
+test('an iterator keeps its rows after its snapshot is released, as that of LevelDB does', () => {
+  const database = machine().open();
+  database.write(put('old'), true);
+  const snapshot = database.snapshot();
+  const cursor = new Cursor(database, {}, snapshot);
+  database.release(snapshot);
+  database.write({ ...put('new'), deletes: ['old'] }, true);
+  expect([cursor.next(), cursor.next()]).toEqual([['old', SMALL], null]);
 });
