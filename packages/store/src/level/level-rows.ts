@@ -311,9 +311,11 @@ export class LevelRows implements RowEngine {
   }
 
   release(view: number): void {
-    void this.#views.get(view)?.close();
+    const compactor = this.#opened?.compactor;
+    const closing = this.#views.get(view)?.close();
     this.#views.delete(view);
-    this.#opened?.compactor.beginIfDue();
+    void closing?.then(() => compactor?.deleteUnusedTables());
+    compactor?.beginIfDue();
   }
 
   /** Switches to a new, empty database, unless this one is empty. */

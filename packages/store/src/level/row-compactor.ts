@@ -26,6 +26,8 @@ const LIMITS: CompactorLimits = {
 };
 /** A compaction writes the write buffer and a slice before it deletes any file. */
 const WORKING_BYTES = 128 << 20;
+/** A table may take this much more than the log that it is made of. */
+const FLUSH_MARGIN = 8 << 20;
 const ROWS_PER_READ = 2048;
 /** While the state does not shrink, the files are measured once in so many batches. */
 const BATCHES_PER_MEASUREMENT = 256;
@@ -36,7 +38,7 @@ const FIRST = '\0';
 interface CompactedRows {
   readonly database: Database;
   readonly location: string;
-  /** Whether a view is open. A compaction would have to keep the rows that it sees. */
+  /** Whether a view is open. It keeps its tables, so a compaction would only take more space. */
   isFrozen(): boolean;
   delete(keys: readonly string[]): Promise<void>;
 }
@@ -93,6 +95,26 @@ export class RowCompactor {
         this.#peakBytes = Infinity;
       },
     );
+  }
+
+  /**
+   * Frees the tables that only a closed view has kept. LevelDB deletes them after its next flush,
+   * which an idle member, or one that they have left without space, would never reach.
+   */
+  async deleteUnusedTables(): Promise<void> {
+    const { database, location } = this.#rows;
+    const { minGarbage } = this.#limits;
+    try {
+      const tableBytes = bytesBelow(location, (name) => name.endsWith('.ldb'));
+      if (tableBytes < minGarbage) return;
+      if (tableBytes - (await database.sizeOf('', LAST)) < minGarbage) return;
+      this.#abortController.signal.throwIfAborted();
+      // This may use the reserve, which is kept for writing the write buffer.
+      const logBytes = bytesBelow(location, (name) => name.endsWith('.log'));
+      if (freeBytesOf(location) > logBytes + FLUSH_MARGIN) await database.compact(FIRST, FIRST);
+    } catch {
+      // The database was closed, or its disk fails, which the next batch reports.
+    }
   }
 
   /** Must be called before the database is closed, which waits for a running compaction. */
