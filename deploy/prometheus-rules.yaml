@@ -61,7 +61,7 @@ groups:
           description: The first line of its /readyz says what it waits for.
       - alert: SeedraftProblem
         expr: |
-          seedraft_problem{code!~"DAMAGED|DISK_FULL|STATE_LIMIT|TIMER_FAILS|EFFECT_FAILS|MIGRATION_FAILS|FIELDS_CONFLICT|COMMITS_STALLED|RESTART_NEEDED|STATE_DIVERGED|COMMANDS_PAUSED|TIMERS_PAUSED"}
+          seedraft_problem{code!~"DAMAGED|DISK_FULL|STATE_LIMIT|TIMER_FAILS|EFFECT_FAILS|MIGRATION_FAILS|FIELDS_CONFLICT|COMMITS_STALLED|RESTART_NEEDED|STATE_CORRUPT|STATE_DIVERGED|COMMANDS_PAUSED|TIMERS_PAUSED"}
             * on (job, instance) group_left (raft_cluster, name) seedraft_member_info
         for: 5m
         labels: { severity: warning }
@@ -70,7 +70,7 @@ groups:
           description: "`seedraft status` and the member's /readyz give the cause and the remedy."
       - alert: SeedraftSevereProblem
         expr: |
-          seedraft_problem{code=~"DAMAGED|DISK_FULL|STATE_LIMIT|TIMER_FAILS|EFFECT_FAILS|MIGRATION_FAILS|FIELDS_CONFLICT|COMMITS_STALLED|RESTART_NEEDED"}
+          seedraft_problem{code=~"DAMAGED|DISK_FULL|STATE_LIMIT|TIMER_FAILS|EFFECT_FAILS|MIGRATION_FAILS|FIELDS_CONFLICT|COMMITS_STALLED|RESTART_NEEDED|STATE_CORRUPT"}
             * on (job, instance) group_left (raft_cluster, name) seedraft_member_info
         for: 1m
         labels: { severity: critical }

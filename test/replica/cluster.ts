@@ -200,6 +200,11 @@ export class TestCluster {
     this.#arm(this.member(id));
   }
 
+  /** Passes an input to a member, if it runs. */
+  enter(id: number, door: (replica: Replica, at: number) => void): void {
+    this.#enter(this.member(id), door);
+  }
+
   crash(id: number): void {
     const member = this.member(id);
     member.replica = null;

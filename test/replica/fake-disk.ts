@@ -81,7 +81,8 @@ export class FakeDisk implements Store {
     this.#attempt(
       this.#failure('seal'),
       () => {
-        if (this.#bytes.get(metadata.id)?.length !== metadata.size) throw new Error('bad seal');
+        if ((this.#bytes.get(metadata.id)?.length ?? 0) !== metadata.size)
+          throw new Error('bad seal');
         this.#base = metadata;
         this.#compacted = [...this.#compacted, ...this.#entries].filter(
           ({ index }) => index >= storedFrom && index <= compactTo,

@@ -205,6 +205,21 @@ const body = fc.oneof(
     version: fc.nat(0xffff_ffff),
     digest: fc.stringMatching(/^([0-9a-f]{16})?$/),
   }),
+  fc.record({
+    ...of('StateDigest'),
+    term: fc.constant(0 as const),
+    index: fc.nat(),
+    version: fc.constant(0),
+    digest: fc.stringMatching(/^[0-9a-f]{16}$/),
+    check: fc.constantFrom('unchecked', 'passed', 'failed'),
+  }),
+  fc.record({
+    ...of('FetchSnapshot'),
+    term: fc.constant(0 as const),
+    index: fc.nat(),
+    snapshot: fc.option(snapshot),
+    offset: fc.nat(),
+  }),
 );
 
 export const peerMessage: fc.Arbitrary<MemberMessage> = fc

@@ -42,17 +42,22 @@ describe('peer messages', () => {
     expect([...seen].sort()).toEqual([...PEER_TYPES].sort());
   });
 
-  test('peer protocol version 2 encodes all messages identically, but has no Receipt', () => {
+  test.each([2, 3])('peer protocol version %i encodes what it has identically', (version) => {
     fc.assert(
       fc.property(peerMessage, (message) => {
         const bytes = encodePeer(message);
-        const isKnown = message.type !== 'Receipt';
-        expect(decodePeer(bytes, MAX_PAYLOAD_BYTES, 2).ok).toBe(isKnown);
-        expect(decodePeer(encodePeer(forPeerVersion(message, 2), 2), MAX_PAYLOAD_BYTES, 2).ok).toBe(
-          true,
-        );
-        if (isKnown) expect(encodePeer(message, 2)).toEqual(bytes);
-        else expect(() => encodePeer(message, 2)).toThrow(InvariantError);
+        const hasType =
+          message.type !== 'FetchSnapshot' && (message.type !== 'Receipt' || version > 2);
+        const isKnown = hasType && message.check === undefined;
+        expect(decodePeer(bytes, MAX_PAYLOAD_BYTES, version).ok).toBe(isKnown);
+        if (isKnown) expect(encodePeer(message, version)).toEqual(bytes);
+        if (!hasType) expect(() => encodePeer(message, version)).toThrow(InvariantError);
+
+        // The digest of corrupt rows must not outvote an older member.
+        const older = forPeerVersion(message, version);
+        expect(older === null).toBe(message.type === 'FetchSnapshot' || message.check === 'failed');
+        if (older)
+          expect(decodePeer(encodePeer(older, version), MAX_PAYLOAD_BYTES, version).ok).toBe(true);
       }),
       { numRuns: 300 },
     );
@@ -61,7 +66,7 @@ describe('peer messages', () => {
   test('version 1 is the same, except that it has no promise, no loss and no About', () => {
     fc.assert(
       fc.property(peerMessage, (message) => {
-        if (['About', 'StateDigest', 'Receipt'].includes(message.type)) {
+        if (['About', 'StateDigest', 'Receipt', 'FetchSnapshot'].includes(message.type)) {
           expect(() => encodePeer(message, 1)).toThrow(InvariantError);
           expect(decodePeer(encodePeer(message), MAX_PAYLOAD_BYTES, 1)).toMatchObject({
             ok: false,

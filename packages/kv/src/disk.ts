@@ -2,13 +2,14 @@
  * Connects the key-value machine to a state on disk: names the rows and ranges that an operation
  * will read, and converts between rows and snapshots.
  */
-import type { MachineOnDisk, Row, RowRange, Rows } from 'seedraft/replica';
+import type { Digester, MachineOnDisk, Row, RowRange, Rows } from 'seedraft/replica';
 import { validateCommand } from './commands/validate.ts';
 import type { KvCommand, KvTransact } from './contract/command.ts';
 import type { Keyspace } from './keyspace/keyspace.ts';
 import { DiskEncoder, encodedAfter } from './storage/disk-encoder.ts';
 import { DiskTable, type DiskTablePolicy } from './storage/disk-table.ts';
-import { Restorer } from './storage/snapshot.ts';
+import { IndexChecker } from './storage/index-checker.ts';
+import { digester, Restorer } from './storage/snapshot.ts';
 
 type TransactionCommand = KvTransact[2][number];
 
@@ -68,6 +69,16 @@ export class KvOnDisk implements MachineOnDisk {
   restorer(): Restorer {
     this.open(this.#rows);
     return new Restorer(this.#table);
+  }
+
+  /** @internal */
+  digester(): Digester {
+    return digester();
+  }
+
+  /** @internal */
+  indexChecker(): IndexChecker {
+    return new IndexChecker();
   }
 
   #rangesOf(command: TransactionCommand): readonly RowRange[] {

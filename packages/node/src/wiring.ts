@@ -199,6 +199,8 @@ export class Wiring {
         onRole: context.onChange,
         onLeader: () => this.clients.broadcastCluster(),
         onRestored: context.onRestored,
+        // A quick repair could end between two polls, and would then be missing from the log.
+        onCorruption: () => context.environment.problems.list(),
         onFatalError: context.onFatalError,
       },
     });

@@ -33,6 +33,7 @@ export class Applier {
     this.#snapshots = components.snapshots;
     this.#clients = components.clients;
     this.#backlog = new Backlog(components.member);
+    if (components.repair) components.repair.onResumed = (): void => this.#resume();
   }
 
   /** Applies newly committed entries, or leaves them in the backlog. */
@@ -65,6 +66,7 @@ export class Applier {
 
   /** Called when a snapshot has replaced the state. */
   onRestored(): void {
+    this.#components.repair?.end();
     this.#clients.onRestored();
     this.#components.comparison.onRestored();
     this.onStateChanged();
@@ -85,6 +87,7 @@ export class Applier {
     const { disk } = this.#member.state;
     if (disk === null) return;
     disk.read(token, rows, isLast);
+    this.#components.repair?.onRows();
     this.#resume();
   }
 
@@ -92,6 +95,7 @@ export class Applier {
     const { disk } = this.#member.state;
     if (disk === null || !disk.written(token)) return;
 
+    this.#components.repair?.onRows();
     this.#snapshots.saved();
     if (disk.saved !== null)
       this.#clients.queries.serveCaptures(disk.saved.snapshot.lastIncludedIndex);
@@ -108,6 +112,7 @@ export class Applier {
 
     disk.failed(id, token, code, at);
     if (!disk.isRefused) return;
+    this.#components.repair?.onRows();
     this.#clients.onRowsRefused();
     this.#clients.admin.onSnapshotFailed('NO_SPACE');
   }
@@ -139,7 +144,7 @@ export class Applier {
       }
       bytes += entry.data.length;
 
-      const outcome = state.isFull ? null : state.apply(entry, member.now);
+      const outcome = state.isFull || state.isSuspended ? null : state.apply(entry, member.now);
       if (outcome === null) break;
 
       const traced = outcome.refused === null ? outcome.value : outcome;

@@ -17,7 +17,9 @@ import type {
   Transport,
 } from './contract/ports.ts';
 import { Tables } from './evaluation/tables.ts';
+import { hasCheckableRows } from './guards/comparable.ts';
 import { ReplayCheck } from './guards/replay-check.ts';
+import { RowRepair } from './guards/row-repair.ts';
 import { StateComparison } from './guards/state-comparison.ts';
 import { Lag } from './lag.ts';
 import { Member } from './member.ts';
@@ -97,6 +99,8 @@ export interface Components {
   readonly tasks: PeriodicTasks;
   readonly replay: ReplayCheck | null;
   readonly comparison: StateComparison;
+  /** Present if keys or tables are on disk. */
+  readonly repair: RowRepair | null;
   readonly archiver: Archiver | null;
   readonly lag: Lag;
 }
@@ -142,7 +146,24 @@ export function createComponents(options: ReplicaOptions): Components {
   const replay =
     replayLog === undefined || tables !== null ? null : new ReplayCheck(member, machine, replayLog);
   const isComparing = options.comparesStates === true;
-  const comparison = new StateComparison(member, machine, peers, snapshots, replay, isComparing);
+  const { disk } = member.state;
+  const repair = disk?.isCheckable ? new RowRepair(member, snapshots, jump) : null;
+  const comparison = new StateComparison(
+    member,
+    machine,
+    peers,
+    snapshots,
+    replay,
+    isComparing,
+    repair,
+  );
+  if (disk !== null) {
+    disk.onCorruption = (mayBeStray): void => {
+      repair?.onCorruption(mayBeStray);
+      comparison.onCorruption();
+      member.tracer?.onCorruption?.();
+    };
+  }
 
   return {
     member,
@@ -158,6 +179,7 @@ export function createComponents(options: ReplicaOptions): Components {
     tasks,
     replay,
     comparison,
+    repair,
     archiver,
     lag: new Lag(member, () => clients.onLag()),
   };
@@ -184,7 +206,11 @@ function createMember(options: ReplicaOptions, raft: Raft, highestLevel: number)
   const { configuration, snapshot } = recovered.core;
 
   const saved = recovered.rows?.saved ?? null;
-  const disk = rows?.isUsed ? new StateOnDisk(rows.store, machine.disk!, saved, rows) : null;
+  const isUnusable = recovered.rows?.isUnusable;
+  const disk = rows?.isUsed
+    ? new StateOnDisk(rows.store, machine.disk!, saved, rows, isUnusable)
+    : null;
+  if (disk !== null) disk.isCheckable = hasCheckableRows(machine);
   const time = new ClusterTime(at);
   const state = new ReplicatedState(machine, time, configuration, tracer, highestLevel, disk);
   const member = new Member(raft, config, state, transport, store, tracer, at);

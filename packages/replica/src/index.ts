@@ -136,6 +136,7 @@ export {
   MACHINE,
   machineChunksIn,
   PieceReader,
+  replaceFirstChunk,
   replaceHeader,
 } from './contract/snapshot-stream.ts';
 /** @internal */
@@ -148,6 +149,8 @@ export { MIN_JUMP } from './membership/index-jump.ts';
 export { aboutOldMember, type KnownPeers } from './membership/known-peers.ts';
 /** @internal */
 export { snapshotFits } from './rows/capacity.ts';
+/** @internal */
+export { SnapshotDigest } from './rows/snapshot-digest.ts';
 /** @internal */
 export { StateOnDisk } from './rows/state-on-disk.ts';
 /** @internal */

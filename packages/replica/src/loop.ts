@@ -132,7 +132,7 @@ export class Loop {
   }
 
   #tick(input: Tick): void {
-    const { bootstrap, tasks, comparison, tables, archiver } = this.#components;
+    const { bootstrap, tasks, comparison, repair, tables, archiver } = this.#components;
     this.#components.clients.queries.runDue(input.at);
     if (bootstrap.isUnderWay) {
       if (bootstrap.dueAt <= input.at) bootstrap.introduce(input.at);
@@ -142,6 +142,7 @@ export class Loop {
     this.#applier.runDue();
     tasks.runDue(input.at);
     comparison.runDue(input.at);
+    repair?.runDue(input.at);
     tables?.runDue(input.at);
     archiver?.runDue(input.at);
   }

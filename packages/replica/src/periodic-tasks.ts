@@ -55,7 +55,7 @@ export class PeriodicTasks {
 
   runDue(at: number): void {
     if (this.writes.dueAt <= at) this.writes.retry();
-    if (this.#snapshots.dueAt <= at) this.#snapshots.retry();
+    if (this.#snapshots.dueAt <= at) this.#snapshots.runDue(at);
 
     const member = this.#member;
     if (!member.isLeader) return;

@@ -6,18 +6,26 @@
  * method has thrown, the replica must not be used any more.
  */
 
-import { type Entry, isVoterIn, type MemberId, memberOf, type Raft } from 'seedraft/core';
+import {
+  type Entry,
+  type InstallSnapshot,
+  isVoterIn,
+  type MemberId,
+  memberOf,
+  type Raft,
+} from 'seedraft/core';
 import { Applier } from './applier.ts';
 import { Arrivals } from './arrivals.ts';
 import { type Components, createComponents, type ReplicaOptions } from './components.ts';
 import type { ArchiveAnswer, ArchiveStatus } from './contract/archive.ts';
 import type { History } from './contract/cluster-state.ts';
 import { entryId } from './contract/envelope.ts';
-import type { Meet, StateDigest } from './contract/messages.ts';
+import type { FetchSnapshot, Meet, StateDigest } from './contract/messages.ts';
 import type { MemberMessage } from './contract/ports.ts';
 import type { AskedRequest, ClientRequest, Switch } from './contract/request.ts';
 import type { Row } from './contract/rows.ts';
 import { writeFailed } from './contract/stopped.ts';
+import type { Corruption } from './guards/row-repair.ts';
 import type { Difference } from './guards/state-comparison.ts';
 import type { Lag } from './lag.ts';
 import { Loop } from './loop.ts';
@@ -120,7 +128,7 @@ export class Replica {
 
   /** When to call `tick` next, on the local clock in ms; Infinity if never. */
   get deadline(): number {
-    const { bootstrap, tasks, comparison, tables, archiver } = this.#components;
+    const { bootstrap, tasks, comparison, repair, tables, archiver } = this.#components;
     const readsAt = this.#components.clients.queries.dueAt;
     if (bootstrap.isUnderWay) return Math.min(bootstrap.dueAt, readsAt);
     const dueAt = Math.min(
@@ -128,6 +136,7 @@ export class Replica {
       this.raft.deadline,
       tasks.dueAt,
       comparison.dueAt,
+      repair?.dueAt ?? Infinity,
       archiver?.dueAt ?? Infinity,
     );
     return tables === null ? dueAt : Math.min(dueAt, tables.dueAt, this.#applier.dueAt);
@@ -136,6 +145,11 @@ export class Replica {
   /** @internal The members whose state differed from this one's when they were last compared. */
   get differences(): readonly Difference[] {
     return this.#components.comparison.differences;
+  }
+
+  /** @internal Null unless the rows of a state on disk have failed a check. */
+  get corruption(): Corruption | null {
+    return this.#components.repair?.corruption ?? null;
   }
 
   /** @internal The last index at which another member had the same state, or 0. */
@@ -174,7 +188,7 @@ export class Replica {
    * counted if that is not the one bound to the sender's id.
    */
   receive(at: number, incarnation: string, message: MemberMessage): void {
-    const { bootstrap, limits, raiseLevel, tasks, tables } = this.#components;
+    const { bootstrap, limits, raiseLevel, tasks, tables, repair } = this.#components;
     this.#arrivals.end(message.from);
     if (message.type === 'Receipt') this.#noteSlowTransfer(at, message.from);
     if (message.type === 'About') {
@@ -198,8 +212,24 @@ export class Replica {
       this.#onDigest(at, incarnation, message);
       return;
     }
+    if (message.type === 'FetchSnapshot' || (message.type === 'InstallSnapshot' && !message.term)) {
+      this.#onFetch(at, incarnation, message);
+      return;
+    }
     if (!tasks.incarnations.admit(message, incarnation, this.raft.configuration)) return;
     limits.noteAlive(message.from, at);
+    if (message.type === 'TimeoutNow' && repair?.declines(message.from)) {
+      const { from: to, term } = message;
+      const reply = {
+        type: 'TimeoutNowReply',
+        from: this.id,
+        to,
+        term,
+        reason: 'NOT_READY',
+      } as const;
+      this.#loop.run(at, () => this.#components.member.transport.send(reply));
+      return;
+    }
     this.#loop.enter({ type: 'Receive', at, rpc: message });
   }
 
@@ -239,6 +269,15 @@ export class Replica {
   #onDigest(at: number, incarnation: string, message: StateDigest): void {
     if (!this.peers.isBound(message.from, incarnation)) return;
     this.#loop.run(at, () => this.#components.comparison.receive(message));
+  }
+
+  #onFetch(at: number, incarnation: string, message: FetchSnapshot | InstallSnapshot): void {
+    const { snapshots, repair } = this.#components;
+    if (!this.peers.isBound(message.from, incarnation)) return;
+    this.#loop.run(at, () => {
+      if (message.type === 'FetchSnapshot') snapshots.serve(message);
+      else repair?.receive(message);
+    });
   }
 
   #onMeet(at: number, incarnation: string, meet: Meet): void {
@@ -395,6 +434,25 @@ export class Replica {
   /** Reports a failed read or write of rows. Any code but NO_SPACE throws MemberStopped. */
   rowsFailed(at: number, token: number, code: string): void {
     this.#loop.run(at, () => this.#applier.onRowsFailed(at, token, code));
+  }
+
+  /**
+   * @internal Checks the next page of rows against the digest, for the store's verifier. It calls
+   * `done` with whether the check is over.
+   */
+  rowsCheckDue(at: number, done: (isOver: boolean) => void): void {
+    this.#loop.run(at, () => done(this.#components.repair?.step() ?? true));
+  }
+
+  /** @internal Reports that a point read has returned another row than a scan. */
+  rowsMisread(at: number): void {
+    if (this.#components.repair === null) return;
+    this.#loop.run(at, () => this.#state.disk!.noteCorruption());
+  }
+
+  /** @internal Makes corrupt rows the state of this member, if they are not being replaced. */
+  acceptRows(at: number): void {
+    this.#loop.run(at, () => this.#components.repair?.accept());
   }
 
   bootstrapWritten(at: number): void {

@@ -142,4 +142,4 @@ export {
 /** @internal */
 export { lengthOfWhole, openRow, type Place } from './rows/sealed-row.ts';
 /** @internal */
-export { type Space, spaceIn } from './rows/value-log.ts';
+export { SPACE_KEY, type Space, spaceIn } from './rows/value-log.ts';

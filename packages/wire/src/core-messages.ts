@@ -49,7 +49,8 @@ function viewOf(bytes: Uint8Array | ArrayBuffer): Uint8Array {
 function messageOf(decoded: PeerDecoded): PeerMessage {
   if (!decoded.ok) throw notAMessage(decoded.reason);
   const { message } = decoded;
-  if (message.type === 'Meet' || message.type === 'About' || message.type === 'StateDigest')
-    throw notAMessage(`the core has no ${message.type}`);
+  const { type } = message;
+  if (type === 'Meet' || type === 'About' || type === 'StateDigest' || type === 'FetchSnapshot')
+    throw notAMessage(`the core has no ${type}`);
   return message;
 }

@@ -16,10 +16,10 @@ import { type FrameError, frameError } from './validation.ts';
 
 /**
  * Versions of the peer protocol. Version 2 adds About, and `promise` in AppendEntriesReply. Version
- * 3 adds Receipt. Frames and the client protocol use WIRE_VERSION.
+ * 3 adds Receipt, and version 4 FetchSnapshot and `check` in StateDigest. Frames and the client protocol use WIRE_VERSION.
  */
 export const OLDEST_PEER_VERSION = 1;
-export const NEWEST_PEER_VERSION = 3;
+export const NEWEST_PEER_VERSION = 4;
 
 /** How members authenticate each other. `tls`: by certificates, below this protocol. */
 export const AUTHENTICATIONS = ['open', 'secret', 'tls'] as const;

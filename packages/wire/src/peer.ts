@@ -1,6 +1,6 @@
 /**
- * The peer protocol: the fifteen messages of the core, and the replica's Meet, About and
- * StateDigest, as tuples [type, from, to, term, ...fields]. Each is one frame of kind `peer`, after
+ * The peer protocol: the fifteen messages of the core, and the replica's Meet, About,
+ * StateDigest and FetchSnapshot, as tuples [type, from, to, term, ...fields]. Each is one frame of kind `peer`, after
  * the handshake (handshake.ts). packages/wire/PROTOCOL.md lists all fields. Tuples take half the
  * bytes of maps, and two versions that disagree about one fail loudly.
  *
@@ -51,7 +51,12 @@ export const PEER_TYPES = [
   'About',
   'StateDigest',
   'Receipt',
+  'FetchSnapshot',
 ] as const satisfies readonly MemberMessage['type'][];
+
+const CHECKS = ['unchecked', 'passed', 'failed'] as const;
+/** The first version in which StateDigest has `check`. */
+const CHECK_VERSION = 4;
 
 const NUMBER = Object.fromEntries(PEER_TYPES.map((type, i) => [type, i + 1])) as Readonly<
   Record<MemberMessage['type'], number>
@@ -79,6 +84,11 @@ function isInPeerVersion({ type }: MemberMessage, version: number): boolean {
  * older leader, a Receipt becomes an empty snapshot reply, which it treats only as a sign of life.
  */
 export function forPeerVersion(message: MemberMessage, version: number): MemberMessage | null {
+  if (message.type === 'StateDigest' && version > 1 && version < CHECK_VERSION) {
+    const { check, ...plain } = message;
+    // An older member would let the digests of corrupt rows outvote it.
+    return check === 'failed' ? null : plain;
+  }
   if (isInPeerVersion(message, version)) return message;
   if (message.type !== 'Receipt') return null;
   const { from, to, term } = message;
@@ -225,7 +235,11 @@ function peerTuple(m: Exclude<MemberMessage, Frequent>): unknown[] {
     case 'About':
       return aboutTuple(m);
     case 'StateDigest':
-      return [n, from, to, term, m.index, m.version, m.digest];
+      return [n, from, to, term, m.index, m.version, m.digest].concat(
+        m.check === undefined ? [] : CHECKS.indexOf(m.check),
+      );
+    case 'FetchSnapshot':
+      return [n, from, to, term, m.index, m.snapshot && shape.snapshotTuple(m.snapshot), m.offset];
     case 'Receipt':
       return [n, from, to, term, m.rate];
   }
@@ -281,12 +295,12 @@ function installTuple(m: InstallSnapshot): unknown[] {
 // --- reading
 
 /**
- * Length of the tuple for each type, without `repairUntil`, `limit` and `machine`. Older versions
+ * Length of the tuple for each type, without `repairUntil`, `limit`, `machine` and `check`. Older versions
  * have fewer types, and version 1 has a shorter AppendEntriesReply.
  */
-const LENGTHS: readonly number[] = [7, 5, 6, 5, 9, 12, 9, 9, 4, 5, 5, 7, 8, 6, 6, 10, 7, 5];
+const LENGTHS: readonly number[] = [7, 5, 6, 5, 9, 12, 9, 9, 4, 5, 5, 7, 8, 6, 6, 10, 7, 5, 7];
 const LENGTHS_V1: readonly number[] = LENGTHS.slice(0, 15).with(5, 11);
-const LENGTHS_BY_VERSION = [LENGTHS_V1, LENGTHS.slice(0, 17), LENGTHS];
+const LENGTHS_BY_VERSION = [LENGTHS_V1, LENGTHS.slice(0, 17), LENGTHS.slice(0, 18), LENGTHS];
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 const readPeer = (value: unknown): MemberMessage => readTuple(value, LENGTHS);
@@ -304,8 +318,11 @@ function readTuple(value: unknown, lengths: readonly number[]): MemberMessage {
   if (length === undefined) field.refuse(`this version of the protocol has no ${type}`);
 
   const extra = all.length - length;
+  const hasCheck = type === 'StateDigest' && lengths === LENGTHS;
   const optional =
-    type === 'About' ? 2 : Number(type === 'AppendEntries' || type === 'InstallSnapshot');
+    type === 'About'
+      ? 2
+      : Number(type === 'AppendEntries' || type === 'InstallSnapshot' || hasCheck);
   const isLonger = extra > 0 && extra <= optional && lengths !== LENGTHS_V1;
   const t = isLonger ? all : field.tuple(value, length, type);
 
@@ -380,6 +397,12 @@ function readTuple(value: unknown, lengths: readonly number[]): MemberMessage {
       return readDigest(t, from, to, term);
     case 'Receipt':
       return { type, from, to, term, rate: field.identity(t[4], 'rate') };
+    case 'FetchSnapshot': {
+      if (term !== 0) field.refuse('a FetchSnapshot has no term');
+      const [index, offset] = [field.natural(t[4], 'index'), field.natural(t[6], 'offset')];
+      const snapshot = t[5] === null ? null : shape.readSnapshot(t[5]);
+      return { type, from, to, term: 0, index, snapshot, offset };
+    }
   }
 }
 
@@ -389,7 +412,8 @@ function readDigest(t: readonly unknown[], from: number, to: number, term: numbe
   const version = field.uint32(t[5], 'version');
   const digest = field.text(t[6], 'digest');
   if (!/^([0-9a-f]{16})?$/.test(digest)) field.refuse('a digest is not 16 hex digits');
-  return { type: 'StateDigest', from, to, term: 0, index, version, digest };
+  const message = { type: 'StateDigest', from, to, term: 0, index, version, digest } as const;
+  return t.length > 7 ? { ...message, check: field.choice(t[7], CHECKS, 'check') } : message;
 }
 
 function readAbout(t: readonly unknown[], from: number, to: number, term: number): About {

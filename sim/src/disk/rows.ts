@@ -14,6 +14,7 @@ import {
   type Put,
   type RowEngine,
   recoverRows,
+  SPACE_KEY,
   spaceIn,
   tablesOf,
   type WriteFailure,
@@ -339,7 +340,8 @@ export class SimulatedRows implements RowEngine {
     }
 
     this.step = this.#stepOf(batch);
-    const isCollecting = this.step === 'contents-moving' && batch.deletes.length === 0;
+    const isCollecting =
+      this.step === 'contents-moving' && batch.puts.some(({ key }) => key === SPACE_KEY);
     if (isCollecting && this.#contents.end <= CONTENTS.spare) {
       throw storeViolation(
         this.#host,

@@ -68,6 +68,7 @@ const CHANGES: Partial<Readonly<Record<Type, readonly Change[]>>> = {
   Meet: [termless],
   About: [termless],
   StateDigest: [termless],
+  FetchSnapshot: [termless],
 };
 
 /** Makes a message contradict itself; `word` chooses how. Returns null if it cannot. */

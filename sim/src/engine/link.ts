@@ -44,6 +44,7 @@ export const LINK_TYPES = [
   'About',
   'StateDigest',
   'Receipt',
+  'FetchSnapshot',
 ] as const;
 
 const typeNumbers = new Map<string, number>(LINK_TYPES.map((type, number) => [type, number]));

@@ -64,6 +64,8 @@ export class Backup {
     }
 
     if (piece === undefined) capture.more(() => this.#readLater(capture, 0));
+    // Only a faulty disk gets this far with corrupt rows, and the operator is warned of them.
+    else if (piece === null && capture.isCorrupt) this.#end('failed');
     else if (piece === null) this.#check(capture);
     else {
       this.#pieces.push(piece);

@@ -1,6 +1,7 @@
 /**
  * Wraps a member's row store and checks its use in one boot. A state on disk may be very large, so
- * it is read as a whole only for a follower or a backup (S25). Frozen views and dropped rows take
+ * it is read as a whole only for a follower, a backup, or after a member's rows have failed their
+ * check (S25). Frozen views and dropped rows take
  * space until they are released (S22).
  */
 
@@ -17,7 +18,7 @@ export class CheckedRows implements RowStore {
   readonly #name: string;
   /** False if this boot moves the state from the rows into memory. */
   readonly isUsed: boolean;
-  /** Whether a follower or a backup has needed the whole state. */
+  /** Whether a follower, a backup or a failed check has needed the whole state. */
   #isWanted: boolean;
 
   /** The backups that were handed to an operator, and are neither read nor abandoned. */

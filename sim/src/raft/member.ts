@@ -46,7 +46,7 @@ import type { ChangesByIndex } from '../properties/watch-oracle.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
-import { violated } from '../violations/violation.ts';
+import { Violation, violated } from '../violations/violation.ts';
 import type { CheckedRows } from './checked-rows.ts';
 import type { CheckedStore } from './checked-store.ts';
 import { DiskEvents } from './disk-events.ts';
@@ -294,6 +294,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
       // It was sent to an earlier process of this member, and a real one closes the connection.
       if (message.type === 'StateDigest' && this.level < VALIDATION_LEVEL) return;
       if (message.type === 'Receipt' && this.level === OLDEST_LEVEL) return;
+      if (message.type === 'StateDigest' && message.check === 'failed') this.rows?.wanted();
       replica.receive(at, incarnation, this.#inOwnVersion(message));
       if (message.type === 'About') this.#host?.noteAnnouncement(message, at);
     } else if (kind === EventKind.Tick) {
@@ -490,6 +491,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   // failure of the member.
 
   send(message: MemberMessage): void {
+    if (message.type === 'InstallSnapshot' && !message.term)
+      this.#snapshotAudit!.onSend(message.snapshot);
     if (message.to === 0) {
       throw violated('S22.output', msg`${this} sends ${message.type} to nobody`);
     }
@@ -571,6 +574,15 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
       observer.onRestore(this, snapshot, digest);
     }
     this.#world.hosting -= 1;
+  }
+
+  onCorruption(): void {
+    this.rows?.wanted();
+    if (this.diskFaultState.allowsStop) return;
+    throw new Violation(
+      'S19',
+      msg`the rows of ${this} fail their check, although its disk is sound`,
+    );
   }
 
   onReset(): void {

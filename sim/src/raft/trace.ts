@@ -157,6 +157,8 @@ function formatFields(message: MemberMessage): string {
       return ` level=${message.level} version=${message.version}`;
     case 'StateDigest':
       return ` index=${message.index} ${message.digest || 'asks'}`;
+    case 'FetchSnapshot':
+      return ` index=${message.index} offset=${message.offset}`;
     case 'Receipt':
       return ` rate=${message.rate}`;
     case 'TimeoutNow':

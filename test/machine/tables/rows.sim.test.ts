@@ -1,4 +1,5 @@
 /** Proves the layer below transactions: the order of keys, the tree, and that damage is noticed. */
+import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
@@ -111,8 +112,11 @@ test.each([
   alone.start();
   const stopped = expect.objectContaining({ name: 'MemberStopped', code: 'STATE_DAMAGED' });
   expect(() => alone.command('read', 199)).toThrow(stopped);
-  // Taking a snapshot fails too, so the damage cannot reach a backup or another member.
-  if (kind !== BRANCH) expect(() => alone.chunks()).toThrow(stopped);
+  // A snapshot fails its check too, so the damage cannot reach another member.
+  const digester = alone.machine.disk.digester();
+  for (const chunk of alone.chunks()) digester.take(chunk);
+  const isRight = isDeepStrictEqual(digester.end(), { digest: alone.machine.digest() });
+  expect(isRight).toBe(kind === BRANCH);
 });
 
 test('a large value leaves the disk when its row becomes small', () => {

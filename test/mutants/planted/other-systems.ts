@@ -144,10 +144,10 @@ export const otherSystems: readonly Mutant[] = [
     id: 'SNAPSHOT-LATEST-MEMBERS',
     title: 'a snapshot holds the latest configuration, which may not be committed',
     file: 'packages/replica/src/snapshots/snapshots.ts',
-    find: '      this.#own.begin(state, this.#keep, state.disk === null || this.#awaitedByFollowers.size > 0);',
+    find: '      this.#own.begin(state, this.#keep, state.disk === null || this.#sender.needsBytes);',
     replace: `      const applied = state.configuration;
       state.configuration = this.#member.raft.configuration;
-      this.#own.begin(state, this.#keep, !state.disk || this.#awaitedByFollowers.size > 0);
+      this.#own.begin(state, this.#keep, !state.disk || this.#sender.needsBytes);
       state.configuration = applied;`,
     expectedRule: 'S19',
     scenarios: [],
@@ -157,11 +157,11 @@ export const otherSystems: readonly Mutant[] = [
     id: 'SESSION-RENEWED',
     title: 'a restart from rows gives each session its full timeout again',
     file: 'packages/replica/src/state/state.ts',
-    find: '    for (const { value } of sessions) this.sessions.restore(decodeOrThrow(value) as FrozenSession);',
-    replace: `    for (const { value } of sessions) {
-      const [id, timeout, , firstIncomplete, results] = decodeOrThrow(value) as FrozenSession;
-      this.sessions.restore([id, timeout, saved.clusterTime, firstIncomplete, results]);
-    }`,
+    find: 'saved.clusterTime)) this.sessions.restore(session);',
+    replace: `saved.clusterTime)) {
+        const [id, timeout, , firstIncomplete, results] = session;
+        this.sessions.restore([id, timeout, saved.clusterTime, firstIncomplete, results]);
+      }`,
     expectedRule: 'S20',
     scenarios: [],
     source: 'https://github.com/etcd-io/etcd/pull/13508',

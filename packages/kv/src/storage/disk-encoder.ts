@@ -1,4 +1,7 @@
-/** Turns the rows of a state on disk (disk-table.ts) into the chunks of a snapshot. */
+/**
+ * Turns the rows of a state on disk (disk-table.ts) into the chunks of a snapshot. Corrupt rows
+ * must give a snapshot too, so it leaves out those that belong to no namespace or sketch.
+ */
 import { decodeOrThrow } from 'seedraft/codec';
 import type { Row } from 'seedraft/replica';
 import { decodeEntry } from './disk-entry.ts';
@@ -9,6 +12,8 @@ export class DiskEncoder {
   #hasStarted = false;
   /** Name of the namespace whose rows follow. */
   #namespace = '';
+  /** The key of that namespace's first row, with which the others begin. */
+  #prefix: string | null = null;
   /** The sketch whose pages follow, and how many of them are in the snapshot already. */
   #sketch: { readonly prefix: string; readonly count: number; done: number } | null = null;
 
@@ -27,6 +32,7 @@ export class DiskEncoder {
       const { prefix, count, done } = this.#sketch;
       if (row.startsWith(prefix)) {
         const pageIndex = numberAt(row, prefix.length);
+        if (pageIndex >= count) return;
         rows.push([[...zeros(pageIndex - done), value]]);
         this.#sketch.done = pageIndex + 1;
         return;
@@ -37,8 +43,11 @@ export class DiskEncoder {
 
     if (!row.startsWith('s')) return;
     const at = endOfNumber(row, 1);
-    if (at === row.length) this.#namespace = decodeOrThrow(value) as string;
-    else if (row[at] === 'k' || row[at] === 'p') {
+    if (at === row.length) {
+      this.#namespace = decodeOrThrow(value) as string;
+      this.#prefix = row;
+    } else if (row[at] === 'k' || (row[at] === 'p' && !row.includes(AFTER_TEXT, at))) {
+      if (this.#prefix === null || !row.startsWith(this.#prefix)) return;
       const entry = decodeEntry(value, content);
       const isSketch = row[at] === 'p';
       // A sketch has two rows; the pages follow the second.

@@ -347,8 +347,10 @@ export class DiskTable implements Table {
     this.#deadlines.load(time);
     for (let due = this.#deadlines.due(time); due !== null; due = this.#deadlines.due(time)) {
       const name = this.#rows.get(`s${due.namespace}`);
-      if (name === undefined) this.#deadlines.delete(due);
-      else yield this.get(decodeOrThrow(name) as string, due.key)!;
+      const entry = name && this.get(decodeOrThrow(name) as string, due.key);
+      // The namespace may have been dropped, or the database may have brought an old deadline back.
+      if (entry?.expires === due.expires) yield entry;
+      else this.#deadlines.delete(due);
     }
   }
 

@@ -9,11 +9,12 @@
  * nevertheless is a broken invariant: it throws, so that the member does not continue with part of
  * the state.
  */
+import type { Digester } from 'seedraft/replica';
 import type { KvType } from '../contract/command.ts';
 import type { StoredEntry } from './disk-entry.ts';
 import { heapBytesOfItem, heapBytesOfPages } from './memory-entry.ts';
 import { PAGE_BYTES, Pages } from './pages.ts';
-import { type Entry, NEVER, type Table, TYPES } from './table.ts';
+import { type Entry, hashOfEntry, NEVER, seedOf, type Table, TYPES } from './table.ts';
 
 const FORMAT = 2;
 export const FIRST_CHUNK: readonly unknown[] = ['seedraft-kv', FORMAT];
@@ -138,15 +139,42 @@ interface ParsedRow {
   readonly length: number | null;
 }
 
+/** The part of a table that a restore needs. */
+interface Target extends Pick<Table, 'get'> {
+  put(...entry: Parameters<Table['put']>): unknown;
+}
+
+/** Computes the digest that a table would have after restoring the chunks. */
+export function digester(): Digester {
+  let [hi, lo] = [0, 0];
+  let [name, seed] = ['', seedOf('')];
+  const restorer = new Restorer({
+    get: () => undefined,
+    put(namespace, key, content, revision, expires) {
+      if (namespace !== name) [name, seed] = [namespace, seedOf(namespace)];
+      const hash = hashOfEntry(seed, key, content, revision, expires);
+      hi = (hi + hash.hi) >>> 0;
+      lo = (lo + hash.lo) >>> 0;
+    },
+  });
+  return {
+    take: (chunk) => restorer.take(chunk),
+    end() {
+      restorer.end();
+      return { digest: { hi, lo } };
+    },
+  };
+}
+
 /** Fills an empty table with the chunks of a snapshot. Throws if they are malformed. */
 export class Restorer {
-  readonly #table: Table;
+  readonly #table: Target;
   #hasStarted = false;
   /** The row whose pages are not complete yet. */
   #open: ParsedRow | null = null;
   #pages: unknown[] = [];
 
-  constructor(table: Table) {
+  constructor(table: Target) {
     this.#table = table;
   }
 
@@ -180,12 +208,12 @@ export class Restorer {
   #close(): void {
     if (this.#open === null) return;
     const { namespace, key, bytes, revision, expires, type, length } = this.#open;
-    if (this.#table.get(namespace, key) !== undefined) {
-      throw new Error(`a kv snapshot has ${key} twice`);
-    }
+    // A snapshot of corrupt rows can have a deleted entry beside a later one of the same key.
+    const known = this.#table.get(namespace, key)?.revision ?? -1;
+    if (known === revision) throw new Error(`a kv snapshot has ${key} twice`);
     const pages = length === null ? null : pagesOf(length, this.#pages);
     const until = expires === 0 ? NEVER : expires;
-    this.#table.put(namespace, key, { type, bytes, pages }, revision, until);
+    if (known < revision) this.#table.put(namespace, key, { type, bytes, pages }, revision, until);
     this.#open = null;
     this.#pages = [];
   }

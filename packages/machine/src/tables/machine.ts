@@ -37,9 +37,14 @@ import { senderOf } from './operations.ts';
 import { Queries } from './queries.ts';
 import { AppliedRows } from './rows/applied-rows.ts';
 import { AFTER, encodeKey } from './rows/keys.ts';
-import { CATALOG, END, layoutOf, TOTALS } from './rows/layout.ts';
+import { CATALOG, END, layoutOf } from './rows/layout.ts';
 import { MemoryStorage } from './rows/memory-storage.ts';
-import { chunksOfFrozen, snapshotEncoder, snapshotRestorer } from './rows/snapshot.ts';
+import {
+  chunksOfFrozen,
+  snapshotDigester,
+  snapshotEncoder,
+  snapshotRestorer,
+} from './rows/snapshot.ts';
 import type { Storage } from './rows/tree.ts';
 import { TUNING } from './rows/tuning.ts';
 import { decodeCatalog } from './transactions/catalog.ts';
@@ -96,12 +101,9 @@ export class TableMachine implements StateMachine {
       open: (rows) => this.#open(rows),
       save: () => this.#applied.save(),
       ranges: () => [],
-      encoder: () =>
-        snapshotEncoder(
-          this.spec.name,
-          () => this.#applied.damaged(TOTALS),
-          tuning.snapshotChunkBytes,
-        ),
+      encoder: () => snapshotEncoder(this.spec.name, tuning.snapshotChunkBytes),
+      digester: snapshotDigester,
+      deleteStray: (name) => this.#applied.deleteStray(name),
       encodedAfter: (name) => (name < END ? `${name}\0` : AFTER),
       restorer: () => this.#restorer(this.#storage),
     };

@@ -46,6 +46,8 @@ export interface ReplicaDriverHost {
   onLeader(): void;
   /** A snapshot replaced the state. */
   onRestored(): void;
+  /** The rows have failed a check. */
+  onCorruption?(): void;
   /** Called with each role that the member takes, even if it has lost it by the end of the turn. */
   onRole(role: MemberRole): void;
   /** The replica threw an error, and must not be used any more. */
@@ -372,6 +374,10 @@ export class ReplicaDriver implements Transport, Tracer {
   onRestore(): void {
     this.#isConfigurationNew = true;
     this.#host.onRestored();
+  }
+
+  onCorruption(): void {
+    this.#host.onCorruption?.();
   }
 
   clientAddresses(): string[] {

@@ -29,10 +29,15 @@ export class StoreInbox implements Required<StoreEvents> {
   readonly rowsRead = this.#forward('rowsRead');
   readonly rowsWritten = this.#forward('rowsWritten');
   readonly rowsFailed = this.#forward('rowsFailed');
+  /** @internal */
+  readonly rowsCheckDue = this.#forward('rowsCheckDue');
+  /** @internal */
+  readonly rowsMisread = this.#forward('rowsMisread');
   readonly bootstrapWritten = this.#forward('bootstrapWritten');
   readonly bootstrapFailed = this.#forward('bootstrapFailed');
   readonly archiveAnswered = (answer: ArchiveAnswer): void =>
     this.#put((replica, at) => replica.archiveAnswered(at, answer));
+  readonly acceptRows = (): void => this.#put((replica, at) => replica.acceptRows(at));
 
   durable(): void {}
 

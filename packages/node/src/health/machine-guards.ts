@@ -12,8 +12,12 @@ const LARGE_STATE_BYTES = 5 * 1024 * 1024;
 
 const MEMBER_FRAME = /^ +at (DefinedMachine\.|.*#applyCommand )/m;
 
-const CAUSES =
-  'Likely causes: other code, another version of Node, time zone or locale (`npx seedraft status` compares them), or a query that changes the state.';
+/** With keys and tables, the members apply entries without running any code of the user's. */
+function causesFor({ machine }: NodeEnvironment): string {
+  return machine.isKeyValueStore || machine.evaluation
+    ? "Likely causes: an old row that LevelDB brought back under seedraft 0.8.0 or earlier (see 'Corrupt rows' in docs/operating/disaster-recovery.md), or faulty memory."
+    : 'Likely causes: other code, another version of Node, time zone or locale (`npx seedraft status` compares them), or a query that changes the state.';
+}
 
 export function describeLargeState({ machine }: NodeEnvironment): string | null {
   if (machine.definedMachine === undefined || machine.size!() <= LARGE_STATE_BYTES) return null;
@@ -21,12 +25,16 @@ export function describeLargeState({ machine }: NodeEnvironment): string | null 
 }
 
 /** The problems of members whose state differs from this one's, by their id. */
-export function describeDifferences(replica: Replica): ReadonlyMap<string, string> {
+export function describeDifferences(
+  replica: Replica,
+  environment: NodeEnvironment,
+): ReadonlyMap<string, string> {
+  const causes = causesFor(environment);
   const messages = replica.differences.map(({ id, isOutvoted }) => {
     const name = nameOf(replica, id);
     const message = isOutvoted
-      ? `The state of ${name} differs from that of a majority, so it has stopped. ${CAUSES} ${replacing(replica, id, 'its data directory')}`
-      : `The states of ${name} and ${nameOf(replica, replica.id)} differ, and no majority with the same code tells which is right. ${CAUSES} Take a backup of each with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and replace the wrong one: see 'Diverged members' in docs/operating/disaster-recovery.md`;
+      ? `The state of ${name} differs from that of a majority, so it has stopped. ${causes} ${replacing(replica, id, 'its data directory')}`
+      : `The states of ${name} and ${nameOf(replica, replica.id)} differ, and no majority with the same code tells which is right. ${causes} Take a backup of each with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and replace the wrong one: see 'Diverged members' in docs/operating/disaster-recovery.md`;
     return [`${id}`, message] as const;
   });
   return new Map(messages);
@@ -48,7 +56,7 @@ export function withRemedy(
   const { options } = environment;
   const remedy = (text: string): StopReason => ({ code, sentence: `${sentence} ${text}` });
   if (code === 'STATE_DIVERGED') {
-    return remedy(`${CAUSES} ${replacing(replica, replica.id, options.directory)}`);
+    return remedy(`${causesFor(environment)} ${replacing(replica, replica.id, options.directory)}`);
   }
   if (code === 'REPLAY_DIFFERS') {
     const address = memberOf(replica.raft.configuration, replica.id)?.clientAddress;

@@ -12,6 +12,8 @@ export type LocalBackup =
       readonly about: BackupHeader;
       /** Can be read once. Throws the errors of the state machine. */
       readonly chunks: AsyncIterable<Uint8Array>;
+      /** @internal Whether the rows do not match `about.stateDigest`, once all chunks are read. */
+      isCorrupt(): boolean;
       /**
        * Ends the backup. Until then, or until the end of `chunks`, the state machine keeps the
        * frozen state. Further calls have no effect.
@@ -52,5 +54,11 @@ export function localBackup(
     }
   }
 
-  return { ok: true, about: { ...from, ...capture.about }, chunks: chunks(), close };
+  return {
+    ok: true,
+    about: { ...from, ...capture.about },
+    chunks: chunks(),
+    isCorrupt: () => capture.isCorrupt,
+    close,
+  };
 }

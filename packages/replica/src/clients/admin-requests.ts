@@ -95,7 +95,10 @@ export class AdminRequests {
   }
 
   onTransferReply(id: number, result: TransferOutcome): void {
-    const { requestId, target } = this.#transfers.get(id)!;
+    const transfer = this.#transfers.get(id);
+    // A member with corrupt rows begins a transfer without a request.
+    if (transfer === undefined) return;
+    const { requestId, target } = transfer;
     this.#transfers.delete(id);
     const { commitIndex } = this.#member.raft;
     this.#answer(

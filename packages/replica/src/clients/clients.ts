@@ -46,6 +46,13 @@ export interface ClientLimits {
 const BEHIND =
   'This member stays behind the cluster; ask another one, and check its disk and links.';
 
+const CORRUPT = {
+  reason:
+    'The state of this member is corrupt, and waits for its repair (STATE_CORRUPT in `npx seedraft status`). Ask another member, or back this one up with --stale.',
+};
+/** These requests need no state, so a member with corrupt rows serves them. */
+const WITHOUT_STATE: readonly string[] = ['ChangeMembership', 'TransferLeadership'];
+
 export class Clients {
   readonly queries: Queries;
   readonly admin: AdminRequests;
@@ -132,6 +139,12 @@ export class Clients {
   ): ClientReply | null {
     const isRead = request.type === 'Query' || request.type === 'Capture';
     if (!isRead && this.#jump.isPending) return refusal(this.#member, 'NOT_READY');
+    const { awaitsRepair, disk } = this.#member.state;
+    if ((awaitsRepair || disk?.isUnusable) && !WITHOUT_STATE.includes(request.type)) {
+      const isStaleBackup = request.type === 'Capture' && request.mode === 'stale';
+      if (isStaleBackup && !awaitsRepair) return this.queries.captureSaved(requestId);
+      return { ...refusal(this.#member, 'NOT_READY'), ...CORRUPT };
+    }
 
     switch (request.type) {
       case 'Query':

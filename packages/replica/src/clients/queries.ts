@@ -124,6 +124,12 @@ export class Queries {
     return null;
   }
 
+  /** Answers a request for the whole state with the saved rows. No write may be in progress. */
+  captureSaved(requestId: number): ClientReply {
+    const read = { requestId, query: WHOLE_STATE, connection: undefined, readIndex: 0 };
+    return this.#serve({ ...read, mode: 'stale' })!;
+  }
+
   /** See `Reads.endBatch`. */
   endBatch(): void {
     this.#reads.endBatch();

@@ -1,5 +1,5 @@
 /** Messages between members that are not part of Raft. */
-import type { Index, MemberId } from 'seedraft/core';
+import type { Index, MemberId, SnapshotMetadata } from 'seedraft/core';
 
 /** A bootstrap message between initial members. Its term is 0, since Raft does not use it. */
 export interface Meet {
@@ -80,4 +80,28 @@ export interface StateDigest {
   readonly version: number;
   /** 16 hex digits, or '' in a request. */
   readonly digest: string;
+  /** Present for keys and tables, unless the sender's version checks no rows. */
+  readonly check?: CheckStatus;
+}
+
+/**
+ * Whether a member's rows add up to its digest. The digest is a running sum, so it proves nothing
+ * about them by itself. A state in memory has always `passed`.
+ */
+export type CheckStatus = 'unchecked' | 'passed' | 'failed';
+
+/**
+ * A member with corrupt rows asks another one for a chunk of a snapshot. The answer is an
+ * InstallSnapshot with the term 0, which Raft never sees.
+ */
+export interface FetchSnapshot {
+  readonly type: 'FetchSnapshot';
+  readonly from: MemberId;
+  readonly to: MemberId;
+  readonly term: 0;
+  /** The snapshot must include this entry. */
+  readonly index: Index;
+  /** The snapshot of the earlier chunks, or null to begin. */
+  readonly snapshot: SnapshotMetadata | null;
+  readonly offset: number;
 }

@@ -16,13 +16,13 @@ import type {
 } from 'seedraft/core';
 import type { ClusterState } from './cluster-state.ts';
 import type { Evaluation } from './evaluation.ts';
-import type { About, Meet, StateDigest } from './messages.ts';
+import type { About, FetchSnapshot, Meet, StateDigest } from './messages.ts';
 import type { ClientReply } from './request.ts';
 import type { MachineOnDisk, Row } from './rows.ts';
 import type { MemberStopped } from './stopped.ts';
 
 /** All messages between members: those of Raft, of the bootstrap, and announcements. */
-export type MemberMessage = PeerMessage | Meet | About | StateDigest;
+export type MemberMessage = PeerMessage | Meet | About | StateDigest | FetchSnapshot;
 
 /** Connection to peers and clients. Sending may fail silently; Raft repeats messages. */
 export interface Transport {
@@ -160,7 +160,12 @@ export interface RecoveredMember {
   readonly core: Recovered;
   readonly incarnation: string;
   /** Present if the rows hold the state at `core.applied`; `core.snapshot` is then theirs. */
-  readonly rows?: { readonly saved: SavedState; readonly sessions: readonly Row[] };
+  readonly rows?: {
+    readonly saved: SavedState;
+    readonly sessions: readonly Row[];
+    /** @internal Present if an earlier start has stopped at one of them: see `Rows.damaged`. */
+    readonly isUnusable?: true;
+  };
   /** @internal The id of a snapshot whose bytes are still stored, although the rows replace it. */
   readonly replacedSnapshot?: string;
   /** Present if the directory was made by a restore or a forced configuration. */
@@ -359,6 +364,8 @@ export interface Tracer {
    * reads: 0).
    */
   onRead?(requestId: number, mode: ReadMode, readIndex: Index, appliedIndex: Index): void;
+  /** @internal The rows of a state on disk have failed a check. */
+  onCorruption?(): void;
   /** A query threw, which fails only that query. */
   onQueryError?(thrown: unknown): void;
   /**

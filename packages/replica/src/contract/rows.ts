@@ -3,6 +3,7 @@
  * `StateMachine` to use them. Log, snapshots, digests and replies are the same as with the state in
  * memory, so members of both kinds can form one cluster.
  */
+import type { Digest } from 'seedraft/codec';
 import type { MemberStopped } from './stopped.ts';
 
 /** A key is a string of code units below 256; keys are ordered as bytes. */
@@ -60,8 +61,8 @@ export interface Rows {
    */
   range(range: RowRange): readonly Row[];
   /**
-   * @internal Returns the error for a row that the machine has found to be wrong. The next start
-   * then fetches the state from another member.
+   * @internal Returns the error for a row that passes its checksum, but contradicts other rows.
+   * The next start keeps the rows, and does not use them (guards/row-repair.ts).
    */
   damaged?(key: string): MemberStopped | undefined;
   /** @internal For a machine that was interrupted in the middle of a call. */
@@ -114,4 +115,26 @@ export interface MachineOnDisk {
    * none comes, the state stays empty.
    */
   restorer(): { take(chunk: unknown): void; end(): void };
+  /** @internal Computes `StateMachine.digest` from the chunks of a snapshot. */
+  digester?(): Digester;
+  /** @internal Checks the rows that snapshots leave out. It is given all pages, in order. */
+  indexChecker?(): { take(page: readonly Row[]): void; end(): boolean };
+  /**
+   * @internal Deletes a row if it exists, although nothing in the present state refers to it.
+   * Returns whether it did. A scan would take such a row for a part of the state.
+   */
+  deleteStray?(key: string): boolean;
+}
+
+/** @internal Its methods throw if a chunk is malformed. */
+export interface Digester {
+  take(chunk: unknown): void;
+  end(): ComputedDigest;
+}
+
+/** @internal */
+export interface ComputedDigest {
+  readonly digest: Digest;
+  /** Present if the first chunk records a wrong digest: that chunk with the right one. */
+  readonly firstChunk?: unknown;
 }

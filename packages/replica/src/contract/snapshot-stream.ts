@@ -61,6 +61,15 @@ export function replaceHeader(beginning: Uint8Array, header: SnapshotHeader): Ui
   return parts.filter((part) => part.length > 0);
 }
 
+/** Returns the beginning of a snapshot, which includes the machine's first chunk, with another. */
+export function replaceFirstChunk(beginning: Uint8Array, chunk: unknown): Uint8Array[] {
+  const view = new DataView(beginning.buffer, beginning.byteOffset, beginning.length);
+  const after = (at: number): number => at + FRAME + view.getUint32(at + 1);
+  let at = 0;
+  while (beginning[at] !== MACHINE) at = after(at);
+  return [beginning.subarray(0, at), encodePiece(MACHINE, chunk), beginning.subarray(after(at))];
+}
+
 /** Returns the feature level that a reader needs. */
 export const levelOfSnapshot = (beginning: Uint8Array): number => headerOfSnapshot(beginning)[0];
 

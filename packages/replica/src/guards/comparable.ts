@@ -20,6 +20,14 @@ export function versionOf(machine: StateMachine): number {
   return ((shape << 16) | (hash64(textOf('constructor', 'apply')).lo & 0xffff)) >>> 0;
 }
 
+/**
+ * Whether the digest can be computed from rows. A user's class may have another digest than the
+ * key-value store that it extends or wraps.
+ */
+export function hasCheckableRows({ disk, isKeyValueStore, evaluation }: StateMachine): boolean {
+  return disk?.digester !== undefined && (isKeyValueStore === true || evaluation !== undefined);
+}
+
 /** Whether digests of these versions should be equal, although the code may differ. */
 export const haveOneShape = (one: number, other: number): boolean => one >>> 16 === other >>> 16;
 

@@ -3,9 +3,12 @@
  * the last index of its log. Each member computes its digest when it has applied that entry, and
  * sends it to all others. A member that a majority of the voters contradicts stops; any other
  * difference is only reported. Nothing is written to the log, so this needs no feature level.
+ *
+ * Corrupt rows can spoil the digests of a majority. So with keys and tables, a difference first
+ * makes the members check their rows (row-repair.ts), and only those that pass have a say.
  */
 import { hexOf } from 'seedraft/codec';
-import { type Index, isVoterIn, type MemberId, memberOf } from 'seedraft/core';
+import { type Index, type MemberId, memberOf } from 'seedraft/core';
 import { VALIDATION_LEVEL } from '../contract/levels.ts';
 import type { StateDigest } from '../contract/messages.ts';
 import type { StateMachine } from '../contract/ports.ts';
@@ -13,8 +16,10 @@ import { MemberStopped } from '../contract/stopped.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
-import { comparableDigest, haveOneShape, versionOf } from './comparable.ts';
+import { comparableDigest, hasCheckableRows, haveOneShape, versionOf } from './comparable.ts';
 import type { ReplayCheck } from './replay-check.ts';
+import { majorityIn, NO_DIGEST, type Report } from './rounds.ts';
+import type { RowRepair } from './row-repair.ts';
 
 /** Another member had another state at this index. */
 export interface Difference {
@@ -34,19 +39,21 @@ const IDLE_INTERVAL = 10_000;
 /** The digests at this many indexes are kept, for members that lag. */
 const KEPT_ROUNDS = 64;
 
-type Round = Map<MemberId, Pick<StateDigest, 'version' | 'digest'>>;
-
 export class StateComparison {
   readonly #member: Member;
   readonly #machine: StateMachine;
   readonly #peers: KnownPeers;
   readonly #snapshots: Snapshots;
   readonly #replay: ReplayCheck | null;
+  readonly #repair: RowRepair | null;
+  readonly #hasRows: boolean;
   readonly #isEnabled: boolean;
   readonly #version: number;
   /** The digests that should equal this member's, by index. */
-  readonly #rounds = new Map<Index, Round>();
+  readonly #rounds = new Map<Index, Map<MemberId, Report>>();
   readonly #differences = new Map<MemberId, Difference>();
+  /** The other members whose rows had failed their check at their last digest. */
+  readonly #corrupt = new Set<MemberId>();
   /** The index at which this member owes its digest, or 0. */
   awaitedIndex: Index = 0;
   /** The last index at which another member had the same digest. */
@@ -64,12 +71,15 @@ export class StateComparison {
     snapshots: Snapshots,
     replay: ReplayCheck | null,
     isEnabled: boolean,
+    repair: RowRepair | null = null,
   ) {
     this.#member = member;
     this.#machine = machine;
     this.#peers = peers;
     this.#snapshots = snapshots;
     this.#replay = replay;
+    this.#repair = repair;
+    this.#hasRows = hasCheckableRows(machine);
     this.#isEnabled = isEnabled && machine.digest !== undefined;
     this.#version = this.#isEnabled ? versionOf(machine) : 0;
     this.#busyAt = member.now + MIN_INTERVAL;
@@ -100,7 +110,7 @@ export class StateComparison {
     }
 
     const { lastIndex } = this.#member.raft.log;
-    this.#broadcast(lastIndex, '');
+    this.#broadcast(lastIndex, { version: this.#version, digest: '' });
     this.#onRequest(lastIndex);
   }
 
@@ -119,7 +129,8 @@ export class StateComparison {
     this.#busyAt = now + interval;
     this.#idleAt = now + Math.max(interval, IDLE_INTERVAL);
     this.#askedIndex = index;
-    this.#await(index);
+    if (state.isSuspended && state.disk!.isCorrupt) this.#send(index, NO_DIGEST);
+    else this.#await(index);
   }
 
   /** An earlier index stays awaited, or a member that always lags would never answer. */
@@ -138,64 +149,90 @@ export class StateComparison {
 
   /** Computes and sends the digest. Called when the awaited index is the applied one. */
   report(): void {
-    const { id, state } = this.#member;
+    const { state } = this.#member;
     const index = this.awaitedIndex;
     this.awaitedIndex = 0;
     // After a jump the state is at another index than its entry.
     const own = index === state.index ? comparableDigest(this.#machine, state) : null;
     if (own === null) return;
 
-    const digest = hexOf(own.hi) + hexOf(own.lo);
     this.#replay?.noteState(index, this.#version, own.lo);
-    this.#broadcast(index, digest);
-    this.#note(id, index, { version: this.#version, digest });
+    this.#send(index, hexOf(own.hi) + hexOf(own.lo));
   }
 
-  #broadcast(index: Index, digest: string): void {
+  #send(index: Index, digest: string): void {
+    const check = this.#repair?.status ?? 'passed';
+    const report = { version: this.#version, digest, ...(this.#hasRows && { check }) };
+    this.#broadcast(index, report);
+    this.#note(this.#member.id, index, report);
+  }
+
+  #broadcast(index: Index, report: Report): void {
     const { id: from, raft, transport } = this.#member;
-    const version = this.#version;
     for (const { id: to } of raft.configuration.members) {
       const level = this.#peers.isConnected(to) ? (this.#peers.get(to)?.level ?? 0) : 0;
       if (to === from || level < VALIDATION_LEVEL) continue;
-      transport.send({ type: 'StateDigest', from, to, term: 0, index, version, digest });
+      transport.send({ type: 'StateDigest', from, to, term: 0, index, ...report });
     }
   }
 
-  #note(id: MemberId, index: Index, report: Pick<StateDigest, 'version' | 'digest'>): void {
-    const round: Round = this.#rounds.get(index) ?? new Map();
+  #note(id: MemberId, index: Index, report: Report): void {
+    const round = this.#rounds.get(index) ?? new Map<MemberId, Report>();
     this.#rounds.set(index, round.set(id, report));
     if (this.#rounds.size > KEPT_ROUNDS) this.#rounds.delete(Math.min(...this.#rounds.keys()));
 
-    const { id: self, now, config } = this.#member;
-    const own = round.get(self)?.digest;
-    if (own === undefined) return;
-    const majority = this.#majorityIn(round);
+    const { id: self, raft } = this.#member;
+    if (report.check === 'failed' && id !== self) this.#corrupt.add(id);
+    else this.#corrupt.delete(id);
+    const own = round.get(self);
+    if (own?.check === 'failed') this.#repair!.onDigest(id, round);
+    else if (own !== undefined && this.#repair?.status !== 'failed')
+      this.#compare(index, round, own);
+    if (!this.#hasRows) return;
+
+    const isDisputed = this.differences.length > 0;
+    if (isDisputed || report.check === 'failed') this.#hurry();
+    const isAnyCorrupt = [...this.#corrupt].some((other) => memberOf(raft.configuration, other));
+    if (isDisputed || isAnyCorrupt) this.#repair?.checkNow();
+    else this.#repair?.onAgreement();
+  }
+
+  #compare(index: Index, round: ReadonlyMap<MemberId, Report>, report: Report): void {
+    const { id: self, raft, now, config } = this.#member;
+    const own = report.digest;
+    const majority = majorityIn(round, raft.configuration, (one) => this.#counts(one));
     for (const [other, its] of round) {
       if (other === self || index < (this.#differences.get(other)?.index ?? 0)) continue;
-      if (its.digest === own) {
+      if (its.check === 'failed') this.#differences.delete(other);
+      else if (its.digest === own) {
         this.#differences.delete(other);
         this.agreedIndex = Math.max(this.agreedIndex, index);
       } else {
-        const isOutvoted = majority === own && its.version === this.#version;
+        const isOutvoted = majority === own && this.#counts(its);
         this.#differences.set(other, { id: other, index, isOutvoted });
       }
     }
     // Not at once, so that the others still get its digest, and can name it.
-    if (majority !== null && majority !== own) {
+    if (majority !== null && majority !== own && this.#counts(report)) {
       this.#stop ??= { at: now + config.heartbeatInterval, index };
     }
   }
 
+  /** Makes the next comparison due soon, since a repair or a verdict waits for it. */
+  #hurry(): void {
+    const at = this.#member.now + MIN_INTERVAL;
+    this.#busyAt = Math.min(this.#busyAt, at);
+    this.#idleAt = Math.min(this.#idleAt, at);
+  }
+
+  /** Tells the others, so that they check their rows. */
+  onCorruption(): void {
+    this.#differences.clear();
+    if (this.#isEnabled) this.#send(this.#member.state.index, NO_DIGEST);
+  }
+
   /** Only members with the same code count: other code of a class may mean another digest. */
-  #majorityIn(round: Round): string | null {
-    const { configuration } = this.#member.raft;
-    const voters = configuration.members.filter(({ id }) => isVoterIn(configuration, id));
-    const digests = voters.map(({ id }) => {
-      const report = round.get(id);
-      return report?.version === this.#version ? report.digest : undefined;
-    });
-    const isOfMajority = (digest: string | undefined): boolean =>
-      digest !== undefined && 2 * digests.filter((one) => one === digest).length > voters.length;
-    return digests.find(isOfMajority) ?? null;
+  #counts({ version, check }: Report): boolean {
+    return version === this.#version && (!this.#hasRows || check === 'passed');
   }
 }

@@ -10,11 +10,16 @@ import {
   encodePiece,
   HEADER,
   MACHINE,
+  type PieceKind,
   SESSIONS,
   SESSIONS_PER_PIECE,
 } from '../contract/snapshot-stream.ts';
+import { type FrozenSession, isUnexpired } from '../sessions/sessions.ts';
+import type { RowCheck } from './row-check.ts';
 import type { RowReads } from './row-reads.ts';
 import { AFTER_MACHINE_ROWS, AFTER_SESSION_ROWS, MACHINE_ROWS, SESSION_ROWS } from './row-table.ts';
+
+const NO_BYTES = new Uint8Array(0);
 
 export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
   readonly #store: RowStore;
@@ -24,6 +29,7 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
   readonly #machine: MachineOnDisk;
   readonly #encode: ReturnType<MachineOnDisk['encoder']>;
   readonly #dropped: readonly string[];
+  readonly #clusterTime: number;
   readonly #onReleased: (frozen: FrozenRows) => void;
   readonly #pieces: Uint8Array[] = [];
   #isReading = false;
@@ -38,6 +44,12 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
   onMore: () => void = () => {};
   /** Called with each chunk of the state machine before it is encoded. */
   onChunk: (chunk: unknown) => void = () => {};
+  /** It sees the rows as they are read, and has ended before the last piece is returned. */
+  check: RowCheck | null = null;
+  /** False if the rows are read only for `check`. Each page then yields one empty piece. */
+  hasBytes = true;
+  /** Replaces the first chunk of the state machine. */
+  firstChunk: unknown;
 
   /** `view` is a view that the caller has frozen and will release, or 0 to freeze a new one. */
   constructor(
@@ -56,6 +68,7 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
     this.#machine = machine;
     this.#encode = machine.encoder();
     this.#dropped = saved.dropped;
+    this.#clusterTime = saved.clusterTime;
     this.#pieces.push(
       encodePiece(HEADER, snapshotHeader(saved.level, saved.clusterTime, saved.cluster)),
     );
@@ -90,8 +103,10 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
 
   #readSessions(from: string): void {
     this.#read(from, AFTER_SESSION_ROWS, SESSIONS_PER_PIECE, (page, isLast) => {
-      const sessions = page.map(({ value }) => decodeOrThrow(value));
-      if (sessions.length > 0) this.#pieces.push(encodePiece(SESSIONS, sessions));
+      const sessions = page
+        .map(({ value }) => decodeOrThrow(value) as FrozenSession)
+        .filter((session) => isUnexpired(session, this.#clusterTime));
+      if (sessions.length > 0) this.#add(SESSIONS, sessions);
       const last = page.at(-1)?.key;
       this.#readNext = () =>
         isLast ? this.#readRows(MACHINE_ROWS) : this.#readSessions(`${last}\0`);
@@ -101,7 +116,7 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
   #readRows(from: string): void {
     this.#read(from, AFTER_MACHINE_ROWS, undefined, (page, isLast) => {
       const last = page.at(-1)?.key.slice(MACHINE_ROWS.length);
-      const next = isLast ? '' : (this.#machine.encodedAfter?.(last!) ?? `${last}\0`);
+      const next = isLast ? '' : this.#keyAfter(last!);
       this.#readNext = () => this.#readRows(MACHINE_ROWS + next);
       // The disk reads the next page while this one is encoded and used.
       if (!isLast && this.#pieces.length === 0) this.#readNext();
@@ -114,15 +129,29 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
         value,
         content,
       }));
+      this.check?.takeRows(own);
       for (const chunk of this.#encode(own)) {
         this.onChunk(chunk);
-        this.#pieces.push(encodePiece(MACHINE, chunk));
+        this.#add(MACHINE, this.firstChunk ?? chunk);
+        this.firstChunk = undefined;
       }
+      if (!this.hasBytes) this.#pieces.push(NO_BYTES);
 
       if (!isLast) return;
       this.#isRead = true;
       this.#release();
+      this.check?.end();
     });
+  }
+
+  #keyAfter(key: string): string {
+    const needed = this.check?.indexes ? undefined : this.#machine.encodedAfter?.(key);
+    return needed ?? `${key}\0`;
+  }
+
+  #add(kind: PieceKind, value: unknown): void {
+    this.check?.take({ kind, value });
+    if (this.hasBytes) this.#pieces.push(encodePiece(kind, value));
   }
 
   #read(

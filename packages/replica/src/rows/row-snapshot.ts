@@ -2,7 +2,8 @@
  * A snapshot of a state on disk, for followers that are far behind. Its bytes are never stored,
  * since writing gigabytes would delay the log. They are generated from a frozen view of the rows
  * whenever a follower needs them, and are the same each time. The first message carries size and
- * checksum, so the view is read once beforehand.
+ * checksum, so the view is read once beforehand. That reading also checks the rows, and the
+ * checksum extends the result to the later ones.
  */
 import type { InstallSnapshot, MemberId } from 'seedraft/core';
 import type { FrozenRows } from './frozen-rows.ts';
@@ -31,7 +32,9 @@ export class RowSnapshot {
     let stream = this.#streams.get(message.to);
     if (stream === undefined || message.offset < stream.from) {
       stream?.end();
-      stream = new ByteStream(this.pieces(), send);
+      const pieces = this.pieces();
+      pieces.check = null;
+      stream = new ByteStream(pieces, send);
       this.#streams.set(message.to, stream);
     }
     stream.fill(message);

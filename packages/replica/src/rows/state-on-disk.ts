@@ -21,6 +21,7 @@ import { rowsUnreadable, writeFailed } from '../contract/stopped.ts';
 import type { Sessions } from '../sessions/sessions.ts';
 import { FrozenRows } from './frozen-rows.ts';
 import { Prefetcher } from './prefetch.ts';
+import { RowCheck } from './row-check.ts';
 import { RowReads } from './row-reads.ts';
 import { RowSnapshot } from './row-snapshot.ts';
 import { RowTable, SESSION_ROWS } from './row-table.ts';
@@ -77,6 +78,16 @@ export class StateOnDisk {
   readonly #policy: RowsPolicy;
   /** The last durable state; null while the rows hold none that is whole. */
   saved: SavedState | null;
+  /** Whether the rows can be checked against their digest, as those of keys and tables can. */
+  isCheckable = false;
+  /** True from a failed check until the rows are deleted, or pass without their stray rows. */
+  isCorrupt: boolean;
+  /** Called when a check has first failed, with whether stray rows may be the cause. */
+  onCorruption: (mayBeStray: boolean) => void = () => {};
+  /** How many batches have been begun. */
+  batches = 0;
+  /** True while the machine has not been given the rows, because it would stop at one of them. */
+  isUnusable: boolean;
   #writing: RowBatch | null = null;
   #isClearing = false;
   /** True while a snapshot is being loaded into the rows. */
@@ -97,6 +108,7 @@ export class StateOnDisk {
     machine: MachineOnDisk,
     saved: SavedState | null,
     policy: Partial<RowsPolicy> = {},
+    isUnusable = false,
   ) {
     this.#store = store;
     this.#machine = machine;
@@ -112,7 +124,24 @@ export class StateOnDisk {
     );
     this.lookahead = new Prefetcher(machine, this.rows, this.#policy.fewestPrefetched);
     this.saved = saved;
-    machine.open(this.rows);
+    this.isCorrupt = isUnusable;
+    this.isUnusable = isUnusable;
+    // Nothing may be saved over rows that the machine does not know.
+    this.#isFilling = isUnusable;
+    if (!isUnusable) machine.open(this.rows);
+  }
+
+  /** Returns the machine's restorer. The rows must have been cleared. */
+  restorer(): ReturnType<MachineOnDisk['restorer']> {
+    if (this.isUnusable) this.#machine.open(this.rows);
+    this.isUnusable = false;
+    return this.#machine.restorer();
+  }
+
+  noteCorruption(mayBeStray = false): void {
+    if (this.isCorrupt) return;
+    this.isCorrupt = true;
+    this.onCorruption(mayBeStray);
   }
 
   /** Whether a write must be answered before the next one. */
@@ -190,6 +219,7 @@ export class StateOnDisk {
 
   #issueBatch(saved: SavedState | null, stateBytes?: number): void {
     const { deletes, puts } = this.rows.take();
+    this.batches += 1;
     this.#writing = { deletes, puts, saved, stateBytes };
     this.#issue();
   }
@@ -210,6 +240,7 @@ export class StateOnDisk {
     this.#reads.forgetAll();
     this.rows.clear();
     this.saved = null;
+    this.isCorrupt = false;
     this.#writing = null;
     this.#isClearing = true;
     this.#isFilling = isFilling;
@@ -247,7 +278,22 @@ export class StateOnDisk {
     const end = (one: FrozenRows): void => void this.#frozen.delete(one);
     const frozen = new FrozenRows(this.#store, reads, this.#machine, saved, end, view);
     this.#frozen.add(frozen);
+    frozen.check = this.#newCheck(saved, false);
     return frozen;
+  }
+
+  /** Like `freeze`, but only to check the rows, including those that snapshots leave out. */
+  freezeForCheck(): FrozenRows {
+    const frozen = this.freeze();
+    frozen.check = this.#newCheck(this.saved!, true);
+    frozen.hasBytes = false;
+    return frozen;
+  }
+
+  #newCheck(saved: SavedState, isThorough: boolean): RowCheck | null {
+    if (!this.isCheckable) return null;
+    const onFailed = (): void => this.noteCorruption(this.#machine.deleteStray !== undefined);
+    return new RowCheck(this.#machine, saved, isThorough, onFailed);
   }
 
   /**

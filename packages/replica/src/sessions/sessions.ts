@@ -39,6 +39,14 @@ export type FrozenSession = readonly [
   results: readonly (readonly [sequence: number, result: Uint8Array])[],
 ];
 
+/**
+ * Whether a saved session belongs to the state at this cluster time. Applying an entry deletes the
+ * expired ones, so the row of such a session is one that the database has brought back.
+ */
+export function isUnexpired([, timeout, lastActive]: FrozenSession, time: number): boolean {
+  return lastActive + timeout > time;
+}
+
 interface Remembered {
   readonly result: Uint8Array;
   readonly hi: number;

@@ -7,6 +7,7 @@ import type { Configuration, Index, SnapshotMetadata, Term } from 'seedraft/core
 import type { Store } from '../contract/ports.ts';
 import { SnapshotWriter } from '../contract/snapshot-stream.ts';
 import { FrozenRows } from '../rows/frozen-rows.ts';
+import type { RowCheck } from '../rows/row-check.ts';
 import type { RowSnapshot } from '../rows/row-snapshot.ts';
 import type { ReplicatedState } from '../state/state.ts';
 
@@ -41,12 +42,16 @@ interface Taking {
   /**
    * Produces the snapshot's bytes. Null if the log is compacted to the saved rows, without bytes.
    */
-  readonly writer: SnapshotWriter | null;
+  writer: SnapshotWriter | null;
+  /** True while the store writes one of its chunks. */
+  isWriting: boolean;
   /**
    * For a state on disk, regenerates the bytes when they are sent. Taking the snapshot only
    * computes their size and checksum.
    */
-  readonly rows: RowSnapshot | null;
+  rows: RowSnapshot | null;
+  /** The check of those rows. */
+  readonly check: RowCheck | null;
   readonly index: Index;
   readonly term: Term;
   readonly configuration: Configuration;
@@ -57,6 +62,11 @@ interface Taking {
   storedFrom: Index;
   /** Set once all bytes are written and the store was asked to seal it. */
   sealing: SnapshotMetadata | null;
+}
+
+/** The pieces of a snapshot, which may have to be waited for: see `FrozenRows`. */
+export interface LatePieces extends Iterator<Uint8Array | null> {
+  onMore: () => void;
 }
 
 export class OwnSnapshots {
@@ -122,6 +132,11 @@ export class OwnSnapshots {
     return this.#taking !== null;
   }
 
+  /** Whether the store has been asked to make the snapshot being taken the base. */
+  get isSealing(): boolean {
+    return Boolean(this.#taking?.sealing);
+  }
+
   /** The first entry that can be read from disk, or 0 if none can. */
   get storedFrom(): Index {
     return this.#isStoring() && !this.#isUnreadable ? this.#firstStored : 0;
@@ -162,7 +177,7 @@ export class OwnSnapshots {
    */
   begin(state: ReplicatedState, keep = this.#policy.keep, hasBytes = true): void {
     const snapshot = state.disk?.saved?.snapshot ?? state.metadata;
-    const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
+    const index = snapshot.lastIncludedIndex;
     // Entries that were applied while the state was being written to disk are not in this snapshot.
     // If there are enough of them, the next snapshot is already due.
     const later = state.index - index;
@@ -170,13 +185,30 @@ export class OwnSnapshots {
 
     const rows = (hasBytes && state.disk?.snapshot()) || null;
     const pieces = rows?.pieces() ?? (hasBytes ? state.freeze() : null);
-    this.#marks.push({ index, bytes: this.#bytes });
     if (pieces instanceof FrozenRows) pieces.onMore = () => this.#continue();
+    this.#take(snapshot, pieces, rows, keep);
+  }
 
+  /** Like `begin`, but stores the given pieces as the state that `snapshot` describes. */
+  beginCopy(snapshot: SnapshotMetadata, pieces: LatePieces, keep: number): void {
+    pieces.onMore = () => this.#continue();
+    this.#take(snapshot, pieces, null, keep);
+  }
+
+  #take(
+    snapshot: SnapshotMetadata,
+    pieces: Iterator<Uint8Array | null> | null,
+    rows: RowSnapshot | null,
+    keep: number,
+  ): void {
+    const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
+    this.#marks.push({ index, bytes: this.#bytes });
     this.#taking = {
       id: `${index}-${term}-${this.#prefix}-${++this.#ordinal}`,
       writer: pieces && new SnapshotWriter(pieces, this.#chunkBytes),
+      isWriting: false,
       rows,
+      check: rows && (pieces as FrozenRows).check,
       index,
       term,
       configuration: snapshot.configuration,
@@ -190,7 +222,8 @@ export class OwnSnapshots {
 
   /** Continues after more of the frozen state was read. */
   #continue(): void {
-    if (this.#taking !== null) this.#writeNext(this.#taking);
+    const taking = this.#taking;
+    if (taking?.isWriting === false && taking.sealing === null) this.#writeNext(taking);
   }
 
   /**
@@ -282,6 +315,28 @@ export class OwnSnapshots {
     return this.#rows.get(id);
   }
 
+  /** The ids of the durable snapshots that hold a frozen view of the rows. */
+  get withViews(): readonly string[] {
+    return [...this.#rows.keys()];
+  }
+
+  /** Whether the bytes of a snapshot that once had some can still be read. */
+  hasBytes(id: string): boolean {
+    return this.#base?.id === id ? this.#base.size > 0 : this.#kept.has(id);
+  }
+
+  /** Releases the view of a snapshot. The base remains, as the snapshot without bytes. */
+  releaseView(id: string): void {
+    if (this.#base?.id !== id) {
+      this.#drop(id);
+      return;
+    }
+    this.#base = { ...this.#base, size: 0, checksum: 0 };
+    this.#kept.set(id, 0);
+    this.#rows.get(id)!.release();
+    this.#rows.delete(id);
+  }
+
   /**
    * Notes that a chunk was sent to a follower at local time `at`. The snapshot is then kept for a
    * while; otherwise a transfer slower than the snapshot interval would never end.
@@ -318,10 +373,17 @@ export class OwnSnapshots {
   }
 
   #writeNext(taking: Taking): void {
+    if (taking.rows !== null && taking.check?.hasPassed === false) {
+      // No follower may get these rows, but the log can still be compacted to them.
+      taking.rows.release();
+      taking.rows = null;
+      taking.writer = null;
+    }
     const { writer, rows } = taking;
     const offset = writer?.size ?? 0;
     let chunk = writer === null ? null : writer.next();
     while (rows !== null && chunk) chunk = writer!.next();
+    taking.isWriting = Boolean(chunk);
     if (chunk === undefined) return;
     if (chunk !== null) {
       this.#store.writeSnapshot(taking.id, offset, chunk);

@@ -18,6 +18,7 @@ import {
   type SnapshotChunk,
   type SnapshotMetadata,
 } from 'seedraft/core';
+import type { FetchSnapshot } from '../contract/messages.ts';
 import type { RowStore, SavedState } from '../contract/ports.ts';
 import type { MachineOnDisk, Row } from '../contract/rows.ts';
 import { SnapshotRefused, writeFailed } from '../contract/stopped.ts';
@@ -26,21 +27,16 @@ import type { IndexJump } from '../membership/index-jump.ts';
 import { RowsToMemory } from '../rows/rows-to-memory.ts';
 import type { ReplicatedState } from '../state/state.ts';
 import { ArrivingState } from './arriving-state.ts';
-import { OwnSnapshots, type SnapshotPolicy } from './own-snapshots.ts';
+import { type LatePieces, OwnSnapshots, type SnapshotPolicy } from './own-snapshots.ts';
+import { RETAIN_ELECTION_TIMEOUTS, SnapshotSender } from './sender.ts';
 import {
   IncomingSnapshot,
   OutgoingEntries,
-  OutgoingSnapshots,
   SnapshotReading,
   type SnapshotSink,
   unreadable,
 } from './transfer.ts';
 
-/**
- * A replaced snapshot is kept for a follower that asked for a chunk of it within this many election
- * timeouts.
- */
-const RETAIN_ELECTION_TIMEOUTS = 8;
 const RETRY_REFUSED_MS = 10_000;
 /** Failures that concern only one snapshot, while the store continues to work (ports.ts). */
 const SNAPSHOT_FAILURES: ReadonlySet<string> = new Set(['NO_SPACE', 'GAP', 'SNAPSHOT_INCOMPLETE']);
@@ -52,7 +48,7 @@ export class Snapshots {
   readonly #policy: SnapshotPolicy;
   readonly #jump: IndexJump;
   readonly #own: OwnSnapshots;
-  readonly #outgoing: OutgoingSnapshots;
+  readonly #sender: SnapshotSender;
   readonly #outgoingEntries: OutgoingEntries;
   readonly #incoming: IncomingSnapshot;
   readonly #arriving: ArrivingState;
@@ -78,8 +74,8 @@ export class Snapshots {
    * only).
    */
   #awaitedIndex: Index = 0;
-  /** The ids of snapshots without bytes that followers are waiting for (state on disk only). */
-  readonly #awaitedByFollowers = new Set<string>();
+  /** True while the snapshot being taken is one that is to replace the rows. */
+  #isCopying = false;
   /** Rows that are being moved into memory, or are not deleted yet. */
   #leftoverRows: RowsToMemory | null = null;
   #isMoving = false;
@@ -102,7 +98,7 @@ export class Snapshots {
       () => raft.neededAfter(this.#retainSince()),
       (snapshot) => this.#replaceLog(snapshot),
     );
-    this.#outgoing = new OutgoingSnapshots(store);
+    this.#sender = new SnapshotSender(member, this.#own);
     this.#outgoingEntries = new OutgoingEntries(store, config);
     this.#arriving = new ArrivingState(member);
     this.#incoming = new IncomingSnapshot(store, this.#arriving);
@@ -149,7 +145,7 @@ export class Snapshots {
   }
 
   get isReady(): boolean {
-    if (this.#isMoving || this.#arriving.isUnderWay) return false;
+    if (this.#isMoving || this.#arriving.isUnderWay || this.#member.state.isSuspended) return false;
     return this.#installing === null && this.#reading === null;
   }
 
@@ -188,7 +184,7 @@ export class Snapshots {
 
     if (this.#jump.isPending) {
       // A start knows by the entries that the jump is still to come, so they stay if they can.
-      if (isAheadOfLog || this.#awaitedByFollowers.size > 0 || this.#wanted) this.take();
+      if (isAheadOfLog || this.#sender.needsBytes || this.#wanted) this.take();
       return;
     }
 
@@ -199,7 +195,7 @@ export class Snapshots {
       this.#dropUpTo > (this.base?.lastIncludedIndex ?? 0) ||
       this.#own.isDue(state.disk === null ? state.size : 0);
     const isNeeded =
-      this.#awaitedByFollowers.size > 0 || this.#leftoverRows !== null || this.#isReplacedByRows();
+      this.#sender.needsBytes || this.#leftoverRows !== null || this.#isReplacedByRows();
     if ((hasNewEntries && isDue) || isNeeded) this.take();
   }
 
@@ -257,14 +253,44 @@ export class Snapshots {
     this.#compact(this.base!, this.#entriesToKeep(), to);
   }
 
-  /** When to try a snapshot that must not wait for further entries, on the local clock. */
+  /**
+   * When to try a snapshot that must not wait for further entries, or to release views, on the
+   * local clock.
+   */
   get dueAt(): number {
-    return this.#retryAt;
+    return Math.min(this.#retryAt, this.#sender.dueAt);
   }
 
-  retry(): void {
-    this.#retryAt = Infinity;
+  runDue(at: number): void {
+    if (this.#sender.dueAt <= at) this.#sender.releaseUnused();
+    if (this.#retryAt <= at) this.#retryAt = Infinity;
     this.takeIfDue();
+  }
+
+  /**
+   * Stores a snapshot at a committed index, and replaces the rows with it once it is durable. The
+   * log stays as it is. The state must be suspended at that index or before it. Returns false if
+   * another snapshot is under way.
+   */
+  replaceRows(snapshot: SnapshotMetadata, pieces: () => LatePieces): boolean {
+    if (this.isTaking || this.isReplacing) return false;
+    this.#isCopying = true;
+    this.#own.beginCopy(snapshot, pieces(), this.#entriesToKeep());
+    return true;
+  }
+
+  /** Whether a snapshot that replaces the state is being stored or loaded. */
+  get isReplacing(): boolean {
+    return this.#isCopying || this.#installing !== null || this.#reading !== null;
+  }
+
+  /** Undoes `replaceRows`. Returns false if it is too late: the log may have been compacted. */
+  keepRows(): boolean {
+    if (this.#isCopying && !this.#own.isSealing) {
+      this.#own.abandon();
+      this.#isCopying = false;
+    }
+    return !this.isReplacing;
   }
 
   /** Makes the next snapshot due, and keeps none of the applied entries before it. */
@@ -285,7 +311,7 @@ export class Snapshots {
     const { state, now } = this.#member;
     this.#keep = this.#entriesToKeep();
     try {
-      this.#own.begin(state, this.#keep, state.disk === null || this.#awaitedByFollowers.size > 0);
+      this.#own.begin(state, this.#keep, state.disk === null || this.#sender.needsBytes);
       this.#isRefused = false;
     } catch (thrown) {
       if (!(thrown instanceof SnapshotRefused)) throw thrown;
@@ -316,7 +342,8 @@ export class Snapshots {
   install(seq: number, snapshot: SnapshotMetadata): boolean {
     this.#installing = { seq, snapshot };
     this.#incoming.installed();
-    this.#awaitedByFollowers.clear();
+    this.#sender.forgetWaiting();
+    this.#isCopying = false;
     const wasAwaited = this.#awaitedIndex > 0;
     this.#awaitedIndex = 0;
     return this.#own.abandon() || wasAwaited;
@@ -361,16 +388,12 @@ export class Snapshots {
 
   /** Sends a chunk for the core, once its bytes have been read. */
   send(message: InstallSnapshot): void {
-    if (message.snapshot.size === 0) {
-      this.#awaitedByFollowers.add(message.snapshot.id);
-      this.takeIfDue();
-      return;
-    }
-    const { now, transport } = this.#member;
-    this.#own.noteSent(message.snapshot.id, now);
-    const rows = this.#own.rowsOf(message.snapshot.id);
-    if (rows === undefined) this.#outgoing.fetch(message);
-    else rows.fill(message, (filled) => transport.send(filled));
+    if (!this.#sender.send(message)) this.takeIfDue();
+  }
+
+  /** Sends a chunk to a member that repairs its rows. */
+  serve(request: FetchSnapshot): void {
+    if (this.isReady && !this.#sender.serve(request)) this.takeIfDue();
   }
 
   /** Sends entries that the core no longer has, once they have been read. */
@@ -399,7 +422,7 @@ export class Snapshots {
    */
   #refuse(id: string): void {
     this.#incoming.abandon();
-    this.#reportUnavailable(id);
+    this.#sender.reportUnavailable(id);
   }
 
   /**
@@ -422,9 +445,15 @@ export class Snapshots {
   sealed(id: string): SnapshotMetadata | null {
     const snapshot = this.#own.sealed(id, this.#retainSince());
     if (snapshot === null) return null;
+    if (this.#isCopying) {
+      this.#isCopying = false;
+      this.#own.installed(snapshot, this.#retainSince());
+      this.#read(snapshot);
+      return snapshot;
+    }
     this.#wanted = false;
     this.#compact(snapshot, this.#keep);
-    if (snapshot.size > 0) this.#replaceRows();
+    if (snapshot.size > 0) this.#onBytesSealed();
     if (this.#member.isAheadOfLog) this.takeIfDue();
     return snapshot;
   }
@@ -433,15 +462,17 @@ export class Snapshots {
    * Called when a snapshot with bytes is durable. Waiting followers get this one, and leftover rows
    * are deleted.
    */
-  #replaceRows(): void {
-    for (const id of this.#awaitedByFollowers) this.#reportUnavailable(id);
-    this.#awaitedByFollowers.clear();
+  #onBytesSealed(): void {
+    this.#sender.onSealed();
     this.#leftoverRows?.delete();
     this.#leftoverRows = null;
   }
 
-  #compact(snapshot: SnapshotMetadata, keep: number, unloadTo = 0): void {
-    const at = this.#member.now;
+  #compact(base: SnapshotMetadata, keep: number, unloadTo = 0): void {
+    const { now: at, raft, state } = this.#member;
+    // The core accepts a snapshot that replaces the rows only once it has been loaded.
+    const snapshot = base.lastIncludedIndex > state.index ? raft.snapshot : base;
+    if (snapshot === null) return;
     const { storedFrom } = this.#own;
     this.#member.put({ type: 'Compact', at, snapshot, keep, storedFrom, unloadTo });
   }
@@ -474,7 +505,7 @@ export class Snapshots {
   read(id: string, offset: number, bytes: Uint8Array): boolean {
     const reading = this.#reading;
     if (reading?.awaits(id, offset)) return this.#load(reading, bytes);
-    for (const message of this.#outgoing.fill(id, offset, bytes)) {
+    for (const message of this.#sender.outgoing.fill(id, offset, bytes)) {
       this.#member.transport.send(message);
     }
     return false;
@@ -486,10 +517,11 @@ export class Snapshots {
       throw unreadable(this.#reading.metadata, `the store reported ${code}`);
     }
     if (this.#own.failed(id)) {
+      this.#isCopying = false;
       this.#stopIfStoreEnded(code);
       if (
         this.#wanted ||
-        this.#awaitedByFollowers.size > 0 ||
+        this.#sender.needsBytes ||
         this.#member.isAheadOfLog ||
         this.#isReplacedByRows()
       )
@@ -500,11 +532,11 @@ export class Snapshots {
     if (this.#incoming.id === id) {
       this.#stopIfStoreEnded(code);
       this.#refuse(id);
-    } else if (this.#outgoing.abandon(id)) {
+    } else if (this.#sender.outgoing.abandon(id)) {
       // No follower can be brought up to date with a snapshot that cannot be read. The core will
       // ask for a new one, which is taken from memory.
       this.#own.forget(id);
-      this.#reportUnavailable(id);
+      this.#sender.reportUnavailable(id);
     }
     return false;
   }
@@ -567,10 +599,6 @@ export class Snapshots {
         this.#member.state.adopt(snapshot);
       },
     };
-  }
-
-  #reportUnavailable(snapshotId: string): void {
-    this.#member.put({ type: 'SnapshotUnavailable', at: this.#member.now, snapshotId });
   }
 
   #retainSince(): number {

@@ -9,7 +9,7 @@
 import { hexOf } from 'seedraft/codec';
 import type { Configuration, Index, MemberId, Term } from 'seedraft/core';
 import { SnapshotWriter } from '../contract/snapshot-stream.ts';
-import type { FrozenRows } from '../rows/frozen-rows.ts';
+import { FrozenRows } from '../rows/frozen-rows.ts';
 import type { ReplicatedState } from './state.ts';
 
 /** Metadata of a captured state. */
@@ -71,6 +71,11 @@ export class Capture {
   }
   get checksum(): number {
     return this.#writer.checksum;
+  }
+
+  /** Whether its rows do not add up to `about.stateDigest`. This is known at the end. */
+  get isCorrupt(): boolean {
+    return this.#pieces instanceof FrozenRows && this.#pieces.check?.hasPassed === false;
   }
 
   /** Ends the capture early. */

@@ -4,7 +4,7 @@
  * Safety), which `digest` makes verifiable.
  */
 
-import { type Digest, decodeOrThrow, Hash64 } from 'seedraft/codec';
+import { type Digest, decodeOrThrow } from 'seedraft/codec';
 import type { Configuration, Entry, Index, SnapshotMetadata, Term } from 'seedraft/core';
 import {
   type ClusterState,
@@ -47,9 +47,10 @@ import {
 } from '../contract/snapshot-stream.ts';
 import { MemberStopped } from '../contract/stopped.ts';
 import { type Capacity, SnapshotMeter, UNLIMITED } from '../rows/capacity.ts';
+import { combineDigests } from '../rows/snapshot-digest.ts';
 import type { StateOnDisk } from '../rows/state-on-disk.ts';
 import type { ClusterTime } from '../sessions/cluster-time.ts';
-import { type FrozenSession, Sessions } from '../sessions/sessions.ts';
+import { type FrozenSession, isUnexpired, Sessions } from '../sessions/sessions.ts';
 import { Execution, NOTHING, type Outcome } from './execution.ts';
 import { MachineCalls } from './machine-calls.ts';
 import { machineChunks, piecesOf } from './pieces.ts';
@@ -66,7 +67,6 @@ const OTHER_SWITCHES =
   'this member was restored with another --pause than its leader, so their states would differ. Stop all members, and restore each into an empty directory with the same flags.';
 
 const NO_DIGEST: Digest = { hi: 0, lo: 0 };
-const hash = new Hash64();
 
 export class ReplicatedState {
   readonly sessions = new Sessions();
@@ -104,6 +104,8 @@ export class ReplicatedState {
   configurationIndex: Index = 0;
   /** True if the initial configuration may come from a lost snapshot instead of index 0. */
   isBootstrapDoubted = false;
+  /** True while a snapshot is being obtained that is to replace corrupt rows. */
+  awaitsRepair = false;
   /**
    * Set while a state on disk is half changed: an entry waits for rows, or a snapshot is being
    * loaded. Holds the entry's results so far, and the digest from before the change.
@@ -194,11 +196,7 @@ export class ReplicatedState {
 
   #digest(): Digest {
     const machine = this.#machine.digest?.() ?? NO_DIGEST;
-    const sessions = this.sessions.digest();
-    hash.reset(machine.hi, machine.lo).word(sessions.hi).word(sessions.lo).number(this.time.now);
-    // At level 1, digests and snapshots must equal those of versions without feature levels.
-    if (this.level > 1) hash.number(this.level);
-    return hash.digest();
+    return combineDigests(machine, this.sessions.digest(), this.time.now, this.level);
   }
 
   /**
@@ -207,6 +205,11 @@ export class ReplicatedState {
    */
   get isHeld(): boolean {
     return this.#partial !== null || this.disk?.rows.isLoading === true;
+  }
+
+  /** Whether no entry may be applied, because the rows are corrupt. A begun entry ends first. */
+  get isSuspended(): boolean {
+    return (this.awaitsRepair && this.#partial === null) || this.disk?.isUnusable === true;
   }
 
   /**
@@ -315,9 +318,16 @@ export class ReplicatedState {
       { kind: HEADER, value: [saved.level, saved.clusterTime, saved.cluster] },
       at,
     );
-    for (const { value } of sessions) this.sessions.restore(decodeOrThrow(value) as FrozenSession);
+    for (const { value } of sessions) {
+      const session = decodeOrThrow(value) as FrozenSession;
+      if (isUnexpired(session, saved.clusterTime)) this.sessions.restore(session);
+    }
     this.sessions.takeChanged();
     this.#settle(saved.snapshot);
+    if (this.disk!.isUnusable) {
+      this.#partial = { results: [], digest: saved.digest };
+      return;
+    }
     // Its totals vouch for all its other rows, and this for the totals.
     const { hi, lo } = this.#evaluation === undefined ? saved.digest : this.#digest();
     const damage =
@@ -385,7 +395,7 @@ export class ReplicatedState {
 
   /** Starts again with empty rows, after a snapshot for an empty member was abandoned. */
   reset(at: number): void {
-    this.#machine.disk!.restorer();
+    this.disk!.restorer();
     this.#restoreHead(this.metadata, { kind: HEADER, value: [1, 0] }, at);
     this.#partial = null;
     this.watches.loseAll();
@@ -398,7 +408,7 @@ export class ReplicatedState {
    */
   refill(snapshot: SnapshotMetadata, at: number): { take(bytes: Uint8Array): void; end(): void } {
     const pieces = new PieceReader();
-    const machine = this.#machine.disk!.restorer();
+    const machine = this.disk!.restorer();
     return {
       take: (bytes) => {
         for (const piece of pieces.take(bytes)) {

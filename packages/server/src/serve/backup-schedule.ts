@@ -130,6 +130,17 @@ export class BackupSchedule {
   }
 }
 
+/** A scheduled backup of corrupt rows would count as recent, and make sound ones expire. */
+async function* unlessCorrupt(
+  backup: Extract<Awaited<ReturnType<RunningNode['backup']>>, { ok: true }>,
+): AsyncGenerator<Uint8Array, void> {
+  yield* backup.chunks;
+  if (backup.isCorrupt())
+    throw new Error(
+      'the rows of this member do not match their digest: see its problem STATE_CORRUPT',
+    );
+}
+
 function backupSource(
   node: RunningNode,
   { directory, forkHistory }: Attached,
@@ -177,7 +188,7 @@ function backupSource(
           const about = { ...backup.about, takenAt: Date.now() };
           const expectedBytes = node.status({ digest: false }).stateBytes;
           const options = { key: null, lineage: status().lineage, first, signal, expectedBytes };
-          return { ...about, ...(await backups.write(about, backup.chunks, options)) };
+          return { ...about, ...(await backups.write(about, unlessCorrupt(backup), options)) };
         } finally {
           backup.close();
         }

@@ -26,6 +26,10 @@ export interface StoreEvents {
   rowsRead?(token: number, rows: readonly Row[], isLast: boolean): void;
   rowsWritten?(token: number): void;
   rowsFailed?(token: number, code: string): void;
+  /** @internal The verifier asks for a step of the digest's check, and waits for `done`. */
+  rowsCheckDue?(done: (isOver: boolean) => void): void;
+  /** @internal A point read has returned another row than a scan. */
+  rowsMisread?(): void;
   bootstrapWritten(): void;
   bootstrapFailed(code: string): void;
 }

@@ -18,7 +18,13 @@ import { LiveFiles } from './live-files.ts';
 import { openReplayed } from './log-replay.ts';
 import { RowCompactor } from './row-compactor.ts';
 import { contentsIn, earlierIn, locationOf, newestIn, numbersIn } from './row-folders.ts';
-import { type RowFiles, RowVerifier, VERIFICATION } from './row-verifier.ts';
+import {
+  type RowFiles,
+  RowVerifier,
+  VERIFICATION,
+  type Verified,
+  type VerifierEvents,
+} from './row-verifier.ts';
 import type { StoreThresholds } from './thresholds.ts';
 import { withUnhealedKeys } from './unhealed-keys.ts';
 import type { View } from './view.ts';
@@ -61,6 +67,7 @@ export async function openRows(
   directory: string,
   onDamage: (message: string) => void,
   thresholds: StoreThresholds = {},
+  events: VerifierEvents = {},
 ): Promise<LevelRows> {
   const { bytesBefore } = { ...VERIFICATION, ...thresholds.verification };
   const newest = newestIn(directory);
@@ -72,11 +79,12 @@ export async function openRows(
     tables !== null && (!isVerified || tables.every((name) => isTableWhole(reader, name)));
   const healing = isUsable ? await healRows(files, location) : null;
 
-  const rows = new LevelRows(files, directory, newest, thresholds, onDamage);
+  const rows = new LevelRows(files, directory, newest, thresholds, onDamage, events);
   try {
     await rows.begin(healing);
     const isSmall = rows.contentBytes <= bytesBefore;
-    if (await rows.hasContents(isSmall)) void rows.verify(isVerified && isSmall);
+    if (await rows.hasContents(isSmall))
+      void rows.verify(isVerified && isSmall ? 'files' : 'nothing');
     else await rows.replace();
     return rows;
   } catch (thrown) {
@@ -93,6 +101,7 @@ export class LevelRows implements RowEngine {
   readonly #directory: string;
   readonly #thresholds: StoreThresholds;
   readonly #onDamage: (message: string) => void;
+  readonly #events: VerifierEvents;
   #number: number;
   #opened: Opened | null = null;
   readonly #views = new Map<number, View>();
@@ -111,7 +120,9 @@ export class LevelRows implements RowEngine {
     number: number,
     thresholds: StoreThresholds,
     onDamage: (message: string) => void,
+    events: VerifierEvents,
   ) {
+    this.#events = events;
     this.#thresholds = thresholds;
     this.#onDamage = onDamage;
     this.#files = files;
@@ -137,7 +148,7 @@ export class LevelRows implements RowEngine {
     const level = await openReplayed(this.#files, location, { ...TUNING, ...rowsDatabase });
     const database = healing?.unsaved.size ? withUnhealedKeys(level, healing.unsaved) : level;
     const opened = { database, location, contents };
-    const verifier = new RowVerifier(opened, { ...VERIFICATION, ...verification });
+    const verifier = new RowVerifier(opened, { ...VERIFICATION, ...verification }, this.#events);
     const compactor = new RowCompactor(
       {
         database,
@@ -199,8 +210,8 @@ export class LevelRows implements RowEngine {
   }
 
   /** Verifies the rows in the background until this database is closed. */
-  async verify(isVerified: boolean): Promise<void> {
-    const damaged = await this.#opened!.verifier.run(isVerified);
+  async verify(verified: Verified): Promise<void> {
+    const damaged = await this.#opened!.verifier.run(verified);
     if (damaged === null) return;
     const message = `${damaged} is damaged. ${STATE_REMEDY}`;
     this.write({ deletes: [HEAD_KEY], puts: [] }, () => this.#onDamage(message));
@@ -328,7 +339,7 @@ export class LevelRows implements RowEngine {
   async replace(): Promise<void> {
     await this.#close();
     await this.begin(null);
-    void this.verify(true);
+    void this.verify('all');
   }
 
   async close(): Promise<void> {

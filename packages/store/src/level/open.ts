@@ -176,6 +176,7 @@ class Start {
             directory,
             (message) => this.#options.onFailure(message, STATE_DAMAGED),
             this.#options.thresholds,
+            this.#options.events,
           )
         : null;
 

@@ -1,11 +1,16 @@
 /**
  * Scrubs the rows of a running member in small steps, between which it serves clients. LevelDB
- * verifies nothing, and a damaged key would hide its row.
+ * verifies nothing, and a damaged key would hide its row. Checksums do not show an old row that
+ * LevelDB has brought back, so a pass also has the digest computed from the rows, and compares
+ * point reads with a scan.
  */
 import { readdirSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
+import { sameBytes } from 'seedraft/codec';
+import type { Put } from '../format/engine.ts';
+import type { StoreEvents } from '../format/store-events.ts';
 import { READ_ATTEMPTS } from '../leveldb-reader/directory.ts';
 import { hasFooter, verifyTable } from '../leveldb-reader/table-reader.ts';
 import { isRowWhole } from '../rows/rows.ts';
@@ -37,7 +42,15 @@ export const VERIFICATION: Verification = {
   interval: 86_400_000,
 };
 
-const ROWS_PER_STEP = 2048;
+const ROWS_PER_STEP = 512;
+/** A point read and a scan must differ this often in a row, since writes go on between them. */
+const CONFIRMATIONS = 3;
+
+/** The member, which knows the digest and repairs rows that pass their checksums. */
+export type VerifierEvents = Pick<StoreEvents, 'rowsCheckDue' | 'rowsMisread'>;
+
+/** What needs no check before the first interval: `files` leaves the digest and the reads. */
+export type Verified = 'nothing' | 'files' | 'all';
 
 export interface RowFiles {
   readonly location: string;
@@ -48,22 +61,27 @@ export interface RowFiles {
 export class RowVerifier {
   readonly #files: RowFiles;
   readonly #policy: Verification;
+  readonly #events: VerifierEvents;
   readonly #abortController = new AbortController();
 
-  constructor(files: RowFiles, policy: Verification) {
+  constructor(files: RowFiles, policy: Verification, events: VerifierEvents) {
+    this.#events = events;
     this.#files = files;
     this.#policy = policy;
   }
 
   /** Resolves with the name of what is damaged, or with null after `end`. */
-  async run(isVerified: boolean): Promise<string | null> {
+  async run(verified: Verified): Promise<string | null> {
     const { interval, confirmation } = this.#policy;
-    for (let wait = isVerified ? interval : 0; await this.#pause(wait); ) {
+    let skipsFiles = verified === 'files';
+    for (let wait = verified === 'all' ? interval : 0; await this.#pause(wait); ) {
       try {
-        const damaged =
-          (await this.#damagedTable()) ??
-          (await this.#damagedContents()) ??
-          (await this.#damagedRow());
+        let damaged = skipsFiles
+          ? null
+          : ((await this.#damagedTable()) ?? (await this.#damagedContents()));
+        skipsFiles = false;
+        if (damaged === null) await this.#checkDigest();
+        damaged ??= await this.#damagedRow();
         if (damaged !== null && !this.#abortController.signal.aborted) return damaged;
         wait = interval;
       } catch {
@@ -127,6 +145,13 @@ export class RowVerifier {
     return null;
   }
 
+  async #checkDigest(): Promise<void> {
+    const events = this.#events;
+    for (let isOver = !events.rowsCheckDue; !isOver && (await this.#pause()); ) {
+      isOver = await new Promise<boolean>((done) => events.rowsCheckDue!(done));
+    }
+  }
+
   /**
    * A compaction writes damaged rows into tables with new checksums. Then only their own checksums
    * show the damage.
@@ -137,6 +162,7 @@ export class RowVerifier {
       for (let from = ''; await this.#pause(); ) {
         const { rows, isLast } = await database.read(from, '\uffff', ROWS_PER_STEP);
         if (!rows.every(isRowWhole)) return `a row in ${location}`;
+        if (await this.#hasMisread(rows)) this.#events.rowsMisread?.();
         if (isLast) break;
         from = `${rows.at(-1)!.key}\0`;
       }
@@ -147,11 +173,35 @@ export class RowVerifier {
     }
   }
 
+  async #hasMisread(rows: readonly Put[]): Promise<boolean> {
+    const read = await this.#files.database.getMany(rows.map(({ key }) => key));
+    for (const [at, { key, value }] of rows.entries()) {
+      if (!areEqual(value, read[at]) && (await this.#isMisread(key))) return true;
+    }
+    return false;
+  }
+
+  /** Whether a scan keeps differing from the point reads before and after it. */
+  async #isMisread(key: string): Promise<boolean> {
+    const { database } = this.#files;
+    for (let times = 0; times < CONFIRMATIONS; times += 1) {
+      const before = database.getNow(key);
+      const scanned = (await database.read(key, `${key}\0`, 1)).rows[0]?.value;
+      if (areEqual(before, scanned) || !areEqual(before, database.getNow(key))) return false;
+      if (!(await this.#pause())) return false;
+    }
+    return true;
+  }
+
   /** Waits between steps. Resolves with false if the verification has ended. */
   #pause(milliseconds = this.#policy.pause): Promise<boolean> {
     const { signal } = this.#abortController;
     return pause(milliseconds, true, { ref: false, signal }).catch(() => false);
   }
+}
+
+function areEqual(one?: Uint8Array | null, other?: Uint8Array | null): boolean {
+  return one && other ? sameBytes(one, other) : !one && !other;
 }
 
 async function bytesOf(handle: FileHandle): Promise<Uint8Array> {

@@ -15,7 +15,7 @@ import type { Batch, Put, WriteFailure } from '../format/engine.ts';
 import { encodeRecord, FORMAT_VERSION, openRecord } from '../format/record.ts';
 import type { StoreEvents } from '../format/store-events.ts';
 import { PrefetchedRows } from './prefetched-rows.ts';
-import { type OpenedRow, openRow, openRows, type Place } from './sealed-row.ts';
+import { type OpenedRow, openRow, openRows, type Place, sealRow } from './sealed-row.ts';
 import {
   DEFAULTS,
   SPACE_KEY,
@@ -32,6 +32,11 @@ export const STATE_REMEDY =
 
 /** The key of the head record. Without that record, the rows are not used. */
 export const HEAD_KEY = 'head';
+/** The key of an empty row, which says that the state machine would stop at one of the others. */
+const UNUSABLE_KEY = 'unusable';
+
+const UNUSABLE_REMEDY =
+  'This member keeps its rows. Start it again, as `serve` does by itself if there are other members: it then replaces them with those of a member that passes its check, or reports STATE_CORRUPT.';
 
 /**
  * The port to the database of the rows, and to their contents. Calls run in order, and
@@ -109,7 +114,10 @@ export class MemberRows implements RowStore {
   }
 
   get(name: string): Uint8Array | undefined {
-    return this.#open(name, this.#prefetched.take(name))?.value;
+    const row = this.#open(name, this.#prefetched.take(name));
+    // The content of a prefetched row may have moved since.
+    const isDoubtful = row !== undefined && this.#valueLog.isStray(row);
+    return (isDoubtful ? this.#current(name) : row)?.value;
   }
 
   prefetch(names: readonly string[]): void {
@@ -117,9 +125,9 @@ export class MemberRows implements RowStore {
   }
 
   content(name: string): Uint8Array | undefined {
-    const row = this.#open(name, this.#engine.get(name));
+    const row = this.#current(name);
     const content = row === undefined ? undefined : this.#valueLog.contentOf(row);
-    if (content === null) throw this.damaged(name);
+    if (content === null) throw this.#failedChecksum(name);
     return content;
   }
 
@@ -136,10 +144,15 @@ export class MemberRows implements RowStore {
     return opened === null || content === null ? null : { key: name, value: opened.value, content };
   }
 
+  #current(name: string): OpenedRow | undefined {
+    const row = this.#open(name, this.#engine.get(name));
+    return row && this.#valueLog.isStray(row) ? undefined : row;
+  }
+
   #open(name: string, stored: Uint8Array | null): OpenedRow | undefined {
     if (stored === null) return undefined;
     const row = openRow(name, stored);
-    if (row === null) throw this.damaged(name);
+    if (row === null) throw this.#failedChecksum(name);
     this.#valueLog.noteRead(row);
     return row;
   }
@@ -197,18 +210,24 @@ export class MemberRows implements RowStore {
       if (typeof rows === 'string') this.#events.rowsFailed?.(token, rows);
       else this.#events.rowsRead?.(token, rows, isLast);
     };
-    this.#engine.read(view, from, before, limit, (page) => {
-      const rows = page && openRows(page.rows);
-      if (rows === null) end(page === null ? 'EIO' : this.damaged(from).code);
-      else if (!withContents) {
+    const take = (page: Page | null): void => {
+      const all = page && openRows(page.rows);
+      const rows = all?.filter((row) => !this.#valueLog.isStray(row, reader));
+      if (rows === undefined) end(page === null ? 'EIO' : this.#failedChecksum(from).code);
+      else if (rows.length === 0 && !page!.isLast) {
+        this.#engine.read(view, `${all!.at(-1)!.key}\0`, before, limit, take);
+      } else if (!withContents) {
         for (const row of rows) this.#valueLog.noteRead(row);
         end(rows, page!.isLast);
       } else {
         const whole = takeWithinBytes(rows, this.#policy.pageBytes);
         const isLast = page!.isLast && whole.length === rows.length;
-        this.#valueLog.read(whole, (found) => end(found ?? this.damaged(from).code, isLast));
+        this.#valueLog.read(whole, (found) =>
+          end(found ?? this.#failedChecksum(from).code, isLast),
+        );
       }
-    });
+    };
+    this.#engine.read(view, from, before, limit, take);
   }
 
   freeze(): number {
@@ -227,11 +246,19 @@ export class MemberRows implements RowStore {
     else this.#events.rowsFailed?.(token, failure);
   }
 
+  /** Marks the rows as unusable, and returns the error that stops this member. */
+  damaged(name: string): MemberStopped {
+    const mark = { key: UNUSABLE_KEY, value: sealRow(UNUSABLE_KEY, new Uint8Array(0)) };
+    this.#engine.write({ deletes: [], puts: [mark] }, () => {});
+    const what = `the state on the disk is damaged (row ${JSON.stringify(name)} contradicts the others)`;
+    return new MemberStopped(STATE_DAMAGED, `${what}. ${UNUSABLE_REMEDY}`);
+  }
+
   /**
    * Deletes the head record, so that the next start fetches the state from another member, and
    * returns the error that stops this one.
    */
-  damaged(name: string): MemberStopped {
+  #failedChecksum(name: string): MemberStopped {
     this.#engine.write({ deletes: [HEAD_KEY], puts: [] }, () => {});
     const what = `the state on the disk is damaged (row ${JSON.stringify(name)} fails its checksum)`;
     return new MemberStopped(STATE_DAMAGED, `${what}. ${STATE_REMEDY}`);
@@ -303,5 +330,6 @@ export function recoverRows(found: FoundRows, incarnation: string): SavedRows | 
   if (read?.owner !== incarnation) return null;
   if (spaceIn(found) === null) return null;
   const sessions = openRows(found.between('s', 't'));
-  return sessions && { saved: read.saved, sessions };
+  const isUnusable = found.get(UNUSABLE_KEY) !== null;
+  return sessions && { saved: read.saved, sessions, ...(isUnusable && { isUnusable }) };
 }

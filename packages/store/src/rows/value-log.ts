@@ -172,6 +172,16 @@ export class ValueLog {
     return length < this.#policy.shortest ? 0 : CONTENT_HEADER + length;
   }
 
+  /**
+   * Whether a row points to a content that had been collected when `reader` began, or by now. It
+   * was deleted before then, and the database has brought it back.
+   */
+  isStray({ pointer }: OpenedRow, reader?: unknown): boolean {
+    return (
+      pointer !== undefined && pointer.place < (this.#readers.get(reader) ?? this.#space.first)
+    );
+  }
+
   /** Reads the content of a row. Returns null if it is damaged. */
   contentOf({ content, pointer }: OpenedRow): Uint8Array | undefined | null {
     if (pointer === undefined) return content;
@@ -251,13 +261,15 @@ export class ValueLog {
       const rows = takeWithinBytes(found, this.#policy.movedBytes, isOld);
       const isLast = page!.isLast && rows.length === found.length;
       const used = rows.reduce((sum, { pointer }) => sum + sizeOf(pointer), pass.used);
-      this.read(rows.filter(isOld), (old) => {
+      const strays = rows.filter((row) => this.isStray(row)).map(({ key }) => key);
+      const moved = rows.filter((row) => isOld(row) && !this.isStray(row));
+      this.read(moved, (old) => {
         if (old === null) {
           stop();
           return;
         }
         const space = isLast ? { ...this.#space, first: pass.limit, used } : this.#space;
-        this.#write(space, [], old, [], (failure) => {
+        this.#write(space, strays, old, [], (failure) => {
           if (failure !== null) {
             stop();
             return;

@@ -7,6 +7,7 @@ import {
   type Counted,
   EMPTY,
   END,
+  isLeaf,
   nameOfLargeValue,
   ownerOf,
   type RowView,
@@ -64,6 +65,10 @@ const hash = new Hash64();
 export function summaryOf(name: string, value: Uint8Array): Summary {
   hash.reset().text(name).bytes(value);
   return [hash.hi | 0, hash.lo | 0, name.length + value.length];
+}
+
+export function digestRows(sum: Digest, { version, index, date }: Head): Digest {
+  return hash.reset(sum.hi, sum.lo).number(version).number(index).number(date).digest();
 }
 
 export class AppliedRows implements RowView {
@@ -135,8 +140,7 @@ export class AppliedRows implements RowView {
   }
 
   digest(): Digest {
-    const { version, index, date } = this.head;
-    return hash.reset(this.sum.hi, this.sum.lo).number(version).number(index).number(date).digest();
+    return digestRows(this.sum, this.head);
   }
 
   /** Flushes the changed pages and the totals, so that the storage holds the complete state. */
@@ -175,6 +179,13 @@ export class AppliedRows implements RowView {
     for (const name of stored.keys())
       assertInvariant(needed.has(name), 'no page or value is left behind');
     return all;
+  }
+
+  /** See `MachineOnDisk.deleteStray`. A leaf is stray if no branch names it. */
+  deleteStray(name: string): boolean {
+    if (!isLeaf(name) || this.#tree.hasLeaf(name) || !this.#storage.get(name)) return false;
+    this.#storage.delete(name);
+    return true;
   }
 
   savePages(): void {

@@ -28,6 +28,10 @@ export const nameOfPage = (height: number, low: string): string =>
 /** No row's name is a prefix of another, so this name sorts before the next leaf. */
 export const nameOfLargeValue = (row: string): string => row + AFTER;
 
+/** Whether a name in the storage is that of a leaf. */
+export const isLeaf = (name: string): boolean =>
+  name >= FIRST_LEAF && name < END && !name.endsWith(AFTER);
+
 /** The names of one table's rows. */
 export interface TableLayout {
   /** The name of the row that holds the table's row count. */

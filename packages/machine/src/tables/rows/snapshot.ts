@@ -3,18 +3,18 @@
  * version, 0, index, date, hi, lo]`, and each of the others `[name, value, name, value, ...]` for
  * replicated rows in their order. `hi` and `lo` are the sum of their hashes.
  */
-import type { MachineOnDisk, Row } from 'seedraft/replica';
+import type { Digester, MachineOnDisk, Row } from 'seedraft/replica';
 import { assertOwnSnapshot, MARK, SnapshotError, TABLES_FORMAT } from '../../snapshot.ts';
 import {
   AppliedRows,
   decodeTotals,
+  digestRows,
   type Head,
   RowSum,
   summaryOf,
   type Totals,
 } from './applied-rows.ts';
-import { AFTER } from './keys.ts';
-import { CATALOG, END, nameOfLargeValue, TOTALS, type Write } from './layout.ts';
+import { CATALOG, END, isLeaf, nameOfLargeValue, TOTALS, type Write } from './layout.ts';
 import { Leaf } from './leaf.ts';
 import type { FrozenStorage } from './memory-storage.ts';
 
@@ -62,44 +62,64 @@ class Chunks {
 }
 
 /**
- * Leaves are read from disk without the branches that hold their checksums. So the sum of the row
- * hashes is verified at the end: a stale row must not reach a backup or another member.
+ * Leaves are read from disk without the branches that hold their checksums, so a deleted or stale
+ * one shows only in the digest of the chunks. Corrupt rows must give a snapshot too: it leaves out
+ * the rows that are out of order, or whose large value is missing.
  */
 export function snapshotEncoder(
   name: string | null,
-  damaged: () => Error,
   chunkBytes: number,
 ): ReturnType<MachineOnDisk['encoder']> {
-  const sum = new RowSum();
   const chunks = new Chunks(chunkBytes);
-  let totals: Totals | undefined;
   /** The rows of the last leaf, in reverse order, that wait until a large value has been read. */
   let waiting: ReturnType<Leaf['rows']> = [];
+  /** The name of the last row of any leaf so far. */
+  let last = '';
 
-  function add(key: string, value: Uint8Array): void {
-    sum.add(summaryOf(key, value));
-    chunks.add(key, value);
+  /** Adds the waiting rows up to the first whose large value may still come after `key`. */
+  function addWaiting(key: string, value: Uint8Array): void {
+    for (let next = waiting.at(-1); next !== undefined; next = waiting.at(-1)) {
+      const [row, held] = next;
+      if (held instanceof Uint8Array) chunks.add(row, held);
+      else if (nameOfLargeValue(row) > key) return;
+      else if (nameOfLargeValue(row) === key) chunks.add(row, value);
+      waiting.pop();
+    }
   }
 
   function chunksOf({ key, value }: Row): unknown[] {
-    if (key === TOTALS) {
-      totals = decodeTotals(value);
-      return [headChunk(name, totals)];
-    }
+    if (key === TOTALS) return [headChunk(name, decodeTotals(value))];
     if (key > END) return [];
-    if (key === END) {
-      if (sum.hi !== totals?.hi || sum.lo !== totals.lo) throw damaged();
-      chunks.end();
-    } else if (!key.endsWith(AFTER)) waiting = new Leaf(key, value).rows().reverse();
-    else if (key === nameOfLargeValue(waiting.at(-1)?.[0] ?? '')) add(waiting.pop()![0], value);
-
-    while (waiting.at(-1)?.[1] instanceof Uint8Array) {
-      const [row, held] = waiting.pop()!;
-      add(row, held as Uint8Array);
+    addWaiting(key, value);
+    if (key === END) chunks.end();
+    else if (isLeaf(key)) {
+      const rows = new Leaf(key, value).rows();
+      waiting = (key > last ? rows : rows.filter(([row]) => row > last)).reverse();
+      last = waiting[0]?.[0] ?? last;
+      addWaiting(key, value);
     }
     return chunks.takeFull();
   }
   return (page) => page.flatMap(chunksOf);
+}
+
+/** Computes the digest that the rows would have after restoring the chunks. */
+export function snapshotDigester(): Digester {
+  const sum = new RowSum();
+  let head: HeadChunk | undefined;
+  return {
+    take(chunk) {
+      if (head === undefined) head = chunk as HeadChunk;
+      else for (const [name, value] of rowsInChunk(chunk)) sum.add(summaryOf(name, value));
+    },
+    end() {
+      const digest = digestRows(sum, headIn(head));
+      const isRecorded = sum.hi === head![7] && sum.lo === head![8];
+      return isRecorded
+        ? { digest }
+        : { digest, firstChunk: [...head!.slice(0, 7), sum.hi, sum.lo] };
+    },
+  };
 }
 
 /** Iterates over the chunks of a state in memory. The end or `return` releases the frozen view. */

@@ -58,6 +58,14 @@ export class Tree {
     return page.get(name);
   }
 
+  /** Whether a leaf of the tree has this name. It loads branches only. */
+  hasLeaf(low: string): boolean {
+    let page = this.#root();
+    while (page instanceof Branch && page.height > 1)
+      page = this.#child(page, page.positionOf(low));
+    return page instanceof Leaf ? page.low === low : page.lows[page.positionOf(low)] === low;
+  }
+
   /** The first name that is not less than `from`. */
   first(from: string, page = this.#root()): string | undefined {
     if (page instanceof Leaf) return page.first(from);

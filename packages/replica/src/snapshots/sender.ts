@@ -1,0 +1,150 @@
+/**
+ * Sends the chunks of snapshots: to followers for the core, and to members that repair their rows.
+ *
+ * With the state on disk, a snapshot has bytes only while it holds a frozen view of the rows. A
+ * view keeps write buffers in memory and replaced files on the disk, so there are few of them, and
+ * none stays for a member that is down.
+ */
+import type { InstallSnapshot, MemberId } from 'seedraft/core';
+import type { FetchSnapshot } from '../contract/messages.ts';
+import type { Member } from '../member.ts';
+import type { OwnSnapshots } from './own-snapshots.ts';
+import { OutgoingSnapshots } from './transfer.ts';
+
+/** A receiver counts as gone once it has been silent for this many election timeouts. */
+export const RETAIN_ELECTION_TIMEOUTS = 8;
+/** While this many views are being sent, a member that needs a newer one waits. */
+const MAX_VIEWS = 2;
+
+interface Sent {
+  readonly snapshotId: string;
+  /** When the receiver asked for the chunk, on the local clock; null if the core sent it. */
+  readonly fetchedAt: number | null;
+}
+
+export class SnapshotSender {
+  readonly outgoing: OutgoingSnapshots;
+  /** When to look for unused views, on the local clock. */
+  dueAt = Infinity;
+  readonly #member: Member;
+  readonly #own: OwnSnapshots;
+  /** The last chunk for each receiver. It is empty while there is no view. */
+  readonly #sent = new Map<MemberId, Sent>();
+  /** The ids of the snapshots without bytes that followers are waiting for. */
+  readonly #awaited = new Set<string>();
+  #isFetchWaiting = false;
+
+  constructor(member: Member, own: OwnSnapshots) {
+    this.#member = member;
+    this.#own = own;
+    this.outgoing = new OutgoingSnapshots(member.store);
+  }
+
+  /** Whether the next snapshot is to have bytes: a member waits for them, and may have them. */
+  get needsBytes(): boolean {
+    if (this.#awaited.size === 0 && !this.#isFetchWaiting) return false;
+    return !this.#member.state.disk?.isCorrupt && this.#own.withViews.length < MAX_VIEWS;
+  }
+
+  /** Sends a chunk for the core. Returns false if the follower must wait for a new snapshot. */
+  send(message: InstallSnapshot): boolean {
+    const { state, raft } = this.#member;
+    const { id, size } = message.snapshot;
+    const isOnDisk = state.disk !== null;
+    // The core repeats chunks for as long as a follower is down. Heartbeats notice its return.
+    if (isOnDisk && !this.#receivingFollowers().includes(message.to)) return true;
+
+    if (size > 0 && (!isOnDisk || this.#own.hasBytes(id))) this.#sendChunk(message, null);
+    else if (isOnDisk && id !== raft.snapshot?.id) this.reportUnavailable(id);
+    else {
+      this.#awaited.add(id);
+      this.#makeRoom(message.to);
+      return false;
+    }
+    return true;
+  }
+
+  /** Answers a request for a chunk. Returns false if it needs a new snapshot, and is repeated. */
+  serve({ from: to, index, snapshot: begun, offset: asked }: FetchSnapshot): boolean {
+    const { id: from, config, state, now } = this.#member;
+    const continues = begun !== null && asked < begun.size && this.#own.hasBytes(begun.id);
+    const [snapshot, offset] = continues ? [begun, asked] : [this.#own.base, 0];
+    if (snapshot === null || snapshot.size === 0 || snapshot.lastIncludedIndex < index) {
+      this.#isFetchWaiting ||= state.index >= index;
+      this.#makeRoom(to);
+      return false;
+    }
+    const length = Math.min(config.snapshotChunkBytes, snapshot.size - offset);
+    const chunk = { snapshot, offset, length, data: null, round: 0 };
+    this.#sendChunk({ type: 'InstallSnapshot', from, to, term: 0, ...chunk }, now);
+    return true;
+  }
+
+  #sendChunk(message: InstallSnapshot, fetchedAt: number | null): void {
+    const { now, transport } = this.#member;
+    const { id } = message.snapshot;
+    this.#own.noteSent(id, now);
+    const rows = this.#own.rowsOf(id);
+    if (rows === undefined) this.outgoing.fetch(message);
+    else {
+      this.#sent.set(message.to, { snapshotId: id, fetchedAt });
+      rows.fill(message, (filled) => transport.send(filled));
+    }
+  }
+
+  /** Called when a snapshot with bytes is durable. The members that have waited get this one. */
+  onSealed(): void {
+    for (const id of this.#awaited) this.reportUnavailable(id);
+    this.forgetWaiting();
+    this.#schedule();
+  }
+
+  forgetWaiting(): void {
+    this.#awaited.clear();
+    this.#isFetchWaiting = false;
+  }
+
+  reportUnavailable(snapshotId: string): void {
+    this.#member.put({ type: 'SnapshotUnavailable', at: this.#member.now, snapshotId });
+  }
+
+  /** Releases the views that no member is receiving. */
+  releaseUnused(): void {
+    const followers = this.#receivingFollowers();
+    const since = this.#member.now - this.#patience();
+    for (const [to, { fetchedAt }] of this.#sent) {
+      const isReceiving = fetchedAt === null ? followers.includes(to) : fetchedAt >= since;
+      if (!isReceiving) this.#sent.delete(to);
+    }
+    const used = [...this.#sent.values()].map(({ snapshotId }) => snapshotId);
+    for (const id of this.#own.withViews) if (!used.includes(id)) this.#own.releaseView(id);
+    this.#schedule();
+  }
+
+  /** A member that waits for a new snapshot has finished with its last one. */
+  #makeRoom(waiting: MemberId): void {
+    this.#sent.delete(waiting);
+    if (this.#own.withViews.length >= MAX_VIEWS) this.releaseUnused();
+  }
+
+  /** The delay lets a member that repeats its request once per timeout find a new view. */
+  #schedule(): void {
+    const { now, config } = this.#member;
+    const hasViews = this.#own.withViews.length > 0;
+    this.dueAt = hasViews ? now + 2 * config.electionTimeoutMax : Infinity;
+    if (!hasViews) this.#sent.clear();
+  }
+
+  #receivingFollowers(): readonly MemberId[] {
+    return this.#member.raft
+      .status()
+      .followers.filter(
+        ({ state, silentFor }) => state === 'snapshot' && silentFor < this.#patience(),
+      )
+      .map(({ id }) => id);
+  }
+
+  #patience(): number {
+    return RETAIN_ELECTION_TIMEOUTS * this.#member.config.electionTimeoutMax;
+  }
+}

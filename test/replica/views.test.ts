@@ -1,0 +1,77 @@
+/** A frozen view of the rows takes memory and disk space, so there are few, and none is idle. */
+import { expect, test } from 'vitest';
+import { RowsCluster } from './rows-cluster.ts';
+
+function withState(members) {
+  const cluster = new RowsCluster({ members });
+  for (let n = 0; n < 40; n += 1) cluster.write(['put', 'n', `key${n}`, 'x'.repeat(50)]);
+  return { cluster, engine: cluster.engines[1] };
+}
+
+/** Stops a member, and compacts the leader's log beyond what it has. */
+function leaveBehind(cluster, id) {
+  cluster.crash(id);
+  cluster.wait(2000);
+  cluster.write(['put', 'n', `after${id}`, 1]);
+  cluster.write(['put', 'n', `after${id}`, 2]);
+  cluster.call(1, { type: 'Snapshot' });
+}
+
+test('a member that is down gets no view, and catches up when it returns', () => {
+  const { cluster, engine } = withState(3);
+  leaveBehind(cluster, 3);
+  cluster.wait(5000);
+  expect(engine.mostViews).toBe(0);
+  cluster.start(3);
+  cluster.settle();
+  expect([cluster.value(3, 'after3'), engine.mostViews]).toEqual([2, 1]);
+});
+
+test('an idle leader releases a view after its transfer, and makes another when it needs one', () => {
+  const { cluster, engine } = withState(5);
+  cluster.crash(5);
+  leaveBehind(cluster, 4);
+  for (const id of [4, 5]) {
+    cluster.start(id);
+    cluster.until(() => engine.views.size === 1);
+    cluster.wait(1000);
+    expect([cluster.value(id, 'after4'), engine.views.size]).toEqual([2, 0]);
+  }
+});
+
+test('the view of a member that dies during its transfer is released', () => {
+  const { cluster, engine } = withState(3);
+  leaveBehind(cluster, 3);
+  cluster.passes = ({ type, offset }) => type !== 'InstallSnapshot' || offset === 0;
+  cluster.start(3);
+  cluster.wait(5000);
+  expect(engine.views.size).toBe(1);
+  cluster.crash(3);
+  cluster.wait(2500);
+  expect(engine.views.size).toBe(0);
+
+  cluster.passes = () => true;
+  cluster.start(3);
+  cluster.settle();
+  expect(cluster.value(3, 'after3')).toBe(2);
+});
+
+test('a third transfer waits for a view, and ends neither of the running ones', () => {
+  const { cluster, engine } = withState(7);
+  const stalled = new Set([5, 6, 7]);
+  const ids = { 5: new Set(), 6: new Set(), 7: new Set() };
+  cluster.passes = ({ type, to, offset, snapshot }) =>
+    type !== 'InstallSnapshot' || (ids[to].add(snapshot.id) && (offset === 0 || !stalled.has(to)));
+  for (const id of stalled) {
+    leaveBehind(cluster, id);
+    cluster.start(id);
+    cluster.wait(1000);
+  }
+  cluster.wait(5000);
+  expect(Object.values(ids).map(({ size }) => size)).toEqual([1, 1, 0]);
+
+  stalled.delete(5);
+  stalled.delete(7);
+  cluster.until(() => cluster.replica(7).appliedIndex === cluster.replica(1).appliedIndex);
+  expect([ids[6].size, engine.mostViews]).toEqual([1, 2]);
+});
