@@ -10,11 +10,10 @@ import {
   type Switch,
   whyNoSwitch,
 } from 'seedraft/replica';
-import { ChunkIndex } from 'seedraft/store';
 import type { BackupFile } from 'seedraft/store/level';
 import { UsageError } from '#support/exit-codes';
 import type { LoadedMachine } from './load-machine.ts';
-import { machineOfBackup } from './restore.ts';
+import { machineOfBackup, withBeginning } from './restore.ts';
 
 /** The jump of the new cluster gives it an id. */
 const NO_HISTORY = { id: '', parent: '', forkIndex: 0, firstIndex: 0 };
@@ -48,9 +47,5 @@ export function withPaused(
   const first = backup.readChunk(0);
   const [level, time, cluster = { history: NO_HISTORY }] = headerOfSnapshot(first);
   const head = replaceHeader(first, [Math.max(level, HISTORY_LEVEL), time, { ...cluster, paused }]);
-  const added = head.length - 1;
-  const readChunk = (at: number): Uint8Array => head[at] ?? backup.readChunk(at - added);
-  const chunks = new ChunkIndex();
-  for (let at = 0; at < backup.chunks.extents.length + added; at += 1) chunks.append(readChunk(at));
-  return { ...backup, chunks, readChunk };
+  return withBeginning(backup, 1, head);
 }

@@ -15,6 +15,7 @@ import {
   tablesMismatch,
 } from 'seedraft/node';
 import { machineChunksIn, type StateMachine, snapshotFits } from 'seedraft/replica';
+import { ChunkIndex } from 'seedraft/store';
 import { type BackupFile, restoreDirectory, writeMachineMark } from 'seedraft/store/level';
 import { assertRestorable, writerOf } from '#machine';
 import { UsageError } from '#support/exit-codes';
@@ -44,6 +45,19 @@ export function forcedClusterId(clusterId: string): string {
 
 export function* partsOf(backup: BackupFile): Generator<Uint8Array> {
   for (const at of backup.chunks.extents.keys()) yield backup.readChunk(at);
+}
+
+/** Returns the backup with `parts` in place of its first `count` ones. The file stays as it is. */
+export function withBeginning(
+  backup: BackupFile,
+  count: number,
+  parts: readonly Uint8Array[],
+): BackupFile {
+  const added = parts.length - count;
+  const readChunk = (at: number): Uint8Array => parts[at] ?? backup.readChunk(at - added);
+  const chunks = new ChunkIndex();
+  for (let at = 0; at < backup.chunks.extents.length + added; at += 1) chunks.append(readChunk(at));
+  return { ...backup, chunks, readChunk };
 }
 
 /** Name and version of the machine that wrote the backup, or null if it is not of defineMachine. */

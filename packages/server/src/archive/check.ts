@@ -1,13 +1,26 @@
 /** Verifies every backup and segment that a restore from an archive could use. */
 import { ArchiveError, SegmentChain } from 'seedraft/replica';
 import type { CheckedBackup } from 'seedraft/store';
+import { BackupDigest, type DigestVerdict, describeWrongDigest } from '../backup-digest.ts';
 import type { ArchiveBackup } from '../s3/archive.ts';
-import { isInvalidBackup } from '../s3/backups.ts';
+import { isInvalidBackup, type S3Backups } from '../s3/backups.ts';
+import { S3Failure } from '../s3/failure.ts';
 import { type Flaw, isFlaw, type StoredHistory } from './stored-history.ts';
+
+type SoundBackup = CheckedBackup & { readonly digest: DigestVerdict };
+
+/** Verifies the bytes of a backup and its digest. Throws S3Failure if either is wrong. */
+export async function checkWithDigest(backups: S3Backups, key: string): Promise<SoundBackup> {
+  const computed = new BackupDigest();
+  const checked = await backups.check(key, undefined, computed.take);
+  const digest = computed.end(checked.about.stateDigest);
+  if (digest !== 'wrong') return { ...checked, digest };
+  throw new S3Failure('BACKUP_DAMAGED', describeWrongDigest(backups.url(key)));
+}
 
 export interface CheckedArchive {
   /** The last backup that is intact. */
-  readonly newest: (CheckedBackup & { readonly key: string }) | undefined;
+  readonly newest: (SoundBackup & { readonly key: string }) | undefined;
   /**
    * Damaged or missing objects. Excludes declared gaps, objects in cold storage, and objects that
    * were deleted during the check.
@@ -25,11 +38,11 @@ export async function checkArchive(history: StoredHistory): Promise<CheckedArchi
   };
 
   const listed = history.catalog;
-  const intact: (CheckedBackup & ArchiveBackup)[] = [];
+  const intact: (SoundBackup & ArchiveBackup)[] = [];
   // Check the newest backup first: it matters most, and objects may expire during the check.
   for (const [at, backup] of [...listed.backups.entries()].reverse()) {
     const checked = await history
-      .open(backup, (key) => history.archive.backups.check(key))
+      .open(backup, (key) => checkWithDigest(history.archive.backups, key))
       .catch(noteFault);
     if (checked) intact.unshift({ ...backup, ...checked });
     const { last, endsAt } = listed.rangeFrom(backup);

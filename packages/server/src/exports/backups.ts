@@ -1,7 +1,7 @@
 /** Restores, converts and replays backups and archives. */
 
 export { type Change, observeChanges } from '../archive/changes.ts';
-export { checkArchive } from '../archive/check.ts';
+export { checkArchive, checkWithDigest } from '../archive/check.ts';
 export { type ReplayJob, replayBackup } from '../archive/replay-backup.ts';
 export {
   type Flaw,
@@ -12,6 +12,12 @@ export {
 } from '../archive/stored-history.ts';
 export { isIdleUntil, linkHistories, unchangedUntil } from '../archive/successors.ts';
 export { verifyCode } from '../archive/verify-code.ts';
+export {
+  BackupDigest,
+  checkDigest,
+  type DigestVerdict,
+  describeWrongDigest,
+} from '../backup-digest.ts';
 export { convertBackup } from '../convert-backup.ts';
 export {
   assertOpens,

@@ -242,8 +242,12 @@ export class S3Backups {
   }
 
   /** Reads the whole object. Throws S3Failure unless every byte is right. */
-  async check(key: string, signal?: AbortSignal): Promise<CheckedBackup> {
-    const check = new BackupCheck(this.url(key));
+  async check(
+    key: string,
+    signal?: AbortSignal,
+    onChunk?: (bytes: Uint8Array) => void,
+  ): Promise<CheckedBackup> {
+    const check = new BackupCheck(this.url(key), onChunk);
     for await (const _ of this.#readChecked(key, check, signal));
     return whole(check);
   }

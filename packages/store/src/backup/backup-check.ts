@@ -40,6 +40,7 @@ export class BackupCheck {
   /** The first bytes of the state, once they have arrived. */
   firstChunk: Uint8Array | null = null;
   readonly #name: string;
+  readonly #onChunk: (bytes: Uint8Array) => void;
   readonly #chunks = new ChunkIndex();
   readonly #places: BackupPlace[] = [];
   #expects: 'magic' | 'length' | 'record' | 'nothing' = 'magic';
@@ -53,7 +54,9 @@ export class BackupCheck {
   #about: BackupAbout | null = null;
   #error: BackupError | null = null;
 
-  constructor(name: string) {
+  /** `onChunk` is given the bytes of the state as they pass their checksums. */
+  constructor(name: string, onChunk: (bytes: Uint8Array) => void = () => {}) {
+    this.#onChunk = onChunk;
     this.#name = name;
   }
 
@@ -149,6 +152,7 @@ export class BackupCheck {
     if (record.offset !== chunks.size) return 'a part is missing or out of order';
     this.firstChunk ??= record.bytes;
     chunks.append(record.bytes);
+    this.#onChunk(record.bytes);
     return null;
   }
 

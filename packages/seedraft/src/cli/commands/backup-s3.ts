@@ -5,7 +5,13 @@
 
 import { ArchiveError } from 'seedraft/replica';
 import type { BackupAbout, CheckedBackup } from 'seedraft/store';
-import { checkArchive, type Flaw, type StoredHistory } from '#server/exports/backups';
+import {
+  checkArchive,
+  checkWithDigest,
+  type DigestVerdict,
+  type Flaw,
+  type StoredHistory,
+} from '#server/exports/backups';
 import { isInvalidBackup, lineageOf } from '#server/exports/s3';
 import { S3Failure } from '#server/s3/failure';
 import { UsageError } from '#support/exit-codes';
@@ -51,6 +57,7 @@ export type S3CheckResult =
       readonly outcome: 'ok';
       readonly file: string;
       readonly fileBytes: number;
+      readonly digest: DigestVerdict;
       /** The backup's history, if archived log entries follow the backup. */
       readonly history?: StoredHistory;
     } & Pick<CheckedBackup, 'about' | 'chunks'>)
@@ -73,8 +80,8 @@ async function checkOnce(location: OpenedLocation, flags: ArchiveFlags): Promise
   const { backups, isObject } = location;
   const { key, history } = await backupWithHistory(location, flags);
   if (!history?.hasArchive) {
-    const { about, chunks, bytes } = await backups.check(key);
-    return { outcome: 'ok', file: backups.url(key), fileBytes: bytes, about, chunks };
+    const { about, chunks, bytes, digest } = await checkWithDigest(backups, key);
+    return { outcome: 'ok', file: backups.url(key), fileBytes: bytes, digest, about, chunks };
   }
 
   const { newest, faults } = await checkArchive(history);
@@ -90,11 +97,12 @@ async function checkOnce(location: OpenedLocation, flags: ArchiveFlags): Promise
   if (newest !== undefined && causes.length === 0 && !isShort) {
     const cold = unread.filter(({ code }) => code === 'S3_COLD');
     if (cold.length > 0) note(`warning: not checked: S3_COLD: ${describeFlaws(cold)}`);
-    const { about, chunks, bytes } = newest;
+    const { about, chunks, bytes, digest } = newest;
     return {
       outcome: 'ok',
       file: backups.url(newest.key),
       fileBytes: bytes,
+      digest,
       about,
       chunks,
       history,

@@ -5,9 +5,19 @@
 
 import { type Backup, openBackup, SeedraftError } from 'seedraft/client';
 import { describeMachine } from 'seedraft/node';
-import { type BackupFile, encodeBackup, readBackup, writeBackup } from 'seedraft/store/level';
+import {
+  type BackupFile,
+  encodeBackup,
+  type Refused,
+  readBackup,
+  writeBackup,
+} from 'seedraft/store/level';
 import {
   askStatus,
+  BackupDigest,
+  checkDigest,
+  type DigestVerdict,
+  describeWrongDigest,
   machineOfBackup,
   type StoredHistory,
   whyUnrestorable,
@@ -51,6 +61,8 @@ export interface BackupFlags extends ConnectFlags, S3Flags {
 }
 
 const STDOUT = '-';
+const WRONG_DIGEST_REMEDY =
+  'Use an earlier backup, or take one from a member that does not report STATE_CORRUPT, with --at. `restore` accepts this one with a warning';
 
 export function addBackup(program: CliCommand): void {
   program
@@ -109,8 +121,12 @@ async function backup(file: string, flags: BackupFlags): Promise<number> {
         signal,
       });
       try {
-        const written = await write(file, opened, flags, signal);
+        const digest = new BackupDigest();
+        const chunks = passing(opened.chunks, digest.take);
+        const written = await write(file, opened, chunks, flags, signal);
         printWritten(written, opened, flags);
+        if (digest.end(opened.about.stateDigest) === 'wrong')
+          note(`warning: ${describeWrongDigest('this backup')}. ${WRONG_DIGEST_REMEDY}.`);
         return EXIT.pass;
       } finally {
         opened.close();
@@ -127,6 +143,16 @@ async function backup(file: string, flags: BackupFlags): Promise<number> {
   }
 }
 
+async function* passing(
+  chunks: AsyncIterable<Uint8Array>,
+  take: (chunk: Uint8Array) => void,
+): AsyncGenerator<Uint8Array, void> {
+  for await (const chunk of chunks) {
+    take(chunk);
+    yield chunk;
+  }
+}
+
 /** Name and size of a written backup. */
 interface Written {
   readonly name: string;
@@ -136,6 +162,7 @@ interface Written {
 async function write(
   file: string,
   opened: Backup,
+  chunks: AsyncIterable<Uint8Array>,
   flags: BackupFlags,
   signal: AbortSignal,
 ): Promise<Written> {
@@ -149,9 +176,9 @@ async function write(
       credentials(flags),
       STATUS_TIMEOUT_MS,
     ).catch(() => null);
-    return writeToS3(file, about, readAhead(opened.chunks), flags, signal, status?.stateBytes ?? 0);
+    return writeToS3(file, about, readAhead(chunks), flags, signal, status?.stateBytes ?? 0);
   }
-  const bytes = encodeBackup(about, opened.chunks);
+  const bytes = encodeBackup(about, chunks);
   if (file === STDOUT) return writeToStdout(bytes);
 
   const written = await writeBackup(file, bytes, { overwrite: flags.force === true });
@@ -208,12 +235,22 @@ function printWritten(
 /** A backup whose bytes were all verified, in a file or a bucket. */
 type VerifiedBackup = Pick<BackupFile, 'file' | 'fileBytes' | 'about' | 'chunks'> & {
   readonly history?: StoredHistory;
+  readonly digest: DigestVerdict;
 };
+
+function checkFile(file: string): (BackupFile & VerifiedBackup) | Refused {
+  const backup = readBackup(file);
+  if (backup.outcome !== 'ok') return backup;
+  const { verdict: digest } = checkDigest(backup);
+  if (digest !== 'wrong') return { ...backup, digest };
+  const sentence = `${describeWrongDigest(file)}. ${WRONG_DIGEST_REMEDY}`;
+  return { outcome: 'refused', code: 'BACKUP_DAMAGED', sentence };
+}
 
 async function check(file: string, flags: BackupFlags): Promise<number> {
   const { json } = flags;
   if (!isS3(file) && flags.latest) throw new UsageError('--latest requires an s3:// prefix.');
-  const checked = isS3(file) ? await checkInS3(file, flags) : readBackup(file);
+  const checked = isS3(file) ? await checkInS3(file, flags) : checkFile(file);
 
   // The bytes of an object in a bucket are not kept.
   const local = 'readChunk' in checked ? (checked as BackupFile) : null;
@@ -237,11 +274,12 @@ async function check(file: string, flags: BackupFlags): Promise<number> {
   return EXIT.missing;
 }
 
-function backupJson({ file, fileBytes, about, chunks, history }: VerifiedBackup) {
+function backupJson({ file, fileBytes, about, chunks, history, digest }: VerifiedBackup) {
   const taken = new Date(about.takenAt).toISOString();
   return {
     file,
     whole: true,
+    isDigestVerified: digest === 'right',
     bytes: fileBytes,
     stateBytes: chunks.size,
     ...about,
@@ -267,13 +305,19 @@ function archiveFacts(history: StoredHistory): (readonly [string, string])[] {
 }
 
 function backupText(backup: VerifiedBackup, machine: ReturnType<typeof machineOfBackup>): string {
-  const { file, fileBytes, about, chunks } = backup;
+  const { file, fileBytes, about, chunks, digest } = backup;
   const table = facts([
     ['file', `${file}, ${fileBytes} bytes, verified`],
     ['taken', `${new Date(about.takenAt).toISOString()} from member ${about.member}`],
     ['cluster', `${about.clusterId}, version ${about.version}`],
     ['as of', `entry ${about.index}, term ${about.term}, cluster time ${about.clusterTime} ms`],
     ['state', `${about.stateDigest}, ${chunks.size} bytes`],
+    [
+      'digest',
+      digest === 'right'
+        ? 'matches the state'
+        : 'not computed: that is possible only for keys and tables',
+    ],
     ...(machine === null
       ? []
       : [

@@ -2,9 +2,17 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { ArchiveError, codeOf, HIGHEST_LEVEL, levelOfSnapshot } from 'seedraft/replica';
+import {
+  ArchiveError,
+  codeOf,
+  HIGHEST_LEVEL,
+  levelOfSnapshot,
+  type Segment,
+} from 'seedraft/replica';
 import { type BackupFile, readBackup } from 'seedraft/store/level';
 import {
+  checkDigest,
+  describeWrongDigest,
   isFlaw,
   type ReplayJob,
   replayBackup,
@@ -37,6 +45,17 @@ function usableBackup(file: string): BackupFile {
   throw new UsageError(
     `FORMAT_NEWER: ${file} comes from a cluster at feature level ${level}, and this version reads ${HIGHEST_LEVEL}: use seedraft ${backup.about.version} or newer.`,
   );
+}
+
+/** Returns the backup in a form that members load, and warns if its digest is wrong. */
+function withWarning(given: BackupFile, name: string): BackupFile {
+  const { verdict, backup } = checkDigest(given);
+  if (verdict === 'wrong') warnOfDigest(name);
+  return backup;
+}
+
+function warnOfDigest(name: string): void {
+  note(`warning: ${describeWrongDigest(name)}. It is used as it is.`);
 }
 
 /** A complete backup that is available until it is released. */
@@ -80,7 +99,7 @@ export async function holdBackup(
 ): Promise<HeldBackup> {
   if (!isS3(source)) {
     refuseS3Flags(flags, 'an s3:// prefix');
-    return { backup: usableBackup(source), release: () => {} };
+    return { backup: withWarning(usableBackup(source), source), release: () => {} };
   }
   if (flags.to !== undefined && flags.latest) throw new UsageError('give either --to or --latest.');
   const location = await openLocation(source, flags);
@@ -131,7 +150,7 @@ async function fromS3(
       `this backup is used alone, although the archive goes on to entry ${history.listed.lastIndex}. To include it, add --latest or --to`,
     );
   try {
-    return { backup: await download(backups, key, folder) };
+    return { backup: withWarning(await download(backups, key, folder), backups.url(key)) };
   } catch (error) {
     const earlier = history?.backups.findLast((one) => one.key !== key);
     if (!earlier || !isFlaw(error) || !(error instanceof S3Failure)) throw error;
@@ -199,9 +218,34 @@ export async function prepareReplay(
   }
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder);
-  const backup = await history.open(base, (key) => download(history.archive.backups, key, folder));
-  const names = history.listed.segments;
-  return { backup, machine, segments: history.read(chain), names, to, folder };
+  const { backups } = history.archive;
+  let segments: AsyncIterable<Segment> = history.read(chain);
+  const backup = await history.open(base, async (key) => {
+    const { verdict, backup } = checkDigest(await download(backups, key, folder));
+    if (verdict !== 'wrong') return backup;
+    // The log has the right values, so a replay from an earlier backup gives the right state.
+    if (hasPlan(history, base.index - 1, to))
+      throw new S3Failure('BACKUP_DAMAGED', describeWrongDigest(backups.url(key)));
+    warnOfDigest(backups.url(key));
+    segments = withoutDigests(segments);
+    return backup;
+  });
+  return { backup, machine, segments, names: history.listed.segments, to, folder };
+}
+
+function hasPlan({ catalog }: StoredHistory, from: number, to: number): boolean {
+  try {
+    catalog.plan(to, from);
+    return true;
+  } catch (error) {
+    if (error instanceof ArchiveError) return false;
+    throw error;
+  }
+}
+
+/** A replay on a corrupt state cannot reach the digests that the members have recorded. */
+async function* withoutDigests(segments: AsyncIterable<Segment>): AsyncGenerator<Segment, void> {
+  for await (const segment of segments) yield { ...segment, digest: '' };
 }
 
 async function download(backups: S3Backups, key: string, folder: string): Promise<BackupFile> {

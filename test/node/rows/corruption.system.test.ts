@@ -1,0 +1,184 @@
+/**
+ * Proves, on the real LevelDB: a member finds an old row that is back by itself, gives its rows up
+ * only for sound ones, and can be backed up meanwhile; `backup --check` and `restore` see the fault.
+ */
+import { existsSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { defineMachine, table } from 'seedraft';
+import { readBackup } from 'seedraft/store/level';
+import { expect, test } from 'vitest';
+import { openDatabase } from '../../../packages/store/src/level/database.ts';
+import { locationOf, newestIn } from '../../../packages/store/src/level/row-folders.ts';
+import { handlers } from '../../machine/tables/alone.ts';
+import { Ledger } from '../../replica/ledger.ts';
+import { runInProcess } from '../../tools/in-process.ts';
+import { planMembers } from '../../tools/members/cluster.ts';
+import { startMember, temporaryFolder } from '../../tools/members.ts';
+import { until } from '../../tools/until.ts';
+
+const seedraft = (...words) => runInProcess({}, ...words);
+const problemOf = (node) => node.status().problems.find(({ code }) => code === 'STATE_CORRUPT');
+
+/** Members that can be restarted, with their rows edited in between. */
+async function startCluster(count, options = {}) {
+  const folder = temporaryFolder();
+  const all = (await planMembers(count)).map(({ id, peerAddress, clientAddress }) => ({
+    id,
+    address: peerAddress,
+    clientAddress,
+  }));
+  const [nodes, events] = [[], []];
+  const dataOf = (at) => path.join(folder, `n${at}`);
+  async function start(at) {
+    const peers = all.filter((other) => other !== all[at]);
+    const log = (event) => events.push({ ...event, at });
+    nodes[at] = await startMember({
+      ...all[at],
+      peers,
+      data: dataOf(at),
+      state: 'disk',
+      log,
+      ...options,
+    });
+  }
+  async function edit(at, change) {
+    await nodes[at].snapshot();
+    await nodes[at].stop();
+    const database = await openDatabase(locationOf(dataOf(at), newestIn(dataOf(at))), 'existing');
+    const { rows } = await database.read('m', 'n', 100_000);
+    await database.write({ deletes: [], puts: change(rows) });
+    await database.close();
+    await start(at);
+  }
+  await Promise.all(all.map((_, at) => start(at)));
+  return { nodes, events, folder, dataOf, start, edit };
+}
+
+/** Deletes the key `gone`, and puts its row back on these members. */
+async function bringBack({ nodes, edit }, wrong) {
+  const read = (node) => node.query(['get', 'default', 'gone']);
+  await nodes[0].propose(['put', 'default', 'kept', 'value']);
+  await nodes[0].propose(['put', 'default', 'gone', 'old']);
+  let puts;
+  await edit(0, (rows) => {
+    puts = rows.filter(({ key }) => key.endsWith('gone'));
+    return [];
+  });
+  await nodes[0].propose(['delete', 'default', 'gone']);
+  for (const at of wrong) {
+    expect((await read(nodes[at])).item).toBeUndefined();
+    await edit(at, () => puts);
+  }
+  expect(puts).toHaveLength(1);
+}
+
+async function restored(file, options = {}) {
+  const data = path.join(temporaryFolder(), 'restored');
+  const [{ peerAddress: address, clientAddress }] = await planMembers(1);
+  const restore = await seedraft(
+    'restore',
+    file,
+    '--data',
+    data,
+    '--cluster',
+    'copy',
+    '--members',
+    `1=${address}/${clientAddress}`,
+  );
+  expect(restore.stderr).toMatch(/^warning: the state in .* does not match its digest/);
+  expect(restore.code).toBe(0);
+  expect(restore.stdout).not.toContain(readBackup(file).about.stateDigest);
+  return startMember({ data, cluster: 'copy', address, clientAddress, state: 'disk', ...options });
+}
+
+test('two wrong members of three find it out, and take the rows of the third', async () => {
+  const cluster = await startCluster(3);
+  const { nodes, events } = cluster;
+  await bringBack(cluster, [0, 1]);
+  const logged = (type) =>
+    new Set(
+      events.filter((e) => e.type === type && e.code === 'STATE_CORRUPT').map(({ at }) => at),
+    );
+  await until('both repairs', () => logged('ProblemRaised').size === 2 && !nodes.some(problemOf));
+
+  expect(logged('ProblemRaised')).toEqual(new Set([0, 1]));
+  for (const node of nodes) {
+    expect((await node.query(['get', 'default', 'gone'])).item).toBeUndefined();
+    expect((await node.query(['get', 'default', 'kept'])).item.value).toBe('value');
+  }
+  expect(events.filter(({ code }) => code === 'STATE_DIVERGED' || code === 'DAMAGED')).toEqual([]);
+});
+
+test('a lone member keeps its rows, is backed up and restored, and accepts them when told', async () => {
+  const cluster = await startCluster(1);
+  const { nodes, folder, dataOf } = cluster;
+  const order = path.join(dataOf(0), 'accept-rows');
+  // An order from before the report must have no effect.
+  writeFileSync(order, '');
+  await bringBack(cluster, [0]);
+  await until('the report', () => problemOf(nodes[0]));
+  expect(problemOf(nodes[0]).sentence).toContain(`create the file ${order} while it runs`);
+  expect(existsSync(order)).toBe(false);
+
+  const file = path.join(folder, 'wrong.backup');
+  const backup = await seedraft('backup', file, '--at', nodes[0].clientAddress);
+  expect(backup).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('does not match its digest'),
+  });
+  const check = await seedraft('backup', '--check', file, '--json');
+  expect([check.code, JSON.parse(check.stdout).error.code]).toEqual([1, 'BACKUP_DAMAGED']);
+  const copy = await restored(file);
+  expect((await copy.query(['count', 'default'])).count).toBe(2);
+
+  expect(problemOf(nodes[0]).sentence).toContain('It keeps them until');
+  writeFileSync(order, '');
+  await until('the end of the problem', () => !problemOf(nodes[0]));
+  for (const { clientAddress } of [nodes[0], copy]) {
+    await seedraft('backup', file, '--force', '--at', clientAddress);
+    const { stdout } = await seedraft('backup', '--check', file, '--json');
+    expect(JSON.parse(stdout)).toMatchObject({ whole: true, isDigestVerified: true });
+  }
+});
+
+test('a lone member with a stale page of a table is backed up, and that backup is restored', async () => {
+  const machine = defineMachine({
+    state: () => ({ notes: table() }),
+    commands: handlers({
+      write: ({ notes }, text) => void [1, 2].map((id) => notes.set(id, text + id)),
+    }),
+    queries: handlers({ read: ({ notes }, id) => notes.get(id) }),
+  });
+  const { nodes, edit, start, folder } = await startCluster(1, { machine });
+  await nodes[0].commands.write('old');
+  let leaves;
+  await edit(0, (rows) => {
+    leaves = rows.filter(({ key }) => key === 'mb');
+    return [];
+  });
+  await nodes[0].commands.write('new');
+  const stop = await edit(0, () => leaves).then(
+    () => nodes[0].stopped,
+    (error) => error,
+  );
+  expect(stop.code).toBe('STATE_DAMAGED');
+
+  await start(0);
+  expect(problemOf(nodes[0]).sentence).toContain('serves no requests');
+  const file = path.join(folder, 'wrong.backup');
+  expect((await seedraft('backup', file, '--stale', '--at', nodes[0].clientAddress)).code).toBe(0);
+  expect((await seedraft('backup', '--check', file)).code).toBe(1);
+  const copy = await restored(file, { machine });
+  expect(await copy.queries.read(2)).toBe('old2');
+  await copy.commands.write('newest');
+  expect(await copy.queries.read(1)).toBe('newest1');
+});
+
+test("--check says that it cannot compute the digest of a user's class", async () => {
+  const node = await startMember({ id: 1, machine: () => new Ledger() });
+  await node.propose({ add: 1, to: 'a' });
+  const file = path.join(temporaryFolder(), 'class.backup');
+  await seedraft('backup', file, '--at', node.clientAddress);
+  const check = await seedraft('backup', '--check', file);
+  expect(check).toMatchObject({ code: 0, stdout: expect.stringMatching(/digest +not computed/) });
+});
