@@ -283,11 +283,12 @@ test('for operators: every command line in the manual has a valid command, flags
   // test/server/archive/runbooks.system.test.ts has the blocks for Kubernetes.
   const lines = [...blocks]
     .filter(([block]) => !block.includes('kubectl '))
-    .flatMap(([, block]) => block!.trim().split('\n'));
+    .flatMap(([, block]) => block!.trim().split('\n'))
+    .filter((line) => !line.startsWith('touch '));
   expect(lines.length).toBeGreaterThan(10);
   const words = lines.map((line) => line.split(' ').slice(1));
   const subcommandOf = ([first, second]: readonly string[]) =>
-    ['debug', 'member', 'level', 'rows'].includes(first!) ? [first!, second!] : [first!];
+    ['debug', 'leader', 'member', 'level', 'rows'].includes(first!) ? [first!, second!] : [first!];
   const root: Command = await program(undefined);
   const commandOf = (names: readonly string[]) =>
     names.reduce((above, name) => above.commands.find((one) => one.name() === name)!, root);

@@ -34,6 +34,18 @@ export const ROTTEN = {
   faults: [{ at: '1500ms', 'state-rot': 'leader', settle: '1s', restart: '100ms' }],
 };
 
+/** A backup and a snapshot for a follower read the old rows, which no checksum of theirs shows. */
+export const ROTTEN_AND_READ = {
+  ...ROTTEN,
+  cluster: { ...ROTTEN.cluster, snapshot: { everyEntries: 30, keep: 2 } },
+  workload: { ...workload, for: '6s' },
+  faults: [
+    { at: '800ms', crash: 'follower', restart: '1s' },
+    { at: '1500ms', 'state-rot': 'leader', settle: '2s', restart: '100ms' },
+    { at: '1600ms', backup: 'leader' },
+  ],
+};
+
 /** Runs of effects outlast their leaders, so that two results of one effect meet. */
 export const CHANGING = {
   name: 'changing',

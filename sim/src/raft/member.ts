@@ -321,7 +321,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   #afterInput(at: number): void {
     this.#resumeReads(at);
     this.readWork.afterInput();
-    this.#wakeUps?.check(at, this.#snapshotAudit!.isInstalling);
+    const isReplacing = this.replica?.corruption?.isSuspended || this.#snapshotAudit!.isInstalling;
+    this.#wakeUps?.check(at, isReplacing);
     this.#watchAge?.check(this.#connections);
     this.#stateAudit?.checkIfDue();
   }

@@ -10,11 +10,18 @@ import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { Tree } from '../../../packages/machine/src/tables/rows/tree.ts';
+import { FetchedSnapshot } from '../../../packages/replica/src/snapshots/fetched-snapshot.ts';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { TABLE_LIMITS } from '../../../sim/src/plan/table-limits.ts';
 import { booking, runOf, SEATS, SHORT, seatsWith, seatTable } from '../../machine/fixtures.ts';
 import upgraded from '../../machine/shop.ts';
-import { CROWDED, CUT_OFF, ROTTEN, UPGRADE } from '../../machine/table-scenarios.ts';
+import {
+  CROWDED,
+  CUT_OFF,
+  ROTTEN,
+  ROTTEN_AND_READ,
+  UPGRADE,
+} from '../../machine/table-scenarios.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 import { simulate } from '../../tools/struck.ts';
 import { search } from '../search/searching.ts';
@@ -40,6 +47,15 @@ test('a leader stops at an old row from its disk', () => {
   const result = simulate(shop, ROTTEN, 3);
   expect(result).toMatchObject(PASS);
   expect(JSON.stringify(result)).toContain('STATE_DAMAGED');
+});
+
+test('a leader whose rows fail their check hands over, and fetches those of another member', () => {
+  const fetches = vi.spyOn(FetchedSnapshot.prototype, 'ask');
+  onTestFinished(() => fetches.mockRestore());
+  withSomeSeed('a fetch', 6, (seed) => {
+    expect(simulate(shop, ROTTEN_AND_READ, seed)).toMatchObject(PASS);
+    return fetches.mock.calls.length > 0;
+  });
 });
 
 test('a migration and a drill pass with the least limits', () => {
