@@ -142,7 +142,8 @@ export class Clients {
     const { awaitsRepair, disk } = this.#member.state;
     if ((awaitsRepair || disk?.isUnusable) && !WITHOUT_STATE.includes(request.type)) {
       const isStaleBackup = request.type === 'Capture' && request.mode === 'stale';
-      if (isStaleBackup && !awaitsRepair) return this.queries.captureSaved(requestId);
+      if (isStaleBackup && !awaitsRepair && disk!.saved)
+        return this.queries.captureSaved(requestId);
       return { ...refusal(this.#member, 'NOT_READY'), ...CORRUPT };
     }
 

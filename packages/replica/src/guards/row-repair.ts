@@ -30,6 +30,13 @@ export interface Corruption {
 
 /** A source is given up after this many ms without a chunk or a digest. */
 const SOURCE_TIMEOUT = 30_000;
+/**
+ * A source that answers may still be unable to take a snapshot, while the log grows here. It has
+ * this many ms for each chunk, and twice as many at each new attempt, since the state may be large.
+ */
+const CHUNK_TIMEOUT = 600_000;
+/** The pause after a failed attempt doubles up to this many ms. An attempt can fill the disk. */
+const MAX_RETRY_DELAY = 600_000;
 /** A transfer of leadership holds writes back, so it is tried once in this many timeouts. */
 const HANDOVER_ELECTION_TIMEOUTS = 4;
 
@@ -49,6 +56,10 @@ export class RowRepair {
   /** True once the accepted rows are being copied into a snapshot. */
   #isCopyingOwn = false;
   #heardAt = 0;
+  #chunkAt = 0;
+  /** It doubles with each failed attempt. */
+  #backoff = 1;
+  #retryAt = 0;
   /** When to look at the progress of a repair, on the local clock. */
   #pollAt = Infinity;
   #handOverAt = 0;
@@ -80,12 +91,14 @@ export class RowRepair {
 
   /** Reads the next page of the slow check. Returns true if that check is over. */
   step(): boolean {
-    if (this.#scan?.isFast || !this.#canCheck()) return true;
-    const scan = this.#scan ?? new RowScan(this.#disk, false);
-    const isOver = scan.result !== null;
-    this.#scan = isOver ? null : scan;
-    if (!isOver) scan.step();
-    return isOver;
+    if (this.#scan?.isFast) return true;
+    if (this.#scan?.result || !this.#canCheck()) {
+      this.#endScan();
+      return true;
+    }
+    this.#scan ??= new RowScan(this.#disk, false);
+    this.#scan.step();
+    return false;
   }
 
   /** Checks the rows at full speed, unless they have a result already. */
@@ -152,7 +165,7 @@ export class RowRepair {
       return;
     }
     const source = chooseSource(id, round, raft.configuration);
-    if (source === 0) return;
+    if (source === 0 || now < this.#retryAt) return;
     this.#suspend(source);
     this.#fetch = new FetchedSnapshot(this.#member, source);
     this.#fetch.ask();
@@ -193,6 +206,7 @@ export class RowRepair {
     }
     this.#heardAt = now;
     if (fetch.snapshot === null) return;
+    this.#chunkAt = now;
     // Another snapshot means that the source no longer has the one that was begun.
     const isNewer = snapshot.lastIncludedIndex >= fetch.snapshot.lastIncludedIndex;
     if (snapshot.id === fetch.snapshot.id ? !fetch.take(chunk) : isNewer) this.#giveUp();
@@ -213,7 +227,9 @@ export class RowRepair {
     else if (fetch === null) this.#giveUp();
     else {
       const hasFailed = fetch.snapshot !== null && !this.#snapshots.isReplacing;
-      if (hasFailed || isLeader || at - this.#heardAt > SOURCE_TIMEOUT) this.#giveUp();
+      const isLate =
+        at - this.#heardAt > SOURCE_TIMEOUT || at - this.#chunkAt > CHUNK_TIMEOUT * this.#backoff;
+      if (hasFailed || isLeader || isLate) this.#giveUp();
       else if (fetch.dueAt <= at) fetch.ask();
     }
   }
@@ -244,6 +260,7 @@ export class RowRepair {
     this.#endScan();
     this.#source = source;
     this.#heardAt = now;
+    this.#chunkAt = now;
     this.#pollAt = now;
     state.awaitsRepair = true;
   }
@@ -252,7 +269,11 @@ export class RowRepair {
   #giveUp(): void {
     this.#fetch = null;
     if (!this.#snapshots.keepRows()) return;
+    const { now, config } = this.#member;
+    const backoff = 2 * this.#backoff;
     this.end();
+    this.#backoff = backoff;
+    this.#retryAt = now + Math.min(config.electionTimeoutMax * backoff, MAX_RETRY_DELAY);
     this.onResumed();
   }
 
@@ -261,6 +282,7 @@ export class RowRepair {
     this.#endScan();
     this.#fetch = null;
     this.#source = 0;
+    this.#backoff = 1;
     this.#isCopyingOwn = false;
     this.#hasPassed = false;
     this.#pollAt = Infinity;

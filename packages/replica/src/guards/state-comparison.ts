@@ -128,6 +128,8 @@ export class StateComparison {
     const interval = Math.min(Math.max(MIN_INTERVAL, Math.ceil(state.size / BYTES_PER_MS)), most);
     this.#busyAt = now + interval;
     this.#idleAt = now + Math.max(interval, IDLE_INTERVAL);
+    // An idle cluster asks for the same index again, and a member may have died since it answered.
+    if (this.#hasRows && index === this.#askedIndex) this.#rounds.delete(index);
     this.#askedIndex = index;
     if (state.isSuspended && state.disk!.isCorrupt) this.#send(index, NO_DIGEST);
     else this.#await(index);

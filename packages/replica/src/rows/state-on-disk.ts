@@ -236,10 +236,10 @@ export class StateOnDisk {
 
   /** Deletes all rows. With `isFilling`, a snapshot is loaded into them afterwards. */
   clear(isFilling = true): void {
+    this.saved = null;
     for (const frozen of this.#frozen) frozen.replace();
     this.#reads.forgetAll();
     this.rows.clear();
-    this.saved = null;
     this.isCorrupt = false;
     this.#writing = null;
     this.#isClearing = true;

@@ -144,6 +144,56 @@ describe('a deleted key that is back', () => {
     expect(values(cluster, 'gone')).toEqual([undefined, undefined]);
   });
 
+  test('is removed by another source in an idle cluster, if the first one dies', () => {
+    const { cluster, entry } = withDeletedKey({ members: 5 });
+    cluster.bringBack(5, entry);
+    cluster.lead(4);
+    cluster.passes = ({ type }) => type !== 'FetchSnapshot';
+    cluster.verify(5);
+    cluster.until(() => cluster.replica(5).corruption.source > 0);
+    const { source } = cluster.replica(5).corruption;
+    if (source === 4) cluster.lead(1);
+    cluster.passes = () => true;
+    cluster.crash(source);
+    untilRepaired(cluster, 1);
+    expect(cluster.value(5, 'gone')).toBeUndefined();
+  });
+
+  test('is fetched less and less often while the disk has no room for the snapshot', () => {
+    const { cluster, entry } = withDeletedKey();
+    const { disk } = cluster.member(2);
+    cluster.bringBack(2, entry);
+    cluster.verify(2);
+    disk.log.length = 0;
+    for (const end = cluster.now + 40_000; cluster.now < end; cluster.wait(50))
+      disk.failNext = { what: 'write', code: 'NO_SPACE' };
+    const attempts = disk.log.filter((line) => line.startsWith('write 0+')).length;
+    expect([attempts > 2, attempts < 9, clears(cluster)]).toEqual([true, true, [0, 0, 0]]);
+
+    disk.failNext = null;
+    untilRepaired(cluster, 1);
+    expect(cluster.value(2, 'gone')).toBeUndefined();
+  });
+
+  test("on another member makes one check its rows, which a leader's snapshot may interrupt", () => {
+    const { cluster, entry } = withDeletedKey();
+    cluster.bringBack(2, entry);
+    cluster.passes = ({ type, to }) => to !== 3 || type !== 'AppendEntries';
+    for (const value of [1, 2]) cluster.write(['put', 'n', 'later', value]);
+    cluster.call(1, { type: 'Snapshot' });
+    cluster.engines[3].read = () => {};
+    cluster.verify(2);
+    cluster.until(() => cluster.engines[3].views.size === 1);
+
+    cluster.wait(2000);
+    cluster.write(['put', 'n', 'later', 3]);
+    cluster.call(1, { type: 'Snapshot' });
+    delete cluster.engines[3].read;
+    cluster.passes = () => true;
+    untilRepaired(cluster, 1);
+    expect([values(cluster, 'later'), cluster.engines[3].clears]).toEqual([[3, 3, 3], 1]);
+  });
+
   test('keeps its member from leading by its priority', () => {
     const { cluster, entry } = withDeletedKey();
     const member = { ...cluster.replica(1).raft.configuration.members[0], priority: 5 };
