@@ -248,7 +248,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   month: {
     title: 'a month in an hour: keys and tables on disk, with small thresholds',
     command: program('month/main'),
-    smoke: '--seconds 0 --short',
+    smoke: '--seconds 0 --rate 10 --short',
   },
   platforms: {
     title: "a user's first steps on Windows, and a replay on arm64",

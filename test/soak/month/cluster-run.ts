@@ -21,7 +21,7 @@ import { type Change, STORES, type Store, type StoreClient } from './stores.ts';
 import { Usage } from './usage.ts';
 
 const PROGRAM = fileURLToPath(new URL('member.js', import.meta.url));
-const WRITE_EVERY_MS = 100;
+const POLL_MS = 50;
 const WRITES_PER_SCAN = 5;
 const SAMPLE_MS = 1000;
 /** An absence outlasts several snapshots. */
@@ -35,6 +35,8 @@ export interface Plan {
   /** A key of STORES. */
   readonly name: string;
   readonly seconds: number;
+  /** The most writes a second. */
+  readonly rate: number;
   readonly seed: number;
   /** Where the cluster keeps its backups and its archive. */
   readonly prefix: string;
@@ -113,7 +115,7 @@ export class ClusterRun {
   }
 
   async #untilWrite(number: number): Promise<void> {
-    while (this.#acknowledged < number && !this.#isOver) await sleep(WRITE_EVERY_MS / 2);
+    while (this.#acknowledged < number && !this.#isOver) await sleep(POLL_MS);
   }
 
   #afterWrites(count: number): Promise<void> {
@@ -145,7 +147,7 @@ export class ClusterRun {
 
   async #write(): Promise<void> {
     for (const changes of this.#writes()) {
-      await Promise.all([this.#client.write(changes), sleep(WRITE_EVERY_MS)]);
+      await Promise.all([this.#client.write(changes), sleep(1000 / this.#plan.rate)]);
       this.#acknowledged = this.model.writes;
       if (this.#isOver) return;
     }

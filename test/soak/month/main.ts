@@ -16,6 +16,7 @@ const PROGRESS_LINES = 20;
 const { values } = parseArgs({
   options: {
     seconds: { type: 'string', default: '3600' },
+    rate: { type: 'string', default: '4' },
     only: { type: 'string', default: Object.keys(STORES).join() },
     /** Seeds the writes and faults. Their timing differs from run to run. */
     seed: { type: 'string', default: `${randomInt(1, 2 ** 30)}` },
@@ -24,7 +25,7 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false },
   },
 });
-const [seconds, seed] = [Number(values.seconds), Number(values.seed)];
+const [seconds, rate, seed] = [Number(values.seconds), Number(values.rate), Number(values.seed)];
 const report = new Report('month', values.json);
 const objects = new S3Server(BUCKET);
 await objects.start();
@@ -40,7 +41,7 @@ function fail(message: string): void {
 
 async function runOn(name: string) {
   const prefix = `s3://${BUCKET}/${name}/`;
-  const run = await ClusterRun.start({ name, seconds, seed, prefix, report });
+  const run = await ClusterRun.start({ name, seconds, rate, seed, prefix, report });
   let shownAt = 0;
   const show = (): void => {
     for (const [{ id }, usage] of run.usage)
