@@ -23,6 +23,7 @@ export const NOISE = 0.25;
 const RATIO: Readonly<Record<Operation, Partial<Record<Level, number>>>> = {
   puts: { 1: 1.1, 16: 2, 64: 2.5, 256: 4, 1000: 4 },
   'lone puts': {},
+  'unshared puts': {},
   gets: { 1: 1.5, 64: 4, 256: 4, 1000: 4 },
   mixed95: { 64: 3 },
   mixed50: { 64: 3 },

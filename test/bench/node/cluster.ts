@@ -17,7 +17,10 @@ import type { MeasuredProcess } from './processes.ts';
 
 /** The system under test. */
 export interface Contestant {
-  readonly name: 'ours' | 'etcd' | 'earlier';
+  readonly name: 'ours' | 'etcd' | 'zookeeper' | 'earlier';
+  readonly operations: readonly Operation[];
+  /** Whether its load generator is always told of the leader only. */
+  readonly callsLeader?: boolean;
   readonly load: Command;
   /** How many library clients, each with its own connections, serve this many closed loops best. */
   connections(clients: number): number;
@@ -58,7 +61,7 @@ const IDLE_SECONDS = 0.3;
 
 export class Cluster {
   readonly contestant: Contestant;
-  readonly #members: readonly MeasuredProcess[];
+  readonly members: readonly MeasuredProcess[];
   readonly #load: Load;
   readonly #bytes: number;
   #keys = 0;
@@ -70,7 +73,7 @@ export class Cluster {
   ) {
     this.#bytes = bytes;
     this.contestant = contestant;
-    this.#members = members;
+    this.members = members;
     this.#load = new Load(contestant.load.file, contestant.load.args);
   }
 
@@ -84,7 +87,7 @@ export class Cluster {
     const members = await contestant.members(folder, electionTimeoutMs);
     const cluster = new Cluster(contestant, members, contents);
     for (const member of members) member.start();
-    await cluster.#leader();
+    await cluster.leader();
     await cluster.grow(contents.keys);
     return cluster;
   }
@@ -98,7 +101,7 @@ export class Cluster {
 
   /** Resolves when the members have merged what was written, or after a minute. */
   async settle(): Promise<void> {
-    const used = (): number => this.#members.reduce((sum, one) => sum + one.cpuSeconds(), 0);
+    const used = (): number => this.members.reduce((sum, one) => sum + one.cpuSeconds(), 0);
     const deadline = performance.now() + SETTLED_MS;
     for (let before = -Infinity; used() - before > IDLE_SECONDS; ) {
       if (performance.now() > deadline) return;
@@ -108,13 +111,16 @@ export class Cluster {
   }
 
   /**
-   * The result of `work`, with the most memory that a member had meanwhile, without mapped files,
-   * which are the system's cache.
+   * The result of `work`, with the most memory that one of `members` had meanwhile, without
+   * mapped files, which are the system's cache.
    */
-  async withOwnMemory<T>(work: () => Promise<T>): Promise<T & { ownMegabytes: number }> {
+  async withOwnMemory<T>(
+    work: () => Promise<T>,
+    members = this.members,
+  ): Promise<T & { ownMegabytes: number }> {
     let ownMegabytes = 0;
     const sampling = setInterval(() => {
-      ownMegabytes = Math.max(ownMegabytes, ...this.#members.map((one) => one.ownMegabytes()));
+      ownMegabytes = Math.max(ownMegabytes, ...members.map((one) => one.ownMegabytes()));
     }, SAMPLE_MS);
     const result = await work().finally(() => clearInterval(sampling));
     return { ...result, ownMegabytes };
@@ -122,12 +128,12 @@ export class Cluster {
 
   /** `toLeader`: the load generator gets only the address of the leader. */
   async measure(
-    operation: Operation,
+    operation: Operation | 'scans',
     clients: number,
     { warmMs, measureMs, toLeader }: Measure,
   ): Promise<Cell> {
-    const leader = await this.#leader();
-    const members = [leader, ...this.#members.filter((one) => one !== leader)];
+    const leader = await this.leader();
+    const members = [leader, ...this.members.filter((one) => one !== leader)];
     const peaks = members.map((one) => one.residentMegabytes());
     const sampling = setInterval(() => {
       for (const [at, one] of members.entries()) {
@@ -135,15 +141,17 @@ export class Cluster {
       }
     }, SAMPLE_MS);
     const used: { cpu: number[]; kernel: number; wakeUps: number }[] = [];
+    const isUnshared = operation === 'unshared puts' || isMixed(operation);
+    const callsLeader = toLeader || isUnshared || this.contestant.callsLeader;
     const order: Order = {
       ...this.#everywhere,
       do: operation,
       // For fairness, point etcd's clients at its leader, which is faster for etcd. seedraft's
       // clients find the leader by themselves.
-      ...((toLeader || isMixed(operation)) && { endpoints: [leader.client] }),
+      ...(callsLeader && { endpoints: [leader.client] }),
       clients,
-      connections: this.contestant.connections(clients),
-      ...(isMixed(operation) && { connections: clients, readShare: READ_SHARES[operation] }),
+      connections: isUnshared ? clients : this.contestant.connections(clients),
+      ...(isMixed(operation) && { readShare: READ_SHARES[operation] }),
       warmMs,
       measureMs,
     };
@@ -168,7 +176,7 @@ export class Cluster {
 
   /** Sends the leader `signal`, measures how long writes are unavailable, and restarts it. */
   async failover(signal: FailureSignal): Promise<number> {
-    const leader = await this.#leader();
+    const leader = await this.leader();
     const { pid } = leader;
     const outage = await this.#load.ask<Outage>({
       ...this.#everywhere,
@@ -179,31 +187,31 @@ export class Cluster {
     await leader.end('SIGKILL');
     leader.start();
     // This waits for all members, so that the restart takes no CPU time from the next trial.
-    await this.#leader();
+    await this.leader();
     return outage.milliseconds;
   }
 
   async stop(): Promise<void> {
     await this.#load.close();
-    await Promise.all(this.#members.map((one) => one.end('SIGTERM')));
+    await Promise.all(this.members.map((one) => one.end('SIGTERM')));
   }
 
   get #everywhere() {
     return {
-      endpoints: this.#members.map(({ client }) => client),
+      endpoints: this.members.map(({ client }) => client),
       keys: this.#keys,
       bytes: this.#bytes,
     };
   }
 
-  async #leader(): Promise<MeasuredProcess> {
+  async leader(): Promise<MeasuredProcess> {
     const deadline = performance.now() + TIMEOUT_MS;
     for (;;) {
       const { leader } = await this.#load.ask<{ leader: string }>({
         ...this.#everywhere,
         do: 'leader',
       });
-      const found = this.#members.find(({ client }) => client === leader);
+      const found = this.members.find(({ client }) => client === leader);
       if (found !== undefined) return found;
       if (performance.now() > deadline) throw new Error(`${this.contestant.name}: no leader`);
       await pause(POLL_MS);

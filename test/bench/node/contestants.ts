@@ -1,4 +1,4 @@
-/** The two systems under comparison: how to start their members and their load generators. */
+/** seedraft and etcd: how to start their members and their load generators. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -6,6 +6,7 @@ import { ROOT } from '../../mutants/root.ts';
 import { freePorts } from '../../node/free-ports.ts';
 import type { Command } from '../../tools/members/process.ts';
 import type { Contestant } from './cluster.ts';
+import { OPERATIONS } from './load.ts';
 import { MeasuredProcess } from './processes.ts';
 
 const IDS = [1, 2, 3];
@@ -32,6 +33,7 @@ export function ours(
   const client = pathToFileURL(path.join(build, 'packages/client/dist/index.js')).href;
   return {
     name: 'ours',
+    operations: OPERATIONS,
     load: node(profile, fileURLToPath(new URL('./seedraft-load.js', import.meta.url)), client),
     connections: () => 1,
     async members(folder, electionTimeoutMs) {
@@ -116,6 +118,7 @@ export function etcd(
   });
   return {
     name: 'etcd',
+    operations: OPERATIONS.filter((operation) => operation !== 'lone puts'),
     load: { file: load, args: [] },
     connections: (clients) => Math.min(clients, ETCD_CONNECTIONS),
     async members(folder, electionTimeoutMs) {

@@ -1,16 +1,23 @@
 /**
- * The protocol of the two load generators: commands and answers are JSON lines on standard input
- * and output. `seedraft-load.ts` and `etcd-load/main.go` implement it alike, each in its own
- * process.
+ * The protocol of the load generators: commands and answers are JSON lines on standard input and
+ * output. `seedraft-load.ts`, `etcd-load/main.go` and `zookeeper-load/Load.java` implement it
+ * alike, each in its own process.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
 /**
  * `lone puts` applies only to seedraft's client, which otherwise batches concurrent puts into one
- * request and one entry.
+ * request and one entry. For `unshared puts`, each caller has a client of its own.
  */
-export const OPERATIONS = ['puts', 'lone puts', 'gets', 'mixed95', 'mixed50'] as const;
+export const OPERATIONS = [
+  'puts',
+  'lone puts',
+  'unshared puts',
+  'gets',
+  'mixed95',
+  'mixed50',
+] as const;
 export type Operation = (typeof OPERATIONS)[number];
 
 /**
@@ -30,7 +37,8 @@ export type Order = {
   /** `from`: the first key without a value. */
   | { readonly do: 'fill'; readonly from: number }
   | {
-      readonly do: Operation;
+      /** Only seedraft's load generator knows `scans`. */
+      readonly do: Operation | 'scans';
       /** Closed loops. */
       readonly clients: number;
       /** The number of connections that the loops share. */

@@ -1,17 +1,13 @@
 /**
- * `npm run bench:node [-- --quick] [--json]`: three real members of ours on loopback beside three
- * of etcd, in interleaved rounds, with a target for each metric. Prints; never fails for speed.
- * `--only puts,gets,failover,silence` (the leader is killed, or stopped), `--timeouts 1000`
- * (election timeouts of those two), `--trials N` (of each), `--levels 1,64`, `--rounds N`;
- * `--leader`: both are told of the leader only; `--alone`: without etcd; `--beside 0.5.0`: also
- * that version; `--spin N`: beside N busy processes; `--directory`: where data is kept (a new
- * folder in it, removed at the end); `--profile FOLDER`: CPU profiles of our processes. `--growth
- * [KEYS...]`: see growth.ts.
+ * `npm run bench:node`: three real members of ours on loopback beside three of etcd and of
+ * ZooKeeper, in interleaved rounds, with a target for each metric. It prints, and never fails for
+ * speed. ../README.md lists the options.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import { ROOT } from '../../mutants/root.ts';
 import { folderOf } from '../campaigns/report.ts';
 import { isMixed } from '../mixed-load.ts';
 import { LEVELS, type Level } from './bars.ts';
@@ -19,14 +15,17 @@ import { type Cell, Cluster, type Contestant, type Measure } from './cluster.ts'
 import { APT, etcd, ON_DISK, ours } from './contestants.ts';
 import { GROWTH, growth, growthMinutes, writeGrowth } from './growth.ts';
 import { type FailureSignal, OPERATIONS, type Operation } from './load.ts';
+import { onDisk } from './on-disk.ts';
 import { oneClient } from './one-client.ts';
 import { spin } from './processes.ts';
 import { type Failover, type Measured, type Report, write } from './report.ts';
+import { ZOOKEEPER, ZOOKEEPER_APT, zookeeperVersion } from './zookeeper.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     growth: { type: 'boolean', default: false },
+    'on-disk': { type: 'boolean', default: false },
     'one-client': { type: 'boolean', default: false },
     quick: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
@@ -92,8 +91,9 @@ const say = (line: string): void => {
 };
 
 function isMeasuredAt(operation: Operation, level: number): boolean {
-  // Skip mixed loads for a single caller, and for 1,000, which may exceed the open-file limit.
-  if (isMixed(operation)) return level > 1 && level < 1000;
+  // A client for each caller changes nothing for one caller, and for 1,000 it
+  // may exceed the open-file limit.
+  if (isMixed(operation) || operation === 'unshared puts') return level > 1 && level < 1000;
   // With fewer clients, puts are rarely batched.
   return operation !== 'lone puts' || level >= 64;
 }
@@ -103,12 +103,13 @@ async function throughput(contestants: readonly Contestant[], folder: string): P
   if (operations.length === 0) return [];
   const clusters: Cluster[] = [];
   for (const contestant of contestants) {
+    if (!operations.some((one) => contestant.operations.includes(one))) continue;
     const cluster = await Cluster.start(contestant, path.join(folder, contestant.name), 1000);
     // Warm up the JIT and the caches before measuring.
     say(`warming up: ${contestant.name}`);
     for (const operation of operations) {
       for (const { level, ms } of WARM_UP) {
-        if (!isMeasuredAt(operation, level)) continue;
+        if (!isMeasuredAt(operation, level) || !contestant.operations.includes(operation)) continue;
         // etcd gets a shorter warm-up, since it has no JIT compiler.
         const measureMs = contestant.name === 'etcd' ? Math.min(ms, 2000) : ms;
         await cluster.measure(operation, level, { warmMs: 0, measureMs, toLeader });
@@ -119,15 +120,19 @@ async function throughput(contestants: readonly Contestant[], folder: string): P
   const measured: Measured[] = operations.flatMap((operation) =>
     levels
       .filter((level) => isMeasuredAt(operation, level))
-      .map((level) => ({ operation, level, cells: { ours: [], etcd: [], earlier: [] } })),
+      .map((level) => ({
+        operation,
+        level,
+        cells: { ours: [], etcd: [], zookeeper: [], earlier: [] },
+      })),
   );
   for (let round = 0; round < rounds; round += 1) {
     // The second contestant inherits the machine's state from the first.
     const order = round % 2 === 0 ? clusters : [...clusters].reverse();
     for (const { operation, level, cells } of measured) {
       for (const cluster of order) {
-        const { name } = cluster.contestant;
-        if (name === 'etcd' && operation === 'lone puts') continue;
+        const { name, operations } = cluster.contestant;
+        if (!operations.includes(operation)) continue;
         const cell = await cluster.measure(operation, level, measure);
         cells[name].push(cell);
         sayCell(round, name, operation, level, cell);
@@ -160,7 +165,7 @@ async function failover(
     const data = path.join(folder, `${contestant.name}-${signal}-${timeout}`);
     clusters.push(await Cluster.start(contestant, data, timeout));
   }
-  const milliseconds: Failover['milliseconds'] = { ours: [], etcd: [], earlier: [] };
+  const milliseconds: Failover['milliseconds'] = { ours: [], etcd: [], zookeeper: [], earlier: [] };
   for (let repetition = 0; repetition < repetitions; repetition += 1) {
     for (const cluster of clusters) {
       const { name } = cluster.contestant;
@@ -188,15 +193,23 @@ if (values.growth) {
   writeGrowth(await growth(sizes, both, folder, values.kept, say), values.json);
   process.exit();
 }
+if (values['on-disk']) {
+  const earlier = values.beside === undefined ? {} : { [values.beside]: folderOf(values.beside) };
+  await onDisk({ 'this build': ROOT, ...earlier }, folder, rounds, say);
+  process.exit();
+}
 const peer = values.alone ? null : etcd(say);
 const contestants = [ours(values.profile ?? null), ...(peer === null ? [] : [peer])];
 if (values.beside !== undefined)
   contestants.unshift({ ...ours(null, [], folderOf(values.beside)), name: 'earlier' });
+const hasZooKeeper = !values.alone && zookeeperVersion() !== null;
+if (!hasZooKeeper && !values.alone) say(`without ZooKeeper, which needs: ${ZOOKEEPER_APT}`);
+const writers = hasZooKeeper ? [...contestants, ZOOKEEPER] : contestants;
 if (values['one-client']) {
-  await oneClient(contestants, folder, rounds);
+  await oneClient(writers, folder, rounds);
   process.exit();
 }
-const measured = await throughput(contestants, folder);
+const measured = await throughput(writers, folder);
 const outages: Failover[] = [];
 for (const [name, signal] of [
   ['failover', 'SIGKILL'],
@@ -211,4 +224,4 @@ for (const [name, signal] of [
   }
 }
 const report: Report = { rounds, ...measure, folder, measured, outages };
-write(report, contestants, values.json);
+write(report, writers, values.json);

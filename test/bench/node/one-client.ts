@@ -1,6 +1,6 @@
 /**
  * `npm run bench:node -- --one-client`: where the time of one client's put goes, beside a bare loop
- * that does only the same network trips and fsyncs, and beside etcd.
+ * that does only the same network trips and fsyncs, and beside the other systems.
  */
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -20,6 +20,7 @@ const script = (name: string, ...args: string[]): Command => ({
 
 const BARE: Contestant = {
   name: 'ours',
+  operations: ['puts'],
   load: script('./bare-load.js'),
   connections: () => 1,
   async members(folder) {

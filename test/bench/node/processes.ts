@@ -1,4 +1,4 @@
-/** Reads the memory and CPU use of the member processes of both systems. */
+/** Reads the memory and CPU use of the member processes of all systems. */
 import { spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { type Command, MemberProcess } from '../../tools/members/process.ts';

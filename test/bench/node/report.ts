@@ -14,6 +14,7 @@ import {
 import type { Cell, Contestant, Measure } from './cluster.ts';
 import { APT, etcdVersion } from './contestants.ts';
 import { type FailureSignal, OPERATIONS, type Operation } from './load.ts';
+import { zookeeperVersion } from './zookeeper.ts';
 
 export interface Measured {
   readonly operation: Operation;
@@ -40,6 +41,7 @@ interface Row {
   readonly level: Level;
   readonly ours: Figures;
   readonly etcd: Figures | null;
+  readonly zookeeper: Figures | null;
   /** The figures of the version that `--beside` names. */
   readonly earlier: Figures | null;
   /** A warning about noise. Null if etcd is absent or close to its usual result. */
@@ -54,6 +56,7 @@ const PERSISTED = [
   '    and is applied exactly once.',
   '  etcd: each entry as a record of its WAL, fdatasync for each batch; the applied state in bbolt, fdatasync every 100 ms or 10,000 changes; every',
   '    revision is kept; snapshots after 100,000 entries. A put whose answer is lost may be applied twice if the caller repeats it.',
+  '  ZooKeeper: each transaction in its preallocated log, fdatasync for each batch; state in memory, snapshots after 50,000 to 100,000 transactions.',
 ];
 
 export function write(report: Report, contestants: readonly Contestant[], asJson: boolean): void {
@@ -67,7 +70,12 @@ export function write(report: Report, contestants: readonly Contestant[], asJson
       ),
   ];
   if (asJson) {
-    const machine = { node: process.version, etcd: etcdVersion(), cpu: cpus()[0]?.model ?? '' };
+    const machine = {
+      node: process.version,
+      etcd: etcdVersion(),
+      zookeeper: zookeeperVersion(),
+      cpu: cpus()[0]?.model ?? '',
+    };
     console.log(JSON.stringify({ ...machine, cores: cpus().length, ...report, rows, bars }));
     return;
   }
@@ -92,15 +100,17 @@ export function writeBars(bars: readonly Bar[]): void {
 
 function rowOf({ operation, level, cells }: Measured): Row {
   const ours = figuresOf(cells.ours);
-  const etcd = cells.etcd.length === 0 ? null : figuresOf(cells.etcd);
-  const earlier = cells.earlier.length === 0 ? null : figuresOf(cells.earlier);
+  const others = (all: readonly Cell[]): Figures | null =>
+    all.length === 0 ? null : figuresOf(all);
+  const etcd = others(cells.etcd);
   const noise = noiseOf(operation, level, cells.etcd);
   return {
     operation,
     level,
     ours,
     etcd,
-    earlier,
+    zookeeper: others(cells.zookeeper),
+    earlier: others(cells.earlier),
     noise,
     bars: barsOf(operation, level, ours, etcd),
   };
@@ -120,7 +130,9 @@ function noiseOf(operation: Operation, level: Level, cells: readonly Cell[]): st
 function heading(report: Report, contestants: readonly Contestant[]): void {
   const { rounds, measureMs, folder, toLeader } = report;
   const cpu = `${cpus().length} x ${cpus()[0]?.model ?? 'unknown CPU'}`;
-  console.log(`Node ${process.version}, ${etcdVersion() ?? 'no etcd'}; ${cpu}`);
+  console.log(
+    `Node ${process.version}, ${etcdVersion() ?? 'no etcd'}, ${zookeeperVersion() ?? 'no ZooKeeper'}; ${cpu}`,
+  );
   console.log(
     `three members on loopback, 256-byte values, data under ${folder}; medians of ${rounds} interleaved rounds of ${measureMs / 1000} s`,
   );
@@ -133,8 +145,8 @@ function heading(report: Report, contestants: readonly Contestant[]): void {
   }
   console.log(
     toLeader
-      ? 'both libraries are told of the leader only'
-      : "both libraries are told of all members: ours finds the leader, etcd's takes turns among them; in mixed loads, both call only the leader",
+      ? 'all libraries are told of the leader only'
+      : "our library finds the leader, etcd's takes turns among the members, and ZooKeeper's calls the leader; with a client for each caller, all call only the leader",
   );
   for (const line of PERSISTED) console.log(line);
 }
@@ -142,6 +154,7 @@ function heading(report: Report, contestants: readonly Contestant[]): void {
 const TITLES: Readonly<Record<Operation, string>> = {
   puts: 'puts; our client lets those of different keys that wait together travel as one request and one entry, as it does for everybody',
   'lone puts': 'puts of ours, each a request and an entry of its own (maxBatch: 1)',
+  'unshared puts': 'puts, with a client and a connection for each caller',
   gets: 'gets, linearizable',
   mixed95: '95 % linearizable gets and 5 % puts, with Zipfian keys and a client for each caller',
   mixed50: '50 % linearizable gets and 50 % puts, with Zipfian keys and a client for each caller',
@@ -165,7 +178,7 @@ function table(operation: Operation, rows: readonly Row[]): void {
   if (rows.length === 0) return;
   console.log(`\n${TITLES[operation]}`);
   console.log(line(HEADINGS));
-  for (const { level, ours, etcd, earlier } of rows) {
+  for (const { level, ours, etcd, zookeeper, earlier } of rows) {
     const ratio = etcd === null ? '' : `${(ours.perSecond / etcd.perSecond).toFixed(2)}x`;
     console.log(
       line([
@@ -181,10 +194,13 @@ function table(operation: Operation, rows: readonly Row[]): void {
         memory(etcd),
       ]),
     );
-    if (earlier !== null) {
-      const toEarlier = (ours.perSecond / earlier.perSecond).toFixed(2);
+    for (const [name, other] of Object.entries({
+      ZooKeeper: zookeeper,
+      'the earlier version': earlier,
+    })) {
+      if (other === null) continue;
       console.log(
-        `  ${toEarlier}x the earlier version: ${whole(earlier.perSecond)}/s, ${latency(earlier)} ms, ${memory(earlier)} MB, ${earlier.failed} failed`,
+        `  ${(ours.perSecond / other.perSecond).toFixed(2)}x ${name}: ${whole(other.perSecond)}/s, ${latency(other)} ms, cores ${cores(other)}, ${memory(other)} MB, ${other.failed} failed`,
       );
     }
     const failed = ours.failed + (etcd?.failed ?? 0);

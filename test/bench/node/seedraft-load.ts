@@ -6,13 +6,14 @@ import { createInterface } from 'node:readline';
 import type { Client, connect as Connect } from 'seedraft/client';
 import { zipfian } from '../mixed-load.ts';
 import { measure, respond } from './closed-loop.ts';
-import type { Operation, Order, Outage, Throughput } from './load.ts';
+import type { Order, Outage, Throughput } from './load.ts';
 
 /** The argument is the URL of the client library, which may be that of an earlier version. */
 const { connect } = (await import(process.argv[2]!)) as { connect: typeof Connect };
 
 /** A disk that is filled may pause for a while. */
 const FILL_MS = 120_000;
+const KEYS_PER_SCAN = 100;
 const OUTAGE_PROBE_MS = 5;
 const OUTAGE_WITHIN_MS = 30_000;
 
@@ -84,7 +85,7 @@ async function fill(
   return {};
 }
 
-async function throughput(order: Extract<Order, { do: Operation }>): Promise<Throughput> {
+async function throughput(order: Extract<Order, { clients: number }>): Promise<Throughput> {
   const dialling = Array.from({ length: order.connections }, () =>
     connect({ endpoints: order.endpoints, ...(order.do === 'lone puts' && { maxBatch: 1 }) }),
   );
@@ -106,6 +107,7 @@ async function throughput(order: Extract<Order, { do: Operation }>): Promise<Thr
       if ((await kv.get(key)) === null) throw new Error(`${key} is not there`);
     };
     if (readShare !== undefined) return () => (Math.random() < readShare ? get() : put());
+    if (order.do === 'scans') return () => kv.scan('', { after: nextKey(), limit: KEYS_PER_SCAN });
     return order.do === 'gets' ? get : put;
   });
   const measured = await measure(order, operations);

@@ -58,7 +58,7 @@ func main() {
 		case "fill":
 			fill(o)
 			answer(map[string]interface{}{})
-		case "puts", "lone puts", "gets", "mixed95", "mixed50":
+		case "puts", "unshared puts", "gets", "mixed95", "mixed50":
 			answer(throughput(o))
 		case "failover":
 			answer(failover(o))
