@@ -47,20 +47,19 @@ const FILES = [
 
 test('failed reads lose nothing: two are retried, and more refuse the start', async () => {
   const member = await loneMember('disk');
+  const saved = temporaryFolder();
+  cpSync(member.data, saved, { recursive: true });
   for (const [folder, pattern] of FILES) {
     for (const times of [2, Infinity]) {
-      const node = await member.start();
-      await put(node, 'a0');
-      await node.snapshot();
-      await put(node, 'a1');
-      await node.stop();
-
+      rmSync(member.data, { recursive: true });
+      cpSync(saved, member.data, { recursive: true });
       const fault = failReads(member.file(folder, pattern), times);
       if (times === Infinity)
         await expect(member.start(), `${folder} ${pattern}`).rejects.toThrow(/EIO|unreadable/);
       if (times === Infinity) fault.left = 0;
       expect(await member.countKeys(), `${folder} ${pattern}`).toBe(10);
       expect(fault.struck).toBeGreaterThan(1);
+      expect(fault.left).toBe(0);
     }
   }
 });
