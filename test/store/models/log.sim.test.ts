@@ -306,6 +306,10 @@ const OPERATIONS = operations(150, {
   reopen: [1],
 });
 
+const APPENDS = new Array(8).fill({ kind: 'append', writes: 1, count: 3, bytes: 9000 });
+const SEAL = { kind: 'seal', back: 0, keep: 0, stored: 0, size: 100 };
+const REPLACING_THE_LOG = [...APPENDS, SEAL, ...APPENDS, SEAL, ...APPENDS, { kind: 'reopen' }];
+
 testSeeds(
   'log',
   fc.asyncProperty(OPERATIONS, fc.nat(), async (all, seed) => {
@@ -315,6 +319,10 @@ testSeeds(
       await comparison.reopen();
       for (const operation of all) await comparison[operation.kind](operation);
       await comparison.reopen();
+      // A few seeds delete too little for a compaction below level 0.
+      for (let round = 0; round < 10 && !real.compactions.includes(1); round += 1) {
+        for (const operation of REPLACING_THE_LOG) await comparison[operation.kind](operation);
+      }
     } finally {
       await real.close();
       rmSync(real.directory, { recursive: true });
