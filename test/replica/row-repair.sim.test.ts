@@ -194,6 +194,42 @@ describe('a deleted key that is back', () => {
     expect([values(cluster, 'later'), cluster.engines[3].clears]).toEqual([[3, 3, 3], 1]);
   });
 
+  test('is removed although the source takes further snapshots while it reads its rows', () => {
+    const { cluster, entry } = withDeletedKey({
+      snapshot: { everyEntries: 3, everyBytes: 1e9, keep: 50 },
+    });
+    cluster.bringBack(2, entry);
+    cluster.verify(2);
+    for (const id of [1, 3]) cluster.engines[id].delay = 7;
+    let frozen = 0;
+    for (let n = 0; cluster.corrupt.length > 0 && n < 2000; n += 1) {
+      const { views } = cluster.engines[cluster.replica(2).corruption.source];
+      frozen = Math.max(frozen, ...views.keys());
+      cluster.write(['put', 'n', 'later', n]);
+    }
+    // One view is for the source's own check.
+    expect([cluster.corrupt, frozen]).toEqual([[], 2]);
+  });
+
+  test('is accepted on a disk whose writes take longer than a heartbeat', () => {
+    const { cluster, entry } = withDeletedKey({ members: 1 });
+    cluster.bringBack(1, entry);
+    cluster.verify(1);
+    cluster.engines[1].delay = 50;
+    cluster.write(['put', 'n', 'later', 1]);
+    cluster.enter(1, (replica, at) => replica.acceptRows(at));
+    untilRepaired(cluster, 1);
+    expect(clears(cluster)).toEqual([1]);
+  });
+
+  test('is not moved into memory, where it would pass for sound', () => {
+    const { cluster, entry } = withDeletedKey();
+    cluster.engines[2].movesToMemory = true;
+    cluster.bringBack(2, entry);
+    cluster.run(500);
+    expect([cluster.member(2).death?.code, clears(cluster)]).toEqual(['STATE_CORRUPT', [0, 0, 0]]);
+  });
+
   test('keeps its member from leading by its priority', () => {
     const { cluster, entry } = withDeletedKey();
     const member = { ...cluster.replica(1).raft.configuration.members[0], priority: 5 };
@@ -363,6 +399,20 @@ describe('tables', () => {
     untilRepaired(cluster, 1);
     expect(deleted.filter(([key]) => cluster.engines[1].rows.has(key))).toEqual([]);
     expect([rowsOf(cluster.backUp(1)), clears(cluster)]).toEqual([sound, [0]]);
+  });
+
+  test('a check that waits for a full disk does not hurry its writes', () => {
+    const { cluster, write, deleted } = withOldPages(1);
+    const engine = cluster.engines[1];
+    cluster.bringBack(1, deleted);
+    engine.isFull = true;
+    write({ from: 0, to: 1, text: 'c' });
+    expect(cluster.backUp(1).capture.isCorrupt).toBe(true);
+    engine.writes = 0;
+    cluster.wait(1000);
+    expect([engine.writes > 0, engine.writes < 30]).toEqual([true, true]);
+    engine.isFull = false;
+    untilRepaired(cluster, 1);
   });
 
   test('two members that stop at a stale page keep their votes, and get the rows of the third', () => {

@@ -16,6 +16,10 @@ class MapEngine {
   mostViews = 0;
   /** How often the rows were deleted. */
   clears = 0;
+  /** How many ms each operation takes. */
+  delay = 0.5;
+  isFull = false;
+  writes = 0;
   #lastView = 0;
   later = (_) => {};
 
@@ -24,6 +28,8 @@ class MapEngine {
   drop() {}
 
   write({ deletes, puts }, done) {
+    this.writes += 1;
+    if (this.isFull) return this.later(() => done('NO_SPACE'));
     for (const key of deletes) this.rows.delete(key);
     for (const { key, value } of puts) this.rows.set(key, value);
     this.later(() => done(null));
@@ -185,7 +191,10 @@ function onDisk(id, engine, log, self) {
   engine.boot = boot;
   engine.views.clear();
   engine.later = (run) =>
-    self.cluster.later(0.5, () => engine.boot === boot && self.cluster.member(id).replica && run());
+    self.cluster.later(
+      engine.delay,
+      () => engine.boot === boot && self.cluster.member(id).replica && run(),
+    );
   const forward =
     (name) =>
     (...args) =>
@@ -202,6 +211,13 @@ function onDisk(id, engine, log, self) {
   const store = new MemberRows(engine, events, incarnationOf(id), { shortest: Infinity });
   return {
     recovered: areUsed ? { ...recovered, rows } : log,
-    rows: { store, isUsed: true, pageRows: 8, batchAfter: 50, cacheBytes: 1 << 16 },
+    rows: {
+      store,
+      isUsed: !engine.movesToMemory,
+      slowCheckBytes: 20_000,
+      pageRows: 8,
+      batchAfter: 50,
+      cacheBytes: 1 << 16,
+    },
   };
 }

@@ -75,3 +75,17 @@ test('a third transfer waits for a view, and ends neither of the running ones', 
   cluster.until(() => cluster.replica(7).appliedIndex === cluster.replica(1).appliedIndex);
   expect([ids[6].size, engine.mostViews]).toEqual([1, 2]);
 });
+
+test('the slow check reads on at full speed once many writes wait for the end of its view', () => {
+  const { cluster, engine } = withState(1);
+  cluster.save();
+  const step = () => {
+    cluster.enter(1, (replica, at) => replica.rowsCheckDue(at, () => {}));
+    cluster.wait(200);
+    return engine.views.size;
+  };
+  expect([step(), step()]).toEqual([1, 1]);
+  cluster.write(['put', 'n', 'large', 'x'.repeat(30_000)]);
+  cluster.save();
+  expect(step()).toBe(0);
+});

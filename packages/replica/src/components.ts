@@ -258,6 +258,6 @@ function createSnapshots(options: ReplicaOptions, member: Member, jump: IndexJum
 
   const saved = recovered.rows?.saved ?? null;
   if (rows?.isUsed === false && saved !== null)
-    snapshots.moveToMemory(rows.store, machine.disk!, saved);
+    snapshots.moveToMemory(rows.store, machine.disk!, saved, hasCheckableRows(machine));
   return snapshots;
 }

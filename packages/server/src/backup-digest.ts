@@ -2,7 +2,7 @@
  * Computes the digest of a backup from its bytes. The digest in its header is the member's running
  * sum, and its checksums were computed from the same rows, so neither shows that those were corrupt.
  */
-import { hexOf } from 'seedraft/codec';
+import { type Digest, hexOf } from 'seedraft/codec';
 import { defaultConfig } from 'seedraft/core';
 import { isFirstChunk, KvMachine } from 'seedraft/kv';
 import { PieceReader, replaceFirstChunk, SnapshotDigest } from 'seedraft/replica';
@@ -12,7 +12,7 @@ import { partsOf, withBeginning } from './restore.ts';
 
 type Digester = ConstructorParameters<typeof SnapshotDigest>[0];
 
-/** `unknown`: the state is neither keys nor tables, so only its machine's code has its digest. */
+/** `unknown`: the state may be neither keys nor tables, so only its machine's code has its digest. */
 export type DigestVerdict = 'right' | 'wrong' | 'unknown';
 
 export class BackupDigest {
@@ -48,14 +48,19 @@ export class BackupDigest {
   end(recorded: string): DigestVerdict {
     try {
       const { digest, firstChunk } = this.#digest!.end();
-      this.computed = hexOf(digest.hi) + hexOf(digest.lo);
+      this.computed = hex(digest);
       this.firstChunk = firstChunk;
-      return this.computed === recorded && firstChunk === undefined ? 'right' : 'wrong';
+      if (this.computed === recorded) return firstChunk === undefined ? 'right' : 'wrong';
+      // A class may wrap the key-value store and have no digest. An empty store records the same.
+      const mayHaveNone = hex(this.#digest!.withoutMachine()) === recorded;
+      return mayHaveNone ? 'unknown' : 'wrong';
     } catch {
       return 'unknown';
     }
   }
 }
+
+const hex = ({ hi, lo }: Digest): string => hexOf(hi) + hexOf(lo);
 
 function digesterFor(firstChunk: unknown): Digester {
   if (isFirstChunk(firstChunk)) return new KvMachine().disk.digester!();

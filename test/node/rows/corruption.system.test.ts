@@ -5,6 +5,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { defineMachine, table } from 'seedraft';
+import { KvMachine } from 'seedraft/kv';
 import { readBackup } from 'seedraft/store/level';
 import { expect, test } from 'vitest';
 import { openDatabase } from '../../../packages/store/src/level/database.ts';
@@ -174,11 +175,21 @@ test('a lone member with a stale page of a table is backed up, and that backup i
   expect(await copy.queries.read(1)).toBe('newest1');
 });
 
-test("--check says that it cannot compute the digest of a user's class", async () => {
-  const node = await startMember({ id: 1, machine: () => new Ledger() });
-  await node.propose({ add: 1, to: 'a' });
-  const file = path.join(temporaryFolder(), 'class.backup');
-  await seedraft('backup', file, '--at', node.clientAddress);
-  const check = await seedraft('backup', '--check', file);
-  expect(check).toMatchObject({ code: 0, stdout: expect.stringMatching(/digest +not computed/) });
-});
+test.each([
+  ['its own snapshots', () => new Ledger(), { add: 1, to: 'a' }],
+  [
+    'keys, but no digest',
+    () => Object.assign(new (class extends KvMachine {})(), { digest: undefined }),
+    ['put', 'n', 'key', 1],
+  ],
+])(
+  '--check says that it cannot compute the digest of a class with %s',
+  async (_, machine, command) => {
+    const node = await startMember({ id: 1, machine });
+    await node.propose(command);
+    const file = path.join(temporaryFolder(), 'class.backup');
+    await seedraft('backup', file, '--at', node.clientAddress);
+    const check = await seedraft('backup', '--check', file);
+    expect(check).toMatchObject({ code: 0, stdout: expect.stringMatching(/digest +not computed/) });
+  },
+);

@@ -1,5 +1,6 @@
 /** Proves that a backup of corrupt rows neither enters a bucket by itself, nor spoils a restore. */
 import { writeFileSync } from 'node:fs';
+import { decodeSegment, encodeSegment, parseSegmentName } from 'seedraft/replica';
 import { encodeBackup, readBackup } from 'seedraft/store/level';
 import { expect, test } from 'vitest';
 import { openDatabase } from '../../../packages/store/src/level/database.ts';
@@ -12,7 +13,7 @@ test('a replay goes around a backup with a wrong digest, and a member schedules 
   const cluster = await deployment(1, '--archive-every 20ms --state disk');
   const { store, archived, text, seedraft, file } = cluster;
   const [member] = cluster.members;
-  await cluster.bootstrap();
+  const { history } = await cluster.bootstrap();
   const client = await cluster.client();
   await client.kv().put('key', 'right');
   await text(`backup ${PREFIX}`);
@@ -32,14 +33,24 @@ test('a replay goes around a backup with a wrong digest, and a member schedules 
 
   const env = { COLUMNS: '10000' };
   const warns = expect.stringContaining('does not match its digest');
-  async function restore(data) {
-    const line = `restore ${PREFIX} --latest --data ${data} --members 1=a:1/a:2 --json`;
+  async function restore(data, ...flags) {
+    const line = `restore ${[PREFIX, ...flags].join(' ')} --latest --data ${data} --members 1=a:1/a:2 --json`;
     const { code, stdout, stderr } = await seedraft(line, { env });
     return { code, stderr, isRight: JSON.parse(stdout).stateDigest === stateDigest };
   }
   const check = await seedraft(`backup --check ${PREFIX} --latest`, { env });
   expect(check).toMatchObject({ code: 1, stderr: warns });
   expect(await restore('around')).toEqual({ code: 0, stderr: warns, isRight: true });
+
+  // A write to a key that is back spoils the digests that its member records.
+  const last = cluster.segments().at(-1);
+  const object = store.objects.get(last);
+  const segment = decodeSegment(history.id, parseSegmentName(last.split('/log/')[1]), object.bytes);
+  const bytes = Buffer.from(encodeSegment({ ...segment, digest: 'f'.repeat(16) }));
+  store.objects.set(last, { ...object, bytes });
+  expect((await restore('refused')).stderr).toMatch(/REPLAY_DIFFERS.*--ignore-digests/);
+  expect(await restore('ignored', '--ignore-digests')).toMatchObject({ code: 0, isRight: true });
+
   for (const key of backups().slice(0, -1)) store.objects.delete(key);
   expect(await restore('as-it-is')).toEqual({ code: 0, stderr: warns, isRight: false });
 

@@ -46,10 +46,10 @@ export interface ClientLimits {
 const BEHIND =
   'This member stays behind the cluster; ask another one, and check its disk and links.';
 
-const CORRUPT = {
-  reason:
-    'The state of this member is corrupt, and waits for its repair (STATE_CORRUPT in `npx seedraft status`). Ask another member, or back this one up with --stale.',
-};
+const REPAIRING =
+  'The state of this member is corrupt, and is being replaced. Ask another member, or try again later.';
+const UNUSABLE =
+  'The state of this member is corrupt: see STATE_CORRUPT in `npx seedraft status`. Ask another member, or back this one up with --stale.';
 /** These requests need no state, so a member with corrupt rows serves them. */
 const WITHOUT_STATE: readonly string[] = ['ChangeMembership', 'TransferLeadership'];
 
@@ -144,7 +144,13 @@ export class Clients {
       const isStaleBackup = request.type === 'Capture' && request.mode === 'stale';
       if (isStaleBackup && !awaitsRepair && disk!.saved)
         return this.queries.captureSaved(requestId);
-      return { ...refusal(this.#member, 'NOT_READY'), ...CORRUPT };
+      const { leader } = this.#member.raft;
+      return {
+        type: 'Refused',
+        code: 'NOT_READY',
+        leader,
+        reason: awaitsRepair ? REPAIRING : UNUSABLE,
+      };
     }
 
     switch (request.type) {

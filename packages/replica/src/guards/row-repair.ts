@@ -174,8 +174,17 @@ export class RowRepair {
   /** A leader must be able to send snapshots, and to apply entries while others are repaired. */
   #handOver(round: Round): void {
     const { raft, now: at, config } = this.#member;
+    // A leader of an older version has the bug that corrupts rows, so it is the last resort.
+    const isStuck =
+      this.#disk.isUnusable ||
+      raft
+        .status()
+        .followers.some(
+          ({ state, silentFor }) => state === 'snapshot' && silentFor < config.electionTimeoutMax,
+        );
     const others = [...round].filter(
-      ([id, { check }]) => check !== 'failed' && isVoterIn(raft.configuration, id),
+      ([id, { check }]) =>
+        (check ? check !== 'failed' : isStuck) && isVoterIn(raft.configuration, id),
     );
     const [target] = others.find(([, { check }]) => check === 'passed') ?? others[0] ?? [];
     if (target === undefined || at < this.#handOverAt) return;
@@ -246,7 +255,7 @@ export class RowRepair {
       if (!this.#snapshots.isReplacing) this.#giveUp();
     } else if (!state.isSuspended || !disk.isSaved(state.index)) {
       if (disk.isRefused) this.#giveUp();
-      else disk.hurry();
+      else if (!disk.isWriting) disk.hurry();
     } else if (this.#scan === null) this.#scanFast();
     else if (result) {
       const { firstChunk } = result;

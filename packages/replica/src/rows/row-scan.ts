@@ -13,6 +13,7 @@ export class RowScan {
   readonly #disk: StateOnDisk;
   /** The number of the batch that must be saved first. */
   readonly #batch: number;
+  #frozenAt = 0;
 
   /** With `savesFirst`, the scan includes all changes so far. */
   constructor(disk: StateOnDisk, isFast: boolean, savesFirst = false) {
@@ -31,22 +32,27 @@ export class RowScan {
   begin(): void {
     const disk = this.#disk;
     if (disk.batches < this.#batch) {
-      disk.hurry();
+      if (!disk.isRefused) disk.hurry();
       return;
     }
     // A write that a full disk has refused has changed nothing.
     if (this.#rows !== null || (disk.isWriting && !disk.isRefused)) return;
-    const rows = disk.freezeForCheck();
-    this.#rows = rows;
-    if (!this.isFast) return;
+    this.#rows = disk.freezeForCheck();
+    this.#frozenAt = disk.batchedBytes;
+    if (this.isFast) this.#readOn(this.#rows);
+  }
+
+  #readOn(rows: FrozenRows): void {
     rows.onMore = () => {
-      while (disk.saved !== null && rows.next().value);
+      while (this.#disk.saved !== null && rows.next().value);
     };
+    rows.onMore();
   }
 
   step(): void {
     this.begin();
-    this.#rows?.next();
+    if (this.#rows !== null && this.#disk.isViewCostly(this.#frozenAt)) this.#readOn(this.#rows);
+    else this.#rows?.next();
   }
 
   end(): void {

@@ -7,9 +7,15 @@
 import type { RowStore, SavedState } from '../contract/ports.ts';
 import type { MachineOnDisk, Row } from '../contract/rows.ts';
 import { SnapshotWriter } from '../contract/snapshot-stream.ts';
+import { MemberStopped } from '../contract/stopped.ts';
 import type { SnapshotMeter } from './capacity.ts';
 import { FrozenRows } from './frozen-rows.ts';
+import { RowCheck } from './row-check.ts';
 import { RowReads } from './row-reads.ts';
+
+/** In memory, corrupt rows would get a digest that matches them, and pass for sound ones. */
+const CORRUPT =
+  "the rows on the disk of this member do not match their digest, so they are not moved into memory. They are unchanged. Start it with --state disk (state: 'disk' of createNode) until it has repaired them: see 'Corrupt rows' in docs/operating/disaster-recovery.md";
 
 export class RowsToMemory {
   readonly #store: RowStore;
@@ -27,6 +33,7 @@ export class RowsToMemory {
     saved: SavedState,
     chunkBytes: number,
     meter: SnapshotMeter,
+    isCheckable: boolean,
     done: (bytes: Uint8Array) => void,
   ) {
     this.#store = store;
@@ -35,6 +42,11 @@ export class RowsToMemory {
     this.#pieces = new FrozenRows(store, this.#reads, machine, saved);
     this.#pieces.onMore = () => this.#gather();
     this.#pieces.onChunk = (chunk) => meter.addChunk(chunk);
+    if (isCheckable) {
+      this.#pieces.check = new RowCheck(machine, saved, false, () => {
+        throw new MemberStopped('STATE_CORRUPT', CORRUPT);
+      });
+    }
     this.#meter = meter;
     this.#writer = new SnapshotWriter(this.#pieces, chunkBytes);
   }

@@ -41,6 +41,12 @@ export class SnapshotDigest {
     return { digest: combineDigests(digest, this.#sessions, clusterTime, level), firstChunk };
   }
 
+  /** The digest that the state would have if its machine had none. */
+  withoutMachine(): Digest {
+    const [level, clusterTime] = this.#header;
+    return combineDigests({ hi: 0, lo: 0 }, this.#sessions, clusterTime, level);
+  }
+
   #addSessions(frozen: readonly FrozenSession[]): void {
     const sessions = new Sessions();
     for (const session of frozen) sessions.restore(session);

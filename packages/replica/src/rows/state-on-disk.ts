@@ -44,6 +44,11 @@ export interface RowsPolicy {
   readonly pageRows: number;
   /** The fewest rows worth prefetching. Fewer are read faster than another thread can be asked. */
   readonly fewestPrefetched: number;
+  /**
+   * The slow check goes on at full speed once this much was written since it began, because no
+   * overwritten value is freed while its view is open.
+   */
+  readonly slowCheckBytes: number;
 }
 
 const DEFAULTS: RowsPolicy = {
@@ -54,6 +59,7 @@ const DEFAULTS: RowsPolicy = {
   cacheBytes: 128 << 20,
   pageRows: 512,
   fewestPrefetched: 12,
+  slowCheckBytes: 256 << 20,
 };
 
 /**
@@ -86,6 +92,8 @@ export class StateOnDisk {
   onCorruption: (mayBeStray: boolean) => void = () => {};
   /** How many batches have been begun. */
   batches = 0;
+  /** The size of all those batches. */
+  batchedBytes = 0;
   /** True while the machine has not been given the rows, because it would stop at one of them. */
   isUnusable: boolean;
   #writing: RowBatch | null = null;
@@ -162,6 +170,11 @@ export class StateOnDisk {
     );
   }
 
+  /** Whether a view that was frozen at this value of `batchedBytes` holds too much space. */
+  isViewCostly(frozenAt: number): boolean {
+    return this.#isRefused || this.batchedBytes - frozenAt > this.#policy.slowCheckBytes;
+  }
+
   /** Whether a full disk has refused the last write. */
   get isRefused(): boolean {
     return this.#isRefused;
@@ -218,6 +231,7 @@ export class StateOnDisk {
   }
 
   #issueBatch(saved: SavedState | null, stateBytes?: number): void {
+    this.batchedBytes += this.rows.bytes;
     const { deletes, puts } = this.rows.take();
     this.batches += 1;
     this.#writing = { deletes, puts, saved, stateBytes };

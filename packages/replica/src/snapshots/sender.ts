@@ -5,7 +5,7 @@
  * view keeps write buffers in memory and replaced files on the disk, so there are few of them, and
  * none stays for a member that is down.
  */
-import type { InstallSnapshot, MemberId } from 'seedraft/core';
+import type { InstallSnapshot, MemberId, SnapshotMetadata } from 'seedraft/core';
 import type { FetchSnapshot } from '../contract/messages.ts';
 import type { Member } from '../member.ts';
 import type { OwnSnapshots } from './own-snapshots.ts';
@@ -33,6 +33,8 @@ export class SnapshotSender {
   /** The ids of the snapshots without bytes that followers are waiting for. */
   readonly #awaited = new Set<string>();
   #isFetchWaiting = false;
+  /** The last snapshot that was taken for a request. It need not be the base any more. */
+  #requested: SnapshotMetadata | null = null;
 
   constructor(member: Member, own: OwnSnapshots) {
     this.#member = member;
@@ -68,8 +70,11 @@ export class SnapshotSender {
   serve({ from: to, index, snapshot: begun, offset: asked }: FetchSnapshot): boolean {
     const { id: from, config, state, now } = this.#member;
     const continues = begun !== null && asked < begun.size && this.#own.hasBytes(begun.id);
-    const [snapshot, offset] = continues ? [begun, asked] : [this.#own.base, 0];
-    if (snapshot === null || snapshot.size === 0 || snapshot.lastIncludedIndex < index) {
+    const newest = [this.#own.base, this.#requested].find(
+      (one) => one?.size && this.#own.hasBytes(one.id),
+    );
+    const [snapshot, offset] = continues ? [begun, asked] : [newest, 0];
+    if (!snapshot || snapshot.lastIncludedIndex < index) {
       this.#isFetchWaiting ||= state.index >= index;
       this.#makeRoom(to);
       return false;
@@ -95,6 +100,11 @@ export class SnapshotSender {
   /** Called when a snapshot with bytes is durable. The members that have waited get this one. */
   onSealed(): void {
     for (const id of this.#awaited) this.reportUnavailable(id);
+    if (this.#isFetchWaiting) {
+      // Under load the next snapshot replaces this one before the request is repeated.
+      this.#requested = this.#own.base!;
+      this.#own.noteSent(this.#requested.id, this.#member.now);
+    }
     this.forgetWaiting();
     this.#schedule();
   }

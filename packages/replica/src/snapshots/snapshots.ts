@@ -118,7 +118,12 @@ export class Snapshots {
   }
 
   /** Starts moving a state that was on disk into memory. */
-  moveToMemory(store: RowStore, machine: MachineOnDisk, saved: SavedState): void {
+  moveToMemory(
+    store: RowStore,
+    machine: MachineOnDisk,
+    saved: SavedState,
+    isCheckable = false,
+  ): void {
     const member = this.#member;
     this.#isMoving = true;
     this.#hasLoaded = false;
@@ -129,6 +134,7 @@ export class Snapshots {
       saved,
       snapshotChunkBytes,
       member.state.meter(),
+      isCheckable,
       (bytes) => {
         this.#isMoving = false;
         member.state.restore(saved.snapshot, bytes, member.now);

@@ -6,7 +6,14 @@ import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { Batch, WriteFailure } from '../format/engine.ts';
 import { isTableWhole, tablesOf } from '../leveldb-reader/scan.ts';
-import { type FoundRows, HEAD_KEY, type Page, type RowEngine, STATE_REMEDY } from '../rows/rows.ts';
+import {
+  type FoundRows,
+  HEAD_KEY,
+  type Page,
+  type RowEngine,
+  STATE_REMEDY,
+  UNUSABLE_KEY,
+} from '../rows/rows.ts';
 import type { Place } from '../rows/sealed-row.ts';
 import { spaceIn } from '../rows/value-log.ts';
 import { ContentFiles } from './content-files.ts';
@@ -249,8 +256,9 @@ export class LevelRows implements RowEngine {
         puts: this.#isDamaged ? puts.filter(({ key }) => key !== HEAD_KEY) : puts,
       };
       const { database, names, location } = this.#opened!;
-      // Deleting the head record of damaged rows must work on a full disk too.
-      if (puts.length > 0 && freeBytesOf(location) < RESERVE_BYTES) return 'NO_SPACE';
+      // Deleting the head record of damaged rows, or marking them, must work on a full disk too.
+      if (puts.some(({ key }) => key !== UNUSABLE_KEY) && freeBytesOf(location) < RESERVE_BYTES)
+        return 'NO_SPACE';
       await database.write(batch);
       // LevelDB may have started a new log file, whose name it syncs only much later.
       await names.sync();

@@ -33,7 +33,7 @@ export const STATE_REMEDY =
 /** The key of the head record. Without that record, the rows are not used. */
 export const HEAD_KEY = 'head';
 /** The key of an empty row, which says that the state machine would stop at one of the others. */
-const UNUSABLE_KEY = 'unusable';
+export const UNUSABLE_KEY = 'unusable';
 
 const UNUSABLE_REMEDY =
   'This member keeps its rows. Start it again, as `serve` does by itself if there are other members: it then replaces them with those of a member that passes its check, or reports STATE_CORRUPT.';

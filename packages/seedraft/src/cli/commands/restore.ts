@@ -50,6 +50,10 @@ export function addRestore(program: CliCommand): void {
     .use(addEndpointOption)
     .use(addLatestOption)
     .use(addMomentOptions)
+    .option(
+      '--ignore-digests',
+      'replay the archive although members with corrupt rows recorded its digests',
+    )
     .option('--data <dir>', 'the directory to create; must be empty', 'seedraft-data')
     .requiredOption(
       '--members <id=peer/client>',

@@ -90,7 +90,7 @@ const REMEDIES = {
   MACHINE_DIFFERS:
     'Give --machine FILE with exactly the code that ran at that moment, under the same version of seedraft',
   REPLAY_DIFFERS:
-    'Replay with the code, the packages and the version of Node that the members ran, or name a backup in place of a moment',
+    'Replay with the code, the packages and the version of Node that the members ran, or name a backup in place of a moment. If the rows of keys or tables were corrupt (STATE_CORRUPT), the recorded digests are wrong: `restore` goes on with --ignore-digests',
 } as const;
 
 /**

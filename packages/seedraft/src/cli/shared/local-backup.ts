@@ -203,7 +203,7 @@ export async function prepareReplay(
   history: StoredHistory,
   from: number,
   to: number,
-  flags: MachineFlag,
+  flags: MachineFlag & Pick<ArchiveFlags, 'ignoreDigests'>,
   folder: string,
 ): Promise<ReplayJob> {
   const { backup: base, chain } = history.catalog.plan(to, from);
@@ -220,8 +220,12 @@ export async function prepareReplay(
   mkdirSync(folder);
   const { backups } = history.archive;
   let segments: AsyncIterable<Segment> = history.read(chain);
+  if (flags.ignoreDigests) segments = withoutDigests(segments);
   const backup = await history.open(base, async (key) => {
-    const { verdict, backup } = checkDigest(await download(backups, key, folder));
+    const downloaded = await download(backups, key, folder);
+    // A user's class may have another digest than the key-value store that it extends.
+    if (code !== 0) return downloaded;
+    const { verdict, backup } = checkDigest(downloaded);
     if (verdict !== 'wrong') return backup;
     // The log has the right values, so a replay from an earlier backup gives the right state.
     if (hasPlan(history, base.index - 1, to))
@@ -243,7 +247,7 @@ function hasPlan({ catalog }: StoredHistory, from: number, to: number): boolean 
   }
 }
 
-/** A replay on a corrupt state cannot reach the digests that the members have recorded. */
+/** A replay cannot reach the recorded digests if its backup or the members' rows were corrupt. */
 async function* withoutDigests(segments: AsyncIterable<Segment>): AsyncGenerator<Segment, void> {
   for await (const segment of segments) yield { ...segment, digest: '' };
 }

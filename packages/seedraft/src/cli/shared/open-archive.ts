@@ -19,6 +19,7 @@ import { type OpenedLocation, type S3Flags, selectBackup } from './s3-flags.ts';
 export interface ArchiveFlags extends S3Flags {
   readonly to?: string;
   readonly history?: string;
+  readonly ignoreDigests?: boolean;
 }
 
 export function addHistoryOption(command: CliCommand): CliCommand {
