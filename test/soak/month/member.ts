@@ -37,6 +37,8 @@ const EXPECTED_PROBLEMS: ReadonlySet<string> = new Set([
 ]);
 
 const events = { SnapshotInstalled: 0 };
+/** A member that stops warns if it leaves entries for the next leader to archive. */
+let isStopping = false;
 
 function log(event: NodeEvent): void {
   if (event.type === 'Raft' && event.event.type === 'SnapshotInstalled')
@@ -44,7 +46,7 @@ function log(event: NodeEvent): void {
   const isFailure =
     event.type === 'ProblemRaised'
       ? !EXPECTED_PROBLEMS.has(event.code)
-      : event.type === 'StorageWarning' || event.type === 'MachineFailed';
+      : (event.type === 'StorageWarning' && !isStopping) || event.type === 'MachineFailed';
   if (isFailure) console.error(JSON.stringify(event));
 }
 
@@ -76,4 +78,8 @@ if (!member.ok) {
   console.error(`${member.code}: ${member.sentence}`);
   process.exit(1);
 }
-await serveParent(member.node, member.stop, () => ({ events, writes: {} }));
+const stop = (): Promise<void> => {
+  isStopping = true;
+  return member.stop();
+};
+await serveParent(member.node, stop, () => ({ events, writes: {} }));
