@@ -10,7 +10,7 @@ import type { MachineInfo } from 'seedraft/replica';
 import type { MemberStatus, Problem } from 'seedraft/wire';
 import { commandLine, withLocalCommands } from '#support/shell';
 import { isSameCluster } from '#wire';
-import { blocksWrites, problemsOf } from './problems-of.ts';
+import { blocksWrites, corruptionIn, problemsOf } from './problems-of.ts';
 
 /** The answer from an address, or the failure. */
 export type Answer =
@@ -189,6 +189,7 @@ export function isWell(view: ClusterView): boolean {
     leader !== null &&
     hasMajority &&
     divergedIds(view).length === 0 &&
+    !view.rows.some(({ status }) => status && corruptionIn(status)) &&
     whyNoWrites(view) === null &&
     describeStuckIndexes(view).length === 0
   );

@@ -132,7 +132,9 @@ test('a lone member keeps its rows, is backed up and restored, and accepts them 
   const copy = await restored(file);
   expect((await copy.query(['count', 'default'])).count).toBe(2);
 
-  expect(problemOf(nodes[0]).sentence).toContain('It keeps them until');
+  expect(problemOf(nodes[0]).sentence).toContain('It keeps them. No other member');
+  const status = await seedraft('status', '--endpoints', nodes[0].clientAddress);
+  expect(status).toMatchObject({ code: 1, stdout: expect.stringContaining('STATE_CORRUPT') });
   writeFileSync(order, '');
   await until('the end of the problem', () => !problemOf(nodes[0]));
   for (const { clientAddress } of [nodes[0], copy]) {

@@ -281,7 +281,9 @@ test.each([
   // A member that has dropped its rows answers a stale query without them.
   expect(await own.queries.total('mark', { mode: 'stale' })).not.toBe('mark 0');
   await own.close({ within: 0 });
-  await member.process.said(/STATE_DAMAGED[\s\S]*restarting without the damaged state/);
+  await member.process.said(
+    /STATE_DAMAGED[\s\S]*restarting, so that the other members can replace/,
+  );
   await expectEqualDigests();
   await lead(member);
   expect(await client.queries.total('mark')).toBe('mark 1');

@@ -8,7 +8,7 @@ import type { NodeEnvironment } from '../node-environment.ts';
 const ACCEPT_FILE = 'accept-rows';
 
 const CAUSE =
-  'The rows on the disk of this member do not match their digest, so it may have served old or deleted values. The cause is not your code, but LevelDB under seedraft 0.8.0 or earlier, or the disk.';
+  'The rows on the disk of this member fail their check (STATE_CORRUPT), so it may have served old or deleted values. The cause is not your code, but LevelDB under seedraft 0.8.0 or earlier, or the disk.';
 
 /** Returns the check of the problem STATE_CORRUPT. */
 export function watchCorruption(
@@ -27,9 +27,13 @@ export function watchCorruption(
     const { source, isSuspended } = corruption;
     if (source === id) return `${CAUSE} They were accepted, and are being rebuilt.`;
     if (source !== 0) return `${CAUSE} They are being replaced by those of member ${source}.`;
+    const keeps = `It keeps them${isSuspended ? ' and serves no requests' : ''}`;
+    const when =
+      replica.raft.configuration.members.length === 1
+        ? '. No other member has a copy, so'
+        : ' until another member has passed its check, and then replaces them. If all members report this,';
     return (
-      `${CAUSE} It keeps them${isSuspended ? ' and serves no requests' : ''} until another member has passed its check, and then replaces them. ` +
-      `If there is no other member, or all report this, restore a backup that passes \`npx seedraft backup --check\`, or accept the rows of one member as they are: create the file ${file} while it runs. ` +
+      `${CAUSE} ${keeps}${when} restore a backup that passes \`npx seedraft backup --check\`, or accept the rows of one member as they are: create the file ${file} while it runs. ` +
       "See 'Corrupt rows' in docs/operating/disaster-recovery.md"
     );
   };

@@ -30,8 +30,12 @@ export function describeDifferences(
   environment: NodeEnvironment,
 ): ReadonlyMap<string, string> {
   const causes = causesFor(environment);
-  const messages = replica.differences.map(({ id, isOutvoted }) => {
+  const messages = replica.differences.map(({ id, isOutvoted, isChecking }) => {
     const name = nameOf(replica, id);
+    if (isChecking) {
+      const checking = `The states of ${name} and ${nameOf(replica, replica.id)} differ. The members are checking their rows, so wait for the result.`;
+      return [`${id}`, checking] as const;
+    }
     const message = isOutvoted
       ? `The state of ${name} differs from that of a majority, so it has stopped. ${causes} ${replacing(replica, id, 'its data directory')}`
       : `The states of ${name} and ${nameOf(replica, replica.id)} differ, and no majority with the same code tells which is right. ${causes} Take a backup of each with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and replace the wrong one: see 'Diverged members' in docs/operating/disaster-recovery.md`;

@@ -107,7 +107,7 @@ export const PROBLEMS = {
     level: 'warn',
     meaning: 'the state is too large for a definition to run without pauses',
   },
-  STATE_CORRUPT: { level: 'error', meaning: 'the rows on disk do not match their digest' },
+  STATE_CORRUPT: { level: 'error', meaning: 'the rows on disk fail their check' },
   STATE_DIVERGED: {
     level: 'error',
     meaning: 'another member has another state at the same entry',

@@ -27,6 +27,8 @@ export interface Difference {
   readonly index: Index;
   /** Whether a majority of the voters has the state of this member, so that the other one stops. */
   readonly isOutvoted: boolean;
+  /** Present while one of the two is checking its rows, which may explain the difference. */
+  readonly isChecking?: true;
 }
 
 /** The interval in ms is at least this, and grows with the state, which a definition hashes. */
@@ -211,7 +213,13 @@ export class StateComparison {
         this.agreedIndex = Math.max(this.agreedIndex, index);
       } else {
         const isOutvoted = majority === own && this.#counts(its);
-        this.#differences.set(other, { id: other, index, isOutvoted });
+        const isChecking = its.check === 'unchecked' || report.check === 'unchecked';
+        this.#differences.set(other, {
+          id: other,
+          index,
+          isOutvoted,
+          ...(isChecking && { isChecking }),
+        });
       }
     }
     // Not at once, so that the others still get its digest, and can name it.

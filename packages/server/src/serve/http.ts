@@ -16,7 +16,7 @@ import type { BackupMetrics } from 'seedraft/replica';
 import { withLocalCommands } from '#support/shell';
 import type { ClusterReport } from '#viewer';
 import { describeLag } from '../lag.ts';
-import { blocksWrites } from '../problems-of.ts';
+import { blocksWrites, corruptionIn } from '../problems-of.ts';
 import type { Answer, FromThread, ToThread } from './http-thread.ts';
 import type { MonitoredMember } from './monitored-member.ts';
 
@@ -160,8 +160,10 @@ export function whyNotReady(node: RunningNode): string | null {
   const lag = describeLag(status);
   if (lag !== null) return `catching up: ${lag}`;
   if (appliedIndex > commitIndex) return `revisions are jumping ahead to ${appliedIndex}`;
-  if (appliedIndex < commitIndex)
-    return `catching up: has applied ${appliedIndex} of ${commitIndex} committed entries`;
+  if (appliedIndex < commitIndex) {
+    const behind = `catching up: has applied ${appliedIndex} of ${commitIndex} committed entries`;
+    return corruptionIn(status)?.sentence ?? behind;
+  }
   // Until the member has the rows, it cannot tell whether its version fits them.
   if (rows?.version === 0) return 'waiting for the tables from the leader';
   return rows?.whyNoQueries ?? null;

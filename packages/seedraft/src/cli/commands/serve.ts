@@ -155,7 +155,7 @@ async function run(started: Member | Refusal, logger: Logger, stop: StopRequest)
       await member.stop();
       return end;
     }
-    logger.warn('restarting without the damaged state; the other members will replace it');
+    logger.warn('restarting, so that the other members can replace the damaged state');
     member = await member.restart();
   }
   return exitCodeOf(member, logger, stop.signal);

@@ -44,7 +44,7 @@ export function addStatus(program: CliCommand): void {
     .command('status')
     .description(
       'Queries every member and shows why any is unreachable. Unknown values are shown as ?. ' +
-        'Exits with 1 if there is no leader, if no majority of the voters answers, if the cluster refuses all writes (even deletions), if building an index is stuck, or if the states of members have diverged.',
+        'Exits with 1 if there is no leader, if no majority of the voters answers, if the cluster refuses all writes (even deletions), if building an index is stuck, or if the states of members have diverged or are corrupt.',
     )
     .use((command) => addConnectOptions(command, `${DEFAULT_TIMEOUT}, and 4s for each member`))
     .runs((given: Partial<ConnectFlags>) => {
