@@ -230,6 +230,72 @@ describe('a deleted key that is back', () => {
     expect([cluster.member(2).death?.code, clears(cluster)]).toEqual(['STATE_CORRUPT', [0, 0, 0]]);
   });
 
+  test('stays while the fetched snapshot fails its checksum', () => {
+    const { cluster, entry } = withDeletedKey();
+    cluster.bringBack(2, entry);
+    let flips = 0;
+    cluster.passes = ({ type, offset, data }) => {
+      if (type === 'InstallSnapshot' && offset === 512) data[++flips] ^= 1;
+      return true;
+    };
+    cluster.verify(2);
+    cluster.until(() => flips === 2);
+    expect(clears(cluster)).toEqual([0, 0, 0]);
+  });
+
+  test('stays until the log has reached the fetched snapshot', () => {
+    const { cluster, entry } = withDeletedKey();
+    const { disk } = cluster.member(2);
+    cluster.bringBack(2, entry);
+    cluster.passes = ({ type }) => type !== 'FetchSnapshot';
+    cluster.verify(2);
+    cluster.until(() => cluster.replica(2).corruption.isSuspended);
+    let chunks = 0;
+    cluster.passes = ({ type, to, entries }) => {
+      chunks += Number(type === 'InstallSnapshot');
+      return to !== 2 || !entries?.length;
+    };
+    cluster.write(['put', 'n', 'later', 1]);
+    disk.log.length = 0;
+    cluster.until(() => chunks === 2);
+    expect(disk.log).toEqual([]);
+  });
+
+  test('is removed even if the source fails while its snapshot is being sealed', () => {
+    const { cluster, entry } = withDeletedKey();
+    const { disk } = cluster.member(2);
+    cluster.bringBack(2, entry);
+    cluster.verify(2);
+    disk.log.length = 0;
+    cluster.diskDelay = 30;
+    cluster.until(() => disk.log.some((line) => line.startsWith('seal')));
+    cluster.enter(cluster.replica(2).corruption.source, (replica, at) => replica.rowsMisread(at));
+    cluster.wait(100);
+    expect(clears(cluster)[1]).toBe(1);
+  });
+
+  test('is removed while writes fill the memory for the log', () => {
+    const snapshot = { everyEntries: 1e9, everyBytes: 1e9, keep: 0, storedBytes: 1e9 };
+    const raft = {
+      maxLogBytes: 8000,
+      maxEntryBytes: 1000,
+      maxAppendBytes: 1000,
+      maxUncommittedBytes: 2000,
+    };
+    const { cluster, entry } = withDeletedKey({ snapshot, raft });
+    cluster.bringBack(2, entry);
+    cluster.verify(2);
+    cluster.engines[2].delay = 100;
+    let last;
+    cluster.until(() => {
+      last = cluster.write(['put', 'n', 'later', 'x'.repeat(500)]);
+      return cluster.corrupt.length === 0;
+    });
+    cluster.engines[2].delay = 0.5;
+    cluster.settle();
+    expect([last.type, cluster.value(2, 'gone')]).toEqual(['Ok', undefined]);
+  });
+
   test('keeps its member from leading by its priority', () => {
     const { cluster, entry } = withDeletedKey();
     const member = { ...cluster.replica(1).raft.configuration.members[0], priority: 5 };
