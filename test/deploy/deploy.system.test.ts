@@ -288,7 +288,7 @@ test('for operators: every command line in the manual has a valid command, flags
   expect(lines.length).toBeGreaterThan(10);
   const words = lines.map((line) => line.split(' ').slice(1));
   const subcommandOf = ([first, second]: readonly string[]) =>
-    ['debug', 'leader', 'member', 'level', 'rows'].includes(first!) ? [first!, second!] : [first!];
+    ['debug', 'member', 'level', 'rows'].includes(first!) ? [first!, second!] : [first!];
   const root: Command = await program(undefined);
   const commandOf = (names: readonly string[]) =>
     names.reduce((above, name) => above.commands.find((one) => one.name() === name)!, root);

@@ -307,7 +307,7 @@ test('peers use the newest common protocol version, and a newer one after an upg
   const first = dial(node);
   first.send(encodeHandshake({ ...handshake, address }));
   await cluster.event('PeerConnected', ({ id }) => id === 9);
-  expect(peer.dialled).toEqual([3, 2, 1]);
+  expect(peer.dialled).toEqual([4, 3, 2, 1]);
   expect(cluster.events.filter(({ type }) => type === 'PeerRefused')).toEqual([]);
   expect(peer.heard).not.toContain('About');
 
@@ -315,7 +315,7 @@ test('peers use the newest common protocol version, and a newer one after an upg
   const second = dial(node);
   second.send(encodeHandshake({ ...handshake, address, version: 2 }));
   await cluster.until('it says what it is', async () => peer.heard.includes('About'));
-  expect(peer.dialled).toEqual([3, 2, 1, 2]);
+  expect(peer.dialled).toEqual([4, 3, 2, 1, 2]);
   expect(peer.heard.at(-1)).toBe('About');
   peer.close();
 });

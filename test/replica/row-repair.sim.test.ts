@@ -381,7 +381,7 @@ describe('other rows of keys', () => {
     cluster.write(['put', 'b', 'key', 'flushed']);
     cluster.write(['put', 'a', 'lasting', 1]);
     cluster.write(['expire', 'a', 'lasting', 5000]);
-    for (const key of ['sketch', 'reused']) cluster.write(['hllAdd', 'a', key, ['x']]);
+    for (const key of ['sketch', 'reused']) cluster.write(['bloomAdd', 'a', key, ['x']]);
     const before = cluster.save();
     cluster.write(['flush', 'b']);
     cluster.write(['persist', 'a', 'lasting']);
@@ -465,6 +465,17 @@ describe('tables', () => {
     untilRepaired(cluster, 1);
     expect(deleted.filter(([key]) => cluster.engines[1].rows.has(key))).toEqual([]);
     expect([rowsOf(cluster.backUp(1)), clears(cluster)]).toEqual([sound, [0]]);
+  });
+
+  test('an expired session that is back does not stop the member', () => {
+    const { cluster } = withOldPages(1);
+    cluster.call(1, { type: 'OpenSession', timeout: 500 });
+    const sessions = [...cluster.save()].filter(([key]) => key.startsWith('s'));
+    cluster.wait(1000);
+    cluster.save();
+    cluster.bringBack(1, sessions);
+    cluster.verify(1);
+    expect([cluster.query(1, 'read', 250), cluster.corrupt]).toEqual(['b', []]);
   });
 
   test('a check that waits for a full disk does not hurry its writes', () => {

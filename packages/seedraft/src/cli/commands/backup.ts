@@ -312,12 +312,6 @@ function backupText(backup: VerifiedBackup, machine: ReturnType<typeof machineOf
     ['cluster', `${about.clusterId}, version ${about.version}`],
     ['as of', `entry ${about.index}, term ${about.term}, cluster time ${about.clusterTime} ms`],
     ['state', `${about.stateDigest}, ${chunks.size} bytes`],
-    [
-      'digest',
-      digest === 'right'
-        ? 'matches the state'
-        : 'not computed: that is possible only for keys and tables',
-    ],
     ...(machine === null
       ? []
       : [
@@ -327,6 +321,12 @@ function backupText(backup: VerifiedBackup, machine: ReturnType<typeof machineOf
           ] as const,
         ]),
     ['members', describeMembers(about.configuration)],
+    [
+      'digest',
+      digest === 'right'
+        ? 'matches the state'
+        : 'not computed: that is possible only for keys and tables',
+    ],
     ...(backup.history ? archiveFacts(backup.history) : []),
   ]);
   return `${table}\n\nTo restore it: ${commandLine('restore', '--help')}`;
