@@ -60,10 +60,12 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
       replace: '',
     },
   ],
+  // Records within the length of a torn one are cut off with it, so this patch only marks the case.
   'deleted-after-a-failed-write': {
     file: 'packages/store/src/log/member-store.ts',
     find: 'if (this.#broken !== null) return;',
-    replace: '',
+    replace:
+      "if (this.#broken !== null && this.#dropped.length > 0) throw new Error('reached'); if (this.#broken !== null) return;",
   },
   // The read almost always comes before the deletion, so this patch only marks the race.
   'deleted-before-the-seal-is-reported': {
