@@ -27,7 +27,7 @@ test.each([
 ])('a move into memory ends with its last page unless it was stopped: %s', (isStopped, calls) => {
   const store = createStore();
   const done = vi.fn();
-  const move = new RowsToMemory(store, machine, saved, 1024, { addBytes() {} }, done);
+  const move = new RowsToMemory(store, machine, saved, 1024, { addBytes() {} }, false, done);
   const answer = () => move.read(store.read.mock.lastCall[0], [], true);
   answer();
   if (isStopped) move.stopReading();
