@@ -43,6 +43,11 @@ export const VERIFICATION: Verification = {
 };
 
 const ROWS_PER_STEP = 512;
+/**
+ * A step over rows takes several ms of CPU, so its pause is this many times longer. The pass after
+ * the start of a small state is short, and keeps the normal pause.
+ */
+const ROW_PAUSES = 4;
 /** A point read and a scan must differ this often in a row, since writes go on between them. */
 const CONFIRMATIONS = 3;
 
@@ -79,9 +84,10 @@ export class RowVerifier {
         let damaged = skipsFiles
           ? null
           : ((await this.#damagedTable()) ?? (await this.#damagedContents()));
+        const rowPause = (skipsFiles ? 1 : ROW_PAUSES) * this.#policy.pause;
         skipsFiles = false;
-        if (damaged === null) await this.#checkDigest();
-        damaged ??= await this.#damagedRow();
+        if (damaged === null) await this.#checkDigest(rowPause);
+        damaged ??= await this.#damagedRow(rowPause);
         if (damaged !== null && !this.#abortController.signal.aborted) return damaged;
         wait = interval;
       } catch {
@@ -145,9 +151,9 @@ export class RowVerifier {
     return null;
   }
 
-  async #checkDigest(): Promise<void> {
+  async #checkDigest(rowPause: number): Promise<void> {
     const events = this.#events;
-    for (let isOver = !events.rowsCheckDue; !isOver && (await this.#pause()); ) {
+    for (let isOver = !events.rowsCheckDue; !isOver && (await this.#pause(rowPause)); ) {
       isOver = await new Promise<boolean>((done) => events.rowsCheckDue!(done));
     }
   }
@@ -156,10 +162,10 @@ export class RowVerifier {
    * A compaction writes damaged rows into tables with new checksums. Then only their own checksums
    * show the damage.
    */
-  async #damagedRow(): Promise<string | null> {
+  async #damagedRow(rowPause: number): Promise<string | null> {
     const { database, location } = this.#files;
     try {
-      for (let from = ''; await this.#pause(); ) {
+      for (let from = ''; await this.#pause(rowPause); ) {
         const { rows, isLast } = await database.read(from, '\uffff', ROWS_PER_STEP);
         if (!rows.every(isRowWhole)) return `a row in ${location}`;
         if (await this.#hasMisread(rows)) this.#events.rowsMisread?.();
