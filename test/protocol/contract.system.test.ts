@@ -130,7 +130,8 @@ test('a write to a removed directory is never reported as durable', async () => 
   await expect(client.call({ f: 'write', input: { a: 2 } })).rejects.toMatchObject({
     outcome: 'unknown',
   });
-  expect((await node.stopped).message).toContain('has been removed');
+  // The store names the directory or one of its files, whichever it misses first.
+  expect((await node.stopped).message).toMatch(/directory has been removed|program has removed/);
   expect(seen('Persisted')).toHaveLength(1);
 });
 

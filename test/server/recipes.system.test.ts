@@ -183,6 +183,15 @@ describe('a cluster of three', () => {
     await greetingAt('a:7401,b:7401,c:7401');
   });
 
+  test('has the rows of each member checked by a backup', async () => {
+    for (const part of ['backup member-a.backup', 'backup member-c.backup']) {
+      const lines = recipe(part);
+      // A member that has not applied the write yet makes `status` fail.
+      for (const line of lines.slice(0, -1)) await until(line, () => run(line).catch(() => null));
+      expect(await run(lines.at(-1)!)).toContain('verified');
+    }
+  });
+
   test('is upgraded, and grows to five members', async () => {
     // The leader may not have heard of all versions yet.
     for (const line of recipe('level raise')) await until(line, () => run(line).catch(() => null));
