@@ -29,6 +29,7 @@ export class Storage {
     if (truncateFrom > 0) this.entries = this.entries.filter(({ index }) => index < truncateFrom);
     this.entries.push(...entries);
     this.hardState = hardState;
+    // The write that ends a repair has the value 0, which must be stored too.
     this.repairUntil = repairUntil ?? this.repairUntil;
   }
 }

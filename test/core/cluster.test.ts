@@ -323,7 +323,9 @@ describe('a storm', () => {
     // Its vote in this term is lost too, so it must not vote again.
     const votedFor = leader.id;
     expect(repairs).toMatchObject(
-      isKnown ? [] : [{ repairUntil: lost + 3, hardState: { votedFor } }],
+      isKnown
+        ? [{ repairUntil: 0 }]
+        : [{ repairUntil: lost + 3, hardState: { votedFor } }, { repairUntil: 0 }],
     );
 
     world.crash([...world.nodes.values()].find((n) => n !== damaged && n !== leader)!);

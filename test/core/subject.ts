@@ -51,6 +51,7 @@ export interface Start {
   /** The terms of the entries after the snapshot (or from index 1), all durable. */
   readonly log?: readonly number[];
   readonly snapshot?: SnapshotMetadata;
+  readonly repairUntil?: number;
   readonly voters?: readonly number[];
   readonly configuration?: Configuration;
   readonly config?: Partial<RaftConfig>;
@@ -121,7 +122,7 @@ export class Subject {
         entries: entriesFrom((snapshot?.lastIncludedIndex ?? 0) + 1, log),
         configuration: start.configuration ?? voters(...(start.voters ?? [1, 2, 3])),
         applied: snapshot?.lastIncludedIndex ?? 0,
-        repairUntil: 0,
+        repairUntil: start.repairUntil ?? 0,
       },
       seed: [1, 2, 3, 4],
       at: this.now,

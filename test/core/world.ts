@@ -43,6 +43,7 @@ interface Disk {
   hardState: HardState;
   snapshot: SnapshotMetadata | null;
   entries: Entry[];
+  repairUntil?: number | undefined;
 }
 
 export interface Node {
@@ -153,7 +154,7 @@ export class World {
   }
 
   /** Boots from disk; `repairUntil` as in Recovered. */
-  start(node: Node, repairUntil = 0): void {
+  start(node: Node, repairUntil = node.disk.repairUntil ?? 0): void {
     node.boot += 1;
     const { disk } = node;
     const recovered: Recovered = {
@@ -334,6 +335,7 @@ export class World {
       }
       disk.entries.push(...write.entries);
       disk.hardState = write.hardState;
+      disk.repairUntil = write.repairUntil ?? disk.repairUntil;
       this.step(node, { type: 'Persisted', at: this.now, seq: write.seq });
       if (write.snapshot !== null) {
         const index = write.snapshot.lastIncludedIndex;

@@ -268,13 +268,15 @@ describe('repair', () => {
     expect(repairable(recover(corrupted(only!))).member.core.repairUntil).toBe(8);
   });
 
-  it('survives a crash, and ends when entries from a leader reach its target index', () => {
+  it('survives a crash, and ends only with the write that says so', () => {
     const gap = recover(without(keysOf('group/')[2]!));
     serve(gap);
     expect(repairable(serve(recover(engine.scan()))).member.core.repairUntil).toBe(8);
     persist(write(1, 5, entries(3, 6, 3)));
     expect(repairable(serve(recover(engine.scan()))).member.core.repairUntil).toBe(8);
-    persist(write(1, 5, entries(7, 9, 5)));
+    persist(write(1, 5, entries(7, 8, 5)));
+    expect(repairable(serve(recover(engine.scan()))).member.core.repairUntil).toBe(8);
+    persist({ ...write(1, 5, entries(9, 9, 5)), repairUntil: 0 });
     const whole = serve(recover(engine.scan()));
     expect([whole.outcome, whole.member.core.repairUntil]).toEqual(['intact', 0]);
     expect(whole.member.core.entries.map((entry) => entry.index)).toEqual([

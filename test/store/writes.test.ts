@@ -72,7 +72,7 @@ test('a file gives the sum of its whole records, and only its last one may be da
   );
 });
 
-test('a repair lasts until the log has reached its index', () => {
+test('a repair lasts until a write ends it, however long the log is', () => {
   const empty = {
     hardState: { term: 1, votedFor: 0 },
     snapshot: null,
@@ -90,7 +90,14 @@ test('a repair lasts until the log has reached its index', () => {
   const file = [encodeWrites([{ ...empty, repairUntil: 1 }, empty]), encodeWrites([empty])];
   expect(decodeWrites(Buffer.concat(file)).stored.repairUntil).toBe(1);
   file.push(encodeWrites([{ ...empty, entries: [entry] }]));
-  expect(decodeWrites(Buffer.concat(file)).stored.repairUntil).toBe(0);
+  expect(decodeWrites(Buffer.concat(file)).stored.repairUntil).toBe(1);
+  const end = encodeWrites([{ ...empty, repairUntil: 0 }, empty]);
+  expect(decodeWrites(Buffer.concat([...file, end])).stored.repairUntil).toBe(0);
+
+  // Version 0.8.0 wrote this start of a repair, and would never have recorded its end.
+  const old = Buffer.from('d7535257000000138460915c699c7b5f018900000060010000018183000080', 'hex');
+  expect(decodeWrites(old).stored.repairUntil).toBe(1);
+  expect(decodeWrites(Buffer.concat([old, file[2]])).stored.repairUntil).toBe(0);
   expect(Buffer.from(file[2]).toString('hex')).toMatchInlineSnapshot(
     `"d75352570000001afcd24a90b6d6aab6018900000060010000008183000081860101014000f6"`,
   );

@@ -34,7 +34,8 @@ export function issuePersist(raft: RaftState): Persist | null {
     entries: appended ? log.slice(raft.appendedFrom, log.lastIndex) : NO_ENTRIES,
     snapshot: raft.installing,
   };
-  return raft.repairBegins ? Object.assign(persist, { repairUntil: raft.repairUntil }) : persist;
+  const repairUntil = raft.repairWrite;
+  return repairUntil === null ? persist : Object.assign(persist, { repairUntil });
 }
 
 /**

@@ -433,7 +433,10 @@ export interface Persist {
   readonly entries: readonly Entry[];
   /** Set when a received snapshot replaces the log up to its lastIncludedIndex. */
   readonly snapshot: SnapshotMetadata | null;
-  /** Set when a repair begins (`Recovered.repairUntil`), since it has to survive a restart. */
+  /**
+   * The new value of `Recovered.repairUntil`: an index when a repair begins, and 0 when it ends.
+   * Without it, the stored value stays, however long the log is.
+   */
   readonly repairUntil?: Index;
 }
 

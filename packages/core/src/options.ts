@@ -88,8 +88,8 @@ export interface Recovered {
   readonly applied: Index;
   /**
    * Set while entries known to have been durable are missing (the store reports "damaged"): no vote
-   * and no acknowledgement until the log reaches both this index and a leader's commitIndex. 0
-   * otherwise.
+   * and no acknowledgement until a leader has restored the log up to both this index and its
+   * commitIndex. 0 otherwise. Only `Persist.repairUntil` ends a repair.
    */
   readonly repairUntil: Index;
   /**

@@ -33,7 +33,7 @@ export function isDirty(raft: RaftState): boolean {
     raft.appendedFrom !== 0 ||
     raft.truncatedFrom !== 0 ||
     raft.installing !== null ||
-    raft.repairBegins
+    raft.repairWrite !== null
   );
 }
 
@@ -153,7 +153,7 @@ export function takeEffects(raft: RaftState, persist: Persist | null): Effects {
   raft.appendedFrom = 0;
   raft.truncatedFrom = 0;
   raft.installing = null;
-  raft.repairBegins = false;
+  raft.repairWrite = null;
   raft.commitCheckDue = false;
 
   if (

@@ -34,6 +34,7 @@ import * as proposal from './proposal.ts';
 import * as read from './read.ts';
 import { handleArriving, handleReceipt } from './receipts.ts';
 import { recover } from './recovery.ts';
+import { advanceRepair } from './repair.ts';
 import * as replication from './replication.ts';
 import { becomeFollower } from './role.ts';
 import * as snapshot from './snapshot.ts';
@@ -428,6 +429,7 @@ function deadlineOf(raft: RaftState): number {
  */
 function settle(raft: RaftState): void {
   if (raft.role === 'leader') settleLeader(raft);
+  else if (raft.repairUntil > 0) advanceRepair(raft);
   deliverCommitted(raft);
   settleOutcomes(raft);
   snapshot.watchLogBytes(raft);

@@ -1,14 +1,23 @@
 /**
  * Repair of members that lack entries which they acknowledged, because a disk lost them or was set
  * back to an old copy. Recovery detects the first case (Recovered.repairUntil). The second is only
- * known to a leader, which remembers the acknowledgements of its term. Invariant: until the entries
- * are restored, the member neither votes nor acknowledges.
+ * known to a leader, which remembers the acknowledgements of its term. Invariant: the member neither
+ * votes nor acknowledges until those entries and a commit index of its leader are durable.
  */
 import type { MemberId } from './configuration.ts';
-import type { AppendEntries, AppendEntriesReply, Index, InstallSnapshot } from './message.ts';
+import type { AppendEntries, AppendEntriesReply, Index, InstallSnapshot, Term } from './message.ts';
 import { event } from './outbox.ts';
 import type { Progress } from './progress.ts';
 import type { RaftState } from './state.ts';
+
+/** A repair in which the member has heard a leader. */
+export interface Repair {
+  /** The term of that leader, and the first commit index that it named. */
+  readonly term: Term;
+  readonly commitIndex: Index;
+  /** The write that ends the repair, or 0 until it is issued. */
+  readonly lastSeq: number;
+}
 
 // --- leader
 
@@ -44,15 +53,36 @@ export function withLoss<M extends AppendEntries | InstallSnapshot>(
 export function beginRepair(raft: RaftState, leader: MemberId, until: Index): void {
   if (until <= Math.max(raft.durableIndex, raft.repairUntil)) return;
   raft.repairUntil = until;
-  raft.repairBegins = true;
+  raft.repair = undefined;
+  raft.repairWrite = until;
   if (raft.votedFor === 0) raft.votedFor = leader;
 }
 
 /**
- * The repair ends when everything that was acknowledged and everything that is committed is durable
- * again.
+ * Keeps the first commit index of each leader as a goal. A newer one would never be reached while
+ * clients write.
  */
-export function finishRepair(raft: RaftState, leaderCommit: Index): void {
-  const restored = Math.min(raft.durableIndex, raft.matchedIndex);
-  if (restored >= raft.repairUntil && restored >= leaderCommit) raft.repairUntil = 0;
+export function noteLeaderCommit(raft: RaftState, commitIndex: Index): void {
+  const { repair, currentTerm: term } = raft;
+  if (repair === undefined || (repair.term !== term && repair.lastSeq === 0))
+    raft.repair = { term, commitIndex, lastSeq: 0 };
+}
+
+/**
+ * The write that brings the log to both goals also records the end of the repair, and the repair
+ * ends once that write is durable. So a restart neither ends a repair nor brings one back.
+ */
+export function advanceRepair(raft: RaftState): void {
+  const { repair } = raft;
+  if (repair === undefined) return;
+  const { term, commitIndex, lastSeq } = repair;
+  if (lastSeq === 0) {
+    if (term !== raft.currentTerm) return;
+    if (raft.matchedIndex < Math.max(raft.repairUntil, commitIndex)) return;
+    raft.repair = { term, commitIndex, lastSeq: raft.issuedSeq + 1 };
+    raft.repairWrite = 0;
+  } else if (raft.persistedSeq >= lastSeq) {
+    raft.repair = undefined;
+    raft.repairUntil = 0;
+  }
 }

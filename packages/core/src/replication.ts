@@ -11,7 +11,7 @@ import type { AppendEntries, AppendEntriesReply, Entry, Index } from './message.
 import { hold, send } from './outbox.ts';
 import type { Progress } from './progress.ts';
 import { batchBytes, noteAcknowledged, windowBytes } from './receipts.ts';
-import { beginRepair, finishRepair, noteLoss, withLoss } from './repair.ts';
+import { beginRepair, noteLeaderCommit, noteLoss, withLoss } from './repair.ts';
 import { hearLeader } from './role.ts';
 import { resendStaleChunks, sendSnapshotChunks, startSnapshot } from './snapshot.ts';
 import type { RaftState } from './state.ts';
@@ -303,6 +303,7 @@ export function refuseStaleAppend(raft: RaftState, rpc: AppendEntries): void {
 export function handleAppendEntries(raft: RaftState, rpc: AppendEntries): void {
   if (!isWellFormed(rpc) || !hearLeader(raft, rpc.from)) return;
   if (rpc.repairUntil !== undefined) beginRepair(raft, rpc.from, rpc.repairUntil);
+  if (raft.repairUntil !== 0) noteLeaderCommit(raft, rpc.leaderCommit);
   if (!matchesPrevious(raft, rpc)) {
     sendAppendReply(raft, rpc, false, 0);
     return;
@@ -397,7 +398,6 @@ function adoptLeaderCommit(raft: RaftState, leaderCommit: Index, lastNewIndex: I
  */
 function acknowledge(raft: RaftState, rpc: AppendEntries, lastNewIndex: Index): void {
   if (raft.repairUntil > 0) {
-    finishRepair(raft, rpc.leaderCommit);
     sendAppendReply(raft, rpc, false, lastNewIndex);
     return;
   }

@@ -22,6 +22,7 @@ import type { RaftConfig } from './options.ts';
 import type { Backoff, Overload, QueueSample } from './overload.ts';
 import type { Progress } from './progress.ts';
 import { mix, PURPOSE_REQUEST_IDS, type Seed } from './random.ts';
+import type { Repair } from './repair.ts';
 
 /**
  * A persist effect that is not answered yet. `lastIndex` is the last index that its completion
@@ -172,6 +173,7 @@ export class RaftState {
   stopped = false;
   /** The index up to which entries that were once durable are missing, or 0. */
   repairUntil: Index = 0;
+  declare repair?: Repair | undefined;
 
   // ---- time (milliseconds of this member's clock)
   now: number;
@@ -249,7 +251,8 @@ export class RaftState {
   appendedFrom: Index = 0;
   truncatedFrom: Index = 0;
   installing: SnapshotMetadata | null = null;
-  repairBegins = false;
+  /** The value of `Persist.repairUntil`, if a repair begins or ends. */
+  repairWrite: Index | null = null;
   commitCheckDue = false;
   outMessages: PeerMessage[] | null = null;
   outReplies: Reply[] | null = null;
@@ -277,7 +280,7 @@ export const TRANSIENT: ReadonlySet<string> = new Set([
   'appendedFrom',
   'truncatedFrom',
   'installing',
-  'repairBegins',
+  'repairWrite',
   'commitCheckDue',
   'outMessages',
   'outReplies',

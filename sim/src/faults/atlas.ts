@@ -87,9 +87,6 @@ export class Atlas {
     if (raft === null || until === undefined) return false;
     // The member does not vote until it also has the entries that its leader had committed. Until
     // then, a wiped disk elsewhere could cost the quorum.
-    if (raft.repairUntil > 0 || raft.commitIndex < until) return false;
-    // The repair is complete on its disk only after a leader has appended a later entry; a restart
-    // before that begins it again.
-    return raft.durableIndex > until;
+    return !(raft.repairUntil > 0 || raft.commitIndex < until);
   }
 }

@@ -13,6 +13,7 @@ import type {
   Raft,
   RaftConfig,
   SnapshotMetadata,
+  Term,
 } from 'seedraft/core';
 import type {
   AskedRequest,
@@ -220,7 +221,7 @@ export type DiskFault =
    * The disk is an older copy of itself. Its leader remembers that entries up to `until` were
    * acknowledged.
    */
-  | { readonly kind: 'old-copy'; readonly until: Index };
+  | { readonly kind: 'old-copy'; readonly until: Index; readonly term: Term };
 
 /** What happens to unsynced data in a crash. */
 export type CrashFate = 'kept' | 'dropped' | 'torn' | 'drawn';

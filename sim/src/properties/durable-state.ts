@@ -21,15 +21,18 @@ export function makeDurable(shadow: MemberShadow, persist: Persist): void {
   if (hardState.votedFor !== 0) shadow.votes.set(hardState.term, hardState.votedFor);
 
   const { former, durable } = shadow;
-  if (persist.repairUntil !== undefined) shadow.forgotten = 0;
-  if (shadow.repairUntil > 0 && durable.lastIndex >= shadow.repairUntil) {
-    shadow.repairUntil = 0;
-    shadow.forgotten = 0;
-  }
+  const isRestored = shadow.forgotten > 0 && holdsForgotten(shadow);
+  if (persist.repairUntil === 0 || isRestored) shadow.repairUntil = 0;
+  if (persist.repairUntil !== undefined || isRestored) shadow.forgotten = 0;
 
   if (former !== null && !shadow.wiped && durable.lastIndex >= former.lastIndex) {
     shadow.former = null;
   }
+}
+
+/** A log of an older term may be longer than the one that was lost, and still lack its entries. */
+function holdsForgotten({ durable, forgotten, forgottenTerm }: MemberShadow): boolean {
+  return durable.lastIndex >= forgotten && durable.lastTerm >= forgottenTerm;
 }
 
 /** Takes the recovered state as the durable one, at the first boot or with a new disk. */
@@ -55,7 +58,7 @@ export function reconcile(shadow: MemberShadow, recovered: RecoveredMember): voi
     adopt(shadow, recovered);
     // An in-flight write may have survived the crash and restored the entries that were lost in the
     // rollback.
-    if (shadow.durable.lastIndex >= shadow.forgotten) shadow.forgotten = 0;
+    if (holdsForgotten(shadow)) shadow.forgotten = 0;
     return;
   }
 

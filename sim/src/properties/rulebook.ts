@@ -126,7 +126,10 @@ export class Rulebook implements Observer {
   }
 
   onDiskFault(member: MemberView, fault: DiskFault): void {
-    if (fault.kind === 'old-copy') this.ledger.shadow(member).forgotten = fault.until;
+    if (fault.kind !== 'old-copy') return;
+    const shadow = this.ledger.shadow(member);
+    shadow.forgotten = fault.until;
+    shadow.forgottenTerm = fault.term;
   }
 
   onStep(member: MemberView, message: Message, effects: Effects): void {

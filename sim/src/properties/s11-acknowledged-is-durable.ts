@@ -9,7 +9,7 @@
  * acknowledgements of new entries.
  */
 
-import type { Index, PeerMessage, Persist } from 'seedraft/core';
+import type { Index, PeerMessage, Persist, Term } from 'seedraft/core';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import { firstLost, type MemberShadow } from './shadow.ts';
@@ -30,11 +30,26 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
       'M31',
       'FALSE-DAMAGE',
       'REPAIR',
+      'REPAIR-ENDS-EARLY',
       'OLD-COPY',
       'TAIL-DURABLE',
     ],
   };
   readonly sends = ['AppendEntriesReply', 'InstallSnapshotReply'] as const;
+  readonly receives = ['AppendEntries'] as const;
+  /** By member under repair: the first commit index that its latest leader named. */
+  readonly #goals: ({ readonly term: Term; readonly commit: Index } | undefined)[] = [];
+
+  onBoot({ id }: MemberShadow): void {
+    this.#goals[id] = undefined;
+  }
+
+  onReceive({ shadow: { id }, raft, term }: CoreStep, message: PeerMessage): void {
+    if (raft.repairUntil === 0) this.#goals[id] = undefined;
+    else if (message.type === 'AppendEntries' && message.term === term) {
+      if (this.#goals[id]?.term !== term) this.#goals[id] = { term, commit: message.leaderCommit };
+    }
+  }
 
   onSend(step: CoreStep, message: PeerMessage): void {
     if (message.type === 'AppendEntriesReply') {
@@ -55,12 +70,31 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
 
   onPersist(step: CoreStep, persist: Persist): void {
     const { shadow, term } = step;
+    if (persist.repairUntil === 0) this.#checkRepaired(step);
     if (term !== shadow.ackedTerm) return;
     if (persist.truncateFrom === 0 && persist.snapshot === null) return;
     const lost = firstLost(shadow.claimed, persist);
     if (lost > shadow.ackedIndex || this.#isStale(shadow, lost)) return;
     throw this.violation(
       msg`${shadow} drops entry ${ref.index(lost)} in term ${ref.term(term)}, although it acknowledged up to ${ref.index(shadow.ackedIndex)} to the leader of that term`,
+    );
+  }
+
+  /** The write that ends a repair must complete the lost entries and those that were committed. */
+  #checkRepaired({ shadow, raft, message, term }: CoreStep): void {
+    const goal = this.#goals[shadow.id];
+    const rpc = message.type === 'Receive' ? message.rpc : null;
+    const named = rpc?.type === 'AppendEntries' ? rpc.leaderCommit : Infinity;
+    const commit = goal?.term === term ? goal.commit : named;
+    const index = Math.max(commit, shadow.repairUntil, raft.repairUntil);
+    const leader = this.ledger.shadowOf(raft.leader);
+    const isLed = leader?.role === 'leader' && leader.term === term;
+    const wanted = isLed ? leader.claimed.termAt(index) : -1;
+    if (index <= raft.log.lastIndex && agree(raft.log.termAt(index) ?? -1, wanted)) return;
+    throw this.violation(
+      commit === Infinity
+        ? msg`${shadow} ends its repair before it knows what the leader of term ${ref.term(term)} has committed`
+        : msg`${shadow} ends its repair without its leader's entries up to ${ref.index(index)}, which it had acknowledged or which are committed`,
     );
   }
 

@@ -94,7 +94,7 @@ export class UpToDateLog extends Rule implements Hooks {
       step.vote === from && step.term === term && (shadow.vote !== from || shadow.term !== term);
     if (!decided) return;
 
-    if (shadow.repairUntil > shadow.durable.lastIndex) {
+    if (shadow.repairUntil > 0) {
       throw this.violation(
         msg`${shadow} votes for ${ref.member(from)} in term ${ref.term(term)} while entries up to ${ref.index(shadow.repairUntil)}, once durable here, are still missing`,
       );

@@ -213,6 +213,8 @@ export class MemberShadow {
    * Otherwise 0.
    */
   forgotten: Index = 0;
+  /** The term of the entry at that index. */
+  forgottenTerm: Term = 0;
   /** The snapshot that it took, received or started with last. */
   snapshotId = '';
   /** How many of the writes in progress at its latest crash were kept, and how many were lost. */

@@ -89,7 +89,7 @@ export class OldCopies {
         return;
       }
 
-      this.#world.roster.setBack(member, copy, memory.until);
+      this.#world.roster.setBack(member, copy, memory.until, memory.term);
       links.get(memory.leader)!();
       this.#faults.restart(member.id);
       this.#faults.report('old-copy', msg`${member} is set back to an old copy of its disk`, [
@@ -105,7 +105,7 @@ export class OldCopies {
     const isAware = (): boolean => {
       const { raft, disk } = member;
       if (raft === null || disk === null || disk.pending) return false;
-      return raft.repairUntil >= until || raft.durableIndex >= until;
+      return raft.repairUntil >= until || (raft.durableIndex >= until && raft.log.lastTerm >= term);
     };
 
     const isForgotten = (): boolean => {

@@ -10,6 +10,7 @@ import {
   type Index,
   isVoterIn,
   type MemberId,
+  type Term,
 } from 'seedraft/core';
 import {
   type ArchiveOptions,
@@ -220,12 +221,12 @@ export class Roster {
    * Rolls the disk of a stopped member back to `copy`. The member had acknowledged entries up to
    * `until`.
    */
-  setBack(member: SimMember, copy: () => void, until: Index): void {
+  setBack(member: SimMember, copy: () => void, until: Index, term: Term): void {
     copy();
     this.#world.atlas.impair(member.id);
     member.forgotten = until;
     for (const observer of this.#world.observers.diskFault) {
-      observer.onDiskFault(member, { kind: 'old-copy', until });
+      observer.onDiskFault(member, { kind: 'old-copy', until, term });
     }
   }
 

@@ -56,6 +56,16 @@ export const disks: readonly Mutant[] = [
       'Protocol-Aware Recovery (Alagappan et al., FAST 2018): entries once acknowledged are missing, and would be counted again',
   },
   {
+    id: 'REPAIR-ENDS-EARLY',
+    title: 'a repair ends without the entries that the leader has committed',
+    file: 'packages/core/src/repair.ts',
+    find: 'raft.matchedIndex < Math.max(raft.repairUntil, commitIndex)',
+    replace: 'raft.matchedIndex < Math.max(raft.repairUntil, 0)',
+    expectedRule: 'S11',
+    scenarios: ['regressions/repair-in-small-steps'],
+    source: 'a leader knows only what the member acknowledged to it, and not to earlier leaders',
+  },
+  {
     id: 'OLD-COPY',
     title: "a member ignores its leader's report that its disk was rolled back",
     file: 'packages/core/src/replication.ts',

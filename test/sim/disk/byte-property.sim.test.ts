@@ -287,7 +287,7 @@ class Life {
     // Retry, because errors that were injected earlier may still be pending. Each occurs only once.
     for (let isHeard = false; !isHeard; ) {
       this.disk.writeSnapshot(received.id, 0, bytes);
-      this.disk.persist(write(1, term, [], { hardState, snapshot: received }));
+      this.disk.persist(write(1, term, [], { hardState, snapshot: received, repairUntil: 0 }));
       this.host.run();
       isHeard = this.host.take().some((report) => report.type === 'persisted');
       this.disk.crash('dropped');

@@ -12,6 +12,11 @@ const MAGIC = [0xd7, 0x53, 0x52, 0x57] as const;
 const [LENGTH_OFFSET, CHECKSUM_OFFSET, HEADER_BYTES] = [4, 8, 12];
 /** These fields chain the records of our store, whereas a file keeps them in order by itself. */
 const UNCHAINED = { seq: 0, previous: { hi: 0, lo: 0 }, incarnation: '', lastIndex: 0 };
+/**
+ * The `lastIndex` of a record in which a repair begins or ends. Version 0.8.0 and older recorded no end,
+ * and ignore this field.
+ */
+const SETS_REPAIR = 1;
 
 type Write = Pick<Persist, 'hardState' | 'entries'> & Partial<Persist>;
 
@@ -23,8 +28,9 @@ export function encodeWrites(writes: readonly Write[]): Uint8Array {
   if (!(writes?.length > 0)) throw new TypeError('Give a list of writes: encodeWrites([persist])');
   const steps = writes.flatMap(stepsOf);
   const { hardState } = writes.at(-1)!;
-  const repairUntil = writes.findLast((one) => one.repairUntil)?.repairUntil ?? 0;
-  const record = encodeGroup({ ...UNCHAINED, hardState, repairUntil, steps }).value;
+  const repair = writes.findLast((one) => one.repairUntil !== undefined);
+  const [lastIndex, repairUntil] = [repair ? SETS_REPAIR : 0, repair?.repairUntil ?? 0];
+  const { value: record } = encodeGroup({ ...UNCHAINED, lastIndex, hardState, repairUntil, steps });
   if (groupOf(open(record)) === null)
     throw new TypeError(
       'Terms, indexes, sizes and checksums must be integers from 0. Convert a signed checksum with >>> 0.',
@@ -67,6 +73,7 @@ export function decodeWrites(bytes: Uint8Array): {
     repairUntil: 0,
   };
   let length = 0;
+  let isEndRecorded = false;
   for (let end = endOfRecord(bytes, 0); end !== null; end = endOfRecord(bytes, length)) {
     // The entries are views of this copy, so the caller may reuse its buffer.
     const opened = open(new Uint8Array(bytes.subarray(length + HEADER_BYTES, end)));
@@ -77,6 +84,9 @@ export function decodeWrites(bytes: Uint8Array): {
         `The record at byte ${length} has another format: use the version that wrote it.`,
       );
     add(stored, group);
+    if (group.lastIndex === SETS_REPAIR) isEndRecorded = true;
+    else if (group.repairUntil > 0) isEndRecorded = false;
+    if (!isEndRecorded) endOldRepair(stored);
     length = end;
   }
   assertTornTail(bytes, length);
@@ -85,7 +95,7 @@ export function decodeWrites(bytes: Uint8Array): {
 
 type Sum = { -readonly [Key in keyof Stored]-?: Stored[Key] } & { entries: Entry[] };
 
-function add(sum: Sum, { hardState, repairUntil, steps }: Group): void {
+function add(sum: Sum, { lastIndex, hardState, repairUntil, steps }: Group): void {
   const { entries } = sum;
   for (const step of steps) {
     if (step.kind === 'append') {
@@ -98,8 +108,12 @@ function add(sum: Sum, { hardState, repairUntil, steps }: Group): void {
     }
   }
   sum.hardState = hardState;
-  sum.repairUntil = repairUntil || sum.repairUntil;
-  const lastIndex = entries.at(-1)?.index ?? sum.snapshot?.lastIncludedIndex ?? 0;
+  if (lastIndex === SETS_REPAIR || repairUntil > 0) sum.repairUntil = repairUntil;
+}
+
+/** Version 0.8.0 began a repair only in a shorter log, so there the length shows its end. */
+function endOldRepair(sum: Sum): void {
+  const lastIndex = sum.entries.at(-1)?.index ?? sum.snapshot?.lastIncludedIndex ?? 0;
   if (lastIndex >= sum.repairUntil) sum.repairUntil = 0;
 }
 

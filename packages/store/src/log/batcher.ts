@@ -10,7 +10,7 @@ import { encodeChunk } from '../format/chunk.ts';
 import type { Batch, Put } from '../format/engine.ts';
 import { encodeGroup, type Group, hashOfGroup, type LogChange } from '../format/group.ts';
 import { baseKey, chunkKey } from '../format/keys.ts';
-import { type Chain, lastIndexAfter, repairUntilAfter } from './chain.ts';
+import { type Chain, lastIndexAfter } from './chain.ts';
 
 export type Operation =
   | { readonly kind: 'persist'; readonly write: Persist }
@@ -72,7 +72,7 @@ export function buildBatch(
       incarnation,
       hardState: hardState ?? chain.hardState,
       lastIndex: lastIndexAfter(chain.lastIndex, steps),
-      repairUntil: repairUntilAfter(Math.max(chain.repairUntil, repairUntil), steps),
+      repairUntil: repairUntil ?? chain.repairUntil,
       steps,
     };
     const put = encodeGroup(next);
@@ -86,16 +86,16 @@ export function buildBatch(
 
 /**
  * Combines operations into steps, merging simple appends. Also returns the newest hard state (null
- * without a persist) and the end of a repair that begins (or 0).
+ * without a persist) and the newest `repairUntil` (null if no repair begins or ends).
  */
 function foldSteps(operations: readonly Operation[]): {
   steps: LogChange[];
   hardState: HardState | null;
-  repairUntil: Index;
+  repairUntil: Index | null;
 } {
   const steps: LogChange[] = [];
   let hardState: HardState | null = null;
-  let repairUntil = 0;
+  let repairUntil: Index | null = null;
   for (const operation of operations) {
     if (operation.kind === 'chunk' || operation.kind === 'bootstrap') continue;
     if (operation.kind === 'seal') {
@@ -106,7 +106,7 @@ function foldSteps(operations: readonly Operation[]): {
 
     const { snapshot, truncateFrom, entries } = operation.write;
     hardState = operation.write.hardState;
-    repairUntil = Math.max(repairUntil, operation.write.repairUntil ?? 0);
+    repairUntil = operation.write.repairUntil ?? repairUntil;
     if (snapshot !== null) steps.push({ kind: 'install', snapshot });
     if (truncateFrom === 0 && entries.length === 0) continue;
     const last = steps.at(-1);

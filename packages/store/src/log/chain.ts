@@ -209,22 +209,3 @@ export function lastIndexAfterAppend(
   }
   return last;
 }
-
-/**
- * A repair is complete once one append or install from a leader has reached `repairUntil`. The log
- * up to there is then a leader's, with a term at least as high as any in which this member
- * acknowledged entries, so it holds all of them (leader completeness). If only the core could end a
- * repair, an idle cluster of repaired members could elect no leader.
- */
-export function repairUntilAfter(repairUntil: Index, steps: readonly LogChange[]): Index {
-  for (const step of steps) {
-    const reached =
-      step.kind === 'append'
-        ? (step.entries.at(-1)?.index ?? 0)
-        : step.kind === 'install'
-          ? step.snapshot.lastIncludedIndex
-          : 0;
-    if (reached >= repairUntil) return 0;
-  }
-  return repairUntil;
-}
