@@ -1,6 +1,7 @@
 /**
  * Proves: a repair ends when the lost entries and one commit index of the leader are durable, not
- * earlier and not later, and a restart changes nothing about that.
+ * earlier and not later, and a restart changes nothing about that. An old copy is noticed by its
+ * entries, whatever its length.
  */
 import { expect, test } from 'vitest';
 import { append, only, Subject } from './subject.ts';
@@ -52,4 +53,28 @@ test('after a restart a long log does not end it, but a heartbeat that confirms 
     { repairUntil: 0 },
   ]);
   expect(wouldVote(subject)).toBe(true);
+});
+
+test.each([
+  ['an earlier index', { rejectedIndex: 3, conflictIndex: 2, conflictTerm: 1 }, 3],
+  ['an older term', { rejectedIndex: 5, conflictIndex: 4, conflictTerm: 1 }, 3],
+  ['the acknowledged entry', { rejectedIndex: 5, conflictIndex: 3, conflictTerm: 2 }, undefined],
+])('a refusal from a long log that names %s', (_, refusal, repairUntil) => {
+  const leader = new Subject({ log: [1, 1] });
+  leader.elect(2);
+  leader.acknowledge(2, 3);
+  for (const id of [1, 2]) leader.propose(id);
+  const [{ round }] = only(leader.wait(30), 'AppendEntries');
+  const rest = { success: false, matchIndex: 0, lastIndex: 50, promise: 0, round };
+  const seen = leader.hear({ type: 'AppendEntriesReply', ...refusal, ...rest });
+  expect(only(seen, 'AppendEntries').map((rpc) => rpc.repairUntil)).toEqual([repairUntil]);
+});
+
+test.each([
+  ['of an older term begins a repair', [1, 1, 1, 1, 1], 3],
+  ["of the leader's term needs none", [1, 1, 2, 2, 2], 0],
+])('a long log %s', (_, log, repairUntil) => {
+  const subject = new Subject({ term: 2, log });
+  subject.ask({ ...append([1, 1], []), repairUntil: 3 });
+  expect(subject.raft.repairUntil).toBe(repairUntil);
 });

@@ -22,17 +22,31 @@ export interface Repair {
 // --- leader
 
 /**
- * Detects lost entries: a reply shows a log that ends before an acknowledged index, although the
+ * Detects lost entries: a reply shows a log that lacks an acknowledged entry, although the
  * message that it answers was sent after that acknowledgement arrived. The lost entries no longer
  * count as matched. Returns whether any were lost.
  */
 export function noteLoss(raft: RaftState, progress: Progress, rpc: AppendEntriesReply): boolean {
   const { id, matchIndex, matchRound } = progress;
-  if (rpc.lastIndex >= matchIndex || rpc.round <= matchRound) return false;
-  event(raft, { type: 'FollowerLost', id, fromIndex: rpc.lastIndex + 1, toIndex: matchIndex });
+  if (rpc.round <= matchRound) return false;
+  const held = heldAtMost(raft, matchIndex, rpc);
+  if (held >= matchIndex) return false;
+  event(raft, { type: 'FollowerLost', id, fromIndex: held + 1, toIndex: matchIndex });
   progress.lostUntil = Math.max(progress.lostUntil, matchIndex);
   progress.matchIndex = 0;
   return true;
+}
+
+/**
+ * The last index at which the follower's log can equal the leader's. An old copy may be long and
+ * still lack the entry at `matchIndex`; then its refusal names an earlier index or an older term.
+ */
+function heldAtMost(raft: RaftState, matchIndex: Index, rpc: AppendEntriesReply): Index {
+  const { success, lastIndex, rejectedIndex, conflictIndex, conflictTerm } = rpc;
+  if (success || conflictIndex >= rejectedIndex || lastIndex < matchIndex) return lastIndex;
+  const isOwn = matchIndex >= raft.termStartIndex;
+  const matchTerm = isOwn ? raft.currentTerm : (raft.log.termAt(matchIndex) ?? 0);
+  return conflictTerm < matchTerm ? Math.min(conflictIndex, matchIndex - 1) : conflictIndex;
 }
 
 /** Every message tells the follower which entries it lost, until they are restored. */
@@ -51,11 +65,18 @@ export function withLoss<M extends AppendEntries | InstallSnapshot>(
  * leader.
  */
 export function beginRepair(raft: RaftState, leader: MemberId, until: Index): void {
-  if (until <= Math.max(raft.durableIndex, raft.repairUntil)) return;
+  if (until <= Math.max(confirmedIndex(raft), raft.repairUntil)) return;
   raft.repairUntil = until;
   raft.repair = undefined;
   raft.repairWrite = until;
   if (raft.votedFor === 0) raft.votedFor = leader;
+}
+
+/** The index up to which the durable log is known to equal that of this term's leader. */
+function confirmedIndex(raft: RaftState): Index {
+  const { log, durableIndex, matchedIndex, commitIndex } = raft;
+  if (log.lastTerm === raft.currentTerm) return durableIndex;
+  return Math.min(durableIndex, Math.max(matchedIndex, commitIndex));
 }
 
 /**

@@ -45,11 +45,12 @@ export class OldCopies {
     if (hasVersions(this.#world.plan)) return false;
     const copy = disk?.copy?.();
     if (copy === undefined || replica === null) return false;
-    const { durableIndex } = replica.raft;
+    const { durableIndex, log } = replica.raft;
+    const copied = { index: durableIndex, term: log.lastTerm };
     this.#faults.after(age, () => {
       if (member.disk !== disk || member.replica === null || member.hasAmnesia) return;
       if (this.#unaware.has(member) || !this.#faults.permits(member.id)) return;
-      this.#stop(member, copy, durableIndex);
+      this.#stop(member, copy, copied);
     });
     return true;
   }
@@ -67,7 +68,7 @@ export class OldCopies {
    * Keeps the machine off until all its messages have arrived or are lost, then rolls it back.
    * Without a leader that remembers, it restarts from its own disk.
    */
-  #stop(member: SimMember, copy: () => void, copied: Index): void {
+  #stop(member: SimMember, copy: () => void, copied: { index: Index; term: Term }): void {
     const term = member.replica!.raft.currentTerm;
     this.#faults.crash(member.id, 'dropped');
     const links = this.#cutOff(member.id);
@@ -79,7 +80,7 @@ export class OldCopies {
     const isDue = (): boolean => {
       if (member.status !== 'down') return true;
       memory = this.#isQuiet(member.id) ? this.#memoryOf(member.id, term) : null;
-      return memory !== null && memory.until > copied;
+      return memory !== null && (memory.until > copied.index || memory.term > copied.term);
     };
 
     const start = (): void => {
