@@ -105,3 +105,42 @@ test.each([
     matchIndex: 11,
   });
 });
+
+/** A learner that applies one entry in each 10 ms, and always has another one waiting. */
+function busyLearner() {
+  const configuration = {
+    ...voters(1, 2, 3),
+    members: [member(1, 'learner'), member(2), member(3)],
+  };
+  const subject = new Subject({ term: 3, log: [3], configuration });
+  const feed = (count: number) => {
+    const last = subject.raft.log.lastIndex;
+    const rpc = append([last, 3], new Array(count).fill(3), { commit: last + count });
+    return only(subject.ask(rpc), 'AppendEntriesReply').at(-1).success;
+  };
+  const acknowledged = Array.from({ length: 20 }, () => {
+    const index = subject.raft.deliveredIndex;
+    const success = feed(1);
+    subject.now += 10;
+    subject.step({ type: 'Applied', index });
+    return success;
+  });
+  return { subject, feed, acknowledged };
+}
+
+test('a learner that keeps up acknowledges, although some entry always waits', () => {
+  expect(busyLearner().acknowledged.slice(2)).not.toContain(false);
+});
+
+test('a learner stops acknowledging when it would need an election timeout for what waits', () => {
+  const { feed } = busyLearner();
+  feed(50);
+  expect(feed(0)).toBe(false);
+});
+
+test('a learner stops acknowledging when its state machine stands still', () => {
+  const { subject, feed } = busyLearner();
+  expect(feed(0)).toBe(true);
+  subject.now += 100;
+  expect(feed(0)).toBe(false);
+});

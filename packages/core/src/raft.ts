@@ -4,6 +4,7 @@
  * rule in the file named after it. Invariants: invariants.ts, asserted after every step.
  */
 
+import { timeApplying } from './applying.ts';
 import { commitByCounting, deliverCommitted } from './commit.ts';
 import type { Configuration, MemberId } from './configuration.ts';
 import { type CreateOptions, completeOptions } from './create.ts';
@@ -431,6 +432,7 @@ function settle(raft: RaftState): void {
   if (raft.role === 'leader') settleLeader(raft);
   else if (raft.repairUntil > 0) advanceRepair(raft);
   deliverCommitted(raft);
+  if (raft.role === 'follower') timeApplying(raft);
   settleOutcomes(raft);
   snapshot.watchLogBytes(raft);
 }

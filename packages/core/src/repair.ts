@@ -67,7 +67,7 @@ export function withLoss<M extends AppendEntries | InstallSnapshot>(
 export function beginRepair(raft: RaftState, leader: MemberId, until: Index): void {
   if (until <= Math.max(confirmedIndex(raft), raft.repairUntil)) return;
   raft.repairUntil = until;
-  raft.repair = undefined;
+  raft.repair = null;
   raft.repairWrite = until;
   if (raft.votedFor === 0) raft.votedFor = leader;
 }
@@ -85,7 +85,7 @@ function confirmedIndex(raft: RaftState): Index {
  */
 export function noteLeaderCommit(raft: RaftState, commitIndex: Index): void {
   const { repair, currentTerm: term } = raft;
-  if (repair === undefined || (repair.term !== term && repair.lastSeq === 0))
+  if (repair === null || (repair.term !== term && repair.lastSeq === 0))
     raft.repair = { term, commitIndex, lastSeq: 0 };
 }
 
@@ -95,7 +95,7 @@ export function noteLeaderCommit(raft: RaftState, commitIndex: Index): void {
  */
 export function advanceRepair(raft: RaftState): void {
   const { repair } = raft;
-  if (repair === undefined) return;
+  if (repair === null) return;
   const { term, commitIndex, lastSeq } = repair;
   if (lastSeq === 0) {
     if (term !== raft.currentTerm) return;
@@ -103,7 +103,7 @@ export function advanceRepair(raft: RaftState): void {
     raft.repair = { term, commitIndex, lastSeq: raft.issuedSeq + 1 };
     raft.repairWrite = 0;
   } else if (raft.persistedSeq >= lastSeq) {
-    raft.repair = undefined;
+    raft.repair = null;
     raft.repairUntil = 0;
   }
 }

@@ -5,6 +5,7 @@
  * the leader's; a committed entry never changes; only durable entries are acknowledged.
  */
 import { appendEntry, truncateLog } from './append.ts';
+import { isCatchingUp } from './applying.ts';
 import { advanceCommitIndex } from './commit.ts';
 import { promisedTime } from './lease.ts';
 import type { AppendEntries, AppendEntriesReply, Entry, Index } from './message.ts';
@@ -15,7 +16,6 @@ import { beginRepair, noteLeaderCommit, noteLoss, withLoss } from './repair.ts';
 import { hearLeader } from './role.ts';
 import { resendStaleChunks, sendSnapshotChunks, startSnapshot } from './snapshot.ts';
 import type { RaftState } from './state.ts';
-import { isVoterInForce } from './tracker.ts';
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
@@ -413,15 +413,6 @@ function acknowledge(raft: RaftState, rpc: AppendEntries, lastNewIndex: Index): 
   }
   if (rpc.round > raft.echoedRound) sendAppendReply(raft, rpc, true, durable);
   sendAppendReply(raft, rpc, true, lastNewIndex);
-}
-
-/**
- * Dissertation 4.2.1: a new member votes once it has caught up. A leader measures that by
- * acknowledgements, so a learner gives none while its state machine has not applied what was
- * committed before this message, as long as it reads a large snapshot.
- */
-function isCatchingUp(raft: RaftState): boolean {
-  return raft.lastApplied < raft.deliveredIndex && !isVoterInForce(raft);
 }
 
 /**

@@ -4,6 +4,7 @@
  * changed), so a copy is a slice; `Log` and `Progress` copy themselves. Fields listed in TRANSIENT
  * exist within one step only and are not part of the state.
  */
+import type { ApplyRound } from './applying.ts';
 import type { Configuration, MemberId } from './configuration.ts';
 import { EMPTY_CONFIGURATION } from './configuration.ts';
 import { Log } from './log.ts';
@@ -173,7 +174,7 @@ export class RaftState {
   stopped = false;
   /** The index up to which entries that were once durable are missing, or 0. */
   repairUntil: Index = 0;
-  declare repair?: Repair | undefined;
+  repair: Repair | null = null;
 
   // ---- time (milliseconds of this member's clock)
   now: number;
@@ -199,6 +200,7 @@ export class RaftState {
   /** The log is known to equal the leader's up to here, in this term. */
   matchedIndex: Index = 0;
   incoming: IncomingSnapshot | null = null;
+  applyRound: ApplyRound | null = null;
 
   // ---- leader
   /** The index of this term's no-op. */

@@ -41,6 +41,7 @@ const RESET: Readonly<Record<string, (role: Role) => unknown>> = {
   diskCheckAt: () => -Infinity,
   nextPreferenceAt: () => 0,
   preferenceBackoff: () => 1,
+  applyRound: () => null,
   readRetryAt: () => Infinity,
   roleReason: () => '',
 };
@@ -73,6 +74,7 @@ const DERIVED: ReadonlySet<string> = new Set([
 const UNUSED: ReadonlySet<string> = new Set([
   'snapshot',
   'incoming',
+  'repair',
   'transfer',
   'pendingReads',
   'forwardSeen',
