@@ -196,3 +196,24 @@ test('sessions expire under a leader that cannot evaluate', () => {
   expect([cluster.command('set', []), versionOfRows(cluster)]).toEqual(['NOT_READY', 1]);
   expect(cluster.replica(1).clusterTime).toBeGreaterThanOrEqual(clusterTime + 1000);
 });
+
+test.each([
+  ['a later', [3]],
+  ['the earlier', [1, 2]],
+])('a preferred member that alone has %s version does not take the lead', (_, deployed) => {
+  const cluster = start();
+  cluster.deploy(version(2), ...deployed);
+  cluster.run(1000);
+  const { configuration, currentTerm } = cluster.replica(1).raft;
+  const changes = [{ type: 'update', member: { ...configuration.members[2], priority: 1 } }];
+  cluster.call(cluster.leader(), { type: 'ChangeMembership', mode: 'single', changes });
+  cluster.run(4 * CONFIG.electionTimeoutMax);
+  const heard = cluster.takeSteps('Receive').map(({ rpc }) => rpc.type);
+  expect([heard.includes('TimeoutNowReply'), cluster.replica(1).raft.currentTerm]).toEqual([
+    true,
+    currentTerm,
+  ]);
+
+  cluster.deploy(version(2), ...[1, 2, 3].filter((id) => !deployed.includes(id)));
+  cluster.until(() => cluster.leader() === 3 && versionOfRows(cluster) === 2);
+});

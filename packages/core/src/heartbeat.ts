@@ -5,12 +5,13 @@
  */
 
 import { checkOverload } from './overload.ts';
+import { considerPreferredLeader } from './preference.ts';
 import { beginRound, confirmRounds } from './read.ts';
 import { broadcastBeat } from './replication.ts';
 import { becomeFollower } from './role.ts';
 import type { RaftState } from './state.ts';
 import { quorumOf } from './tracker.ts';
-import { considerPreferredLeader, onLastingOverload } from './transfer.ts';
+import { onLastingOverload } from './transfer.ts';
 
 /**
  * F2 RS.L.1: heartbeats during idle periods prevent election timeouts. First checks whether this

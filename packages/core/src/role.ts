@@ -70,7 +70,6 @@ export function becomeLeader(raft: RaftState): void {
   raft.ledTerm = raft.currentTerm;
   raft.forwardSeen = [];
   raft.forwardQueued?.splice(0);
-  raft.preferenceBackoff = 1;
   raft.nextPreferenceAt = raft.now + raft.config.electionTimeoutMax;
   raft.uncommittedBytes = raft.log.bytesBetween(raft.commitIndex + 1, raft.log.lastIndex);
   raft.aboveHighWater = false;

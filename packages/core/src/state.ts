@@ -21,6 +21,7 @@ import type {
 } from './message.ts';
 import type { RaftConfig } from './options.ts';
 import type { Backoff, Overload, QueueSample } from './overload.ts';
+import type { Offer } from './preference.ts';
 import type { Progress } from './progress.ts';
 import { mix, PURPOSE_REQUEST_IDS, type Seed } from './random.ts';
 import type { Repair } from './repair.ts';
@@ -211,9 +212,9 @@ export class RaftState {
   uncommittedBytes = 0;
   aboveHighWater = false;
   transfer: Transfer | null = null;
-  /** After failed transfers to a preferred leader, the next attempt waits longer. */
+  /** When the leader next looks for a preferred voter (preference.ts). */
   nextPreferenceAt = 0;
-  preferenceBackoff = 1;
+  offers: Offer[] = [];
   snapshotRequested = false;
   /** Size of the log in bytes after the last compaction. */
   compactedBytes = 0;

@@ -38,7 +38,7 @@ export function handleTransferLeadership(raft: RaftState, order: TransferLeaders
 }
 
 /** A transfer blocks all writes, so it only begins if the target can take over soon. */
-function checkTarget(raft: RaftState, target: MemberId): RefusalCode | null {
+export function checkTarget(raft: RaftState, target: MemberId): RefusalCode | null {
   if (target === 0) return 'LAGGING';
   const progress = findProgress(raft, target);
   if (progress === null) return 'UNKNOWN_MEMBER';
@@ -46,7 +46,7 @@ function checkTarget(raft: RaftState, target: MemberId): RefusalCode | null {
   return isResponsive(raft, progress) && progress.state !== 'snapshot' ? null : 'LAGGING';
 }
 
-function beginTransfer(raft: RaftState, id: number, target: MemberId): void {
+export function beginTransfer(raft: RaftState, id: number, target: MemberId): void {
   const deadline = raft.now + raft.config.transferTimeout;
   raft.transfer = { id, term: raft.currentTerm, target, deadline, sentAt: -1 };
 }
@@ -157,7 +157,7 @@ function isVoter(raft: RaftState, id: MemberId): boolean {
   return raft.incomingVoters.includes(id);
 }
 
-function priorityOf(raft: RaftState, id: MemberId): number {
+export function priorityOf(raft: RaftState, id: MemberId): number {
   const member = configurationInForce(raft).members.find((candidate) => candidate.id === id);
   return member?.priority ?? 0;
 }
@@ -237,24 +237,4 @@ export function onLastingOverload(raft: RaftState): void {
   beginBackoff(raft);
   event(raft, { type: 'LinksOverloaded', uncommittedBytes: raft.uncommittedBytes });
   handOver(raft, 'its links cannot carry the load', able.find(({ id }) => id > raft.id) ?? able[0]);
-}
-
-/**
- * A member with a higher priority that has caught up gets leadership; each failure doubles the wait
- * before the next attempt.
- */
-export function considerPreferredLeader(raft: RaftState): void {
-  if (raft.transfer !== null || raft.now < raft.nextPreferenceAt) return;
-  raft.nextPreferenceAt = raft.now + raft.config.electionTimeoutMax * raft.preferenceBackoff;
-  const own = priorityOf(raft, raft.id);
-  let preferred: Progress | null = null;
-  for (const progress of raft.peers) {
-    const priority = priorityOf(raft, progress.id);
-    if (priority <= own || checkTarget(raft, progress.id) !== null) continue;
-    if (progress.matchIndex < raft.log.lastIndex) continue;
-    if (preferred === null || priority > priorityOf(raft, preferred.id)) preferred = progress;
-  }
-  if (preferred === null) return;
-  raft.preferenceBackoff = Math.min(raft.preferenceBackoff * 2, 1024);
-  beginTransfer(raft, 0, preferred.id);
 }

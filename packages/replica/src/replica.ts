@@ -13,6 +13,7 @@ import {
   type MemberId,
   memberOf,
   type Raft,
+  type TimeoutNow,
 } from 'seedraft/core';
 import { Applier } from './applier.ts';
 import { Arrivals } from './arrivals.ts';
@@ -188,7 +189,7 @@ export class Replica {
    * counted if that is not the one bound to the sender's id.
    */
   receive(at: number, incarnation: string, message: MemberMessage): void {
-    const { bootstrap, limits, raiseLevel, tasks, tables, repair } = this.#components;
+    const { bootstrap, limits, raiseLevel, tasks, tables } = this.#components;
     this.#arrivals.end(message.from);
     if (message.type === 'Receipt') this.#noteSlowTransfer(at, message.from);
     if (message.type === 'About') {
@@ -218,19 +219,27 @@ export class Replica {
     }
     if (!tasks.incarnations.admit(message, incarnation, this.raft.configuration)) return;
     limits.noteAlive(message.from, at);
-    if (message.type === 'TimeoutNow' && repair?.declines(message.from)) {
-      const { from: to, term } = message;
-      const reply = {
-        type: 'TimeoutNowReply',
-        from: this.id,
-        to,
-        term,
-        reason: 'NOT_READY',
-      } as const;
-      this.#loop.run(at, () => this.#components.member.transport.send(reply));
-      return;
-    }
-    this.#loop.enter({ type: 'Receive', at, rpc: message });
+    if (message.type === 'TimeoutNow' && this.#outranks(message.from))
+      this.#loop.run(at, () => this.#considerLead(at, message));
+    else this.#loop.enter({ type: 'Receive', at, rpc: message });
+  }
+
+  #outranks(other: MemberId): boolean {
+    const priority = (id: MemberId): number => memberOf(this.raft.configuration, id)?.priority ?? 0;
+    return priority(this.id) > priority(other);
+  }
+
+  /**
+   * The leader may offer the lead only because of this member's priority. A member that would hand
+   * it back at once declines, or it would go back and forth.
+   */
+  #considerLead(at: number, rpc: TimeoutNow): void {
+    const { repair, tables, member } = this.#components;
+    const { from: to, term } = rpc;
+    if (repair?.corruption || tables?.wouldHandOverTo(to)) {
+      const reason = 'NOT_READY';
+      member.transport.send({ type: 'TimeoutNowReply', from: this.id, to, term, reason });
+    } else this.#loop.enter({ type: 'Receive', at, rpc });
   }
 
   /**

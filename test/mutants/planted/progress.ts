@@ -37,9 +37,9 @@ export const progress: readonly Mutant[] = [
   {
     id: 'NO-PREFERENCE',
     title: 'a leader never hands over to a voter of the next higher priority',
-    file: 'packages/core/src/transfer.ts',
-    find: 'priority <= own ||',
-    replace: 'priority <= own + 1 ||',
+    file: 'packages/core/src/preference.ts',
+    find: 'id) <= own ||',
+    replace: 'id) <= own + 1 ||',
     expectedRule: 'L8',
     scenarios: [],
     source: 'a comparison is off by one, and nothing fails',

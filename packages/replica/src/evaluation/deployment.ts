@@ -139,6 +139,10 @@ export class Deployment {
     return unique.areKeptElsewhere ? voters.filter((one) => unique.keepsMore(one)) : [];
   }
 
+  isSuccessor(id: MemberId): boolean {
+    return this.#successors().some((voter) => voter.id === id);
+  }
+
   /** For a leader that has the current rows. */
   transferIfDue(): void {
     const member = this.#member;

@@ -218,6 +218,11 @@ export class Tables {
     return this.#evaluator.takes(input);
   }
 
+  /** Whether this member, as a leader, would leave the lead to `id`, whose code fits better. */
+  wouldHandOverTo(id: MemberId): boolean {
+    return this.#hasRows && this.#deployment.isSuccessor(id);
+  }
+
   /** See `Replica.receiveTogether`. */
   gather(receive: () => void): void {
     this.#isGathering = true;

@@ -10,7 +10,7 @@
  * If no member passes, all keep their rows until an operator accepts those of one. That member then
  * rebuilds its rows from a snapshot of themselves, and passes.
  */
-import { type InstallSnapshot, isVoterIn, type MemberId, memberOf } from 'seedraft/core';
+import { type InstallSnapshot, isVoterIn, type MemberId } from 'seedraft/core';
 import type { CheckStatus } from '../contract/messages.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
@@ -190,14 +190,6 @@ export class RowRepair {
     if (target === undefined || at < this.#handOverAt) return;
     this.#handOverAt = at + HANDOVER_ELECTION_TIMEOUTS * config.electionTimeoutMax;
     this.#member.put({ type: 'TransferLeadership', at, id: this.#member.nextId(), target });
-  }
-
-  /** Whether to refuse leadership that `leader` offers only because of this member's priority. */
-  declines(leader: MemberId): boolean {
-    if (this.corruption === null) return false;
-    const { id, raft } = this.#member;
-    const priority = (one: MemberId): number => memberOf(raft.configuration, one)?.priority ?? 0;
-    return priority(id) > priority(leader);
   }
 
   /** Takes a chunk that was fetched. */

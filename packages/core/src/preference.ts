@@ -1,0 +1,78 @@
+/**
+ * Priorities: a leader hands over to a voter that is preferred. A handover refuses writes, and one
+ * that fails may cost an election, so attempts that do not last become rare.
+ */
+import type { MemberId } from './configuration.ts';
+import type { Index, Term } from './message.ts';
+import type { Progress } from './progress.ts';
+import type { RaftState } from './state.ts';
+import { configurationIndexInForce } from './tracker.ts';
+import { beginTransfer, checkTarget, priorityOf } from './transfer.ts';
+
+/**
+ * The latest handover to a preferred member. It outlasts the term, since an election is just what a
+ * failed handover causes.
+ */
+export interface Offer {
+  readonly to: MemberId;
+  readonly term: Term;
+  readonly configurationIndex: Index;
+  /** The next offer waits for `length` ms, which end at `until`. */
+  readonly length: number;
+  readonly until: number;
+}
+
+/** The first and the longest wait after an offer, as multiples of `electionTimeoutMax`. */
+const FIRST_WAIT = 2;
+const MAX_WAIT = 1024;
+/** An offer is remembered after its wait for as long again, and at least for this multiple. */
+const MIN_MEMORY = 30;
+
+/** Runs at each heartbeat. The voter with the highest priority that is ready gets leadership. */
+export function considerPreferredLeader(raft: RaftState): void {
+  if (raft.transfer !== null || raft.now < raft.nextPreferenceAt) return;
+  const own = priorityOf(raft, raft.id);
+  const higher = raft.peers.filter(
+    ({ id }) => !(priorityOf(raft, id) <= own || isWaiting(raft, id)),
+  );
+  let preferred: Progress | null = null;
+  for (const progress of higher) {
+    if (checkTarget(raft, progress.id) !== null) continue;
+    if (progress.matchIndex < raft.log.lastIndex) continue;
+    const priority = priorityOf(raft, progress.id);
+    if (preferred === null || priority > priorityOf(raft, preferred.id)) preferred = progress;
+  }
+  if (higher.length === 0 || preferred !== null)
+    raft.nextPreferenceAt = raft.now + raft.config.electionTimeoutMax;
+  if (preferred === null) return;
+  noteOffer(raft, preferred.id);
+  beginTransfer(raft, 0, preferred.id);
+}
+
+/** A change of members starts afresh, so that a new priority takes effect at once. */
+function rememberedOffers(raft: RaftState): Offer[] {
+  const memory = MIN_MEMORY * raft.config.electionTimeoutMax;
+  return raft.offers.filter(
+    ({ configurationIndex, length, until }) =>
+      configurationIndex === configurationIndexInForce(raft) &&
+      raft.now < until + Math.max(length, memory),
+  );
+}
+
+function isWaiting(raft: RaftState, id: MemberId): boolean {
+  return rememberedOffers(raft).some(({ to, until }) => to === id && raft.now < until);
+}
+
+/** Each offer doubles the wait, and doubles it again if there was an election since the last. */
+function noteOffer(raft: RaftState, to: MemberId): void {
+  const { currentTerm: term, now, config } = raft;
+  const offers = rememberedOffers(raft);
+  const last = offers.find((offer) => offer.to === to);
+  const length =
+    last === undefined
+      ? FIRST_WAIT * config.electionTimeoutMax
+      : Math.min((last.term === term ? 2 : 4) * last.length, MAX_WAIT * config.electionTimeoutMax);
+  const configurationIndex = configurationIndexInForce(raft);
+  raft.offers = offers.filter((offer) => offer !== last);
+  raft.offers.push({ to, term, configurationIndex, length, until: now + length });
+}

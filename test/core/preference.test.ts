@@ -1,0 +1,31 @@
+/** Proves: a preferred member gets the lead if it can take it soon, and otherwise costs little. */
+import { firstConfiguration } from 'seedraft/core';
+import { expect, test } from 'vitest';
+import { member, World } from './world.ts';
+
+/** Member 1 leads, and member n has the nth priority. */
+function led(...priorities: number[]): World {
+  const world = new World(17);
+  const members = priorities.map((priority, at) => member(at + 1, 'voter', priority));
+  for (const { id } of members) world.add(id, firstConfiguration(members));
+  world.step(world.node(1), { type: 'Campaign', at: 0 });
+  world.run(50);
+  expect(world.leader().id).toBe(1);
+  return world;
+}
+
+test('a preferred member that cannot win causes few elections, and leads once it can', () => {
+  const world = led(1, 0, 0, 0, 2);
+  for (const id of [2, 3, 4]) world.cut.add(`5>${id}`).add(`${id}>5`);
+  world.run(100 * world.config.electionTimeoutMax);
+  expect(world.leaders.size).toBeGreaterThan(1);
+  expect(world.leaders.size).toBeLessThanOrEqual(9);
+  world.heal();
+  expect(world.until(() => world.leader()?.id === 5, 120_000)).toBe(true);
+});
+
+test('a preferred member that declines does not keep the next one from leading', () => {
+  const world = led(0, 1, 2);
+  world.step(world.node(3), { type: 'PersistFailed', at: world.now, seq: 1, code: 'NO_SPACE' });
+  expect(world.until(() => world.leader()?.id === 2)).toBe(true);
+});
