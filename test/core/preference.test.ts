@@ -29,3 +29,21 @@ test('a preferred member that declines does not keep the next one from leading',
   world.step(world.node(3), { type: 'PersistFailed', at: world.now, seq: 1, code: 'NO_SPACE' });
   expect(world.until(() => world.leader()?.id === 2)).toBe(true);
 });
+
+test.each([
+  ['takes the lead', [5, 5, 20], 3],
+  ['takes the lead if the others are as slow', [70, 70, 70], 3],
+  ['is offered nothing', [5, 5, 120], 1],
+])('under load, a preferred member %s: disks of %j ms', (_, delays, leader) => {
+  const world = led(0, 0, 1);
+  for (const node of world.nodes.values()) node.diskDelay = delays[node.id - 1];
+  while (world.now < 2000 && world.leader()?.id === 1) {
+    world.propose(world.node(1), 'x');
+    world.run(world.now + 4);
+  }
+  expect(world.now < 2000).toBe(leader === 3);
+  world.run(world.now + (leader === 3 ? 500 : 0));
+  expect(world.leader().id).toBe(leader);
+  const isRefused = world.replies.some(({ reply }) => reply.result.code === 'TRANSFERRING');
+  expect(isRefused).toBe(leader === 3);
+});

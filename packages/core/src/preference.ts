@@ -30,6 +30,8 @@ const MIN_MEMORY = 30;
 
 /** Runs at each heartbeat. The voter with the highest priority that is ready gets leadership. */
 export function considerPreferredLeader(raft: RaftState): void {
+  const earlier = raft.lastIndexAtBeat;
+  raft.lastIndexAtBeat = raft.log.lastIndex;
   if (raft.transfer !== null || raft.now < raft.nextPreferenceAt) return;
   const own = priorityOf(raft, raft.id);
   const higher = raft.peers.filter(
@@ -37,8 +39,7 @@ export function considerPreferredLeader(raft: RaftState): void {
   );
   let preferred: Progress | null = null;
   for (const progress of higher) {
-    if (checkTarget(raft, progress.id) !== null) continue;
-    if (progress.matchIndex < raft.log.lastIndex) continue;
+    if (checkTarget(raft, progress.id) !== null || !keepsUp(raft, progress, earlier)) continue;
     const priority = priorityOf(raft, progress.id);
     if (preferred === null || priority > priorityOf(raft, preferred.id)) preferred = progress;
   }
@@ -47,6 +48,17 @@ export function considerPreferredLeader(raft: RaftState): void {
   if (preferred === null) return;
   noteOffer(raft, preferred.id);
   beginTransfer(raft, 0, preferred.id);
+}
+
+/**
+ * Whether the member would soon have the whole log, which under load it never has. Either it has
+ * all that the leader had a heartbeat ago, or it is as fast as the quorum of a slow cluster.
+ */
+function keepsUp(raft: RaftState, progress: Progress, earlier: Index): boolean {
+  const { matchIndex, caughtUp, catchUpStartedAt } = progress;
+  if (matchIndex >= earlier) return true;
+  const isPrompt = caughtUp && raft.now < catchUpStartedAt + raft.config.electionTimeoutMin;
+  return isPrompt && matchIndex >= Math.max(raft.commitIndex, raft.termStartIndex);
 }
 
 /** A change of members starts afresh, so that a new priority takes effect at once. */

@@ -77,6 +77,7 @@ export function becomeLeader(raft: RaftState): void {
   setLeader(raft, raft.id);
   announce(raft, 'leader', 'elected by a majority');
   raft.termStartIndex = appendNoop(raft);
+  raft.lastIndexAtBeat = raft.termStartIndex;
 }
 
 function enterTerm(raft: RaftState, term: Term, votedFor: MemberId): void {

@@ -215,6 +215,8 @@ export class RaftState {
   /** When the leader next looks for a preferred voter (preference.ts). */
   nextPreferenceAt = 0;
   offers: Offer[] = [];
+  /** Where the log ended at the leader's latest heartbeat. */
+  lastIndexAtBeat: Index = 0;
   snapshotRequested = false;
   /** Size of the log in bytes after the last compaction. */
   compactedBytes = 0;

@@ -40,6 +40,7 @@ const RESET: Readonly<Record<string, (role: Role) => unknown>> = {
   refuseVotesUntil: () => -Infinity,
   diskCheckAt: () => -Infinity,
   nextPreferenceAt: () => 0,
+  lastIndexAtBeat: () => 0,
   applyRound: () => null,
   readRetryAt: () => Infinity,
   roleReason: () => '',

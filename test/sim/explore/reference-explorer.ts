@@ -231,7 +231,7 @@ function spend(state: Naive, chance: string): Naive {
 // --- the portrait
 
 const TIMES: ReadonlySet<string> = new Set(
-  'now electionTimeout electionDeadline drawOrdinal leaderlessTimeouts lastLeaderContact refuseVotesUntil heartbeatDeadline diskCheckAt nextPreferenceAt applyRound leaseStart roleReason lastContact catchUpTarget catchUpStartedAt caughtUp sentAt issuedAt readRetryAt config seed nextRequest roundStartedAt'.split(
+  'now electionTimeout electionDeadline drawOrdinal leaderlessTimeouts lastLeaderContact refuseVotesUntil heartbeatDeadline diskCheckAt nextPreferenceAt applyRound lastIndexAtBeat leaseStart roleReason lastContact catchUpTarget catchUpStartedAt caughtUp sentAt issuedAt readRetryAt config seed nextRequest roundStartedAt'.split(
     ' ',
   ),
 );
