@@ -52,6 +52,7 @@ export interface Start {
   readonly log?: readonly number[];
   readonly snapshot?: SnapshotMetadata;
   readonly repairUntil?: number;
+  readonly at?: number;
   readonly voters?: readonly number[];
   readonly configuration?: Configuration;
   readonly config?: Partial<RaftConfig>;
@@ -112,6 +113,7 @@ export class Subject {
   #issued = 0;
 
   constructor(start: Start = {}) {
+    this.now = start.at ?? this.now;
     const { snapshot = null, log = [] } = start;
     this.raft = new Raft({
       id: 1,

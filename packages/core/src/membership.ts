@@ -53,7 +53,8 @@ export function handleChangeMembership(raft: RaftState, order: ChangeMembership)
 export function endJointChange(raft: RaftState): void {
   const { id, index, term } = raft.jointChange!;
   raft.jointChange = null;
-  const isGone = index <= raft.commitIndex && raft.log.termAt(index) !== term;
+  // The term of a compacted entry is unknown, so it proves nothing.
+  const isGone = index <= raft.commitIndex && (raft.log.termAt(index) ?? term) !== term;
   replyToProposal(raft, id, 0, { outcome: isGone ? 'superseded' : 'unknown', index, term });
 }
 

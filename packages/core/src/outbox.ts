@@ -120,8 +120,7 @@ export function replyToProposal(
   outcome: ProposalOutcome,
 ): void {
   if (origin === 0) {
-    // Configuration entries that the leader proposed by itself have no requester.
-    if (id !== 0) reply(raft, { type: 'ProposalReply', id, result: outcome });
+    reply(raft, { type: 'ProposalReply', id, result: outcome });
     return;
   }
   send(raft, {

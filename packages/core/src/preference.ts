@@ -47,7 +47,7 @@ export function considerPreferredLeader(raft: RaftState): void {
     raft.nextPreferenceAt = raft.now + raft.config.electionTimeoutMax;
   if (preferred === null) return;
   noteOffer(raft, preferred.id);
-  beginTransfer(raft, 0, preferred.id);
+  beginTransfer(raft, null, preferred.id);
 }
 
 /**

@@ -40,7 +40,7 @@ export class Progress {
   /** The time at which that round began. */
   timedAt = 0;
   /** The time until which the follower votes for nobody else. */
-  promisedUntil = 0;
+  promisedUntil: number = -Infinity;
   /**
    * The newest round whose answer made the leader go back or move on in a snapshot: answers to
    * older ones say nothing about what it has sent since.
@@ -72,7 +72,7 @@ export class Progress {
   snapshotOffset = 0;
   snapshotSent = 0;
   /** When a snapshot chunk, or entries read from disk, were last sent or reported as arriving. */
-  sentAt = 0;
+  sentAt: number = -Infinity;
   /**
    * The measured speed of the link to this follower. `declare` keeps the property absent until the
    * first Receipt, since one more property would change the hashes of saved simulator runs.

@@ -106,12 +106,13 @@ export interface IncomingSnapshot {
 
 /** A leadership transfer, from its beginning until the leader of a later term is known. */
 export interface Transfer {
-  readonly id: number;
+  /** The request, or null if the leader began the transfer by itself. */
+  readonly id: number | null;
   /** The term of the leader that hands over. */
   readonly term: Term;
   readonly target: MemberId;
   readonly deadline: number;
-  /** The time at which TimeoutNow was last sent, or -1. */
+  /** The time at which TimeoutNow was last sent, or -Infinity. */
   readonly sentAt: number;
 }
 

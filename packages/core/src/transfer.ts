@@ -46,9 +46,9 @@ export function checkTarget(raft: RaftState, target: MemberId): RefusalCode | nu
   return isResponsive(raft, progress) && progress.state !== 'snapshot' ? null : 'LAGGING';
 }
 
-export function beginTransfer(raft: RaftState, id: number, target: MemberId): void {
+export function beginTransfer(raft: RaftState, id: number | null, target: MemberId): void {
   const deadline = raft.now + raft.config.transferTimeout;
-  raft.transfer = { id, term: raft.currentTerm, target, deadline, sentAt: -1 };
+  raft.transfer = { id, term: raft.currentTerm, target, deadline, sentAt: -Infinity };
 }
 
 /**
@@ -67,7 +67,7 @@ export function advanceTransfer(raft: RaftState): void {
     return;
   }
   if (progress.matchIndex < raft.log.lastIndex) return;
-  if (transfer.sentAt >= 0 && raft.now < transfer.sentAt + raft.config.heartbeatInterval) return;
+  if (raft.now < transfer.sentAt + raft.config.heartbeatInterval) return;
   raft.transfer = { ...transfer, sentAt: raft.now };
   sendTimeoutNow(raft, transfer.target);
 }
@@ -87,16 +87,15 @@ function failTransfer(raft: RaftState, code: RefusalCode): void {
   rejectTransfer(raft, id, code);
 }
 
-function rejectTransfer(raft: RaftState, id: number, code: RefusalCode): void {
-  // A transfer that the leader started itself (to a preferred leader, or because of a full disk)
-  // has no requester.
-  if (id === 0) return;
+function rejectTransfer(raft: RaftState, id: number | null, code: RefusalCode): void {
+  if (id === null) return;
   const result = { outcome: 'rejected', code, leader: raft.leader } as const;
   reply(raft, { type: 'TransferReply', id, result });
 }
 
-function confirmTransfer(raft: RaftState, id: number, to: MemberId): void {
-  if (id !== 0) reply(raft, { type: 'TransferReply', id, result: { outcome: 'transferred', to } });
+function confirmTransfer(raft: RaftState, id: number | null, to: MemberId): void {
+  if (id !== null)
+    reply(raft, { type: 'TransferReply', id, result: { outcome: 'transferred', to } });
 }
 
 /**
@@ -148,7 +147,7 @@ export function handleTimeoutNowReply(raft: RaftState, rpc: TimeoutNowReply): vo
   const isPreferred = priorityOf(raft, rpc.from) > priorityOf(raft, raft.id);
   const progress = findProgress(raft, rpc.from);
   if (isPreferred && rpc.reason === 'NOT_READY' && progress !== null) progress.hasDeclined = true;
-  if (raft.transfer.sentAt >= 0) failTransfer(raft, rpc.reason);
+  if (raft.transfer.sentAt > -Infinity) failTransfer(raft, rpc.reason);
 }
 
 // --- hand-over
@@ -217,7 +216,7 @@ export function onSlowDisk(raft: RaftState): void {
     return;
   }
   const successor = raft.transfer === null ? bestSuccessor(raft) : null;
-  if (successor?.matchIndex === raft.log.lastIndex) beginTransfer(raft, 0, successor.id);
+  if (successor?.matchIndex === raft.log.lastIndex) beginTransfer(raft, null, successor.id);
 }
 
 /**
