@@ -15,7 +15,6 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   fd85de0e84: 'Of successors that are equal, any will do.',
   '6ea9c23400': 'Answered proposals leave the list earlier.',
   '7756288a3b': 'Members send chunks with their bytes, and transports drop damaged frames.',
-  cf2f731832: 'No clock shows 0 when leadership is handed over.',
   '70333adac1':
     'LevelDB is told of one deleted record less, and frees its space whenever it merges the records beside it.',
   e14d184039: 'A sentence for people names another place.',
@@ -40,8 +39,6 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   '4c24177449': 'An array grows when its places are set.',
   '33b22b8b1a': 'Only a hash with 32 leading zeros gets here: one element in four billion.',
   babd627ce3: 'No register reaches either rank before 10^14 elements.',
-  '85f0d6b679':
-    'An own snapshot contains only entries that were appended or installed before, which have ended the repair.',
   '9b45ced00f': 'A sentence for people names an empty range too.',
   '2ad36a5990': 'The queue is copied more often, with the same contents.',
   b06502ff49: 'Aborted calls are swept sooner.',
