@@ -154,8 +154,8 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
   },
   'repair-kept-by-a-crash': {
     file: 'sim/src/properties/durable-state.ts',
-    find: 'shadow.durable.lastIndex >= shadow.forgotten',
-    replace: 'false',
+    find: 'if (holdsForgotten(shadow))',
+    replace: 'if (false)',
   },
   'repair-undone-by-an-old-store': {
     file: 'sim/src/properties/durable-state.ts',
