@@ -94,6 +94,7 @@ export function refusalsOf(scenario: Scenario, hasOwnMachine = false): string[] 
     ['workload.kind', isBuiltIn, 'not in this workload'],
     ['expect', expect !== 'pass', 'a chaos run is always expected to pass'],
     ['drill', scenario.drill === true, 'its time limits hold only in simulated time'],
+    ['steady', scenario.steady !== undefined, 'its time limits hold only in simulated time'],
     ['cluster.learners', (cluster.learners ?? 0) > 0, 'let them join with the fault add'],
     ['cluster.logs', cluster.logs !== undefined, 'real members start with an empty log'],
     ['cluster.terms', cluster.terms !== undefined, 'real members start with an empty log'],

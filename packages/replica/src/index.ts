@@ -142,6 +142,13 @@ export {
 /** @internal */
 export { SnapshotRefused } from './contract/stopped.ts';
 /** @internal */
+export {
+  type HeldState,
+  StateAges,
+  TEMPORARY_STATES,
+  type TemporaryStateName,
+} from './contract/temporary-states.ts';
+/** @internal */
 export type { Difference } from './guards/state-comparison.ts';
 /** @internal */
 export { MIN_JUMP } from './membership/index-jump.ts';

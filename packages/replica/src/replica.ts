@@ -26,8 +26,10 @@ import type { MemberMessage } from './contract/ports.ts';
 import type { AskedRequest, ClientRequest, Switch } from './contract/request.ts';
 import type { Row } from './contract/rows.ts';
 import { writeFailed } from './contract/stopped.ts';
+import type { HeldState } from './contract/temporary-states.ts';
 import type { Corruption } from './guards/row-repair.ts';
 import type { Difference } from './guards/state-comparison.ts';
+import { heldStates } from './held-states.ts';
 import type { Lag } from './lag.ts';
 import { Loop } from './loop.ts';
 import type { BootstrapStatus } from './membership/bootstrap.ts';
@@ -170,6 +172,16 @@ export class Replica {
   /** @internal Why this member's version of a definition with tables cannot serve, or null. */
   get whyNoQueries(): string | null {
     return this.#components.tables?.whyNoQueries ?? null;
+  }
+
+  /** @internal The temporary states that this member is in, and that must make progress. */
+  heldStates(): Iterable<HeldState> {
+    return heldStates(this.#components, this.#slowTransferAt);
+  }
+
+  /** @internal The cluster time that this member would give an entry at local time `at`. */
+  estimatedTime(at: number): number {
+    return this.#state.time.stamp(at);
   }
 
   /** The digest of state machine, sessions and cluster time at appliedIndex. */

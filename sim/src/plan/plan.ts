@@ -280,6 +280,8 @@ export interface ArchivePlan {
   readonly keep?: number;
 }
 
+export const STEADY_LOADS = ['writes', 'scans', 'none'] as const;
+
 export interface Plan {
   readonly version: 1;
   readonly scenario: string;
@@ -332,6 +334,11 @@ export interface Plan {
   readonly liveness: boolean;
   /** Whether a drill follows the liveness phase (raft/drill). */
   readonly drill?: boolean;
+  /**
+   * Adds this load to that of the clients, checks that no temporary state lasts (raft/steady), and
+   * ends the faults before `duration` once nothing is pending.
+   */
+  readonly steady?: (typeof STEADY_LOADS)[number];
   /** Clocks drift further than leases assume, so lease reads need not be linearizable. */
   readonly beyondDriftBound: boolean;
   /** Also checks the whole history for linearizability by search. */

@@ -28,7 +28,7 @@ interface Lifetime {
 }
 
 /** What a change of leader may add to a ttl, ms (docs/key-value/key-value.md, Expiry). */
-const LOST_AT_CHANGE = 1000;
+export const LOST_AT_CHANGE = 1000;
 
 /** A period in which a leader has applied its whole log and writes nothing. */
 interface IdlePeriod {

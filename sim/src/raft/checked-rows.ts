@@ -18,6 +18,8 @@ export class CheckedRows implements RowStore {
   readonly #name: string;
   /** False if this boot moves the state from the rows into memory. */
   readonly isUsed: boolean;
+  /** The index of the state in the latest batch of this boot, or null if that had none. */
+  savedIndex: number | null = null;
   /** Whether a follower, a backup or a failed check has needed the whole state. */
   #isWanted: boolean;
 
@@ -46,6 +48,11 @@ export class CheckedRows implements RowStore {
 
   get isBusy(): boolean {
     return this.#awaited.size > 0;
+  }
+
+  /** The oldest frozen view, unless a backup may be reading it. */
+  get oldestView(): number | undefined {
+    return this.#openBackups > 0 ? undefined : this.#views.values().next().value;
   }
 
   get isReading(): boolean {
@@ -111,6 +118,7 @@ export class CheckedRows implements RowStore {
   }
 
   write(token: number, batch: RowBatch): void {
+    this.savedIndex = batch.saved?.snapshot.lastIncludedIndex ?? null;
     const prefix = batch.saved?.dropped[0];
     if (prefix === undefined) {
       this.#isSweeping = false;
@@ -135,6 +143,7 @@ export class CheckedRows implements RowStore {
   }
 
   clear(token: number): void {
+    this.savedIndex = null;
     this.#unswept.clear();
     this.#awaited.add(token);
     this.#rows.clear(token);

@@ -150,6 +150,14 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     antecedent: 'members that had to keep up with the load of a drill',
     catches: ['AUTO-PROMOTE-DEAD', 'SENT-SNAPSHOT-DROPPED', 'LARGE-STORED-ENTRY'],
   },
+  {
+    id: 'L10',
+    name: 'No temporary state lasts',
+    definition:
+      'In a run with `steady`, while conditions stay the same and a healthy majority exists, every temporary state of a healthy member ends within 20 election timeouts, unless it may rightly last. Elections stay few, and followers catch up without a further write.',
+    antecedent: 'steady runs that had a healthy majority for long enough',
+    catches: [],
+  },
 ];
 
 /**

@@ -50,6 +50,8 @@ const ON_WIRE: ReadonlySet<string> = new Set([
 export class Operators {
   readonly #world: World;
   readonly #faults: RaftFaultWorld;
+  /** The requests for backups that have no answer, with the time at which each was made. */
+  readonly #backups = new Set<{ member: SimMember; boots: number; since: Micros }>();
 
   constructor(world: World, faults: RaftFaultWorld) {
     this.#world = world;
@@ -83,11 +85,20 @@ export class Operators {
     const { createMachine } = this.#world.roster;
     const backup = new Backup(this.#world, member, createMachine, pause);
     backup.onEnd = onEnd;
+    const open = { member, boots: member.boots, since: this.#world.now };
+    this.#backups.add(open);
     this.order(member, request, (reply) => {
+      this.#backups.delete(open);
       this.#count(request, reply);
       if (reply.type === 'Ok') backup.read(reply.value as Capture);
       else onEnd?.(null);
     });
+  }
+
+  /** When the oldest backup was requested that this boot of the member has not begun. */
+  oldestBackup(member: SimMember): Micros | undefined {
+    return [...this.#backups].find((one) => one.member === member && one.boots === member.boots)
+      ?.since;
   }
 
   /** Asks the leader once to raise the feature level, and checks its answer (S23.level). */

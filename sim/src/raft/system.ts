@@ -40,6 +40,7 @@ import { Nemesis } from './nemesis.ts';
 import { OverloadRules } from './overload-rules.ts';
 import { REPLAYED_ROLLOUT, Rollout, TABLES_ROLLOUT } from './rollout.ts';
 import { SlowLinkRules } from './slow-link-rules.ts';
+import { SteadyRun } from './steady/steady-run.ts';
 import { Trace } from './trace.ts';
 import { World } from './world.ts';
 
@@ -59,6 +60,8 @@ export class RaftSystem implements System {
   /** Null unless the run has a drill. */
   readonly #work: WorkBounds | null;
   readonly #archive: Archive | null;
+  /** Null unless the plan has `steady`. */
+  readonly #steady: SteadyRun | null;
   #checked = 0;
   /** The commands of the newest entry that any member has begun to apply. */
   #latestAnswers: AppliedCommand[] = [];
@@ -117,6 +120,7 @@ export class RaftSystem implements System {
     this.world.roster.archive = this.#archive;
 
     this.#work = plan.liveness && plan.drill ? new WorkBounds(plan) : null;
+    this.#steady = plan.steady ? new SteadyRun(this.world, this.#nemesis, this.clients) : null;
     const range = rangeOf(record?.trace);
     this.trace = range && new Trace(this.world, range);
     this.world.network.trace = this.trace;
@@ -130,7 +134,9 @@ export class RaftSystem implements System {
     const rules = [this.#rulebook, this.#states, this.#work, this.#archive, ...service].filter(
       (one) => one !== null,
     );
-    this.world.start([this.clients, ...trace, ...earlyObservers, ...rules, ...observers]);
+    const steady = this.#steady === null ? [] : [this.#steady, this.#steady.health];
+    const all = [...rules, ...steady];
+    this.world.start([this.clients, ...trace, ...earlyObservers, ...all, ...observers]);
     this.#nemesis.schedule();
     this.world.roster.rollout?.schedule(this.#nemesis, this.world.randomness.draw('rollout', 0));
     this.#archive?.start();
@@ -139,6 +145,11 @@ export class RaftSystem implements System {
 
   advance(wait: Wait): boolean | null {
     return this.world.advance(wait);
+  }
+
+  *work(isMet: Wait['isMet']): Phase<boolean> {
+    if (this.#steady !== null) return yield* this.#steady.run(isMet);
+    return yield { until: this.world.plan.duration, isMet };
   }
 
   *heal(): Phase<RunOutcome> {
@@ -247,6 +258,7 @@ export class RaftSystem implements System {
         ...this.#run?.application?.checks(),
         ...(this.#archive && { S34: this.#archive.checks }),
         ...this.#live,
+        ...(this.#steady && { L10: this.#steady.checks }),
         LIN: this.#checked,
       },
       messages,

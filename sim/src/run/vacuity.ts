@@ -40,7 +40,8 @@ export interface Expected {
 export const EVERYTHING: Expected = {
   faults: [...FAULT_CLASSES, ...SITUATION_FAULTS.flatMap(classesOf)],
   rules: [...RULES.map(({ definition }) => definition.id), LINEARIZABILITY.id].concat(
-    LIVENESS_RULES.map(({ id }) => id),
+    // Only scenarios with `steady` check L10.
+    LIVENESS_RULES.map(({ id }) => id).filter((id) => id !== 'L10'),
   ),
   // A campaign need not have sent a `Receipt` message, since only the few seeds with slow links do.
   messages: MESSAGE_TYPES.filter((type) => type !== 'Receipt'),

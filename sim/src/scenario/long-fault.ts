@@ -12,11 +12,11 @@ import { touchesDisk } from './swarm.ts';
 
 type Fault = Pick<FaultPlan, 'fault' | 'parameters'>;
 
-const TIMEOUT: Micros = CALM_RAFT.electionTimeoutMax * 1_000;
-const START: Micros = 4 * TIMEOUT;
+export const TIMEOUT: Micros = CALM_RAFT.electionTimeoutMax * 1_000;
+export const START: Micros = 4 * TIMEOUT;
 const LENGTH: Micros = 20 * TIMEOUT;
 
-export function withLongFault(plan: Plan, draw: Draw): Plan {
+export function withLongFault(plan: Plan, draw: Draw, length = LENGTH): Plan {
   const { mixed: _, memberLimits: __, ...unlimited } = plan;
   const names = ['n1', 'n2', 'n3', 'n4', 'n5'].slice(0, draw.pick('voters', [3, 3, 5]));
   const preferred = draw.chance('priority', 300_000) ? draw.pick('preferred', names) : null;
@@ -32,8 +32,9 @@ export function withLongFault(plan: Plan, draw: Draw): Plan {
   const bandwidth = draw.chance('slow links', 400_000)
     ? draw.pick('bandwidth', [300_000, 600_000])
     : null;
-  const drawn = bandwidth === null ? drawFault(draw, names) : slowLinks(draw, names, bandwidth);
-  const faults = drawn.map((fault, id) => ({ id, at: START, duration: LENGTH, ...fault }));
+  const drawn =
+    bandwidth === null ? drawFault(draw, names, length) : slowLinks(draw, names, bandwidth);
+  const faults = drawn.map((fault, id) => ({ id, at: START, duration: length, ...fault }));
   const { forwardProposals, leaseReads } = plan.raft;
   return {
     ...unlimited,
@@ -52,7 +53,7 @@ export function withLongFault(plan: Plan, draw: Draw): Plan {
       ...(bandwidth !== null && beyond(bandwidth, draw)),
     },
     faults,
-    duration: START + LENGTH,
+    duration: START + length,
   };
 }
 
@@ -82,7 +83,7 @@ function beyond(bandwidth: number, draw: Draw): Partial<WorkloadPlan> {
   };
 }
 
-function drawFault(draw: Draw, names: readonly string[]): Fault[] {
+function drawFault(draw: Draw, names: readonly string[], length: Micros): Fault[] {
   const target = draw.pick('target', ['leader', 'leader', 'follower']);
   const direction = draw.pick('direction', ['symmetric', 'inbound', 'outbound']);
   const on = (fault: string, parameters: Fault['parameters'] = {}): Fault[] => [
@@ -95,10 +96,10 @@ function drawFault(draw: Draw, names: readonly string[]): Fault[] {
     on('slow', { delay: draw.pick('delay', [2_000, 10_000, 50_000]) }),
     on('partition', { shape: 'isolate', direction, clients: draw.chance('clients', 500_000) }),
     on('disk-full'),
-    on('disk-stall', { stall: LENGTH }),
+    on('disk-stall', { stall: length }),
     on('disk-slow', { factor: draw.pick('factor', [100, 300, 3_000]) }),
-    on('disk-error', { operation: 'write', restart: LENGTH }),
-    on('fsync-failure', { restart: LENGTH }),
+    on('disk-error', { operation: 'write', restart: length }),
+    on('fsync-failure', { restart: length }),
     on('clock-freeze'),
     on('clock-drift', { drift: draw.pick('drift', [-500_000, 500_000]) }),
     onLinks(draw, names, { drop: draw.pick('drop', [100_000, 300_000, 900_000]) }),

@@ -1,6 +1,12 @@
 /** Plans the run of a Raft cluster. */
 import type { RaftConfig } from 'seedraft/core';
-import type { FaultPlan, MemberPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
+import {
+  type FaultPlan,
+  type MemberPlan,
+  type Plan,
+  STEADY_LOADS,
+  type WorkloadPlan,
+} from '../plan/plan.ts';
 import { type Draw, Randomness } from '../time/random.ts';
 import { planArchive } from './archive.ts';
 import { CALM_RAFT, CALM_SNAPSHOT, CALM_WORKLOAD, DEFAULTS } from './defaults.ts';
@@ -29,6 +35,7 @@ import {
 } from './plan-common.ts';
 import { type Scenario, SWARM_GROUPS } from './schema.ts';
 import { withSituations } from './situations.ts';
+import { withLastingState } from './state-causes.ts';
 import { hasMembershipFault, touchesDisk } from './swarm.ts';
 import { type FaultDrawer, variedFaults } from './variation.ts';
 
@@ -115,6 +122,8 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
   // (situations.ts) nor the drill, the final phase in which every valid request must succeed.
   if (scenario.search === 'steps') return plan;
 
+  if (scenario.steady !== undefined) return planSteady(scenario, plan);
+
   const { drill: isNeeded, ...whole } = leavesAllToSeed(scenario)
     ? derived(planSituations(scenario, plan, base, faultsFrom))
     : plan;
@@ -125,6 +134,15 @@ export function planCluster(scenario: Scenario, seed: string, own: boolean): Pla
     (isDrawn('membership') && draw.chance('drill', DRILLS));
   const drill = scenario.liveness && (scenario.drill ?? (workload.kind !== 'own' && isWanted));
   return drill ? { ...whole, drill } : whole;
+}
+
+function planSteady(scenario: Scenario, plan: Plan): Plan {
+  const draw = new Randomness(plan.root).draw('plan.steady', 0);
+  const load = scenario.steady === 'drawn' ? undefined : scenario.steady;
+  const steady = leavesAllToSeed(scenario)
+    ? derived(withLastingState(plan, draw, load))
+    : { ...plan, steady: load ?? draw.pick('load', STEADY_LOADS) };
+  return scenario.drill ? { ...steady, drill: true } : steady;
 }
 
 /**

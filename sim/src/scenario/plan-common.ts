@@ -50,6 +50,7 @@ export function isFullyRandom(scenario: Scenario): boolean {
   return (
     scenario.search !== 'steps' &&
     !scenario.bare &&
+    scenario.steady === undefined &&
     SWARM_GROUPS.every((group) => scenario.swarm.includes(group)) &&
     [cluster, network, disk, clocks, workload].every((part) => Object.keys(part).length === 0)
   );

@@ -5,7 +5,8 @@ import { CALM_DISK, CALM_NETWORK, CALM_WORKLOAD, DEFAULTS } from './defaults.ts'
 import { derived } from './plan-common.ts';
 
 /** Keeps a plan's members and seed, and replaces its timed workload and faults by `schedule`. */
-export function withSchedule({ drill: _, ...plan }: Plan, schedule: readonly string[]): Plan {
+export function withSchedule(given: Plan, schedule: readonly string[]): Plan {
+  const { drill: _, steady: __, ...plan } = given;
   const isProtocol = plan.workload.kind === 'protocol';
   const workload = { ...CALM_WORKLOAD, kind: 'protocol', clients: 0, rate: 0 } as const;
   return derived({

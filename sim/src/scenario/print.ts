@@ -80,6 +80,7 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
       (plan.drill || hasMembershipFault(plan.faults)) && {
         drill: plan.drill === true,
       }),
+    ...(plan.steady !== undefined && { steady: plan.steady }),
     expect: plan.expect === 'pass' ? 'pass' : `violation ${plan.expect.violation}`,
   };
 

@@ -8,7 +8,7 @@ import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { z } from 'zod';
 import { knobFields, latencySchema } from '../faults/network.ts';
 import { MEMBER_NAME } from '../faults/target.ts';
-import { RACE_KINDS, WORKLOAD_KINDS } from '../plan/plan.ts';
+import { RACE_KINDS, STEADY_LOADS, WORKLOAD_KINDS } from '../plan/plan.ts';
 import { TABLE_LIMITS } from '../plan/table-limits.ts';
 import { MAX_MEMBERS } from '../protocol/roster.ts';
 import { range } from '../time/range.ts';
@@ -399,6 +399,11 @@ export const scenarioSchema = z.strictObject({
    * under load.
    */
   drill: z.boolean().optional(),
+  /**
+   * Adds this load, checks that no temporary state lasts (L10), and ends the faults once nothing is
+   * pending. With `drawn` and `swarm: all`, the seed draws a state, and faults that cause it.
+   */
+  steady: z.enum([...STEADY_LOADS, 'drawn']).optional(),
   expect: z
     .union(
       [

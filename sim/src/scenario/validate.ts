@@ -249,6 +249,7 @@ function checkBare(scenario: Scenario): Problem[] {
   const { cluster, workload, schedule, archive, calls, races, drill, bytes, blackBox } = scenario;
   const settings = {
     ...{ schedule, archive, calls, races, drill, bytes, blackBox },
+    steady: scenario.steady,
     search: scenario.search === 'steps',
     swarm: scenario.swarm.includes('machine'),
     'cluster.turn': cluster.turn,

@@ -27,6 +27,10 @@ export const BOUNDS = {
   writesUntilDeleted: 10,
   /** Longest election timeouts for which a replaced snapshot may stay unused. */
   snapshotTimeouts: 20,
+  /** Longest election timeouts for which a temporary state may last under steady conditions. */
+  stateTimeouts: 20,
+  /** Elections under steady conditions, beside one for each doubling of the time. */
+  steadyElections: 3,
   /** Longest election timeouts for which a read may wait for another member. */
   readTimeouts: 2,
   /** How long a watch may lag behind a known commit, as a multiple of `electionTimeoutMax`. */

@@ -4,7 +4,7 @@
  * without a connection share one queue.
  */
 import type { ReplyRoom } from '../contract/request.ts';
-import type { OpenRead } from './reads.ts';
+import { type OpenRead, oldest } from './reads.ts';
 
 type Queues = Map<ReplyRoom | undefined, OpenRead[]>;
 
@@ -22,6 +22,11 @@ export class DeferredReads {
 
   get hasReady(): boolean {
     return this.#ready.size > 0;
+  }
+
+  /** The lowest request id among the reads that may run, or Infinity. */
+  get oldestReady(): number {
+    return oldest([...this.#ready.values()].map(([first]) => first!));
   }
 
   /** Whether a read must wait because its connection has a full send buffer or blocked reads. */

@@ -17,7 +17,7 @@ import { Capture } from '../state/capture.ts';
 import { describe } from '../state/machine-calls.ts';
 import { DeferredReads } from './deferred-reads.ts';
 import { QueryTime } from './query-time.ts';
-import { type OpenRead, Reads, WHOLE_STATE } from './reads.ts';
+import { type OpenRead, oldest, Reads, WHOLE_STATE } from './reads.ts';
 import { refusal, type SendReply } from './reply.ts';
 import { TableReads } from './table-reads.ts';
 
@@ -87,6 +87,16 @@ export class Queries {
 
   get deferredTotal(): number {
     return this.#deferred.total;
+  }
+
+  /** The request id of the oldest read that waits only for its turn, or Infinity. */
+  get oldestRead(): number {
+    return Math.min(this.#reads.oldestDue(this.#member.state.index), this.#deferred.oldestReady);
+  }
+
+  /** The same for requests for the whole state, which wait until it is saved. */
+  get oldestCapture(): number {
+    return oldest(this.#captures);
   }
 
   runDue(at: number): void {

@@ -27,6 +27,10 @@ export interface OpenRead {
 
 const NONE: readonly OpenRead[] = [];
 
+/** The lowest request id, or Infinity. */
+export const oldest = (reads: readonly OpenRead[]): number =>
+  reads.reduce((least, { requestId }) => Math.min(least, requestId), Infinity);
+
 export class Reads {
   /** Reads that wait for the core, by their id in the core. */
   readonly #asked = new Map<number, OpenRead[]>();
@@ -75,6 +79,11 @@ export class Reads {
     let at = waiting.length;
     while (at > 0 && waiting[at - 1]!.readIndex > index) at -= 1;
     return at === waiting.length ? NONE : waiting.splice(at);
+  }
+
+  /** The lowest request id among the reads that can be answered at `applied`, or Infinity. */
+  oldestDue(applied: Index): number {
+    return oldest(this.#waiting.filter(({ readIndex }) => readIndex <= applied));
   }
 
   hasDue(applied: Index): boolean {

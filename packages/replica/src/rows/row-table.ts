@@ -43,6 +43,8 @@ export class RowTable implements Rows {
   /** The ranges for the next call of the state machine. */
   #areas: RowArea[] | null = null;
   #isLoading = false;
+  /** The pages that were read for the latest call. */
+  #pages = 0;
 
   constructor(
     store: RowStore,
@@ -161,6 +163,11 @@ export class RowTable implements Rows {
     return this.#isLoading || this.#areas !== null;
   }
 
+  /** Grows while a long scan is read. It stays 0 for short ones, however many follow each other. */
+  get scanProgress(): number {
+    return this.#pages >> 6;
+  }
+
   get isLoading(): boolean {
     return this.#isLoading;
   }
@@ -175,6 +182,7 @@ export class RowTable implements Rows {
   /** Reads the ranges for the next call. Nothing may be written until then. */
   load(ranges: readonly RowRange[]): void {
     this.#isLoading = true;
+    this.#pages = 0;
     this.#loadNext(ranges, []);
   }
 
@@ -211,6 +219,7 @@ export class RowTable implements Rows {
     };
 
     const take = (page: readonly Row[], isLast: boolean): void => {
+      this.#pages += 1;
       for (const row of page) {
         addWritesBefore(`${row.key}\0`);
         if (area.isFull) break;

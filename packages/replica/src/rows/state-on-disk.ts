@@ -194,6 +194,11 @@ export class StateOnDisk {
     return this.isWriting || this.#isFilling || this.rows.isHeld ? Infinity : this.#dueAt;
   }
 
+  /** Whether a batch is being written, or should have been begun by local time `at`. */
+  isOverdue(at: number): boolean {
+    return this.isWriting || this.#dueAt <= at;
+  }
+
   /** Notes that entries were applied at local time `at`. */
   changed(at: number): void {
     this.#dueAt = Math.min(this.#dueAt, at + this.#policy.batchAfter);

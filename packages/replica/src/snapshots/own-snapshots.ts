@@ -132,6 +132,12 @@ export class OwnSnapshots {
     return this.#taking !== null;
   }
 
+  /** Changes when a snapshot begins or grows. Snapshots without bytes do not count. */
+  get progress(): string {
+    const taking = this.#taking;
+    return taking?.writer ? `${taking.id} ${taking.writer.size}` : '';
+  }
+
   /** Whether the store has been asked to make the snapshot being taken the base. */
   get isSealing(): boolean {
     return Boolean(this.#taking?.sealing);

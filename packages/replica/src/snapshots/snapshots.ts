@@ -168,6 +168,20 @@ export class Snapshots {
     return this.#own.isTaking || this.#awaitedIndex > 0;
   }
 
+  get isLoading(): boolean {
+    return this.#reading !== null;
+  }
+
+  get receivedBytes(): number {
+    return this.#incoming.storedBytes;
+  }
+
+  /** Changes whenever bytes of a snapshot were taken or loaded. */
+  get progress(): string {
+    const saved = this.#awaitedIndex > 0 && this.#member.state.disk!.rows.scanProgress;
+    return `${this.#own.progress} ${saved} ${this.#reading?.offset}`;
+  }
+
   /** The newest durable snapshot. */
   get base(): SnapshotMetadata | null {
     return this.#own.base;

@@ -145,6 +145,10 @@ export class IncomingSnapshot {
     return this.#metadata?.id ?? null;
   }
 
+  get storedBytes(): number {
+    return this.#storedBytes;
+  }
+
   /** Whether the snapshot being received holds nothing after this index. */
   endsBy(index: Index): boolean {
     return this.#metadata !== null && this.#metadata.lastIncludedIndex <= index;
@@ -231,6 +235,10 @@ export class SnapshotReading {
     this.#store = store;
     this.#chunkBytes = chunkBytes;
     this.#sink = sink;
+  }
+
+  get offset(): number {
+    return this.#offset;
   }
 
   awaits(id: string, offset: number): boolean {

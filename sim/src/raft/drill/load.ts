@@ -12,7 +12,7 @@ import { memberLimits } from '../../plan/settings.ts';
 import { EventKind } from '../../time/choices.ts';
 import type { Micros } from '../../time/clock.ts';
 import { msg, ref } from '../../violations/text.ts';
-import type { SimMember } from '../member.ts';
+import type { Order, SimMember } from '../member.ts';
 import type { HealthyCluster } from './cluster.ts';
 
 /** A write that is valid for every state machine. */
@@ -92,9 +92,14 @@ export class Load {
   }
 }
 
-function submit(member: SimMember, request: ClientRequest): void {
+/** Makes a request from the member's own process. */
+export function submit(
+  member: SimMember,
+  request: ClientRequest,
+  answer: Order['answer'] = () => {},
+): void {
   if (!member.isRunning) return;
-  member.input(EventKind.Operator, 0, 0, { request, answer: () => {}, isOwn: true });
+  member.input(EventKind.Operator, 0, 0, { request, answer, isOwn: true });
 }
 
 /**

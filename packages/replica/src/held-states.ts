@@ -1,0 +1,62 @@
+/**
+ * Lists the temporary states that a member can see by itself (contract/temporary-states.ts). It
+ * leaves out those that may last, and those that another problem reports: an election, a full disk,
+ * stalled commits, corrupt rows and the archive.
+ */
+import { memberOf } from 'seedraft/core';
+import type { Components } from './components.ts';
+import type { HeldState } from './contract/temporary-states.ts';
+
+/** `slowTransferAt` is the last time that a part of a large message arrived. */
+export function* heldStates(components: Components, slowTransferAt: number): Generator<HeldState> {
+  const { member, snapshots, tasks, repair, lag, clients } = components;
+  const { id, raft, state } = member;
+  const { disk } = state;
+  if (tasks.writes.dueAt < Infinity || disk?.isRefused || repair?.corruption) return;
+
+  const bytes = snapshots.progress;
+  if (snapshots.isTaking)
+    yield { name: 'taking a snapshot', member: id, progress: `${snapshots.base?.id} ${bytes}` };
+  if (snapshots.isLoading) yield { name: 'loading a snapshot', member: id, progress: bytes };
+  if (snapshots.isReady) {
+    // A scan of very many rows holds up everything else, but it does make progress.
+    const scanned = disk?.rows.scanProgress ?? 0;
+    if (state.index < raft.deliveredIndex)
+      yield { name: 'unapplied entries', member: id, progress: `${state.index} ${scanned}` };
+    if (disk?.isOverdue(member.now))
+      yield { name: 'unsaved rows', member: id, progress: `${disk.batches} ${scanned}` };
+    const { oldestRead, oldestCapture } = clients.queries;
+    if (oldestRead < Infinity)
+      yield { name: 'waiting read', member: id, progress: `${oldestRead} ${scanned}` };
+    if (oldestCapture < Infinity)
+      yield { name: 'backup', member: id, progress: `${oldestCapture} ${scanned}` };
+  }
+
+  // Under load a member keeps taking snapshots, which brings only a leader's followers closer.
+  const progress = `${member.isLeader ? bytes : snapshots.receivedBytes} ${slowTransferAt}`;
+  const { repairUntil, durableIndex: index } = raft;
+  const target = lag.leaderCommitIndex;
+  if (member.isLeader) yield* statesOfLeader(components, progress);
+  else if (raft.leader === 0 || repairUntil > target || !memberOf(raft.configuration, id)) return;
+  else if (repairUntil > 0) yield { name: 'repair', member: id, progress, index, target };
+  else if (index < target) yield { name: 'catch-up', member: id, progress: `${index} ${progress}` };
+}
+
+function* statesOfLeader({ member }: Components, progress: string): Generator<HeldState> {
+  const { raft, config } = member;
+  const { configuration, commitIndex } = raft;
+  const isSettled = commitIndex >= raft.configurationIndex;
+  if (isSettled && configuration.outgoing !== null && configuration.autoLeave)
+    yield { name: 'joint configuration', member: member.id };
+
+  const mayPromote = config.autoPromote && isSettled && configuration.outgoing === null;
+  for (const { id, state, silentFor, snapshotOffset, matchIndex } of raft.status().followers) {
+    if (silentFor >= config.electionTimeoutMax) continue;
+    const entry = memberOf(configuration, id);
+    if (state === 'snapshot')
+      yield { name: 'sending a snapshot', member: id, progress: `${snapshotOffset} ${progress}` };
+    // A learner that is behind may simply be too slow for the load.
+    else if (mayPromote && entry?.role === 'learner' && !entry.demoted && matchIndex >= commitIndex)
+      yield { name: 'promotion', member: id };
+  }
+}

@@ -1,0 +1,265 @@
+/**
+ * Plans a steady run. The seed draws a temporary state first, and then faults that cause it, since
+ * independent faults rarely reach most states. The cluster is that of a long fault (long-fault.ts),
+ * with unequal disks and links.
+ */
+
+import { HIGHEST_LEVEL, TEMPORARY_STATES, type TemporaryStateName } from 'seedraft/replica';
+import { type FaultPlan, type Plan, STEADY_LOADS } from '../plan/plan.ts';
+import type { Micros } from '../time/clock.ts';
+import type { LatencyKnobs } from '../time/latency.ts';
+import type { Draw } from '../time/random.ts';
+import { CALM_DISK, CALM_NETWORK, CALM_WORKLOAD } from './defaults.ts';
+import { START, TIMEOUT, withLongFault } from './long-fault.ts';
+import { touchesDisk } from './swarm.ts';
+
+type Fault = Omit<FaultPlan, 'id'>;
+type Load = NonNullable<Plan['steady']>;
+
+/** The most that the faults last. It leaves twice the time that a state may take. */
+const LENGTH: Micros = 48 * TIMEOUT;
+/** A member that returns at this time finds that the entries which it lacks are compacted. */
+const BACK: Micros = START + 3 * TIMEOUT;
+
+interface Cause {
+  /** The loads under which the state can come about. */
+  readonly loads: readonly Load[];
+  readonly state?: 'disk' | 'memory';
+  /** Returns the faults, and the settings that they need. `plan` has a long fault of one member. */
+  plan(
+    plan: Plan,
+    draw: Draw,
+  ): { readonly faults: readonly Fault[] } & Partial<Omit<Plan, 'faults'>>;
+}
+
+const once = (at: Micros, fault: string, parameters: Fault['parameters']): Fault => ({
+  at,
+  duration: 0,
+  fault,
+  parameters,
+});
+
+const lasting = (at: Micros, fault: string, parameters: Fault['parameters']): Fault => ({
+  ...once(at, fault, parameters),
+  duration: START + LENGTH - at,
+});
+
+const restart = (at: Micros, target: string, after: Micros): Fault =>
+  once(at, 'crash', { target, disk: 'drawn', within: 0, restart: after });
+
+const isolated = (target: string, direction = 'symmetric', types?: string[]) => ({
+  shape: 'isolate',
+  target,
+  direction,
+  clients: false,
+  ...(types && { types }),
+});
+
+const by = (faults: (draw: Draw, plan: Plan) => Fault[], rest: Partial<Cause> = {}): Cause => ({
+  loads: STEADY_LOADS,
+  plan: (plan, draw) => ({ faults: faults(draw, plan) }),
+  ...rest,
+});
+
+/** A follower misses entries and returns, or a new one joins. */
+function absence(draw: Draw): Fault[] {
+  const length = BACK - START;
+  const absent = draw.pick('absence', [
+    restart(START, 'follower', length),
+    { ...once(START, 'partition', isolated('follower')), duration: length },
+    once(BACK, 'add', { with: 'new', role: 'learner' }),
+  ]);
+  const isCompacted = draw.chance('compacted', 600_000);
+  return [
+    absent,
+    ...(isCompacted ? [once(BACK - TIMEOUT / 2, 'snapshot', { target: 'all' })] : []),
+  ];
+}
+
+/** A follower needs a snapshot, and takes none: it is down, or it answers and stores nothing. */
+function stuckFollower(draw: Draw, { members }: Plan): Fault[] {
+  const target = members.at(-1)!.name;
+  const down = (at: Micros): Fault => lasting(at, 'crash', { target, disk: 'drawn', within: 0 });
+  const away = restart(START, target, BACK - START);
+  return [
+    once(START - TIMEOUT, 'transfer', { to: 'n1' }),
+    ...draw.pick('stuck', [
+      [down(START)],
+      [lasting(START, 'partition', isolated(target))],
+      [away, down(BACK + draw.between('receiving', 0, TIMEOUT))],
+      [away, lasting(BACK + 1, 'disk-full', { target })],
+      [away, lasting(BACK + 1, 'partition', isolated(target, 'inbound', ['InstallSnapshot']))],
+    ]),
+  ];
+}
+
+/** The last member is preferred. It returns after a restart, or it reaches only one other. */
+function preferredLeader(plan: Plan, draw: Draw): ReturnType<Cause['plan']> {
+  const isCutOff = draw.chance('cut off', 500_000);
+  const names = ['n1', 'n2', 'n3', 'n4', 'n5'].slice(0, isCutOff ? 5 : plan.members.length);
+  const last = names.at(-1)!;
+  const priorities = { n1: draw.pick('second', [0, 1, 1]), [last]: 2 };
+  const { priority: _, ...member } = plan.members[0]!;
+  const groups = [[last], names.slice(1, -1)];
+  return {
+    members: names.map((name) => ({
+      ...member,
+      name,
+      ...(priorities[name] && { priority: priorities[name] }),
+    })),
+    faults: [
+      isCutOff
+        ? lasting(START, 'partition', {
+            shape: 'groups',
+            groups,
+            direction: 'symmetric',
+            clients: false,
+          })
+        : restart(START, last, BACK - START),
+    ],
+  };
+}
+
+const oneFaultyMember = by((_, { faults }) => [...faults]);
+const backup = (draw: Draw): Fault[] => [
+  once(BACK, 'backup', { target: draw.pick('backed up', ['leader', 'follower']), pause: 1_000 }),
+];
+const UNDER_SCANS: Partial<Cause> = { loads: ['scans', 'scans', 'writes'], state: 'disk' };
+const UNDER_WRITES: Partial<Cause> = { loads: ['writes'] };
+
+const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
+  election: oneFaultyMember,
+  'waiting write': { ...oneFaultyMember, loads: ['writes', 'scans'] },
+  'waiting read': by(absence, UNDER_SCANS),
+  'catch-up': by(absence, { loads: ['none', 'none', 'writes'] }),
+  repair: by(
+    (draw) => [
+      once(START, 'old-copy', { target: 'follower', age: draw.between('age', 1, 3) * TIMEOUT }),
+    ],
+    { loads: ['writes', 'writes', 'writes', 'scans', 'none'] },
+  ),
+  'unapplied entries': by(absence, UNDER_SCANS),
+  'unsaved rows': by(() => [], UNDER_SCANS),
+  promotion: {
+    loads: STEADY_LOADS,
+    plan: ({ raft }) => ({
+      raft: { ...raft, autoPromote: true },
+      faults: [once(BACK, 'add', { with: 'new', role: 'learner' })],
+    }),
+  },
+  'joint configuration': by((draw) => [
+    once(BACK, 'joint-change', {
+      add: ['new'],
+      remove: [draw.pick('removed', ['leader', 'follower'])],
+      demote: [],
+    }),
+  ]),
+  'leadership transfer': by((draw) => [
+    ...(draw.chance('lagging', 500_000) ? absence(draw) : []),
+    once(BACK + 1, 'transfer', { to: 'lagging follower' }),
+  ]),
+  'preferred leader': { loads: ['writes', 'writes', 'scans', 'none'], plan: preferredLeader },
+  'taking a snapshot': by(() => [once(BACK, 'snapshot', { target: 'all' })]),
+  'sending a snapshot': by(absence),
+  'loading a snapshot': by(absence),
+  'frozen view': by(stuckFollower, { loads: ['writes', 'writes', 'none'], state: 'disk' }),
+  'old snapshot': by(stuckFollower, { ...UNDER_WRITES, state: 'memory' }),
+  'retained log': by(stuckFollower, UNDER_WRITES),
+  backup: by(backup, UNDER_SCANS),
+  upload: {
+    loads: STEADY_LOADS,
+    plan: (_, draw) => ({
+      archive: { ...SOUND_ARCHIVE },
+      faults: [draw.pick('change', [restart(START, 'leader', TIMEOUT), ...backup(draw)])],
+    }),
+  },
+  'raising the level': {
+    loads: STEADY_LOADS,
+    // A boot takes the settings at its member's id plus its number, so only the last one is old.
+    plan: ({ members }) => ({
+      mixed: [...members.map(() => HIGHEST_LEVEL), HIGHEST_LEVEL - 1, HIGHEST_LEVEL].map(
+        (level) => ({ level }),
+      ),
+      faults: [restart(BACK, members.at(-1)!.name, TIMEOUT)],
+    }),
+  },
+  'cluster time': by(
+    (draw) => [
+      restart(BACK + 8 * TIMEOUT, draw.pick('restarted', ['leader', 'follower']), TIMEOUT),
+    ],
+    { loads: ['none'] },
+  ),
+};
+
+const SOUND_ARCHIVE = {
+  interval: 250_000,
+  backupEvery: 60_000_000,
+  retention: 60_000_000,
+  latency: 20_000,
+  failures: 0,
+  downtime: 0,
+  pageSize: 1_000,
+};
+
+/** `given` is the load that the scenario has chosen, if any. */
+export function withLastingState(drawn: Plan, draw: Draw, given: Load | undefined): Plan {
+  const name = draw.pick('state', Object.keys(TEMPORARY_STATES) as TemporaryStateName[]);
+  const cause = CAUSES[name];
+  const steady = given ?? draw.pick('load', cause.loads);
+  const { state: _, unbound: __, ...long } = withLongFault(drawn, draw, LENGTH);
+  const isOwn = drawn.workload.kind === 'own';
+  const place =
+    cause.state ?? (steady === 'scans' ? 'disk' : draw.pick('place', ['memory', 'disk']));
+  const calm: Plan = {
+    ...long,
+    ...(place === 'disk' && !isOwn && { state: 'disk' }),
+    steady,
+    blackBox: false,
+    raft: { ...long.raft, snapshotChunkBytes: draw.pick('chunk', [512, 65_536]) },
+    snapshot: {
+      everyEntries: draw.pick('every', steady === 'writes' ? [30, 60] : [10, 1_000]),
+      everyBytes: 1_000_000,
+      keep: draw.pick('keep', [0, 0, 10]),
+      storedBytes: 1_000_000,
+    },
+    network: { ...CALM_NETWORK, latency: around(draw.pick('latency', [250, 3_000, 6_000])) },
+    disk: {
+      ...CALM_DISK,
+      fsync: around(draw.pick('fsync', [500, 3_000])),
+      read: around(SCAN_TIME),
+    },
+    workload: { ...CALM_WORKLOAD, kind: isOwn ? 'own' : 'kv', clients: 2, rate: 10, retries: 20 },
+  };
+
+  const { faults: causes, ...settings } = cause.plan(calm, draw);
+  const plan = { ...calm, ...settings };
+  const silence = steady === 'none' ? [lasting(BACK - TIMEOUT, 'client-storm', { rate: 0 })] : [];
+  const faults = [...inequalities(plan, draw), ...silence, ...causes].map((one, id) => ({
+    ...one,
+    id,
+  }));
+  return { ...plan, faults, bytes: touchesDisk(causes.map((one, id) => ({ ...one, id }))) };
+}
+
+/** The mean time of a read from the disk. Faster scans would only cost more events. */
+const SCAN_TIME: Micros = 3_000;
+
+const around = (mean: Micros): LatencyKnobs => ({
+  distribution: 'uniform',
+  minimum: mean / 2,
+  mean,
+});
+
+/** Some disks, and the links to some members, are slower than the others, but still healthy. */
+function inequalities({ members }: Plan, draw: Draw): Fault[] {
+  const slowLinks = (to: string): Fault[] =>
+    members
+      .filter(({ name }) => name !== to)
+      .map(({ name: from }) => lasting(TIMEOUT, 'network', { from, to, latency: around(12_000) }));
+  return members.flatMap(({ name }) => [
+    ...(draw.chance(`disk of ${name}`, 300_000)
+      ? [lasting(TIMEOUT, 'disk-slow', { target: name, factor: 4 })]
+      : []),
+    ...(draw.chance(`links to ${name}`, 150_000) ? slowLinks(name) : []),
+  ]);
+}
