@@ -134,6 +134,7 @@ export class Applier {
     const { member, jump, replay, comparison, tables, archiver } = this.#components;
     const { state, tracer } = member;
     let bytes = 0;
+    let endsScan = state.isHeld;
     for (const entry of entries) {
       // A snapshot that arrived since the commit already contains this entry.
       if (entry.index <= state.index) continue;
@@ -157,13 +158,25 @@ export class Applier {
       archiver?.noteApplied(entry);
       tables?.onApplied(entry);
       this.#clients.onApplied(entry, outcome);
+      if (endsScan) this.#saveBetweenScans();
+      endsScan = false;
     }
     this.onStateChanged();
+  }
+
+  /**
+   * Rows cannot be saved during a scan. The loop saves them at the end of an input, but by then the
+   * next read or command may have begun its scan, again and again.
+   */
+  #saveBetweenScans(): void {
+    const { state, now } = this.#member;
+    if (state.disk?.isSaveDue(now)) state.save(now);
   }
 
   /** Continues with the read or the entries that waited for the disk. */
   #resume(): void {
     this.#clients.queries.serveHeld();
+    this.#saveBetweenScans();
     const isLoading = this.#member.state.disk?.rows.isLoading === true;
     if (this.#backlog.isEmpty || isLoading || !this.#snapshots.isReady)
       this.#clients.queries.serveReads();

@@ -194,6 +194,12 @@ export class StateOnDisk {
     return this.isWriting || this.#isFilling || this.rows.isHeld ? Infinity : this.#dueAt;
   }
 
+  /** Whether `write` would write a batch at local time `at`. */
+  isSaveDue(at: number): boolean {
+    if (this.isWriting || this.#isFilling || this.rows.isHeld) return false;
+    return at >= this.#dueAt || this.rows.bytes >= this.#policy.batchBytes;
+  }
+
   /** Whether a batch is being written, or should have been begun by local time `at`. */
   isOverdue(at: number): boolean {
     return this.isWriting || this.#dueAt <= at;
@@ -225,8 +231,7 @@ export class StateOnDisk {
     size: () => number | undefined,
   ): void {
     this.#bytesBeforeInput = this.isWriting ? this.rows.bytes : 0;
-    if (this.isWriting || this.#isFilling || this.rows.isHeld) return;
-    if (at < this.#dueAt && this.rows.bytes < this.#policy.batchBytes) return;
+    if (!this.isSaveDue(at)) return;
     this.#complete(sessions);
     const { snapshot, clusterTime, level, cluster, digest } = describe();
     this.#dueAt = Infinity;
