@@ -229,8 +229,9 @@ export class Queries {
     const held = this.#held;
     if (held === null || this.#member.state.isHeld) return;
     // Move the other due reads into their connections' queues, so that connections take turns at
-    // loading rows from disk.
-    if (held.connection !== undefined) this.#deferDue();
+    // loading rows from disk. Otherwise new stale reads, which have the lowest index, would always
+    // come first.
+    this.#deferDue();
     this.#budget.charge(this.#member.now, () => {
       const reply = this.#serve(held);
       if (reply === null) return;
