@@ -276,6 +276,7 @@ export class Roster {
     member.startedAt = this.#world.now;
     member.store = new CheckedStore(member.disk, member, this.#world.plan);
 
+    const steady = this.#world.plan.steady && { slowCheckBytes: ROWS.mostBytes };
     const isGuarded = hasGuards(this.#world.plan) && member.level >= VALIDATION_LEVEL;
     const replica = new Replica({
       id: member.id,
@@ -293,7 +294,7 @@ export class Roster {
       stopwatch: hasBandwidth(this.#world.plan) ? member.readWork.stopwatch : undefined,
       transport: member,
       store: member.store,
-      ...(member.rows && { rows: { store: member.rows, isUsed, ...ROWS } }),
+      ...(member.rows && { rows: { store: member.rows, isUsed, ...ROWS, ...steady } }),
       tracer: member,
       ...memberLimits(this.#world.plan),
       highestLevel: member.level,

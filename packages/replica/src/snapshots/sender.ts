@@ -3,7 +3,7 @@
  *
  * With the state on disk, a snapshot has bytes only while it holds a frozen view of the rows. A
  * view keeps write buffers in memory and replaced files on the disk, so there are few of them, and
- * none stays for a member that is down.
+ * none stays for a member that is down, or that answers but takes nothing.
  */
 import type { InstallSnapshot, MemberId, SnapshotMetadata } from 'seedraft/core';
 import type { FetchSnapshot } from '../contract/messages.ts';
@@ -20,6 +20,12 @@ interface Sent {
   readonly snapshotId: string;
   /** When the receiver asked for the chunk, on the local clock; null if the core sent it. */
   readonly fetchedAt: number | null;
+  /** The end of the furthest chunk. Only a receiver that stores chunks is sent later ones. */
+  readonly end: number;
+  /** The local time, and the bytes of rows written so far, when that chunk was first sent. */
+  readonly movedAt: number;
+  readonly writtenThen: number;
+  readonly size: number;
 }
 
 export class SnapshotSender {
@@ -54,10 +60,12 @@ export class SnapshotSender {
     const { id, size } = message.snapshot;
     const isOnDisk = state.disk !== null;
     // The core repeats chunks for as long as a follower is down. Heartbeats notice its return.
-    if (isOnDisk && !this.#receivingFollowers().includes(message.to)) return true;
+    if (!this.#receivingFollowers().includes(message.to)) return true;
 
-    if (size > 0 && (!isOnDisk || this.#own.hasBytes(id))) this.#sendChunk(message, null);
-    else if (isOnDisk && id !== raft.snapshot?.id) this.reportUnavailable(id);
+    const isNewest = id === raft.snapshot?.id;
+    if (size > 0 && ((isNewest && !isOnDisk) || this.#own.hasBytes(id)))
+      this.#sendChunk(message, null);
+    else if (!isNewest && (isOnDisk || size > 0)) this.reportUnavailable(id);
     else {
       this.#awaited.add(id);
       this.#makeRoom(message.to);
@@ -92,9 +100,19 @@ export class SnapshotSender {
     const rows = this.#own.rowsOf(id);
     if (rows === undefined) this.outgoing.fetch(message);
     else {
-      this.#sent.set(message.to, { snapshotId: id, fetchedAt });
+      this.#noteChunk(message, fetchedAt);
       rows.fill(message, (filled) => transport.send(filled));
     }
+  }
+
+  #noteChunk({ to, snapshot, offset, length }: InstallSnapshot, fetchedAt: number | null): void {
+    const { now: movedAt, state } = this.#member;
+    const { id: snapshotId, size } = snapshot;
+    const known = this.#sent.get(to);
+    const end = offset + length;
+    const isRepeated = known?.snapshotId === snapshotId && end <= known.end;
+    const moved = { snapshotId, size, end, movedAt, writtenThen: state.disk!.batchedBytes };
+    this.#sent.set(to, { ...(isRepeated ? known : moved), fetchedAt });
   }
 
   /** Called when a snapshot with bytes is durable. The members that have waited get this one. */
@@ -122,9 +140,12 @@ export class SnapshotSender {
   releaseUnused(): void {
     const followers = this.#receivingFollowers();
     const since = this.#member.now - this.#patience();
-    for (const [to, { fetchedAt }] of this.#sent) {
-      const isReceiving = fetchedAt === null ? followers.includes(to) : fetchedAt >= since;
-      if (!isReceiving) this.#sent.delete(to);
+    for (const [to, { fetchedAt, movedAt, writtenThen, size }] of this.#sent) {
+      const isAnswering = fetchedAt === null ? followers.includes(to) : fetchedAt >= since;
+      // A receiver that takes nothing gets a new view, for which all rows are read again. That is
+      // worth it only once the old view holds more overwritten rows than the state has.
+      const isStuck = movedAt < since && this.#member.state.disk!.isViewCostly(writtenThen + size);
+      if (!isAnswering || isStuck) this.#sent.delete(to);
     }
     const used = [...this.#sent.values()].map(({ snapshotId }) => snapshotId);
     for (const id of this.#own.withViews) if (!used.includes(id)) this.#own.releaseView(id);
