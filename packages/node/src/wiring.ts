@@ -122,6 +122,7 @@ export class Wiring {
         if (!this.isIsolated) this.driver.arriving(incarnation, from, bytes);
       },
       about: (to) => this.driver.replica.peers.introduction(to),
+      onConnected: () => this.driver.peerConnected(),
       onLeft: (peer) => {
         if (!this.isIsolated) this.driver.peerLeft(peer);
       },

@@ -18,7 +18,7 @@ export class PeriodicTasks {
   readonly writes: Writes;
   readonly incarnations: Incarnations;
   readonly raiseLevel: RaiseLevel;
-  readonly #tickEntries: TickEntries;
+  readonly tickEntries: TickEntries;
   readonly #jump: IndexJump;
 
   /**
@@ -41,7 +41,7 @@ export class PeriodicTasks {
     this.incarnations = new Incarnations(id, incarnation, config.heartbeatInterval, (other) =>
       bootstrap.recordedIncarnation(other),
     );
-    this.#tickEntries = new TickEntries(state.time, config.heartbeatInterval);
+    this.tickEntries = new TickEntries(state.time, config.heartbeatInterval);
   }
 
   /** When the next task is due, on the local clock in ms; Infinity if there is none. */
@@ -50,7 +50,7 @@ export class PeriodicTasks {
     const dueAt = Math.min(this.writes.dueAt, this.#snapshots.dueAt, rows);
     if (!this.#member.isLeader) return dueAt;
     if (this.#jump.isPending) return Math.min(dueAt, this.#jump.dueAt);
-    return Math.min(dueAt, this.#tickEntries.dueAt, this.incarnations.dueAt, this.raiseLevel.dueAt);
+    return Math.min(dueAt, this.tickEntries.dueAt, this.incarnations.dueAt, this.raiseLevel.dueAt);
   }
 
   runDue(at: number): void {
@@ -63,8 +63,8 @@ export class PeriodicTasks {
       if (this.#jump.dueAt <= at) member.put(this.#jump.propose(at, member.nextId()));
       return;
     }
-    if (this.#tickEntries.dueAt <= at) {
-      member.put(this.#tickEntries.propose(at, member.nextId()));
+    if (this.tickEntries.dueAt <= at) {
+      member.put(this.tickEntries.propose(at, member.nextId()));
     }
     if (this.incarnations.dueAt <= at) {
       const change = this.incarnations.bind(at, member.nextId(), member.raft.configuration);
@@ -76,7 +76,7 @@ export class PeriodicTasks {
   /** Updates the deadlines after entries were applied. */
   onStateChanged(): void {
     const { state, now } = this.#member;
-    this.#tickEntries.expect(state.sessions.nextDeadline, state.machineDeadline);
+    this.tickEntries.expect(state.sessions.nextDeadline, state.machineDeadline);
     if (state.isComplete) state.disk?.changed(now);
   }
 
@@ -86,6 +86,6 @@ export class PeriodicTasks {
    */
   ended(id: number): boolean {
     if (this.#jump.ended(id)) return true;
-    return this.#tickEntries.ended(id) || this.incarnations.ended(id) || this.raiseLevel.ended(id);
+    return this.tickEntries.ended(id) || this.incarnations.ended(id) || this.raiseLevel.ended(id);
   }
 }

@@ -306,6 +306,14 @@ export class Replica {
   }
 
   /**
+   * @internal Reports a new connection from a peer, which may have restarted and so lost the
+   * cluster time that has passed since the last entry. Read `deadline` again afterwards.
+   */
+  peerConnected(at: number): void {
+    this.#components.tasks.tickEntries.onPeerConnected(at);
+  }
+
+  /**
    * Reports that the connection from a peer has ended. It holds back the feature level until it
    * returns. A peer outside the configuration is forgotten: there may be any number of those.
    */

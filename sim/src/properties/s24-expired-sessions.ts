@@ -55,7 +55,7 @@ export class ExpiredSessions extends Rule implements Hooks {
     id: 'S24',
     name: 'Expired sessions are removed',
     definition:
-      'Even if no client writes, a leader removes an expired session within an election timeout, and an expired key or lock within two heartbeats. Under one leader, cluster time falls behind true time only by clock drift. When the leader changes, cluster time may fall further behind by as long as there was no leader, plus one second after a restart or a snapshot.',
+      'Even if no client writes, a leader removes an expired session within an election timeout, and an expired key or lock within two heartbeats. Under one leader, cluster time falls behind true time only by clock drift. When the leader changes, cluster time may fall further behind by as long as there was no leader, plus one second after a restart or a snapshot. Without any ttl or timer an idle leader writes nothing, so that second holds only for a member that has followed a leader since its start (L10).',
     antecedent: 'entries that leaders wrote only because something expired',
     catches: ['EXPIRY-UNASKED', 'TIME-LOST-AT-RESTART', 'TTL-RENEWED'],
   };

@@ -131,6 +131,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   #promised = 0;
   #own = 0;
   #bootedAt = 0;
+  /** By id: the boot of each peer that this member has last heard from. */
+  readonly #peerBoots: number[] = [];
   readonly #requests = new Map<number, Submission | Order>();
   #progressRules: MemberProgressRules | null = null;
   readonly readWork: ReadWork = new ReadWork(this);
@@ -295,6 +297,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
       if (message.type === 'StateDigest' && this.level < VALIDATION_LEVEL) return;
       if (message.type === 'Receipt' && this.level === OLDEST_LEVEL) return;
       if (message.type === 'StateDigest' && message.check === 'failed') this.rows?.wanted();
+      this.#noteConnection(replica, at, message.from);
       replica.receive(at, incarnation, this.#inOwnVersion(message));
       if (message.type === 'About') this.#host?.noteAnnouncement(message, at);
     } else if (kind === EventKind.Tick) {
@@ -312,6 +315,14 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
       this.#takeRare(replica, at, kind, ordinal, item);
     }
     this.#afterInput(at);
+  }
+
+  /** Simulated members have no connections, so the first message of a boot stands for one. */
+  #noteConnection(replica: Replica, at: number, from: MemberId): void {
+    const boots = this.#world.roster?.member(from).boots ?? 0;
+    if (this.#peerBoots[from] === boots) return;
+    this.#peerBoots[from] = boots;
+    replica.peerConnected(at);
   }
 
   #resumeReads(at: number): void {

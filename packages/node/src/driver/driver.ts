@@ -167,6 +167,12 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#wake();
   }
 
+  /** See `Replica.peerConnected`. */
+  peerConnected(): void {
+    this.#messages.push((replica, at) => replica.peerConnected(at));
+    this.#wake();
+  }
+
   /** Reports that a peer has disconnected. It is queued behind the peer's last messages. */
   peerLeft(id: MemberId): void {
     this.#messages.push((replica, at) => replica.peerLeft(at, id));

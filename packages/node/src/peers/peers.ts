@@ -73,6 +73,8 @@ export interface PeerHost {
   arriving(incarnation: string, from: MemberId, bytes: number): void;
   /** What this member announces to another one. */
   about(to: MemberId): About;
+  /** A peer has a new incoming connection. */
+  onConnected(): void;
   /** A peer's current incoming connection has closed. */
   onLeft(id: MemberId): void;
   /** The connection to a peer broke, and nothing listens at its address any more. */
@@ -290,6 +292,7 @@ export class Peers {
     before?.close();
     this.#incoming.set(peer.id, incoming);
     incoming.establish();
+    this.#host.onConnected();
 
     if (isReachableFrom(peer.address, incoming.from))
       this.#announcedAddresses.set(peer.id, peer.address);

@@ -2,8 +2,8 @@
  * Advances cluster time while no client sends commands: the leader proposes an entry with only a
  * timestamp. One is due at the earliest deadline of the sessions and the state machine. While the
  * state machine has a deadline, one is also due every second: a restarted member knows only the
- * log's time, so otherwise each rolling restart would renew every ttl. A session that expires late
- * does no harm.
+ * log's time, so otherwise each rolling restart would renew every ttl. Without such a deadline an
+ * idle cluster writes nothing, except once for a peer that has connected and may have restarted.
  *
  * Ticks are proposed one at a time and at least a heartbeat apart, so ten thousand keys that expire
  * a millisecond apart cost ten entries per second, not a thousand.
@@ -25,6 +25,8 @@ export class TickEntries {
   #interval: number;
   #inFlight = 0;
   #notBefore = 0;
+  /** The cluster time at which a peer last connected. */
+  #connectedAt = 0;
 
   constructor(time: ClusterTime, retryInterval: number) {
     this.#time = time;
@@ -38,13 +40,22 @@ export class TickEntries {
     this.#deadline = Math.min(ofSessions, ofMachine, checkpoint);
   }
 
+  /** Followers note this too, since one of them may lead before the next entry. */
+  onPeerConnected(at: number): void {
+    this.#connectedAt = this.#time.stamp(at);
+  }
+
   /**
    * When the leader should propose a tick, on its local clock; Infinity if nothing expires or one
    * is in flight.
    */
   get dueAt(): number {
     if (this.#inFlight !== 0) return Infinity;
-    return Math.max(this.#time.dueAt(this.#deadline), this.#notBefore);
+    const time = this.#time;
+    // Before the first entry with a timestamp, no state depends on the time.
+    const isPeerBehind = time.now > 0 && this.#connectedAt - time.now > MAX_INTERVAL;
+    const deadline = isPeerBehind ? Math.min(this.#deadline, this.#connectedAt) : this.#deadline;
+    return Math.max(time.dueAt(deadline), this.#notBefore);
   }
 
   propose(at: number, id: number): Propose {
