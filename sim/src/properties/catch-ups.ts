@@ -16,11 +16,17 @@ import { violated } from '../violations/violation.ts';
 import type { Ledger } from './ledger.ts';
 import type { CoreStep } from './rule.ts';
 
+/** A leader need not keep a snapshot for a follower that stores none of it for this long. */
+const STUCK_TIMEOUTS = 5;
+
 interface CatchUp {
   readonly term: number;
   readonly snapshots: Set<string>;
   /** When the follower last answered, on the leader's clock. */
   heardAt: number;
+  /** How much of its snapshot the follower has stored, and when that last changed. */
+  offset: number;
+  movedAt: number;
 }
 
 export class CatchUps {
@@ -39,14 +45,21 @@ export class CatchUps {
   onAnswer(step: CoreStep, { from, success, matchIndex }: AppendEntriesReply): void {
     const catchUp = this.#current(step, from);
     if (catchUp === undefined) return;
-    if (success && matchIndex >= step.raft.commitIndex) this.forget(from);
-    else catchUp.heardAt = step.message.at;
+    const { at } = step.message;
+    const follower = step.raft.status().followers.find(({ id }) => id === from);
+    const offset = follower?.state === 'snapshot' ? follower.snapshotOffset : -1;
+    if (offset === -1 || offset !== catchUp.offset) catchUp.movedAt = at;
+    catchUp.offset = offset;
+    catchUp.heardAt = at;
+    const isStuck = at - catchUp.movedAt > STUCK_TIMEOUTS * this.#ledger.config.electionTimeoutMax;
+    if (isStuck || (success && matchIndex >= step.raft.commitIndex)) this.forget(from);
   }
 
   onFirstChunk(step: CoreStep, { to, term, snapshot }: InstallSnapshot): void {
     if (snapshot.size === 0) return;
     const heardAt = step.message.at;
-    const catchUp = this.#current(step, to) ?? { term, snapshots: new Set(), heardAt };
+    const first = { term, snapshots: new Set<string>(), heardAt, offset: -1, movedAt: heardAt };
+    const catchUp = this.#current(step, to) ?? first;
     this.#byFollower[to] = catchUp;
     const { size } = catchUp.snapshots.add(snapshot.id);
     if (size <= BOUNDS.workFactor || step.member.diskFaults !== 'none' || !this.#fitsOnDisk())
