@@ -16,6 +16,7 @@ import { watchCorruption } from './corruption.ts';
 import { Leaderless } from './leaderless.ts';
 import { describeDifferences, describeLargeState } from './machine-guards.ts';
 import { MigrationLog } from './migration-log.ts';
+import { watchProgress } from './no-progress.ts';
 import { SlowLinks } from './slow-links.ts';
 import { watchCommits } from './stalled-commits.ts';
 import { watchSwitches } from './switches.ts';
@@ -74,6 +75,7 @@ export class Monitor {
       'COMMITS_STALLED',
       watchCommits(raft, clock, settings.raft.electionTimeoutMax, links),
     );
+    problems.watch('NO_PROGRESS', watchProgress(replica, clock, settings.raft.electionTimeoutMax));
     problems.watch('WATCHES_REFUSED', () => (replica.lag.affectsWatches ? WATCHES_REFUSED : null));
     problems.watch('ADDRESS_DOUBTFUL', () => doubtfulAddresses(raft.configuration));
     problems.watch('MEMBER_TOO_OLD', () => describeTooOld(replica));

@@ -67,6 +67,7 @@ export const PROBLEMS = {
     meaning: 'no leader has been known for longer than an election takes',
   },
   COMMITS_STALLED: { level: 'error', meaning: "no majority stores the leader's entries" },
+  NO_PROGRESS: { level: 'warn', meaning: 'a temporary state gets no closer to its end' },
   WATCHES_REFUSED: {
     level: 'warn',
     meaning: 'this member lags in applying committed entries, and so serves no watches',
