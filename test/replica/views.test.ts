@@ -56,24 +56,43 @@ test('the view of a member that dies during its transfer is released', () => {
   expect(cluster.value(3, 'after3')).toBe(2);
 });
 
-test('a third transfer waits for a view, and ends neither of the running ones', () => {
+/** Members 5, 6 and 7 each need a newer snapshot than the one before. */
+function threeTransfers(passes) {
   const { cluster, engine } = withState(7);
-  const stalled = new Set([5, 6, 7]);
   const ids = { 5: new Set(), 6: new Set(), 7: new Set() };
-  cluster.passes = ({ type, to, offset, snapshot }) =>
-    type !== 'InstallSnapshot' || (ids[to].add(snapshot.id) && (offset === 0 || !stalled.has(to)));
-  for (const id of stalled) {
+  cluster.passes = (message) =>
+    message.type !== 'InstallSnapshot' ||
+    (ids[message.to].add(message.snapshot.id) && passes(message, cluster));
+  for (const id of [5, 6, 7]) {
     leaveBehind(cluster, id);
     cluster.start(id);
     cluster.wait(1000);
   }
-  cluster.wait(5000);
+  const hasCaughtUp = (id) => cluster.replica(id).appliedIndex === cluster.replica(1).appliedIndex;
+  return { cluster, engine, ids, hasCaughtUp };
+}
+
+test('a third transfer waits for a view, and ends neither of the running ones', () => {
+  const slow = new Set([5, 6, 7]);
+  const passedAt = { 5: 0, 6: 0, 7: 0 };
+  const { cluster, engine, ids, hasCaughtUp } = threeTransfers(({ to }, { now }) => {
+    if (slow.has(to) && now < passedAt[to] + 1000) return false;
+    passedAt[to] = now;
+    return true;
+  });
+  cluster.wait(3000);
   expect(Object.values(ids).map(({ size }) => size)).toEqual([1, 1, 0]);
 
-  stalled.delete(5);
-  stalled.delete(7);
-  cluster.until(() => cluster.replica(7).appliedIndex === cluster.replica(1).appliedIndex);
+  slow.delete(5);
+  slow.delete(7);
+  cluster.until(() => hasCaughtUp(7));
   expect([ids[6].size, engine.mostViews]).toEqual([1, 2]);
+});
+
+test('members that answer but take nothing do not keep a third from its view', () => {
+  const { cluster, engine, hasCaughtUp } = threeTransfers(({ to }) => to === 7);
+  cluster.until(() => hasCaughtUp(7));
+  expect([hasCaughtUp(5), hasCaughtUp(6), engine.mostViews]).toEqual([false, false, 2]);
 });
 
 test('the slow check reads on at full speed once many writes wait for the end of its view', () => {

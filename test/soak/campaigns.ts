@@ -55,6 +55,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     full: `--seeds 8000 ${FRESH_SEEDS}`,
     smoke: ONE_SEED,
   },
+  steady: {
+    title: 'temporary states under a steady load: each is held, and none lasts',
+    command: program('steady'),
+    smoke: '--seeds 8 --root smoke',
+  },
   scenarios: {
     title: 'every shipped scenario, including the regressions',
     command: FUZZ,

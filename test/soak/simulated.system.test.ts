@@ -26,6 +26,10 @@ test('swarm', () => expectPassedRuns(smoke('swarm', '--json')));
 test('bare', async () => {
   expect((await smoke('bare', '--json')).json().bare.clusters).toBeGreaterThan(10);
 });
+test('steady', async () => {
+  const { judged, held } = (await smoke('steady', '--json')).json();
+  expect(Math.min(judged, held['catch-up'])).toBeGreaterThan(4);
+});
 test('scenarios', () => expectPassedRuns(smoke('scenarios', '--json')));
 test('counter', async () => {
   const { passed, ops } = (await smoke('counter', '--json')).json();

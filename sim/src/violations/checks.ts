@@ -184,7 +184,7 @@ const DEFINITIONS = {
     `A leader sends a follower the same data at most ${BOUNDS.resends} times per heartbeat (for a snapshot, per election timeout and boot of the follower).`,
   ),
   'S25.catch-up': efficiency(
-    `A leader that can keep its log on disk sends a follower that answers at most ${BOUNDS.workFactor} different snapshots before it has caught up.`,
+    `A leader that can keep its log on disk sends a follower that takes its chunks at most ${BOUNDS.workFactor} different snapshots before it has caught up.`,
   ),
   'S25.repeat': efficiency(
     `In a drill, members send entries and chunks, and take snapshots, at most ${BOUNDS.workFactor} times as often as needed.`,

@@ -203,6 +203,31 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'raft.compactedBytes = Math.min(raft.compactedBytes, raft.log.bytes);',
     replace: '',
   },
+  'rows-saved-between-scans': {
+    file: 'packages/replica/src/applier.ts',
+    find: 'if (state.disk?.isSaveDue(now)) state.save(now);',
+    replace: '',
+  },
+  'reads-beside-stale-scans': {
+    file: 'packages/replica/src/clients/queries.ts',
+    find: '// come first.\n    this.#deferDue();',
+    replace: '',
+  },
+  'view-for-a-stuck-follower': {
+    file: 'packages/replica/src/snapshots/sender.ts',
+    find: 'if (!isAnswering || isStuck)',
+    replace: 'if (!isAnswering)',
+  },
+  'snapshot-for-a-dead-follower': {
+    file: 'packages/replica/src/snapshots/sender.ts',
+    find: 'if (!this.#receivingFollowers().includes(message.to)) return true;',
+    replace: '',
+  },
+  'restart-in-an-idle-cluster': {
+    file: 'packages/replica/src/sessions/tick-entries.ts',
+    find: 'this.#connectedAt = this.#time.stamp(at);',
+    replace: '',
+  },
   'snapshot-of-a-newcomer': {
     file: 'packages/replica/src/state/state.ts',
     find: ' && this.configuration.members.length > 0 && isKnown',

@@ -198,6 +198,14 @@ export const RULE_PROOFS = {
     bug: 'AUTO-PROMOTE-DEAD',
     in: drilled({ voters: 1, raft: { autoPromote: true, maxAppendEntries: 8 } }),
   },
+  L10: {
+    bug: patch('core/src/membership.ts', "role !== 'learner' || demoted)", 'true)'),
+    in: scenario({
+      steady: 'writes',
+      cluster: { learners: 1, raft: { autoPromote: true } },
+      workload: { for: '8s' },
+    }),
+  },
 
   'S16.round': { bug: patch('core/src/read.ts', 'if (!underWay) startReadRound(raft);', '') },
   'S22.error': { bug: patch('core/src/read.ts', '  timeRound(raft);', '  timeRound(null);') },

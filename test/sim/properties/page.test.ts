@@ -3,6 +3,7 @@
  * rewrites its tables of rules.
  */
 import fs from 'node:fs';
+import { TEMPORARY_STATES } from 'seedraft/replica';
 import { CHECKS, LINEARIZABILITY, LIVENESS_RULES, RULES } from 'seedraft/sim';
 import { expect, it } from 'vitest';
 import { ARCHIVE_RULE, DRAWN_FAULTS, TABLE_RULES } from '#simulator';
@@ -37,7 +38,16 @@ const tableOfChecks = (group: string): string[] => [
   ),
 ];
 
+const TABLE_OF_STATES = [
+  '| state | ends when | may last |',
+  '| --- | --- | --- |',
+  ...Object.entries(TEMPORARY_STATES).map(
+    ([name, { endsWhen, mayLast }]) => `| ${name} | ${endsWhen} | ${mayLast ?? 'never'} |`,
+  ),
+];
+
 it.each([
+  [RULES_PAGE, 'states', TABLE_OF_STATES],
   [RULES_PAGE, 'machine', tableOfChecks('MACHINE')],
   [RULES_PAGE, 'driver', tableOfChecks('DRIVER')],
   [RULES_PAGE, 'safety', tableOfRules(SAFETY_RULES)],

@@ -136,15 +136,16 @@ export class SnapshotSender {
     this.#member.put({ type: 'SnapshotUnavailable', at: this.#member.now, snapshotId });
   }
 
-  /** Releases the views that no member is receiving. */
-  releaseUnused(): void {
+  /** Releases the views that no member is receiving. `isNeeded` says that another one waits. */
+  releaseUnused(isNeeded = false): void {
+    const { disk } = this.#member.state;
     const followers = this.#receivingFollowers();
     const since = this.#member.now - this.#patience();
     for (const [to, { fetchedAt, movedAt, writtenThen, size }] of this.#sent) {
       const isAnswering = fetchedAt === null ? followers.includes(to) : fetchedAt >= since;
       // A receiver that takes nothing gets a new view, for which all rows are read again. That is
-      // worth it only once the old view holds more overwritten rows than the state has.
-      const isStuck = movedAt < since && this.#member.state.disk!.isViewCostly(writtenThen + size);
+      // worth it only if the old view is in the way, or holds more old rows than the state has.
+      const isStuck = movedAt < since && (isNeeded || disk!.isViewCostly(writtenThen + size));
       if (!isAnswering || isStuck) this.#sent.delete(to);
     }
     const used = [...this.#sent.values()].map(({ snapshotId }) => snapshotId);
@@ -155,7 +156,7 @@ export class SnapshotSender {
   /** A member that waits for a new snapshot has finished with its last one. */
   #makeRoom(waiting: MemberId): void {
     this.#sent.delete(waiting);
-    if (this.#own.withViews.length >= MAX_VIEWS) this.releaseUnused();
+    if (this.#own.withViews.length >= MAX_VIEWS) this.releaseUnused(true);
   }
 
   /** The delay lets a member that repeats its request once per timeout find a new view. */

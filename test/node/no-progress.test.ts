@@ -1,0 +1,52 @@
+/** Proves that NO_PROGRESS names a state that has stalled, and never one that is merely old. */
+import { expect, test } from 'vitest';
+import { watchProgress } from '../../packages/node/src/health/no-progress.ts';
+import { RowsCluster } from '../replica/rows-cluster.ts';
+
+/** Returns the subjects that are reported after `seconds`, with one check every `step` seconds. */
+function reportedAfter(seconds, heldAt, step = 1) {
+  let second = 0;
+  const replica = { id: 1, heldStates: () => heldAt(second) };
+  const check = watchProgress(replica, { now: () => second * 1000 }, 1000);
+  for (; second < seconds; second += step) check();
+  return [...check().keys()];
+}
+
+const repair = (rest) => [{ name: 'repair', member: 1, ...rest }];
+
+test.each([
+  ['stands still', 30, () => repair(), ['repair 1']],
+  ['has not stood still for long', 29, () => repair(), []],
+  ['is slow', 3600, (second) => repair({ progress: Math.floor(second / 20) }), []],
+  ['approaches a far target', 3600, (index) => repair({ index, target: 5000 + index }), []],
+  ['chases a moving target', 60, (index) => repair({ index, target: index + 1 }), ['repair 1']],
+  ['has ended in between', 50, (second) => (second === 25 ? [] : repair()), []],
+])('a state that %s', (_, seconds, heldAt, subjects) => {
+  expect(reportedAfter(seconds, heldAt)).toEqual(subjects);
+});
+
+test('a pause of the process is no stall', () => {
+  expect(reportedAfter(600, () => repair(), 300)).toEqual([]);
+});
+
+test('a leader reports a follower that takes no chunks, but not one that is down', () => {
+  const cluster = new RowsCluster({ members: 3 });
+  const check = watchProgress(cluster.replica(1), { now: () => cluster.now }, 300);
+  const watch = (seconds) => {
+    for (let n = 0; n < seconds; n += 1) check(cluster.wait(1000));
+    return [...check().values()];
+  };
+  cluster.crash(3);
+  cluster.wait(2000);
+  for (const value of [1, 2]) cluster.write(['put', 'n', 'key', value]);
+  cluster.call(1, { type: 'Snapshot' });
+  expect(watch(35)).toEqual([]);
+
+  cluster.passes = ({ type }) => type !== 'InstallSnapshot';
+  cluster.start(3);
+  expect(watch(35)).toEqual([
+    expect.stringMatching(/^Member 3 has made no progress in the state "sending a snapshot"/),
+  ]);
+  cluster.passes = () => true;
+  expect(watch(2)).toEqual([]);
+});

@@ -1,0 +1,42 @@
+/**
+ * Runs seeds of the scenario `steady`. It fails if a run does, if under four fifths of the runs
+ * could be judged, or if some temporary state of the table was never held.
+ */
+import { randomInt } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { parseArgs } from 'node:util';
+import { parseScenario } from 'seedraft';
+import { TEMPORARY_STATES } from 'seedraft/replica';
+import { run, scenarioToPlan } from 'seedraft/sim';
+
+/** With fewer seeds, a rare state may be missing by chance. */
+const SEEDS_FOR_ALL_STATES = 500;
+
+const { values } = parseArgs({
+  options: {
+    seeds: { type: 'string', default: '5000' },
+    root: { type: 'string', default: `${randomInt(2 ** 31)}` },
+    json: { type: 'boolean' },
+  },
+});
+const parsed = parseScenario(readFileSync('scenarios/steady.yaml', 'utf8'));
+if (!parsed.ok) throw new Error(parsed.problems[0]!.message);
+
+const runs = Number(values.seeds);
+const held = Object.fromEntries(Object.keys(TEMPORARY_STATES).map((name) => [name, 0]));
+const failures: string[] = [];
+let judged = 0;
+for (let n = 1; n <= runs; n += 1) {
+  const seed = `${values.root}/${n}`;
+  const { verdict, sentence, reason, rules, notes } = run(scenarioToPlan(parsed.scenario, seed));
+  judged += rules.L10 ?? 0;
+  for (const name of Object.keys(held)) held[name]! += notes[`held:${name}`] ?? 0;
+  if (verdict === 'pass') continue;
+  failures.push(seed);
+  console.error(`npx seedraft run steady --seed ${seed}: ${sentence ?? reason}`);
+}
+
+const neverHeld = Object.keys(held).filter((name) => held[name] === 0);
+console.log(JSON.stringify({ runs, judged, failures, held, neverHeld }, null, values.json ? 0 : 2));
+const isVacuous = runs >= SEEDS_FOR_ALL_STATES && (neverHeld.length > 0 || judged < 0.8 * runs);
+if (failures.length > 0 || isVacuous) process.exitCode = 1;
