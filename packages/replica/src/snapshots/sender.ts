@@ -20,9 +20,9 @@ interface Sent {
   readonly snapshotId: string;
   /** When the receiver asked for the chunk, on the local clock; null if the core sent it. */
   readonly fetchedAt: number | null;
-  /** The end of the furthest chunk. Only a receiver that stores chunks is sent later ones. */
-  readonly end: number;
-  /** The local time, and the bytes of rows written so far, when that chunk was first sent. */
+  /** How many bytes the receiver has stored. */
+  readonly stored: number;
+  /** The local time, and the bytes of rows written so far, when that number last changed. */
   readonly movedAt: number;
   readonly writtenThen: number;
   readonly size: number;
@@ -105,13 +105,14 @@ export class SnapshotSender {
     }
   }
 
-  #noteChunk({ to, snapshot, offset, length }: InstallSnapshot, fetchedAt: number | null): void {
-    const { now: movedAt, state } = this.#member;
+  #noteChunk({ to, snapshot, offset }: InstallSnapshot, fetchedAt: number | null): void {
+    const { now: movedAt, state, raft } = this.#member;
     const { id: snapshotId, size } = snapshot;
     const known = this.#sent.get(to);
-    const end = offset + length;
-    const isRepeated = known?.snapshotId === snapshotId && end <= known.end;
-    const moved = { snapshotId, size, end, movedAt, writtenThen: state.disk!.batchedBytes };
+    const follower = raft.status().followers.find(({ id }) => id === to);
+    const stored = fetchedAt === null ? (follower?.snapshotOffset ?? 0) : offset;
+    const isRepeated = known?.snapshotId === snapshotId && stored === known.stored;
+    const moved = { snapshotId, size, stored, movedAt, writtenThen: state.disk!.batchedBytes };
     this.#sent.set(to, { ...(isRepeated ? known : moved), fetchedAt });
   }
 
