@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { RowsCluster } from './rows-cluster.ts';
 
-function withState(members) {
+function withState(members, valueBytes = 50) {
   const cluster = new RowsCluster({ members });
-  for (let n = 0; n < 40; n += 1) cluster.write(['put', 'n', `key${n}`, 'x'.repeat(50)]);
+  for (let n = 0; n < 40; n += 1) cluster.write(['put', 'n', `key${n}`, 'x'.repeat(valueBytes)]);
   return { cluster, engine: cluster.engines[1] };
 }
 
@@ -58,7 +58,7 @@ test('the view of a member that dies during its transfer is released', () => {
 
 /** Members 5, 6 and 7 each need a newer snapshot than the one before. */
 function threeTransfers(passes) {
-  const { cluster, engine } = withState(7);
+  const { cluster, engine } = withState(7, 400);
   const ids = { 5: new Set(), 6: new Set(), 7: new Set() };
   cluster.passes = (message) =>
     message.type !== 'InstallSnapshot' ||
