@@ -2,9 +2,12 @@
  * Proves, at a follower, that each Redis script runs as one transaction over the keys that it read,
  * despite concurrent writers.
  */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { Lua } from '../../packages/api/src/resp/scripts/lua.ts';
 import { ApiCluster } from '../tools/members.ts';
+import { smoke } from '../tools/smoke.ts';
 import { type Argument, bulk, RedisPeer } from './redis-peer.ts';
+import { isMissing } from './redis-programs.ts';
 
 let cluster: ApiCluster;
 let peer: RedisPeer;
@@ -29,6 +32,19 @@ test('a lock is released by its owner alone', async () => {
   expect(await evaluate(RELEASE, ['lock'], 'theirs')).toBe(':0\r\n');
   expect(await evaluate(RELEASE, ['lock'], 'mine')).toBe(':1\r\n');
   expect(await peer.ask('EXISTS', 'lock')).toBe(':0\r\n');
+});
+
+test('a lock whose deadline a script has formatted stays held', async () => {
+  const take = `if not redis.call('set', KEYS[1], 'held', 'NX') then return 0 end
+    local deadline = redis.call('time')[1] * 1000 + 3600000
+    return redis.call('pexpireat', KEYS[1], string.format('%d', deadline))`;
+  expect(await evaluate(take, ['until'])).toBe(':1\r\n');
+  expect(await evaluate(take, ['until'])).toBe(':0\r\n');
+});
+
+test.skipIf(isMissing('redis-server'))('drawn scripts answer and store as in Redis', async () => {
+  const { same, errors } = (await smoke('scripts')).json();
+  expect(same - errors).toBeGreaterThan(400);
 });
 
 test('a script reads what it wrote, keeps what it does not touch, and may name no keys at all', async () => {
@@ -101,7 +117,13 @@ test('a script that crashes Lua fails alone, and scripts that were under way go 
   // It names no key, so it runs again after each read.
   const reads =
     "for i = 1, 5 do redis.call('incr', 'crash' .. redis.call('incr', 'next')) end return 1";
-  const crashes = "return cjson.decode(string.rep('[', 100000) .. string.rep(']', 100000))";
+  const crashes = 'return "crash"';
+  const { run } = Lua.prototype;
+  const spy = vi.spyOn(Lua.prototype, 'run').mockImplementation(function (this: Lua, job) {
+    if (job.source === crashes) throw new RangeError('Maximum call stack size exceeded');
+    return run.call(this, job);
+  });
+  onTestFinished(() => spy.mockRestore());
   const replies = await Promise.all([
     ...others.map((other) => other.ask('EVAL', reads, 0)),
     evaluate(crashes),

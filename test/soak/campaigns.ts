@@ -144,6 +144,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     full: '--seeds 300',
     smoke: '--seeds 1',
   },
+  scripts: {
+    title: 'drawn Lua scripts against a real Redis',
+    command: program('scripts/main'),
+    smoke: '--scripts 600 --root smoke',
+  },
   coverage: {
     title: 'the lines that swarm and members reach',
     command: program('coverage'),

@@ -1,44 +1,40 @@
 /** Converts values between Lua, JavaScript and Redis replies. */
 import { Failure, Line, NULL_ARRAY, Pushes, type Reply, Verbatim } from '../codec/reply.ts';
-
-/** The null of JSON, which Lua tables can contain, unlike nil. */
-export const JSON_NULL: unique symbol = Symbol('null of JSON');
+import { toLong } from './library/integers.ts';
 
 /** A Lua value. Strings hold bytes, one per character. */
-export type LuaValue =
-  | null
-  | boolean
-  | number
-  | string
-  | typeof JSON_NULL
-  | ReadonlyMap<number | string, LuaValue>;
+export type LuaValue = null | boolean | number | string | ReadonlyMap<number | string, LuaValue>;
 
-const MIN_INT64 = -(2n ** 63n);
+/** Redis turns a table with one of these fields into a reply of that type. */
+const RESP3_TYPES = ['double', 'big_number', 'verbatim_string', 'map', 'set'];
 
 /** Converts the result of a script to a reply, as Redis does. */
 export function replyOf(value: LuaValue): Reply {
   if (typeof value === 'string') return Buffer.from(value, 'latin1');
-  if (typeof value === 'number') return integerOf(value);
+  if (typeof value === 'number') return BigInt(toLong(value));
   if (value === true) return 1;
   if (!(value instanceof Map)) return null;
 
   const [error, status] = [value.get('err'), value.get('ok')];
   if (typeof error === 'string') return new Failure(cutAtZero(error));
   if (typeof status === 'string') return new Line(cutAtZero(status));
+  const typed = RESP3_TYPES.find((name) => isTyped(name, value.get(name)));
+  if (typed !== undefined)
+    return new Failure(`ERR a script cannot return {${typed}=...} here: return strings and lists`);
   const replies: Reply[] = [];
   for (let at = 1; (value.get(at) ?? null) !== null; at += 1) replies.push(replyOf(value.get(at)!));
   return replies;
+}
+
+function isTyped(name: string, content: LuaValue): boolean {
+  if (name === 'double') return typeof content === 'number';
+  return name === 'big_number' ? typeof content === 'string' : content instanceof Map;
 }
 
 /** Cuts a status or error line at the first zero byte, as Redis does. */
 function cutAtZero(text: string): string {
   const zero = text.indexOf('\0');
   return zero < 0 ? text : text.slice(0, zero);
-}
-
-function integerOf(value: number): bigint {
-  const isWithin = Math.abs(value) < 2 ** 63;
-  return isWithin ? BigInt(Math.trunc(value)) : MIN_INT64;
 }
 
 /** Converts the reply to a command for the script, always in the form of RESP2. */

@@ -4,66 +4,22 @@
  * with a clean environment.
  */
 import { createHash } from 'node:crypto';
-import { JsonError, jsonOf, valueOfJson } from './lua-json.ts';
-import { JSON_NULL, type LuaValue } from './lua-values.ts';
+import { Library } from './library/library.ts';
+import { LimitExceeded, MAX_MEMORY, MAX_STEPS, TOO_LARGE, TOO_LONG } from './limits.ts';
+import { Heap, type LuaModule, type Pointer } from './lua-module.ts';
+import type { LuaValue } from './lua-values.ts';
 import { PRELUDE } from './prelude.ts';
+import { type LuaFunction, REGISTRY, Stack, TYPE, UPVALUE } from './stack.ts';
 
-/** This many steps block the member for some tenths of a second. */
-export const MAX_STEPS = 5_000_000;
-export const MAX_MEMORY = 16 * 1024 * 1024;
 const STEPS_PER_HOOK = 10_000;
-/** Approximate limit for values that a script returns or encodes. */
+/** Approximate limit for values that a script returns. */
 const MAX_RESULT_BYTES = 8 * 1024 * 1024;
 const BYTES_OF_VALUE = 64;
 const MAX_DEPTH = 100;
 
-type Pointer = number;
-/** The part of Lua's C interface that is used here. */
-interface LuaModule {
-  readonly HEAPU8: Uint8Array;
-  readonly HEAPU32: Uint32Array;
-  addFunction(work: (...args: number[]) => number | undefined, signature: string): Pointer;
-  _malloc(bytes: number): Pointer;
-  _realloc(from: Pointer, bytes: number): Pointer;
-  _free(from: Pointer): void;
-  _lua_newstate(allocate: Pointer, data: Pointer): Pointer;
-  _lua_cpcall(state: Pointer, work: Pointer, data: Pointer): number;
-  _lua_call(state: Pointer, args: number, results: number): void;
-  _lua_sethook(state: Pointer, hook: Pointer, mask: number, count: number): void;
-  _lua_gc(state: Pointer, what: number, data: number): number;
-  _lua_error(state: Pointer): number;
-  _lua_checkstack(state: Pointer, more: number): number;
-  _lua_gettop(state: Pointer): number;
-  _lua_settop(state: Pointer, index: number): void;
-  _lua_type(state: Pointer, index: number): number;
-  _lua_toboolean(state: Pointer, index: number): number;
-  _lua_tonumber(state: Pointer, index: number): number;
-  _lua_tolstring(state: Pointer, index: number, length: Pointer): Pointer;
-  _lua_next(state: Pointer, index: number): number;
-  _lua_pushnil(state: Pointer): void;
-  _lua_pushboolean(state: Pointer, value: number): void;
-  _lua_pushnumber(state: Pointer, value: number): void;
-  _lua_pushlstring(state: Pointer, from: Pointer, length: number): void;
-  _lua_pushvalue(state: Pointer, index: number): void;
-  _lua_insert(state: Pointer, index: number): void;
-  _lua_pushcclosure(state: Pointer, work: Pointer, upvalues: number): void;
-  _lua_createtable(state: Pointer, list: number, others: number): void;
-  _lua_rawset(state: Pointer, index: number): void;
-  _lua_rawgeti(state: Pointer, index: number, at: number): void;
-  _luaL_ref(state: Pointer, index: number): number;
-  _luaL_openlibs(state: Pointer): void;
-  _luaL_loadbuffer(state: Pointer, from: Pointer, length: number, name: Pointer): number;
-}
-
-const TOO_LONG = `ERR a script takes at most ${MAX_STEPS} steps: nothing was changed. Split the work over several calls.`;
-const TOO_LARGE = `ERR a script has at most ${MAX_MEMORY} bytes of memory: nothing was changed. Split the work over several calls.`;
-
-const REGISTRY = -10_000;
-const FIRST_UPVALUE = -10_003;
 const COLLECT = 2;
 const ON_LINES = 4;
 const ON_COUNTS = 8;
-const TYPE = { nil: 0, boolean: 1, number: 3, string: 4, table: 5, userdata: 7 } as const;
 
 export interface LuaJob {
   readonly sha: string;
@@ -72,7 +28,7 @@ export interface LuaJob {
   readonly keys: readonly string[];
   readonly args: readonly string[];
   /** The next 32 random bits. */
-  random(): number;
+  readonly random: () => number;
   /** Executes a Redis command for the script. Returning undefined abandons the script. */
   command(words: readonly string[]): LuaValue | undefined;
 }
@@ -93,8 +49,8 @@ export type LuaResult =
 export class Lua {
   readonly #module: LuaModule;
   readonly #state: Pointer;
-  /** Receives a length that is returned through a pointer. */
-  readonly #length: Pointer;
+  readonly #heap: Heap;
+  readonly #library = new Library();
   readonly #hook: Pointer;
   readonly #enter: Pointer;
   #run = 0;
@@ -103,7 +59,8 @@ export class Lua {
   #shouldRun = false;
   #result: LuaResult | null = null;
   #hookCalls = 0;
-  #isOutOfMemory = false;
+  /** The reply for a limit that the script has exceeded. */
+  #exceeded: string | null = null;
   #resultBytes = 0;
 
   static async load(): Promise<Lua> {
@@ -114,19 +71,19 @@ export class Lua {
 
   private constructor(module: LuaModule) {
     this.#module = module;
-    this.#length = module._malloc(4);
+    this.#heap = new Heap(module);
     const allocate = module.addFunction(
       (_, from, before, after) => this.#allocate(from!, before!, after!),
       'iiiii',
     );
     this.#hook = module.addFunction((state) => this.#onHook(state!), 'vii');
-    this.#enter = module.addFunction((state) => this.#begin(state!), 'ii');
+    this.#enter = this.#toC((stack) => this.#begin(stack));
 
     this.#state = module._lua_newstate(allocate, 0);
     module._luaL_openlibs(this.#state);
-    const prepare = module.addFunction((state) => this.#prepare(state!), 'ii');
+    const prepare = this.#toC((stack) => this.#prepare(stack));
     if (module._lua_cpcall(this.#state, prepare, 0) !== 0) {
-      throw new Error(`invariant broken: ${this.#textAt(this.#state, -1)}`);
+      throw new Error(`invariant broken: ${this.#lastError()}`);
     }
   }
 
@@ -148,22 +105,38 @@ export class Lua {
     this.#shouldRun = shouldRun;
     this.#result = null;
     this.#hookCalls = 0;
-    this.#isOutOfMemory = false;
+    this.#exceeded = null;
+    this.#library.reset(job.random);
 
     module._lua_sethook(this.#state, this.#hook, ON_COUNTS, STEPS_PER_HOOK);
     const status = module._lua_cpcall(this.#state, this.#enter, 0);
-    const error = status === 0 ? '' : this.#textAt(this.#state, -1);
+    const error = status === 0 ? '' : this.#lastError();
     module._lua_settop(this.#state, 0);
     // Frees memory of earlier scripts, so that it does not count for the next one.
     if (this.#used > MAX_MEMORY / 4) module._lua_gc(this.#state, COLLECT, 0);
 
-    const isOverLimit = this.#hookCalls > MAX_STEPS / STEPS_PER_HOOK;
     const result = this.#result as LuaResult | null;
     if (result?.kind === 'abandoned') return result;
-    if (isOverLimit) return { kind: 'exceeded', text: TOO_LONG };
-    if (status !== 0 || this.#isOutOfMemory)
-      return { kind: 'exceeded', text: error === '' ? TOO_LARGE : error };
+    const exceeded = this.#exceeded ?? (status === 0 ? null : error || TOO_LARGE);
+    if (exceeded !== null) return { kind: 'exceeded', text: exceeded };
     return result ?? { kind: 'returned', value: null };
+  }
+
+  #lastError(): string {
+    const stack = new Stack(this.#heap, this.#state);
+    return textOrEmpty(stack, stack.top());
+  }
+
+  #toC(work: LuaFunction): Pointer {
+    return this.#module.addFunction((state) => {
+      try {
+        return work(new Stack(this.#heap, state!));
+      } catch (thrown) {
+        if (!(thrown instanceof LimitExceeded)) throw thrown;
+        this.#exceeded ??= thrown.message;
+        return this.#stop(state!);
+      }
+    }, 'ii');
   }
 
   // --- called by Lua
@@ -178,7 +151,7 @@ export class Lua {
       return 0;
     }
     if (after > had && this.#used + after - had > MAX_MEMORY) {
-      this.#isOutOfMemory = true;
+      this.#exceeded ??= TOO_LARGE;
       return 0;
     }
     const pointer = module._realloc(from, after);
@@ -192,239 +165,155 @@ export class Lua {
    */
   #onHook(state: Pointer): undefined {
     this.#hookCalls += 1;
-    const isOverLimit = this.#isOutOfMemory || this.#hookCalls > MAX_STEPS / STEPS_PER_HOOK;
-    if (isOverLimit || this.#result?.kind === 'abandoned') this.#stop(state);
+    if (this.#hookCalls > MAX_STEPS / STEPS_PER_HOOK) this.#exceeded ??= TOO_LONG;
+    if (this.#exceeded !== null || this.#result?.kind === 'abandoned') this.#stop(state);
   }
 
   #stop(state: Pointer): number {
     this.#module._lua_sethook(state, this.#hook, ON_LINES | ON_COUNTS, 1);
-    this.#push(state, 'stopped');
+    this.#heap.pushString(state, 'stopped');
     return this.#module._lua_error(state);
   }
 
-  #prepare(state: Pointer): number {
-    const module = this.#module;
-    const source = this.#copyToHeap(PRELUDE);
-    const name = this.#copyToHeap('=prelude\0');
-    const status = module._luaL_loadbuffer(state, source, PRELUDE.length, name);
-    module._free(source);
-    module._free(name);
-    if (status !== 0) return module._lua_error(state);
+  #prepare(stack: Stack): number {
+    const { module, state } = stack;
+    stack.pushText(PRELUDE);
+    stack.pushText('=prelude');
+    const [source, name] = [stack.string(stack.top() - 1), stack.string(stack.top())];
+    if (module._luaL_loadbuffer(state, source, PRELUDE.length, name) !== 0)
+      return module._lua_error(state);
 
-    const callFirst = module.addFunction((caller) => this.#callFirst(caller!), 'ii');
-    const callbacks: readonly ((state: Pointer) => number)[] = [
-      (caller) => this.#command(caller),
-      (caller) => this.#arguments(caller),
-      (caller) => this.#answer(caller),
-      (caller) => this.#failed(caller),
-      (caller) => this.#sha1(caller),
-      (caller) => this.#json(caller, (value) => jsonOf(value)),
-      (caller) => this.#json(caller, (text) => valueOfJson(text as string)),
-      (caller) => this.#bitwise(caller),
-      (caller) => this.#native(caller, callFirst),
-      (caller) => this.#random(caller),
+    const callFirst = this.#toC(callUpvalue);
+    const callbacks: readonly LuaFunction[] = [
+      (call) => this.#command(call),
+      (call) => this.#arguments(call),
+      (call) => this.#answer(call),
+      (call) => this.#failed(call),
+      (call) => call.pushText(sha1Of(textOrEmpty(call, 1))),
+      // This wraps a Lua function in a C function.
+      (call) => {
+        module._lua_pushcclosure(call.state, callFirst, 1);
+        return 1;
+      },
+      (call) => this.#library.install(call, (work) => this.#toC(work)),
     ];
-
-    for (const work of callbacks) {
-      const pointer = module.addFunction((caller) => work(caller!), 'ii');
-      module._lua_pushcclosure(state, pointer, 0);
-    }
+    for (const work of callbacks) module._lua_pushcclosure(state, this.#toC(work), 0);
     module._lua_call(state, callbacks.length, 1);
     this.#run = module._luaL_ref(state, REGISTRY);
     return 0;
   }
 
-  #begin(state: Pointer): number {
+  #begin(stack: Stack): number {
     const { sha, source } = this.#job!;
-    this.#module._lua_rawgeti(state, REGISTRY, this.#run);
-    this.#push(state, sha);
-    this.#push(state, source);
-    this.#push(state, this.#shouldRun);
-    this.#module._lua_call(state, 3, 0);
+    this.#module._lua_rawgeti(stack.state, REGISTRY, this.#run);
+    push(stack, sha);
+    push(stack, source);
+    push(stack, this.#shouldRun);
+    this.#module._lua_call(stack.state, 3, 0);
     return 0;
   }
 
-  #command(state: Pointer): number {
-    const words = Array.from({ length: this.#module._lua_gettop(state) }, (_, at) =>
-      this.#textAt(state, at + 1),
-    );
+  #command(stack: Stack): number {
+    const words = Array.from({ length: stack.top() }, (_, at) => stack.text(at + 1));
     const reply = this.#job!.command(words);
     if (reply === undefined) {
       this.#result = { kind: 'abandoned' };
-      return this.#stop(state);
+      return this.#stop(stack.state);
     }
-    this.#push(state, reply);
+    push(stack, reply);
     return 1;
   }
 
-  #arguments(state: Pointer): number {
+  #arguments(stack: Stack): number {
     for (const list of [this.#job!.keys, this.#job!.args]) {
-      this.#push(state, new Map(list.map((text, at) => [at + 1, text] as const)));
+      push(stack, new Map(list.map((text, at) => [at + 1, text] as const)));
     }
     return 2;
   }
 
-  #answer(state: Pointer): number {
-    const value = this.#read(state, 1);
-    if (typeof value === 'string' || !(value instanceof Error)) {
-      this.#result ??= { kind: 'returned', value: value as LuaValue };
-    } else
-      this.#result ??= {
-        kind: 'failed',
-        text: `ERR ${value.message}`,
-        line: 0,
-        isCompileError: false,
-      };
+  #answer(stack: Stack): number {
+    this.#resultBytes = 0;
+    try {
+      this.#result ??= { kind: 'returned', value: this.#valueAt(stack, 1, 0) };
+    } catch (thrown) {
+      if (!(thrown instanceof ResultTooLarge)) throw thrown;
+      const text = `ERR ${thrown.message}`;
+      this.#result = { kind: 'failed', text, line: 0, isCompileError: false };
+    }
     return 0;
   }
 
   /** Called with (message, line, isCompileError). */
-  #failed(state: Pointer): number {
-    const line = this.#module._lua_tonumber(state, 2);
-    const isCompileError = this.#module._lua_toboolean(state, 3) === 1;
-    this.#result ??= { kind: 'failed', text: this.#textAt(state, 1), line, isCompileError };
+  #failed(stack: Stack): number {
+    const [text, line] = [stack.text(1), stack.number(2)];
+    this.#result ??= { kind: 'failed', text, line, isCompileError: stack.isTrue(3) };
     return 0;
-  }
-
-  #random(state: Pointer): number {
-    this.#push(state, this.#job!.random());
-    return 1;
-  }
-
-  #sha1(state: Pointer): number {
-    this.#push(state, sha1Of(this.#textAt(state, 1)));
-    return 1;
-  }
-
-  /** Called with (null, value); returns (result), or (nil, error). */
-  #json(state: Pointer, work: (value: LuaValue) => LuaValue): number {
-    const value = this.#read(state, 2);
-    let error = value instanceof Error ? value : null;
-    try {
-      if (error === null) this.#push(state, work(value as LuaValue), 1);
-    } catch (thrown) {
-      if (!(thrown instanceof JsonError)) throw thrown;
-      error = thrown;
-    }
-    if (error === null) return 1;
-    this.#push(state, null);
-    this.#push(state, error.message);
-    return 2;
-  }
-
-  #bitwise(state: Pointer): number {
-    const module = this.#module;
-    const [one, other] = [module._lua_tonumber(state, 2), module._lua_tonumber(state, 3)];
-    module._lua_pushnumber(state, BITWISE[this.#textAt(state, 1)]!(one | 0, other | 0));
-    return 1;
-  }
-
-  /** Wraps a Lua function in a C function. */
-  #native(state: Pointer, callFirst: Pointer): number {
-    this.#module._lua_pushcclosure(state, callFirst, 1);
-    return 1;
-  }
-
-  #callFirst(state: Pointer): number {
-    const module = this.#module;
-    module._lua_pushvalue(state, FIRST_UPVALUE);
-    module._lua_insert(state, 1);
-    module._lua_call(state, module._lua_gettop(state) - 1, 1);
-    return 1;
   }
 
   // --- values
 
-  /** Reads a value from the stack. Returns an Error if it is too large or too deep for a reply. */
-  #read(state: Pointer, index: number): LuaValue | Error {
-    this.#resultBytes = 0;
-    try {
-      return this.#valueAt(state, index, 0);
-    } catch (thrown) {
-      if (thrown instanceof ResultTooLarge) return thrown;
-      throw thrown;
-    }
-  }
-
-  #valueAt(state: Pointer, index: number, depth: number): LuaValue {
-    const module = this.#module;
+  /** Values without a reply, such as functions and the null of JSON, count as false. */
+  #valueAt(stack: Stack, index: number, depth: number): LuaValue {
     this.#resultBytes += BYTES_OF_VALUE;
-    switch (module._lua_type(state, index)) {
+    switch (stack.type(index)) {
       case TYPE.boolean:
-        return module._lua_toboolean(state, index) === 1;
+        return stack.isTrue(index);
       case TYPE.number:
-        return module._lua_tonumber(state, index);
+        return stack.number(index);
       case TYPE.string: {
-        const text = this.#textAt(state, index);
+        const text = stack.text(index);
         this.#resultBytes += text.length;
         return text;
       }
-      case TYPE.userdata:
-        return JSON_NULL;
       case TYPE.table:
-        return this.#tableAt(state, index, depth);
+        return this.#tableAt(stack, index, depth);
       default:
-        return null;
+        return false;
     }
   }
 
-  #tableAt(state: Pointer, index: number, depth: number): LuaValue {
-    const module = this.#module;
-    if (depth === MAX_DEPTH || module._lua_checkstack(state, 4) === 0) {
+  #tableAt(stack: Stack, index: number, depth: number): LuaValue {
+    if (depth === MAX_DEPTH || !stack.reserve(4))
       throw new ResultTooLarge('reached lua stack limit');
-    }
     const table = new Map<number | string, LuaValue>();
-    const top = module._lua_gettop(state);
-    module._lua_pushnil(state);
-    while (module._lua_next(state, index) !== 0) {
+    const key = stack.top() + 1;
+    for (stack.pushNil(); stack.module._lua_next(stack.state, index) !== 0; stack.pop()) {
       if (this.#resultBytes > MAX_RESULT_BYTES) {
         throw new ResultTooLarge(`what a script returns has at most ${MAX_RESULT_BYTES} bytes`);
       }
-      const name = this.#valueAt(state, top + 1, MAX_DEPTH);
+      const name = this.#valueAt(stack, key, MAX_DEPTH);
       const isName = typeof name === 'number' || typeof name === 'string';
-      if (isName) table.set(name, this.#valueAt(state, top + 2, depth + 1));
-      module._lua_settop(state, top + 1);
+      if (isName) table.set(name, this.#valueAt(stack, key + 1, depth + 1));
     }
     return table;
   }
+}
 
-  #textAt(state: Pointer, index: number): string {
-    const module = this.#module;
-    const from = module._lua_tolstring(state, index, this.#length);
-    const length = from === 0 ? 0 : module.HEAPU32[this.#length >> 2]!;
-    const bytes = module.HEAPU8;
-    return Buffer.from(bytes.buffer, bytes.byteOffset + from, length).toString('latin1');
-  }
+function callUpvalue(stack: Stack): number {
+  const { module, state } = stack;
+  module._lua_pushvalue(state, UPVALUE);
+  module._lua_insert(state, 1);
+  module._lua_call(state, stack.top() - 1, 1);
+  return 1;
+}
 
-  /** Pushes a value onto the stack. `nullAt` is the stack position of the JSON null. */
-  #push(state: Pointer, value: LuaValue, nullAt = 0): void {
-    const module = this.#module;
-    if (typeof value === 'string') {
-      const from = this.#copyToHeap(value);
-      try {
-        module._lua_pushlstring(state, from, value.length);
-      } finally {
-        module._free(from);
-      }
-    } else if (typeof value === 'number') module._lua_pushnumber(state, value);
-    else if (typeof value === 'boolean') module._lua_pushboolean(state, Number(value));
-    else if (value === JSON_NULL) module._lua_pushvalue(state, nullAt);
-    else if (value === null) module._lua_pushnil(state);
-    else {
-      module._lua_checkstack(state, 4);
-      module._lua_createtable(state, value.size, 0);
-      for (const [name, one] of value) {
-        this.#push(state, name);
-        this.#push(state, one, nullAt);
-        module._lua_rawset(state, -3);
-      }
+const textOrEmpty = (stack: Stack, index: number): string =>
+  stack.hasText(index) ? stack.text(index) : '';
+
+function push(stack: Stack, value: LuaValue): void {
+  const { module, state } = stack;
+  if (typeof value === 'string') stack.pushText(value);
+  else if (typeof value === 'number') stack.pushNumber(value);
+  else if (typeof value === 'boolean') module._lua_pushboolean(state, Number(value));
+  else if (value === null) stack.pushNil();
+  else {
+    stack.reserve(4);
+    module._lua_createtable(state, value.size, 0);
+    for (const [name, one] of value) {
+      push(stack, name);
+      push(stack, one);
+      module._lua_rawset(state, -3);
     }
-  }
-
-  #copyToHeap(text: string): Pointer {
-    const pointer = this.#module._malloc(text.length + 1);
-    this.#module.HEAPU8.set(Buffer.from(text, 'latin1'), pointer);
-    return pointer;
   }
 }
 
@@ -433,17 +322,3 @@ class ResultTooLarge extends Error {}
 export function sha1Of(bytes: string): string {
   return createHash('sha1').update(bytes, 'latin1').digest('hex');
 }
-
-const BITWISE: Readonly<Record<string, (one: number, other: number) => number>> = {
-  tobit: (one) => one,
-  band: (one, other) => one & other,
-  bor: (one, other) => one | other,
-  bxor: (one, other) => one ^ other,
-  bnot: (one) => ~one,
-  lshift: (one, by) => one << by,
-  rshift: (one, by) => (one >>> by) | 0,
-  arshift: (one, by) => one >> by,
-  rol: (one, by) => (one << by) | (one >>> -by),
-  ror: (one, by) => (one >>> by) | (one << -by),
-  bswap: (one) => (one << 24) | ((one & 0xff00) << 8) | ((one >>> 8) & 0xff00) | (one >>> 24),
-};

@@ -1,55 +1,21 @@
 /**
  * The Lua part of scripts: the functions that Redis provides, without access to anything else. All
  * scripts share one Lua state, and must not leave anything behind for the next one: shared tables
- * are visible only through read-only proxies. Functions that could run long within
- * one Lua step are limited here, since nothing can interrupt them.
+ * are visible only through read-only proxies.
  */
 export const PRELUDE = `
-local command, arguments, answer, failed, sha1hex, encode, decode, bitwise, native, draw = ...
+local command, arguments, answer, failed, sha1hex, native, installLibrary = ...
 local type, tostring, error, select, unpack = type, tostring, error, select, unpack
 local xpcall, plainPcall, loadstring, setfenv = xpcall, pcall, loadstring, setfenv
 local getinfo, format, gsub, concat = debug.getinfo, string.format, string.gsub, table.concat
+-- The locals above keep Lua's own functions, which are faster than their replacements.
+installLibrary()
 
 local function readonly(members)
   local function refuse() error('Attempt to modify a readonly table', 2) end
   return setmetatable({}, { __index = members, __newindex = refuse, __metatable = false })
 end
 
--- Estimates backtracking: the ways to divide the text among the pattern's repetitions.
-local function isTooSlow(text, pattern)
-  local _, marks = gsub(gsub(gsub(pattern, '%%.', 'x'), '%b[]', 'x'), '[*+?-]', '')
-  local ways = 1
-  for mark = 1, marks + 1 do ways = ways * (#text + mark) / mark end
-  return ways > 1e8
-end
-for _, name in ipairs({ 'find', 'match', 'gmatch', 'gsub' }) do
-  local plain = string[name]
-  string[name] = function(text, pattern, ...)
-    if type(text) == 'string' and type(pattern) == 'string' and isTooSlow(text, pattern) then
-      error('the pattern takes too long on a text of this length', 2)
-    end
-    return plain(text, pattern, ...)
-  end
-end
-local rep, insert = string.rep, table.insert
-string.rep = function(text, times) return text == '' and '' or rep(text, times) end
-table.insert = function(list, ...)
-  local position = ...
-  if select('#', ...) > 1 and type(position) == 'number' and position < 1 then
-    error('a place in a list is 1 or more', 2)
-  end
-  return insert(list, ...)
-end
--- All scripts share C's generator, so it is seeded for each number unless the script has seeded it.
-local random, randomseed, isSeeded = math.random, math.randomseed, false
-math.randomseed = function(...)
-  randomseed(...)
-  isSeeded = true
-end
-math.random = function(...)
-  if not isSeeded then randomseed(draw()) end
-  return (random(...))
-end
 string.dump = nil
 getmetatable('').__metatable = false
 
@@ -92,7 +58,7 @@ local redis = {
   end,
   sha1hex = native(function(...)
     if select('#', ...) ~= 1 then error({ err = 'ERR wrong number of arguments' }) end
-    return sha1hex(tostring((...)))
+    return sha1hex(...)
   end),
   log = function() end,
   replicate_commands = function() return true end,
@@ -104,35 +70,11 @@ local redis = {
   REDIS_VERSION = '7.0.15', REDIS_VERSION_NUM = 0x7000f,
 }
 
-local function checked(work)
-  return native(function(...)
-    local value, problem = work(...)
-    if problem then error(problem, 3) end
-    return value
-  end)
-end
-local null = newproxy()
-local cjson = {
-  null = null,
-  encode = checked(function(value) return encode(null, value) end),
-  decode = checked(function(text) return decode(null, tostring(text)) end),
-}
-
-local bit = {}
-for _, name in ipairs({ 'band', 'bor', 'bxor' }) do
-  bit[name] = function(first, ...)
-    local all = bitwise('tobit', first, 0)
-    for at = 1, select('#', ...) do all = bitwise(name, all, (select(at, ...))) end
-    return all
+for setting in ('decode_invalid_numbers decode_max_depth encode_invalid_numbers encode_keep_buffer '
+  .. 'encode_max_depth encode_number_precision encode_sparse_array new'):gmatch('%S+') do
+  cjson[setting] = function()
+    error('this server has no cjson.' .. setting .. ': cjson always has its default settings', 2)
   end
-end
-for _, name in ipairs({ 'tobit', 'bnot', 'lshift', 'rshift', 'arshift', 'rol', 'ror', 'bswap' }) do
-  bit[name] = function(value, by) return bitwise(name, value, by or 0) end
-end
-bit.tohex = function(value, digits)
-  digits = digits or 8
-  local text = format(digits < 0 and '%08X' or '%08x', bit.tobit(value) % 2 ^ 32)
-  return text:sub(-math.min(8, math.abs(digits)))
 end
 
 local library = {
@@ -141,7 +83,7 @@ local library = {
   coroutine = readonly(coroutine),
   assert = assert, error = error, ipairs = ipairs, next = next, pairs = pairs,
   rawequal = rawequal, rawget = rawget, select = select, tonumber = tonumber,
-  tostring = tostring, type = type, unpack = unpack, xpcall = xpcall,
+  tostring = tostring, type = type, unpack = _G.unpack, xpcall = xpcall,
   getmetatable = getmetatable, setmetatable = setmetatable, gcinfo = gcinfo,
   _VERSION = _VERSION, loadstring = load,
 }
@@ -193,7 +135,6 @@ local function run(sha, source, shouldRun)
     compiled[sha], count = script, count + 1
   end
   if not shouldRun then return end
-  isSeeded = false
   local isDone, problem = xpcall(function()
     library.KEYS, library.ARGV = arguments()
     answer((script()))

@@ -1,0 +1,15 @@
+/** The limits of one run of a script. A script that exceeds one of them writes nothing. */
+
+/** This many steps block the member for some tenths of a second. */
+export const MAX_STEPS = 5_000_000;
+/** A step of a search tries one item of a pattern at one position. These take about as long. */
+export const MAX_SEARCH_STEPS = 20_000_000;
+export const MAX_MEMORY = 16 * 1024 * 1024;
+
+const SPLIT = 'nothing was changed. Split the work over several calls.';
+export const TOO_LONG = `ERR a script takes at most ${MAX_STEPS} steps: ${SPLIT}`;
+export const TOO_LARGE = `ERR a script has at most ${MAX_MEMORY} bytes of memory: ${SPLIT}`;
+export const SEARCH_TOO_LONG = `ERR the patterns of a script take at most ${MAX_SEARCH_STEPS} steps: nothing was changed. Replace .* and .- with narrower classes such as [^,]*, or search a shorter text.`;
+
+/** Ends a script, which cannot catch it. The message is the reply. */
+export class LimitExceeded extends Error {}
