@@ -4,6 +4,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import { ROOT } from '../mutants/root.ts';
 import { runProgram } from '../tools/command.ts';
+import { freeAddress, temporaryFolder } from '../tools/members.ts';
 
 const run = (code) =>
   runProgram(
@@ -140,3 +141,48 @@ test('no transaction makes Node load a module, which a stop would leave broken f
     console.log(JSON.stringify([loaded, results.map(([, code]) => code)]));`);
   expect(JSON.parse(stdout)).toEqual([[], [null, 'MACHINE_ERROR']]);
 });
+
+test.skipIf(process.platform === 'win32')(
+  'without free file descriptors calls are refused, and the application lives',
+  async () => {
+    const options = { id: 1, address: await freeAddress(), data: temporaryFolder() };
+    const program = `
+      import { closeSync, openSync } from 'node:fs';
+      import { createNode, defineMachine, table } from 'seedraft';
+      import { decodeAnswer, encodeRequest } from '#machine';
+      const machine = defineMachine({
+        state: () => ({ rows: table() }),
+        commands: { add: ({ rows }) => (rows.set(rows.size, 1), rows.size) },
+        queries: { count: ({ rows }) => rows.size },
+      });
+      const node = await createNode({ ...${JSON.stringify(options)}, machine, log() {} });
+      await node.commands.add();
+      const held = [], outcomes = [];
+      // Unlike the typed methods, these do not try again until their timeout.
+      const outcome = async (sent) => {
+        const value = decodeAnswer(await sent);
+        return value.code ? value.code + ' ' + JSON.stringify(value.details) : value;
+      };
+      try { for (;;) held.push(openSync('/dev/null')); } catch {}
+      outcomes.push(await outcome(node.propose(encodeRequest('add'))));
+      for (let free = 0; free <= 6; free += 1) {
+        outcomes.push(await outcome(node.query(encodeRequest('count'))));
+        closeSync(held.pop());
+      }
+      for (const descriptor of held) closeSync(descriptor);
+      outcomes.push(await node.commands.add());
+      await node.stop();
+      console.log(JSON.stringify(outcomes));`;
+    const limited = ['-c', 'ulimit -n 400 && exec "$@"', 'sh', process.execPath];
+    const { stdout, ...exit } = await runProgram(
+      'sh',
+      [...limited, '--input-type=module', '-e', program],
+      { cwd: ROOT },
+    );
+    expect(exit).toEqual({ code: 0, stderr: '' });
+    const refused = expect.stringMatching(/^TRY_AGAIN .*no free file descriptors/);
+    const outcomes = JSON.parse(stdout);
+    expect(outcomes.slice(0, 4)).toEqual([refused, refused, refused, refused]);
+    expect(outcomes.slice(-2)).toEqual([1, 2]);
+  },
+);

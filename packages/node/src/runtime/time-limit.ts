@@ -8,6 +8,7 @@ import { createContext, Script } from 'node:vm';
 import type { Supervisor } from 'seedraft/replica';
 import { cpuTime } from './cpu-time.ts';
 import { deferOutput } from './deferred-output.ts';
+import { assertFreeDescriptors } from './free-descriptors.ts';
 
 export type TimeLimit = Pick<Supervisor, 'timeout' | 'inTime' | 'now' | 'cpuTime'>;
 
@@ -31,7 +32,8 @@ function loadLazyModules(): void {
 /**
  * After `hardStop` ms an action is interrupted wherever it is, and its `finally` blocks do not run.
  * There is no limit while the inspector is open, which is checked on each call since it can be
- * opened at any time.
+ * opened at any time. Without free file descriptors, `inTime` throws EMFILE or ENFILE before the
+ * action begins.
  */
 export function timeLimit(timeout: number, hardStop = timeout): TimeLimit {
   // Real time must not enter a simulated run.
@@ -50,6 +52,7 @@ export function timeLimit(timeout: number, hardStop = timeout): TimeLimit {
         action();
         return true;
       }
+      assertFreeDescriptors();
       context.action = action;
       const flush = deferOutput();
       try {

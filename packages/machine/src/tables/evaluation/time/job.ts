@@ -25,6 +25,13 @@ interface Attempt {
 const DEADLINE = new Error('a task has met its deadline');
 /** A task that takes fewer ms is charged to its owner only if the job has used up its budget. */
 const MIN_CHARGE = 1;
+const NO_WATCHDOG = new Postponed(
+  "the member's process has no free file descriptors. Close some, or raise its limit (ulimit -n)",
+  100,
+);
+
+const lacksDescriptors = (thrown: unknown): boolean =>
+  ['EMFILE', 'ENFILE'].includes((thrown as { readonly code?: string } | null)?.code ?? '');
 
 export class Job {
   readonly #supervisor: Supervisor;
@@ -36,6 +43,8 @@ export class Job {
   readonly #attempts: Attempt[] = [];
   #deadline = Infinity;
   #isLate = false;
+  /** Without one, calls are refused. The member's own work goes on, and has only the deadline. */
+  #hasWatchdog = true;
   /** The ms from the start of the job to the end of its latest task. */
   #elapsed = 0;
 
@@ -74,14 +83,22 @@ export class Job {
       return this.#isLate;
     };
     executor.isLate = isLate;
+    let hasBegun = false;
+    const action = (): void => {
+      hasBegun = true;
+      try {
+        work(this);
+      } catch (thrown) {
+        if (thrown !== DEADLINE) throw thrown;
+      }
+    };
     try {
-      return this.#supervisor.inTime(() => {
-        try {
-          work(this);
-        } catch (thrown) {
-          if (thrown !== DEADLINE) throw thrown;
-        }
-      });
+      return this.#supervisor.inTime(action);
+    } catch (thrown) {
+      if (hasBegun || !lacksDescriptors(thrown)) throw thrown;
+      this.#hasWatchdog = false;
+      action();
+      return true;
     } finally {
       executor.isLate = undefined;
     }
@@ -91,7 +108,8 @@ export class Job {
   run(task: Task, execute: () => Outcome, operation?: unknown): Timed {
     const { now } = this.#supervisor;
     const began = now();
-    const held = this.#timeouts.whyHeld(task, operation, began);
+    const isRefused = !this.#hasWatchdog && operation !== undefined;
+    const held = isRefused ? NO_WATCHDOG : this.#timeouts.whyHeld(task, operation, began);
     if (held !== null) return { outcome: failed(held), milliseconds: 0 };
 
     const attempt: Attempt = { task, operation, began, milliseconds: undefined };
