@@ -1,5 +1,7 @@
 /** Creates a client from its options. All default values are defined here. */
+
 import type { ReadMode, StateMachine } from 'seedraft/replica';
+import { assertSoundNode } from '#node-version';
 import { Client, type TypedClient } from './client.ts';
 import { type CallOptions, Driver } from './driver.ts';
 import { assertAddress } from './engine/index.ts';
@@ -106,6 +108,7 @@ export function connect<Machine extends StateMachine>(
 export async function connect(
   options: ConnectOptions & { readonly machine?: Partial<Definition<unknown>> },
 ): Promise<Client> {
+  assertSoundNode();
   const { endpoints, tls, timeouts = {}, backoff = {} } = options;
   if (endpoints.length === 0) throw new TypeError('endpoints: name at least one member');
   endpoints.forEach(assertAddress);

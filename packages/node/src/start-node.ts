@@ -3,6 +3,7 @@
  * locked.
  */
 
+import { faultOfNode } from '#node-version';
 import { validateNewMember } from './join/advertised-addresses.ts';
 import { findCluster, type Joining } from './join/join.ts';
 import { openMember } from './join/open-member.ts';
@@ -18,6 +19,8 @@ export type Starting =
   | ({ readonly ok: false } & Omit<StorageRefusal, 'outcome'>);
 
 export async function startNode(options: NodeOptions): Promise<Starting> {
+  const fault = faultOfNode();
+  if (fault !== null) return { ok: false, code: 'UNSAFE_NODE', sentence: fault };
   const settings = resolveOptions(options);
   if (Array.isArray(settings)) {
     return { ok: false, code: 'INVALID_OPTIONS', sentence: settings.join(' ') };

@@ -3,11 +3,13 @@
  * operation, its operation numbers rise, and only an operation that allows it is ever repeated
  * after it may have arrived. Calls that overlap therefore act as separate clients.
  */
+
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeedraftError, type SeedraftErrorCode } from 'seedraft/client';
 import { decodeOrThrow, tryEncode } from 'seedraft/codec';
 import type { ProtocolOperation } from 'seedraft/sim';
+import { assertSoundNode } from '#node-version';
 import { CLIENT_IDS, ID_STEP, MAX_VALUE_BYTES, tooLarge } from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { Channel, type Question } from './channel.ts';
@@ -48,6 +50,7 @@ export class Client implements ProtocolConnection {
   #isClosed = false;
 
   constructor(options: ConnectProtocolOptions) {
+    assertSoundNode();
     const { addresses, security, timeout } = clientSettings(options);
     const endpoint = endpointOf(security, { from: '', cluster: '', incarnation: '' }, () => null);
     for (const [name, address] of addresses)

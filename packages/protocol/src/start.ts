@@ -1,6 +1,8 @@
 /** Starts a member, and turns each obstacle into a NodeStartError. */
+
 import { formatAddress, listeningFailed } from 'seedraft/node';
 import type { Protocol } from 'seedraft/sim';
+import { faultOfNode } from '#node-version';
 import { NodeStartError } from '#server/exports/node';
 import { openDisk } from './disk.ts';
 import { type ServeProtocolOptions, type Settings, serverSettings } from './options.ts';
@@ -10,6 +12,8 @@ export async function startServer(
   protocol: Protocol,
   options: ServeProtocolOptions,
 ): Promise<Server> {
+  const fault = faultOfNode();
+  if (fault !== null) throw new NodeStartError('UNSAFE_NODE', fault);
   let settings: Settings;
   try {
     settings = serverSettings(protocol, options);

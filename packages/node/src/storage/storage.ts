@@ -31,6 +31,7 @@ export type StartCode =
   | RefusalCode
   | ListenRefusal['code']
   | 'INVALID_OPTIONS'
+  | 'UNSAFE_NODE'
   | 'INTERRUPTED'
   | 'BACKUPS_EXIST'
   | 'JOIN_FAILED'

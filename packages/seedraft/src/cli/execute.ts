@@ -1,6 +1,8 @@
 /** Runs a command line, and turns any error into a message and an exit code. */
+
 import { CommanderError } from 'commander';
 import pc from 'picocolors';
+import { faultOfNode } from '#node-version';
 import { S3Failure } from '#server/s3/failure';
 import { environmentFailure } from '#support/environment-failure';
 import { sanitize } from '#support/escape';
@@ -12,12 +14,19 @@ import { program } from './program.ts';
 /** Runs the command that the words after `seedraft` name, and sets `process.exitCode`. */
 export async function execute(words: readonly string[]): Promise<void> {
   try {
-    await (await program(words[0] ?? '--help')).parseAsync(words, { from: 'user' });
+    const commands = await program(words[0] ?? '--help');
+    await commands.hook('preAction', refuseUnsafeNode).parseAsync(words, { from: 'user' });
   } catch (error) {
     // Help and version also arrive as errors.
     const isHelp = error instanceof CommanderError && error.exitCode === 0;
     process.exitCode = isHelp ? EXIT.pass : reportError(error, words);
   }
+}
+
+/** Commands that only read are refused too, since the key that they ask for may be damaged. */
+function refuseUnsafeNode(): void {
+  const fault = faultOfNode();
+  if (fault !== null) throw new UsageError(fault);
 }
 
 /** Describes the error on stderr, and as an object on stdout if --json was given. */
