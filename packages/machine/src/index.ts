@@ -108,4 +108,5 @@ export type {
 export { decodeState, decodeWritten, encodeState } from './values/cbor.ts';
 export { digestOfState } from './values/digest.ts';
 export { fromJson, toJson } from './values/json.ts';
+export { ownCopy } from './values/own-copy.ts';
 export { assertStorable, UnstorableError } from './values/storable.ts';

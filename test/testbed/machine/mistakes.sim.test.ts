@@ -51,6 +51,20 @@ function withModuleList() {
   return seatsWith({ wait }, { queries: { waiting: () => waiting.length } });
 }
 
+function withSharedDefault(isChanged = true) {
+  const access = z.object({ roles: z.array(z.string()) }).default({ roles: [] });
+  return defineMachine({
+    state: () => ({ users: new Map() }),
+    commands: {
+      join: {
+        input: z.object({ id: z.int().min(0).max(3), access }),
+        run: ({ users }, { id, access }) => void users.set(id, access),
+      },
+      promote: ({ users }) => void (isChanged && users.get(0)?.roles.push('admin')),
+    },
+  });
+}
+
 function withWeakMap() {
   const counts = new WeakMap();
   return seatsWith(booking((state) => counts.set(state, (counts.get(state) ?? 0) + 1).get(state)));
@@ -199,6 +213,13 @@ const MISTAKES = [
     'module-state beforeStep',
     { operation: 'waiting()' },
     /^waiting\(\) returned \d+ at first, and \d+ when it is repeated.*module state/,
+  ],
+  [
+    'a default of a schema, which the state holds and a command changes',
+    withSharedDefault,
+    'module-state onThrow',
+    { path: 'input.access.roles' },
+    /changed an object that the schema of join returns as input\.access\.roles .*\.default\(\(\) =>/,
   ],
   [
     'a toggle in the module',
@@ -419,6 +440,16 @@ test('a wrong answer is found by an own model, and only by that', () => {
 test('a run that finds module state keeps its hash, so that it can be replayed and shrunk', () => {
   const machine = withModuleCounter();
   expect(runOf(machine).hash).toBe(runOf(machine).hash);
+});
+
+test('a default of a schema is harmless until it is changed, and then each run finds that', () => {
+  expect(runOf(withSharedDefault(false)).verdict).toBe('pass');
+  const machine = withSharedDefault();
+  const [first, second] = withSomeSeed('a changed default', 1, (seed) => {
+    const runs = [runOf(machine, seed), runOf(machine, seed)];
+    return runs[0].verdict === 'pass' ? null : runs;
+  });
+  expect(second).toMatchObject({ hash: first.hash, sentence: first.sentence });
 });
 
 test('what is harmless raises no alarm: a metric, a shared constant, an invariant that sorts', () => {

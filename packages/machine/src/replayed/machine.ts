@@ -75,7 +75,7 @@ export class DefinedMachine<State extends object = object> implements StateMachi
       setLevel: (level) => {
         this.#isBelowLevel3 = level < 3;
       },
-      validate: (command, whoLacks) => validate(this.#spec, command, whoLacks),
+      validate: (command, whoLacks, mayCopy) => validate(this.#spec, command, whoLacks, mayCopy),
       apply: (command, context, validation) => {
         const call = this.callOf(command, context, validation as Validation | undefined);
         return this.#apply(command, call, context.time, encodeAnswerOrFailure);

@@ -7,30 +7,43 @@ import { isDeepStrictEqual } from 'node:util';
 import { prototypeOf } from 'seedraft/codec';
 import { inputOf, type Request } from '../protocol.ts';
 import { type Rejection, reject } from '../rejection.ts';
+import { parseInput } from '../schema.ts';
 import type { Spec } from '../spec.ts';
 import { type Call, callOf } from '../validation.ts';
+import { ownCopy, sharesChangeable } from '../values/own-copy.ts';
 
 /**
  * - `true`: valid
  * - `2@22`: valid for version 2 of the machine on Node 22, whose schema returned the input as it
  *   was
+ * - `copy`: valid, and the handler gets a copy of the input, since the schema has returned a
+ *   constant in it. Versions before 0.9.0 read this as `true`.
  * - `[code, message]`: rejected
  */
 export type Validation = true | string | readonly [code: string, message: string];
 
 const NODE = Number.parseInt(process.versions.node, 10);
+const COPY = 'copy';
 
-/** `whoLacks` describes a voter whose version lacks a command, or returns null. */
+/** See `Definition.validate`. */
 export function validate(
   { commands, version }: Spec,
   request: unknown,
   whoLacks: (name: string) => string | null,
+  mayCopy: boolean,
 ): Validation {
   const call = callOf(commands, request);
   if ('code' in call) return [call.code, call.details];
   const voter = whoLacks((request as Request)[0]);
   if (voter !== null) return ['UNKNOWN_OPERATION', `${voter} lacks it: upgrade that member first`];
-  return isDeepStrictEqual(call.input, inputOf(request as Request)) ? `${version}@${NODE}` : true;
+
+  const given = inputOf(request as Request);
+  const isUnchanged = isDeepStrictEqual(call.input, given);
+  if (mayCopy && typeof call.input === 'object') {
+    const again = parseInput(call.operation.input, given);
+    if (again.ok && sharesChangeable(call.input, again.value)) return COPY;
+  }
+  return isUnchanged ? `${version}@${NODE}` : true;
 }
 
 /** The call of a command that was valid when it was proposed, or why this code cannot read it. */
@@ -41,6 +54,7 @@ export function validatedCall(
 ): Call | Rejection<string, string> {
   const call = callOf(commands, request);
   if (validation === true) return call;
+  if (validation === COPY) return 'code' in call ? call : { ...call, input: ownCopy(call.input) };
 
   const proposer = Number.parseInt(validation, 10);
   if (!('code' in call)) {

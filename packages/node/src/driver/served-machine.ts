@@ -47,8 +47,8 @@ export function servedMachine(
     machineInfo: defined.machineInfo,
     definedMachine: {
       ...definition,
-      validate: (command, whoLacks) =>
-        inCommand(command, () => definition.validate(command, whoLacks)),
+      validate: (command, whoLacks, mayCopy) =>
+        inCommand(command, () => definition.validate(command, whoLacks, mayCopy)),
       apply: (command, context, validation) =>
         inCommand(command, () => definition.apply(command, context, validation)),
     },

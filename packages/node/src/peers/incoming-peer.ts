@@ -99,7 +99,8 @@ export class IncomingPeer implements SocketOwner {
     const peer = this.peer!;
     // A peer may send only in its own name.
     if (read.message.from === peer.id && read.message.to === this.#context.own.id) {
-      if (read.message.type === 'About') this.#peers.introduced(this, peer, read.message);
+      if (read.message.type === 'About')
+        this.#peers.introduced(this, peer, withAge(read.message, peer.version));
       else if (this.#isEstablished) this.#peers.received(this, peer, read.message);
     } else {
       const { from, to } = read.message;
@@ -205,3 +206,7 @@ export class IncomingPeer implements SocketOwner {
     this.#context.log({ type: 'BadFrame', from: 'peer', address, code, reason });
   }
 }
+
+/** Version 4 of the peer protocol came with 0.9.0. */
+const withAge = (about: About, version: number): About =>
+  version < 4 ? { ...about, isBefore090: true } : about;

@@ -86,7 +86,8 @@ export class Commands {
     const validates = this.#raiseLevel.validates();
     if (validates !== true) return validates === null ? null : undefined;
     const whoLacks = (name: string): string | null => this.#peers.whoLacks(name);
-    return commands.map((command) => state.calls.validate(command, whoLacks));
+    const mayCopy = !this.#peers.hasMemberBefore090();
+    return commands.map((command) => state.calls.validate(command, whoLacks, mayCopy));
   }
 
   #atLimit(full: MemberId): ClientReply {

@@ -64,6 +64,8 @@ export interface About extends ProcessFacts {
   readonly term: 0;
   /** The highest feature level that its build supports. */
   readonly level: number;
+  /** The sender is of 0.8.0 or older. This is not sent: the receiver knows it from the handshake. */
+  readonly isBefore090?: true;
 }
 
 /**

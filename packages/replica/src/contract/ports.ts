@@ -288,9 +288,9 @@ export interface Definition {
   setLevel(level: number): void;
   /**
    * Returns what the entry is to record about a command. `whoLacks` describes a voter whose version
-   * lacks a command, or returns null.
+   * lacks a command, or returns null. `mayCopy` is false while a member cannot copy an input.
    */
-  validate(command: unknown, whoLacks: (name: string) => string | null): unknown;
+  validate(command: unknown, whoLacks: (name: string) => string | null, mayCopy: boolean): unknown;
   /** Replaces `StateMachine.apply`. `validation` is undefined in an entry that has none. */
   apply(command: unknown, context: ApplyContext, validation: unknown): unknown;
   /** The result that replaces one that cannot be sent. */

@@ -79,6 +79,11 @@ export class KnownPeers {
     return null;
   }
 
+  /** Whether some member ran 0.8.0 or older when it last connected. */
+  hasMemberBefore090(): boolean {
+    return this.#configuration().members.some(({ id }) => this.get(id)?.isBefore090);
+  }
+
   get limit(): StateLimit | undefined {
     return this.#facts.limit;
   }

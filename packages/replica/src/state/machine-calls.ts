@@ -47,9 +47,9 @@ export class MachineCalls {
   }
 
   /** Returns what the entry of a definition's command is to record about it. */
-  validate(command: unknown, whoLacks: (name: string) => string | null): unknown {
+  validate(command: unknown, whoLacks: (name: string) => string | null, mayCopy: boolean): unknown {
     this.begin(command);
-    const validation = this.#definition!.validate(command, whoLacks);
+    const validation = this.#definition!.validate(command, whoLacks, mayCopy);
     this.end();
     return validation;
   }

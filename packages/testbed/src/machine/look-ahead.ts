@@ -10,6 +10,7 @@ import {
   encodeState,
   inputOf,
   type Operation,
+  ownCopy,
   parseInput,
   Rejection,
   type Request,
@@ -29,7 +30,7 @@ export function perform(
   const parsed = parseInput(input, inputOf(request));
   if (!parsed.ok) return new Rejection('INVALID_INPUT', undefined);
   try {
-    return run(state, parsed.value, { time, ...context });
+    return run(state, ownCopy(parsed.value), { time, ...context });
   } catch (thrown) {
     if (thrown instanceof Rejection) return thrown;
     throw thrown;

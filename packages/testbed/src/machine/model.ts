@@ -9,6 +9,7 @@ import {
   decodeAnswer,
   encodeRequest,
   hasTables,
+  ownCopy,
   parseInput,
   Rejection,
   type Spec,
@@ -143,7 +144,7 @@ export function adaptedModel(spec: Spec, model: Model, timed: boolean): Model {
     const { f, output } = operation;
     const { input: json, time, caller } = operation.input as TimedInput;
     const parsed = parseInput(operationNamed(spec, f)?.input, inputFromJson(spec, f, json));
-    const input = parsed.ok ? parsed.value : undefined;
+    const input = parsed.ok ? ownCopy(parsed.value) : undefined;
     return {
       ...operation,
       ...(caller !== undefined && { caller: callerFromJson(caller) }),

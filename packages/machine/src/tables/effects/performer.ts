@@ -1,7 +1,9 @@
 /** Calls the handlers of effects, in real time. */
+
 import type { Supervisor, UserCode } from 'seedraft/replica';
 import { parseInput } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
+import { ownCopy } from '../../values/own-copy.ts';
 import { inputOfRun } from '../evaluation/effect-input.ts';
 import { Pacer } from '../evaluation/time/pacer.ts';
 import { traced } from '../traced.ts';
@@ -70,7 +72,7 @@ export class Performer {
     if (effect === undefined) throw new Error(`this version of the machine has no effect ${name}`);
     const parsed = parseInput(effect.input, input);
     if (!parsed.ok) throw new TypeError(`it was emitted with an invalid ${parsed.message}`);
-    return await effect.run(inputOfRun(input, parsed.value, computed), { key, signal });
+    return await effect.run(inputOfRun(input, ownCopy(parsed.value), computed), { key, signal });
   }
 
   stop(): void {

@@ -1,10 +1,12 @@
 /** Builds the task that runs a command or query. */
+
 import { mayCall, onlyForServer } from '../../access.ts';
 import { encodeAnswer, type Import, isRequest } from '../../protocol.ts';
 import { Rejection, reject } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
 import { callOf } from '../../validation.ts';
 import { decodeWritten } from '../../values/cbor.ts';
+import { ownCopy } from '../../values/own-copy.ts';
 import { effectsIn } from '../built-in/effects.ts';
 import { answerForKey, hasKey } from '../built-in/idempotency-keys.ts';
 import { type BuiltInOperation, type Call, decodeBuiltIn, isCall } from '../operations.ts';
@@ -85,7 +87,7 @@ function runCommand(
       : found.input;
   const emitter = new Emitter(spec, transaction);
   const context = { time, caller: decodeCaller(call), emit: emitter.emit };
-  const returned = found.operation.run(state, input, context);
+  const returned = found.operation.run(state, ownCopy(input), context);
   // The result of an effect is exempt from the limit on waiting effects, since it removes one.
   if (!(returned instanceof Rejection)) emitter.store(time, effect === undefined);
   return returned;
@@ -104,7 +106,7 @@ function runQuery(
   const found = refuseCaller(queries, call) ?? callOf(queries, request);
   if (found instanceof Rejection) return found;
   const context = queryContext(given, () => decodeCaller(call));
-  return found.operation.run(state, found.input, context);
+  return found.operation.run(state, ownCopy(found.input), context);
 }
 
 /**

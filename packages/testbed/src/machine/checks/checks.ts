@@ -3,6 +3,7 @@
  * its own finding. Checks run in the order of this list, and the first finding that is not listed
  * in the config's `known` is reported.
  */
+
 import {
   AmbientAccess,
   type Difference,
@@ -23,6 +24,7 @@ import {
   type Taken,
   type Thrown,
 } from './hooks.ts';
+import { ConstantChanged } from './schema-constants.ts';
 
 export const MACHINE_CHECKS: readonly MachineCheck[] = [
   {
@@ -76,6 +78,14 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
     },
     onMismatch: ({ reference }) =>
       notRepeatable(reference, TOGGLE_REPETITIONS) ?? sharedInitialState(reference.restart()),
+    onThrow(given) {
+      if (!(given.thrown instanceof ConstantChanged)) return null;
+      const { schema, path } = given.thrown;
+      const changed = `changed an object that ${schema} returns as ${path} for every call`;
+      const advice =
+        'Let the schema create it anew for each call: .default(() => ({ roles: [] })) instead of .default({ roles: [] }), and likewise for catch and transform. If a cluster has applied such commands with seedraft 0.8.0 or older, check its data.';
+      return { ...blamed({ ...given, location: null }, changed), advice, path };
+    },
   },
   {
     id: 'MACHINE.reducer',

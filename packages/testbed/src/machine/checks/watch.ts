@@ -2,6 +2,7 @@
  * Observes every function of a definition while it runs, to detect whether it depends on the host,
  * changes built-in objects, or mistakes the cluster time for a date.
  */
+
 import type { Operation, Schema, Spec } from '#machine';
 import {
   callerOf,
@@ -14,6 +15,7 @@ import {
 } from '#simulator';
 import { BuiltIns } from './built-ins.ts';
 import { noticingPromises } from './promises.ts';
+import { SchemaConstants } from './schema-constants.ts';
 
 export const NO_DATE =
   'Cluster time counts milliseconds from 0, and is not a date. Let the caller send a duration, or the current date';
@@ -29,6 +31,8 @@ const DATES_OF_TIME = 5;
 /** A deadline in the years 2000 to 2100 is taken to be a date. A later one may mean "never". */
 const CALENDAR = [Date.UTC(2000, 0), Date.UTC(2100, 0)] as const;
 
+const outputOf = (result: object): unknown => ('value' in result ? result.value : undefined);
+
 export class Watch extends HostUses {
   /** The timer whose `at` has thrown, or has returned no time. */
   failedTimer: string | null = null;
@@ -38,6 +42,7 @@ export class Watch extends HostUses {
   #time = Infinity;
   #isQuiet = false;
   readonly #builtIns = new BuiltIns();
+  readonly #constants = new SchemaConstants();
   readonly #dates = new Map<string, Set<number>>();
 
   /**
@@ -91,9 +96,15 @@ export class Watch extends HostUses {
 
   #schema(handler: string, schema: Schema): Schema {
     const standard = schema['~standard'];
-    return {
-      '~standard': { validate: (value) => this.during(handler, () => standard.validate(value)) },
+    const validate: typeof standard.validate = (value) => {
+      const once = () => this.during(handler, () => standard.validate(value));
+      const result = once();
+      const output = outputOf(result);
+      if (typeof output === 'object')
+        this.#constants.note(handler, value, output, outputOf(once()));
+      return result;
     };
+    return { '~standard': { validate } };
   }
 
   #timer<State, Context extends { readonly time: number }>(
@@ -134,6 +145,7 @@ export class Watch extends HostUses {
       this.#time = Infinity;
       // If this throws, it replaces any other exception, since the pollution is the likely cause.
       this.#builtIns.restore();
+      this.#constants.restore();
     }
   }
 

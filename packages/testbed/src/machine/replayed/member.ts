@@ -104,7 +104,10 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
       setLevel: () => {},
       validate: (command) => {
         // No voter lacks a command: clients send new ones only once every member is upgraded.
-        const validation = this.#shared.checker.guarded(() => real.validate(command, () => null));
+        // Inputs are not copied, as beside an older member, so that a changed constant is found.
+        const validation = this.#shared.checker.guarded(() =>
+          real.validate(command, () => null, false),
+        );
         // The version of Node must not enter the log of a run.
         return typeof validation === 'string' ? true : validation;
       },
