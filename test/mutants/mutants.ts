@@ -6,6 +6,7 @@ import type { Mutant } from './mutant.ts';
 import { clients } from './planted/clients.ts';
 import { disks } from './planted/disks.ts';
 import { elections } from './planted/elections.ts';
+import { lasting } from './planted/lasting.ts';
 import { machine } from './planted/machine.ts';
 import { membership } from './planted/membership.ts';
 import { otherSystems } from './planted/other-systems.ts';
@@ -30,6 +31,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...clients,
   ...situations,
   ...progress,
+  ...lasting,
   ...otherSystems,
   ...unobserved,
   ...slowLinks,

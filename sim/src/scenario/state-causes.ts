@@ -61,6 +61,8 @@ const by = (faults: (draw: Draw, plan: Plan) => Fault[], rest: Partial<Cause> = 
   ...rest,
 });
 
+const leaderN1 = (): Fault[] => [once(START - TIMEOUT, 'transfer', { to: 'n1' })];
+
 /** A follower misses entries and returns, or a new one joins. */
 function absence(draw: Draw): Fault[] {
   const length = BACK - START;
@@ -82,7 +84,7 @@ function stuckFollower(draw: Draw, { members }: Plan): Fault[] {
   const down = (at: Micros): Fault => lasting(at, 'crash', { target, disk: 'drawn', within: 0 });
   const away = restart(START, target, BACK - START);
   return [
-    once(START - TIMEOUT, 'transfer', { to: 'n1' }),
+    ...leaderN1(),
     ...draw.pick('stuck', [
       [down(START)],
       [lasting(START, 'partition', isolated(target))],
@@ -93,20 +95,63 @@ function stuckFollower(draw: Draw, { members }: Plan): Fault[] {
   ];
 }
 
+/** A follower returns, and its disk refuses the first chunks of the snapshot that it needs. */
+function interruptedTransfer(draw: Draw, { members }: Plan): Fault[] {
+  const target = members.at(-1)!.name;
+  return [
+    ...leaderN1(),
+    restart(START, target, BACK - START),
+    once(BACK - TIMEOUT / 2, 'snapshot', { target: 'all' }),
+    { ...once(BACK + 1, 'disk-full', { target }), duration: draw.between('full', 1, 3) * TIMEOUT },
+  ];
+}
+
+/** A member under repair that is slower than the others never has the newest committed entry. */
+function oldCopy(draw: Draw, { members }: Plan): Fault[] {
+  const target = members.at(-1)!.name;
+  return [
+    ...leaderN1(),
+    ...(draw.chance('slower', 700_000) ? slowLinks(members, target) : []),
+    // The copy must lack entries, also if clients fall silent.
+    once(START, 'old-copy', { target, age: draw.between('age', 1, 2) * TIMEOUT }),
+  ];
+}
+
+/**
+ * The leader dies, and the last member hears nobody. That one has the shortest election timeout, so
+ * its requests for votes keep reaching the others before they stand themselves.
+ */
+function deafCandidate(plan: Plan): ReturnType<Cause['plan']> {
+  const members = membersOf(plan, 5, {});
+  return {
+    members,
+    // A first boot takes the settings at its member's id.
+    mixed: [...members.map(() => ({})), { electionTimeoutMin: 100, electionTimeoutMax: 110 }],
+    faults: [
+      ...leaderN1(),
+      lasting(BACK, 'crash', { target: 'n1', disk: 'drawn', within: 0 }),
+      lasting(BACK + TIMEOUT / 4, 'partition', isolated('n5', 'inbound')),
+    ],
+  };
+}
+
+function membersOf(plan: Plan, count: number, priorities: Record<string, number>): Plan['members'] {
+  const { priority: _, ...member } = plan.members[0]!;
+  return Array.from({ length: count }, (_, at) => `n${at + 1}`).map((name) => ({
+    ...member,
+    name,
+    ...(priorities[name] && { priority: priorities[name] }),
+  }));
+}
+
 /** The last member is preferred. It returns after a restart, or it reaches only one other. */
 function preferredLeader(plan: Plan, draw: Draw): ReturnType<Cause['plan']> {
   const isCutOff = draw.chance('cut off', 500_000);
-  const names = ['n1', 'n2', 'n3', 'n4', 'n5'].slice(0, isCutOff ? 5 : plan.members.length);
-  const last = names.at(-1)!;
-  const priorities = { n1: draw.pick('second', [0, 1, 1]), [last]: 2 };
-  const { priority: _, ...member } = plan.members[0]!;
-  const groups = [[last], names.slice(1, -1)];
+  const count = isCutOff ? 5 : plan.members.length;
+  const last = `n${count}`;
+  const groups = [[last], ['n2', 'n3', 'n4']];
   return {
-    members: names.map((name) => ({
-      ...member,
-      name,
-      ...(priorities[name] && { priority: priorities[name] }),
-    })),
+    members: membersOf(plan, count, { n1: draw.pick('second', [0, 1, 1]), [last]: 2 }),
     faults: [
       isCutOff
         ? lasting(START, 'partition', {
@@ -125,19 +170,19 @@ const backup = (draw: Draw): Fault[] => [
   once(BACK, 'backup', { target: draw.pick('backed up', ['leader', 'follower']), pause: 1_000 }),
 ];
 const UNDER_SCANS: Partial<Cause> = { loads: ['scans', 'scans', 'writes'], state: 'disk' };
+const RARELY_WRITTEN: Partial<Cause> = { loads: ['none', 'none', 'scans', 'writes'] };
 const UNDER_WRITES: Partial<Cause> = { loads: ['writes'] };
 
 const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
-  election: oneFaultyMember,
+  election: {
+    loads: STEADY_LOADS,
+    plan: (plan, draw) =>
+      draw.chance('deaf candidate', 400_000) ? deafCandidate(plan) : { faults: plan.faults },
+  },
   'waiting write': { ...oneFaultyMember, loads: ['writes', 'scans'] },
   'waiting read': by(absence, UNDER_SCANS),
   'catch-up': by(absence, { loads: ['none', 'none', 'writes'] }),
-  repair: by(
-    (draw) => [
-      once(START, 'old-copy', { target: 'follower', age: draw.between('age', 1, 3) * TIMEOUT }),
-    ],
-    { loads: ['writes', 'writes', 'writes', 'scans', 'none'] },
-  ),
+  repair: by(oldCopy, { loads: ['writes', 'writes', 'writes', 'scans', 'none'] }),
   'unapplied entries': by(absence, UNDER_SCANS),
   'unsaved rows': by(() => [], UNDER_SCANS),
   promotion: {
@@ -160,8 +205,8 @@ const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
   ]),
   'preferred leader': { loads: ['writes', 'writes', 'scans', 'none'], plan: preferredLeader },
   'taking a snapshot': by(() => [once(BACK, 'snapshot', { target: 'all' })]),
-  'sending a snapshot': by(absence),
-  'loading a snapshot': by(absence),
+  'sending a snapshot': by(interruptedTransfer, RARELY_WRITTEN),
+  'loading a snapshot': by(absence, RARELY_WRITTEN),
   'frozen view': by(stuckFollower, { loads: ['writes', 'writes', 'none'], state: 'disk' }),
   'old snapshot': by(stuckFollower, { ...UNDER_WRITES, state: 'memory' }),
   'retained log': by(stuckFollower, UNDER_WRITES),
@@ -220,7 +265,8 @@ export function withLastingState(drawn: Plan, draw: Draw, given: Load | undefine
       everyEntries: draw.pick('every', steady === 'writes' ? [30, 60] : [10, 1_000]),
       everyBytes: 1_000_000,
       keep: draw.pick('keep', [0, 0, 10]),
-      storedBytes: 1_000_000,
+      // Under load a follower may catch up only if the leader stores the log for it.
+      storedBytes: draw.pick('stored', steady === 'writes' ? [1_000_000] : [0, 0, 1_000_000]),
     },
     network: { ...CALM_NETWORK, latency: around(draw.pick('latency', [250, 3_000, 6_000])) },
     disk: {
@@ -252,14 +298,16 @@ const around = (mean: Micros): LatencyKnobs => ({
 
 /** Some disks, and the links to some members, are slower than the others, but still healthy. */
 function inequalities({ members }: Plan, draw: Draw): Fault[] {
-  const slowLinks = (to: string): Fault[] =>
-    members
-      .filter(({ name }) => name !== to)
-      .map(({ name: from }) => lasting(TIMEOUT, 'network', { from, to, latency: around(12_000) }));
   return members.flatMap(({ name }) => [
     ...(draw.chance(`disk of ${name}`, 300_000)
       ? [lasting(TIMEOUT, 'disk-slow', { target: name, factor: 4 })]
       : []),
-    ...(draw.chance(`links to ${name}`, 150_000) ? slowLinks(name) : []),
+    ...(draw.chance(`links to ${name}`, 150_000) ? slowLinks(members, name) : []),
   ]);
+}
+
+function slowLinks(members: Plan['members'], to: string): Fault[] {
+  return members
+    .filter(({ name }) => name !== to)
+    .map(({ name: from }) => lasting(TIMEOUT, 'network', { from, to, latency: around(12_000) }));
 }

@@ -199,7 +199,7 @@ export const RULE_PROOFS = {
     in: drilled({ voters: 1, raft: { autoPromote: true, maxAppendEntries: 8 } }),
   },
   L10: {
-    bug: patch('core/src/membership.ts', "role !== 'learner' || demoted)", 'true)'),
+    bug: 'AUTO-PROMOTE-DEAD',
     in: scenario({
       steady: 'writes',
       cluster: { learners: 1, raft: { autoPromote: true } },
