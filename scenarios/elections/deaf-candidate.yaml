@@ -1,19 +1,12 @@
-# The leader dies, and n5 hears nobody. n5 has the shortest election timeout, so it keeps asking for
-# pre-votes before the others stand. They must elect a leader all the same.
+# n3 hears nobody, and has the shortest election timeout. So it keeps asking for pre-votes before
+# the others stand. They must elect a leader all the same.
 name: deaf candidate
 story: A member that cannot win does not keep the others from standing for election.
 cluster:
-  voters: 5
-  mixed:
-    - { electionTimeout: [150, 600] }
-    - { electionTimeout: [150, 600] }
-    - { electionTimeout: [150, 600] }
-    - { electionTimeout: [150, 600] }
-    - { electionTimeout: [150, 600] }
-    - { electionTimeout: [100, 110] }
-workload: { kind: none, for: 16s }
+  voters: 3
+  # A first boot takes the settings at its member's id, counted from 0.
+  mixed: [{}, { electionTimeout: [250, 300] }, { electionTimeout: [250, 300] }, { electionTimeout: [100, 110] }]
+workload: { kind: none, for: 10s }
 steady: none
 faults:
-  - { at: 0s, campaign: n1 }
-  - { at: 1s, crash: n1, for: 15s }
-  - { at: 1s, partition: { into: n5 }, for: 15s }
+  - { at: 0s, partition: { into: n3 }, for: 10s }

@@ -122,7 +122,7 @@ export class Wiring {
         if (!this.isIsolated) this.driver.arriving(incarnation, from, bytes);
       },
       about: (to) => this.driver.replica.peers.introduction(to),
-      onConnected: () => this.driver.peerConnected(),
+      onConnected: (peer) => this.driver.peerConnected(peer),
       onLeft: (peer) => {
         if (!this.isIsolated) this.driver.peerLeft(peer);
       },

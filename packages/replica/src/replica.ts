@@ -231,6 +231,8 @@ export class Replica {
     }
     if (!tasks.incarnations.admit(message, incarnation, this.raft.configuration)) return;
     limits.noteAlive(message.from, at);
+    if (message.type === 'AppendEntriesReply' && message.matchIndex >= this.raft.commitIndex)
+      tasks.tickEntries.onPeerCaughtUp(at, message.from);
     if (message.type === 'TimeoutNow' && this.#outranks(message.from))
       this.#loop.run(at, () => this.#considerLead(at, message));
     else this.#loop.enter({ type: 'Receive', at, rpc: message });
@@ -309,8 +311,8 @@ export class Replica {
    * @internal Reports a new connection from a peer, which may have restarted and so lost the
    * cluster time that has passed since the last entry. Read `deadline` again afterwards.
    */
-  peerConnected(at: number): void {
-    this.#components.tasks.tickEntries.onPeerConnected(at);
+  peerConnected(at: number, id: MemberId): void {
+    this.#components.tasks.tickEntries.onPeerConnected(at, id);
   }
 
   /**

@@ -93,7 +93,7 @@ export class LastingStates {
     }
   }
 
-  /** Counts an election if `term`, in which a healthy member knows a leader, is a new one. */
+  /** Counts an election if `term`, which has a leader, is a new one. */
   noteLeader(now: Micros, term: number): void {
     if (term <= this.#term) return;
     this.#term = term;

@@ -322,7 +322,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     const boots = this.#world.roster?.member(from).boots ?? 0;
     if (this.#peerBoots[from] === boots) return;
     this.#peerBoots[from] = boots;
-    replica.peerConnected(at);
+    replica.peerConnected(at, from);
   }
 
   #resumeReads(at: number): void {

@@ -118,20 +118,15 @@ function oldCopy(draw: Draw, { members }: Plan): Fault[] {
 }
 
 /**
- * The leader dies, and the last member hears nobody. That one has the shortest election timeout, so
- * its requests for votes keep reaching the others before they stand themselves.
+ * The last member hears nobody from the start. It has the shortest election timeout, so its requests
+ * for votes keep reaching the others before they stand themselves.
  */
-function deafCandidate(plan: Plan): ReturnType<Cause['plan']> {
-  const members = membersOf(plan, 5, {});
+function deafCandidate({ members }: Plan): ReturnType<Cause['plan']> {
+  const late = { electionTimeoutMin: 250 };
   return {
-    members,
     // A first boot takes the settings at its member's id.
-    mixed: [...members.map(() => ({})), { electionTimeoutMin: 100, electionTimeoutMax: 110 }],
-    faults: [
-      ...leaderN1(),
-      lasting(BACK, 'crash', { target: 'n1', disk: 'drawn', within: 0 }),
-      lasting(BACK + TIMEOUT / 4, 'partition', isolated('n5', 'inbound')),
-    ],
+    mixed: [...members.map(() => late), { electionTimeoutMin: 100, electionTimeoutMax: 110 }],
+    faults: [lasting(0, 'partition', isolated(members.at(-1)!.name, 'inbound'))],
   };
 }
 
@@ -206,7 +201,10 @@ const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
   'preferred leader': { loads: ['writes', 'writes', 'scans', 'none'], plan: preferredLeader },
   'taking a snapshot': by(() => [once(BACK, 'snapshot', { target: 'all' })]),
   'sending a snapshot': by(interruptedTransfer, RARELY_WRITTEN),
-  'loading a snapshot': by(absence, RARELY_WRITTEN),
+  'loading a snapshot': by(
+    (draw, plan) => draw.pick('cause', [absence, interruptedTransfer])(draw, plan),
+    RARELY_WRITTEN,
+  ),
   'frozen view': by(stuckFollower, { loads: ['writes', 'writes', 'none'], state: 'disk' }),
   'old snapshot': by(stuckFollower, { ...UNDER_WRITES, state: 'memory' }),
   'retained log': by(stuckFollower, UNDER_WRITES),

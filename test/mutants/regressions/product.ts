@@ -225,7 +225,7 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
   },
   'restart-in-an-idle-cluster': {
     file: 'packages/replica/src/sessions/tick-entries.ts',
-    find: 'this.#connectedAt = this.#time.stamp(at);',
+    find: 'this.#connectedAt = this.#time.stamp(at);\n    this.#catchingUp.add(id);',
     replace: '',
   },
   'snapshot-of-a-newcomer': {

@@ -168,8 +168,8 @@ export class ReplicaDriver implements Transport, Tracer {
   }
 
   /** See `Replica.peerConnected`. */
-  peerConnected(): void {
-    this.#messages.push((replica, at) => replica.peerConnected(at));
+  peerConnected(id: MemberId): void {
+    this.#messages.push((replica, at) => replica.peerConnected(at, id));
     this.#wake();
   }
 

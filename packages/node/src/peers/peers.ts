@@ -74,7 +74,7 @@ export interface PeerHost {
   /** What this member announces to another one. */
   about(to: MemberId): About;
   /** A peer has a new incoming connection. */
-  onConnected(): void;
+  onConnected(id: MemberId): void;
   /** A peer's current incoming connection has closed. */
   onLeft(id: MemberId): void;
   /** The connection to a peer broke, and nothing listens at its address any more. */
@@ -292,7 +292,7 @@ export class Peers {
     before?.close();
     this.#incoming.set(peer.id, incoming);
     incoming.establish();
-    this.#host.onConnected();
+    this.#host.onConnected(peer.id);
 
     if (isReachableFrom(peer.address, incoming.from))
       this.#announcedAddresses.set(peer.id, peer.address);

@@ -3,13 +3,13 @@
  * timestamp. One is due at the earliest deadline of the sessions and the state machine. While the
  * state machine has a deadline, one is also due every second: a restarted member knows only the
  * log's time, so otherwise each rolling restart would renew every ttl. Without such a deadline an
- * idle cluster writes nothing, except once for a peer that has connected and may have restarted.
+ * idle cluster writes nothing, except for a peer that has connected and may have restarted.
  *
  * Ticks are proposed one at a time and at least a heartbeat apart, so ten thousand keys that expire
  * a millisecond apart cost ten entries per second, not a thousand.
  */
 import { crc32c } from 'seedraft/codec';
-import type { Propose } from 'seedraft/core';
+import type { MemberId, Propose } from 'seedraft/core';
 import { encodeEnvelope, TICK } from '../contract/envelope.ts';
 import type { ClusterTime } from './cluster-time.ts';
 
@@ -25,8 +25,9 @@ export class TickEntries {
   #interval: number;
   #inFlight = 0;
   #notBefore = 0;
-  /** The cluster time at which a peer last connected. */
+  /** The cluster time at which a peer last connected, or first caught up after that. */
   #connectedAt = 0;
+  readonly #catchingUp = new Set<MemberId>();
 
   constructor(time: ClusterTime, retryInterval: number) {
     this.#time = time;
@@ -41,7 +42,17 @@ export class TickEntries {
   }
 
   /** Followers note this too, since one of them may lead before the next entry. */
-  onPeerConnected(at: number): void {
+  onPeerConnected(at: number, id: MemberId): void {
+    this.#connectedAt = this.#time.stamp(at);
+    this.#catchingUp.add(id);
+  }
+
+  /**
+   * A peer counts the time from when it gets an entry, so one that came late leaves it behind. This
+   * is made up for once per connection, or else a slow peer would cause ticks for ever.
+   */
+  onPeerCaughtUp(at: number, id: MemberId): void {
+    if (!this.#catchingUp.delete(id)) return;
     this.#connectedAt = this.#time.stamp(at);
   }
 

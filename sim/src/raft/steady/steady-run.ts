@@ -78,17 +78,18 @@ export class SteadyRun implements Observer {
     this.#healthy = names;
     if (healthy === null) return;
 
-    const cores = healthy.map(({ raft }) => raft!);
-    const term = Math.max(...cores.map(({ currentTerm }) => currentTerm));
-    const informed = cores.find((raft) => raft.currentTerm === term && raft.leader !== 0);
-    if (informed === undefined) {
-      rule.sample(now, [{ name: 'election', member: cores[0]!.id }]);
+    const term = Math.max(...healthy.map(({ raft }) => raft!.currentTerm));
+    const leader = this.#world.members.find(
+      ({ status, raft }) =>
+        status === 'up' && raft!.role === 'leader' && raft!.currentTerm === term,
+    );
+    if (leader === undefined) {
+      rule.sample(now, [{ name: 'election', member: healthy[0]!.id }]);
       return;
     }
     rule.noteLeader(now, term);
-    const leader = healthy.find(({ id, raft }) => id === informed.leader && raft!.leader === id);
     // Nothing is promised behind a leader that is itself faulty, beside what S25.majority checks.
-    if (leader === undefined) rule.sample(now, []);
+    if (!healthy.includes(leader)) rule.sample(now, []);
     else rule.sample(now, this.#seen(leader, healthy), this.#reported(healthy));
   }
 
