@@ -149,6 +149,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('scripts/main'),
     smoke: '--scripts 600 --root smoke',
   },
+  'script-libraries': {
+    title: 'libraries for locks and rate limits, on a member and on a real Redis',
+    command: program('scripts/libraries'),
+    smoke: INSTALLS,
+  },
   coverage: {
     title: 'the lines that swarm and members reach',
     command: program('coverage'),
