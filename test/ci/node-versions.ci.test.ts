@@ -13,6 +13,7 @@ function onNode(version, name, command) {
 for (const version of [22, 24]) onNode(version, 'known answers', 'test/dist/known-answers/main.js');
 
 const files = [
+  'api/json-keys',
   'server/v8-flags',
   'node/processes',
   'node/level',

@@ -3,8 +3,10 @@
  * double cannot represent and numbers that overflow or underflow are refused; the client can send
  * them as strings. Text that is not UTF-8 is refused too.
  */
+
 import { isUtf8 } from 'node:buffer';
 import type { KvValue } from 'seedraft/kv';
+import { parseJsonText } from '#parse-json';
 
 /**
  * Strings match as a whole, so that digits inside them do not count as numbers; a number includes
@@ -30,7 +32,7 @@ export type ParsedJson =
 export function parseJson(text: string): ParsedJson {
   let value: KvValue;
   try {
-    value = JSON.parse(text) as KvValue;
+    value = parseJsonText(text) as KvValue;
   } catch (thrown) {
     const message = `Invalid JSON: ${(thrown as Error).message}.`;
     return { ok: false, code: 'NOT_JSON', message };

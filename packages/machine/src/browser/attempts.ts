@@ -3,7 +3,9 @@
  * retry, since its answer may just be late. A large one is aborted, and once an answer begins to
  * arrive, so are all other requests. That way two large bodies never compete for a slow link.
  */
+
 import type { Culprit } from '../rejection.ts';
+import { parseJsonText } from '../values/parse-json.ts';
 import { partsOf, Silence, timeToSend } from './silence.ts';
 
 export type Outcome = 'not applied' | 'unknown';
@@ -52,7 +54,7 @@ export async function bodyOf(response: Response, silence: Silence): Promise<Body
     isHeartbeat &&= !part.trim();
     if (isHeartbeat) silence.start(SILENCE);
   }
-  const body = JSON.parse(text) as Body | null;
+  const body = parseJsonText(text) as Body | null;
   const { error, ...rest } = body ?? {};
   return typeof error?.message === 'string' ? body! : rest;
 }

@@ -1,5 +1,7 @@
 /** A store holds the latest result of a live query for all components that use that query. */
+
 import { fromJson, toJson } from '../values/json.ts';
+import { parseJsonText } from '../values/parse-json.ts';
 import { CLOSED, RequestError } from './errors.ts';
 import { type Members, sleep } from './members.ts';
 
@@ -117,7 +119,7 @@ export const readLive = (method: LiveMethod, key: string): Live<unknown> =>
 /** Subscribes to the query until the returned function is called. */
 export function subscribeLive(method: LiveMethod, key: string, listener: () => void): () => void {
   const stores = storesByMethod.get(method) ?? new Map<string, LiveStore>();
-  const store = stores.get(key) ?? new LiveStore(method, fromJson(JSON.parse(key), 'input'));
+  const store = stores.get(key) ?? new LiveStore(method, fromJson(parseJsonText(key), 'input'));
   storesByMethod.set(method, stores.set(key, store));
   store.listeners.add(listener);
   return () => {

@@ -8,8 +8,10 @@
  * current one before a result is delivered, so that a page never gets the data of its previous
  * user.
  */
+
 import { DONE, PendingReads } from '../pending-reads.ts';
 import { fromJson, toJson } from '../values/json.ts';
+import { parseJsonText } from '../values/parse-json.ts';
 import { type Body, bodyOf, hasType } from './attempts.ts';
 import { onPageChange, reserveConnection } from './connection-budget.ts';
 import { badReply, errorOf, RequestError } from './errors.ts';
@@ -184,7 +186,7 @@ export class LiveStream {
     else {
       one.latest = null;
       one.lastRead = latest.text;
-      reads.give(fromJson((JSON.parse(latest.text) as Body).result, 'result'));
+      reads.give(fromJson((parseJsonText(latest.text) as Body).result, 'result'));
     }
   }
 

@@ -2,6 +2,7 @@
  * One `POST /live` with its events, and the requests that change its queries. A member of 0.5.0
  * gives the stream no id. It then sends no marks, and its queries cannot be changed.
  */
+import { parseJsonText } from '../values/parse-json.ts';
 import type { Body } from './attempts.ts';
 import { partsOf, Silence, timeToSend } from './silence.ts';
 
@@ -42,7 +43,7 @@ export type Update = { readonly index: number; readonly text: string } | NonNull
 function parseEvent(text: string): StreamEvent[] {
   const data = /(?:^|\n)data: ([^\n]*)/.exec(text)?.[1];
   if (data === undefined) return [];
-  return [{ ...(JSON.parse(data) as object), index: Number(/^id: (\d+)/.exec(text)?.[1]) }];
+  return [{ ...(parseJsonText(data) as object), index: Number(/^id: (\d+)/.exec(text)?.[1]) }];
 }
 
 const requestOf = ({ name, input, cached }: Query): object => ({ name, input, etag: cached?.etag });

@@ -1,8 +1,10 @@
 /** `seedraft kv`: the built-in key-value store from a terminal. */
+
 import { isUtf8 } from 'node:buffer';
 import { Argument } from 'commander';
 import type { Client } from 'seedraft/client';
 import type { KvItem, KvValue } from 'seedraft/kv';
+import { parseJsonText } from '#parse-json';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { shellWord } from '#support/shell';
 import { wholeNumber } from '#support/whole-number';
@@ -279,7 +281,7 @@ function ttlOption({ ttl }: KvFlags): { ttl?: number } {
 function parsedValue(text: string, { jsonValue }: KvFlags): KvValue {
   if (!jsonValue) return text;
   try {
-    return JSON.parse(text) as KvValue;
+    return parseJsonText(text) as KvValue;
   } catch (error) {
     throw new UsageError(`${text} is not JSON: ${(error as Error).message}`);
   }
