@@ -80,7 +80,7 @@ test('a learner does not ask a stranger for its promotion', async () => {
   await becomeVoter(joining, {
     isOwn: () => false,
     role: () => 'learner',
-    predecessor: () => null,
+    hasJoined: () => false,
     leaderAddress: () => 'a:1',
     isStopped: () => asked.length > 0,
   });

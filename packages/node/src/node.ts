@@ -30,10 +30,11 @@ import { metricsOf, type NodeMetrics, statusOf } from './health/status.ts';
 import { StatusDigest } from './health/status-digest.ts';
 import { rowsStatus } from './health/tables.ts';
 import { becomeVoter } from './join/become-voter.ts';
+import { JoinRecord } from './join/join-record.ts';
 import type { TlsMaterial } from './net/secure-context.ts';
 import { joiningOf, type NodeEnvironment } from './node-environment.ts';
 import { Expulsion, otherVoters } from './peers/expulsion.ts';
-import { predecessorOf } from './peers/succession.ts';
+import { predecessorsOf } from './peers/succession.ts';
 import type { RunningNode } from './running-node.ts';
 import { type StopReason, stopReasonOf, writeReport } from './runtime/fatal-error.ts';
 import { VERSION } from './runtime/version.ts';
@@ -62,6 +63,7 @@ export class Member implements RunningNode {
   readonly #startedAt: number;
   readonly #seed = randomSeed();
   readonly #leasePromise: LeasePromise;
+  readonly #joinRecord: JoinRecord;
   readonly #directory: DataDirectory;
   readonly #wiring: Wiring;
   readonly #replica: Replica;
@@ -97,6 +99,8 @@ export class Member implements RunningNode {
       ? recordDirectory(options.directory, storage.recovered)
       : { id: '', copies: 0, recordedAt: 0 };
     this.#leasePromise = new LeasePromise(options.directory, settings.raft, clock);
+    const mayJoin = joinRequestOf(options.start) !== null;
+    this.#joinRecord = new JoinRecord(options.directory, incarnation, mayJoin);
 
     try {
       this.#wiring = this.#wire();
@@ -127,6 +131,7 @@ export class Member implements RunningNode {
         request({ type: 'Snapshot' }),
       );
       environment.turn.request();
+      this.#joinRecord.update(replica.raft);
       this.#becomeVoter();
     } catch (thrown) {
       this.#abandon();
@@ -153,7 +158,10 @@ export class Member implements RunningNode {
         const reason = expulsion.note(this.#replica, by, refusal);
         if (reason !== null) this.fail(reason, null);
       },
-      onRaftEvent: (event) => this.#monitor.onRaftEvent(event),
+      onRaftEvent: (event) => {
+        if (event.type === 'ConfigurationInForce') this.#joinRecord.update(this.#replica.raft);
+        this.#monitor.onRaftEvent(event);
+      },
       onChange: (role) => {
         for (const notify of this.#changeListeners) notify(role);
       },
@@ -177,10 +185,12 @@ export class Member implements RunningNode {
       clusterId: this.clusterId,
       isOwn: (other) => isSameCluster(other, this.status({ digest: false })),
       role: () => memberOf(raft.configuration, this.id)?.role ?? null,
-      predecessor: () => {
-        const old = predecessorOf(raft.configuration, this.id);
-        return old === null || peers.isConnected(old.id) ? null : old.id;
-      },
+      configurationIndex: () => raft.configurationIndex,
+      hasJoined: () => this.#joinRecord.update(raft),
+      predecessors: () =>
+        predecessorsOf(raft.configuration, this.id)
+          .map(({ id }) => id)
+          .filter((id) => !peers.isConnected(id)),
       leaderAddress: () => driver.clientAddressOf(raft.leader),
       isStopped: () => this.#isStopped || this.#stopping !== null,
     });

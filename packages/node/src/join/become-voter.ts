@@ -11,28 +11,38 @@ export interface Promotable {
   isOwn(status: MemberStatus): boolean;
   /** This member's role in its own configuration, or null if it is not in it yet. */
   role(): Member['role'] | null;
-  /** The voter that this member replaces, because it joined at the same address, or null. */
-  predecessor(): MemberId | null;
+  /** The index of the entry that holds that configuration. */
+  configurationIndex(): number;
+  /** Whether a promotion of this member has ever been committed. */
+  hasJoined(): boolean;
+  /** The members that this one replaces, because it joined at their address. */
+  predecessors(): readonly MemberId[];
   /** The leader's client address, or '' if it is unknown. */
   leaderAddress(): string;
   isStopped(): boolean;
 }
 
-/** Repeats the request until this member is a voter or has stopped. */
+/**
+ * Repeats the request until the promotion is committed, or this member has stopped. Until then a
+ * new leader may overwrite the promotion, although this member already has the role of a voter.
+ */
 export async function becomeVoter(
   { clock, log, endpoints, ask }: Joining,
   member: Promotable,
 ): Promise<void> {
-  if (member.role() === 'voter') return;
+  const wasVoter = member.role() === 'voter';
+  if (member.hasJoined()) return;
 
   let logged = '';
   let position = 0;
-  while (!member.isStopped() && member.role() !== 'voter') {
+  let hasAsked = false;
+  while (!member.isStopped() && !member.hasJoined()) {
     if (member.role() === 'learner') {
       // The leader's address may work only from the clients' network, so endpoints are tried too.
       const addresses = [member.leaderAddress(), ...endpoints].filter((address) => address !== '');
       const address = addresses[position % addresses.length]!;
       const answer = await requestPromotion(ask, address, member);
+      hasAsked = true;
 
       const refusal = answer.ok && answer.reply.type === 'Refused' ? answer.reply.code : '';
       if (!answer.ok || refusal === 'NOT_LEADER') position += 1;
@@ -44,7 +54,9 @@ export async function becomeVoter(
     await pause(clock);
   }
 
-  if (!member.isStopped()) log({ type: 'Joining', step: 'this member is a voter' });
+  const isNews = !wasVoter || hasAsked;
+  if (isNews && !member.isStopped() && member.role() === 'voter')
+    log({ type: 'Joining', step: 'this member is a voter' });
 }
 
 /**
@@ -58,17 +70,22 @@ async function requestPromotion(
 ): ReturnType<Joining['ask']> {
   const answer = await ask(address, member.clusterId, { type: 'Status' });
   if (!answer.ok || answer.reply.type !== 'Ok') return answer;
-  if (member.isOwn(answer.reply.value as MemberStatus))
-    return await ask(address, member.clusterId, promotionOf(member));
-  const reason = `${address} belongs to another cluster of the same name`;
-  return { ok: false, code: 'WRONG_CLUSTER', reason };
+  const status = answer.reply.value as MemberStatus;
+  if (!member.isOwn(status)) {
+    const reason = `${address} belongs to another cluster of the same name`;
+    return { ok: false, code: 'WRONG_CLUSTER', reason };
+  }
+  // The changes that this member has not seen may be its promotion, and a demotion after that.
+  if ((status.configurationIndex ?? 0) > member.configurationIndex())
+    return { ok: false, code: 'LAGGING', reason: 'LAGGING' };
+  if (member.hasJoined()) return answer;
+  return await ask(address, member.clusterId, promotionOf(member));
 }
 
-/** The request that promotes the member, and removes its predecessor in the same joint change. */
+/** The request that promotes the member, and removes its predecessors in the same joint change. */
 function promotionOf(member: Promotable): RequestFrame['request'] {
   const promote = { type: 'promote', id: member.id } as const;
-  const old = member.predecessor();
-  return old === null
-    ? { type: 'ChangeMembership', changes: [promote], mode: 'single' }
-    : { type: 'ChangeMembership', changes: [promote, { type: 'remove', id: old }], mode: 'joint' };
+  const removals = member.predecessors().map((id) => ({ type: 'remove', id }) as const);
+  const mode = removals.length === 0 ? 'single' : 'joint';
+  return { type: 'ChangeMembership', changes: [promote, ...removals], mode };
 }

@@ -14,13 +14,16 @@ export function successorsAt(
   return members.filter((other) => other.id > id && isBoundAt(other, address));
 }
 
-/** Returns the voter that member `id` replaces, or null. */
-export function predecessorOf({ members }: Configuration, id: MemberId): Member | null {
+/**
+ * Returns the members that member `id` replaces. A learner among them has lost its disk too, as
+ * during its own join.
+ */
+export function predecessorsOf({ members }: Configuration, id: MemberId): readonly Member[] {
   const own = members.find((member) => member.id === id);
-  if (own === undefined || own.incarnation === '') return null;
-  const matches = (other: Member): boolean =>
-    other.id < id && other.role === 'voter' && isBoundAt(other, own.peerAddress);
-  return members.find(matches) ?? null;
+  if (own === undefined || own.incarnation === '') return [];
+  return members.filter(
+    (other) => other.id < id && other.role !== 'leaving' && isBoundAt(other, own.peerAddress),
+  );
 }
 
 function isBoundAt({ incarnation, peerAddress }: Member, address: string): boolean {
