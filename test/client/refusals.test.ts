@@ -30,6 +30,40 @@ test('refused values are uploaded again only as earlier ones succeed, and small 
   expect(calls.every(({ outcome }) => outcome.ok)).toBe(true);
 });
 
+const keyOf = ({ request }) => request.command.slice(0, request.command.indexOf(' '));
+const valueFor = (key, bytes = 100_000) => `${key} `.padEnd(bytes, 'x');
+
+/** The leader queues the value `open`, and refuses those with these keys. */
+function refusing(...keys) {
+  const s = new Script();
+  s.withSession(64);
+  for (const key of ['open', ...keys]) s.command(valueFor(key));
+  const [open, ...refused] = s.news();
+  for (const one of refused) s.refuse(one, 'UNCOMMITTED_LIMIT');
+  return { s, open };
+}
+
+test('a new value waits behind refused ones of its size, and one of another size does not', () => {
+  const { s, open } = refusing('a', 'b');
+  s.command(valueFor('new'));
+  s.command(valueFor('medium', 2000));
+  expect(s.news().map(keyOf)).toEqual(['medium']);
+  s.ok(open, null);
+  const retries = s.news();
+  expect(retries.map(keyOf)).toEqual(['a', 'b']);
+  s.ok(retries[0], null);
+  expect(s.news().map(keyOf)).toEqual(['new']);
+});
+
+test('a value that is refused again keeps its place', () => {
+  const { s, open } = refusing('a', 'b', 'c', 'd');
+  s.ok(open, null);
+  const [a, b] = s.news();
+  s.refuse(b, 'UNCOMMITTED_LIMIT');
+  s.ok(a, null);
+  expect(s.news().map(keyOf)).toEqual(['b', 'c']);
+});
+
 test('refused values go on if the write that they wait for fails', () => {
   const { s, sent } = overloading(3, 1);
   s.refuse(sent[0], 'STATE_LIMIT');

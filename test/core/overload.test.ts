@@ -12,6 +12,7 @@ import { append, Subject } from './subject.ts';
 const RATE = 100;
 const FAST = 1e6;
 const STEP = 50;
+const ZEROS = new Uint8Array(defaultConfig.maxEntryBytes);
 
 /** A leader whose two followers answer each message once their link has carried it. */
 class Leader {
@@ -38,9 +39,9 @@ class Leader {
   }
 
   /** Returns whether the write was appended. */
-  write(bytes) {
+  write(bytes, client = 0) {
     const { lastIndex } = this.raft.log;
-    const proposals = [{ id: ++this.#id, data: new Uint8Array(bytes) }];
+    const proposals = [{ id: ++this.#id, data: ZEROS.subarray(0, bytes), client }];
     this.#take(this.subject.step({ type: 'Propose', proposals }));
     return this.raft.log.lastIndex > lastIndex;
   }
@@ -131,7 +132,49 @@ describe('the queue', () => {
   });
 });
 
+describe('refused clients', () => {
+  /** The second member is silent, so that this leader stays. */
+  function overloaded(bytes) {
+    const leader = new Leader({ rates: [RATE, 0] });
+    leader.run(2500);
+    leader.write(10_000);
+    leader.run(STEP);
+    while (leader.write(bytes, 1));
+    return leader;
+  }
+
+  test.each([20_000, 100_000, 500_000])('get their turns at %i bytes each', (bytes) => {
+    const leader = overloaded(bytes);
+    const admitted = [];
+    leader.run(2000 + (20 * bytes) / RATE, () => {
+      // Client 1 always asks first, and takes all the room that it gets.
+      while (leader.write(bytes, 1)) admitted.push(1);
+      for (const client of [2, 3, 4]) if (leader.write(bytes, client)) admitted.push(client);
+    });
+    for (const client of [1, 2, 3, 4])
+      expect(admitted.filter((one) => one === client).length).toBeGreaterThanOrEqual(3);
+    expect(leader.raft.status().uncommittedBytes).toBeLessThan(211_000 + 3 * bytes);
+  });
+
+  test('that do not return leave the links busy, and soon hold no room', () => {
+    const leader = overloaded(20_000);
+    for (let client = 2; client < 50; client += 1) expect(leader.write(20_000, client)).toBe(false);
+    const queued = [];
+    leader.run(5000, () => {
+      while (leader.write(20_000, 1));
+      queued.push(leader.raft.status().uncommittedBytes);
+    });
+    expect(Math.min(...queued)).toBeGreaterThan(40_000);
+    expect(queued.at(-1)).toBeGreaterThan(200_000);
+  });
+});
+
 describe('a leader hands over', () => {
+  test('before a small write has waited for four timeouts behind large values', () => {
+    const leader = new Leader();
+    expect(leader.run(60_000, leader.every(2500, 400_000))).toBeLessThan(3500);
+  });
+
   test.each([
     [20_000, 100],
     [500_000, 2000],
@@ -167,6 +210,8 @@ describe('a leader hands over', () => {
 describe('a leader stays and refuses nothing', () => {
   const besideSmall = (leader) => (elapsed) => leader.write(elapsed === 1000 ? 4_000_000 : 100);
   const inTurn = (leader) => () => leader.raft.status().uncommittedBytes || leader.write(500_000);
+  const twoInTurn = (leader) => () =>
+    leader.raft.status().uncommittedBytes > 600_000 || leader.write(500_000);
   test.each([
     ['at 90 % of what its links carry', [RATE, RATE], (leader) => leader.every(5000, 450_000)],
     ['with one large value amid small ones', [RATE, RATE], besideSmall],
@@ -176,6 +221,7 @@ describe('a leader stays and refuses nothing', () => {
       [RATE, RATE],
       (leader) => (elapsed) => leader.write(elapsed === 1000 ? 300_000 : 3000),
     ],
+    ['with two writers that wait for their replies', [RATE, RATE], twoInTurn],
     ['with a burst of three large values', [RATE, RATE], (leader) => leader.burst(3, 200_000)],
     ['with a burst of five seconds', [RATE, RATE], (leader) => leader.burst(25, 20_000)],
     ['with a slow minority', [RATE, FAST], (leader) => leader.every(1000, 500_000)],

@@ -278,6 +278,11 @@ export interface Proposal {
   readonly data: Uint8Array;
   /** Copied into the entry, for the driver to verify. Default 0. */
   readonly checksum?: number;
+  /**
+   * A positive number that stands for the sender. An overloaded leader admits the senders that it
+   * has refused in turn. Default 0, which all unknown senders share.
+   */
+  readonly client?: number | undefined;
 }
 /** Commands to replicate, appended in order in one step. Each has its own result. */
 export interface Propose extends Local {

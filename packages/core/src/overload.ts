@@ -28,7 +28,7 @@ const OVERLOAD_TIMEOUTS = 1.5;
 /**
  * An overloaded leader steps down only after it has committed enough bytes during the overload:
  * this factor times the size of the largest entry. So one large entry cannot make it step down, but
- * two of a similar size can.
+ * two of a similar size can. It need not wait for that while its queue grows (see `isGrowing`).
  */
 const OVERLOAD_ENTRIES = 1.75;
 /**
@@ -50,7 +50,26 @@ export interface Overload extends Readonly<Record<SizeClass, number>> {
   /** The value of `committedBytes` at the last refusal, or -1. */
   readonly refusedAfter: number;
   readonly largestEntry: number;
+  /** The bytes that were queued more than `electionTimeoutMin` after `since`. */
+  readonly lateBytes: number;
+  /** The refused clients of each size class, in the order of their first refusals. */
+  readonly lines?: Readonly<Partial<Record<SizeClass, readonly Turn[]>>>;
 }
+
+/** A refused client's place in line. It lapses unless the client keeps retrying. */
+interface Turn {
+  readonly client: number;
+  readonly size: number;
+  readonly until: number;
+  /**
+   * Whether a later client got in first. If the queue holds only two entries that can happen every
+   * time, so this client may then add a third.
+   */
+  readonly wasOvertaken: boolean;
+}
+
+/** Bounds the work for one proposal. Further clients wait behind these in no order. */
+const MAX_TURNS = 256;
 
 /**
  * Measures how long the entries queued at one instant take to commit. Followers also report a
@@ -81,8 +100,12 @@ function classOf(size: number): SizeClass {
   return size <= MEDIUM_BYTES ? 'medium' : 'large';
 }
 
-function isQueueShort({ uncommittedBytes, config }: RaftState): boolean {
-  return uncommittedBytes <= MIN_BANDWIDTH * config.electionTimeoutMax;
+function shortQueue({ config }: RaftState): number {
+  return MIN_BANDWIDTH * config.electionTimeoutMax;
+}
+
+function isQueueShort(raft: RaftState): boolean {
+  return raft.uncommittedBytes <= shortQueue(raft);
 }
 
 /** How many bytes the leader can send to its fastest majority within `electionTimeoutMax`. */
@@ -104,6 +127,7 @@ function detectOverload(raft: RaftState): Overload | undefined {
     refusedAfter: -1,
     committedBytes: 0,
     largestEntry: 0,
+    lateBytes: 0,
     small: 0,
     medium: 0,
     large: 0,
@@ -118,12 +142,39 @@ function detectOverload(raft: RaftState): Overload | undefined {
  * class may exceed the limit by up to `size`. This margin keeps smaller entries from starving a
  * larger one. It also lets a second large entry queue behind the first, so that the links do not go
  * idle.
+ *
+ * Room is kept for the clients that were refused earlier. Otherwise it would always go to the one
+ * whose write has just been committed, since that client learns of it first.
  */
-export function admit(raft: RaftState, size: number): boolean {
+export function admit(raft: RaftState, size: number, client: number): boolean {
   const overload = detectOverload(raft);
-  if (overload === undefined || overload[classOf(size)] <= queueLimit(raft) + size) return true;
-  raft.overload = { ...overload, refusedAfter: overload.committedBytes };
-  return false;
+  if (overload === undefined) return true;
+  const { now, config } = raft;
+  const sizeClass = classOf(size);
+  const queued = overload[sizeClass];
+  const line = (overload.lines?.[sizeClass] ?? []).filter(({ until }) => now < until);
+  const own = line.find((one) => one.client === client);
+  const ahead = own === undefined ? line : line.slice(0, line.indexOf(own));
+  const kept = ahead.reduce((sum, one) => sum + one.size, 0);
+  const margin = own?.wasOvertaken ? 2 * size : size;
+  const hasTurn = queued + kept <= queueLimit(raft) + margin;
+  // The links do not go idle for a client that may never return.
+  const isAdmitted = hasTurn || queued <= shortQueue(raft) + size;
+
+  let next = line.filter((one) => one !== own);
+  if (!isAdmitted) {
+    // A client may retry only when its earlier write has left the queue.
+    const until = now + Math.ceil(config.electionTimeoutMax * (1 + queued / queueLimit(raft)));
+    const turn = { client, size, until, wasOvertaken: own?.wasOvertaken ?? false };
+    next = [...ahead, turn, ...next.slice(ahead.length)].slice(0, MAX_TURNS);
+  } else if (!hasTurn) next[0] = { ...next[0]!, wasOvertaken: true };
+  else if (own === undefined) return true;
+  raft.overload = {
+    ...overload,
+    refusedAfter: isAdmitted ? overload.refusedAfter : overload.committedBytes,
+    lines: { ...overload.lines, [sizeClass]: next },
+  };
+  return isAdmitted;
 }
 
 export function noteQueued(raft: RaftState, size: number): void {
@@ -131,6 +182,7 @@ export function noteQueued(raft: RaftState, size: number): void {
   const overload = { ...raft.overload };
   overload[classOf(size)] += size;
   overload.largestEntry = Math.max(overload.largestEntry, size);
+  if (raft.now - overload.since > raft.config.electionTimeoutMin) overload.lateBytes += size;
   raft.overload = overload;
 }
 
@@ -163,10 +215,25 @@ export function checkOverload(raft: RaftState): boolean {
     return false;
   }
   raft.overload = { ...overload, busyAt: now };
+  if (now - overload.since < OVERLOAD_TIMEOUTS * config.electionTimeoutMax) return false;
+  if (isGrowing(raft, overload)) return true;
   return (
-    now - overload.since >= OVERLOAD_TIMEOUTS * config.electionTimeoutMax &&
-    overload.committedBytes >= OVERLOAD_ENTRIES * overload.largestEntry &&
-    !isEnding(raft, overload)
+    overload.committedBytes >= OVERLOAD_ENTRIES * overload.largestEntry && !isEnding(raft, overload)
+  );
+}
+
+/**
+ * Whether writes keep arriving faster than the links carry them. Small writes would time out if the
+ * leader then waited for two large entries to commit. A burst does not count, nor do writers that
+ * wait for their replies, nor a single large entry.
+ */
+function isGrowing(raft: RaftState, overload: Overload): boolean {
+  const { since, lateBytes, committedBytes, largestEntry } = overload;
+  const limit = queueLimit(raft);
+  const carried = (limit * (raft.now - since)) / raft.config.electionTimeoutMax;
+  return (
+    lateBytes > Math.max(carried, committedBytes + limit) &&
+    raft.uncommittedBytes - largestEntry > limit
   );
 }
 

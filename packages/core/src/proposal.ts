@@ -41,8 +41,8 @@ const LARGE_PROPOSAL = 1000 * MIN_BANDWIDTH;
 /** F2 RS.L.2: a command from a client: append it to the log, respond after it is committed. */
 export function handlePropose(raft: RaftState, proposals: readonly Proposal[]): void {
   for (let i = 0; i < proposals.length; i += 1) {
-    const { id, data, checksum = 0 } = proposals[i]!;
-    if (raft.role === 'leader') proposeHere(raft, id, 0, data, checksum);
+    const { id, data, checksum = 0, client = 0 } = proposals[i]!;
+    if (raft.role === 'leader') proposeHere(raft, id, 0, data, checksum, client);
     else proposeElsewhere(raft, id, data, checksum);
   }
 }
@@ -53,8 +53,9 @@ function proposeHere(
   origin: MemberId,
   data: Uint8Array,
   checksum: number,
+  client: number,
 ): void {
-  const refusal = refusalFor(raft, data.length);
+  const refusal = refusalFor(raft, data.length, client);
   if (refusal !== null) {
     reject(raft, id, origin, refusal);
     return;
@@ -64,7 +65,7 @@ function proposeHere(
 }
 
 /** Back-pressure, and the states in which no new proposals are accepted. */
-function refusalFor(raft: RaftState, length: number): RefusalCode | null {
+function refusalFor(raft: RaftState, length: number, client: number): RefusalCode | null {
   const { config } = raft;
   if (raft.transfer !== null) return 'TRANSFERRING';
   if (raft.diskFull) return 'NO_SPACE';
@@ -73,7 +74,7 @@ function refusalFor(raft: RaftState, length: number): RefusalCode | null {
   if (raft.uncommittedBytes > 0 && raft.uncommittedBytes + size > config.maxUncommittedBytes) {
     return 'UNCOMMITTED_LIMIT';
   }
-  if (!admit(raft, size)) return 'UNCOMMITTED_LIMIT';
+  if (!admit(raft, size, client)) return 'UNCOMMITTED_LIMIT';
   // A snapshot may free nothing of a small log, so a large command would be refused for ever.
   if (raft.log.bytes + size > config.maxLogBytes && !isLogSmall(raft)) {
     requestSnapshot(raft, 'bytes');
@@ -136,7 +137,8 @@ export function handleForwardProposal(raft: RaftState, rpc: ForwardProposal): vo
   if (rpc.hops > raft.config.maxForwardHops) reject(raft, rpc.id, rpc.from, 'TOO_MANY_HOPS');
   else if (raft.role !== 'leader') reject(raft, rpc.id, rpc.from, 'NOT_LEADER');
   else if (rpc.refusal !== undefined) reject(raft, rpc.id, rpc.from, rpc.refusal);
-  else proposeHere(raft, rpc.id, rpc.from, rpc.data, rpc.checksum);
+  // All clients of a follower share one turn in a full queue.
+  else proposeHere(raft, rpc.id, rpc.from, rpc.data, rpc.checksum, -rpc.from);
 }
 
 /** A driver that reorders proposals first names them, so that each is still accepted once. */

@@ -29,6 +29,7 @@ import { LARGE_BYTES } from './link-meter.ts';
 import { type LinkOptions, Links } from './links.ts';
 import { Outbox } from './outbox.ts';
 import type { Port } from './port.ts';
+import { hasOpenWrite } from './refused-writes.ts';
 import { type Rejection, rejectionOf } from './rejection.ts';
 import { SessionKeeper } from './session-keeper.ts';
 import { STRANGER, Survey } from './survey.ts';
@@ -504,7 +505,7 @@ export class Engine {
   #onWritten(at: number, unit: Unit, index: number, value: unknown): void {
     unit.session?.touch(at, unit.firstSentAt);
     this.#outbox.retire(unit);
-    this.#outbox.refused.onWritten(unit);
+    this.#outbox.refused.onWritten(at, unit);
     const { calls } = unit;
     if (calls.length === 1) {
       this.#ledger.answer(calls[0]!, index, value);
@@ -536,7 +537,9 @@ export class Engine {
     if (unit.kind !== 'probe') this.#ledger.note(connection.address, `${code}: ${reason}`);
     if (unit.address !== null || verdict === 'final') this.#onFinal(at, unit, code, reason);
     else if (verdict === 'session') this.#onSessionGone(at, unit, reason);
-    else if (!this.#outbox.refused.hold(unit, code, connection)) {
+    else if (this.#outbox.refused.hold(unit, code)) {
+      if (!hasOpenWrite(connection)) this.#links.pause(at, connection, unit);
+    } else {
       if (verdict === 'elsewhere') this.#links.leave(at, connection, unit, leaderAddress);
       else if (verdict === 'later') this.#links.pause(at, connection, unit);
       else unit.isDowngraded = true;

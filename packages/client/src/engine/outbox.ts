@@ -57,6 +57,7 @@ export class Outbox {
   #searchRequest: Unit | null = null;
   /** Whether `#units` may contain an urgent request. */
   #hasUrgent = false;
+  #begunWrites = 0;
 
   constructor(
     port: Port,
@@ -92,7 +93,7 @@ export class Outbox {
       this.#writes.length > 0 ||
       this.#units.length > 0 ||
       this.#reads.length > 0 ||
-      this.refused.waiting.length > 0 ||
+      this.refused.first !== undefined ||
       this.#greetings.length > 0 ||
       this.#sessions.dueAt <= at
     );
@@ -129,7 +130,7 @@ export class Outbox {
   sweep(): void {
     this.#writes.sweep((call) => call.open);
     this.#greetings = this.#greetings.filter((call) => call.open);
-    for (const waiting of [this.#units, this.#reads, this.#locals, this.refused.waiting]) {
+    for (const waiting of [this.#units, this.#reads, this.#locals, this.refused]) {
       waiting.sweep((unit) => {
         if (!unit.isWanted) this.retire(unit);
         return unit.isWanted;
@@ -296,7 +297,8 @@ export class Outbox {
   #searchCheaply(at: number, connection: Connection): void {
     if (!this.#mayAsk(connection)) return;
     const write = this.#writes.first();
-    const bytes = this.#units.first()?.bytes ?? (write?.open === true ? sizeOf(write) : 0);
+    const retry = this.#units.first() ?? this.refused.first;
+    const bytes = retry?.bytes ?? (write?.open === true ? sizeOf(write) : 0);
     const keepAlive = bytes > LARGE_BYTES && bytes < Infinity ? this.#sessions.keepAlive() : null;
     if (keepAlive !== null) this.#askLeader(at, connection, keepAlive);
   }
@@ -321,6 +323,9 @@ export class Outbox {
     const group = nextGroup(this.#writes, this.#batching);
     if (group.length === 0) return false;
     const unit = new Unit('write', group);
+    this.#begunWrites += 1;
+    unit.place = this.#begunWrites;
+    if (this.refused.holdNew(unit)) return true;
     bind(at, unit, session);
     this.#askLeader(at, connection, unit);
     return true;
@@ -338,7 +343,7 @@ export class Outbox {
 
   #resumeRefused(at: number, connection: Connection): void {
     while (this.#mayAsk(connection)) {
-      const unit = this.refused.next(connection);
+      const unit = this.refused.next(at, connection);
       if (unit === undefined) return;
       this.#resume(at, connection, unit);
     }

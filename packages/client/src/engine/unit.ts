@@ -52,6 +52,9 @@ export class Unit {
   sentAt = 0;
   bytes = 0;
   endOffset = 0;
+  /** Orders the writes that wait for room in the leader's queue. */
+  place = 0;
+  hasWaited = false;
   /** True once a watch has started: its first event has arrived and returned the credit. */
   isWatching = false;
   /** True if a lease read was refused for lack of a lease, and uses a read index from now on. */

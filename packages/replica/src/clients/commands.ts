@@ -60,7 +60,8 @@ export class Commands {
 
     const id = this.#member.nextId();
     this.#proposals.open(id, requestId, config.forwardProposals && !isLeader ? state.index : -1);
-    proposals.push({ id, data, checksum: crc32c(data) });
+    const client = request.type === 'OpenSession' ? 0 : request.sessionId;
+    proposals.push({ id, data, checksum: crc32c(data), client });
     const voter = isLeader ? 0 : limits.fullVoter();
     if (voter !== 0 && limits.mayGrow(commandsOf(request))) this.#beyondLimitOf.set(id, voter);
     return null;

@@ -255,7 +255,8 @@ export class Evaluator {
       const index = raft.log.lastIndex + 1 + evaluated.length;
       const data = envelope && this.#encode(proposal.data, envelope, time, index, entry);
       // A damaged proposal stays as it is.
-      evaluated.push(data === null ? proposal : { id: proposal.id, data, checksum: crc32c(data) });
+      const { id, client } = proposal;
+      evaluated.push(data === null ? proposal : { id, data, checksum: crc32c(data), client });
     }
     return evaluated;
   }
