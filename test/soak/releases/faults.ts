@@ -3,6 +3,7 @@
  * severity.
  */
 import type { ScenarioInput } from 'seedraft/sim';
+import { LOAD_BEGINS } from './setting.ts';
 
 type Fault = NonNullable<ScenarioInput['faults']>[number];
 /** Returns a whole number between the two, inclusive. */
@@ -24,6 +25,7 @@ const linksOf = (host: string, knobs: object): Fault[] => [
   ...linksInto(host, knobs),
 ];
 const kilobits = (rate: number): object => ({ bandwidth: `${rate}kbit/s` });
+const peerLinks = (knobs: object): Fault[] => MEMBERS.flatMap((from) => linksFrom(from, knobs));
 const CUT = { drop: '100%' };
 
 export const FAULTS: Readonly<Record<string, (between: Between) => readonly Fault[]>> = {
@@ -40,6 +42,9 @@ export const FAULTS: Readonly<Record<string, (between: Between) => readonly Faul
   'high-latency': (between) => [{ network: { latency: `${between(160, 220)}ms` } }],
   'slow-uplink': (between) => linksFrom('leader', kilobits(between(600, 1000))),
   'slow-links': (between) => [{ network: kilobits(between(2000, 6000)) }],
+  'one-importer': (between) => peerLinks(kilobits(between(1700, 2100))),
+  'many-importers': (between) => peerLinks(kilobits(between(1700, 2100))),
+  'too-many-imports': (between) => peerLinks(kilobits(between(600, 800))),
   'slow-client': (between) => linksOf(BUSY_CLIENT, kilobits(between(1500, 3000))),
   'slow-leader': (between) => [{ slow: 'leader', delay: `${between(5, 30)}ms` }],
   'disk-stall': (between) => [{ 'disk-stall': 'leader', stall: `${between(5, 14)}s` }],
@@ -56,9 +61,18 @@ export const WITH_LARGE_VALUES = [
   'slow-client',
 ];
 
+/** The number of clients that share the callers of an import, by kind of fault. */
+export const IMPORTERS: Readonly<Record<string, number>> = {
+  'one-importer': 1,
+  'many-importers': 8,
+  'too-many-imports': 2,
+};
+
 /** The faults end before the load does, so that a slow recovery counts too. */
 export function drawFaults(kind: string, between: Between): Fault[] {
   const times = { at: `${between(5000, 6000)}ms`, for: `${between(12_000, 14_000)}ms` };
+  // An import needs several timeouts to show whether a write starves.
+  if (kind in IMPORTERS) Object.assign(times, { at: `${LOAD_BEGINS}ms`, for: '19s' });
   // A `disk-stall` fault takes its duration from `stall`, and does not accept `for`.
   const when = kind === 'disk-stall' ? { at: times.at } : times;
   return FAULTS[kind]!(between).map((fault) => ({ ...when, ...fault }));

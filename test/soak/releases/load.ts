@@ -1,6 +1,7 @@
 /**
  * The simulated program of the clients. Operations begin on a fixed schedule, whether or not the
- * earlier ones have ended, so that a slow release gets the same load as a fast one.
+ * earlier ones have ended, so that a slow release gets the same load as a fast one. Only an import
+ * waits for its replies.
  */
 import { EventEmitter, once } from 'node:events';
 import { hostname } from 'node:os';
@@ -8,7 +9,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { connect } from 'seedraft/client';
 import { operation } from 'seedraft/programs';
 import { machine } from './machine.ts';
-import { CLIENT_PORT, LOAD_BEGINS, LOAD_ENDS, MEMBERS, TIMEOUT } from './setting.ts';
+import { CLIENT_PORT, LOAD_BEGINS, LOAD_ENDS, MEMBERS, timeoutOf } from './setting.ts';
 
 interface Store {
   put(key: string, text: string): Promise<unknown>;
@@ -23,13 +24,19 @@ interface Store {
 /** This is more than a connection sends before it waits for a flow control receipt. */
 const LARGE = 'x'.repeat(400_000);
 
-const options = {
-  endpoints: MEMBERS.map((name) => `${name}:${CLIENT_PORT}`),
-  timeouts: { connect: LOAD_ENDS, call: TIMEOUT },
-};
+/**
+ * The callers of an import each write one value after the other, until the time `ends`. On links
+ * of 2 Mbit/s a value then waits for about 5 s, which is more than the leader queues.
+ */
+const IMPORT = { callers: 16, value: 'x'.repeat(70_000), ends: 19_000 };
 
-async function openKv(): Promise<Store> {
-  const kv = (await connect(options)).kv();
+const optionsFor = (operation: string) => ({
+  endpoints: MEMBERS.map((name) => `${name}:${CLIENT_PORT}`),
+  timeouts: { connect: LOAD_ENDS, call: timeoutOf(operation) },
+});
+
+async function openKv(operation = ''): Promise<Store> {
+  const kv = (await connect(optionsFor(operation))).kv();
   return {
     put: (key, text) => kv.put(key, text),
     get: (key) => kv.get(key),
@@ -42,8 +49,8 @@ async function openKv(): Promise<Store> {
   };
 }
 
-async function openTables(): Promise<Store> {
-  const { commands, queries, live } = await connect({ ...options, machine });
+async function openTables(operation = ''): Promise<Store> {
+  const { commands, queries, live } = await connect({ ...optionsFor(operation), machine });
   return {
     put: (key, text) => commands.put([key, text]),
     get: (key) => queries.list(key),
@@ -89,6 +96,13 @@ function update(writer: Store, subscriber: Store, key: string): Action {
   };
 }
 
+async function importValues(store: Store, caller: number): Promise<void> {
+  await loadBegins;
+  await wait((caller + 1) * 100);
+  while (performance.now() < IMPORT.ends)
+    await operation('import', async () => void (await store.put(`import/${caller}`, IMPORT.value)));
+}
+
 const store = await open();
 if (hostname() === 'app-1') {
   await store.put('page', '0');
@@ -100,5 +114,10 @@ if (hostname() === 'app-1') {
   await store.put('counter', '0');
   if (hasLargeValues) void repeat('large write', 2500, () => store.put('large', LARGE));
   await clusterHasFormed;
+  const importers = await Promise.all(
+    Array.from({ length: Number(process.env.IMPORTERS) }, () => open('import')),
+  );
+  for (let caller = 0; importers.length > 0 && caller < IMPORT.callers; caller += 1)
+    void importValues(importers[caller % importers.length]!, caller);
   void repeat('update of an idle client', 1000, update(store, await open(), 'counter'));
 }

@@ -1,6 +1,6 @@
 /** Measures the service that clients got during a run. For every measure, larger is worse. */
 import type { SeenOperation } from 'seedraft/programs';
-import { LOAD_BEGINS, RUN_ENDS, TIMEOUT } from './setting.ts';
+import { LOAD_BEGINS, RUN_ENDS, timeoutOf } from './setting.ts';
 
 export interface Measure {
   readonly name: string;
@@ -11,8 +11,8 @@ export interface Measure {
   of(operations: readonly SeenOperation[]): number;
 }
 
-const hasSucceeded = ({ outcome, began, ended }: SeenOperation): boolean =>
-  outcome === 'ok' && ended! - began <= TIMEOUT;
+const hasSucceeded = ({ name, outcome, began, ended }: SeenOperation): boolean =>
+  outcome === 'ok' && ended! - began <= timeoutOf(name);
 
 export const MEASURES: readonly Measure[] = [
   {

@@ -10,7 +10,7 @@ import { bundleProgram, drive, MEMBER, Program, ProgramsSystem } from '#programs
 import { machinesOf } from '#programs/config';
 import { Run } from '#simulator';
 import { ROOT } from '../../mutants/root.ts';
-import { drawFaults, WITH_LARGE_VALUES } from './faults.ts';
+import { drawFaults, IMPORTERS, WITH_LARGE_VALUES } from './faults.ts';
 import { RUN_ENDS, type StoreName } from './setting.ts';
 
 export interface Case {
@@ -62,7 +62,11 @@ export async function loadRelease(folder: string): Promise<RunRelease> {
   ]);
 
   return async ({ store, fault }, seed, noise) => {
-    const env = { STORE: store, LARGE_VALUES: `${WITH_LARGE_VALUES.includes(fault)}` };
+    const env = {
+      STORE: store,
+      LARGE_VALUES: `${WITH_LARGE_VALUES.includes(fault)}`,
+      IMPORTERS: `${IMPORTERS[fault] ?? 0}`,
+    };
     const config = defineConfig({
       programs: {
         store: cluster({ settings: { 'cluster-store': store } }),
