@@ -1,9 +1,9 @@
 /**
- * A worker thread that hunts one bug with seeds of `seedraft fuzz members`. It posts the first rule
- * that broke, or null if none did.
+ * A worker thread that hunts one bug with all scenarios of `seedraft fuzz members`, also the rare
+ * ones. It posts the first rule that broke, or null if none did.
  */
 import { parentPort, workerData } from 'node:worker_threads';
-import members from '#chaos/members/config';
+import { LONG_SCENARIOS, SHORT_SCENARIOS } from '#chaos/members/scenarios';
 import { membersWith } from './members.ts';
 import type { Planted } from './mutant.ts';
 
@@ -20,7 +20,7 @@ export interface MembersFinding {
 async function hunt({ bug, seeds }: MembersHunt): Promise<MembersFinding | null> {
   const play = await membersWith(bug);
   for (let seed = 1; seed <= seeds; seed += 1) {
-    for (const scenario of members.scenarios as readonly { readonly name: string }[]) {
+    for (const scenario of [...LONG_SCENARIOS, ...SHORT_SCENARIOS]) {
       const { result } = await play(scenario, seed);
       if (result.verdict === 'pass') continue;
       return { rule: result.rule ?? result.verdict, where: `${scenario.name}, seed ${seed}` };

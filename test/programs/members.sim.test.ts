@@ -2,6 +2,7 @@
  * Proves, with `seedraft fuzz members`: full members keep every guarantee after network failures,
  * and planted bugs that were once real break one.
  */
+import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { checkAgainstModel } from '#simulator';
 import members from '../../packages/chaos/src/members/config.ts';
@@ -26,10 +27,15 @@ const BUGS = [
   'SESSION-ADOPTED',
   'ROLLBACK-UNSEEN',
   'ROLLBACK-OUTGROWN',
+  'DEMOTION-FORGOTTEN',
+  'PROMOTION-UNCOMMITTED',
+  'LEARNER-LEFT',
 ];
 const playWith = membersWithAnyOf(PROGRAMS.filter(({ id }) => BUGS.includes(id)));
-const apart = members.scenarios.find(({ name }) => name === 'apart');
-const halfOpen = members.scenarios.find(({ name }) => name === 'half-open');
+const scenarioNamed = (wanted) =>
+  [...members.scenarios, ...members.rare.scenarios].find(({ name }) => name === wanted);
+const apart = scenarioNamed('apart');
+const halfOpen = scenarioNamed('half-open');
 
 /** Saves time by ending a run once this rule and those before it hold. */
 function upTo(rule, settles = members.settles) {
@@ -51,8 +57,9 @@ async function play(scenario, seed, config = members) {
   return run;
 }
 
+// findings.sim.test.ts runs the remaining checks.
 test('members recover from half-open connections', async () => {
-  const { result } = await play(halfOpen, 1);
+  const { result } = await play(halfOpen, 1, UP_TO_STATUS);
   expect(result).toMatchObject({ verdict: 'pass', sentence: null, missedFaults: [] });
 });
 
@@ -60,6 +67,34 @@ test('partitioned members reconnect soon after the partition heals', async () =>
   const { result } = await play(apart, 1, UP_TO_STATUS);
   expect(result).toMatchObject({ verdict: 'pass', reason: null, missedFaults: [] });
 });
+
+test.each(['mixed', 'restarts', 'cuts', 'joins'])('the scenario %s is short', async (name) => {
+  const { result } = await play(scenarioNamed(name), 1);
+  expect(result).toMatchObject({ verdict: 'pass', sentence: null });
+  expect(result.faults).not.toEqual({});
+  expect(result.events).toBeLessThan(20_000);
+});
+
+test('each long scenario takes the place of a short one for about one seed in twenty', () => {
+  const rare = { ...members.rare, scenarios: members.rare.scenarios.map(defineScenario) };
+  const programs = { machines: ['store-1', 'store-2', 'store-3'], rare };
+  const mixed = defineScenario(scenarioNamed('mixed'));
+  const plans = Array.from({ length: 400 }, (_, at) =>
+    scenarioToPlan(mixed, `${at}`, { programs }),
+  );
+  for (const { name } of rare.scenarios) {
+    const { length } = plans.filter(({ scenario }) => scenario === name);
+    expect(length).toBeGreaterThan(7);
+    expect(length).toBeLessThan(35);
+  }
+  expect(plans.flatMap(({ faults }) => faults).map(({ fault }) => fault)).not.toContain('wipe');
+});
+
+test.each([
+  ['DEMOTION-FORGOTTEN', 'demotions', 3, /was demoted, and votes again/],
+  ['PROMOTION-UNCOMMITTED', 'promotions', 1, /learner on store-3/],
+  ['LEARNER-LEFT', 'joins', 2, /learner on store-3/],
+])('a short run finds %s, and passes without it', findsAndPasses);
 
 test('members can be stopped while they start, also if slow DNS delays that', async () => {
   const faults = [
@@ -69,7 +104,7 @@ test('members can be stopped while they start, also if slow DNS delays that', as
     { at: '300ms', own: 'SIGTERM', target: 'n2', for: '100ms' },
   ];
   const workload = { clients: 1, rate: 5, for: '2s' };
-  const { result, system } = await play({ name: 'told', workload, faults }, 1, UP_TO_STATUS);
+  const { result, system } = await play({ name: 'restarts', workload, faults }, 1, UP_TO_STATUS);
   expect(result).toMatchObject({ verdict: 'pass', reason: null, missedFaults: [] });
   expect([1, 2].map((id) => system.world.member(id).boots)).toEqual([2, 3]);
 });
@@ -81,7 +116,7 @@ test('a member whose own name does not resolve tries again, and can be stopped m
     { at: '400ms', own: 'SIGTERM', target: 'n1', for: '500ms' },
   ];
   const workload = { clients: 1, rate: 5, for: '2s' };
-  const { result, system } = await play({ name: 'nameless', workload, faults }, 1, UP_TO_STATUS);
+  const { result, system } = await play({ name: 'restarts', workload, faults }, 1, UP_TO_STATUS);
   expect(result).toMatchObject({ verdict: 'pass', reason: null, missedFaults: [] });
   const warnings = system.world.printed.filter(({ line }) => line.includes('does not resolve'));
   expect(warnings.map(({ host }) => host)).toEqual(['store-1', 'store-1']);
@@ -107,7 +142,7 @@ test('calls that wait for a leader do not keep the process of a stopped member a
 });
 
 test('a large write over slow links passes only if members notice partial messages', async () => {
-  const slow = members.scenarios.find(({ name }) => name === 'slow-links');
+  const slow = scenarioNamed('slow-links');
   const { result } = await play(slow, 1);
   expect(result).toMatchObject({ verdict: 'pass', sentence: null });
   expect(result.sometimes['a large value crosses slow links']).toBeGreaterThan(0);
@@ -117,7 +152,7 @@ test('a large write over slow links passes only if members notice partial messag
 });
 
 test("no query overtakes its connection's commands, and a bug that lets one do so is found", async () => {
-  const pipelining = members.scenarios.find(({ name }) => name === 'pipelining');
+  const pipelining = scenarioNamed('pipelining');
   const { result } = await play(pipelining, 1);
   expect(result).toMatchObject({ verdict: 'pass', sentence: null, missedFaults: [] });
   expect(result.sometimes['a query follows a command during a write']).toBeGreaterThan(0);
@@ -133,9 +168,11 @@ test.each([
   ['SESSION-ADOPTED', 'other-clusters', 8, /its key is absent/],
   ['ROLLBACK-UNSEEN', 'other-clusters', 4, /under open writes: .* its key is absent/],
   ['ROLLBACK-OUTGROWN', 'other-clusters', 2, /under idle clients: .* its key is absent/],
-])('a drawn round finds %s, and passes without it', async (wanted, name, pinned, sentence) => {
+])('a drawn round finds %s, and passes without it', findsAndPasses);
+
+async function findsAndPasses(wanted, name, pinned, sentence) {
   const bug = PROGRAMS.find(({ id }) => id === wanted);
-  const scenario = members.scenarios.find((one) => one.name === name);
+  const scenario = scenarioNamed(name);
   for (const seed of seedsToTry(pinned, 20).map(Number)) {
     const { result } = await playWith(bug.id, scenario, seed);
     if (result.verdict === 'pass') continue;
@@ -144,7 +181,7 @@ test.each([
     return;
   }
   expect.unreachable(`no seed of ${name} finds ${wanted}`);
-});
+}
 
 const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };
 

@@ -124,7 +124,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   members: {
     title: 'three whole members',
     command: `${FUZZ} members`,
-    full: '--seeds 2000',
+    full: '--seeds 10000',
     smoke: `${SMOKE_SCENARIO} ${ONE_SEED}`,
     provenBy: 'test/programs/findings.sim.test.ts',
   },

@@ -372,6 +372,17 @@ export interface ProgramsConfig {
    * shipped scenarios. Default: `swarm`.
    */
   readonly scenarios?: readonly (string | Readonly<Record<string, unknown>>)[];
+  /**
+   * @internal For `fuzz members`: each of these costly scenarios takes the place of `insteadOf` for
+   * about one seed in `oneIn`.
+   */
+  readonly rare?: {
+    readonly insteadOf: string;
+    readonly oneIn: number;
+    readonly scenarios: readonly Readonly<Record<string, unknown>>[];
+  };
+  /** @internal For `fuzz members`: whether a rule of `eventually` has failed for good. */
+  readonly hasFailed?: (rule: string, seen: Seen) => boolean;
   /** Known bugs, each with a reason. `fuzz` counts them but does not stop at them. */
   readonly known?: readonly KnownFinding[];
 }

@@ -142,8 +142,9 @@ const sourceAt = (file: string): ScenarioSource => ({
 });
 
 /** Returns the scenarios that are defined inline in the config. */
-function inlineScenarios({ scenarios = [] }: Config, origin: string): ScenarioSource[] {
-  return scenarios.flatMap((one, location) => {
+function inlineScenarios(config: Config, origin: string): ScenarioSource[] {
+  const rare = 'programs' in config ? config.rare?.scenarios : undefined;
+  return [...(config.scenarios ?? []), ...(rare ?? [])].flatMap((one, location) => {
     if (typeof one === 'string') return [];
     const file = typeof one?.name === 'string' ? one.name : `scenarios[${location}]`;
     const text = JSON.stringify(one) ?? '';

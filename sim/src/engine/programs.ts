@@ -3,7 +3,14 @@
  * them.
  */
 import type { Plan } from '../plan/plan.ts';
+import type { Scenario } from '../scenario/schema.ts';
 import type { PlayOptions, RunResult } from './result.ts';
+
+export interface RareScenarios<One> {
+  readonly insteadOf: string;
+  readonly oneIn: number;
+  readonly scenarios: readonly One[];
+}
 
 export interface SimulatedPrograms {
   /** The machines that faults can target, in the order of the plan's members. */
@@ -19,6 +26,8 @@ export interface SimulatedPrograms {
   readonly hasClient?: boolean;
   /** @internal Whether they drive cores, at whose steps crashes can be aimed. */
   readonly hasCores?: boolean;
+  /** @internal Each of `scenarios` takes the place of `insteadOf` for about one seed in `oneIn`. */
+  readonly rare?: RareScenarios<Scenario> | undefined;
   /** The rules that must hold, and the points that should be seen, by name. */
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];

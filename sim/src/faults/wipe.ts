@@ -3,11 +3,11 @@
  * and an empty disk replaces it: it joins as a learner, and the lost one is removed. Must stay
  * recoverable: the atlas permits this only while the other voters still hold a quorum of intact
  * copies in every configuration, so the lost (term, votedFor) belongs to an id that never votes
- * again.
+ * again. No seed draws it for programs, where it strikes only members of a `cluster()`.
  */
 
 import { z } from 'zod';
-import type { RaftFaultWorld } from '../engine/fault.ts';
+import type { FaultWorld, RaftFaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
@@ -17,6 +17,7 @@ import { resolve, target } from './target.ts';
 export const wipe = defineFault({
   name: 'wipe',
   group: 'process',
+  appliesTo: ['programs'],
   summary: 'a disk is lost for good, and a new member replaces the old one',
   schema: z.strictObject({
     target: target().default('random'),
@@ -30,7 +31,7 @@ export const wipe = defineFault({
       rejoin: draw.between('rejoin', 50_000, 1_500_000),
     };
   },
-  inject(world: RaftFaultWorld, parameters, draw) {
+  inject(world: FaultWorld & Pick<RaftFaultWorld, 'wipe'>, parameters, draw) {
     const victim = resolve(world, parameters.target, draw).find((member) =>
       world.permits(member.id),
     );

@@ -4,11 +4,13 @@ import { classesOf } from '../faults/index.ts';
 import { PROGRAM_FAULTS } from '../faults/programs/index.ts';
 import type { FaultPlan, Plan } from '../plan/plan.ts';
 import { classesFor, peersOf } from '../protocol/fault-classes.ts';
+import { expandSeed, Randomness } from '../time/random.ts';
 import { CALM_WORKLOAD, PROGRAM_LOAD_DIVISOR } from './defaults.ts';
 import { withNumbers } from './plan-common.ts';
 import { planPeers } from './plan-peers.ts';
 import type { Scenario } from './schema.ts';
 import { withTimeScale } from './time-scale.ts';
+import { lineageOf } from './variation.ts';
 
 /** The highest drop rate, in ppm, at which TCP still makes progress. */
 const MAX_DROPPED = 30_000;
@@ -37,7 +39,7 @@ const DRIVER_SITES = [
 const SITE_TIMEOUT = 10_000_000;
 
 export function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms): Plan {
-  const scenario = withNumbers(named, programs.machines);
+  const scenario = withNumbers(rareOr(named, seed, programs), programs.machines);
   const plan = withTimeScale(scenario, programs, (one) => planAtUsualPace(one, seed, programs));
   const { faults, workload } = plan;
   // `backoff` slows clients and faults down while a service is down. It is off by default if the
@@ -47,6 +49,13 @@ export function planPrograms(named: Scenario, seed: string, programs: SimulatedP
   const mayBackOff = scenario.faults.length === 0 && (workload.timeScale ?? 1) === 1;
   const { backoff = mayBackOff && faults.length > 0 } = scenario.workload;
   return backoff ? { ...plan, workload: { ...workload, backoff } } : plan;
+}
+
+function rareOr(usual: Scenario, seed: string, { rare }: SimulatedPrograms): Scenario {
+  // A campaign begins with a run that has no swarm, and must have no faults.
+  if (usual.name !== rare?.insteadOf || usual.swarm.length === 0) return usual;
+  const draw = new Randomness(expandSeed(lineageOf(seed)[0]!)).draw('plan.rare', 0);
+  return rare.scenarios[draw.between('scenario', 0, rare.oneIn - 1)] ?? usual;
 }
 
 function planAtUsualPace(scenario: Scenario, seed: string, programs: SimulatedPrograms): Plan {

@@ -8,6 +8,7 @@ import { ARCHIVE } from './archive.ts';
 import { GREEDY_CLIENTS } from './greedy-clients.ts';
 import { HANDLERS } from './handlers.ts';
 import { IDENTITY } from './identity.ts';
+import { JOINS } from './joins.ts';
 import { MOMENTS } from './moments.ts';
 import { STATUS } from './status.ts';
 import { TABLES } from './tables.ts';
@@ -541,4 +542,5 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   ...MOMENTS,
   ...STATUS,
   ...IDENTITY,
+  ...JOINS,
 ];

@@ -77,15 +77,16 @@ const PROOFS = {
   'disk-error': [{ target: 'db-1', operation: 'write' }, diskFails],
   'fsync-failure': [{ target: 'db-1' }, diskFails],
   'client-storm': [{ rate: 10 }, ({ iterations }) => last(iterations) - iterations[0].value > 60],
+  wipe: [{ target: 'db-1', rejoin: '1s' }, dies],
   'commit-cut': [{}, ({ ping, write }) => works(ping) && fails(write, /ECONNRESET/)],
   failover: [{ lag: '1ms', restart: '1s' }, dies],
 };
 
 const OF_DATABASES = ['commit-cut', 'failover'];
 const REFUSED = {
-  programs: OF_DATABASES,
+  programs: [...OF_DATABASES, 'wipe'],
   cluster: OF_DATABASES,
-  servers: ['crash-in-write', 'disk-full', 'disk-error', 'fsync-failure'],
+  servers: ['crash-in-write', 'disk-full', 'disk-error', 'fsync-failure', 'wipe'],
 };
 
 describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {

@@ -15,7 +15,7 @@ import {
   within,
 } from './inspect.ts';
 import { MEMBERS } from './ports.ts';
-import type { ClusterName } from './preload.ts';
+import type { ClusterName, Inspection } from './preload.ts';
 
 /** The members' `backup-every` in ms, and their `backup-keep`. */
 export const BACKUPS = { every: 1500, keep: 2 } as const;
@@ -34,15 +34,17 @@ export async function checkBackgroundWork(): Promise<void> {
   }
 }
 
-const leaderOf = async (cluster: ClusterName): Promise<number> =>
-  leaderAmong(await inspect(cluster)).id;
+const leaderOf = async (cluster: ClusterName): Promise<Inspection['status']> =>
+  leaderAmong(await inspect(cluster));
 
 async function handOver(cluster: ClusterName): Promise<void> {
-  const next = ((await within(TIMEOUT, () => leaderOf(cluster))) % MEMBERS.length) + 1;
+  const first = await within(TIMEOUT, () => leaderOf(cluster));
+  const { members } = first.configuration;
+  const next = members.find(({ id }) => id > first.id) ?? members[0]!;
   await within(TIMEOUT, async () => {
     const leader = await leaderOf(cluster);
-    if (leader === next) return;
-    const reply = JSON.stringify(await control(hostOf(leader), 'transfer', [cluster, next]));
+    if (leader.id === next.id) return;
+    const reply = JSON.stringify(await control(hostOf(leader), 'transfer', [cluster, next.id]));
     throw new Error(`${hostOf(next)} does not become the leader of ${cluster}: ${reply}`);
   });
 }

@@ -3,6 +3,7 @@ import { checkBackgroundWork } from './background-checks.ts';
 import { GUARANTEES } from './guarantees.ts';
 import { control, within } from './inspect.ts';
 import { MEMBERS } from './ports.ts';
+import { checkRoles } from './roles.ts';
 import { checkAlarms, checkStatus } from './status-checks.ts';
 
 /** How long a guarantee is tried again, in ms. */
@@ -14,9 +15,18 @@ async function setClocks(): Promise<void> {
   await Promise.all(MEMBERS.map((member) => control(member, 'advanceDate', Math.max(...dates))));
 }
 
-export const CHECKS: Readonly<Record<string, () => Promise<void>>> = {
-  // These two come first, since a new leader or member may repair what the faults have left.
+type Checks = Readonly<Record<string, () => Promise<void>>>;
+
+/** The only checks of a short run. The others are a fixed script, which costs more than that run. */
+export const FIRST_CHECKS: Checks = {
+  'joiners become voters, and a demoted member stays a learner': checkRoles,
   "each member's status is true": () => within(GUARANTEED_WITHIN, setClocks).then(checkStatus),
+};
+
+export const CHECKS: Checks = {
+  // The checks that only watch come first, since a new leader or member may repair what the faults
+  // have left.
+  ...FIRST_CHECKS,
   'work in the background goes on': checkBackgroundWork,
   'a missing member raises an alarm': checkAlarms,
   ...Object.fromEntries(

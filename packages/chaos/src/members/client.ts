@@ -10,7 +10,7 @@ import { CHAOS_APIS, type ChaosApi, STORES } from '../apis.ts';
 import { exchange } from '../clients/http.ts';
 import { type Store, UnexpectedAnswer } from '../store.ts';
 import { serveBucket } from './bucket.ts';
-import { CHECKS } from './checks.ts';
+import { CHECKS, FIRST_CHECKS } from './checks.ts';
 import { coordinate, exposeWatched } from './client/coordination.ts';
 import { pick } from './client/draw.ts';
 import { meetOtherClusters } from './client/other-clusters.ts';
@@ -20,7 +20,20 @@ import { costOf } from './client/task.ts';
 import { drawTimedRounds } from './client/timed-rounds.ts';
 import { askRedis, PAGES } from './guarantees.ts';
 import { control } from './inspect.ts';
-import { BUCKET, HTTP_PORT, isTimed, MEMBERS, OTHER_CLUSTERS, PIPELINING, PORTS } from './ports.ts';
+import {
+  BUCKET,
+  DEMOTIONS,
+  HTTP_PORT,
+  isJoining,
+  isPlain,
+  isShort,
+  isTimed,
+  MEMBERS,
+  OTHER_CLUSTERS,
+  PIPELINING,
+  PORTS,
+} from './ports.ts';
+import { demoteOnce } from './roles.ts';
 
 const KEYS = ['a', 'b', 'c', 'd'];
 /** Redis writes bytes, which are not equal to text. */
@@ -36,6 +49,10 @@ const ROUND_INTERVAL = 4000;
 /** The time after the faults in which clients must get all that they ask for, in ms. */
 const SERVED_WITHIN = 30_000;
 
+/** The first client demotes a member within this many ms of the start. */
+const DEMOTES_WITHIN = 2000;
+
+const scenario = process.env.SCENARIO ?? '';
 const api: ChaosApi = Math.random() < NATIVE_SHARE ? 'native' : pick(CHAOS_APIS);
 const own = api === 'redis' ? BYTES : KEYS;
 const readable = api === 'native' ? [...KEYS, ...BYTES] : own;
@@ -44,6 +61,7 @@ let store: Store | null = null;
 const seen = new Map<string, string | null>();
 let nextJobAt = 0;
 let nextRoundAt = (ROUND_INTERVAL / 2) * Math.random();
+const demotesAt = scenario === DEMOTIONS ? DEMOTES_WITHIN * Math.random() : Infinity;
 
 if (hostname() === BUCKET.host) serveBucket();
 
@@ -75,7 +93,6 @@ export default async function iterate({
   client,
   visit: iteration,
 }: ClientIteration): Promise<void> {
-  const scenario = process.env.SCENARIO ?? '';
   if (isTimed(scenario)) {
     // The first call of `iterate` runs all the rounds. Later calls do nothing, because the rounds'
     // time limits assume that there is no other traffic.
@@ -94,6 +111,9 @@ export default async function iterate({
     return;
   }
 
+  if (client === 1 && performance.now() >= demotesAt) demoteOnce();
+  if (isJoining(scenario)) return readOrWrite(client, iteration);
+
   if (scenario === PIPELINING) await runAmidFaults(roundOf(pipelinedQuery));
   if (performance.now() >= nextRoundAt) {
     nextRoundAt = Infinity;
@@ -102,7 +122,7 @@ export default async function iterate({
     });
   }
   coordinate(client, iteration);
-  if (performance.now() >= nextJobAt) {
+  if (performance.now() >= nextJobAt && !isPlain(scenario)) {
     nextJobAt = performance.now() + JOB_INTERVAL * (1 + Math.random());
     control(pick(MEMBERS), 'add', `${client}-${iteration}`).catch(() => {});
   }
@@ -177,6 +197,7 @@ export async function afterwards(): Promise<void> {
   if (stage === 'checked') return;
   if (stage === 'faults') {
     stage = 'healed';
+    if (isShort(scenario)) void exposeWatched();
     const reading = setInterval(() => void exposeWatched(), 1000);
     setTimeout(() => {
       clearInterval(reading);
@@ -196,7 +217,9 @@ export async function afterwards(): Promise<void> {
   if (ready < MEMBERS.length || seen.size < keys.length) return;
 
   stage = 'checked';
-  for (const [name, check] of Object.entries(CHECKS)) {
+  const checks = isShort(scenario) ? FIRST_CHECKS : CHECKS;
+  expose('checks', Object.keys(checks));
+  for (const [name, check] of Object.entries(checks)) {
     const violation = await check().then(
       () => null,
       (error: Error) => error.message,

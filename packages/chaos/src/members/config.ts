@@ -6,9 +6,11 @@ import { kv } from 'seedraft/check';
 import {
   cluster,
   defineConfig,
+  type MemberStart,
   type Seen,
   type SeenOperation,
   type ServiceRules,
+  type Settings,
 } from 'seedraft/programs';
 import { BACKUPS } from './background-checks.ts';
 import { CHECKS } from './checks.ts';
@@ -16,15 +18,18 @@ import * as coordination from './coordination-rules.ts';
 import { STATE_LIMIT } from './guarantees.ts';
 import {
   BUCKET,
+  isJoining,
+  isPlain,
+  isShort,
   isTimed,
-  JOBS_PORT,
   MEMBERS,
+  MIXED,
   OTHER_CLUSTERS,
   PEER_PORTS,
-  PIPELINING,
   PORTS,
-  TIMED_RUNS,
+  STATE_CACHE,
 } from './ports.ts';
+import { LONG_SCENARIOS, SHORT_SCENARIOS } from './scenarios.ts';
 
 const isAnswered = (operation: SeenOperation): boolean =>
   operation.outcome === 'ok' && !coordination.isCoordination(operation);
@@ -39,10 +44,12 @@ function isReadBack({ operations }: Seen): boolean {
   return last.size > 0 && [...last.values()].every((name) => name === 'get');
 }
 
-/** The rule for a guarantee, which the first client checks and exposes. */
+/** The rule for a guarantee, which the first client checks and exposes, unless the run is short. */
 const holds =
   (guarantee: string) =>
   ({ exposed }: Seen): boolean | string => {
+    const checks = exposed['client-1']?.checks as readonly string[] | undefined;
+    if (checks?.includes(guarantee) === false) return true;
     const violation = exposed['client-1']?.[guarantee];
     if (violation === undefined)
       return `the client has not finished checking it (last error: ${exposed['client-1']?.lastError ?? 'none'})`;
@@ -76,16 +83,38 @@ const RECOVERY_MS = 6000;
 const { native: _, ...api } = PORTS;
 const MOVING = MEMBERS.at(-1);
 
-/** Resets that reach only one end, while the other goes on believing in the connection. */
-const HALF_OPEN = [2000, 4500, 7000, 7400].flatMap((at, round) =>
-  [PEER_PORTS[0], JOBS_PORT, PORTS.native].map((port) => ({
-    at: `${at}ms`,
-    'connection-reset': 'random',
-    port,
-    side: round % 2 === 0 ? 'server' : 'client',
-    for: '3s',
-  })),
-);
+function drawSettings({ machine, start, pick, scenario }: MemberStart): Settings {
+  if (isTimed(scenario) || scenario === OTHER_CLUSTERS) return {};
+  const others = MEMBERS.filter((one) => one !== machine).map((one) => `${one}:${PORTS.native}`);
+  const common = {
+    'election-timeout': pick(isShort(scenario) ? ['200ms', '300ms'] : ['300ms', '500ms', '1s']),
+    'heartbeat-interval': isShort(scenario) ? '80ms' : '50ms',
+    'lease-reads': pick(['true', 'false']),
+    durability: pick(['default', 'paranoid']),
+    'snapshot-entries': pick(['30', '300', '200000']),
+    'max-state': `${STATE_LIMIT}B`,
+    'log-format': pick(['text', 'json']),
+    // No client can resolve the second name, as behind a forwarded port.
+    'client-advertise': pick([`${machine}:${PORTS.native}`, `inside-${machine}:7001`]),
+  };
+  // A member may switch between the two at any start.
+  const drawState = (): string => pick(['memory', 'disk']);
+  // A joiner replaces only a member at its own address, so none moves.
+  if (isJoining(scenario)) return { ...common, state: drawState(), join: others.join() };
+  return {
+    ...common,
+    // The others find a member that returns at a new address, as long as they keep theirs.
+    'peer-listen': `${machine}:${machine === MOVING && start > 1 ? pick(PEER_PORTS) : 7000}`,
+    state: drawState(),
+    ...(!isPlain(scenario) && {
+      backup: 's3://backups/',
+      'backup-every': `${BACKUPS.every}ms`,
+      'backup-keep': `${BACKUPS.keep}`,
+      's3-endpoint': `http://${BUCKET.host}:${BUCKET.port}`,
+      'ignore-backups': 'true',
+    }),
+  };
+}
 
 export default defineConfig({
   programs: {
@@ -94,30 +123,7 @@ export default defineConfig({
       ...cluster({
         members: MEMBERS.length,
         api,
-        settings: ({ machine, start, pick, scenario }) =>
-          isTimed(scenario) || scenario === OTHER_CLUSTERS
-            ? {}
-            : {
-                'election-timeout': pick(['300ms', '500ms', '1s']),
-                'heartbeat-interval': '50ms',
-                'lease-reads': pick(['true', 'false']),
-                durability: pick(['default', 'paranoid']),
-                'snapshot-entries': pick(['30', '300', '200000']),
-                'max-state': `${STATE_LIMIT}B`,
-                'log-format': pick(['text', 'json']),
-                // No client can resolve the second name, as behind a forwarded port.
-                'client-advertise': pick([`${machine}:${PORTS.native}`, `inside-${machine}:7001`]),
-                // The others find a member that returns at a new address, as long as they keep
-                // theirs.
-                'peer-listen': `${machine}:${machine === MOVING && start > 1 ? pick(PEER_PORTS) : 7000}`,
-                // A member may switch between the two at any start.
-                state: pick(['memory', 'disk']),
-                backup: 's3://backups/',
-                'backup-every': `${BACKUPS.every}ms`,
-                'backup-keep': `${BACKUPS.keep}`,
-                's3-endpoint': `http://${BUCKET.host}:${BUCKET.port}`,
-                'ignore-backups': 'true',
-              },
+        settings: (start) => ({ 'state-cache': `${STATE_CACHE}B`, ...drawSettings(start) }),
       }),
     },
   },
@@ -139,6 +145,7 @@ export default defineConfig({
     'a client follows a new history, in a new session': lacks('foreignSession'),
   },
   settles: 90_000,
+  hasFailed: (rule, { exposed }) => typeof exposed['client-1']?.[rule] === 'string',
   eventually: {
     ...inTime({
       'every key can be read': isReadBack,
@@ -165,42 +172,6 @@ export default defineConfig({
       exposed['client-1']?.hasMetOtherCluster !== undefined,
     'an answer is lost': ({ operations }) => operations.some(({ outcome }) => outcome === 'failed'),
   },
-  scenarios: [
-    {
-      name: 'apart',
-      workload: { clients: 3, rate: 10, for: '28s' },
-      faults: [
-        { at: '2s', crash: 'n3', restart: '500ms' },
-        { at: '1ms', own: 'SIGHUP', target: 'all' },
-        { at: '3s', partition: { groups: [['n1'], ['n2'], ['n3']] }, for: '3s' },
-        // One direction fails first, with no acknowledgement on its way that TCP's keepalive could
-        // repeat. Only the members themselves can then revive the connection in time.
-        { at: '10s', partition: { from: 'n1' }, for: '1s' },
-        { at: '10500ms', partition: { from: 'n2' }, for: '500ms' },
-        { at: '11s', partition: { groups: [['n1'], ['n2'], ['n3']] }, for: '17s' },
-      ],
-    },
-    {
-      name: 'half-open',
-      workload: { clients: 3, rate: 10, for: '10500ms' },
-      faults: [{ at: '500ms', crash: 'n2', disk: 'kept', restart: '500ms' }, ...HALF_OPEN],
-    },
-    ...Object.entries(TIMED_RUNS).map(([name, { lasts }]) => ({
-      name,
-      workload: { clients: 1, rate: 5, for: `${lasts}ms` },
-      liveness: false,
-    })),
-    {
-      name: PIPELINING,
-      // The network is much faster than the disk, so that the client can inspect the leader's log
-      // while the leader is still busy with a disk write.
-      network: { latency: '200us' },
-      disk: { fsync: '8ms' },
-      workload: { clients: 1, rate: 30, for: '5s' },
-      faults: [{ at: '3s', crash: 'random', restart: '500ms' }],
-      liveness: false,
-    },
-    { name: OTHER_CLUSTERS, workload: { clients: 1, rate: 5, for: '35s' }, liveness: false },
-    { name: 'members', swarm: 'all', workload: { clients: 6, rate: 60, for: '20s' } },
-  ],
+  scenarios: SHORT_SCENARIOS,
+  rare: { insteadOf: MIXED, oneIn: 20, scenarios: LONG_SCENARIOS },
 });

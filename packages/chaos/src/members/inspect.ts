@@ -1,15 +1,18 @@
 /** How the checks after healing look at members. None of it adds an entry to a log. */
 import { setTimeout as wait } from 'node:timers/promises';
+import type { Member } from 'seedraft/core';
 import { expose } from 'seedraft/programs';
 import { exchange } from '../clients/http.ts';
 import { call } from './json-calls.ts';
-import { CONTROL_PORT, HTTP_PORT, MEMBERS } from './ports.ts';
+import { CONTROL_PORT, HTTP_PORT, isPlain, MEMBERS } from './ports.ts';
 import type { ClusterName, Inspection } from './preload.ts';
 
 /** In ms. */
 const POLL_INTERVAL = 700;
 
-export const CLUSTERS: readonly ClusterName[] = ['store', 'jobs'];
+export const CLUSTERS: readonly ClusterName[] = isPlain(process.env.SCENARIO)
+  ? ['store']
+  : ['store', 'jobs'];
 
 /** Calls a function of preload.ts. */
 export const control = <T>(member: string, name: string, input?: unknown): Promise<T> =>
@@ -18,7 +21,9 @@ export const control = <T>(member: string, name: string, input?: unknown): Promi
 export const inspect = (cluster: ClusterName): Promise<Inspection[]> =>
   Promise.all(MEMBERS.map((member) => control<Inspection>(member, 'inspect', cluster)));
 
-export const hostOf = (id: number): string => MEMBERS[id - 1]!;
+/** A member that has joined later has the name of its host. */
+export const hostOf = ({ id, name }: Pick<Member, 'id' | 'name'>): string =>
+  MEMBERS[id - 1] ?? name;
 
 export function leaderAmong(all: readonly Inspection[]): Inspection['status'] {
   const leaders = all.filter(({ status }) => status.role === 'leader');

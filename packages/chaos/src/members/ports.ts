@@ -9,6 +9,18 @@ export const TIMED_RUNS: Readonly<Record<string, { areSlow: boolean; lasts: numb
   'fast-links': { areSlow: false, lasts: 12_000 },
 };
 export const isTimed = (scenario = ''): boolean => Object.hasOwn(TIMED_RUNS, scenario);
+/** The scenario in which the first client demotes the last member. */
+export const DEMOTIONS = 'demotions';
+/** The scenarios in which disks are wiped. Their members have `--join` from the first start. */
+export const isJoining = (scenario = ''): boolean =>
+  ['joins', 'promotions', DEMOTIONS].includes(scenario);
+/** The scenario whose place a long one sometimes takes. */
+export const MIXED = 'mixed';
+/** These run the store alone, without the cluster with tables and without backups. */
+export const isPlain = (scenario = ''): boolean =>
+  isJoining(scenario) || ['restarts', 'cuts'].includes(scenario);
+/** In these, clients wait only briefly, and most of the checks after healing are left out. */
+export const isShort = (scenario = ''): boolean => isPlain(scenario) || scenario === MIXED;
 /** The scenario in which the client often sends a query without awaiting the command before it. */
 export const PIPELINING = 'pipelining';
 /** The scenario in which several clusters have the same name. They use the `SPARE_` ports below. */
@@ -35,3 +47,5 @@ export const PORTS = {
   uring: 8081,
   raftify: 8001,
 } as const;
+/** In bytes. Each start allocates the cache of rows at once, and the default is 128 MiB. */
+export const STATE_CACHE = 1024 * 1024;

@@ -13,11 +13,13 @@ import { jobs } from './jobs.ts';
 import { serveCalls } from './json-calls.ts';
 import {
   CONTROL_PORT,
+  isPlain,
   isTimed,
   JOBS_CLIENT_PORT,
   JOBS_HTTP_PORT,
   JOBS_PORT,
   MEMBERS,
+  STATE_CACHE,
 } from './ports.ts';
 import { SPARE_CALLS } from './spare-members.ts';
 
@@ -57,9 +59,7 @@ export interface Observation {
 
 const snapshotEntries = Number(process.env.SEEDRAFT_SNAPSHOT_ENTRIES);
 
-async function accompany(store: Node): Promise<void> {
-  // The simulator aims its faults at the node that was announced last.
-  process.removeAllListeners(NODE_STARTED);
+async function startJobs(store: Node) {
   // This turns off the time limit of handlers, which uses real time.
   process.env.SEEDRAFT_SIMULATION = '1';
 
@@ -76,6 +76,7 @@ async function accompany(store: Node): Promise<void> {
     data: '/jobs',
     machine: jobs,
     insecure: true,
+    stateCacheBytes: STATE_CACHE,
     apis: { http: `${hostname()}:${JOBS_HTTP_PORT}` },
     ...(!isTimed(process.env.SCENARIO) && {
       config: { heartbeatInterval: 200, electionTimeoutMin: 600, electionTimeoutMax: 1200 },
@@ -90,7 +91,15 @@ async function accompany(store: Node): Promise<void> {
   });
   void node.stopped.then((reason) => isStopping || exit(JSON.stringify(reason)));
 
-  const nodes: Record<ClusterName, Node> = { store, jobs: node };
+  return node;
+}
+
+async function accompany(store: Node): Promise<void> {
+  // The simulator aims its faults at the node that was announced last.
+  process.removeAllListeners(NODE_STARTED);
+  const node = isPlain(process.env.SCENARIO) ? null : await startJobs(store);
+
+  const nodes: Record<ClusterName, Node> = { store, jobs: node! };
   const live = { results: 0, open: [] as readonly string[] };
   serveCalls(CONTROL_PORT, {
     ...SPARE_CALLS,
@@ -102,11 +111,11 @@ async function accompany(store: Node): Promise<void> {
     }),
     transfer: ([name, target]: [ClusterName, number]) =>
       nodes[name].request({ type: 'TransferLeadership', target }),
-    add: (id: string) => node.commands.add(id),
+    add: (id: string) => node!.commands.add(id),
     date: () =>
       Math.max(
         Date.now(),
-        (node.stateMachine as NodeHandle['stateMachine']).evaluation!.head().date,
+        node ? (node.stateMachine as NodeHandle['stateMachine']).evaluation!.head().date : 0,
       ),
     advanceDate: (to: number) => MACHINE.stepDate(Math.max(0, to - Date.now())),
     live: () => live,
@@ -123,7 +132,7 @@ async function accompany(store: Node): Promise<void> {
       writtenBytes: MACHINE.writtenBytes(),
     }),
   });
-  for await (const open of node.live.open())
+  for await (const open of node?.live.open() ?? [])
     Object.assign(live, { results: live.results + 1, open });
 }
 

@@ -2,6 +2,7 @@
  * Checks that what healed members say about themselves is true. A wrong belief may hurt no client
  * until the next fault, but it misleads operators at once.
  */
+import type { Member } from 'seedraft/core';
 import { withClient } from './guarantees.ts';
 import {
   assertFields,
@@ -34,7 +35,7 @@ export async function checkStatus(): Promise<void> {
       const all = await inspect(cluster);
       const leader = leaderAmong(all);
       for (const one of all) {
-        const who = `the member of ${cluster} on ${hostOf(one.status.id)}`;
+        const who = `the member of ${cluster} on ${hostOf(one.status)}`;
         checkConnections(who, one);
         checkRaft(who, one, leader);
       }
@@ -43,8 +44,8 @@ export async function checkStatus(): Promise<void> {
   }
 }
 
-const othersOf = ({ id }: Status): number[] =>
-  MEMBERS.map((_, at) => at + 1).filter((other) => other !== id);
+const othersOf = ({ id, configuration }: Status): Member[] =>
+  configuration.members.filter((other) => other.id !== id);
 
 function checkRaft(
   who: string,
@@ -72,7 +73,7 @@ function checkRaft(
     ...(!isLeader && { leaderCommitIndex: lastIndex }),
     lastTerm: term,
     leaderAddress: configuration.members.find(({ id }) => id === leader.id)!.clientAddress,
-    progress: isLeader ? othersOf(status).map((id) => ({ id, ...caughtUp })) : [],
+    progress: isLeader ? othersOf(status).map(({ id }) => ({ id, ...caughtUp })) : [],
     configuration,
     configurationIndex,
     level,
@@ -102,6 +103,7 @@ function checkConnections(who: string, { status, metrics, sockets }: Inspection)
   const isStore = status.clusterId === 'store';
   const peerPorts = isStore ? PEER_PORTS : [JOBS_PORT];
   const others = othersOf(status);
+  const hosts = MEMBERS.filter((host) => host !== hostOf(status));
   const peersBy = (isDialed: boolean): string[] =>
     sockets
       .filter((one) => one.isDialed === isDialed && peerPorts.includes(one.port))
@@ -110,12 +112,12 @@ function checkConnections(who: string, { status, metrics, sockets }: Inspection)
   assertFields(
     `the sockets of ${who}`,
     { outgoing: peersBy(true), incoming: peersBy(false) },
-    { outgoing: others.map(hostOf), incoming: others.map(hostOf) },
+    { outgoing: hosts, incoming: hosts },
   );
 
   const { peers, clients } = metrics.transport;
-  const ids = peers.map(({ id }) => id).sort();
-  assertFields(`the peers of ${who}`, { ids }, { ids: others });
+  const ids = peers.map(({ id }) => id).sort((one, other) => one - other);
+  assertFields(`the peers of ${who}`, { ids }, { ids: others.map(({ id }) => id) });
   for (const peer of peers) {
     const healthy = { isConnected: true, hasIncoming: true, waitingBytes: 0 };
     assertFields(`peer ${peer.id} of ${who}`, peer, healthy);
@@ -139,7 +141,7 @@ function checkConnections(who: string, { status, metrics, sockets }: Inspection)
 /** The port for monitoring must say the same as the member. */
 async function checkPages({ status }: Inspection): Promise<void> {
   const { id, term, leader, role, configuration } = status;
-  const host = hostOf(id);
+  const host = hostOf(status);
   const [json, text, report] = await Promise.all([
     readPage(host, '/status'),
     readPage(host, '/metrics'),
@@ -159,7 +161,7 @@ async function checkPages({ status }: Inspection): Promise<void> {
       raft_leader_id: leader,
       raft_is_leader: Number(id === leader),
       ...Object.fromEntries(
-        othersOf(status).map((peer) => [`peer_is_connected{peer="${peer}"}`, 1]),
+        othersOf(status).map((peer) => [`peer_is_connected{peer="${peer.id}"}`, 1]),
       ),
     },
   );
@@ -169,7 +171,7 @@ async function checkPages({ status }: Inspection): Promise<void> {
   };
   for (const other of configuration.members) {
     // The page cannot ask a member that advertises an address behind a forwarded port.
-    if (!other.clientAddress.startsWith(hostOf(other.id))) continue;
+    if (!other.clientAddress.startsWith(hostOf(other))) continue;
     const shown = members.find((one) => one.id === other.id) ?? {};
     assertFields(`${other.name} on the page of ${host}`, shown, {
       role: other.id === leader ? 'leader' : 'follower',

@@ -134,6 +134,14 @@ export class SimulatedFileSystem {
     return inode;
   }
 
+  /** Durably removes all that a folder holds. No program may be running. */
+  erase(path: string): void {
+    const folder = this.paths.find(path);
+    if (folder?.kind !== 'folder') return;
+    this.disk.journal.commit(folder);
+    for (const [name] of this.#tree.list(folder)) folder.put(name, null);
+  }
+
   get space(): { readonly free: number; readonly all: number } {
     let used = 0;
     for (const [, { size }] of this.#tree.ownFiles()) used += size;

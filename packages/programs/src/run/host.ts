@@ -92,6 +92,10 @@ export class Host extends Process implements MemberView {
   boots = 0;
   /** True once an operator has installed the newest version, which runs from the next start. */
   isUpgraded = false;
+  /** True once a fault has erased its data. */
+  wasWiped = false;
+  /** The environment variables that `options.settings` gave to the latest start. */
+  givenEnv: Readonly<Record<string, string>> = {};
   /** Whether the program is restarted after it exits. */
   isSupervised = true;
   /** Whether the program has got SIGTERM since it started. */
@@ -243,9 +247,10 @@ export class Host extends Process implements MemberView {
     }
 
     const { cwd = '/' } = program instanceof Program ? {} : program;
+    this.givenEnv = settings?.(this) ?? {};
     const main = new ProgramThread(this, {
       program,
-      env: { SEEDRAFT_SIMULATION: '1', ...env, ...settings?.(this) },
+      env: { SEEDRAFT_SIMULATION: '1', ...env, ...this.givenEnv },
       state: { cwd, umask: 0o022, started: this.micros() },
       extras: extras(this),
     });

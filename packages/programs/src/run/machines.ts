@@ -109,6 +109,7 @@ const BEFORE_EXAMPLES: Readonly<Record<string, string>> = {
   cluster: "cluster({ before: '../earlier/node_modules/seedraft' })",
   program: "program('./server.js', { before: '../earlier/server.js' })",
 };
+const INTERNAL_KEYS = ['rare', 'hasFailed'] as const;
 const KNOWN_KEYS = Object.keys({
   programs: true,
   client: true,
@@ -124,7 +125,7 @@ const KNOWN_KEYS = Object.keys({
   replace: true,
   addons: true,
   sharedLocalhost: true,
-} satisfies Record<keyof ProgramsConfig, true>);
+} satisfies Record<Exclude<keyof ProgramsConfig, (typeof INTERNAL_KEYS)[number]>, true>);
 
 /** Returns a message with a remedy if the configuration is malformed, and null otherwise. */
 export function validatePrograms(config: Readonly<Record<string, unknown>>): string | null {
@@ -211,7 +212,9 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
   const ofRaces = validateRaces(config.races);
   if (ofRaces !== null) return ofRaces;
 
-  const unknown = Object.keys(config).find((key) => !KNOWN_KEYS.includes(key));
+  const unknown = Object.keys(config).find(
+    (key) => ![...KNOWN_KEYS, ...INTERNAL_KEYS].includes(key),
+  );
   return unknown === undefined
     ? validatePackages(config)
     : `${unknown} is not a known key; use one of ${KNOWN_KEYS.join(', ')}`;

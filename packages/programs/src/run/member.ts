@@ -5,6 +5,7 @@
 import type { Raft } from 'seedraft/core';
 import type { RunningNode } from 'seedraft/node';
 import type { ClusterDefinition, MemberStart } from '../define.ts';
+import type { Host } from './host.ts';
 
 export interface MemberOptions {
   readonly cluster: string;
@@ -13,20 +14,29 @@ export interface MemberOptions {
   readonly definition: ClusterDefinition;
 }
 
-/** The environment variables of a member. */
+/**
+ * The environment variables of a member. One that has lost its disk joins through the others, as
+ * the manual says.
+ */
 export function settingsOf(
   { cluster, names, definition: { api, settings } }: MemberOptions,
   start: MemberStart,
+  wasWiped: boolean,
 ): Readonly<Record<string, string>> {
   const name = start.machine;
   const given = Object.entries(typeof settings === 'function' ? settings(start) : settings);
   const members = names.map((one, at) => `${at + 1}=${one}:7000/${one}:7001`);
   const ports = Object.entries(api).map(([protocol, port]) => `${protocol}=${name}:${port}`);
+  const others = names.filter((one) => one !== name).map((one) => `${one}:7001`);
   return {
-    SEEDRAFT_BOOTSTRAP: 'true',
-    SEEDRAFT_CLUSTER: cluster,
-    SEEDRAFT_ID: String(names.indexOf(name) + 1),
-    SEEDRAFT_MEMBERS: members.join(),
+    ...(wasWiped
+      ? { SEEDRAFT_JOIN: others.join() }
+      : {
+          SEEDRAFT_BOOTSTRAP: 'true',
+          SEEDRAFT_CLUSTER: cluster,
+          SEEDRAFT_ID: String(names.indexOf(name) + 1),
+          SEEDRAFT_MEMBERS: members.join(),
+        }),
     SEEDRAFT_NAME: name,
     SEEDRAFT_DATA: '/data',
     SEEDRAFT_PEER_LISTEN: `${name}:7000`,
@@ -49,14 +59,17 @@ interface TargetState extends Pick<Raft, 'role' | 'currentTerm' | 'commitIndex' 
 }
 
 /**
- * Faults know members by the ids of their hosts, and `hostIds` has those in the order of the
- * cluster's own ids.
+ * Faults know members by the ids of their hosts. `hosts` is in the order of the first members' ids,
+ * and a member that joins later has the name of its host.
  */
-export function raftOf(node: RunningNode, hostIds: readonly number[]): Raft {
+export function raftOf(node: RunningNode, hosts: readonly Pick<Host, 'id' | 'name'>[]): Raft {
   const { role, term, commitIndex, firstIndex, lastIndex, configuration } = node.status({
     digest: false,
   });
-  const members = configuration.members.map((one) => ({ ...one, id: hostIds[one.id - 1]! }));
+  const members = configuration.members.map((one) => {
+    const host = hosts[one.id - 1] ?? hosts.find(({ name }) => name === one.name);
+    return { ...one, id: host?.id ?? 0 };
+  });
   const state: TargetState = {
     role,
     currentTerm: term,
@@ -66,4 +79,22 @@ export function raftOf(node: RunningNode, hostIds: readonly number[]): Raft {
   };
   // MemberView is public, and has a whole Raft.
   return state as Raft;
+}
+
+/**
+ * Whether these members can go on alone: they are a majority of the voters in every configuration
+ * that one of them has.
+ */
+export function areQuorum(nodes: readonly RunningNode[]): boolean {
+  const all = nodes.map((node) => node.status({ digest: false }));
+  const whole = all.filter(({ founding, damaged }) => founding === null && damaged === null);
+  const hasMajority = (voters: readonly number[]): boolean =>
+    2 * whole.filter(({ id }) => voters.includes(id)).length > voters.length;
+  return (
+    whole.length > 0 &&
+    whole.every(({ commitIndex, configuration: { members, outgoing } }) => {
+      const incoming = members.filter(({ role }) => role === 'voter').map(({ id }) => id);
+      return commitIndex > 0 && hasMajority(incoming) && hasMajority(outgoing ?? incoming);
+    })
+  );
 }

@@ -47,6 +47,8 @@ export interface NemesisOptions {
   readonly spared?: readonly Host[];
   readonly databases?: readonly Database[];
   readonly startups?: readonly Startup[];
+  /** Whether the host has a member of a cluster that can go on without its data. */
+  readonly mayWipe?: (host: Host) => boolean;
   /**
    * Sets the rate of the clients' operations, in ppm of the planned one; returns a function that
    * restores it.
@@ -250,9 +252,20 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     return undo;
   }
 
-  // Permanent damage is not injected here: it needs an operator and the simulator's fault atlas.
+  permits(id: MemberId): boolean {
+    return this.#options.mayWipe?.(this.#world.member(id)) === true;
+  }
+
+  wipe(id: MemberId, rejoinAfter: number): void {
+    const host = this.#world.member(id);
+    this.crash(id, 'dropped');
+    host.files.erase(host.givenEnv.SEEDRAFT_DATA!);
+    host.wasWiped = true;
+    this.after(rejoinAfter, () => this.restart(id));
+  }
+
+  // Other permanent damage is not injected here: it needs the simulator's fault atlas.
   readonly impaired: readonly MemberId[] = [];
-  permits = (): boolean => false;
   amnesia(): void {}
   disk(id: MemberId, fault: DiskFault): boolean {
     const host = this.#world.member(id);

@@ -25,6 +25,7 @@ const DRIVER_SITES = [
 const NEEDS: Readonly<Record<string, string>> = {
   'commit-cut': 'postgres() or redis()',
   failover: 'postgres() or redis() with replica: true',
+  wipe: 'cluster()',
 };
 
 /** Refuses, with a UserMistake, a fault that would do nothing. No seed draws such a fault. */
@@ -48,8 +49,9 @@ function whyIdle(
   machines: readonly Machine[],
   sites: readonly unknown[],
 ): string | null {
+  const hasCluster = machines.some(({ member }) => member !== undefined);
   const offered = OFFERED.map(({ name }) => name).filter(
-    (name) => !impossibleFaults(machines).includes(name),
+    (name) => !impossibleFaults(machines).includes(name) && (name !== 'wipe' || hasCluster),
   );
   if (!offered.includes(fault)) {
     return fault in NEEDS
@@ -61,7 +63,7 @@ function whyIdle(
   const named = machines.find((_, at) => target === `n${at + 1}`);
   if (named?.server !== undefined && needsOf(fault) === 'files')
     return `does not apply to ${named.name}, whose files are real; use crash, disk-slow or disk-stall`;
-  if (fault === 'crash' && !sites.includes(when))
+  if (fault === 'crash' && !sites.includes(when) && !(when === 'joint' && hasCluster))
     return `with when: ${when} does not apply to programs; remove when, or use one of ${sites.slice(1).join(', ')}`;
   if (operation === 'read')
     return 'with operation: read does not apply to programs; remove operation';

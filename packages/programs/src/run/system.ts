@@ -44,7 +44,7 @@ import type { Host } from './host.ts';
 import { type Copies, InstalledFiles } from './installed-files.ts';
 import { balance } from './load-balancer.ts';
 import { clientMachines, type Machine, machinesOf } from './machines.ts';
-import { raftOf, settingsOf } from './member.ts';
+import { areQuorum, raftOf, settingsOf } from './member.ts';
 import { ProgramNemesis } from './nemesis.ts';
 import { refuseIdleFaults } from './offered-faults.ts';
 import {
@@ -171,7 +171,7 @@ export class ProgramsSystem implements System {
         ends: machine.file !== config.client,
         ...(machine.member && {
           ended: (code) => this.#memberEnded(machine.name, code),
-          settings: (host) => settingsOf(machine.member!, this.#started(host)),
+          settings: (host) => settingsOf(machine.member!, this.#started(host), host.wasWiped),
         }),
         ...(machine.service && { startup: () => this.#startupOf(machine.name)! }),
         ...(machine.server && { ended: (code) => this.#serverEnded(machine.name, code) }),
@@ -193,8 +193,8 @@ export class ProgramsSystem implements System {
             tuneLinks: (names: readonly string[], knobs: Partial<NetworkKnobs>) =>
               this.#nemesis.tuneBetween(names, knobs),
             runs: (node: RunningNode) => {
-              const hostIds = machine.member!.names.map((name) => this.world.hostNamed(name)!.id);
-              host.readRaft = () => raftOf(node, hostIds);
+              const hosts = machine.member!.names.map((name) => this.world.hostNamed(name)!);
+              host.readRaft = () => raftOf(node, hosts);
               this.#nodes.set(machine.name, node);
             },
           },
@@ -223,6 +223,7 @@ export class ProgramsSystem implements System {
       spared: this.world.members.filter((_, position) => machines[position]?.isSpared),
       databases: databasesOf(this.world, machines),
       startups: this.#startups,
+      mayWipe: (host) => areQuorum(this.#nodesBeside(machines[host.id - 1]!)),
       tune: (rate) => this.#iterations.tune(rate),
     });
     this.#final = new FinalOperations(this.#workload);
@@ -258,6 +259,13 @@ export class ProgramsSystem implements System {
 
   #startupOf(machine: string): Startup | undefined {
     return this.#startups.find(({ host }) => host.name === machine);
+  }
+
+  /** The other running members of this machine's cluster. */
+  #nodesBeside({ name, member }: Machine): readonly RunningNode[] {
+    return (member?.names ?? [])
+      .filter((other) => other !== name && this.world.hostNamed(other)!.raft !== null)
+      .map((other) => this.#nodes.get(other)!);
   }
 
   #started({ id, name, boots, isBefore }: Host): MemberStart {
@@ -387,18 +395,20 @@ export class ProgramsSystem implements System {
     if (world.now < world.graceEnd && (hasRules(withoutModel) || this.#config.sometimes))
       yield { until: world.graceEnd, isMet: null };
 
-    const { settles = SETTLES_MS } = this.#config;
+    const { settles = SETTLES_MS, hasFailed } = this.#config;
     this.#hasCheckedEventually = true;
     let missing = this.#eventually.note(seen);
     this.#iterations.pollAfterwards(() => missing === null);
     const isMet = (): boolean => {
       missing = this.#eventually.note(seen);
-      return missing === null;
+      return missing === null || hasFailed?.(missing.name, seen) === true;
     };
     if (!(yield { until: world.deadline(settles * 1_000), isMet })) {
       const { name, message } = missing!;
       throw new Violation(name, `${message}, ${settles / 1000} s after every fault was over`);
     }
+    if (missing !== null)
+      throw new Violation(missing.name, `${missing.message}, after every fault was over`);
 
     if (!this.#hidesMembers) yield* this.#converge();
     if (model !== undefined && this.#clientHosts.length > 0) yield* this.#final.run();

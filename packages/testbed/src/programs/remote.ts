@@ -6,13 +6,15 @@ import { appendFileSync } from 'node:fs';
 import path from 'node:path';
 import { isMainThread } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
-import type {
-  Plan,
-  PlayOptions,
-  Recorded,
-  RecordingPrograms,
-  RunResult,
-  WorldView,
+import {
+  defineScenario,
+  type Plan,
+  type PlayOptions,
+  type Recorded,
+  type RecordingPrograms,
+  type RunResult,
+  type ScenarioInput,
+  type WorldView,
 } from 'seedraft/sim';
 import { impossibleFaults, machinesOf } from '#programs/config';
 import type { Attachments } from '#support/bundle';
@@ -28,6 +30,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly without: readonly string[];
   readonly hasClient: boolean;
   readonly hasCores: boolean;
+  readonly rare: RecordingPrograms['rare'];
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];
   /** It is set in the thread that has bundled the config. */
@@ -48,6 +51,10 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
     this.without = impossibleFaults(machinesOf(config));
     this.hasClient = config.client !== undefined;
     this.hasCores = Boolean(config.raft);
+    this.rare = config.rare && {
+      ...config.rare,
+      scenarios: config.rare.scenarios.map((one) => defineScenario(one as ScenarioInput)),
+    };
     this.#needsPreparing = machinesOf(config).some(({ server }) => server !== undefined);
     this.rules = Object.keys({ ...always, ...eventually });
     this.sometimes = Object.keys(sometimes);

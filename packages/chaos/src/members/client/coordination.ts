@@ -8,7 +8,7 @@ import { expose, operation } from 'seedraft/programs';
 import { tryConnect } from '../../clients/native.ts';
 import type { Attempt, FencedWrite, Hold, LockRequest, TtlRequest } from '../coordination-rules.ts';
 import { askRedis } from '../guarantees.ts';
-import { MEMBERS, PORTS } from '../ports.ts';
+import { isShort, MEMBERS, PORTS } from '../ports.ts';
 import { pick } from './draw.ts';
 
 const LOCKS = ['north', 'south'];
@@ -23,6 +23,9 @@ const WATCHERS = 3;
  * waits to acquire a lock.
  */
 const CALL_TIMEOUT = 5000;
+/** A run cannot end before its locks and keys do. In ms. */
+const LONGEST_WAIT = isShort(process.env.SCENARIO) ? 1000 : Infinity;
+const limited = (ms: number): number => Math.min(ms, LONGEST_WAIT);
 
 let client: Client | null = null;
 const running = new Set<unknown>();
@@ -60,7 +63,7 @@ function compete(client: Client): Promise<void> {
   const name = pick([...LOCKS, ELECTION]);
   const ttl = pick([1000, 1500, 3000]);
   const work = pick([0.1, 1, 3]) * ttl * Math.random();
-  return lockAndWork(client, { name, ttl, timeout: pick([0, 500, 3000, 12_000]) }, work);
+  return lockAndWork(client, { name, ttl, timeout: limited(pick([0, 500, 3000, 12_000])) }, work);
 }
 
 /** Takes a lock that no other client wants, so that it is held through most faults. */
@@ -106,7 +109,7 @@ async function hold(lock: Lock, { name, ttl }: LockRequest, work: number): Promi
     void keepWriting();
     return new Promise((end) => {
       signal.addEventListener('abort', () => end('lost'));
-      setTimeout(() => end('done'), work);
+      setTimeout(() => end('done'), limited(work));
     });
   });
   isWorking = false;
@@ -115,7 +118,10 @@ async function hold(lock: Lock, { name, ttl }: LockRequest, work: number): Promi
 
 /** Writes a key with a ttl, and ends when a read finds it gone. */
 async function awaitExpiry({ client, key }: { client: Client; key: string }): Promise<void> {
-  const request: TtlRequest = { ttl: pick([300, 1000, 4000]), api: pick(['native', 'redis']) };
+  const request: TtlRequest = {
+    ttl: limited(pick([300, 1000, 4000])),
+    api: pick(['native', 'redis']),
+  };
   const { ttl, api } = request;
   const kv = client.kv(api === 'redis' ? 'default' : WATCHED);
   await operation('ttl', request, async () => {

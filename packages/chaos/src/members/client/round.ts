@@ -1,5 +1,6 @@
 /** A round is a few tasks that one client does at the same time, on one connection. */
 import { expose, operation } from 'seedraft/programs';
+import { isPlain } from '../ports.ts';
 import { backup, commands, reads, refusedValue, value } from './common-tasks.ts';
 import { pick } from './draw.ts';
 import { dataTypes, lock, scans, watches } from './kv-tasks.ts';
@@ -47,7 +48,9 @@ const MAX_DRAWS = 100;
 
 /** Draws random rounds until `fits` accepts one. Returns null after too many attempts. */
 export function drawRound(fits: (round: Round) => boolean): Round | null {
-  const draw = pick([drawForKv, drawForTables, drawForBrowser]);
+  const draw = isPlain(process.env.SCENARIO)
+    ? drawForKv
+    : pick([drawForKv, drawForTables, drawForBrowser]);
   for (let count = 0; count < MAX_DRAWS; count += 1) {
     const round = draw();
     if (round.tasks.length > 0 && fits(round)) return round;

@@ -1,0 +1,110 @@
+/** The scenarios of `seedraft fuzz members`. */
+import {
+  DEMOTIONS,
+  JOBS_PORT,
+  MIXED,
+  OTHER_CLUSTERS,
+  PEER_PORTS,
+  PIPELINING,
+  PORTS,
+  TIMED_RUNS,
+} from './ports.ts';
+
+type Scenarios = readonly { readonly name: string; readonly [key: string]: unknown }[];
+
+const BRIEF = { clients: 2, rate: 20, for: '2500ms' };
+const LIGHT = { clients: 1, rate: 10, for: '2500ms' };
+
+/** Every seed runs these. */
+export const SHORT_SCENARIOS: Scenarios = [
+  { name: MIXED, swarm: 'all', workload: { clients: 2, rate: 30, for: '2500ms' } },
+  {
+    name: 'restarts',
+    swarm: ['process', 'disk', 'clock'],
+    workload: BRIEF,
+    faults: [{ at: '1ms..2s', own: 'SIGTERM', target: 'random', for: '50ms..500ms' }],
+  },
+  { name: 'cuts', swarm: ['network', 'partition', 'clients'], workload: BRIEF },
+  {
+    name: 'joins',
+    swarm: ['process', 'partition'],
+    workload: LIGHT,
+    faults: [
+      { at: '700ms..900ms', wipe: 'n3', rejoin: '1ms..100ms' },
+      { at: '900ms..1500ms', wipe: 'n3', rejoin: '1ms..100ms' },
+      { at: '1500ms..2400ms', wipe: 'random', rejoin: '1ms..500ms' },
+    ],
+  },
+  {
+    name: 'promotions',
+    workload: { ...LIGHT, for: '2s' },
+    // The entry that promotes the joiner may reach only the joiner, and then be overwritten.
+    faults: [
+      { at: '900ms', wipe: 'n3', rejoin: '1ms' },
+      { at: '950ms..1150ms', partition: { groups: [['n1'], ['n2']] }, for: '200ms..400ms' },
+      { at: '900ms', crash: 'leader', when: 'joint', disk: 'dropped', restart: '1ms..300ms' },
+      { at: '1100ms..1400ms', crash: 'n3', restart: '1ms..1s' },
+    ],
+  },
+  {
+    name: DEMOTIONS,
+    swarm: ['partition'],
+    workload: LIGHT,
+    // A wipe that comes before the first election does not strike, so a first member is demoted.
+    faults: [
+      { at: '100ms..1200ms', wipe: 'n3', rejoin: '1ms..100ms' },
+      { at: '1500ms..2400ms', crash: 'n3', restart: '1ms..300ms' },
+    ],
+  },
+];
+
+/** Resets that reach only one end, while the other goes on believing in the connection. */
+const HALF_OPEN = [2000, 4500, 7000, 7400].flatMap((at, round) =>
+  [PEER_PORTS[0], JOBS_PORT, PORTS.native].map((port) => ({
+    at: `${at}ms`,
+    'connection-reset': 'random',
+    port,
+    side: round % 2 === 0 ? 'server' : 'client',
+    for: '3s',
+  })),
+);
+
+/** These reach long outages, large values and slow links, and cost ten times as much. */
+export const LONG_SCENARIOS: Scenarios = [
+  {
+    name: 'apart',
+    workload: { clients: 3, rate: 10, for: '28s' },
+    faults: [
+      { at: '2s', crash: 'n3', restart: '500ms' },
+      { at: '1ms', own: 'SIGHUP', target: 'all' },
+      { at: '3s', partition: { groups: [['n1'], ['n2'], ['n3']] }, for: '3s' },
+      // One direction fails first, with no acknowledgement on its way that TCP's keepalive could
+      // repeat. Only the members themselves can then revive the connection in time.
+      { at: '10s', partition: { from: 'n1' }, for: '1s' },
+      { at: '10500ms', partition: { from: 'n2' }, for: '500ms' },
+      { at: '11s', partition: { groups: [['n1'], ['n2'], ['n3']] }, for: '17s' },
+    ],
+  },
+  {
+    name: 'half-open',
+    workload: { clients: 3, rate: 10, for: '10500ms' },
+    faults: [{ at: '500ms', crash: 'n2', disk: 'kept', restart: '500ms' }, ...HALF_OPEN],
+  },
+  ...Object.entries(TIMED_RUNS).map(([name, { lasts }]) => ({
+    name,
+    workload: { clients: 1, rate: 5, for: `${lasts}ms` },
+    liveness: false,
+  })),
+  {
+    name: PIPELINING,
+    // The network is much faster than the disk, so that the client can inspect the leader's log
+    // while the leader is still busy with a disk write.
+    network: { latency: '200us' },
+    disk: { fsync: '8ms' },
+    workload: { clients: 1, rate: 30, for: '5s' },
+    faults: [{ at: '3s', crash: 'random', restart: '500ms' }],
+    liveness: false,
+  },
+  { name: OTHER_CLUSTERS, workload: { clients: 1, rate: 5, for: '35s' }, liveness: false },
+  { name: 'members', swarm: 'all', workload: { clients: 6, rate: 60, for: '20s' } },
+];
