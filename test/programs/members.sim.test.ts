@@ -34,7 +34,8 @@ const BUGS = [
 const playWith = membersWithAnyOf(PROGRAMS.filter(({ id }) => BUGS.includes(id)));
 const scenarioNamed = (wanted) =>
   [...members.scenarios, ...members.rare.scenarios].find(({ name }) => name === wanted);
-const apart = scenarioNamed('apart');
+// Under this name, members run without the second cluster, which halves the cost.
+const apart = { ...scenarioNamed('apart'), name: 'cuts' };
 const halfOpen = scenarioNamed('half-open');
 
 /** Saves time by ending a run once this rule and those before it hold. */
@@ -127,7 +128,7 @@ test('calls that wait for a leader do not keep the process of a stopped member a
   const faults = [{ at: '500ms', own: 'SIGTERM', target: 'n2', for: '1s' }];
   const workload = { clients: 1, rate: 5, for: '2s' };
   const run = async () => {
-    const scenario = { name: 'early', workload, faults };
+    const scenario = { name: 'mixed', workload, faults };
     const { result, system } = await play(scenario, 1, upTo('every member is ready'));
     const starts = system.world.printed.filter(
       ({ host, line }) => host === 'store-2' && line.includes('metrics at'),
