@@ -91,11 +91,14 @@ test('each long scenario takes the place of a short one for about one seed in tw
   expect(plans.flatMap(({ faults }) => faults).map(({ fault }) => fault)).not.toContain('wipe');
 });
 
-test.each([
-  ['DEMOTION-FORGOTTEN', 'demotions', 3, /was demoted, and votes again/],
-  ['PROMOTION-UNCOMMITTED', 'promotions', 1, /learner on store-3/],
-  ['LEARNER-LEFT', 'joins', 2, /learner on store-3/],
-])('a short run finds %s, and passes without it', findsAndPasses);
+test('a demoted member stays a learner when it restarts', () =>
+  findsAndPasses('DEMOTION-FORGOTTEN', 'demotions', 3, /was demoted, and votes again/));
+
+test('a joiner asks again if its promotion is overwritten', () =>
+  findsAndPasses('PROMOTION-UNCOMMITTED', 'promotions', 1, /learner on store-3/));
+
+test('a member that is wiped twice leaves no learner behind', () =>
+  findsAndPasses('LEARNER-LEFT', 'joins', 2, /learner on store-3/));
 
 test('members can be stopped while they start, also if slow DNS delays that', async () => {
   const faults = [

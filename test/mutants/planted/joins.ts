@@ -2,10 +2,7 @@
 import type { ProgramMutant } from '../mutant.ts';
 
 const rule = 'joiners become voters, and a demoted member stays a learner';
-const testOf = (id: string): ProgramMutant['test'] => ({
-  file: 'test/programs/members.sim.test.ts',
-  name: `a short run finds ${id}, and passes without it`,
-});
+const file = 'test/programs/members.sim.test.ts';
 
 export const JOINS: readonly ProgramMutant[] = [
   {
@@ -16,7 +13,7 @@ export const JOINS: readonly ProgramMutant[] = [
     replace:
       "hasJoined: () => this.#joinRecord.update(raft) && memberOf(raft.configuration, this.id)?.role === 'voter',",
     rule,
-    test: testOf('DEMOTION-FORGOTTEN'),
+    test: { file, name: 'a demoted member stays a learner when it restarts' },
   },
   {
     id: 'PROMOTION-UNCOMMITTED',
@@ -25,7 +22,7 @@ export const JOINS: readonly ProgramMutant[] = [
     find: 'raft.commitIndex >= Math.max(1, raft.configurationIndex);',
     replace: 'raft.commitIndex >= 1;',
     rule,
-    test: testOf('PROMOTION-UNCOMMITTED'),
+    test: { file, name: 'a joiner asks again if its promotion is overwritten' },
   },
   {
     id: 'LEARNER-LEFT',
@@ -34,6 +31,6 @@ export const JOINS: readonly ProgramMutant[] = [
     find: "other.role !== 'leaving'",
     replace: "other.role === 'voter'",
     rule,
-    test: testOf('LEARNER-LEFT'),
+    test: { file, name: 'a member that is wiped twice leaves no learner behind' },
   },
 ];

@@ -115,9 +115,9 @@ export const promises: readonly Mutant[] = [
     id: 'BATCH-INDEX',
     title: 'all commands of a batch are answered with the index of the first',
     file: 'packages/core/src/proposal.ts',
-    find: "    if (raft.role === 'leader') proposeHere(raft, id, 0, data, checksum);",
+    find: "    if (raft.role === 'leader') proposeHere(raft, id, 0, data, checksum, client);",
     replace:
-      "    if (raft.role === 'leader' && i > 0 && raft.proposals.length > 0) { appendOwnEntry(raft, 'command', data, checksum, null); openProposal(raft, id, (raft.proposals[raft.proposals.length - 1] as OpenProposal).index, 0); } else if (raft.role === 'leader') proposeHere(raft, id, 0, data, checksum);",
+      "    if (raft.role === 'leader' && i > 0 && raft.proposals.length > 0) { appendOwnEntry(raft, 'command', data, checksum, null); openProposal(raft, id, (raft.proposals[raft.proposals.length - 1] as OpenProposal).index, 0); } else if (raft.role === 'leader') proposeHere(raft, id, 0, data, checksum, client);",
     expectedRule: 'S23',
     scenarios: [],
     source: "a group commit that answers with one index: each caller would read another's result",
