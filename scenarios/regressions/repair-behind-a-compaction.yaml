@@ -9,10 +9,9 @@ cluster:
   raft: { maxAppendEntries: 1, electionTimeout: [400, 800] }
   snapshot: { everyEntries: 20, keep: 40 }
 bytes: true
-workload: { kind: kv, clients: 12, rate: 100, for: 12s }
+workload: { kind: kv, clients: 12, rate: 100, for: 4s }
 faults:
-  - { at: 4s, bit-rot: n3, restart: 300ms }
-  - { at: 4350ms, slow: n3, delay: 15ms, for: 7s }
-  - { at: 6s, partition: { around: n3 }, for: 300ms }
-  - { at: 8s, partition: { around: n3 }, for: 300ms }
-  - { at: 10s, partition: { around: n3 }, for: 300ms }
+  - { at: 0s, campaign: n1 }
+  - { at: 1s, old-copy: n3, age: 300ms }
+  - { at: 1310ms, slow: n3, delay: 15ms, for: 1s }
+  - { at: 1450ms, partition: { around: n3 }, for: 800ms }

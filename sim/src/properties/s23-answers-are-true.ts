@@ -234,6 +234,14 @@ export class AnswersAreTrue extends Rule implements Hooks {
       this.#checkRefusedTransfer(step, message.target, result.code);
     }
 
+    if (result.outcome === 'superseded') {
+      const { index, term } = result;
+      if (this.ledger.canonical[index]?.entry.term === term)
+        throw this.violation(
+          msg`${step.shadow} calls request ${id} superseded, but its entry ${ref.entry(index, term)} is committed`,
+        );
+    }
+
     if (type === 'ReadReply') this.#reads.get(step.raft)?.delete(id);
     else if (type === 'TransferReply' && result.outcome === 'transferred') {
       this.#checkTransfer(step, result.to);

@@ -523,6 +523,28 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     },
   },
   {
+    id: 'LEARNER-ALWAYS-LAGS',
+    title: 'a learner acknowledges nothing while any entry waits to be applied',
+    file: 'packages/core/src/applying.ts',
+    find: 'waiting > round.capacity',
+    replace: 'waiting > 0',
+    test: {
+      file: 'test/core/catching-up.test.ts',
+      name: 'a learner that keeps up acknowledges, although some entry always waits',
+    },
+  },
+  {
+    id: 'PRIORITY-IN-A-DEPLOYMENT',
+    title: 'a preferred member takes a lead that it must hand back',
+    file: 'packages/replica/src/replica.ts',
+    find: 'tables?.wouldHandOverTo(to)',
+    replace: 'tables?.wouldHandOverTo(0)',
+    test: {
+      file: 'test/replica/table-deployment.sim.test.ts',
+      name: 'version does not take the lead',
+    },
+  },
+  {
     id: 'QUERY-OVERTAKES',
     title: 'a query passes the waiting commands of its own connection',
     file: 'packages/node/src/driver/request-queue.ts',

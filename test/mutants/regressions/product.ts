@@ -203,6 +203,34 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: 'raft.compactedBytes = Math.min(raft.compactedBytes, raft.log.bytes);',
     replace: '',
   },
+  'repair-under-load': [
+    {
+      file: 'packages/core/src/repair.ts',
+      find: 'repair.term !== term && repair.lastSeq === 0',
+      replace: 'repair.lastSeq === 0',
+    },
+    {
+      file: 'packages/core/src/repair.ts',
+      find: '{ term, commitIndex, lastSeq: 0 }',
+      replace:
+        '{ term, commitIndex: raft.durableIndex < commitIndex ? Infinity : commitIndex, lastSeq: 0 }',
+    },
+  ],
+  'preferred-member-under-load': {
+    file: 'packages/core/src/preference.ts',
+    find: '!keepsUp(raft, progress, earlier)',
+    replace: 'progress.matchIndex < raft.log.lastIndex',
+  },
+  'preferred-member-that-cannot-win': {
+    file: 'packages/core/src/role.ts',
+    find: 'raft.aboveHighWater = false;',
+    replace: 'raft.aboveHighWater = false; raft.offers = [];',
+  },
+  'joint-change-behind-a-compaction': {
+    file: 'packages/core/src/membership.ts',
+    find: '(raft.log.termAt(index) ?? term) !== term',
+    replace: 'raft.log.termAt(index) !== term',
+  },
   'rows-saved-between-scans': {
     file: 'packages/replica/src/applier.ts',
     find: 'if (state.disk?.isSaveDue(now)) state.save(now);',

@@ -192,14 +192,13 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: "step.member.diskFaults === 'none' || firstIndex",
     replace: 'true || firstIndex',
   },
-  'snapshot-then-entries-from-the-disk': [
-    {
-      file: 'sim/src/properties/s22-bounds.ts',
-      find: 'else if (message.stored)',
-      replace: 'else if (false)',
-    },
-    { file: 'sim/src/properties/s22-bounds.ts', find: ' || message.stored === true', replace: '' },
-  ],
+  // A repair almost always ends before the late answer comes, so this patch only marks the case.
+  'snapshot-then-entries-from-the-disk': {
+    file: 'sim/src/properties/s22-bounds.ts',
+    find: 'else if (message.stored)',
+    replace:
+      "else if (message.stored && this.#window(step.shadow.id, message.to, message.term).snapshot > 0) throw violated('S22.catch-up', msg`reached`); else if (message.stored)",
+  },
   'stalled-to-the-end': {
     file: 'sim/src/properties/s22-bounds.ts',
     find: 'items.length - writing',
