@@ -5,6 +5,7 @@
 import type { Mutant } from './mutant.ts';
 import { clients } from './planted/clients.ts';
 import { disks } from './planted/disks.ts';
+import { drivers } from './planted/drivers.ts';
 import { elections } from './planted/elections.ts';
 import { lasting } from './planted/lasting.ts';
 import { machine } from './planted/machine.ts';
@@ -35,6 +36,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...otherSystems,
   ...unobserved,
   ...slowLinks,
+  ...drivers,
 ].sort((one, other) => {
   const [left, right] = [number(one), number(other)];
   return left === right ? 0 : left - right;

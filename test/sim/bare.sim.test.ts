@@ -91,8 +91,11 @@ describe('with a planted bug', () => {
 test('a seed counts all its clusters, and reaches every rule and rare situations', () => {
   const { verdict, searched, events, rules, sometimes } = run(planOf('1'));
   expect(verdict).toBe('pass');
-  expect(searched.events).toBeGreaterThan(10 * events);
-  expect(Object.values(rules).filter((count) => count > 0)).toHaveLength(24);
+  expect(searched.runs).toBeGreaterThan(10);
+  expect(searched.events).toBeGreaterThan(events);
+  const reached = Object.keys(rules).filter((id) => rules[id] > 0);
+  expect(reached.filter((id) => id.startsWith('S'))).toHaveLength(24);
+  expect(reached).toEqual(expect.arrayContaining(['L1', 'L2', 'L3', 'L5']));
   for (const point of [
     'a joint configuration was left',
     'a read was served by a follower',
@@ -117,7 +120,7 @@ test.each([
 });
 
 test('every cluster of a seed is checked with only the chosen rules', () => {
-  const { rules } = run(planOf('1'), { rules: ['S1'] });
+  const { rules } = run(planOf('1', { liveness: false }), { rules: ['S1'] });
   expect(Object.keys(rules).filter((id) => rules[id] > 0)).toEqual(['S1']);
 });
 
@@ -129,7 +132,7 @@ test('each read is answered once, also if it waits for its member to apply entri
   };
   // Followers fall behind, since they get one entry in each round trip.
   const cluster = { raft: { maxAppendEntries: 1, maxInflightMessages: 1 } };
-  const result = run(planOf('1', { swarm: 'none', cluster, workload }), {
+  const result = run(planOf('1', { swarm: 'none', cluster, workload, liveness: false }), {
     observers: () => [observer],
   });
   assertPass(result);
@@ -139,6 +142,15 @@ test('each read is answered once, also if it waits for its member to apply entri
   expect(unanswered).toEqual([]);
   expect(result.operations.reads).toBeGreaterThan(100);
   expect(result.operations.reads).toBe(reads.filter(({ outcome }) => outcome === 'ok').length);
+});
+
+test('a cluster with the default settings may end under steady writes', () => {
+  const fixed = { swarm: 'none', workload: { for: '1s' } };
+  withSomeSeed('L10', 1, (seed) => {
+    const result = run(planOf(seed, fixed));
+    assertPass(result);
+    return result.rules.L10 === 1;
+  });
 });
 
 test('reads that still wait at the end of a run are no leak', () => {

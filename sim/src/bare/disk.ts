@@ -6,6 +6,7 @@
 import type {
   Entry,
   HardState,
+  Index,
   Message,
   Persist,
   Recovered,
@@ -24,17 +25,23 @@ import { StreamDraw } from '../workloads/user-workload.ts';
 /** Creates a message for the core. The timestamp is filled in when the member handles it. */
 export type Input = (at: number) => Message;
 
+/** All that survives a crash. */
+export interface Contents {
+  hardState: HardState;
+  entries: Entry[];
+  snapshot: SnapshotMetadata | null;
+  repairUntil: Index;
+}
+
 export class BareDisk {
   /** The core's writes that are not durable yet, oldest first. */
   readonly pending: Persist[] = [];
   readonly #world: Engine<Process>;
   readonly #member: Process & MemberView;
   readonly #random: Stream;
-  readonly #latency: LatencyKnobs;
   readonly #configuration: Recovered['configuration'];
-  #hardState: HardState;
-  #entries: Entry[];
-  #snapshot: SnapshotMetadata | null = null;
+  #contents: Contents;
+  #latency: LatencyKnobs;
   #busyUntil: Micros = 0;
   #slowness = 1;
 
@@ -44,20 +51,26 @@ export class BareDisk {
     this.#random = world.randomness.own('disk', member.id, 0);
     this.#latency = world.plan.disk.fsync;
     this.#configuration = stored.configuration;
-    this.#hardState = stored.hardState;
-    this.#entries = [...stored.entries];
+    const { hardState, entries } = stored;
+    this.#contents = { hardState, entries: [...entries], snapshot: null, repairUntil: 0 };
+  }
+
+  get contents(): Readonly<Contents> {
+    return this.#contents;
+  }
+
+  copy(): Contents {
+    return { ...this.#contents, entries: [...this.#contents.entries] };
+  }
+
+  replace(contents: Contents): void {
+    this.#contents = contents;
   }
 
   recover(promised: number): Recovered {
-    return {
-      hardState: this.#hardState,
-      snapshot: this.#snapshot,
-      entries: [...this.#entries],
-      configuration: this.#configuration,
-      applied: this.#snapshot?.lastIncludedIndex ?? 0,
-      repairUntil: 0,
-      promised,
-    };
+    const { hardState, snapshot, entries, repairUntil } = this.copy();
+    const [configuration, applied] = [this.#configuration, snapshot?.lastIncludedIndex ?? 0];
+    return { hardState, snapshot, entries, configuration, applied, repairUntil, promised };
   }
 
   persist(write: Persist): void {
@@ -70,20 +83,34 @@ export class BareDisk {
     });
   }
 
-  storeChunk({ snapshot: { id, size }, offset: from, data }: SnapshotChunk): void {
+  /** Damage shows once the snapshot is complete, as with a checksum. */
+  storeChunk(
+    { snapshot: { id, size }, offset: from, data }: SnapshotChunk,
+    isDamaged: boolean,
+  ): void {
     const offset = from + data.length;
+    const complete = offset === size;
     this.#later(EventKind.SnapshotWritten, offset, () => (at) => {
-      return { type: 'SnapshotStored', at, snapshotId: id, offset, complete: offset === size };
+      if (complete && isDamaged) return { type: 'SnapshotUnavailable', at, snapshotId: id };
+      return { type: 'SnapshotStored', at, snapshotId: id, offset, complete };
     });
   }
 
-  storeSnapshot(snapshot: SnapshotMetadata): void {
-    const { keep } = this.#world.plan.snapshot;
+  storeSnapshot(snapshot: SnapshotMetadata, keep: number): void {
     this.#later(EventKind.SnapshotSealed, snapshot.lastIncludedIndex, () => {
-      this.#snapshot = snapshot;
-      this.#entries = this.#entries.filter(({ index }) => index > snapshot.lastIncludedIndex);
+      const disk = this.#contents;
+      disk.snapshot = snapshot;
+      disk.entries = disk.entries.filter(({ index }) => index > snapshot.lastIncludedIndex);
       return (at) => ({ type: 'Compact', at, snapshot, keep });
     });
+  }
+
+  /** From now on every write takes at most `latency`, also those in progress. */
+  heal(latency: Micros): void {
+    this.#slowness = 1;
+    this.#latency = { distribution: 'uniform', minimum: 0, mean: latency >> 1 };
+    this.#busyUntil = Math.min(this.#busyUntil, this.#world.now + latency);
+    this.#world.speedUpDisk(this.#member, latency);
   }
 
   crash(asked: CrashFate): void {
@@ -103,11 +130,13 @@ export class BareDisk {
     return true;
   }
 
-  #store({ snapshot, truncateFrom, entries, hardState }: Persist): void {
-    if (snapshot !== null) [this.#snapshot, this.#entries] = [snapshot, []];
-    if (truncateFrom > 0) this.#entries = this.#entries.filter(({ index }) => index < truncateFrom);
-    for (let n = 0; n < entries.length; n += 1) this.#entries.push(entries[n]!);
-    this.#hardState = hardState;
+  #store({ snapshot, truncateFrom, entries, hardState, repairUntil }: Persist): void {
+    const disk = this.#contents;
+    if (snapshot !== null) [disk.snapshot, disk.entries] = [snapshot, []];
+    if (truncateFrom > 0) disk.entries = disk.entries.filter(({ index }) => index < truncateFrom);
+    for (let n = 0; n < entries.length; n += 1) disk.entries.push(entries[n]!);
+    disk.hardState = hardState;
+    disk.repairUntil = repairUntil ?? disk.repairUntil;
   }
 
   /**

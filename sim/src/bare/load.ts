@@ -27,7 +27,7 @@ export const outcomeOfLoad = ({ invoked, acknowledged }: OperationCounts): RunOu
   invoked > 0 && acknowledged === 0 ? inconclusive(NO_SUCCESS) : PASS;
 
 export class Load {
-  readonly #tally = new Tally(0);
+  #tally = new Tally(0);
   readonly counts = this.#tally.counts;
   readonly #world: BareWorld;
   readonly #random: Stream;
@@ -36,6 +36,7 @@ export class Load {
   /** The reads that have got their read index, and wait for their member to apply up to it. */
   readonly #ready = new Set<Operation>();
   #lastId = 0;
+  #isStopped = false;
 
   constructor(world: BareWorld) {
     const { clients, rate, valueBytes, mix, reads: modes } = world.plan.workload;
@@ -62,6 +63,7 @@ export class Load {
    * most of its requests stay the same.
    */
   wake(): void {
+    if (this.#isStopped) return;
     const { members } = this.#world;
     const random = this.#random;
     const first = members[random.below(members.length)]!;
@@ -72,19 +74,22 @@ export class Load {
     if (id) this.submit(this.#world.member(id), mode);
   }
 
-  submit(member: BareMember, mode: Mode): void {
+  /** `onInvoke` gets the operation when the member takes it. */
+  submit(member: BareMember, mode: Mode, onInvoke?: (operation: ClientOperation) => void): void {
     member.request((at): Message => {
-      const id = this.#invoke(member, mode);
+      const number = this.#invoke(member, mode);
+      onInvoke?.(this.#open.get(number)!);
+      const id = member.open(number);
       if (mode !== 'write')
         return { type: 'Read', at, id, mode: mode === 'lease' ? mode : 'readIndex' };
       const data = new Uint8Array(this.#plan.bytes);
-      data[0] = id;
-      data[1] = id >> 8;
+      data[0] = number;
+      data[1] = number >> 8;
       return { type: 'Propose', at, proposals: [{ id, data }] };
     });
   }
 
-  answer(member: BareMember, { id, result }: Reply): void {
+  answer(member: BareMember, id: number, result: Reply['result']): void {
     const operation = this.#open.get(id);
     if (operation === undefined) return;
     if (result.outcome !== 'committed' && result.outcome !== 'ready') {
@@ -114,8 +119,12 @@ export class Load {
     return [];
   }
 
+  /** Ends the load and its counts. What succeeds once the faults are healed is not counted. */
   finish(): void {
+    if (this.#isStopped) return;
+    this.#isStopped = true;
     this.counts.open = this.#open.size;
+    this.#tally = new Tally(0);
   }
 
   #serve(member: BareMember, read: Operation): boolean {

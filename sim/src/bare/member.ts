@@ -2,12 +2,14 @@
 
 import {
   type Entry,
+  type Index,
   type Message,
   memberOf,
   type PeerMessage,
   Raft,
   type RaftConfig,
   type Recovered,
+  type Reply,
   type SnapshotMetadata,
 } from 'seedraft/core';
 import type { Flight } from '../engine/link.ts';
@@ -15,7 +17,10 @@ import { Process } from '../engine/process.ts';
 import type { CrashFate, MemberView } from '../plan/observer.ts';
 import { settingsAt } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
-import type { Clock } from '../time/clock.ts';
+import type { Clock, Micros } from '../time/clock.ts';
+import type { Stream } from '../time/random.ts';
+import { msg } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import { BareDisk, type Input } from './disk.ts';
 import type { BareWorld } from './world.ts';
 
@@ -27,11 +32,19 @@ export class BareMember extends Process implements MemberView {
   readonly incarnation = '';
   readonly replica = null;
   readonly metDamage = false;
-  readonly diskFaults = 'none';
   readonly disk: BareDisk;
+  diskFaults: MemberView['diskFaults'] = 'none';
   raft: Raft | null = null;
   settings: RaftConfig;
+  /** After a rollback of its disk: the last lost index, until the member knows of the loss. */
+  forgotten: Index = 0;
   readonly #world: BareWorld;
+  readonly #random: Stream;
+  /** The open requests: the load's id for each id that the core knows. */
+  readonly #requests = new Map<number, number>();
+  #applyDelay: Micros;
+  #appliesUntil: Micros = 0;
+  #isSnapshotLost = false;
   readonly #snapshotEvery: number;
   /** The last index in this member's newest snapshot, which may not be durable yet. */
   #snapshotIndex = 0;
@@ -44,6 +57,8 @@ export class BareMember extends Process implements MemberView {
   constructor(world: BareWorld, id: number, time: Clock, stored: Recovered) {
     super(world, id, `n${id}`, time);
     this.#world = world;
+    this.#random = world.randomness.own('driver', id, 0);
+    this.#applyDelay = world.habits.applyDelay;
     this.#snapshotEvery = world.plan.snapshot.everyEntries;
     this.settings = world.plan.raft;
     this.disk = new BareDisk(world, this, stored);
@@ -59,6 +74,9 @@ export class BareMember extends Process implements MemberView {
   get deadline(): number {
     return this.raft!.deadline;
   }
+  get unanswered(): number {
+    return this.#requests.size;
+  }
 
   boot(): void {
     const [world, { id, epoch, incarnation }] = [this.#world, this];
@@ -68,6 +86,8 @@ export class BareMember extends Process implements MemberView {
     if (config.leaseReads) this.#promised = Math.max(this.#promised, config.electionTimeoutMin);
     this.settings = config;
     this.#snapshotIndex = core.applied;
+    this.#isSnapshotLost = false;
+    world.atlas.recovered(id, Math.max(core.repairUntil, this.forgotten));
 
     const seed = world.randomness.words('boot', id, epoch);
     world.acting = this;
@@ -80,6 +100,7 @@ export class BareMember extends Process implements MemberView {
   crash(fate: CrashFate): void {
     this.raft = null;
     this.stopped();
+    this.#requests.clear();
     this.disk.crash(fate);
     for (const observer of this.#world.observers.crash) observer.onCrash(this);
     this.#world.load.abandon(this);
@@ -90,6 +111,31 @@ export class BareMember extends Process implements MemberView {
    */
   request(input: Input): void {
     if (this.isRunning) this.input(EventKind.Operator, this.id, 0, input);
+  }
+
+  /** Registers a request that is about to be stepped, and returns its id for the core. */
+  open(id: number): number {
+    const own = this.#world.habits.ids.find((one) => !this.#requests.has(one)) ?? id;
+    this.#requests.set(own, id);
+    return own;
+  }
+
+  dropWaitingRequests(): void {
+    this.forget(EventKind.Operator);
+  }
+
+  /** From now on the member is healthy: its disk and its state machine need at most `latency`. */
+  heal(latency: Micros, drift: number): void {
+    const { now } = this.#world;
+    this.slowness = 0;
+    this.pauses = 0;
+    this.busyUntil = now;
+    this.#applyDelay = Math.min(this.#applyDelay, latency);
+    this.#appliesUntil = Math.min(this.#appliesUntil, now + latency);
+    this.time.settle(now, drift);
+    this.disk.heal(latency);
+    this.rearm();
+    this.resume();
   }
 
   protected take(kind: number, _from: number, _ordinal: number, item: unknown): void {
@@ -112,54 +158,110 @@ export class BareMember extends Process implements MemberView {
   }
 
   #step(message: Message): void {
-    const { observers, network, load } = this.#world;
     const effects = this.raft!.step(message);
-    for (const observer of observers.step) observer.onStep(this, message, effects);
+    for (const observer of this.#world.observers.step) observer.onStep(this, message, effects);
 
     // The core's empty lists are frozen, which would make `for of` slow.
     const { messages, persist, snapshotChunk, commits, replies, events } = effects;
-    for (let n = 0; n < messages.length; n += 1)
-      network.sendPeer(this.id, this.incarnation, withBytes(messages[n]!));
+    for (let n = 0; n < messages.length; n += 1) this.#send(messages[n]!);
     if (persist !== null) this.disk.persist(persist);
-    if (snapshotChunk !== null) this.disk.storeChunk(snapshotChunk);
+    if (snapshotChunk !== null) this.disk.storeChunk(snapshotChunk, this.#failsSnapshot());
     if (persist?.snapshot) this.#restore(message.at, persist.snapshot);
     if (commits.length > 0) this.#apply(message.at, commits);
-    for (let n = 0; n < replies.length; n += 1) load.answer(this, replies[n]!);
+    for (let n = 0; n < replies.length; n += 1) this.#answer(replies[n]!);
     for (let n = 0; n < events.length; n += 1)
       if (events[n]!.type === 'SnapshotNeeded') this.takeSnapshot();
+    if (message.type === 'Applied') this.#applied(message.index);
+  }
+
+  /** The core only says which part of a snapshot to send. The driver must add the bytes. */
+  #send(rpc: PeerMessage): void {
+    const world = this.#world;
+    if (rpc.type !== 'InstallSnapshot') {
+      world.network.sendPeer(this.id, this.incarnation, rpc);
+      return;
+    }
+    const snapshotId = rpc.snapshot.id;
+    const isDropped = world.habits.dropsOldSnapshots && snapshotId !== this.raft!.snapshot?.id;
+    if (!isDropped && !this.#failsSnapshot()) {
+      const data = SNAPSHOT.subarray(0, rpc.length);
+      world.network.sendPeer(this.id, this.incarnation, { ...rpc, data });
+      return;
+    }
+    if (!isDropped) this.diskFaults = 'damaged';
+    world.completed(this, EventKind.SnapshotFailed, rpc.offset, (at: number): Message => {
+      this.#isSnapshotLost ||= snapshotId === this.raft!.snapshot?.id;
+      return { type: 'SnapshotUnavailable', at, snapshotId };
+    });
+  }
+
+  #failsSnapshot(): boolean {
+    const { isHealing, habits } = this.#world;
+    return !isHealing && this.#random.chance(habits.snapshotFailures);
+  }
+
+  #answer({ id, result }: Reply): void {
+    const request = this.#requests.get(id);
+    if (request === undefined)
+      throw new Violation('S23', msg`${this} answers request ${id}, which is not open`);
+    this.#requests.delete(id);
+    this.#world.load.answer(this, request, result);
   }
 
   #restore(at: number, snapshot: SnapshotMetadata): void {
-    for (const observer of this.#world.observers.restore)
-      observer.onRestore(this, snapshot, DIGEST);
     this.#snapshotIndex = snapshot.lastIncludedIndex;
-    this.#applied(at, snapshot.lastIncludedIndex);
+    this.#execute(at, snapshot.lastIncludedIndex, () => {
+      for (const observer of this.#world.observers.restore)
+        observer.onRestore(this, snapshot, DIGEST);
+    });
   }
 
   #apply(at: number, entries: readonly Entry[]): void {
-    for (const entry of entries)
-      for (const observer of this.#world.observers.apply)
-        observer.onApply(this, entry, null, DIGEST);
-    this.#applied(at, entries[entries.length - 1]!.index);
+    this.#execute(at, entries[entries.length - 1]!.index, () => {
+      for (const entry of entries)
+        for (const observer of this.#world.observers.apply)
+          observer.onApply(this, entry, null, DIGEST);
+    });
   }
 
-  #applied(at: number, index: number): void {
-    this.#step({ type: 'Applied', at, index });
+  /** Does the state machine's work up to `index`, at once or after the work before it. */
+  #execute(now: number, index: Index, work: () => void): void {
+    const world = this.#world;
+    const input: Input = (at) => {
+      work();
+      return { type: 'Applied', at, index };
+    };
+    if (world.habits.applyDelay === 0) {
+      this.#step(input(now));
+      return;
+    }
+    const delay = this.#random.between(0, this.#applyDelay);
+    this.#appliesUntil = Math.max(this.#appliesUntil, world.now + delay);
+    world.scheduleDisk(this, this.#appliesUntil - world.now, () =>
+      world.completed(this, EventKind.RowsWritten, index, input),
+    );
+  }
+
+  #applied(index: Index): void {
     this.#world.load.serveReads(this);
-    if (index >= this.#snapshotIndex + this.#snapshotEvery) this.takeSnapshot();
+    // This driver keeps no entries for a follower that loads a snapshot, so under steady writes
+    // that follower would need one snapshot after another.
+    const isDue = !this.#world.isHealing && index >= this.#snapshotIndex + this.#snapshotEvery;
+    if (isDue || this.#isSnapshotLost || this.#world.isCompacting) this.takeSnapshot();
   }
 
   takeSnapshot(): void {
-    if (this.raft === null || this.raft.lastApplied <= this.#snapshotIndex) return;
-    const snapshot = this.raft.snapshotMetadata(SNAPSHOT.length);
+    const { raft } = this;
+    // A lost snapshot is taken again, even if nothing was applied since.
+    if (raft === null || raft.lastApplied < this.#snapshotIndex + Number(!this.#isSnapshotLost))
+      return;
+    const snapshot = raft.snapshotMetadata(SNAPSHOT.length);
     // A newly added member has no configuration to put into a snapshot until it has applied a
     // configuration entry (S19).
     if (snapshot.configuration.members.length === 0) return;
     this.#snapshotIndex = snapshot.lastIncludedIndex;
-    this.disk.storeSnapshot(snapshot);
+    this.#isSnapshotLost = false;
+    const { isCompacting, plan } = this.#world;
+    this.disk.storeSnapshot(snapshot, isCompacting ? 0 : plan.snapshot.keep);
   }
 }
-
-/** The core only says which part of a snapshot to send. The driver must add the bytes. */
-const withBytes = (rpc: PeerMessage): PeerMessage =>
-  rpc.type === 'InstallSnapshot' ? { ...rpc, data: SNAPSHOT.subarray(0, rpc.length) } : rpc;

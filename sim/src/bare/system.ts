@@ -13,9 +13,11 @@ import type { Plan } from '../plan/plan.ts';
 import { seriesSeed } from '../plan/search.ts';
 import { RULES } from '../properties/index.ts';
 import { Rulebook } from '../properties/rulebook.ts';
+import { livenessPhase } from '../raft/liveness.ts';
 import { Trace } from '../raft/trace.ts';
 import { outcomeOfLoad } from './load.ts';
 import { BareNemesis } from './nemesis.ts';
+import { steadyPhase } from './steady.ts';
 import { BareWorld } from './world.ts';
 
 /** These rules are skipped, because a Raft core on its own has no sessions or state machine. */
@@ -31,6 +33,7 @@ export class BareSystem implements System {
   readonly outcomeOfError = outcomeOfError;
   readonly #nemesis: BareNemesis;
   readonly #rulebook: Rulebook;
+  #live: Readonly<Record<string, number>> = {};
 
   constructor(plan: Plan, { record = {}, rules }: PlayOptions) {
     const { choices: keepChoices = false, digests, trace } = record;
@@ -55,14 +58,27 @@ export class BareSystem implements System {
     return this.world.advance(wait);
   }
 
-  // biome-ignore lint/correctness/useYield: the rules of liveness need whole members.
+  /** Where the faults or the settings rule out progress, the rules of safety alone decide. */
   *heal(): Phase<RunOutcome> {
+    const { world } = this;
+    if (!world.plan.liveness) return PASS;
+    this.#nemesis.freezeFaults();
+    const { ledger } = this.#rulebook;
+    if (world.habits.end === 'steady') {
+      if (yield* steadyPhase(world, this.#nemesis, ledger)) this.#live = { L10: 1 };
+      return PASS;
+    }
+
+    // Members that are behind stay so, while the others finish their writes and snapshots.
+    yield { until: world.now + 2_000 * world.plan.raft.heartbeatInterval, isMet: null };
+    const verdict = yield* livenessPhase(this.#nemesis, ledger);
+    if (verdict.outcome === 'live') this.#live = verdict.checks;
     return PASS;
   }
 
   /**
-   * A run with `bare: true` does not end with a fault-free phase, so faults may make every request
-   * fail. Such a run still passes, with a warning.
+   * The load ends before the faults do, so they may make every request fail. Such a run still
+   * passes, with a warning.
    */
   checkHistory(): RunOutcome {
     return this.world.plan.faults.length === 0 ? this.#outcomeOfLoad() : PASS;
@@ -88,7 +104,7 @@ export class BareSystem implements System {
       strikes: this.#nemesis.strikes,
       ...(this.#outcomeOfLoad() !== PASS && { warnings: [NO_SUCCESS_NOTE] }),
       missedFaults: this.#nemesis.missedFaults,
-      rules: this.#rulebook.checks(),
+      rules: { ...this.#rulebook.checks(), ...this.#live },
       messages: Object.fromEntries(PEER_TYPES.map((type, number) => [type, delivered[number]!])),
       sometimes: this.#rulebook.sometimes(),
     };

@@ -2,11 +2,13 @@
 
 import { type Configuration, EMPTY_CONFIGURATION, type MemberId } from 'seedraft/core';
 import { Engine } from '../engine/engine.ts';
+import { Atlas } from '../faults/atlas.ts';
 import type { Observer } from '../plan/observer.ts';
 import type { MemberPlan } from '../plan/plan.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { bootstrapConfiguration, bootstrapMember } from '../raft/bootstrap.ts';
 import { Clock } from '../time/clock.ts';
+import { drawHabits, type Habits } from './habits.ts';
 import { Load } from './load.ts';
 import { BareMember } from './member.ts';
 
@@ -16,6 +18,14 @@ const NEWCOMER: Planned = { clock: { offset: 0, drift: 0 }, log: null, term: 0 }
 export class BareWorld extends Engine<BareMember> {
   readonly members: BareMember[] = [];
   readonly load: Load = new Load(this);
+  readonly habits: Habits = drawHabits(this.randomness.draw('habits', 0), this.plan.raft);
+  readonly atlas: Atlas = new Atlas(this);
+  /** True in the last phase, in which no new fault strikes. */
+  isHealing = false;
+
+  get isCompacting(): boolean {
+    return this.isHealing && this.habits.end === 'compacted';
+  }
 
   start(observers: readonly Observer[]): void {
     this.attach(observers);
@@ -28,7 +38,8 @@ export class BareWorld extends Engine<BareMember> {
 
   spawn(planned = NEWCOMER, configuration: Configuration = EMPTY_CONFIGURATION): MemberId {
     const id = this.members.length + 1;
-    const clock = new Clock(planned.clock.offset, planned.clock.drift);
+    const origin = this.randomness.draw('origin', id).pick('origin', this.habits.origins);
+    const clock = new Clock(origin + planned.clock.offset, planned.clock.drift);
     const { core } = bootstrapMember(planned, configuration, '');
     this.members.push(new BareMember(this, id, clock, core));
     this.network.addMember(id);

@@ -6,9 +6,12 @@ import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import { LogShadow, type MemberShadow } from './shadow.ts';
 
+const isLater = (one: LogShadow, other: LogShadow): boolean =>
+  one.lastTerm === other.lastTerm ? one.lastIndex > other.lastIndex : one.lastTerm > other.lastTerm;
+
 export function keepFormer(shadow: MemberShadow): void {
-  // If a longer log was saved when the disk was lost or damaged earlier, keep that log.
-  if (shadow.former !== null && shadow.former.lastIndex > shadow.durable.lastIndex) return;
+  // If a later log was saved when the disk was lost or damaged earlier, keep that log.
+  if (shadow.former !== null && isLater(shadow.former, shadow.durable)) return;
   shadow.former = new LogShadow();
   shadow.former.copyFrom(shadow.durable);
 }
@@ -25,9 +28,8 @@ export function makeDurable(shadow: MemberShadow, persist: Persist): void {
   if (persist.repairUntil === 0 || isRestored) shadow.repairUntil = 0;
   if (persist.repairUntil !== undefined || isRestored) shadow.forgotten = 0;
 
-  if (former !== null && !shadow.wiped && durable.lastIndex >= former.lastIndex) {
-    shadow.former = null;
-  }
+  if (former === null || shadow.wiped || isLater(former, durable)) return;
+  if (durable.lastIndex >= former.lastIndex) shadow.former = null;
 }
 
 /** A log of an older term may be longer than the one that was lost, and still lack its entries. */

@@ -9,7 +9,7 @@
  * acknowledgements of new entries.
  */
 
-import type { Index, PeerMessage, Persist, Term } from 'seedraft/core';
+import type { AppendEntriesReply, Index, PeerMessage, Persist, Term } from 'seedraft/core';
 import { msg, ref } from '../violations/text.ts';
 import { type CoreStep, type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import { firstLost, type MemberShadow } from './shadow.ts';
@@ -32,20 +32,29 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
       'REPAIR',
       'REPAIR-ENDS-EARLY',
       'OLD-COPY',
+      'LONG-COPY-COUNTS',
+      'LONG-COPY-VOTES',
       'TAIL-DURABLE',
     ],
   };
   readonly sends = ['AppendEntriesReply', 'InstallSnapshotReply'] as const;
-  readonly receives = ['AppendEntries'] as const;
+  readonly receives = ['AppendEntries', 'AppendEntriesReply'] as const;
+  /** By member with a rolled-back disk: the first round in which it denied an acknowledged entry. */
+  readonly #deniedIn: (number | undefined)[] = [];
   /** By member under repair: the first commit index that its latest leader named. */
   readonly #goals: ({ readonly term: Term; readonly commit: Index } | undefined)[] = [];
 
   onBoot({ id }: MemberShadow): void {
     this.#goals[id] = undefined;
+    this.#deniedIn[id] = undefined;
   }
 
-  onReceive({ shadow: { id }, raft, term }: CoreStep, message: PeerMessage): void {
-    if (raft.repairUntil === 0) this.#goals[id] = undefined;
+  onReceive(step: CoreStep, message: PeerMessage): void {
+    const { shadow, raft, term } = step;
+    const { id } = shadow;
+    if (message.type === 'AppendEntriesReply') {
+      if (!message.success && message.term === term) this.#checkNoticed(step, message);
+    } else if (raft.repairUntil === 0) this.#goals[id] = undefined;
     else if (message.type === 'AppendEntries' && message.term === term) {
       if (this.#goals[id]?.term !== term) this.#goals[id] = { term, commit: message.leaderCommit };
     }
@@ -77,6 +86,21 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
     if (lost > shadow.ackedIndex || this.#isStale(shadow, lost)) return;
     throw this.violation(
       msg`${shadow} drops entry ${ref.index(lost)} in term ${ref.term(term)}, although it acknowledged up to ${ref.index(shadow.ackedIndex)} to the leader of that term`,
+    );
+  }
+
+  /** A leader must stop counting lost entries. One denial may just be late, but two are not. */
+  #checkNoticed({ shadow, raft, term }: CoreStep, reply: AppendEntriesReply): void {
+    const { from, round, conflictIndex, rejectedIndex } = reply;
+    const { forgotten = 0, forgottenTerm } = this.ledger.shadowOf(from) ?? {};
+    if (forgottenTerm !== term || rejectedIndex > forgotten || conflictIndex >= rejectedIndex)
+      return;
+    if (round === 0) return;
+    this.#deniedIn[from] ??= round;
+    const follower = raft.status().followers.find(({ id }) => id === from);
+    if (round <= this.#deniedIn[from] || (follower?.matchIndex ?? 0) < forgotten) return;
+    throw this.violation(
+      msg`${shadow} still counts entries up to ${ref.index(forgotten)} for ${ref.member(from)}, which has lost them, and has denied them in two rounds`,
     );
   }
 

@@ -29,7 +29,7 @@ export class UpToDateLog extends Rule implements Hooks {
       'A member votes only for a candidate whose log is at least as up-to-date as its own, candidates never overstate their log, and leadership is transferred only to a member with the whole log.',
     antecedent:
       "RequestVotes from candidates whose log differs from the voter's, and leadership transfers",
-    catches: ['M4', 'M29', 'TRANSFER-APPEND'],
+    catches: ['M4', 'M29', 'TRANSFER-APPEND', 'REPAIR-RETURNS'],
   };
   readonly sends = ['RequestVote', 'TimeoutNow'] as const;
   readonly receives = ['RequestVote'] as const;

@@ -40,6 +40,7 @@ export class LinearizableReads extends Rule implements Hooks {
       'M27',
       'OLD-ROUND',
       'LEASE-RESTART',
+      'NEGATIVE-CLOCK',
       'LEASE-TRANSFER',
       'LEASE-ROUNDING',
       'LEASE-BOUND',

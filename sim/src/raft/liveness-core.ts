@@ -8,7 +8,7 @@
 
 import { type Configuration, changedMember, type Entry, type MemberId } from 'seedraft/core';
 import type { MemberMessage } from 'seedraft/replica';
-import type { RaftFaultWorld } from '../engine/fault.ts';
+import type { FaultWorld, RaftFaultWorld } from '../engine/fault.ts';
 import type { Ledger } from '../properties/ledger.ts';
 import { allVoters, isQuorum } from '../properties/quorum.ts';
 import type { MemberShadow } from '../properties/shadow.ts';
@@ -16,7 +16,7 @@ import type { Draw } from '../time/random.ts';
 import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 
-export interface CoreWorld extends RaftFaultWorld {
+export interface CoreWorld extends FaultWorld, Pick<RaftFaultWorld, 'changeMembership'> {
   /** Draws of the liveness phase, keyed like those of a planned fault. */
   readonly draw: Draw;
   /**

@@ -45,7 +45,7 @@ export interface LivenessHost extends CoreWorld {
    * and tries `first` first. The client never gives up, so `outcome` stays 'open' until it knows
    * the result.
    */
-  submitFresh(core: readonly MemberId[], first: MemberId): ClientOperation;
+  submitFresh(core: readonly MemberId[], first: MemberId): Pick<ClientOperation, 'outcome'>;
   /**
    * Linearizable reads of these keys, one after the other, by a client like that of `submitFresh`:
    * they are added to the history, and the rules check their results. Returns a function for the
@@ -116,7 +116,7 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     definition:
       'Within the time limit, every healed member has applied what its leader committed, and has no entries left to repair.',
     antecedent: 'liveness phases in which a healed member had fallen behind',
-    catches: ['M12'],
+    catches: ['M12', 'EMPTY-LOG'],
   },
   {
     id: 'L6',
@@ -132,7 +132,7 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     definition:
       'Within the time limit, every healed member has answered every request that it received since it started.',
     antecedent: 'requests open at a member when it was healed, or received since',
-    catches: ['SWALLOW', 'BATCH-END'],
+    catches: ['SWALLOW', 'BATCH-END', 'ID-ZERO'],
   },
   {
     id: 'L8',
@@ -229,6 +229,10 @@ class LivenessPhase {
       () => `has no leader after ${within}`,
     );
 
+    // A write would hide a follower that only a new entry sets going. For whole members, which write
+    // entries by themselves, the steady runs ask this.
+    if (world.plan.bare) yield* this.#catchUp(bound, within, this.#ledger.committed);
+
     const fresh = world.submitFresh(this.#core, world.draw.pick('first asked', this.#core));
     const acknowledged = () => fresh.outcome === 'ok';
     yield* this.#demand(
@@ -269,7 +273,7 @@ class LivenessPhase {
       ? (['cut off', 'receives nothing', 'sends nothing'] as const)
       : (['cut off'] as const);
     for (const view of world.members) {
-      if (this.#core.includes(view.id) || view.replica === null) continue;
+      if (this.#core.includes(view.id) || view.raft === null) continue;
       const shape = world.draw.pick(`outsider ${view.id}`, shapes);
       if (shape !== 'cut off') this.#oneWay.push(view);
       for (const other of world.members) {
@@ -327,7 +331,7 @@ class LivenessPhase {
     return leader.configuration.members
       .filter(({ id }) => id !== leader.id && this.#core.includes(id))
       .map(({ id }) => this.#world.member(id))
-      .filter(({ id, replica }) => replica !== null || !this.#world.impaired.includes(id));
+      .filter(({ id, raft }) => raft !== null || !this.#world.impaired.includes(id));
   }
 
   /**
@@ -401,8 +405,11 @@ class LivenessPhase {
     return false;
   }
 
-  *#catchUp(bound: Micros, within: string): Phase<void> {
-    const target = this.#leader()?.raft?.commitIndex ?? this.#ledger.committed;
+  *#catchUp(
+    bound: Micros,
+    within: string,
+    target = this.#leader()?.raft?.commitIndex ?? this.#ledger.committed,
+  ): Phase<void> {
     const behind = (): MemberView[] => {
       const raft = this.#leader()?.raft ?? null;
       if (raft === null) return [];
@@ -414,7 +421,7 @@ class LivenessPhase {
     yield* this.#demand('L5', bound, caughtUp, () => {
       const members = behind().map(
         ({ id, replica, raft }) =>
-          msg`${ref.member(id)} at ${replica?.appliedIndex ?? 0}${(raft?.repairUntil ?? 0) > 0 ? ', repairing' : ''}`,
+          msg`${ref.member(id)} at ${replica?.appliedIndex ?? raft?.lastApplied ?? 0}${(raft?.repairUntil ?? 0) > 0 ? ', repairing' : ''}`,
       );
       return msg`has members that have not applied ${target} after ${within}: ${join(members)}`;
     });
@@ -537,7 +544,7 @@ export function follows({ raft }: MemberView, leader: Raft): boolean {
  * not exist yet.
  */
 function isBehind({ replica, raft }: MemberView, target: number, leader: Raft): boolean {
-  if (replica === null || raft === null || replica.appliedIndex < target) return true;
+  if (raft === null || (replica?.appliedIndex ?? raft.lastApplied) < target) return true;
   return raft.repairUntil > 0 && raft.repairUntil <= leader.log.lastIndex;
 }
 

@@ -10,6 +10,7 @@ import type { Index, MemberId, Term } from 'seedraft/core';
 import { hasVersions } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
+import type { CoreWorld } from './liveness-core.ts';
 import type { SimMember } from './member.ts';
 import type { Nemesis } from './nemesis.ts';
 import type { World } from './world.ts';
@@ -19,7 +20,7 @@ const TIMEOUT: Micros = 5_000_000;
 const REJOIN: Micros = 500_000;
 
 /** The leader of `term`, to which the member acknowledged entries up to `until`. */
-interface Memory {
+export interface Memory {
   readonly leader: MemberId;
   readonly term: Term;
   readonly until: Index;
@@ -79,7 +80,7 @@ export class OldCopies {
     let memory: Memory | null = null;
     const isDue = (): boolean => {
       if (member.status !== 'down') return true;
-      memory = this.#isQuiet(member.id) ? this.#memoryOf(member.id, term) : null;
+      memory = memoryOf(this.#faults, member.id, term);
       return memory !== null && (memory.until > copied.index || memory.term > copied.term);
     };
 
@@ -137,28 +138,21 @@ export class OldCopies {
     }
     return links;
   }
+}
 
-  /**
-   * Whether no message of the member is in transit. A late vote or acknowledgement would count,
-   * although the member no longer remembers it.
-   */
-  #isQuiet(id: MemberId): boolean {
-    for (const { from, to } of this.#faults.messagesUnderWay()) {
-      if (from === id || to === id) return false;
-    }
-    return true;
+/**
+ * Returns what the leader remembers, or null if that is not enough. The acknowledged entries
+ * include all that the member helped to commit only if the last has the leader's own term.
+ */
+export function memoryOf(world: CoreWorld, id: MemberId, term: Term): Memory | null {
+  const leader = world.leader();
+  const raft = leader?.raft;
+  if (leader?.status !== 'up' || raft == null || raft.currentTerm < term) return null;
+  // A late vote or acknowledgement would count, although the member no longer remembers it.
+  for (const { from, to } of world.messagesUnderWay()) {
+    if (from === id || to === id) return null;
   }
-
-  /**
-   * Returns what the leader remembers, or null if that is not enough. The acknowledged entries
-   * include all that the member helped to commit only if the last has the leader's own term.
-   */
-  #memoryOf(id: MemberId, term: Term): Memory | null {
-    const leader = this.#faults.leader();
-    const raft = leader?.raft;
-    if (leader?.status !== 'up' || raft == null || raft.currentTerm < term) return null;
-    const until = raft.status().followers.find((follower) => follower.id === id)?.matchIndex ?? 0;
-    if (raft.log.termAt(until) !== raft.currentTerm) return null;
-    return { leader: leader.id, term: raft.currentTerm, until };
-  }
+  const until = raft.status().followers.find((follower) => follower.id === id)?.matchIndex ?? 0;
+  if (raft.log.termAt(until) !== raft.currentTerm) return null;
+  return { leader: leader.id, term: raft.currentTerm, until };
 }

@@ -1,7 +1,7 @@
 /**
  * Generates a random scenario for `bare: true`. It lasts a few seconds, with a fault every few
- * heartbeats. Faults are this dense because recovery is not checked, and most bugs in the Raft core
- * need several faults within one election.
+ * heartbeats. Faults are this dense because most bugs in the Raft core need several faults within
+ * one election.
  */
 
 import { faultNamed } from '../faults/index.ts';
@@ -146,6 +146,8 @@ const FAULTS: readonly (readonly [name: string, weight: number, adjust?: Adjust]
   ['peer-down', 1],
   ['campaign', 3],
   ['disk-stall', 2, (draw) => ({ stall: draw.between('stall', 20, 400) * MS })],
+  ['old-copy', 1, (draw) => ({ target: 'leader', age: draw.between('age', 100, 300) * MS })],
+  ['old-copy', 2, (draw) => ({ target: 'follower', age: draw.between('age', 50, 800) * MS })],
   ['transfer', 3],
   ['snapshot', 2],
   ['promote', 4, anyMember],
@@ -186,7 +188,9 @@ function drawFaults(
     .sort((one, other) => one - other)
     .map((at, position) => {
       const { fault, adjust } = draw.pick('fault', kinds);
-      const duration = fault.window ? Math.min(end - at, draw.between('for', 30, 600) * MS) : 0;
+      const length = fault.window ? draw.between('for', 30, 600) * MS : 0;
+      // A fault without a duration lasts until the last phase heals it.
+      const duration = at + length <= end ? length : 0;
       const parameters = { ...fault.draw(draw), ...adjust?.(draw, names) };
       return { id: firstId + position, at, duration, fault: fault.name, parameters };
     });

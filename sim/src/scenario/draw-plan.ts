@@ -94,8 +94,8 @@ function planTables(scenario: Scenario, seed: string, isSettling: boolean): Plan
   return { ...plan, ...(tables && { tables }) };
 }
 
-/** With `bare: true` there is no message encoding, no client history and no liveness phase. */
-const OF_BARE_CORES = { bare: false, bytes: false, blackBox: false, liveness: false };
+/** With `bare: true` there is no message encoding, no client history and no drill. */
+const OF_BARE_CORES = { bare: false, bytes: false, blackBox: false, drill: false };
 
 function planBare(scenario: Scenario, seed: string, options: PlanOptions): Plan {
   const isDrawn = scenario.swarm.length > 0 && Object.values(options).every((one) => !one);

@@ -62,7 +62,7 @@ export const disks: readonly Mutant[] = [
     find: 'raft.matchedIndex < Math.max(raft.repairUntil, commitIndex)',
     replace: 'raft.matchedIndex < Math.max(raft.repairUntil, 0)',
     expectedRule: 'S11',
-    scenarios: ['regressions/repair-in-small-steps'],
+    scenarios: ['bare'],
     source: 'a leader knows only what the member acknowledged to it, and not to earlier leaders',
   },
   {
