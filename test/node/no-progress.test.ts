@@ -18,8 +18,6 @@ test.each([
   ['stands still', 30, () => repair(), ['repair 1']],
   ['has not stood still for long', 29, () => repair(), []],
   ['is slow', 3600, (second) => repair({ progress: Math.floor(second / 20) }), []],
-  ['approaches a far target', 3600, (index) => repair({ index, target: 5000 + index }), []],
-  ['chases a moving target', 60, (index) => repair({ index, target: index + 1 }), ['repair 1']],
   ['has ended in between', 50, (second) => (second === 25 ? [] : repair()), []],
 ])('a state that %s', (_, seconds, heldAt, subjects) => {
   expect(reportedAfter(seconds, heldAt)).toEqual(subjects);

@@ -95,6 +95,24 @@ test('members that answer but take nothing do not keep a third from its view', (
   expect([hasCaughtUp(5), hasCaughtUp(6), engine.mostViews]).toEqual([false, false, 2]);
 });
 
+test('a member that keeps starting its transfer again does not hold its view', () => {
+  const { cluster, engine } = withState(3, 400);
+  const ids = new Set();
+  let restarts = 0;
+  cluster.passes = ({ type, offset, snapshot }) =>
+    type !== 'InstallSnapshot' || (ids.add(snapshot.id) && offset < 2000);
+  leaveBehind(cluster, 3);
+  for (; ids.size < 2 && restarts < 20; restarts += 1) {
+    cluster.start(3);
+    cluster.wait(500);
+    cluster.crash(3);
+    cluster.write(['put', 'n', 'large', 'x'.repeat(30_000)]);
+    cluster.save();
+  }
+  expect([ids.size, engine.mostViews]).toEqual([2, 1]);
+  expect(restarts).toBeGreaterThan(2);
+});
+
 test('the slow check reads on at full speed once many writes wait for the end of its view', () => {
   const { cluster, engine } = withState(1);
   cluster.save();

@@ -32,17 +32,17 @@ export function* heldStates(components: Components, slowTransferAt: number): Gen
       yield { name: 'backup', member: id, progress: `${oldestCapture} ${scanned}` };
   }
 
-  // Under load a member keeps taking snapshots, which brings only a leader's followers closer.
-  const progress = `${member.isLeader ? bytes : snapshots.receivedBytes} ${slowTransferAt}`;
-  const { repairUntil, durableIndex: index } = raft;
-  const target = lag.leaderCommitIndex;
-  if (member.isLeader) yield* statesOfLeader(components, progress);
-  else if (raft.leader === 0 || repairUntil > target || !memberOf(raft.configuration, id)) return;
-  else if (repairUntil > 0) yield { name: 'repair', member: id, progress, index, target };
-  else if (index < target) yield { name: 'catch-up', member: id, progress: `${index} ${progress}` };
+  // A follower that is behind may be waiting for a snapshot, which only its leader can tell.
+  const { repairUntil, commitIndex, leader } = raft;
+  const hasAll = commitIndex >= Math.max(repairUntil, lag.leaderCommitIndex);
+  if (member.isLeader) yield* statesOfLeader(components, slowTransferAt);
+  else if (repairUntil > 0 && hasAll && leader !== 0) yield { name: 'repair', member: id };
 }
 
-function* statesOfLeader({ member }: Components, progress: string): Generator<HeldState> {
+function* statesOfLeader(
+  { member, snapshots }: Components,
+  slowTransferAt: number,
+): Generator<HeldState> {
   const { raft, config } = member;
   const { configuration, commitIndex } = raft;
   const isSettled = commitIndex >= raft.configurationIndex;
@@ -50,13 +50,17 @@ function* statesOfLeader({ member }: Components, progress: string): Generator<He
     yield { name: 'joint configuration', member: member.id };
 
   const mayPromote = config.autoPromote && isSettled && configuration.outgoing === null;
-  for (const { id, state, silentFor, snapshotOffset, matchIndex } of raft.status().followers) {
-    if (silentFor >= config.electionTimeoutMax) continue;
+  for (const { id, state, silentFor, matchIndex, lastIndex } of raft.status().followers) {
     const entry = memberOf(configuration, id);
-    if (state === 'snapshot')
-      yield { name: 'sending a snapshot', member: id, progress: `${snapshotOffset} ${progress}` };
-    // A learner that is behind may simply be too slow for the load.
-    else if (mayPromote && entry?.role === 'learner' && !entry.demoted && matchIndex >= commitIndex)
-      yield { name: 'promotion', member: id };
+    if (entry === undefined || silentFor >= config.electionTimeoutMax) continue;
+    const isBehind = matchIndex < commitIndex;
+    if (state === 'snapshot') {
+      const progress = snapshots.sender.progressOf(id);
+      if (progress !== null) yield { name: 'sending a snapshot', member: id, progress };
+    } else if (entry.role === 'learner') {
+      // A learner that is behind may be loading a snapshot, or be too slow for the load.
+      if (mayPromote && !entry.demoted && !isBehind) yield { name: 'promotion', member: id };
+    } else if (isBehind && lastIndex < raft.log.lastIndex)
+      yield { name: 'catch-up', member: id, progress: `${lastIndex} ${slowTransferAt}` };
   }
 }

@@ -78,6 +78,7 @@ export class Loop {
     const { member, clients, snapshots, timestamps, tasks } = this.#components;
     switch (input.type) {
       case 'Receive':
+        this.#noteAnswer(input);
         this.#step(this.#markRefusal(timestamps.onReceive(input)));
         break;
       case 'Request':
@@ -111,6 +112,16 @@ export class Loop {
       default:
         this.#step(input);
     }
+  }
+
+  /** Tells those who wait for a follower how far it has got. */
+  #noteAnswer({ rpc, at }: Receive): void {
+    const { member, snapshots, tasks } = this.#components;
+    if (rpc.type === 'AppendEntriesReply') {
+      if (rpc.matchIndex >= member.raft.commitIndex) tasks.tickEntries.onPeerCaughtUp(at, rpc.from);
+    } else if (rpc.type === 'InstallSnapshotReply')
+      snapshots.sender.noteStored(rpc.from, rpc.snapshotId, rpc.offset);
+    else if (rpc.type === 'Receipt') snapshots.sender.noteArriving(rpc.from);
   }
 
   /**

@@ -231,8 +231,6 @@ export class Replica {
     }
     if (!tasks.incarnations.admit(message, incarnation, this.raft.configuration)) return;
     limits.noteAlive(message.from, at);
-    if (message.type === 'AppendEntriesReply' && message.matchIndex >= this.raft.commitIndex)
-      tasks.tickEntries.onPeerCaughtUp(at, message.from);
     if (message.type === 'TimeoutNow' && this.#outranks(message.from))
       this.#loop.run(at, () => this.#considerLead(at, message));
     else this.#loop.enter({ type: 'Receive', at, rpc: message });

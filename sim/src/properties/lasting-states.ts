@@ -36,7 +36,9 @@ export class LastingStates {
 
   /** Whether nothing has been pending for a while. */
   get isQuiet(): boolean {
-    return this.#sampledAt - this.#busyAt >= QUIET * this.#timeout;
+    // After an election, and even more after a second, the next one may take its time.
+    const timeouts = [QUIET, 2 * QUIET][this.#elections] ?? BOUNDS.stateTimeouts;
+    return this.#sampledAt - this.#busyAt >= timeouts * this.#timeout;
   }
 
   /** Whether conditions have stayed the same for long enough to tell. */

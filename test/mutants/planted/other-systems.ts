@@ -144,10 +144,10 @@ export const otherSystems: readonly Mutant[] = [
     id: 'SNAPSHOT-LATEST-MEMBERS',
     title: 'a snapshot holds the latest configuration, which may not be committed',
     file: 'packages/replica/src/snapshots/snapshots.ts',
-    find: '      this.#own.begin(state, this.#keep, state.disk === null || this.#sender.needsBytes);',
+    find: '      this.#own.begin(state, this.#keep, state.disk === null || this.sender.needsBytes);',
     replace: `      const applied = state.configuration;
       state.configuration = this.#member.raft.configuration;
-      this.#own.begin(state, this.#keep, !state.disk || this.#sender.needsBytes);
+      this.#own.begin(state, this.#keep, !state.disk || this.sender.needsBytes);
       state.configuration = applied;`,
     expectedRule: 'S19',
     scenarios: [],

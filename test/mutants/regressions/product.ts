@@ -248,8 +248,9 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
   },
   'snapshot-for-a-dead-follower': {
     file: 'packages/replica/src/snapshots/sender.ts',
-    find: 'if (!this.#receivingFollowers().includes(message.to)) return true;',
-    replace: '',
+    find: 'const { id, size } = message.snapshot;',
+    replace:
+      'const { id, size } = message.snapshot;\n    this.#own.noteSent(id, this.#member.now);',
   },
   'restart-in-an-idle-cluster': {
     file: 'packages/replica/src/sessions/tick-entries.ts',

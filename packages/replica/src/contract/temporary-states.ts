@@ -48,8 +48,8 @@ export const TEMPORARY_STATES = {
     'while a backup is read',
   ),
   'old snapshot': state(
-    'its receiver is done or down, and a newer one is taken',
-    'while its receiver answers, or nothing is written',
+    'its receiver is done or takes nothing, and a newer one is taken',
+    'while nothing is written',
   ),
   'retained log': state(
     'the follower has caught up or is down, and a snapshot is taken',
@@ -74,18 +74,10 @@ export interface HeldState {
   readonly member: MemberId;
   /** Changes whenever the state gets closer to its end. */
   readonly progress?: number | string;
-  /**
-   * An index that must reach `target`. Only the way to the first target that was seen counts as
-   * progress, since a state that chases a moving target never ends.
-   */
-  readonly index?: number;
-  readonly target?: number;
 }
 
 interface Age {
   readonly held: HeldState;
-  readonly target: number;
-  readonly progress: string;
   /** For how long the state has made no progress. */
   readonly stalledFor: number;
 }
@@ -95,15 +87,13 @@ export class StateAges {
   #ages = new Map<string, Age>();
 
   /** Takes all states that are held now, `elapsed` after the previous call. */
-  note(all: Iterable<HeldState>, elapsed: number): readonly Pick<Age, 'held' | 'stalledFor'>[] {
+  note(all: Iterable<HeldState>, elapsed: number): readonly Age[] {
     const ages = new Map<string, Age>();
     for (const held of all) {
       const key = `${held.name} ${held.member}`;
       const known = this.#ages.get(key);
-      const target = known?.target ?? held.target ?? 0;
-      const progress = `${held.progress} ${Math.min(held.index ?? 0, target)}`;
-      const stalledFor = known?.progress === progress ? known.stalledFor + elapsed : 0;
-      ages.set(key, { held, target, progress, stalledFor });
+      const isSame = known !== undefined && known.held.progress === held.progress;
+      ages.set(key, { held, stalledFor: isSame ? known.stalledFor + elapsed : 0 });
     }
     this.#ages = ages;
     return [...ages.values()];

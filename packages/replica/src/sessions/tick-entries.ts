@@ -25,7 +25,7 @@ export class TickEntries {
   #interval: number;
   #inFlight = 0;
   #notBefore = 0;
-  /** The cluster time at which a peer last connected, or first caught up after that. */
+  /** The cluster time at which a peer last connected, or then caught up; 0 after a tick. */
   #connectedAt = 0;
   readonly #catchingUp = new Set<MemberId>();
 
@@ -71,6 +71,7 @@ export class TickEntries {
 
   propose(at: number, id: number): Propose {
     this.#inFlight = id;
+    this.#connectedAt = 0;
     this.#notBefore = at + this.#retryInterval;
     this.#interval = Math.min(2 * this.#interval, MAX_INTERVAL);
     const data = encodeEnvelope(TICK, this.#time.stamp(at), 0, 0, 0, null)!;

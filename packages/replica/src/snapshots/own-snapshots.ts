@@ -95,7 +95,7 @@ export class OwnSnapshots {
   /** The newest durable snapshot that can be read. */
   #base: SnapshotMetadata | null;
   /**
-   * Maps each durable snapshot to the local time at which a follower last requested a chunk of it.
+   * Maps each durable snapshot to the local time at which a transfer of it last got further.
    */
   readonly #kept = new Map<string, number>();
   /** The durable snapshots whose bytes are generated from rows. */
@@ -344,7 +344,7 @@ export class OwnSnapshots {
   }
 
   /**
-   * Notes that a chunk was sent to a follower at local time `at`. The snapshot is then kept for a
+   * Notes that a transfer has got further at local time `at`. The snapshot is then kept for a
    * while; otherwise a transfer slower than the snapshot interval would never end.
    */
   noteSent(id: string, at: number): void {
@@ -357,7 +357,7 @@ export class OwnSnapshots {
   }
 
   /**
-   * Drops older snapshots, except those from which a follower asked for a chunk since
+   * Drops older snapshots, except those whose transfer has got further since
    * `retainSince`.
    */
   #replaceBase(metadata: SnapshotMetadata, retainSince: number): void {

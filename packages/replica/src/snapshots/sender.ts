@@ -16,16 +16,17 @@ export const RETAIN_ELECTION_TIMEOUTS = 8;
 /** While this many views are being sent, a member that needs a newer one waits. */
 const MAX_VIEWS = 2;
 
-interface Sent {
-  readonly snapshotId: string;
-  /** When the receiver asked for the chunk, on the local clock; null if the core sent it. */
-  readonly fetchedAt: number | null;
-  /** How many bytes the receiver has stored. */
-  readonly stored: number;
-  /** The local time, and the bytes of rows written so far, when that number last changed. */
-  readonly movedAt: number;
-  readonly writtenThen: number;
-  readonly size: number;
+/** A transfer to one receiver. Times are on the local clock. */
+interface Transfer {
+  readonly snapshot: SnapshotMetadata;
+  /** When the receiver last asked for a chunk; null if the core sends them. */
+  fetchedAt: number | null;
+  /** The most bytes that the receiver has had. One that keeps starting again gets no further. */
+  stored: number;
+  isRepeating: boolean;
+  /** When the transfer last got further, and the bytes of rows that were written by then. */
+  movedAt: number;
+  writtenThen: number;
 }
 
 export class SnapshotSender {
@@ -34,8 +35,7 @@ export class SnapshotSender {
   dueAt = Infinity;
   readonly #member: Member;
   readonly #own: OwnSnapshots;
-  /** The last chunk for each receiver. It is empty while there is no view. */
-  readonly #sent = new Map<MemberId, Sent>();
+  readonly #transfers = new Map<MemberId, Transfer>();
   /** The ids of the snapshots without bytes that followers are waiting for. */
   readonly #awaited = new Set<string>();
   #isFetchWaiting = false;
@@ -94,26 +94,57 @@ export class SnapshotSender {
   }
 
   #sendChunk(message: InstallSnapshot, fetchedAt: number | null): void {
-    const { now, transport } = this.#member;
-    const { id } = message.snapshot;
-    this.#own.noteSent(id, now);
-    const rows = this.#own.rowsOf(id);
+    const { to, snapshot, offset } = message;
+    let transfer = this.#transfers.get(to);
+    if (transfer?.snapshot.id !== snapshot.id) {
+      transfer = { snapshot, fetchedAt, stored: 0, isRepeating: false, movedAt: 0, writtenThen: 0 };
+      this.#transfers.set(to, transfer);
+      this.#noteMoved(transfer);
+    }
+    transfer.fetchedAt = fetchedAt;
+    if (fetchedAt !== null) this.noteStored(to, snapshot.id, offset);
+
+    const rows = this.#own.rowsOf(snapshot.id);
     if (rows === undefined) this.outgoing.fetch(message);
     else {
-      this.#noteChunk(message, fetchedAt);
-      rows.fill(message, (filled) => transport.send(filled));
+      // A new view costs a reading of all rows, so `releaseUnused` decides when this one goes.
+      this.#own.noteSent(snapshot.id, this.#member.now);
+      rows.fill(message, (filled) => this.#member.transport.send(filled));
     }
   }
 
-  #noteChunk({ to, snapshot, offset }: InstallSnapshot, fetchedAt: number | null): void {
-    const { now: movedAt, state, raft } = this.#member;
-    const { id: snapshotId, size } = snapshot;
-    const known = this.#sent.get(to);
-    const follower = raft.status().followers.find(({ id }) => id === to);
-    const stored = fetchedAt === null ? (follower?.snapshotOffset ?? 0) : offset;
-    const isRepeated = known?.snapshotId === snapshotId && stored === known.stored;
-    const moved = { snapshotId, size, stored, movedAt, writtenThen: state.disk!.batchedBytes };
-    this.#sent.set(to, { ...(isRepeated ? known : moved), fetchedAt });
+  /** Called when a receiver reports how many bytes of a snapshot it has. */
+  noteStored(receiver: MemberId, snapshotId: string, bytes: number): void {
+    const transfer = this.#transfers.get(receiver);
+    if (transfer?.snapshot.id !== snapshotId) return;
+    transfer.isRepeating = bytes < transfer.stored;
+    if (bytes <= transfer.stored) return;
+    transfer.stored = bytes;
+    this.#noteMoved(transfer);
+  }
+
+  /** Called when a receiver reports a part of a message. On a slow link one chunk takes long. */
+  noteArriving(receiver: MemberId): void {
+    const transfer = this.#transfers.get(receiver);
+    if (transfer === undefined || transfer.isRepeating) return;
+    if (transfer.stored < transfer.snapshot.size) this.#noteMoved(transfer);
+  }
+
+  #noteMoved(transfer: Transfer): void {
+    const { now, state } = this.#member;
+    transfer.movedAt = now;
+    transfer.writtenThen = state.disk?.batchedBytes ?? 0;
+    this.#own.noteSent(transfer.snapshot.id, now);
+  }
+
+  /**
+   * Changes when a follower gets further with its snapshot. It is null while the follower waits for
+   * one, which may take long if the state is large, or if all views are in use.
+   */
+  progressOf(follower: MemberId): number | null {
+    const transfer = this.#transfers.get(follower);
+    if (transfer === undefined) return null;
+    return transfer.stored === 0 ? 0 : transfer.movedAt;
   }
 
   /** Called when a snapshot with bytes is durable. The members that have waited get this one. */
@@ -142,30 +173,31 @@ export class SnapshotSender {
     const { disk } = this.#member.state;
     const followers = this.#receivingFollowers();
     const since = this.#member.now - this.#patience();
-    for (const [to, { fetchedAt, movedAt, writtenThen, size }] of this.#sent) {
+    for (const [to, { fetchedAt, movedAt, writtenThen, snapshot }] of this.#transfers) {
       const isAnswering = fetchedAt === null ? followers.includes(to) : fetchedAt >= since;
       // A receiver that takes nothing gets a new view, for which all rows are read again. That is
       // worth it only if the old view is in the way, or holds more old rows than the state has.
-      const isStuck = movedAt < since && (isNeeded || disk!.isViewCostly(writtenThen + size));
-      if (!isAnswering || isStuck) this.#sent.delete(to);
+      const isStuck =
+        movedAt < since && (isNeeded || disk!.isViewCostly(writtenThen + snapshot.size));
+      if (!isAnswering || isStuck) this.#transfers.delete(to);
     }
-    const used = [...this.#sent.values()].map(({ snapshotId }) => snapshotId);
+    const used = [...this.#transfers.values()].map(({ snapshot }) => snapshot.id);
     for (const id of this.#own.withViews) if (!used.includes(id)) this.#own.releaseView(id);
     this.#schedule();
   }
 
   /** A member that waits for a new snapshot has finished with its last one. */
   #makeRoom(waiting: MemberId): void {
-    this.#sent.delete(waiting);
+    this.#transfers.delete(waiting);
     if (this.#own.withViews.length >= MAX_VIEWS) this.releaseUnused(true);
   }
 
   /** The delay lets a member that repeats its request once per timeout find a new view. */
   #schedule(): void {
-    const { now, config } = this.#member;
+    const { now, config, state } = this.#member;
     const hasViews = this.#own.withViews.length > 0;
     this.dueAt = hasViews ? now + 2 * config.electionTimeoutMax : Infinity;
-    if (!hasViews) this.#sent.clear();
+    if (!hasViews && state.disk !== null) this.#transfers.clear();
   }
 
   #receivingFollowers(): readonly MemberId[] {

@@ -48,7 +48,7 @@ export class Snapshots {
   readonly #policy: SnapshotPolicy;
   readonly #jump: IndexJump;
   readonly #own: OwnSnapshots;
-  readonly #sender: SnapshotSender;
+  readonly sender: SnapshotSender;
   readonly #outgoingEntries: OutgoingEntries;
   readonly #incoming: IncomingSnapshot;
   readonly #arriving: ArrivingState;
@@ -98,7 +98,7 @@ export class Snapshots {
       () => raft.neededAfter(this.#retainSince()),
       (snapshot) => this.#replaceLog(snapshot),
     );
-    this.#sender = new SnapshotSender(member, this.#own);
+    this.sender = new SnapshotSender(member, this.#own);
     this.#outgoingEntries = new OutgoingEntries(store, config);
     this.#arriving = new ArrivingState(member);
     this.#incoming = new IncomingSnapshot(store, this.#arriving);
@@ -172,10 +172,6 @@ export class Snapshots {
     return this.#reading !== null;
   }
 
-  get receivedBytes(): number {
-    return this.#incoming.storedBytes;
-  }
-
   /** Changes whenever bytes of a snapshot were taken or loaded. */
   get progress(): string {
     const saved = this.#awaitedIndex > 0 && this.#member.state.disk!.rows.scanProgress;
@@ -204,7 +200,7 @@ export class Snapshots {
 
     if (this.#jump.isPending) {
       // A start knows by the entries that the jump is still to come, so they stay if they can.
-      if (isAheadOfLog || this.#sender.needsBytes || this.#wanted) this.take();
+      if (isAheadOfLog || this.sender.needsBytes || this.#wanted) this.take();
       return;
     }
 
@@ -215,7 +211,7 @@ export class Snapshots {
       this.#dropUpTo > (this.base?.lastIncludedIndex ?? 0) ||
       this.#own.isDue(state.disk === null ? state.size : 0);
     const isNeeded =
-      this.#sender.needsBytes || this.#leftoverRows !== null || this.#isReplacedByRows();
+      this.sender.needsBytes || this.#leftoverRows !== null || this.#isReplacedByRows();
     if ((hasNewEntries && isDue) || isNeeded) this.take();
   }
 
@@ -278,11 +274,11 @@ export class Snapshots {
    * local clock.
    */
   get dueAt(): number {
-    return Math.min(this.#retryAt, this.#sender.dueAt);
+    return Math.min(this.#retryAt, this.sender.dueAt);
   }
 
   runDue(at: number): void {
-    if (this.#sender.dueAt <= at) this.#sender.releaseUnused();
+    if (this.sender.dueAt <= at) this.sender.releaseUnused();
     if (this.#retryAt <= at) this.#retryAt = Infinity;
     this.takeIfDue();
   }
@@ -331,7 +327,7 @@ export class Snapshots {
     const { state, now } = this.#member;
     this.#keep = this.#entriesToKeep();
     try {
-      this.#own.begin(state, this.#keep, state.disk === null || this.#sender.needsBytes);
+      this.#own.begin(state, this.#keep, state.disk === null || this.sender.needsBytes);
       this.#isRefused = false;
     } catch (thrown) {
       if (!(thrown instanceof SnapshotRefused)) throw thrown;
@@ -362,7 +358,7 @@ export class Snapshots {
   install(seq: number, snapshot: SnapshotMetadata): boolean {
     this.#installing = { seq, snapshot };
     this.#incoming.installed();
-    this.#sender.forgetWaiting();
+    this.sender.forgetWaiting();
     this.#isCopying = false;
     const wasAwaited = this.#awaitedIndex > 0;
     this.#awaitedIndex = 0;
@@ -408,12 +404,12 @@ export class Snapshots {
 
   /** Sends a chunk for the core, once its bytes have been read. */
   send(message: InstallSnapshot): void {
-    if (!this.#sender.send(message)) this.takeIfDue();
+    if (!this.sender.send(message)) this.takeIfDue();
   }
 
   /** Sends a chunk to a member that repairs its rows. */
   serve(request: FetchSnapshot): void {
-    if (this.isReady && !this.#sender.serve(request)) this.takeIfDue();
+    if (this.isReady && !this.sender.serve(request)) this.takeIfDue();
   }
 
   /** Sends entries that the core no longer has, once they have been read. */
@@ -442,7 +438,7 @@ export class Snapshots {
    */
   #refuse(id: string): void {
     this.#incoming.abandon();
-    this.#sender.reportUnavailable(id);
+    this.sender.reportUnavailable(id);
   }
 
   /**
@@ -483,7 +479,7 @@ export class Snapshots {
    * are deleted.
    */
   #onBytesSealed(): void {
-    this.#sender.onSealed();
+    this.sender.onSealed();
     this.#leftoverRows?.delete();
     this.#leftoverRows = null;
   }
@@ -525,7 +521,7 @@ export class Snapshots {
   read(id: string, offset: number, bytes: Uint8Array): boolean {
     const reading = this.#reading;
     if (reading?.awaits(id, offset)) return this.#load(reading, bytes);
-    for (const message of this.#sender.outgoing.fill(id, offset, bytes)) {
+    for (const message of this.sender.outgoing.fill(id, offset, bytes)) {
       this.#member.transport.send(message);
     }
     return false;
@@ -541,7 +537,7 @@ export class Snapshots {
       this.#stopIfStoreEnded(code);
       if (
         this.#wanted ||
-        this.#sender.needsBytes ||
+        this.sender.needsBytes ||
         this.#member.isAheadOfLog ||
         this.#isReplacedByRows()
       )
@@ -552,11 +548,11 @@ export class Snapshots {
     if (this.#incoming.id === id) {
       this.#stopIfStoreEnded(code);
       this.#refuse(id);
-    } else if (this.#sender.outgoing.abandon(id)) {
+    } else if (this.sender.outgoing.abandon(id)) {
       // No follower can be brought up to date with a snapshot that cannot be read. The core will
       // ask for a new one, which is taken from memory.
       this.#own.forget(id);
-      this.#sender.reportUnavailable(id);
+      this.sender.reportUnavailable(id);
     }
     return false;
   }

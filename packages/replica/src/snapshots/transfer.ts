@@ -145,10 +145,6 @@ export class IncomingSnapshot {
     return this.#metadata?.id ?? null;
   }
 
-  get storedBytes(): number {
-    return this.#storedBytes;
-  }
-
   /** Whether the snapshot being received holds nothing after this index. */
   endsBy(index: Index): boolean {
     return this.#metadata !== null && this.#metadata.lastIncludedIndex <= index;

@@ -23,7 +23,7 @@ const SAMPLES_PER_TIMEOUT = 4;
 
 export class SteadyRun implements Observer {
   readonly health: Health;
-  /** 1 if the run has had a healthy majority for long enough to be judged. */
+  /** 1 if the run has had a healthy majority and leader for long enough to be judged. */
   checks = 0;
   readonly #world: World;
   readonly #faults: Nemesis;
@@ -32,6 +32,7 @@ export class SteadyRun implements Observer {
   readonly #timeout: Micros;
   /** Names the healthy members and their boots. */
   #healthy = '';
+  #hasHealthyLeader = false;
 
   constructor(world: World, faults: Nemesis, clients: Clients) {
     this.#world = world;
@@ -60,7 +61,7 @@ export class SteadyRun implements Observer {
       if (!isChecked) continue;
       this.#sample();
       if (world.now <= lastChange) continue;
-      if (this.#rule.isJudged) this.checks = 1;
+      if (this.#rule.isJudged && this.#hasHealthyLeader) this.checks = 1;
       if (this.#rule.isQuiet) break;
     }
     for (const name of this.#rule.held) world.note(`held:${name}`);
@@ -89,7 +90,8 @@ export class SteadyRun implements Observer {
     }
     rule.noteLeader(now, term);
     // Nothing is promised behind a leader that is itself faulty, beside what S25.majority checks.
-    if (!healthy.includes(leader)) rule.sample(now, []);
+    this.#hasHealthyLeader = healthy.includes(leader);
+    if (!this.#hasHealthyLeader) rule.sample(now, []);
     else rule.sample(now, this.#seen(leader, healthy), this.#reported(healthy));
   }
 
@@ -161,11 +163,11 @@ export class SteadyRun implements Observer {
       yield { name: 'frozen view', member: id, progress: view };
 
     const base = raft!.snapshot;
-    if (!isWritten || isAwaited || base === null) return;
+    if (!isWritten || base === null) return;
     const old = [...store!.snapshots].find((one) => one !== base.id);
     if (old !== undefined) yield { name: 'old snapshot', member: id, progress: old };
     const { storedFrom } = raft!.log;
-    if (storedFrom > 0 && storedFrom < base.lastIncludedIndex)
+    if (!isAwaited && storedFrom > 0 && storedFrom < base.lastIncludedIndex)
       yield this.#rule.round('retained log', id, storedFrom, base.lastIncludedIndex);
   }
 
