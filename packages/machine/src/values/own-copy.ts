@@ -67,7 +67,10 @@ function withCopies(original: object, shallow: object, copies: Map<object, objec
   const copy = shallow as Bag;
   copies.set(original, copy);
   let isSame = true;
-  for (const key of Array.isArray(shallow) ? shallow.keys() : Object.keys(shallow)) {
+  const keys = Array.isArray(shallow) ? null : Object.keys(shallow);
+  const { length } = keys ?? (shallow as unknown[]);
+  for (let at = 0; at < length; at += 1) {
+    const key = keys === null ? at : keys[at]!;
     const part = copy[key];
     if (typeof part !== 'object' || part === null) continue;
     copy[key] = copyOf(part, copies);

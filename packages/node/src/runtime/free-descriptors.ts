@@ -2,15 +2,40 @@
  * Each timeout of `vm` creates an event loop, and Node aborts the process if that finds no file
  * descriptors (nodejs/node#8555).
  */
-import { closeSync, openSync } from 'node:fs';
+import { closeSync, fstatSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';
 
 /** For polling, io_uring, a pipe for signals, and wake-ups. */
 const OF_EVENT_LOOP = 5;
+/** A trial is trusted for this many ms, since the limit can be lowered from outside. */
+const TRUSTED_MS = 100;
+
+/** Other systems may give this folder a size that means something else. */
+let folder: number | null | undefined = process.platform === 'linux' ? undefined : null;
+let lastTrial = { open: 0, at: -Infinity };
 
 /** Throws EMFILE or ENFILE. Another thread can still take the descriptors after this check. */
 export function assertFreeDescriptors(): void {
   if (process.platform === 'win32') return;
+  // A trial costs some percent of a command, so it is repeated only if more files are open.
+  const [open, at] = [countOpen(), performance.now()];
+  if (open > 0 && open <= lastTrial.open && at - lastTrial.at < TRUSTED_MS) return;
+  tryToOpen();
+  lastTrial = { open, at };
+}
+
+/** Since Linux 6.2 the size of this folder is the number of open descriptors. Before, it is 0. */
+function countOpen(): number {
+  try {
+    if (folder === undefined) folder = openSync('/proc/self/fd', 'r');
+    return folder === null ? 0 : fstatSync(folder).size;
+  } catch {
+    folder = null;
+    return 0;
+  }
+}
+
+function tryToOpen(): void {
   const opened: number[] = [];
   try {
     while (opened.length < OF_EVENT_LOOP) opened.push(openSync(devNull, 'r'));
