@@ -14,8 +14,6 @@ const FILE = new URL('../../scenarios/disks/repair-in-silence.yaml', import.meta
  */
 const SEEDS = 40;
 const REPAIRS = 3;
-/** In microseconds of the run: no client sends a request between these two times. */
-const SILENCE = [4_000_000, 8_000_000] as const;
 
 it('a repair ends without any new command', () => {
   const loaded = parseScenario(readFileSync(FILE, 'utf8'));
@@ -31,7 +29,7 @@ it('a repair ends without any new command', () => {
             if (core.repairUntil > 0) since = world.now;
           },
           onStep(member: MemberView, message) {
-            if (message.type === 'Propose') expect(inSilence(world.now)).toBe(false);
+            if (message.type === 'Propose') expect(since, 'a command during the repair').toBe(0);
             if (since === 0 || member.raft?.repairUntil !== 0 || !member.metDamage) return;
             took.push(world.now - since);
             since = 0;
@@ -46,7 +44,3 @@ it('a repair ends without any new command', () => {
   // Its successor was elected meanwhile.
   for (const micros of took) expect(micros).toBeLessThan(1_000_000);
 });
-
-function inSilence(now: number): boolean {
-  return now >= SILENCE[0] && now < SILENCE[1];
-}

@@ -73,7 +73,8 @@ test('every rule and every check has a proof, and every proof a rule', () => {
   // The first needs a protocol, and the second tables (test/mutants/planted/tables.ts).
   const elsewhere = ['S22.contract', 'S22.unique'];
   const checks = CHECKS.filter(({ id, rule }) => !others.includes(rule) && !elsewhere.includes(id));
-  const ids = [...rules, ...checks.map(({ id }) => id)];
+  // Only steady runs check L10, so a campaign does not expect it.
+  const ids = [...rules, 'L10', ...checks.map(({ id }) => id)];
   expect(Object.keys(RULE_PROOFS).sort()).toEqual(ids.sort());
 });
 
