@@ -493,7 +493,7 @@ export const RULE_PROOFS = {
   'S25.scan': {
     bug: patch(
       'replica/src/snapshots/snapshots.ts',
-      'state.disk === null || this.#sender.needsBytes);',
+      'state.disk === null || this.sender.needsBytes);',
       'true);',
     ),
     in: scenario({ cluster: ON_DISK }),
