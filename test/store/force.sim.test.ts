@@ -189,7 +189,7 @@ test('damaged files are kept until the missing entries are restored, and no long
   member.store.persist(write(1, 2, entries(31, 50, 1, 400)));
   await member.settled();
   expect(readdirSync(directory)).toContain('store-000001.kept');
-  member.store.persist(write(2, 2, entries(51, 60, 1, 400)));
+  member.store.persist({ ...write(2, 2, entries(51, 60, 1, 400)), repairUntil: 0 });
   await member.settled();
   await member.close();
   expect(readdirSync(directory).sort()).toEqual(['lock', 'store-000002']);
