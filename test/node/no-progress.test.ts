@@ -27,6 +27,25 @@ test('a pause of the process is no stall', () => {
   expect(reportedAfter(600, () => repair(), 300)).toEqual([]);
 });
 
+test('a long scan is progress for what waits behind it, and many short ones are not', () => {
+  const progressDuring = (limit) => {
+    const cluster = new RowsCluster({ members: 1 });
+    for (let n = 0; n < 800; n += 1) cluster.write(['put', 'n', `key${n}`, n]);
+    cluster.save();
+    const scan = { type: 'Query', mode: 'stale', query: ['scan', 'n', '', limit] };
+    for (let n = 0; n < 800 / limit; n += 1) cluster.ask(1, scan);
+    cluster.ask(1, { type: 'Command', sessionId: 0, sequence: 0, firstIncomplete: 0, command: 0 });
+    cluster.ask(1, scan);
+    const seen = new Set();
+    for (let ms = 0; ms < 200; ms += 1) {
+      cluster.run(1);
+      for (const { progress } of cluster.replica(1).heldStates()) seen.add(progress.split(' ')[1]);
+    }
+    return seen.size;
+  };
+  expect([progressDuring(800) > 1, progressDuring(8)]).toEqual([true, 1]);
+});
+
 test('a leader reports a follower that takes no chunks, but not one that is down', () => {
   const cluster = new RowsCluster({ members: 3 });
   const check = watchProgress(cluster.replica(1), { now: () => cluster.now }, 300);

@@ -24,6 +24,8 @@ test.each(['leader', 'follower'] as const)('a disk fills up at the %s of five me
   cluster.run(25);
   const { raft, appliedIndex } = cluster.replica(id);
   expect(raft.commitIndex).toBe(appliedIndex + 1);
+  // DISK_FULL reports this, and NO_PROGRESS must not.
+  expect([...cluster.replica(id).heldStates()]).toEqual([]);
 
   for (const read of READS) {
     expect(cluster.call(id, read, 50)).toMatchObject({

@@ -4,7 +4,7 @@
  * with unequal disks and links.
  */
 
-import { HIGHEST_LEVEL, TEMPORARY_STATES, type TemporaryStateName } from 'seedraft/replica';
+import { HIGHEST_LEVEL, type TemporaryStateName } from 'seedraft/replica';
 import { type FaultPlan, type Plan, STEADY_LOADS } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
@@ -20,6 +20,9 @@ type Load = NonNullable<Plan['steady']>;
 const LENGTH: Micros = 48 * TIMEOUT;
 /** A member that returns at this time finds that the entries which it lacks are compacted. */
 const BACK: Micros = START + 3 * TIMEOUT;
+
+/** The mean time of the slowest links and disks that are still healthy. */
+const SLOW_MEAN: Micros = 12_000;
 
 interface Cause {
   /** The loads under which the state can come about. */
@@ -106,12 +109,13 @@ function interruptedTransfer(draw: Draw, { members }: Plan): Fault[] {
   ];
 }
 
-/** A member under repair that is slower than the others never has the newest committed entry. */
-function oldCopy(draw: Draw, { members }: Plan): Fault[] {
+/** A member whose disk is slower than the others' has never stored the newest committed entry. */
+function oldCopy(draw: Draw, { members, disk }: Plan): Fault[] {
   const target = members.at(-1)!.name;
+  const slower = { target, factor: SLOW_MEAN / disk.fsync.mean };
   return [
     ...leaderN1(),
-    ...(draw.chance('slower', 700_000) ? slowLinks(members, target) : []),
+    ...(draw.chance('slower', 800_000) ? [lasting(START, 'disk-slow', slower)] : []),
     // The copy must lack entries, also if clients fall silent.
     once(START, 'old-copy', { target, age: draw.between('age', 1, 2) * TIMEOUT }),
   ];
@@ -234,6 +238,15 @@ const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
   ),
 };
 
+/** These are drawn twice as often, since runs for other states hardly ever hold them. */
+const RARE: readonly TemporaryStateName[] = [
+  'repair',
+  'promotion',
+  'preferred leader',
+  'sending a snapshot',
+  'cluster time',
+];
+
 const SOUND_ARCHIVE = {
   interval: 250_000,
   backupEvery: 60_000_000,
@@ -246,7 +259,7 @@ const SOUND_ARCHIVE = {
 
 /** `given` is the load that the scenario has chosen, if any. */
 export function withLastingState(drawn: Plan, draw: Draw, given: Load | undefined): Plan {
-  const name = draw.pick('state', Object.keys(TEMPORARY_STATES) as TemporaryStateName[]);
+  const name = draw.pick('state', [...(Object.keys(CAUSES) as TemporaryStateName[]), ...RARE]);
   const cause = CAUSES[name];
   const steady = given ?? draw.pick('load', cause.loads);
   const { state: _, unbound: __, ...long } = withLongFault(drawn, draw, LENGTH);
@@ -270,7 +283,7 @@ export function withLastingState(drawn: Plan, draw: Draw, given: Load | undefine
     disk: {
       ...CALM_DISK,
       fsync: around(draw.pick('fsync', [500, 3_000])),
-      read: around(SCAN_TIME),
+      read: place === 'disk' && steady === 'scans' ? around(SCAN_TIME) : CALM_DISK.read,
     },
     workload: { ...CALM_WORKLOAD, kind: isOwn ? 'own' : 'kv', clients: 2, rate: 10, retries: 20 },
   };
@@ -307,5 +320,5 @@ function inequalities({ members }: Plan, draw: Draw): Fault[] {
 function slowLinks(members: Plan['members'], to: string): Fault[] {
   return members
     .filter(({ name }) => name !== to)
-    .map(({ name: from }) => lasting(TIMEOUT, 'network', { from, to, latency: around(12_000) }));
+    .map(({ name: from }) => lasting(TIMEOUT, 'network', { from, to, latency: around(SLOW_MEAN) }));
 }

@@ -21,7 +21,7 @@ interface DiskState {
 
 export class Health implements Observer {
   readonly #world: World;
-  /** The longest mean time of a healthy message or disk operation. */
+  /** The longest mean time of a healthy message or sync. */
   readonly #slowest: Micros;
   readonly #disks = new Map<MemberId, DiskState>();
 
@@ -70,7 +70,7 @@ export class Health implements Observer {
   #isHealthy(member: SimMember): boolean {
     const { now, plan, committedConfiguration } = this.#world;
     const { isFull = false, factor = 1, stalledUntil = 0 } = this.#disks.get(member.id) ?? {};
-    const slowestOperation = factor * Math.max(plan.disk.fsync.mean, plan.disk.read.mean);
+    const sync = factor * plan.disk.fsync.mean;
     return (
       member.status === 'up' &&
       committedConfiguration.members.some(({ id }) => id === member.id) &&
@@ -81,7 +81,7 @@ export class Health implements Observer {
       member.diskFaults === 'none' &&
       !isFull &&
       stalledUntil <= now &&
-      slowestOperation <= this.#slowest
+      sync <= this.#slowest
     );
   }
 
