@@ -1,6 +1,7 @@
 /** Proves that NO_PROGRESS names a state that has stalled, and never one that is merely old. */
 import { expect, test } from 'vitest';
 import { watchProgress } from '../../packages/node/src/health/no-progress.ts';
+import { RowTable } from '../../packages/replica/src/rows/row-table.ts';
 import { RowsCluster } from '../replica/rows-cluster.ts';
 
 /** Returns the subjects that are reported after `seconds`, with one check every `step` seconds. */
@@ -28,22 +29,15 @@ test('a pause of the process is no stall', () => {
 });
 
 test('a long scan is progress for what waits behind it, and many short ones are not', () => {
-  const progressDuring = (limit) => {
-    const cluster = new RowsCluster({ members: 1 });
-    for (let n = 0; n < 800; n += 1) cluster.write(['put', 'n', `key${n}`, n]);
-    cluster.save();
-    const scan = { type: 'Query', mode: 'stale', query: ['scan', 'n', '', limit] };
-    for (let n = 0; n < 800 / limit; n += 1) cluster.ask(1, scan);
-    cluster.ask(1, { type: 'Command', sessionId: 0, sequence: 0, firstIncomplete: 0, command: 0 });
-    cluster.ask(1, scan);
-    const seen = new Set();
-    for (let ms = 0; ms < 200; ms += 1) {
-      cluster.run(1);
-      for (const { progress } of cluster.replica(1).heldStates()) seen.add(progress.split(' ')[1]);
-    }
-    return seen.size;
+  let answer;
+  const rows = new RowTable({}, { read: (_view, _from, _before, take) => (answer = take) }, 0, []);
+  const scan = (pages) => {
+    rows.load([{ from: 'a', before: 'z' }]);
+    for (let page = 1; page <= pages; page += 1) answer([], page === pages);
+    rows.unload();
+    return rows.scanProgress;
   };
-  expect([progressDuring(800) > 1, progressDuring(8)]).toEqual([true, 1]);
+  expect([40, 40, 40, 200].map(scan)).toEqual([0, 0, 0, 3]);
 });
 
 test('a leader reports a follower that takes no chunks, but not one that is down', () => {

@@ -6,6 +6,7 @@
 import { memberOf } from 'seedraft/core';
 import type { Components } from './components.ts';
 import type { HeldState } from './contract/temporary-states.ts';
+import { RETAIN_ELECTION_TIMEOUTS } from './snapshots/sender.ts';
 
 /** `slowTransferAt` is the last time that a part of a large message arrived. */
 export function* heldStates(components: Components, slowTransferAt: number): Generator<HeldState> {
@@ -49,10 +50,12 @@ function* statesOfLeader(
   if (isSettled && configuration.outgoing !== null && configuration.autoLeave)
     yield { name: 'joint configuration', member: member.id };
 
+  // A follower that cannot store its entries answers only now and then.
+  const patience = RETAIN_ELECTION_TIMEOUTS * config.electionTimeoutMax;
   const mayPromote = config.autoPromote && isSettled && configuration.outgoing === null;
   for (const { id, state, silentFor, matchIndex, lastIndex } of raft.status().followers) {
     const entry = memberOf(configuration, id);
-    if (entry === undefined || silentFor >= config.electionTimeoutMax) continue;
+    if (entry === undefined || silentFor >= patience) continue;
     const isBehind = matchIndex < commitIndex;
     if (state === 'snapshot') {
       const progress = snapshots.sender.progressOf(id);

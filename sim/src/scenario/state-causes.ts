@@ -181,7 +181,13 @@ const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
   'waiting write': { ...oneFaultyMember, loads: ['writes', 'scans'] },
   'waiting read': by(absence, UNDER_SCANS),
   'catch-up': by(absence, { loads: ['none', 'none', 'writes'] }),
-  repair: by(oldCopy, { loads: ['writes', 'writes', 'writes', 'scans', 'none'] }),
+  repair: {
+    loads: ['writes', 'writes', 'writes', 'scans', 'none'],
+    plan: (plan, draw) => ({
+      network: { ...plan.network, latency: around(250) },
+      faults: oldCopy(draw, plan),
+    }),
+  },
   'unapplied entries': by(absence, UNDER_SCANS),
   'unsaved rows': by(() => [], UNDER_SCANS),
   promotion: {
@@ -291,7 +297,9 @@ export function withLastingState(drawn: Plan, draw: Draw, given: Load | undefine
   const { faults: causes, ...settings } = cause.plan(calm, draw);
   const plan = { ...calm, ...settings };
   const silence = steady === 'none' ? [lasting(BACK - TIMEOUT, 'client-storm', { rate: 0 })] : [];
-  const faults = [...inequalities(plan, draw), ...silence, ...causes].map((one, id) => ({
+  // A cause that slows one disk needs the others to be faster.
+  const unequal = causes.some(({ fault }) => fault === 'disk-slow') ? [] : inequalities(plan, draw);
+  const faults = [...unequal, ...silence, ...causes].map((one, id) => ({
     ...one,
     id,
   }));
