@@ -77,7 +77,7 @@ test.each(['mixed', 'restarts', 'cuts', 'joins'])('the scenario %s is short', as
 });
 
 test('each long scenario takes the place of a short one for about one seed in twenty', () => {
-  const rare = { ...members.rare, scenarios: members.rare.scenarios.map(defineScenario) };
+  const { rare } = members;
   const programs = { machines: ['store-1', 'store-2', 'store-3'], rare };
   const mixed = defineScenario(scenarioNamed('mixed'));
   const plans = Array.from({ length: 400 }, (_, at) =>

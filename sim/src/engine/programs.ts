@@ -3,13 +3,13 @@
  * them.
  */
 import type { Plan } from '../plan/plan.ts';
-import type { Scenario } from '../scenario/schema.ts';
 import type { PlayOptions, RunResult } from './result.ts';
 
-export interface RareScenarios<One> {
+interface RareScenarios {
   readonly insteadOf: string;
   readonly oneIn: number;
-  readonly scenarios: readonly One[];
+  /** As a config lists them. */
+  readonly scenarios: readonly Readonly<Record<string, unknown>>[];
 }
 
 export interface SimulatedPrograms {
@@ -27,7 +27,7 @@ export interface SimulatedPrograms {
   /** @internal Whether they drive cores, at whose steps crashes can be aimed. */
   readonly hasCores?: boolean;
   /** @internal Each of `scenarios` takes the place of `insteadOf` for about one seed in `oneIn`. */
-  readonly rare?: RareScenarios<Scenario> | undefined;
+  readonly rare?: RareScenarios | undefined;
   /** The rules that must hold, and the points that should be seen, by name. */
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];

@@ -8,7 +8,8 @@ import { expandSeed, Randomness } from '../time/random.ts';
 import { CALM_WORKLOAD, PROGRAM_LOAD_DIVISOR } from './defaults.ts';
 import { withNumbers } from './plan-common.ts';
 import { planPeers } from './plan-peers.ts';
-import type { Scenario } from './schema.ts';
+import { defineScenario } from './scenario.ts';
+import type { Scenario, ScenarioInput } from './schema.ts';
 import { withTimeScale } from './time-scale.ts';
 import { lineageOf } from './variation.ts';
 
@@ -55,7 +56,8 @@ function rareOr(usual: Scenario, seed: string, { rare }: SimulatedPrograms): Sce
   // A campaign begins with a run that has no swarm, and must have no faults.
   if (usual.name !== rare?.insteadOf || usual.swarm.length === 0) return usual;
   const draw = new Randomness(expandSeed(lineageOf(seed)[0]!)).draw('plan.rare', 0);
-  return rare.scenarios[draw.between('scenario', 0, rare.oneIn - 1)] ?? usual;
+  const chosen = rare.scenarios[draw.between('scenario', 0, rare.oneIn - 1)];
+  return chosen === undefined ? usual : defineScenario(chosen as ScenarioInput);
 }
 
 function planAtUsualPace(scenario: Scenario, seed: string, programs: SimulatedPrograms): Plan {

@@ -6,15 +6,13 @@ import { appendFileSync } from 'node:fs';
 import path from 'node:path';
 import { isMainThread } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
-import {
-  defineScenario,
-  type Plan,
-  type PlayOptions,
-  type Recorded,
-  type RecordingPrograms,
-  type RunResult,
-  type ScenarioInput,
-  type WorldView,
+import type {
+  Plan,
+  PlayOptions,
+  Recorded,
+  RecordingPrograms,
+  RunResult,
+  WorldView,
 } from 'seedraft/sim';
 import { impossibleFaults, machinesOf } from '#programs/config';
 import type { Attachments } from '#support/bundle';
@@ -51,10 +49,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
     this.without = impossibleFaults(machinesOf(config));
     this.hasClient = config.client !== undefined;
     this.hasCores = Boolean(config.raft);
-    this.rare = config.rare && {
-      ...config.rare,
-      scenarios: config.rare.scenarios.map((one) => defineScenario(one as ScenarioInput)),
-    };
+    this.rare = config.rare;
     this.#needsPreparing = machinesOf(config).some(({ server }) => server !== undefined);
     this.rules = Object.keys({ ...always, ...eventually });
     this.sometimes = Object.keys(sometimes);
