@@ -59,7 +59,8 @@ function* statesOfLeader(
     const isBehind = matchIndex < commitIndex;
     if (state === 'snapshot') {
       const progress = snapshots.sender.progressOf(id);
-      if (progress !== null) yield { name: 'sending a snapshot', member: id, progress };
+      if (progress !== null)
+        yield { name: 'sending a snapshot', member: id, progress: `${progress} ${slowTransferAt}` };
     } else if (entry.role === 'learner') {
       // A learner that is behind may be loading a snapshot, or be too slow for the load.
       if (mayPromote && !entry.demoted && !isBehind) yield { name: 'promotion', member: id };

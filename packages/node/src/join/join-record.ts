@@ -1,7 +1,8 @@
 /**
  * Remembers that a member has been a voter, so that it does not ask for a promotion after an
  * operator has demoted it. The configuration says that only from feature level 2 on, and the log
- * only until it is compacted. So an empty file `joined-INCARNATION` in the data directory does.
+ * only until it is compacted. So the member creates the empty file `joined-INCARNATION` in its data
+ * directory.
  */
 import { existsSync } from 'node:fs';
 import path from 'node:path';

@@ -21,9 +21,10 @@ interface Transfer {
   readonly snapshot: SnapshotMetadata;
   /** When the receiver last asked for a chunk; null if the core sends them. */
   fetchedAt: number | null;
-  /** The most bytes that the receiver has had. One that keeps starting again gets no further. */
+  /** How many bytes the receiver has now. It has fewer than before if it has started again. */
+  offset: number;
+  /** The most that it has ever had. Only more renews the hold, since it may start again for ever. */
   stored: number;
-  isRepeating: boolean;
   /** When the transfer last got further, and the bytes of rows that were written by then. */
   movedAt: number;
   writtenThen: number;
@@ -97,7 +98,7 @@ export class SnapshotSender {
     const { to, snapshot, offset } = message;
     let transfer = this.#transfers.get(to);
     if (transfer?.snapshot.id !== snapshot.id) {
-      transfer = { snapshot, fetchedAt, stored: 0, isRepeating: false, movedAt: 0, writtenThen: 0 };
+      transfer = { snapshot, fetchedAt, offset: 0, stored: 0, movedAt: 0, writtenThen: 0 };
       this.#transfers.set(to, transfer);
       this.#noteMoved(transfer);
     }
@@ -117,7 +118,7 @@ export class SnapshotSender {
   noteStored(receiver: MemberId, snapshotId: string, bytes: number): void {
     const transfer = this.#transfers.get(receiver);
     if (transfer?.snapshot.id !== snapshotId) return;
-    transfer.isRepeating = bytes < transfer.stored;
+    transfer.offset = bytes;
     if (bytes <= transfer.stored) return;
     transfer.stored = bytes;
     this.#noteMoved(transfer);
@@ -126,7 +127,7 @@ export class SnapshotSender {
   /** Called when a receiver reports a part of a message. On a slow link one chunk takes long. */
   noteArriving(receiver: MemberId): void {
     const transfer = this.#transfers.get(receiver);
-    if (transfer === undefined || transfer.isRepeating) return;
+    if (transfer === undefined || transfer.offset < transfer.stored) return;
     if (transfer.stored < transfer.snapshot.size) this.#noteMoved(transfer);
   }
 
@@ -141,10 +142,10 @@ export class SnapshotSender {
    * Changes when a follower gets further with its snapshot. It is null while the follower waits for
    * one, which may take long if the state is large, or if all views are in use.
    */
-  progressOf(follower: MemberId): number | null {
+  progressOf(follower: MemberId): string | null {
     const transfer = this.#transfers.get(follower);
     if (transfer === undefined) return null;
-    return transfer.stored === 0 ? 0 : transfer.movedAt;
+    return `${transfer.offset} ${transfer.stored > 0 && transfer.movedAt}`;
   }
 
   /** Called when a snapshot with bytes is durable. The members that have waited get this one. */
