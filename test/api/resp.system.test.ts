@@ -77,6 +77,14 @@ test('TTLs count down without writes, and keys expire', async () => {
   await expectAll([
     [['TTL', 'short'], ':-2\r\n'],
     [['SET', 'k', 'v', 'PX', '0'], "-ERR invalid expire time in 'set' command\r\n"],
+    [
+      ['PEXPIRE', 'k', '9007199254740991'],
+      "-ERR invalid expire time in 'pexpire' command: the longest is 4503599627370496 ms\r\n",
+    ],
+    [
+      ['EVAL', "#!lua flags=allow-oom,no-writes\nreturn redis.pcall('set', 'short', 1)", '0'],
+      '-ERR Write commands are not allowed from read-only scripts.\r\n',
+    ],
     [['EXPIRE', 'nothing', '5'], ':0\r\n'],
     [['SET', 'k', 'v'], OK],
     [['EXPIRE', 'k', '100', 'XX', 'LT'], ':0\r\n'],

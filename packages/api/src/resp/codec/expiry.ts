@@ -14,6 +14,9 @@ export const EXPIRY_UNITS: readonly ExpiryUnit[] = ['EX', 'PX', 'EXAT', 'PXAT'];
 export function timeLeft(argument: Buffer | undefined, unit: ExpiryUnit, command: string): number {
   const given = integerOf(argument);
   const ms = unit === 'EX' || unit === 'EXAT' ? given * 1000n : given;
+  // Redis takes expiries of up to about 2^63 ms, so only below that is the limit ours.
+  if (ms > MAX_EXPIRY_MS && ms < 2n ** 62n)
+    throw invalidExpiry(command, `: the longest is ${MAX_EXPIRY_MS} ms`);
   if (ms > MAX_EXPIRY_MS || ms < -MAX_EXPIRY_MS) throw invalidExpiry(command);
   return Number(ms) - (unit === 'EXAT' || unit === 'PXAT' ? Date.now() : 0);
 }
@@ -24,6 +27,6 @@ export function optionTime(argument: Buffer, unit: ExpiryUnit, command: string):
   return Math.max(1, timeLeft(argument, unit, command));
 }
 
-function invalidExpiry(command: string): Error {
-  return failure(`ERR invalid expire time in '${command}' command`);
+function invalidExpiry(command: string, limit = ''): Error {
+  return failure(`ERR invalid expire time in '${command}' command${limit}`);
 }

@@ -46,11 +46,14 @@ interface EvalMode {
   readonly isReadOnly?: boolean;
 }
 
+/** The other flags of a script's first line concern Redis's replicas, cluster and memory. */
+const NO_WRITES = /^#![^\n]*[=,]no-writes\b/;
+
 function planEval(
   [, text, count, ...rest]: Arguments,
   session: RedisSession,
   commands: CommandTable,
-  { isBySha = false, isReadOnly = false }: EvalMode,
+  mode: EvalMode,
 ): Plan {
   const keyCount = integerOf(count);
   if (keyCount > rest.length) {
@@ -60,12 +63,13 @@ function planEval(
 
   const { scripts } = session.server;
   const sourceOrSha = text!.toString('latin1');
-  const sha = isBySha ? sourceOrSha.toLowerCase() : scripts.add(sourceOrSha);
+  const sha = mode.isBySha ? sourceOrSha.toLowerCase() : scripts.add(sourceOrSha);
   const source = scripts.sourceOf(sha);
   if (source === undefined) throw failure('NOSCRIPT No matching script. Please use EVAL.');
 
   const [keys, args] = [rest.slice(0, Number(keyCount)), rest.slice(Number(keyCount))];
   const script: Script = { sha, source, keys, args, seed: randomUUID() };
+  const isReadOnly = mode.isReadOnly === true || NO_WRITES.test(source);
   const { namespace, readsStale } = session;
   const scriptSession = session.forScript();
   const work: Work = {
