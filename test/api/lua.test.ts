@@ -3,7 +3,11 @@
  * expected values are those of Redis 7.0; test/soak/scripts compares drawn scripts with a real one.
  */
 import { expect, test } from 'vitest';
-import { SEARCH_TOO_LONG, TOO_LARGE } from '../../packages/api/src/resp/scripts/limits.ts';
+import {
+  SEARCH_TOO_LONG,
+  TOO_LARGE,
+  TOO_LONG,
+} from '../../packages/api/src/resp/scripts/limits.ts';
 import { Lua, sha1Of } from '../../packages/api/src/resp/scripts/lua.ts';
 import { replyOf } from '../../packages/api/src/resp/scripts/lua-values.ts';
 
@@ -32,6 +36,14 @@ test.each([
   ['bit.tobit(2.5) .. bit.tobit(3.5) .. bit.tohex(2^40 + 255, -3) .. bit.tohex(1, 0)', '240FF'],
   ['cjson.encode({1e-5, 2^53, 99999999999999})', '[1e-05,9.007199254741e+15,99999999999999]'],
   [`cjson.decode('["a\\nb", 0x10]')[2]`, 16],
+  ['math.frexp(1024) and select(2, math.frexp(1/0))', 0],
+  ['tostring(cjson.null)', 'userdata: (nil)'],
+  ["tonumber(' -NaN') .. tonumber('nan') .. cjson.decode('-nan')", '-nannan-nan'],
+  ["('aaba'):find('(a*)b%1$')", 2],
+  ["('a  bb  b'):match('^(.-)( *)b+%2b')", 'a'],
+  ["('a   b '):match('^(.-)( *)b%2$')", 'a  '],
+  ["('a \\t b'):match('^([a ]-)%s*$') == nil", true],
+  ["('a  b  =c'):match('^(.-)%s+=')", 'a  b'],
   ['redis.sha1hex(nil)', sha1Of('')],
 ])('%s', (expression, expected) => {
   expect(run(`return ${expression}`)).toBe(expected);
@@ -53,6 +65,32 @@ test.each([
 test('a result is neither cut off nor replaced silently', () => {
   expect(replyOf(run('return {1, type, cjson.null, 2}'))).toEqual([1n, null, null, 2n]);
   expect(replyOf(run('return {double = 1.5}')).message).toContain('cannot return {double=...}');
+});
+
+test('a list with a gap has the length that it has in Redis', () => {
+  expect(run('ARGV[2] = nil return #ARGV', 'a', 'b', 'c')).toBe(1);
+});
+
+test.each([
+  "tonumber(('0'):rep(1e6), 16)",
+  "('%d' .. ('%%'):rep(5e5)):format(-1)",
+  "local text = ('0'):rep(1e6) for i = 1, 30 do tonumber(text) end",
+  `local json = '"' .. ('a'):rep(1e6) .. '"' for i = 1, 30 do cjson.decode(json) end`,
+  "local text = ('a'):rep(1e6) for i = 1, 30 do pcall(cjson.encode, {text, type}) end",
+])('work on a long text counts as steps: %s', (source) => {
+  expect(run(source)).toEqual({ kind: 'exceeded', text: TOO_LONG });
+  expect(run("return tonumber('ff', 16)")).toBe(255);
+});
+
+test.each([
+  ["('x' .. (' '):rep(40)):rep(25000)", 41 * 25_000 - 40],
+  ["'a' .. (' '):rep(1e6) .. 'b'", 1_000_002],
+])('a megabyte with inner spaces can be trimmed: %s', (text, length) => {
+  expect(run(`return #(${text}):match('^%s*(.-)%s*$')`)).toBe(length);
+});
+
+test('a table can replace as many matches as the manual says', () => {
+  expect(run("return #('a'):rep(500000):gsub('.', {a = 'b'})")).toBe(500_000);
 });
 
 const LIST = 'abcdefgh,'.repeat(20_000);
@@ -79,6 +117,7 @@ test.each([
   ['nested repetitions', "return (','):rep(1000):find('(.*),(.*),(.*);')"],
   ['a caught error', "while true do pcall(string.gfind(text, 'a*a*a*b')) end"],
   ['a plain search', "return text:find(text:sub(1, 100000) .. 'b', 1, true)"],
+  ['a long pattern', "return ('b'):find('^' .. text:sub(1, 250000))"],
   ['many small searches', "while true do text:find('%bab') end"],
 ])('%s cannot block the member, and the next script may search again', (_, source) => {
   const result = run(`local text = ('a'):rep(1000000) ${source}`);

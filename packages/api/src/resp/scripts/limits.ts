@@ -9,7 +9,22 @@ export const MAX_MEMORY = 16 * 1024 * 1024;
 const SPLIT = 'nothing was changed. Split the work over several calls.';
 export const TOO_LONG = `ERR a script takes at most ${MAX_STEPS} steps: ${SPLIT}`;
 export const TOO_LARGE = `ERR a script has at most ${MAX_MEMORY} bytes of memory: ${SPLIT}`;
-export const SEARCH_TOO_LONG = `ERR the patterns of a script take at most ${MAX_SEARCH_STEPS} steps: nothing was changed. Replace .* and .- with narrower classes such as [^,]*, or search a shorter text.`;
+export const SEARCH_TOO_LONG = `ERR the patterns of a script take at most ${MAX_SEARCH_STEPS} steps: nothing was changed. Search or replace in less text per call. If a pattern has .* or .-, use a narrower class such as [^,]*.`;
 
 /** Ends a script, which cannot catch it. The message is the reply. */
 export class LimitExceeded extends Error {}
+
+/** The steps that one script has taken, in Lua and in the library functions that are written here. */
+export class Steps {
+  used = 0;
+
+  spend(steps: number): void {
+    this.used += steps;
+    if (this.used > MAX_STEPS) throw new LimitExceeded(TOO_LONG);
+  }
+
+  /** Reading or writing four bytes counts as a step. */
+  scan(bytes: number): void {
+    this.spend(bytes >> 2);
+  }
+}

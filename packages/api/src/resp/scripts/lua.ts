@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { Library } from './library/library.ts';
-import { LimitExceeded, MAX_MEMORY, MAX_STEPS, TOO_LARGE, TOO_LONG } from './limits.ts';
+import { LimitExceeded, MAX_MEMORY, MAX_STEPS, Steps, TOO_LARGE, TOO_LONG } from './limits.ts';
 import { Heap, type LuaModule, type Pointer } from './lua-module.ts';
 import type { LuaValue } from './lua-values.ts';
 import { PRELUDE } from './prelude.ts';
@@ -58,7 +58,7 @@ export class Lua {
   #job: LuaJob | null = null;
   #shouldRun = false;
   #result: LuaResult | null = null;
-  #hookCalls = 0;
+  readonly #steps = new Steps();
   /** The reply for a limit that the script has exceeded. */
   #exceeded: string | null = null;
   #resultBytes = 0;
@@ -104,7 +104,7 @@ export class Lua {
     this.#job = job;
     this.#shouldRun = shouldRun;
     this.#result = null;
-    this.#hookCalls = 0;
+    this.#steps.used = 0;
     this.#exceeded = null;
     this.#library.reset(job.random);
 
@@ -123,14 +123,14 @@ export class Lua {
   }
 
   #lastError(): string {
-    const stack = new Stack(this.#heap, this.#state);
+    const stack = new Stack(this.#heap, this.#state, this.#steps);
     return textOrEmpty(stack, stack.top());
   }
 
   #toC(work: LuaFunction): Pointer {
     return this.#module.addFunction((state) => {
       try {
-        return work(new Stack(this.#heap, state!));
+        return work(new Stack(this.#heap, state!, this.#steps));
       } catch (thrown) {
         if (!(thrown instanceof LimitExceeded)) throw thrown;
         this.#exceeded ??= thrown.message;
@@ -164,8 +164,8 @@ export class Lua {
    * script that catches errors in a loop would otherwise continue.
    */
   #onHook(state: Pointer): undefined {
-    this.#hookCalls += 1;
-    if (this.#hookCalls > MAX_STEPS / STEPS_PER_HOOK) this.#exceeded ??= TOO_LONG;
+    this.#steps.used += STEPS_PER_HOOK;
+    if (this.#steps.used > MAX_STEPS) this.#exceeded ??= TOO_LONG;
     if (this.#exceeded !== null || this.#result?.kind === 'abandoned') this.#stop(state);
   }
 
@@ -308,7 +308,8 @@ function push(stack: Stack, value: LuaValue): void {
   else if (value === null) stack.pushNil();
   else {
     stack.reserve(4);
-    module._lua_createtable(state, value.size, 0);
+    // The length of a list with gaps depends on how it has grown, so it starts empty as in Redis.
+    module._lua_createtable(state, 0, 0);
     for (const [name, one] of value) {
       push(stack, name);
       push(stack, one);

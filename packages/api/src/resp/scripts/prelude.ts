@@ -18,6 +18,9 @@ end
 
 string.dump = nil
 getmetatable('').__metatable = false
+debug.setmetatable(cjson.null, {
+  __tostring = function() return 'userdata: (nil)' end, __metatable = false,
+})
 
 local function load(source, name)
   if source:byte() == 27 then return nil, 'bytecode is not taken' end

@@ -3,6 +3,7 @@
  * library functions, so values are read from memory, in the layout of Lua 5.1 with 32-bit pointers.
  * That is safe because the module's version is pinned.
  */
+import type { Steps } from './limits.ts';
 import type { Heap, LuaModule, Pointer } from './lua-module.ts';
 
 export const TYPE = {
@@ -36,8 +37,10 @@ export class Stack {
   readonly heap: Heap;
   readonly module: LuaModule;
   readonly state: Pointer;
+  readonly steps: Steps;
 
-  constructor(heap: Heap, state: Pointer) {
+  constructor(heap: Heap, state: Pointer, steps: Steps) {
+    this.steps = steps;
     this.heap = heap;
     this.module = heap.module;
     this.state = state;
@@ -124,6 +127,14 @@ export class Stack {
   pushNumber(value: number): 1 {
     this.#grow(1);
     this.setNumber(this.top(), value);
+    return 1;
+  }
+
+  /** Our Lua's C library drops the sign of a NaN in `text`, and JavaScript may change it. */
+  pushNaN(text: string): 1 {
+    this.pushNumber(0);
+    const high = /^\s*-/.test(text) ? 0xfff8_0000 : 0x7ff8_0000;
+    this.heap.view().setUint32(this.#slot(this.top()) + 4, high, true);
     return 1;
   }
 

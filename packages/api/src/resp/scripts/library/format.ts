@@ -7,6 +7,8 @@ const DIRECTIVE = /%(?:%|([-+ #0]{0,5})([1-9]\d?)?(?:\.(\d{0,2}))?(.))/gs;
 const RADIX: Readonly<Record<string, number>> = { d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 };
 /** Takes an argument and prints nothing, so that later arguments keep their numbers. */
 const SKIP = '%.0s';
+/** The steps that a directive costs if some integer is wide. */
+const READING_DIRECTIVE = 10;
 
 interface Directive {
   readonly flags: string;
@@ -27,6 +29,7 @@ export function format(stack: Stack): number {
 
   index = 1;
   const replace = (whole: string, ...parts: (string | undefined)[]): string => {
+    stack.steps.spend(READING_DIRECTIVE);
     const [flags = '', width, digits, letter] = parts;
     if (letter === undefined) return whole;
     index += 1;
@@ -35,7 +38,9 @@ export function format(stack: Stack): number {
     const directive = { flags, width: Number(width ?? 0), precision, letter };
     return formatInteger(stack.number(index), directive) + SKIP;
   };
-  stack.pushText(stack.text(1).replace(DIRECTIVE, replace));
+  const template = stack.text(1);
+  stack.steps.scan(template.length);
+  stack.pushText(template.replace(DIRECTIVE, replace));
   module._lua_replace(state, 1);
   return callOriginal(stack);
 }

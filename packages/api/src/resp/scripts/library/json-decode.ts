@@ -27,6 +27,7 @@ const OTHER_NUMBER =
 export function decodeJson(stack: Stack): number {
   if (stack.top() !== 1) stack.failArgument(1, 'expected 1 argument');
   const json = stack.text(1);
+  stack.steps.scan(json.length);
   if (json.length >= 2 && json.slice(0, 2).includes('\0'))
     stack.fail('JSON parser does not support UTF-16 or UTF-32');
   new Decoder(stack, json).pushAll();
@@ -138,8 +139,11 @@ class Decoder {
     else {
       const other = this.#take(OTHER_NUMBER);
       if (other === null) return 'invalid number';
-      stack.pushText(other);
-      stack.setNumber(stack.top(), stack.number(stack.top()));
+      if (/nan/i.test(other)) stack.pushNaN(other);
+      else {
+        stack.pushText(other);
+        stack.setNumber(stack.top(), stack.number(stack.top()));
+      }
     }
     return 'T_NUMBER';
   }

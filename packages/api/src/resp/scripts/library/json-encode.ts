@@ -33,6 +33,7 @@ class Encoder {
   #counted(json: string): string {
     this.#bytes += Math.max(BYTES_OF_VALUE, json.length);
     if (this.#bytes > MAX_MEMORY) throw new LimitExceeded(TOO_LARGE);
+    this.#stack.steps.scan(Math.max(BYTES_OF_VALUE, json.length));
     return json;
   }
 

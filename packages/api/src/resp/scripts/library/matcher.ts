@@ -47,7 +47,8 @@ export class Matcher {
   /** Finds the first match that begins at `start` or, unless the pattern is anchored, later. */
   search(start: Pointer): boolean {
     const bytes = this.#stack.heap.bytes();
-    const { items, isAnchored, leadingRun } = this.pattern;
+    const { items, isAnchored, leadingRuns } = this.pattern;
+    const leadingRun = leadingRuns[0] ?? null;
     const last = isAnchored ? start : this.end;
     const leading = items[0]?.kind === KIND.one ? items[0].set : null;
     for (let from = start; from <= last; from += 1) {
@@ -129,9 +130,14 @@ export class Matcher {
   }
 
   #shortest(bytes: Uint8Array, start: Pointer, set: Uint8Array, next: number): Pointer {
+    const { end } = this;
+    const run = this.pattern.leadingRuns[next] ?? null;
     for (let at = start; ; at += 1) {
       const to = this.#match(bytes, at, next);
-      if (to !== NO_MATCH || at === this.end || set[bytes[at]!] === 0) return to;
+      if (to !== NO_MATCH) return to;
+      // The failed match has already passed over this run, and counted it.
+      if (run !== null) while (at < end && run[bytes[at]!] === 1 && set[bytes[at]!] === 1) at += 1;
+      if (at === end || set[bytes[at]!] === 0) return NO_MATCH;
     }
   }
 

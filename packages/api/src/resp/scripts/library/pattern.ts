@@ -36,10 +36,11 @@ export interface Pattern {
   /** The error of a malformed item. Lua reports it only if a search gets that far. */
   readonly problem: string;
   /**
-   * The bytes that the pattern begins by repeating, as in `%s+$`. If no match begins at the start of
-   * a run of them, none begins within it, which saves a search from taking quadratic time.
+   * For each item, the bytes that the pattern from there on begins by repeating, as in `%s+$`. If no
+   * match begins at the start of a run of them, none begins within it, which saves a search from
+   * taking quadratic time.
    */
-  readonly leadingRun: ByteSet | null;
+  readonly leadingRuns: readonly (ByteSet | null)[];
 }
 
 const setOf = (has: (byte: number) => boolean): ByteSet =>
@@ -77,19 +78,28 @@ function namedSet(name: string): ByteSet {
 /** `source` ends at its first zero byte, as in Lua. */
 export const compilePattern = (source: string): Pattern => new Compiler(source.split('\0', 1)[0]!);
 
-function findLeadingRun(items: readonly Item[]): ByteSet | null {
-  // What follows the run could depend on where it began.
-  if (items.some(({ kind }) => kind === KIND.sameAs)) return null;
-  const [first, second] = items.filter(({ kind }) => kind !== KIND.open);
-  const repeated = first?.kind === KIND.one && first.set === second?.set ? second : first;
-  return repeated?.kind === KIND.longest || repeated?.kind === KIND.shortest ? repeated.set : null;
+function findLeadingRuns(items: readonly Item[]): (ByteSet | null)[] {
+  // What follows a run could depend on where it began.
+  if (items.some(({ kind }) => kind === KIND.sameAs)) return [];
+  const pastCaptures = (from: number): number => {
+    const kind = items[from]?.kind;
+    return kind === KIND.open || kind === KIND.close ? pastCaptures(from + 1) : from;
+  };
+  return items.map((_, from) => {
+    const at = pastCaptures(from);
+    const [first, second] = [items[at], items[pastCaptures(at + 1)]];
+    const repeated = first?.kind === KIND.one && first.set === second?.set ? second : first;
+    return repeated?.kind === KIND.longest || repeated?.kind === KIND.shortest
+      ? repeated.set
+      : null;
+  });
 }
 
 class Compiler implements Pattern {
   readonly items: Item[] = [];
   readonly isAnchored: boolean;
   readonly captures: Pattern['captures'][number][] = [];
-  readonly leadingRun: ByteSet | null;
+  readonly leadingRuns: Pattern['leadingRuns'];
   problem = '';
   readonly #text: string;
   #at = 0;
@@ -99,7 +109,7 @@ class Compiler implements Pattern {
     this.#text = text;
     this.isAnchored = this.#take('^');
     while (this.#at < text.length && this.problem === '') this.#next();
-    this.leadingRun = findLeadingRun(this.items);
+    this.leadingRuns = findLeadingRuns(this.items);
   }
 
   #add(kind: number, set = ANY, operand = 0): void {

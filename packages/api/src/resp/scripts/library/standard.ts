@@ -5,6 +5,8 @@ import { callOriginal } from './original.ts';
 
 /** Lua's limit for the stack of a C function. */
 const MAX_RESULTS = 8000;
+/** The steps that a digit costs in a base other than 10. */
+const READING_DIGIT = 10;
 const MAX_ULONG = 2n ** 64n - 1n;
 /** Our Lua's C library reads this as 0. */
 const HEX_PREFIX = /^\s*[-+]?0x\s*(?:\0|$)/i;
@@ -17,6 +19,13 @@ export const STANDARD: Readonly<Record<string, LuaFunction>> = {
   'string.char': (stack) => callWithInts(stack, 1, stack.top()),
   'table.concat': (stack) => callWithInts(stack, 3, 4),
   'table.remove': (stack) => callWithInts(stack, 2, 2),
+
+  // Our Lua's C library leaves the exponent of an infinity or a NaN unset.
+  'math.frexp'(stack) {
+    const count = callOriginal(stack);
+    if (!Number.isFinite(stack.number(1))) stack.setNumber(2, 0);
+    return count;
+  },
 
   'string.sub'(stack) {
     const text = stack.string(1);
@@ -70,15 +79,19 @@ export const STANDARD: Readonly<Record<string, LuaFunction>> = {
 
   tonumber(stack) {
     const base = intArgument(stack, 2, 10);
+    const isString = stack.type(1) === TYPE.string;
     if (base === 10) {
-      // Zero also stands for "not a number", and JavaScript may change the sign of a NaN.
+      if (isString) stack.steps.scan(stack.length(stack.string(1)));
+      // Zero also stands for "not a number".
       const value = stack.module._lua_tonumber(stack.state, 1);
       if (Math.abs(value) > 0) return stack.pushNumber(value);
-      const isPrefix = stack.type(1) === TYPE.string && HEX_PREFIX.test(stack.text(1));
+      if (isString && Number.isNaN(value)) return stack.pushNaN(stack.text(1));
+      const isPrefix = isString && HEX_PREFIX.test(stack.text(1));
       return isPrefix ? stack.pushNil() : callWithInts(stack, 2, 2);
     }
     const text = stack.text(1);
     if (base < 2 || base > 36) stack.failArgument(2, 'base out of range');
+    stack.steps.spend(READING_DIGIT * text.length);
     const value = parseUnsignedLong(text, base);
     return value === null ? stack.pushNil() : stack.pushNumber(Number(value));
   },
