@@ -77,7 +77,24 @@ describe.skipIf(!old)('with 0.8.0', () => {
     const last = await start(current, places[1], [first]);
     await last.queries.roles();
     await addTwoAndPromote(upgraded, 2);
-    const roles = await last.queries.roles();
-    expect(roles.map((one) => one.includes('admin 2'))).toEqual([false, false, true, false]);
+    // Only the first member still has the changed default, since the other loaded a snapshot.
+    for (const node of [upgraded, last])
+      expect(await node.queries.roles()).toEqual(['admin 0', 'admin 0', 'admin 2', '']);
+  });
+
+  test('a default stays shared while an older member is down and has not been heard', async () => {
+    const places = [await placeOf(1), await placeOf(2), await placeOf(3)];
+    const startAt = (at: number) => {
+      const peers = places.filter((_, other) => other !== at).map(({ data, ...peer }) => peer);
+      return start(at === 2 ? old : current, places[at], peers);
+    };
+    const founders = await Promise.all([0, 1, 2].map(startAt));
+    await until('level 4', () => founders.every((node) => node.status().level >= 4));
+    await Promise.all(founders.map((node) => node.stop()));
+
+    const upgraded = await Promise.all([0, 1].map(startAt));
+    await addTwoAndPromote(upgraded[0], 0);
+    for (const node of [...upgraded, await startAt(2)])
+      expect(await node.queries.roles()).toEqual(['admin 0', 'admin 0']);
   });
 });

@@ -66,3 +66,32 @@ test('a copy keeps its shape, and what cannot change or be copied keeps its iden
   const kept = [copy.frozen === frozen, copy.url === url, copy.list[0] === copy.list[1]];
   expect([...kept, copy.self === copy]).toEqual([true, true, true, true]);
 });
+
+test('a copy keeps the names in a list, hidden properties and getters', () => {
+  const match = ownCopy('in 2027'.match(/(?<year>\d+)/)!);
+  expect([match[1], match.index, match.groups?.year]).toEqual(['2027', 3, '2027']);
+
+  const key = Symbol();
+  const original = {
+    [key]: [],
+    items: [1],
+    map: Object.assign(new Map(), { name: 'a' }),
+    get count() {
+      return this.items.length;
+    },
+  };
+  Object.defineProperty(original, 'hidden', { value: [7] });
+  const copy = ownCopy(original);
+  expect(Object.getOwnPropertyDescriptors(copy)).toEqual(
+    Object.getOwnPropertyDescriptors(original),
+  );
+  copy.items.push(2);
+  expect([copy.count, original.count, copy.map.name]).toEqual([2, 1, 'a']);
+  for (const name of [key, 'hidden']) expect(copy[name]).not.toBe(original[name]);
+});
+
+test('the copy of a frozen object with changeable parts is frozen too', () => {
+  const originals = [Object.freeze({ in: [] }), Object.freeze([[]])];
+  for (const [at, copy] of ownCopy(originals).entries())
+    expect([copy === originals[at], Object.isFrozen(copy)]).toEqual([false, true]);
+});

@@ -7,7 +7,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
 import { encodeRequest } from '#machine';
 import { callerOf } from '../../../packages/machine/src/tables/callers.ts';
-import { Alone, handlers, resultOf } from './alone.ts';
+import { Alone, handlers, resultOf, START } from './alone.ts';
 
 /** The time limit is 100 ms. The input of `add`, `count` and `mine` is their CPU time. */
 function start(more = () => ({})) {
@@ -80,6 +80,24 @@ const by = (id, name, input) => ({
   ...(id && { caller: callerOf({ id }).bytes }),
 });
 const EXCEEDED = ['LIMIT_EXCEEDED'];
+
+test('without descriptors for a hard stop, calls are refused and timers still run', () => {
+  const ring = {
+    at: ({ total }) => (total === 0 ? alarm : undefined),
+    run(state) {
+      state.total = 1;
+    },
+  };
+  const alarm = START + 1000;
+  const { alone } = start(() => ({ timers: { ring }, queries: { total: ({ total }) => total } }));
+  const inTime = vi.spyOn(alone, 'inTime').mockImplementation(() => {
+    throw Object.assign(new Error('too many open files'), { code: 'EMFILE' });
+  });
+  expect(alone.command('add').rejected).toBe('TRY_AGAIN');
+  alone.tick(2000);
+  inTime.mockRestore();
+  expect(alone.query('total')).toBe(1);
+});
 
 describe('the deadline', () => {
   test.each(['get', 'next', 'field'])(

@@ -24,7 +24,7 @@ import { answerToCheck, type Call, callOf } from '../validation.ts';
 import { digestOfState, unorderedDigest } from '../values/digest.ts';
 import { MeasuredSize } from './measured-size.ts';
 import { chunksOf, heapBytesIn, readSnapshot } from './snapshot.ts';
-import { type Validation, validate, validatedCall } from './validation.ts';
+import { rememberConstants, type Validation, validate, validatedCall } from './validation.ts';
 
 /** Timers that run this often without moving on would hang the member. */
 const MAX_RUNS_AT_ONE_TIME = 100_000;
@@ -76,8 +76,10 @@ export class DefinedMachine<State extends object = object> implements StateMachi
         this.#isBelowLevel3 = level < 3;
       },
       validate: (command, whoLacks, mayCopy) => validate(this.#spec, command, whoLacks, mayCopy),
-      apply: (command, context, validation) => {
-        const call = this.callOf(command, context, validation as Validation | undefined);
+      apply: (command, context, recorded) => {
+        const validation = recorded as Validation | undefined;
+        const call = this.callOf(command, context, validation);
+        if (!(call instanceof Rejection)) rememberConstants(call, command as Request, validation);
         return this.#apply(command, call, context.time, encodeAnswerOrFailure);
       },
       unsendable,

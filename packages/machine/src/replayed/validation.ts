@@ -10,7 +10,7 @@ import { type Rejection, reject } from '../rejection.ts';
 import { parseInput } from '../schema.ts';
 import type { Spec } from '../spec.ts';
 import { type Call, callOf } from '../validation.ts';
-import { ownCopy, sharesChangeable } from '../values/own-copy.ts';
+import { ownCopy, rememberConstant, sharedParts } from '../values/own-copy.ts';
 
 /**
  * - `true`: valid
@@ -37,13 +37,25 @@ export function validate(
   const voter = whoLacks((request as Request)[0]);
   if (voter !== null) return ['UNKNOWN_OPERATION', `${voter} lacks it: upgrade that member first`];
 
-  const given = inputOf(request as Request);
-  const isUnchanged = isDeepStrictEqual(call.input, given);
-  if (mayCopy && typeof call.input === 'object') {
-    const again = parseInput(call.operation.input, given);
-    if (again.ok && sharesChangeable(call.input, again.value)) return COPY;
-  }
-  return isUnchanged ? `${version}@${NODE}` : true;
+  const constants = mayCopy ? constantsIn(call, request as Request) : [];
+  if (constants.some((one) => ownCopy(one) !== one)) return COPY;
+  return isDeepStrictEqual(call.input, inputOf(request as Request)) ? `${version}@${NODE}` : true;
+}
+
+/**
+ * Call this before a handler runs. Without `copy` it may change a constant, which a member that
+ * starts from a later snapshot never sees. Later copies must be the same on both.
+ */
+export function rememberConstants(call: Call, request: Request, validation?: Validation): void {
+  if (validation === COPY) return;
+  for (const one of constantsIn(call, request, validation !== undefined)) rememberConstant(one);
+}
+
+/** A constant is what the schema returns again for another decoding of the same input. */
+function constantsIn({ operation, input }: Call, request: Request, mayEscape = true): object[] {
+  if (typeof input !== 'object') return [];
+  const again = parseInput(operation.input, inputOf(request, mayEscape));
+  return again.ok ? sharedParts(input, again.value) : [];
 }
 
 /** The call of a command that was valid when it was proposed, or why this code cannot read it. */

@@ -87,7 +87,7 @@ export class Commands {
     const validates = this.#raiseLevel.validates();
     if (validates !== true) return validates === null ? null : undefined;
     const whoLacks = (name: string): string | null => this.#peers.whoLacks(name);
-    const mayCopy = !this.#peers.hasMemberBefore090();
+    const mayCopy = this.#peers.areAllSince090();
     return commands.map((command) => state.calls.validate(command, whoLacks, mayCopy));
   }
 

@@ -288,7 +288,8 @@ export interface Definition {
   setLevel(level: number): void;
   /**
    * Returns what the entry is to record about a command. `whoLacks` describes a voter whose version
-   * lacks a command, or returns null. `mayCopy` is false while a member cannot copy an input.
+   * lacks a command, or returns null. `mayCopy` is false while some member may run 0.8.0 or older,
+   * which would give a handler the schema's own constant where the entry asks for a copy.
    */
   validate(command: unknown, whoLacks: (name: string) => string | null, mayCopy: boolean): unknown;
   /** Replaces `StateMachine.apply`. `validation` is undefined in an entry that has none. */

@@ -17,7 +17,7 @@ const NO_FACTS: ProcessFacts = {
 /** Builds the About that a member with wire version 1 does not send. Its `process` is ''. */
 export function aboutOldMember(from: MemberId, to: MemberId, peerAddress: string): About {
   const facts = { ...NO_FACTS, version: '0.1.0', peerAddress };
-  return { type: 'About', from, to, term: 0, level: 1, ...facts };
+  return { type: 'About', from, to, term: 0, level: 1, isBefore090: true, ...facts };
 }
 
 export class KnownPeers {
@@ -79,9 +79,12 @@ export class KnownPeers {
     return null;
   }
 
-  /** Whether some member ran 0.8.0 or older when it last connected. */
-  hasMemberBefore090(): boolean {
-    return this.#configuration().members.some(({ id }) => this.get(id)?.isBefore090);
+  /** Whether every other member has connected, and ran 0.9.0 or later when it last did. */
+  areAllSince090(): boolean {
+    return this.#configuration().members.every(({ id }) => {
+      const about = this.get(id);
+      return id === this.#id || (about !== undefined && !about.isBefore090);
+    });
   }
 
   get limit(): StateLimit | undefined {

@@ -33,7 +33,10 @@ interface Constant {
 export class SchemaConstants {
   readonly #constants = new Map<object, Constant>();
 
-  /** The outputs come from validating `input` twice. What they share, the input may have too. */
+  /**
+   * `first` and `second` come from validating `input` twice. An object that is in both is a constant,
+   * unless the schema has only passed it on from `input`.
+   */
   note(schema: string, input: unknown, first: unknown, second: unknown): void {
     const repeated = objectsIn(second);
     let given: Map<object, string> | undefined;
