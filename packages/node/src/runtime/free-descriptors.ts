@@ -10,6 +10,9 @@ const OF_EVENT_LOOP = 5;
 /** A trial is trusted for this many ms, since the limit can be lowered from outside. */
 const TRUSTED_MS = 100;
 
+/** The testbed replaces `performance.now` with a trap while it runs users' code under a timeout. */
+const realNow = performance.now.bind(performance);
+
 /** Other systems may give this folder a size that means something else. */
 let folder: number | null | undefined = process.platform === 'linux' ? undefined : null;
 let lastTrial = { open: 0, at: -Infinity };
@@ -18,7 +21,7 @@ let lastTrial = { open: 0, at: -Infinity };
 export function assertFreeDescriptors(): void {
   if (process.platform === 'win32') return;
   // A trial costs some percent of a command, so it is repeated only if more files are open.
-  const [open, at] = [countOpen(), performance.now()];
+  const [open, at] = [countOpen(), realNow()];
   if (open > 0 && open <= lastTrial.open && at - lastTrial.at < TRUSTED_MS) return;
   tryToOpen();
   lastTrial = { open, at };
