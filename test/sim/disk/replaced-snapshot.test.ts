@@ -8,7 +8,8 @@ import { withSomeSeed } from '../../tools/seeds.ts';
 const QUIET = [
   { at: '0s', campaign: 'n1' },
   { at: '600ms', partition: { around: 'n3' }, for: '1s' },
-  { at: '800ms', 'client-storm': '0%', for: '1700ms' },
+  // After a whole second of silence, the leader would write the time for the restarted member.
+  { at: '1150ms', 'client-storm': '0%', for: '1350ms' },
   { at: '1400ms', snapshot: 'n1' },
   { at: '1600ms', crash: 'n3', when: 'rows-pending', disk: 'kept', restart: '100ms' },
 ];

@@ -112,7 +112,7 @@ describe('rows', () => {
   });
 
   it('that were dropped are cleaned up within ten writes', () => {
-    const write = (rows) => rows.write(1, { saved: { dropped: ['p'] } });
+    const write = (rows) => rows.write(1, { saved: { snapshot: {}, dropped: ['p'] } });
     const [idle, sweeping] = [watched(), watched()];
     for (let count = 0; count < 10; count += 1) [idle, sweeping].forEach(write);
     sweeping.read(2, 0, 'p', 'q', 10, false);
