@@ -5,7 +5,11 @@ story: A member that cannot win does not keep the others from standing for elect
 cluster:
   voters: 3
   # A first boot takes the settings at its member's id, counted from 0.
-  mixed: [{}, { electionTimeout: [250, 300] }, { electionTimeout: [250, 300] }, { electionTimeout: [100, 110] }]
+  mixed:
+    - {}
+    - { electionTimeout: [250, 300] }
+    - { electionTimeout: [250, 300] }
+    - { electionTimeout: [100, 110] }
 workload: { kind: none, for: 10s }
 steady: none
 faults:
