@@ -7,24 +7,25 @@ import { devNull } from 'node:os';
 
 /** For polling, io_uring, a pipe for signals, and wake-ups. */
 const OF_EVENT_LOOP = 5;
-/** A trial is trusted for this many ms, since the limit can be lowered from outside. */
-const TRUSTED_MS = 100;
-
-/** The testbed replaces `performance.now` with a trap while it runs users' code under a timeout. */
-const realNow = performance.now.bind(performance);
+/**
+ * A trial is trusted for this many calls, since the limit can be lowered from outside. No clock can
+ * be used here, because the testbed traps all of them.
+ */
+const TRUSTED_CALLS = 100;
 
 /** Other systems may give this folder a size that means something else. */
 let folder: number | null | undefined = process.platform === 'linux' ? undefined : null;
-let lastTrial = { open: 0, at: -Infinity };
+let lastTrial = { open: 0, callsLeft: 0 };
 
 /** Throws EMFILE or ENFILE. Another thread can still take the descriptors after this check. */
 export function assertFreeDescriptors(): void {
   if (process.platform === 'win32') return;
   // A trial costs some percent of a command, so it is repeated only if more files are open.
-  const [open, at] = [countOpen(), realNow()];
-  if (open > 0 && open <= lastTrial.open && at - lastTrial.at < TRUSTED_MS) return;
+  const open = countOpen();
+  lastTrial.callsLeft -= 1;
+  if (open > 0 && open <= lastTrial.open && lastTrial.callsLeft > 0) return;
   tryToOpen();
-  lastTrial = { open, at };
+  lastTrial = { open, callsLeft: TRUSTED_CALLS };
 }
 
 /** Since Linux 6.2 the size of this folder is the number of open descriptors. Before, it is 0. */
