@@ -14,13 +14,20 @@ export const SEARCH_TOO_LONG = `ERR the patterns of a script take at most ${MAX_
 /** Ends a script, which cannot catch it. The message is the reply. */
 export class LimitExceeded extends Error {}
 
-/** The steps that one script has taken, in Lua and in the library functions that are written here. */
+/** Counts the steps of one script. Its searches have a counter and a limit of their own. */
 export class Steps {
   used = 0;
+  readonly #limit: number;
+  readonly #reply: string;
+
+  constructor(limit: number, reply: string) {
+    this.#limit = limit;
+    this.#reply = reply;
+  }
 
   spend(steps: number): void {
     this.used += steps;
-    if (this.used > MAX_STEPS) throw new LimitExceeded(TOO_LONG);
+    if (this.used > this.#limit) throw new LimitExceeded(this.#reply);
   }
 
   /** Reading or writing four bytes counts as a step. */

@@ -58,7 +58,7 @@ export class Lua {
   #job: LuaJob | null = null;
   #shouldRun = false;
   #result: LuaResult | null = null;
-  readonly #steps = new Steps();
+  readonly #steps = new Steps(MAX_STEPS, TOO_LONG);
   /** The reply for a limit that the script has exceeded. */
   #exceeded: string | null = null;
   #resultBytes = 0;

@@ -2,27 +2,12 @@
  * Searches a string in Lua's memory. It backtracks as Lua's own matcher does, but counts its steps.
  * Nothing could interrupt Lua's, and the length of a text says little about the time of a search.
  */
-import { LimitExceeded, MAX_SEARCH_STEPS, SEARCH_TOO_LONG } from '../limits.ts';
+import type { Steps } from '../limits.ts';
 import type { Pointer } from '../lua-module.ts';
 import type { Stack } from '../stack.ts';
 import { KIND, type Pattern } from './pattern.ts';
 
 const NO_MATCH = -1;
-
-/** The steps that the searches of one script have taken. */
-export class SearchSteps {
-  used = 0;
-
-  spend(steps: number): void {
-    this.used += steps;
-    if (this.used > MAX_SEARCH_STEPS) throw new LimitExceeded(SEARCH_TOO_LONG);
-  }
-
-  /** A loop that only passes over bytes is four times as fast as the matcher. */
-  scan(bytes: number): void {
-    this.spend(bytes >> 2);
-  }
-}
 
 export class Matcher {
   readonly pattern: Pattern;
@@ -34,9 +19,9 @@ export class Matcher {
   readonly starts: Pointer[] = [];
   readonly ends: Pointer[] = [];
   readonly #stack: Stack;
-  readonly #steps: SearchSteps;
+  readonly #steps: Steps;
 
-  constructor(stack: Stack, text: Pointer, pattern: Pattern, steps: SearchSteps) {
+  constructor(stack: Stack, text: Pointer, pattern: Pattern, steps: Steps) {
     this.pattern = pattern;
     this.first = text;
     this.end = text + stack.length(text);

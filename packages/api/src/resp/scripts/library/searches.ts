@@ -1,9 +1,16 @@
 /** `string.find`, `match`, `gmatch` and `gsub`. */
-import { LimitExceeded, MAX_MEMORY, TOO_LARGE } from '../limits.ts';
+import {
+  LimitExceeded,
+  MAX_MEMORY,
+  MAX_SEARCH_STEPS,
+  SEARCH_TOO_LONG,
+  Steps,
+  TOO_LARGE,
+} from '../limits.ts';
 import type { Pointer } from '../lua-module.ts';
 import { type Stack, TYPE, UPVALUE } from '../stack.ts';
 import { intArgument, positionArgument } from './integers.ts';
-import { commonLength, Matcher, SearchSteps } from './matcher.ts';
+import { commonLength, Matcher } from './matcher.ts';
 import { compilePattern, type Pattern } from './pattern.ts';
 
 /** The total length of the patterns that are kept compiled. */
@@ -17,7 +24,7 @@ const PERCENT = 0x25;
 const ZERO = 0x30;
 
 export class Searches {
-  readonly #steps = new SearchSteps();
+  readonly #steps = new Steps(MAX_SEARCH_STEPS, SEARCH_TOO_LONG);
   readonly #patterns = new Map<string, Pattern>();
   #cachedBytes = 0;
 
@@ -193,11 +200,11 @@ function addComputed(stack: Stack, matcher: Matcher, output: Output): void {
 /** The result of `gsub`. It grows outside of Lua's memory, so it checks that limit itself. */
 class Output {
   readonly #stack: Stack;
-  readonly #steps: SearchSteps;
+  readonly #steps: Steps;
   #bytes: Buffer = Buffer.allocUnsafe(64);
   #length = 0;
 
-  constructor(stack: Stack, steps: SearchSteps) {
+  constructor(stack: Stack, steps: Steps) {
     this.#stack = stack;
     this.#steps = steps;
   }
