@@ -90,7 +90,7 @@ const PACKAGES = {
   client: ['@types/node'],
   node: ['@types/node'],
   machine: ['@types/node', 'cbor-x', 'react'],
-  programs: ['@types/node', 'abstract-level', 'acorn', 'esbuild', 'resolve.exports'],
+  programs: ['@types/node', 'abstract-level', 'acorn', 'esbuild'],
   support: ['acorn', 'es-module-lexer', 'esbuild'],
   server: ['@aws-sdk/client-s3', 'esbuild', 'picocolors', 'pino', 'prom-client', 'yaml'],
   testbed: [

@@ -2,7 +2,41 @@
 import { describe, expect, test } from 'vitest';
 import { type Files, inSimulator, onNode } from './project.ts';
 
+/** Each has the `exports` of a package, and a subpath to look up in them. */
+const EXPORT_MAPS = [
+  [{ node: { import: './a.js' }, default: './b.js' }, ''],
+  [{ node: { default: null }, default: './b.js' }, ''],
+  [{ node: [], default: './b.js' }, ''],
+  [[{ browser: './a.js' }, null, './b.js'], ''],
+  [{ './*.js': './a.js', './x/*': './b.js' }, '/x/y.js'],
+  [{ './x/*': './b.js', './x/*.js': './a.js' }, '/x/y.js'],
+  [{ './*.js': './a.js', './*': './b.js' }, '/nodejs'],
+  [{ './*': './*.js', './**/*': './**/*.js' }, '/a'],
+  [{ './c++/*': './*.js' }, '/c++/a'],
+  [{ './$x/*': './*.js' }, '/$x/$&'],
+  [{ './*': './*.js', './a': null }, '/a'],
+  [{ './a*a': './a.js' }, '/a'],
+  ['./a.js', '/a.js'],
+];
+
 const LIKE_NODE: Record<string, Files> = {
+  'exports and imports choose the most specific pattern, and the first condition with a target': {
+    'main.cjs': `for (const name of ${JSON.stringify(EXPORT_MAPS.map(([, subpath], at) => `p${at}${subpath}`))})
+        try { console.log(name, require(name)); } catch (error) { console.log(name, error.code); }
+      console.log(require('#lib/a.js'), require('#a.js'));`,
+    'package.json': JSON.stringify({
+      imports: { '#lib/*': 'p4/x/*', '#*.js': { node: { import: './none.js' }, default: 'p0' } },
+    }),
+    ...Object.fromEntries(
+      EXPORT_MAPS.flatMap(([exports], at) => [
+        [`node_modules/p${at}/package.json`, JSON.stringify({ name: `p${at}`, exports })],
+        ...['a', 'b', '$&'].map((name) => [
+          `node_modules/p${at}/${name}.js`,
+          `module.exports = '${name}'`,
+        ]),
+      ]),
+    ),
+  },
   'CommonJS has its paths, its main module and a cache': {
     'main.cjs': `#!/usr/bin/env node
       const a = require('./lib/a');
@@ -203,6 +237,10 @@ test.each([
   [{ 'main.cjs': '\n\nlet x = ;' }, /cannot be loaded: main\.cjs:3: /],
   [{ 'main.cjs': '\n});\nsetTimeout(function () {' }, /cannot be loaded: main\.cjs:2: Unexpected/],
   [{ 'main.ts': 'let x: = 1' }, /cannot be loaded: main\.ts:1:8: /],
+  [
+    { 'main.ts': 'const FIRST = 100; enum Code { Open = FIRST, Paid }' },
+    /cannot be loaded: main\.ts: the enum member "Paid" would be undefined/,
+  ],
   [{ 'main.mjs': 'import "absent"' }, /Cannot find package 'absent' imported from main\.mjs/],
   [{ 'main.cjs': 'require("./a.node")', 'a.node': '' }, /m1 loads the native addon .*main\.cjs:1/],
 ])('a program that cannot load is named with its file: %#', async (files, message) => {

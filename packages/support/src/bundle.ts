@@ -13,8 +13,10 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { BuildOptions, Message, Plugin } from 'esbuild';
 import type { Plan } from 'seedraft/sim';
+import { enumFaultInBundle } from '#programs/enums';
 import { withPortableNames } from '#programs/portable-bundle';
 import { buildError } from './build-error.ts';
+import { UsageError } from './exit-codes.ts';
 import { readText } from './read-text.ts';
 import { shownPath } from './shell.ts';
 
@@ -120,6 +122,11 @@ const requireFrom = (location: string): string =>
 
 async function build(file: string, options: BuildOptions): Promise<string> {
   const text = await buildAsIs(file, options);
+  const found = enumFaultInBundle(text);
+  if (found !== null) {
+    const source = path.resolve(path.dirname(file), found.file);
+    throw new UsageError(`${shownPath(source)}: ${found.fault}`);
+  }
   if (!text.includes('Dynamic require of')) return text;
   const location = options.outfile ? JSON.stringify(path.resolve(file)) : 'import.meta.url';
   const js = requireFrom(location) + (options.banner?.js ?? '');

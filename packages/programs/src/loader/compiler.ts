@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url';
 import type { Message, TransformOptions } from 'esbuild';
 import { cachedCode } from './code-cache.ts';
 import type { DecoratorCompiler } from './decorators.ts';
+import { enumFault } from './enums.ts';
 import { type CompiledModule, CompileError } from './es-modules.ts';
 import { MODULE_FORM, SCRIPT_FORM } from './module-syntax.ts';
 import { notSimulated } from './refusal.ts';
@@ -91,11 +92,14 @@ function transpileFile(
   how: Transpiling,
 ): [code: string, map: string] {
   const plain = withEsbuild(file, source, how);
-  if (how.options.emitDecoratorMetadata !== true || !plain[0].includes('__decorateClass'))
-    return plain;
+  const hasMetadata =
+    how.options.emitDecoratorMetadata === true && plain[0].includes('__decorateClass');
+  const output = hasMetadata ? how.decorators.compile(file, source, optionsForTsc(how)) : null;
+  if (output !== null) return output;
 
-  const output = how.decorators.compile(file, source, optionsForTsc(how));
-  if (output !== null || !NEEDS_METADATA.test(source)) return output ?? plain;
+  const fault = enumFault(plain[0]);
+  if (fault !== null) throw syntaxError(file, fault);
+  if (!hasMetadata || !NEEDS_METADATA.test(source)) return plain;
   throw notSimulated(
     `loads ${file} with emitDecoratorMetadata but without TypeScript 5 or 6,`,
     "Compile the project with tsc, and name the output: program('./dist/main.js')",

@@ -3,9 +3,9 @@
  * an extension, `.js` for a `.ts` file, and the `paths` of tsconfig.json.
  */
 import { posix } from 'node:path';
-import { exports as exportsOf, imports as importsOf } from 'resolve.exports';
 import { codedError } from '../kernel/errors.ts';
 import type { Image } from '../kernel/image.ts';
+import { findTargets, subpathMap } from './export-maps.ts';
 import { isOutside, parentOf, resolvePath } from './paths.ts';
 import { aliasesOf, readTsconfig, type Tsconfig } from './tsconfig.ts';
 
@@ -166,8 +166,8 @@ export class Resolver {
 
   #inImports(specifier: string, folder: string, kind: ImportKind): string | null {
     const own = this.packageOf(folder);
-    if (own?.manifest.imports === undefined) return null;
-    const [target] = targetsOf(importsOf, own, specifier, kind, this.#purpose);
+    if (!own?.manifest.imports) return null;
+    const [target] = targetsOf('imports', own, specifier, kind, this.#purpose);
     return target === undefined ? null : this.#find(target, own.folder, kind);
   }
 
@@ -193,7 +193,7 @@ export class Resolver {
   }
 
   #inExports(found: Package, subpath: string, kind: ImportKind): string | null {
-    const targets = targetsOf(exportsOf, found, subpath, kind, this.#purpose);
+    const targets = targetsOf('exports', found, subpath, kind, this.#purpose);
     return this.#first(targets.map((target) => resolvePath(found.folder, target)));
   }
 
@@ -251,25 +251,22 @@ function declaringFiles(path: string): string[] {
 
 /** Looks up a name in `exports` or `imports`. */
 function targetsOf(
-  lookUp: typeof exportsOf | typeof importsOf,
+  field: 'exports' | 'imports',
   { folder, manifest }: Package,
   name: string,
   kind: ImportKind,
   purpose: Purpose,
 ): readonly string[] {
-  const options = {
-    require: kind === 'require',
-    conditions: [purpose === 'types' ? 'types' : 'module-sync'],
-  };
-  try {
-    return (lookUp(manifest, name, options) as readonly string[] | undefined) ?? [];
-  } catch {
-    const file = `${folder}/package.json`;
-    if (lookUp === importsOf) {
-      const message = `Package import specifier "${name}" is not defined in package ${file}`;
-      throw codedError(TypeError, 'ERR_PACKAGE_IMPORT_NOT_DEFINED', message);
-    }
-    const message = `Package subpath '${name}' is not defined by "exports" in ${file}`;
-    throw codedError(Error, 'ERR_PACKAGE_PATH_NOT_EXPORTED', message);
+  const map = field === 'exports' ? subpathMap(manifest.exports) : manifest.imports;
+  const conditions = ['default', 'node', kind, purpose === 'types' ? 'types' : 'module-sync'];
+  const targets = findTargets(map, name, conditions);
+  if (targets.length > 0) return targets;
+
+  const file = `${folder}/package.json`;
+  if (field === 'imports') {
+    const message = `Package import specifier "${name}" is not defined in package ${file}`;
+    throw codedError(TypeError, 'ERR_PACKAGE_IMPORT_NOT_DEFINED', message);
   }
+  const message = `Package subpath '${name}' is not defined by "exports" in ${file}`;
+  throw codedError(Error, 'ERR_PACKAGE_PATH_NOT_EXPORTED', message);
 }
