@@ -1,6 +1,6 @@
 /** Runs a command line, and turns any error into a message and an exit code. */
 
-import { CommanderError } from 'commander';
+import { type Command, CommanderError } from 'commander';
 import pc from 'picocolors';
 import { faultOfNode } from '#node-version';
 import { S3Failure } from '#server/s3/failure';
@@ -15,12 +15,21 @@ import { program } from './program.ts';
 export async function execute(words: readonly string[]): Promise<void> {
   try {
     const commands = await program(words[0] ?? '--help');
+    // By default commander takes any word that begins with -V for its own flag, even the value of
+    // another flag, and exits with success (its issue 636).
+    commands.enablePositionalOptions(!asksForVersion(commands, words));
     await commands.hook('preAction', refuseUnsafeNode).parseAsync(words, { from: 'user' });
   } catch (error) {
     // Help and version also arrive as errors.
     const isHelp = error instanceof CommanderError && error.exitCode === 0;
     process.exitCode = isHelp ? EXIT.pass : reportError(error, words);
   }
+}
+
+/** Whether the flag for the version directly follows the names of commands. */
+function asksForVersion(command: Command, [word, ...rest]: readonly string[]): boolean {
+  const named = command.commands.find((one) => one.name() === word);
+  return named ? asksForVersion(named, rest) : word === '--version' || word === '-V';
 }
 
 /** Commands that only read are refused too, since the key that they ask for may be damaged. */
