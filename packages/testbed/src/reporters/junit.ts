@@ -25,8 +25,13 @@ const CAMPAIGN_FAILURES = [
   EXIT.nondeterminism,
 ] as const;
 
+const NOT_IN_XML = /[^\t\n\r -\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu;
+
 export function testSuites(): XMLElement {
-  const options = { invalidCharReplacement: '\uFFFD' };
+  // With half a surrogate pair, xmlbuilder's `invalidCharReplacement` also replaces the character
+  // before it, which may be the semicolon of an entity.
+  const assertLegalChar = (text: string): string => text.replace(NOT_IN_XML, '\uFFFD');
+  const options: object = { stringify: { assertLegalChar } };
   return create('testsuites', { encoding: 'UTF-8' }, {}, options).att({ name: 'seedraft' });
 }
 
