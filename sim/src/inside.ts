@@ -153,9 +153,11 @@ export { encodedOr, frozen, isRecord, sorted } from './values/copy.ts';
 export { hasSameBytes } from './values/equality.ts';
 export { acceptedByJson, asTable, shown } from './values/show.ts';
 export {
+  entryFor,
   exceptionOf,
   IDENTITY_FIELDS,
   identityText,
+  isKnownByFormerName,
   isSameFinding,
   knownEntryOf,
 } from './violations/identity.ts';

@@ -1,7 +1,9 @@
 /** Imports a user's bundled code, and describes errors in it with file and position. */
+
 import { existsSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { type Frame, framesIn } from '#frames';
 import type { Bundle } from './bundle.ts';
 import { UsageError } from './exit-codes.ts';
 import { importBundle } from './link-bundle.ts';
@@ -44,25 +46,25 @@ export function defaultOf({ default: given }: { readonly default?: unknown }): u
   return isCompiled ? (given as { readonly default?: unknown }).default : given;
 }
 
-/** A frame with an absolute path or a file URL, either of which may hold spaces and parentheses. */
-const FRAME = /^ +at (?:async |.*? \()??((?:file:|[/\\]|[A-Za-z]:[/\\]).*?)(:\d+:\d+)\)?$/gm;
-/** Code of seedraft or of a library, which the user only called. */
-const FOREIGN = /[/\\](node_modules|(packages[/\\]\w+|sim)[/\\]dist)[/\\]/;
-
 /** The first position of a stack in the user's code, as `machine.ts:3:15`. */
 export function userPositionOf({ stack }: Error): string | undefined {
-  const position = positionsIn(stack).find((one) => !FOREIGN.test(one));
-  return position && path.basename(position);
+  const frame = framesInFiles(stack).find(isUsers);
+  return frame && `${path.basename(frame.file)}:${frame.position}`;
 }
 
 /** The user's files in a stack, innermost first. */
 export function userFilesOf({ stack }: Error): string[] {
-  const positions = positionsIn(stack).filter((one) => !FOREIGN.test(one));
-  return [...new Set(positions.map((one) => one.replace(/:\d+:\d+$/, '')))];
+  const frames = framesInFiles(stack).filter(isUsers);
+  return [...new Set(frames.map(({ file }) => file))];
 }
 
-const positionsIn = (stack = ''): string[] =>
-  Array.from(stack.matchAll(FRAME), ([, file, at]) => pathOf(file!) + at!);
+const isUsers = ({ owner }: Frame): boolean => owner === 'user';
+
+/** Returns the frames that have an absolute path or a file URL, each with its path. */
+const framesInFiles = (stack: string | undefined): Frame[] =>
+  framesIn(stack)
+    .filter(({ file }) => /^(?:file:|[/\\]|[A-Za-z]:[/\\])/.test(file))
+    .map((frame) => ({ ...frame, file: pathOf(frame.file) }));
 
 function pathOf(file: string): string {
   try {
@@ -78,10 +80,10 @@ export function describeWithLocation(error: unknown, file: string): string {
   if (!(error instanceof Error)) return String(error);
   // Stack traces have real paths.
   const folder = path.dirname(existsSync(file) ? realpathSync(file) : path.resolve(file));
-  const positions = positionsIn(error.stack);
-  const location = positions.find((position) => !FOREIGN.test(position)) ?? positions[0];
+  const frames = framesInFiles(error.stack);
+  const frame = frames.find(isUsers) ?? frames[0];
   // A position in seedraft itself would not help the user to find the mistake.
-  const isOwn = /node_modules[/\\]seedraft[/\\]|\.chunk\.js:/.test(location ?? '');
-  const at = location === undefined || isOwn ? '' : ` (${path.relative(folder, location)})`;
+  const isShown = frame !== undefined && frame.owner !== 'seedraft';
+  const at = isShown ? ` (${path.relative(folder, frame.file)}:${frame.position})` : '';
   return `${error.name}: ${error.message}${at}`;
 }

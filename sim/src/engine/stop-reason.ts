@@ -4,6 +4,7 @@
  */
 
 import { isError } from 'seedraft/codec';
+import { type Frame, fileName, framesIn } from '#frames';
 import type { Plan } from '../plan/plan.ts';
 import { shown } from '../values/show.ts';
 import { LogsDiffer } from '../violations/conflict.ts';
@@ -117,16 +118,12 @@ export function describeThrown(thrown: unknown): string {
   return `${errorText(thrown)}${location === null ? '' : ` (at ${location})`}`;
 }
 
-/** The name of a file may have spaces, and that of a folder may be `trap`. */
-const FRAME = /^\s*at (?![^/\\]*\btrap\b).*?((?:(?<=[/\\])[^/\\:]+|[^\s(/\\]+):\d+:\d+)\)?$/;
+const isTrap = ({ called, file, owner }: Frame): boolean =>
+  owner === 'seedraft' && (/\btrap\b/.test(called) || /[/\\]time[/\\]host\.[jt]s$/.test(file));
 
-/** Returns the first stack frame outside our traps and, if possible, outside dependencies. */
+/** Returns the first position in the user's code, or else the first outside our traps. */
 export function locationOf({ stack }: Error): string | null {
-  const frames = (stack ?? '').split('\n').flatMap((line) => {
-    const [, location] = FRAME.exec(line) ?? [];
-    return location === undefined || /[/\\]time[/\\]host\.[jt]s:/.test(line)
-      ? []
-      : [{ location, isForeign: /[/\\]node_modules[/\\]|\bnode:|<anonymous>:/.test(line) }];
-  });
-  return (frames.find(({ isForeign }) => !isForeign) ?? frames[0])?.location ?? null;
+  const frames = framesIn(stack).filter((frame) => !isTrap(frame));
+  const frame = frames.find(({ owner }) => owner === 'user') ?? frames[0];
+  return frame === undefined ? null : `${fileName(frame)}:${frame.position}`;
 }

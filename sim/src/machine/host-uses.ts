@@ -2,6 +2,7 @@
  * Notes what the handlers of a user's machine take from their host. Correct code may do each of
  * these, so they are warnings. A result that does differ between hosts is a finding elsewhere.
  */
+import { parseFrame } from '#frames';
 import { locationOf } from '../engine/stop-reason.ts';
 import { current, type HostUse } from '../time/host.ts';
 import { asHandler } from './handler-logs.ts';
@@ -62,7 +63,7 @@ export function culpritOf(use: HostUse): string | null {
 }
 
 export const isFromNode = ({ stack = '' }: Error): boolean =>
-  /^\s+at (.* \()?node:/.test(stack.split('\n')[1] ?? '');
+  parseFrame(stack.split('\n')[1] ?? '')?.file.startsWith('node:') === true;
 
 /** An error whose stack begins at the call. */
 export function callerOf({ trap }: HostUse): Error {

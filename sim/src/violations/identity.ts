@@ -3,6 +3,7 @@
  * entries. It has to survive unrelated edits, so it holds only names: no line number, member or
  * drawn value.
  */
+import { type Frame, fileName, framesIn, ownPath } from '#frames';
 
 /** Tells one bug from another. Runs with equal identities count as one finding. */
 export interface FindingIdentity {
@@ -18,9 +19,11 @@ export interface FindingIdentity {
   readonly function?: string;
   /** The command, query, timer, effect or type of message that is to blame, if one is. */
   readonly operation?: string;
+  /** @internal The `function` that 0.8.0 gave this finding, or '' for none, if that differs. */
+  readonly formerly?: string;
 }
 
-export type ExceptionIdentity = Pick<FindingIdentity, 'error' | 'code' | 'function'>;
+export type ExceptionIdentity = Pick<FindingIdentity, 'error' | 'code' | 'function' | 'formerly'>;
 
 /** An entry of `known` in a config. Findings that match all its fields do not fail a campaign. */
 export interface KnownFinding extends Partial<FindingIdentity> {
@@ -51,11 +54,30 @@ export const IDENTITY_FIELDS = [
 export function identityOf(
   fields: { readonly rule: string } & { readonly [Key in keyof FindingIdentity]?: unknown },
 ): FindingIdentity {
-  const isHandler = fields.function === fields.operation || fields.function === 'run';
-  const entries = IDENTITY_FIELDS.filter(
-    (key) => fields[key] !== undefined && !(key === 'function' && isHandler),
-  ).map((key) => [key, fields[key]]);
+  const unlessHandler = (name: unknown): unknown =>
+    name === fields.operation || name === HANDLER || name === '' ? undefined : name;
+  const named = { ...fields, function: unlessHandler(fields.function) };
+  const entries = IDENTITY_FIELDS.filter((key) => named[key] !== undefined).map((key) => [
+    key,
+    named[key],
+  ]);
+  const formerly = unlessHandler(fields.formerly ?? fields.function);
+  if (formerly !== named.function) entries.push(['formerly', formerly ?? '']);
   return Object.fromEntries(entries) as FindingIdentity;
+}
+
+/** As the `function` of a `known` entry, this stands for the handler of the operation. */
+const HANDLER = 'run';
+
+/**
+ * Returns the fields of a `known` entry that matches this finding alone. An entry without a
+ * function might also be an earlier version's name for other findings.
+ */
+export function entryFor(identity: FindingIdentity): FindingIdentity {
+  const { formerly: _, operation, ...fields } = identity;
+  if (operation === undefined) return fields;
+  const isInHandler = fields.error !== undefined && fields.function === undefined;
+  return { ...fields, ...(isInHandler && { function: HANDLER }), operation };
 }
 
 /** Returns text like `MACHINE.invariant "money is kept" in move`. It also serves as a key. */
@@ -79,19 +101,40 @@ export function identityText(identity: Partial<FindingIdentity>): string {
 const isRenamed = (one: string | undefined, other: string | undefined): boolean =>
   one !== undefined && other !== undefined && one.replace(/(?<=\D)[2-9]$/, '') === other;
 
-/**
- * Returns the first `known` entry that matches this finding. An entry with a rule matches an
- * exception only if it names that exception, so that an entry copied from `fuzz` cannot hide a
- * different crash.
- */
+/** Returns the first `known` entry that matches this finding, by its present or former name. */
 export function knownEntryOf(
   known: readonly KnownFinding[] | undefined,
   identity: FindingIdentity | undefined,
 ): KnownFinding | undefined {
   if (identity === undefined) return undefined;
+  const { formerly } = identity;
+  const entry = entryWith(identity.function, known, identity);
+  if (entry !== undefined || formerly === undefined) return entry;
+  // The handler's own entry never was the name of another finding.
+  const earlier = known?.filter((one) => one.function !== HANDLER);
+  return entryWith(formerly || undefined, earlier, identity);
+}
+
+/** Whether `known` covers this finding only by the name that an earlier version gave it. */
+export const isKnownByFormerName = (
+  known: readonly KnownFinding[] | undefined,
+  identity: FindingIdentity,
+): boolean => knownEntryOf(known, identity) !== entryWith(identity.function, known, identity);
+
+/**
+ * An entry with a rule matches an exception only if it names that exception, so that an entry
+ * copied from `fuzz` cannot hide a different crash.
+ */
+function entryWith(
+  thrower: string | undefined,
+  known: readonly KnownFinding[] | undefined,
+  identity: FindingIdentity,
+): KnownFinding | undefined {
   const fits = (entry: KnownFinding, key: keyof FindingIdentity): boolean => {
-    const [wanted, found] = [entry[key], identity[key]];
+    const [wanted, found] = [entry[key], key === 'function' ? thrower : identity[key]];
     if (wanted === found) return true;
+    if (key === 'function' && wanted === HANDLER)
+      return found === undefined && identity.error !== undefined;
     if (wanted === undefined)
       return key === 'operation' || entry.rule === undefined || identity.error === undefined;
     const isOfCode = key === 'function' || key === 'error';
@@ -116,35 +159,40 @@ export function exceptionOf(thrown: unknown): ExceptionIdentity {
 
   // Fall back on the class name if `name` was not set, and strip a bundler's leading underscore.
   const own = name === 'Error' ? (type as { name?: string } | undefined)?.name : name;
-  const thrower = throwerIn(stack);
+  const frames = framesIn(stack);
+  // The names of functions in Node and in seedraft change between versions.
+  const thrower = throwerAmong(
+    frames.filter(({ owner }) => owner === 'user' || owner === 'library'),
+  );
+  const formerly = throwerAmong(frames.filter(wasCounted));
   return {
     error: typeof own === 'string' && own !== '' ? own.replace(/^_/, '') : 'Error',
     ...coded,
     ...(thrower !== undefined && { function: thrower }),
+    ...(formerly !== thrower && { formerly: formerly ?? '' }),
   };
 }
 
-const FRAME = /^\s+at (?:async )?(?:new )?(?:(.+?)(?: \[as .+\])? \()?(.+):\d+:\d+\)?$/;
 /**
- * Matches stack frames in Node and in seedraft. They are not used to identify a bug, since their
- * function names change between versions.
+ * Up to 0.8.0, frames in these places did not identify a bug, also if the folder was the user's.
+ * The `known` entries and regression tests of those versions rely on that.
  */
-const PLATFORM =
+const FORMERLY_SKIPPED =
   /^(?:node|seedraft):|<anonymous>|\.chunk\.js$|node_modules[/\\]seedraft[/\\]|[/\\](?:sim|packages[/\\](?:machine|programs|testbed))[/\\]dist[/\\]/;
-const LIBRARY = /[/\\]node_modules[/\\]/;
+
+/** Our sources appear in a stack only while we develop them. */
+const wasCounted = ({ file }: Frame): boolean =>
+  !FORMERLY_SKIPPED.test(file) && ownPath(file)?.includes('/src/') !== true;
 
 /**
  * Returns the innermost named function of the user's code, or else of a library. If all of them are
  * anonymous, as the routes of a service often are, it returns the name of the file.
  */
-function throwerIn(stack: string): string | undefined {
-  const frames = stack.split('\n').flatMap((line) => {
-    const [, called = '', file] = FRAME.exec(line) ?? [];
-    const name = called.split('.').at(-1)!;
-    const isNamed = /^#?[\p{L}$_][\p{L}\p{N}$_]*$/u.test(name) && name !== 'eval';
-    return file === undefined || PLATFORM.test(file) ? [] : { name, isNamed, file };
-  });
-  const own = frames.filter(({ file }) => !LIBRARY.test(file));
+function throwerAmong(frames: readonly Frame[]): string | undefined {
+  const own = frames.filter(({ owner }) => owner !== 'library');
   const among = own.length > 0 ? own : frames;
-  return among.find(({ isNamed }) => isNamed)?.name ?? among[0]?.file.split(/[/\\]/).at(-1);
+  const named = among
+    .map(({ called }) => called.split('.').at(-1)!)
+    .find((name) => /^#?[\p{L}$_][\p{L}\p{N}$_]*$/u.test(name) && name !== 'eval');
+  return named ?? (among[0] && fileName(among[0]));
 }

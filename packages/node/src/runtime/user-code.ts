@@ -1,5 +1,7 @@
 /** Attributes errors to the user code that caused them, and formats them for the member's log. */
+
 import type { TransactionReport, UserCode } from 'seedraft/replica';
+import { ownPath, parseFrame } from '#frames';
 
 /** @internal */
 export interface CodeTracer {
@@ -13,7 +15,7 @@ export interface CodeTracer {
 }
 
 /** The frames from here downwards are the member's. */
-const MEMBER_FRAME = /[/\\]machine[/\\](dist|src)[/\\]tables[/\\](evaluation|effects|callers)\b/;
+const CALLS_USER_CODE = /^packages\/machine\/(dist|src)\/tables\/(evaluation|effects|callers)\b/;
 /** An error may quote a client's input of several MiB, also in lines that look like frames. */
 const MAX_LOGGED_LENGTH = 4000;
 
@@ -22,7 +24,9 @@ export function describeError(
   prefix: string,
   { message, frames }: NonNullable<TransactionReport['error']>,
 ): string {
-  const end = frames.findIndex((frame) => MEMBER_FRAME.test(frame));
+  const end = frames.findIndex((line) =>
+    CALLS_USER_CODE.test(ownPath(parseFrame(line)?.file ?? '') ?? ''),
+  );
   const lines = [
     `${prefix}: ${message.slice(0, MAX_LOGGED_LENGTH / 4)}`,
     ...frames.slice(0, end === -1 ? undefined : end),

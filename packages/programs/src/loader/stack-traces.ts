@@ -3,7 +3,7 @@
  * print or send a stack trace, and a run must not depend on where the project is.
  */
 import { SourceMap } from 'node:module';
-import { fileURLToPath } from 'node:url';
+import { ownPath, packageAround, SIMULATOR_PREFIX } from '#frames';
 import { outside, running } from '../kernel/context.ts';
 import type { BuiltFile } from './built-files.ts';
 import { PROJECT } from './paths.ts';
@@ -19,9 +19,11 @@ const IN_BUNDLE = /(program:\d+):(\d+):(\d+)/g;
 const HEADER_LINES = 2;
 const INLINE_MAP = /\n\/\/# sourceMappingURL=data:application\/json;base64,(\S+)\s*$/;
 const IN_PROJECT = new RegExp(`(?<=^|[\\s(])(?:file://)?${PROJECT}/`, 'g');
-const IN_PACKAGE = /(^|\/)node_modules\/|^program:/;
-/** Matches the real path of a shim, up to its folder. */
-const SHIM = /^.*[/\\]packages[/\\]programs[/\\](?:dist|src)[/\\](?=shims|kernel|loader)/;
+/** Matches the path of a shim in the installation, up to its folder. */
+const SHIM = /^packages\/programs\/(?:dist|src)\/(?=shims|kernel|loader)/;
+
+const isInPackage = (file: string): boolean =>
+  file.startsWith('program:') || packageAround(file) !== null;
 
 /** Registers a script as code of a program. `map` is its source map as JSON. */
 export function registerScript(name: string, map: string | null): void {
@@ -100,8 +102,9 @@ function frameOf(site: NodeJS.CallSite, showsShims: boolean): string | null {
     const position = `${script}:${site.getLineNumber()}:${site.getColumnNumber()}`;
     return text.replace(position, () => positionOf(site));
   }
-  if (!showsShims || !SHIM.test(script)) return null;
-  return text.replace(script, () => script.replace(SHIM, 'seedraft:'));
+  const own = showsShims ? ownPath(script) : null;
+  if (own === null || !SHIM.test(own)) return null;
+  return text.replace(script, () => own.replace(SHIM, SIMULATOR_PREFIX));
 }
 
 /** The default of `Error.prepareStackTrace` in programs. */
@@ -185,7 +188,7 @@ function sitesOf(trace: Trace): readonly NodeJS.CallSite[] {
 /** Returns the first frames in the user's own files, or else in their dependencies. */
 export function usersFramesIn(trace: Trace): string[] {
   const all = sitesOf(trace).filter(isOfProgram);
-  const own = all.filter((site) => !scriptOf(site).includes('/node_modules/'));
+  const own = all.filter((site) => packageAround(scriptOf(site)) === null);
   return (own.length > 0 ? own : all).slice(0, 3).map((site) => frameOf(site, false)!);
 }
 
@@ -215,29 +218,22 @@ export function callerLocation(): string {
 export function userLines(count: number): string[] {
   const lines: string[] = [];
   for (const site of callSites()) {
-    if (!isOfProgram(site) || IN_PACKAGE.test(scriptOf(site))) continue;
+    if (!isOfProgram(site) || isInPackage(scriptOf(site))) continue;
     const built = builtFiles.get(scriptOf(site));
     const line = built
       ? built.sourceLine(site.getLineNumber() ?? 1, site.getColumnNumber() ?? 1)
       : positionOf(site).replace(/:\d+$/, '');
-    if (line !== null && !IN_PACKAGE.test(line)) lines.push(withProjectPaths(line));
+    if (line !== null && !isInPackage(line)) lines.push(withProjectPaths(line));
     if (lines.length === count) break;
   }
   return lines;
 }
-
-/** The folder that has seedraft's own code, in `packages` and `sim`. */
-const INSTALLATION = new URL('../../../../', import.meta.url);
-const OWN_FOLDERS = [INSTALLATION.href, fileURLToPath(INSTALLATION)].flatMap((root) => [
-  `${root}packages`,
-  `${root}sim`,
-]);
 
 /** Whether the caller is neither a program, nor seedraft, nor Node: a test runner, for example. */
 export function isCalledByForeignCode(): boolean {
   return callSites().some((site) => {
     const file = site.getFileName() ?? '';
     if (file === '' || file.startsWith('node:') || isOfProgram(site)) return false;
-    return !OWN_FOLDERS.some((folder) => file.startsWith(folder));
+    return ownPath(file) === null;
   });
 }

@@ -2,9 +2,11 @@
  * The log of `dev`. It is printed to the terminal, and its last lines are kept for the page,
  * together with the output of handlers.
  */
+
 import { stripVTControlCharacters } from 'node:util';
 import pc from 'picocolors';
 import type { NodeEvent } from 'seedraft/node';
+import { withoutFrames } from '#frames';
 import { createLogger, eventWriter, type Logger } from '#server/exports/serve';
 import { sanitizeBlock } from '#support/escape';
 import type { ReportedEvent } from '#viewer';
@@ -12,11 +14,10 @@ import type { ReportedEvent } from '#viewer';
 const MAX_EVENTS = 100;
 const MAX_LENGTH = 4000;
 const COLOURS = { info: String, warn: pc.yellow, error: pc.red };
-const OWN_FRAME =
-  /\n +at .*(packages[/\\](machine|replica|node|api|support|server|testbed|seedraft)[/\\](dist|src)[/\\]|node:|evalmachine).*/g;
 
 /** Removes the stack frames of seedraft and Node from a message. */
-export const withoutOwnFrames = (message: string): string => message.replace(OWN_FRAME, '');
+export const withoutOwnFrames = (message: string): string =>
+  withoutFrames(message, 'seedraft', 'node');
 
 /** Returns a log function that omits routine events, such as the member's start and election. */
 export function memberLog(logger: Logger): (event: NodeEvent) => void {

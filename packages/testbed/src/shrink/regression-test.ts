@@ -1,6 +1,6 @@
 /** Generates the regression test for a shrunk failure. The test calls testing/assert-fixed.ts. */
 import { isUsersSystem, type Plan, type RunResult, type ScenarioInput } from 'seedraft/sim';
-import { identityText } from '#simulator';
+import { entryFor, identityText } from '#simulator';
 import { type SeedSample, seedsFor, WANTED_FAILURES } from './seeds.ts';
 
 export interface ShrunkFailure {
@@ -58,7 +58,7 @@ ${importsOf(failure).join('\n')}
 ${scenarios.map((one) => `const ${one.name}: ScenarioInput = ${literalOf(one.scenario)};\n`).join('\n')}
 test(${JSON.stringify(title)}, { timeout: ${TIMEOUT} }, () => {
   assertFixed({${isOfUser ? '\n    config,' : ''}
-    finding: ${JSON.stringify(result.identity)},${sample?.others.length ? `\n    others: ${JSON.stringify(sample.others)},` : ''}
+    finding: ${JSON.stringify(entryFor(result.identity!))},${sample?.others.length ? `\n    others: ${JSON.stringify(sample.others.map(entryFor))},` : ''}
     runs: [${runs.map(({ name, seeds }) => `{ scenario${name === 'scenario' ? '' : `: ${name}`}, ${seeds} }`).join(', ')}],${original ? `\n    original: { scenario: original, seed: ${JSON.stringify(original.seed)}, seeds: ${ORIGINAL_SEEDS} },` : ''}
   });
 });
@@ -76,7 +76,7 @@ const originalOf = ({ plan, sample }: ShrunkFailure): SeedSample['original'] | u
 export const searchTest = ({ identity }: RunResult): string => `
 // An edit may move the bug out of reach of those calls, so this searches for the same finding.
 test(${JSON.stringify(`no search finds ${identityText(identity!)}`)}, { timeout: ${TIMEOUT} }, () => {
-  assertFixed({ config, finding: ${JSON.stringify(identity)} });
+  assertFixed({ config, finding: ${JSON.stringify(entryFor(identity!))} });
 });
 `;
 

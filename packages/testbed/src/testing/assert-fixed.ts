@@ -6,7 +6,14 @@ import {
   type ScenarioInput,
   scenarioToPlan,
 } from 'seedraft/sim';
-import { identityText, isSameFinding, knownEntryOf, parseProtocolStep, UNSENT } from '#simulator';
+import {
+  entryFor,
+  identityText,
+  isSameFinding,
+  knownEntryOf,
+  parseProtocolStep,
+  UNSENT,
+} from '#simulator';
 import { sanitizeLine } from '#support/escape';
 import { isFinding } from '../campaign/unit.ts';
 import {
@@ -106,7 +113,7 @@ function searched(config: Config | undefined, finding: FindingIdentity): KeptRun
 
 function otherFindingLines({ identity }: RunResult, kept: FindingIdentity): string[] {
   if (identity === undefined || identityText(identity) === identityText(kept)) return [];
-  const text = `The test was written for ${identityText(kept)}. If this is another bug, add to its call of assertFixed: others: [${JSON.stringify(identity)}]`;
+  const text = `The test was written for ${identityText(kept)}. If this is another bug, add to its call of assertFixed: others: [${JSON.stringify(entryFor(identity))}]`;
   return [sanitizeLine(text), ''];
 }
 

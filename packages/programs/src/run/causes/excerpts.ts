@@ -1,11 +1,12 @@
 /** Shortens logs and HTTP responses to the part that names an error. */
 import { stripVTControlCharacters } from 'node:util';
+import { type Frame, framesIn, whose } from '#frames';
+import { PROJECT } from '../../loader/paths.ts';
 import { withProjectPaths } from '../../loader/stack-traces.ts';
 
 const MAX_LENGTH = 300;
 const ERROR = /error|exception|fatal|fail|cannot|unable|invalid|missing|\berr\b|"level":[56]0/i;
 const FRAME = /^\s+at /;
-const OWN_POSITION = /^(?!.*(?:node_modules|node:|seedraft:)).*?([^\s(]+:\d+):\d+\)?(?: \{)?$/;
 
 export const looksLikeError = (text: string): boolean => ERROR.test(text);
 
@@ -28,12 +29,15 @@ function withoutStackTrace(text: string): string {
 
   const trace = lines.slice(first);
   const causes = trace.filter((line) => /^\s*\[?cause\]?: /.test(line));
-  const [position] = trace.flatMap(
-    (line) => (FRAME.test(line) && OWN_POSITION.exec(line)?.[1]) || [],
-  );
+  const frame = framesIn(trace.join('\n')).find(isInProject);
   const message = oneLine([...lines.slice(0, first), ...causes].join(' '));
-  return position === undefined ? message : `${message} (at ${position})`;
+  if (frame === undefined) return message;
+  return `${message} (at ${frame.file}:${frame.position.split(':')[0]})`;
 }
+
+/** The paths are relative to the project here, so they must not be taken for those of a bundle. */
+const isInProject = ({ file }: Frame): boolean =>
+  whose(file.includes(':') ? file : `${PROJECT}/${file}`) === 'user';
 
 /** Unwraps a line of JSON, as pino and winston write it. */
 function messageIn(entry: string): string {

@@ -1,5 +1,7 @@
 /** Calls the checks of a run. It tracks which handler is running, to attribute exceptions to it. */
+
 import { isError } from 'seedraft/codec';
+import { ownPath, parseFrame } from '#frames';
 import { type Operation, Rejection, SnapshotError, type Spec, UnstorableError } from '#machine';
 import { HeldFinding, locationOf, MachineFailure } from '#simulator';
 import { type MachineStep, restored, stepText } from '../step.ts';
@@ -186,6 +188,7 @@ export class Checker {
 /** Returns null for seedraft's own errors, whose source location would not help the user. */
 function userLocationOf(thrown: unknown): string | null {
   if (!isError(thrown)) return null;
-  const frame = /^\s+at .*/m.exec(thrown.stack ?? '')?.[0] ?? '';
-  return /packages[/\\]machine[/\\](src|dist)[/\\]/.test(frame) ? null : locationOf(thrown);
+  const [top = ''] = /^\s+at .*/m.exec(thrown.stack ?? '') ?? [];
+  const isOfEngine = ownPath(parseFrame(top)?.file ?? '')?.startsWith('packages/machine/');
+  return isOfEngine ? null : locationOf(thrown);
 }

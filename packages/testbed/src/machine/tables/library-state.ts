@@ -3,6 +3,7 @@
  * That is harmless on a member. But what a run gets from it depends on all earlier runs of the
  * process, so the run could not be replayed.
  */
+import { framesIn, packageAround } from '#frames';
 import { callerOf } from '#simulator';
 
 const FILLS_BYTES = /^crypto\.(getRandomValues|randomFillSync|randomBytes)$/;
@@ -15,10 +16,9 @@ let calls: Map<string, string | null> | null = null;
 export function noteCall(name: string): void {
   if (calls === null || calls.has(name)) return;
   const { stack = '' } = callerOf({ kind: 'ambient', called: name, trap: noteCall });
-  const frames = stack.split('\n');
-  const caller = frames[frames.findIndex((frame) => /\btrap\b/.test(frame)) + 1] ?? '';
-  const [, found] = /.*node_modules[/\\]((?:@[^/\\]+[/\\])?[^/\\]+)/.exec(caller) ?? [];
-  calls.set(name, found?.replace('\\', '/') ?? null);
+  const frames = framesIn(stack);
+  const caller = frames[frames.findIndex(({ called }) => /\btrap\b/.test(called)) + 1];
+  calls.set(name, packageAround(caller?.file ?? ''));
 }
 
 /**
