@@ -283,11 +283,11 @@ export class Members {
     return this.change([{ type: 'promote', id }], 'single', options);
   }
 
-  demote(id: MemberId, options?: CallOptions): Promise<void> {
+  demote(id: MemberId, options?: ChangeOptions): Promise<void> {
     return this.change([{ type: 'demote', id }], 'single', options);
   }
 
-  remove(id: MemberId, options?: CallOptions): Promise<void> {
+  remove(id: MemberId, options?: ChangeOptions): Promise<void> {
     return this.change([{ type: 'remove', id }], 'single', options);
   }
 
@@ -295,7 +295,7 @@ export class Members {
    * Replaces a voter by a learner that has caught up, in one joint change, so that the cluster
    * never has fewer voters than before.
    */
-  replace(old: MemberId, learner: MemberId, options?: CallOptions): Promise<void> {
+  replace(old: MemberId, learner: MemberId, options?: ChangeOptions): Promise<void> {
     const changes: MemberChange[] = [
       { type: 'promote', id: learner },
       { type: 'remove', id: old },
@@ -310,15 +310,23 @@ export class Members {
 
   /**
    * Applies membership changes. With `explicit`, the joint configuration stays until an empty
-   * explicit change leaves it.
+   * explicit change leaves it. LAGGING if the voters that can store entries would be no majority.
    */
-  change(
+  async change(
     changes: readonly MemberChange[],
     mode: 'single' | 'joint' | 'explicit',
-    options?: CallOptions,
+    options?: ChangeOptions,
   ): Promise<void> {
-    const request = { type: 'ChangeMembership', changes, mode } as const;
-    return this.#driver.ask({ type: 'admin', request, address: null }, options, () => {});
+    const send = (force: boolean): Promise<void> => {
+      const request = { type: 'ChangeMembership', changes, mode, force } as const;
+      return this.#driver.ask({ type: 'admin', request, address: null }, options, () => {});
+    };
+    // Members before 0.9.0 cannot read a forced request, and never ask for one.
+    await send(false).catch((error: SeedraftError) => {
+      const asksForForce = error.code === 'LAGGING' && error.message.includes('--force');
+      if (options?.force !== true || !asksForForce) throw error;
+      return send(true);
+    });
   }
 
   #status(options?: CallOptions, address: string | null = null): Promise<MemberStatus> {
@@ -332,6 +340,11 @@ export class Members {
       change: (changes, mode, within) => this.change(changes, mode, optionsOf(within)),
     };
   }
+}
+
+interface ChangeOptions extends CallOptions {
+  /** Makes the change even if the voters that can store entries are then no majority. */
+  readonly force?: boolean;
 }
 
 function answered<T = unknown>({ value }: Answered): T {

@@ -180,6 +180,7 @@ export class Wiring {
     return new ReplicaDriver({
       ...replicaOptions(context),
       ...this.#guardsOfUsersMachine(context),
+      guardsMajority: true,
       clock,
       inbox,
       log: (event) => {

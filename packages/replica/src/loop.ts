@@ -152,6 +152,7 @@ export class Loop {
     this.#step(input);
     this.#applier.runDue();
     tasks.runDue(input.at);
+    this.#components.clients.admin.guard?.runDue(input.at);
     comparison.runDue(input.at);
     repair?.runDue(input.at);
     tables?.runDue(input.at);

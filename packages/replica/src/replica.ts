@@ -138,6 +138,7 @@ export class Replica {
       readsAt,
       this.raft.deadline,
       tasks.dueAt,
+      this.#components.clients.admin.guard?.dueAt ?? Infinity,
       comparison.dueAt,
       repair?.dueAt ?? Infinity,
       archiver?.dueAt ?? Infinity,

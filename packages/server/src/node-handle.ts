@@ -152,13 +152,15 @@ export class NodeHandle implements RunningNode {
 
   /**
    * Adds, promotes, demotes, removes or updates members. Resolves once the change is committed.
-   * Several changes at once need the mode `joint`.
+   * Several changes at once need the mode `joint`. Without `force`, it fails with LAGGING if the
+   * voters that can store entries would be no majority.
    */
   async changeMembership(
     changes: readonly MemberChange[],
     mode: 'single' | 'joint' | 'explicit' = 'single',
+    { force = false }: { readonly force?: boolean } = {},
   ): Promise<void> {
-    await this.#ask({ type: 'ChangeMembership', changes, mode });
+    await this.#ask({ type: 'ChangeMembership', changes, mode, force });
   }
 
   /** Reserves an id for a new member at an address, like `members.requestId` of a client. */
@@ -203,8 +205,8 @@ export class NodeHandle implements RunningNode {
    * Removes this member from the cluster for good. It then stops by itself (`stopped`:
    * MEMBER_REMOVED).
    */
-  leave(): Promise<void> {
-    return this.changeMembership([{ type: 'remove', id: this.id }]);
+  leave(options?: { readonly force?: boolean }): Promise<void> {
+    return this.changeMembership([{ type: 'remove', id: this.id }], 'single', options);
   }
 
   /** Takes a snapshot. Resolves once it is durable, with the index of its last entry. */
@@ -352,7 +354,8 @@ function aborted(outcome: SeedraftError['outcome']): SeedraftError {
 }
 
 function errorOf({ code, reason }: Extract<ClientReply, { type: 'Refused' }>): SeedraftError {
-  const message = (code === 'UNAUTHORIZED' && reason) || refusalMessage(code);
+  const message =
+    ((code === 'UNAUTHORIZED' || code === 'LAGGING') && reason) || refusalMessage(code);
   return new SeedraftError(code, `${code}: ${message}`, 'not applied');
 }
 

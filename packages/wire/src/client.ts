@@ -198,6 +198,8 @@ const REQUESTS = [
 const REPLIES = ['Ok', 'Refused', 'Unknown'] as const satisfies readonly ClientReply['type'][];
 const READ_MODES = ['linearizable', 'lease', 'stale'] as const;
 const CHANGE_MODES = ['single', 'joint', 'explicit'] as const;
+/** The second half means `force`. Members before 0.9.0 take it for a malformed frame. */
+const FORCIBLE_MODES = [...CHANGE_MODES, ...CHANGE_MODES] as const;
 const SWITCHES = ['commands', 'timers', 'effects'] as const;
 
 /**
@@ -293,8 +295,10 @@ function requestTuple(id: number, request: RequestFrame['request']): unknown[] {
     }
     case 'Query':
       return [id, n, READ_MODES.indexOf(request.mode), request.query];
-    case 'ChangeMembership':
-      return [id, n, CHANGE_MODES.indexOf(request.mode), request.changes.map(shape.changeTuple)];
+    case 'ChangeMembership': {
+      const mode = FORCIBLE_MODES.indexOf(request.mode, request.force ? CHANGE_MODES.length : 0);
+      return [id, n, mode, request.changes.map(shape.changeTuple)];
+    }
     case 'TransferLeadership':
       return [id, n, request.target];
     case 'Watch':
@@ -423,8 +427,14 @@ function readRequest(value: readonly unknown[]): RequestFrame['request'] {
     case 'Query':
       return { type, mode: field.choice(t[2], READ_MODES, 'read mode'), query: t[3] };
     case 'ChangeMembership': {
-      const mode = field.choice(t[2], CHANGE_MODES, 'change mode');
-      return { type, changes: field.list(t[3], 'changes').map(shape.readChange), mode };
+      const mode = field.choice(t[2], FORCIBLE_MODES, 'change mode');
+      const changes = field.list(t[3], 'changes').map(shape.readChange);
+      return {
+        type,
+        changes,
+        mode,
+        ...((t[2] as number) >= CHANGE_MODES.length && { force: true }),
+      };
     }
     case 'TransferLeadership':
       return { type, target: field.natural(t[2], 'target') };

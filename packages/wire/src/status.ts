@@ -142,6 +142,11 @@ export interface MemberStatus {
    */
   readonly founding: string | null;
   /**
+   * Explains why the cluster cannot count on the vote that this member has asked for. Null if it
+   * can, or if the member asks for none. Undefined before 0.9.0.
+   */
+  readonly joining?: string | null;
+  /**
    * Address of its status page, `host:port`. Empty if it has none, undefined for a member of 0.1.0.
    */
   readonly httpAddress?: string;

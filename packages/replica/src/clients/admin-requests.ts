@@ -14,6 +14,7 @@ import type {
 import type { AskedRequest, ClientReply, SwitchRequest } from '../contract/request.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
+import { MajorityGuard } from '../membership/majority-guard.ts';
 import type { RaiseLevel } from '../membership/raise-level.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
 import { whyInvalid } from './invalid-change.ts';
@@ -29,6 +30,7 @@ const UNSTORABLE = {
 };
 
 export class AdminRequests {
+  readonly guard: MajorityGuard | null;
   readonly #member: Member;
   readonly #proposals: Proposals;
   readonly #snapshots: Snapshots;
@@ -50,8 +52,10 @@ export class AdminRequests {
     raiseLevel: RaiseLevel,
     peers: KnownPeers,
     checksReplay: boolean,
+    guardsMajority: boolean,
     answer: SendReply,
   ) {
+    this.guard = guardsMajority ? new MajorityGuard(member) : null;
     this.#member = member;
     this.#proposals = proposals;
     this.#snapshots = snapshots;
@@ -62,9 +66,19 @@ export class AdminRequests {
   }
 
   changeMembership(at: number, requestId: number, request: ChangeRequest): ClientReply | null {
-    const { mode } = request;
-    const reason = whyMalformed(request.changes, mode);
+    const reason = whyMalformed(request.changes, request.mode);
     if (reason !== null) return { type: 'Refused', code: 'BAD_REQUEST', leader: 0, reason };
+    if (this.guard === null || request.force === true) this.#propose(at, requestId, request);
+    else {
+      this.guard.check(at, request.changes, (refused) => {
+        if (refused === null) this.#propose(this.#member.now, requestId, request);
+        else this.#answer(requestId, refused);
+      });
+    }
+    return null;
+  }
+
+  #propose(at: number, requestId: number, request: ChangeRequest): void {
     const lasting = this.#member.state.level >= 2;
     const changes = request.changes.map((change) =>
       change.type === 'demote' ? { ...change, lasting } : change,
@@ -72,8 +86,7 @@ export class AdminRequests {
     const id = this.#member.nextId();
     this.#proposals.open(id, requestId, -1);
     this.#changes.set(id, changes);
-    this.#member.put({ type: 'ChangeMembership', at, id, changes, mode });
-    return null;
+    this.#member.put({ type: 'ChangeMembership', at, id, changes, mode: request.mode });
   }
 
   /**

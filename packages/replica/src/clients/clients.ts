@@ -41,6 +41,8 @@ export interface ClientLimits {
    * spent on reads.
    */
   readonly stopwatch?: (() => number) | undefined;
+  /** @internal Refuses changes of members that would end the majority. Default: false. */
+  readonly guardsMajority?: boolean;
 }
 
 const BEHIND =
@@ -91,6 +93,7 @@ export class Clients {
       raiseLevel,
       peers,
       checksReplay,
+      limits.guardsMajority === true,
       answer,
     );
     this.#commands = new Commands(member, proposals, raiseLevel, timestamps, stateLimits, peers);

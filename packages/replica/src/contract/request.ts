@@ -46,6 +46,8 @@ export type ClientRequest =
       readonly type: 'ChangeMembership';
       readonly changes: readonly MemberChange[];
       readonly mode: 'single' | 'joint' | 'explicit';
+      /** Makes the change even if the voters that can store entries are then no majority. */
+      readonly force?: boolean;
     }
   | { readonly type: 'TransferLeadership'; readonly target: MemberId }
   /** Takes a snapshot now; answered when it is durable. */

@@ -89,7 +89,10 @@ type Connected = Awaited<ReturnType<typeof connect>>;
 async function send(client: Connected, request: ClientRequest, timeout: number): Promise<unknown> {
   switch (request.type) {
     case 'ChangeMembership':
-      await client.members.change(request.changes, request.mode, { timeout });
+      await client.members.change(request.changes, request.mode, {
+        timeout,
+        force: request.force === true,
+      });
       return null;
     case 'TransferLeadership':
       return await client.transfer(request.target, { timeout });
@@ -102,5 +105,7 @@ function replyOf(error: unknown, leader: number): ClientReply {
   if (!(error instanceof SeedraftError)) throw error;
   if (error.outcome === 'unknown') return { type: 'Unknown', index: 0, term: 0 };
   const code = LOCAL.has(error.code) ? 'NOT_READY' : (error.code as ClientRefusalCode);
-  return { type: 'Refused', code, leader };
+  // The general message of LAGGING would not name the members that fail.
+  const reason = error.message.slice(`${code}: `.length);
+  return { type: 'Refused', code, leader, ...(code === 'LAGGING' && { reason }) };
 }

@@ -10,6 +10,12 @@ import { assertValidAddresses, type MemberAddresses } from '../shared/member-add
 import { metricsPortOf } from '../shared/metrics-port.ts';
 import { addTickets, idOf } from './member-tickets.ts';
 
+interface ForceFlags extends ConnectFlags {
+  readonly force?: boolean;
+}
+
+const FORCE = 'even if the voters that can store entries are then no majority';
+
 export function addMember(program: CliCommand): void {
   const member = program.command('member');
   const command = (line: string, summary: string): CliCommand =>
@@ -36,10 +42,13 @@ export function addMember(program: CliCommand): void {
     );
   command('remove', 'remove a member permanently')
     .argument('<id>')
-    .runs((id: string, flags: ConnectFlags) =>
+    .option('--force', FORCE)
+    .runs((id: string, { force = false, ...flags }: ForceFlags) =>
       withClient(
         flags,
-        changeAction(`member ${id} is removed`, (client) => client.members.remove(idOf(id))),
+        changeAction(`member ${id} is removed`, (client) =>
+          client.members.remove(idOf(id), { force }),
+        ),
       ),
     );
   command('update', "change a member's addresses or name")
@@ -58,11 +67,12 @@ export function addMember(program: CliCommand): void {
     .argument('<old>')
     .argument('<learner>')
     .examples(['member replace 2 5', 'member 5 votes instead of member 2, which is removed'])
-    .runs((old: string, learner: string, flags: ConnectFlags) =>
+    .option('--force', FORCE)
+    .runs((old: string, learner: string, { force = false, ...flags }: ForceFlags) =>
       withClient(
         flags,
         changeAction(`member ${learner} has replaced member ${old}`, (client) =>
-          client.members.replace(idOf(old), idOf(learner)),
+          client.members.replace(idOf(old), idOf(learner), { force }),
         ),
       ),
     );
