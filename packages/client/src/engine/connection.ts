@@ -64,6 +64,8 @@ export class Connection {
   member = 0;
   leader = 0;
   leaderAddress = '';
+  /** True if the address is not that of this member alone, as far as its status shows. */
+  mayBeBalanced = false;
   state: 'dialing' | 'greeting' | 'ready' | 'closed' = 'dialing';
   /** Until the client has identified its cluster, it trusts whichever member it reaches. */
   standing: Standing = 'own';
@@ -119,6 +121,10 @@ export class Connection {
 
   get mayProbe(): boolean {
     return this.used < this.credits;
+  }
+
+  get hasWatches(): boolean {
+    return this.#watches > 0;
   }
 
   get isProbing(): boolean {

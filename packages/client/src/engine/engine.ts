@@ -29,6 +29,7 @@ import { LARGE_BYTES } from './link-meter.ts';
 import { type LinkOptions, Links } from './links.ts';
 import { Outbox } from './outbox.ts';
 import type { Port } from './port.ts';
+import { Redial } from './redial.ts';
 import { hasOpenWrite } from './refused-writes.ts';
 import { type Rejection, rejectionOf } from './rejection.ts';
 import { SessionKeeper } from './session-keeper.ts';
@@ -65,6 +66,7 @@ export class Engine {
   readonly #options: EngineOptions & LinkOptions;
   readonly #book: AddressBook;
   readonly #links: Links;
+  readonly #redial: Redial;
   readonly #sessions: SessionKeeper;
   readonly #ledger = new Ledger();
   readonly #identity = new Identity();
@@ -87,6 +89,7 @@ export class Engine {
     this.#options = { ...options, timeouts };
     this.#book = new AddressBook(endpoints, Math.floor(random() * endpoints.length));
     this.#links = new Links(port, this.#book, this.#options);
+    this.#redial = new Redial(this.#links, this.#options);
     this.#sessions = new SessionKeeper(sessionTimeout, 3 * timeouts.silence, window);
     this.#survey = new Survey(endpoints);
     this.#outbox = new Outbox(
@@ -115,6 +118,7 @@ export class Engine {
     const first = Math.min(
       this.#ledger.deadline,
       this.#links.deadline(),
+      this.#redial.deadline,
       this.#outbox.deadline(at),
     );
     const next = Math.min(first, this.#sessions.overdueAt);
@@ -231,6 +235,8 @@ export class Engine {
     if (this.#isEnded) return;
     const successor = this.#survey.conclude(at);
     if (successor !== null) this.#adopt(at, successor);
+    const left = this.#redial.advance(at, this.#ledger.size > 0);
+    if (left !== undefined) this.#endWatches(left);
     this.#outbox.pump(at);
     if (this.#isClosing && this.#ledger.size === 0) this.#finish(at);
   }
@@ -277,15 +283,16 @@ export class Engine {
     systemCode?: string,
   ): void {
     this.#ledger.note(connection.address, reason);
+    const isListed = this.#links.isListed(connection);
     const { open, pinned } = this.#links.gone(at, connection);
-    this.#survey.onNoAnswer(connection.address);
+    if (isListed) this.#survey.onNoAnswer(connection.address);
     for (const unit of open) this.#inDoubt(at, unit, 'CONNECTION_LOST');
     for (const unit of pinned) {
       const message = `${connection.address} could not be asked (${reason}). Check that this member runs, and that this is its address.`;
       this.#outbox.fail(unit, 'CONNECTION_LOST', unit.doubt ? '' : message, systemCode);
     }
 
-    if (rejection !== null) this.#book.rejected(connection.address, rejection);
+    if (rejection !== null && isListed) this.#book.rejected(connection.address, rejection);
     const verdict = this.#book.verdict();
     if (verdict === null) return;
     for (const call of this.#ledger.calls) this.#ledger.fail(call, verdict.code, verdict.reason);
@@ -327,11 +334,15 @@ export class Engine {
     }
   }
 
+  #onOverdue(connection: Connection): void {
+    this.#survey.onNoAnswer(connection.address);
+    this.#endWatches(connection);
+  }
+
   /**
    * Ends the watches as a closed connection would, so that they are restarted at another member.
    */
-  #onOverdue(connection: Connection): void {
-    this.#survey.onNoAnswer(connection.address);
+  #endWatches(connection: Connection): void {
     for (const { isWatching, calls } of connection.open.values()) {
       if (isWatching) this.#giveUp(calls[0]!, 'WATCH_LOST');
     }
@@ -370,6 +381,7 @@ export class Engine {
       else if (standing === 'stranger') this.#onStranger(at, connection, probe, status);
       else {
         connection.standing = standing;
+        connection.mayBeBalanced = !isOwnAddress(address, status);
         this.#survey.onOwnMember(address, status);
       }
     } else connection.standing = 'own';
@@ -540,6 +552,7 @@ export class Engine {
     else if (this.#outbox.refused.hold(unit, code)) {
       if (!hasOpenWrite(connection)) this.#links.pause(at, connection, unit);
     } else {
+      if (code === 'NOT_LEADER' && unit.kind === 'admin') this.#redial.onRedirected(unit.calls[0]);
       if (verdict === 'elsewhere') this.#links.leave(at, connection, unit, leaderAddress);
       else if (verdict === 'later') this.#links.pause(at, connection, unit);
       else unit.isDowngraded = true;
@@ -668,6 +681,12 @@ export class Engine {
     this.#links.dismissAll();
     this.#isEnded = true;
   }
+}
+
+/** Whether this member, and no other, tells clients to use this address. */
+function isOwnAddress(address: string, { id, configuration }: MemberStatus): boolean {
+  const owners = configuration.members.filter(({ clientAddress }) => clientAddress === address);
+  return owners.length === 1 && owners[0]!.id === id;
 }
 
 function knowsNoLeader(status: unknown): boolean {

@@ -127,7 +127,7 @@ export class Links {
   /** A connection that is ready for requests that any member can answer. */
   anyReady(at: number): Connection | null {
     const isFit = (c: Connection) =>
-      c.state === 'ready' && c.unfitUntil <= at && c.hasCredit && !c.isSilent;
+      c.state === 'ready' && c.unfitUntil <= at && c.hasCredit && !c.isSilent && this.isListed(c);
     const { current } = this;
     if (current !== null && isFit(current)) {
       if (current.isTrusted) return current;
@@ -149,15 +149,37 @@ export class Links {
     return first;
   }
 
-  /** The single connection to an address. */
+  /** The connection that takes new requests for an address. */
   to(at: number, address: string): Connection {
-    const existing = this.#byAddress.get(address);
-    if (existing !== undefined) return existing;
+    let connection = this.#byAddress.get(address);
+    if (connection === undefined) {
+      connection = this.dial(at, address);
+      this.#byAddress.set(address, connection);
+    }
+    return connection;
+  }
+
+  /** Opens a connection that takes no requests before `moveTo`. */
+  dial(at: number, address: string): Connection {
     const connection = new Connection(this.#nextId++, address, at, this.#estimates);
     this.#connections.set(connection.id, connection);
-    this.#byAddress.set(address, connection);
     this.#port.dial(connection.id, address);
     return connection;
+  }
+
+  /** Whether this is the connection that takes new requests for its address. */
+  isListed(connection: Connection): boolean {
+    return this.#byAddress.get(connection.address) === connection;
+  }
+
+  /** Makes a connection the current one. Returns the one that had its address so far. */
+  moveTo(connection: Connection): Connection | undefined {
+    const old = this.#byAddress.get(connection.address);
+    this.#byAddress.set(connection.address, connection);
+    this.#blockedUntil = -Infinity;
+    this.current = connection;
+    this.epoch += 1;
+    return old;
   }
 
   opened(connection: Connection): void {
@@ -185,6 +207,7 @@ export class Links {
 
   /** Starts using a connection to a member of the client's cluster, and follows its leader hint. */
   admit(at: number, connection: Connection): void {
+    if (!this.isListed(connection)) return;
     if (connection === this.#wayBack) this.#returnTo(at, connection);
     // The current member was slow, and others were dialed meanwhile: the first one to answer is
     // used.
@@ -294,12 +317,12 @@ export class Links {
 
   retireIdle(at: number): void {
     for (const connection of this.#connections.values()) {
-      if (at >= this.#idleAt(connection)) this.#dismiss(connection);
+      if (at >= this.#idleAt(connection)) this.dismiss(connection);
     }
   }
 
   dismissAll(): void {
-    for (const connection of this.#connections.values()) this.#dismiss(connection);
+    for (const connection of this.#connections.values()) this.dismiss(connection);
     this.current = null;
   }
 
@@ -349,7 +372,7 @@ export class Links {
     this.#blockedUntil = at + Math.max(1, Math.ceil(longest * (0.5 + this.#options.random() / 2)));
   }
 
-  #dismiss(connection: Connection): void {
+  dismiss(connection: Connection): void {
     if (connection.state === 'ready') {
       this.#port.send(connection.id, { type: 'goodbye', code: 'CLOSING', reason: '' });
     }
@@ -360,6 +383,6 @@ export class Links {
 
   #remove(connection: Connection): void {
     this.#connections.delete(connection.id);
-    this.#byAddress.delete(connection.address);
+    if (this.isListed(connection)) this.#byAddress.delete(connection.address);
   }
 }

@@ -1,0 +1,88 @@
+/**
+ * Looks for another member behind an address that may be a load balancer's. If the member there
+ * stays without a leader, the client dials the same address again, with a backoff, and moves only
+ * if the new member has one. The old connection stays until its requests are answered.
+ *
+ * Members do not forward an operator's requests, so for those the new member must be the leader.
+ */
+import type { Call } from './call.ts';
+import type { Connection } from './connection.ts';
+import type { LinkOptions, Links } from './links.ts';
+
+/** The first and the longest delay, as multiples of the timeout `silence`. */
+const FIRST_DELAY = 0.5;
+const MAX_DELAY = 2;
+
+export class Redial {
+  readonly #links: Links;
+  readonly #options: LinkOptions;
+  /** The second connection, until its member is judged. */
+  #second: Connection | null = null;
+  /** An operator's call that a follower has refused. */
+  #redirected: Call | undefined;
+  #attempts = 0;
+  #nextAt = Infinity;
+  #isWanted = false;
+
+  constructor(links: Links, options: LinkOptions) {
+    this.#links = links;
+    this.#options = options;
+  }
+
+  get deadline(): number {
+    return this.#isWanted && this.#second === null ? this.#nextAt : Infinity;
+  }
+
+  onRedirected(call: Call | undefined): void {
+    this.#redirected = call;
+  }
+
+  /** Takes the next step. Returns the connection that the client has left, if it has moved. */
+  advance(at: number, hasCalls: boolean): Connection | undefined {
+    if (this.#second !== null) return this.#judge(at, this.#second);
+
+    const stuck = this.#stuck();
+    this.#isWanted = hasCalls && stuck.some((one) => this.#links.isSearching || one.hasWatches);
+    if (stuck.length === 0) {
+      this.#nextAt = Infinity;
+      this.#attempts = 0;
+    } else if (this.#nextAt === Infinity) this.#backOff(at);
+    else if (this.#isWanted && at >= this.#nextAt)
+      this.#second = this.#links.dial(at, stuck[this.#attempts++ % stuck.length]!.address);
+    return undefined;
+  }
+
+  #judge(at: number, second: Connection): Connection | undefined {
+    const isOpen = second.state !== 'closed';
+    if (isOpen && (second.state !== 'ready' || second.isProbing)) return undefined;
+
+    this.#second = null;
+    this.#backOff(at);
+    if (second.standing === 'own' && this.#serves(second)) return this.#links.moveTo(second);
+    if (isOpen) this.#links.dismiss(second);
+    return undefined;
+  }
+
+  /** The connections to possible balancers, unless some member can serve the client. */
+  #stuck(): readonly Connection[] {
+    for (const one of this.#links.all) if (this.#serves(one)) return NONE;
+    return [...this.#links.all].filter(
+      (one) => one.isTrusted && one.mayBeBalanced && this.#links.isListed(one),
+    );
+  }
+
+  #serves({ isTrusted, isSilent, leader, member }: Connection): boolean {
+    return isTrusted && !isSilent && (this.#redirected?.open ? leader === member : leader !== 0);
+  }
+
+  #backOff(at: number): void {
+    const { timeouts, random } = this.#options;
+    // A follower will not become the leader by waiting, so the delay does not grow for it.
+    const doublings = this.#redirected?.open ? 0 : this.#attempts;
+    const longest =
+      timeouts.silence * Math.min(MAX_DELAY, FIRST_DELAY * (1 << Math.min(doublings, 8)));
+    this.#nextAt = at + Math.ceil(longest * (0.5 + random() / 2));
+  }
+}
+
+const NONE: readonly Connection[] = [];

@@ -1,0 +1,113 @@
+/** Proves with scripted members when a client dials the address of a load balancer a second time. */
+import { expect, test } from 'vitest';
+import { Script } from './script.ts';
+
+const BALANCER = 'lb:1';
+
+/** Members 1 to 3. Their own addresses cannot be dialed, unless the test gives one. */
+function statusOf(id, leader, clientAddress = '') {
+  const members = [1, 2, 3].map((one) => ({
+    id: one,
+    incarnation: `i${one}`,
+    clientAddress: one === id ? clientAddress : '',
+  }));
+  const log = { lastIndex: 99, commitIndex: 99, term: 1, uptime: 1e6 };
+  return { id, leader, incarnation: `i${id}`, configuration: { members }, ...log };
+}
+
+/** The newest connection reaches this member. */
+function reach(script, id, leader, clientAddress) {
+  const connection = [...script.dialed.keys()].at(-1);
+  script.status = statusOf(id, leader, clientAddress);
+  script.engine.opened(connection);
+  const hello = { type: 'welcome', version: 1, clusterId: 'c', credits: 10, leaderAddress: '' };
+  script.tell(connection, { ...hello, id, leader });
+  script.turn();
+  return connection;
+}
+
+/** Waits for the next dial, while the member refuses all that needs a leader. */
+function untilDial(script, code = 'NO_LEADER', within = 5000) {
+  const [dials, began] = [script.dialed.size, script.now];
+  while (script.dialed.size === dials && script.now - began < within) {
+    for (const sent of script.news()) if (sent.request.mode !== 'stale') script.refuse(sent, code);
+    script.wait(5);
+  }
+  return script.dialed.size > dials ? script.now - began : null;
+}
+
+const read = (script, mode) => script.ask({ type: 'query', mode, query: 1 }, 60_000);
+const start = () => new Script({ endpoints: [BALANCER], random: () => 0.99 });
+
+test('it backs off, and moves only to a member that has a leader', () => {
+  const script = start();
+  const call = read(script, 'linearizable');
+  const first = reach(script, 1, 0);
+  const delays = [];
+  for (let attempt = 0; attempt < 4; attempt += 1) {
+    delays.push(untilDial(script));
+    expect(script.hungUp).toContain(reach(script, 2, 0));
+  }
+  expect(delays).toEqual([150, 300, 600, 600]);
+
+  untilDial(script);
+  for (const sent of script.news()) script.refuse(sent, 'NO_LEADER');
+  const last = reach(script, 3, 2);
+  const sent = script.next();
+  expect(sent.connection).toBe(last);
+  script.ok(sent, 'value');
+  expect(call.outcome).toMatchObject({ ok: true, value: 'value' });
+  expect(script.hungUp).not.toContain(first);
+  script.wait(60_000);
+  expect([script.hungUp.has(first), script.hungUp.has(last)]).toEqual([true, false]);
+  expect(script.dialed.size).toBe(last);
+});
+
+test('a move ends watches, and lets a stale read finish on the old connection', () => {
+  const script = start();
+  const watch = script.ask({ type: 'watch', query: 1, onEvent() {} }, Infinity);
+  const first = reach(script, 1, 0);
+  script.tell(first, { type: 'event', requestId: script.next().requestId, index: 5, value: null });
+  const stale = read(script, 'stale');
+  const open = script.next();
+  expect(untilDial(script)).toBe(150);
+  const second = reach(script, 2, 2);
+  expect(watch.outcome).toMatchObject({ code: 'WATCH_LOST' });
+  expect(script.news()).toEqual([]);
+  script.ok(open, 'old');
+  expect(stale.outcome).toMatchObject({ ok: true, value: 'old' });
+  read(script, 'stale');
+  expect(script.next().connection).toBe(second);
+});
+
+test('a second connection that fails costs the first nothing', () => {
+  const script = start();
+  read(script, 'linearizable');
+  const first = reach(script, 1, 0);
+  untilDial(script);
+  script.tell(first + 1, { type: 'goodbye', code: 'UNAUTHORIZED', reason: '' });
+  expect(untilDial(script)).toBe(300);
+  expect([script.engine.open, script.hungUp.has(first)]).toEqual([1, false]);
+});
+
+test.each([
+  ['that only reads stale values', 'stale', ''],
+  ["at a member's own address", 'linearizable', BALANCER],
+])('a client %s dials once', (_, mode, clientAddress) => {
+  const script = start();
+  read(script, mode);
+  reach(script, 1, 0, clientAddress);
+  expect(untilDial(script)).toBeNull();
+});
+
+test("an operator's request looks for the leader itself", () => {
+  const script = start();
+  script.ask({ type: 'admin', request: { type: 'TransferLeadership', target: 1 }, address: null });
+  reach(script, 1, 3);
+  untilDial(script, 'NOT_LEADER');
+  expect(script.hungUp).toContain(reach(script, 2, 3));
+  untilDial(script, 'NOT_LEADER');
+  for (const sent of script.news()) script.refuse(sent, 'NOT_LEADER');
+  const leader = reach(script, 3, 3);
+  expect(script.next().connection).toBe(leader);
+});
