@@ -74,8 +74,10 @@ test('a learner does not ask a stranger for its promotion', async () => {
     clock: { after: (_, action) => action() },
     log: ({ step }) => logged.push(step),
     endpoints: [],
-    ask: async (_address, _name, { type }) =>
-      asked.push(type) && { ok: true, reply: { type: 'Ok' } },
+    dial: () => ({
+      ask: async ({ type }) => asked.push(type) && { ok: true, reply: { type: 'Ok' } },
+      close() {},
+    }),
   };
   await becomeVoter(joining, {
     isOwn: () => false,

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer, Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { askMember } from '../../packages/node/src/join/ask-member.ts';
+import { dialMember } from '../../packages/node/src/join/ask-member.ts';
 import { ConnectionLimit } from '../../packages/node/src/net/connection-limit.ts';
 import { turnAway } from '../../packages/node/src/net/frame-socket.ts';
 import { TlsAcceptor } from '../../packages/node/src/net/tls-acceptor.ts';
@@ -82,7 +82,7 @@ test.each([
     socketContext,
     within,
   };
-  expect(await askMember(asked, { type: 'Status' })).toMatchObject({ ok: false, code });
+  expect(await dialMember(asked).ask({ type: 'Status' })).toMatchObject({ ok: false, code });
 });
 
 test('takePart, the earlier form of setIsolated, cuts a leader off and brings it back', async () => {

@@ -64,3 +64,23 @@ test('the record of a discarded member does not count for the next one in its di
     new JoinRecord(directory, 'b'.repeat(32), true).update(raftWith({ 7: 'learner' }, 9)),
   ).toBe(false);
 });
+
+test('a replacement is unfinished until its joint change is left, also after a restart', () => {
+  const learner = firstConfiguration([newMember(1, 'voter'), newMember(4, 'learner')]);
+  const left = firstConfiguration([newMember(1, 'voter'), newMember(4, 'voter')]);
+  const all = [learner, { ...left, outgoing: [1, 3], autoLeave: true }, left];
+  const directory = emptyDirectory();
+  const whyAt = (commitIndex, configurationIndex) => {
+    const configurationAt = (upTo) => ({
+      index: Math.max(1, upTo),
+      configuration: all[Math.max(1, upTo) - 1],
+    });
+    const raft = { id: 4, commitIndex, configurationIndex, configurationAt };
+    const record = new JoinRecord(directory, INCARNATION, true);
+    record.update(raft);
+    return record.whyUnfinished(raft);
+  };
+  expect([whyAt(1, 1), whyAt(1, 2)]).toEqual(Array(2).fill(expect.stringContaining('not a voter')));
+  expect([whyAt(2, 2), whyAt(2, 3)]).toEqual(Array(2).fill(expect.stringContaining('not removed')));
+  expect(whyAt(3, 3)).toBeNull();
+});

@@ -17,11 +17,14 @@ async function attempts(host, answer) {
       action();
     },
   };
-  const ask = async () => {
-    count += 1;
-    return answer;
-  };
-  await join({ endpoints: [`${host}:7401`], clock, within: 10_000, log() {}, ask }, null);
+  const dial = (address) => ({
+    async ask() {
+      count += 1;
+      return typeof answer === 'function' ? answer(address) : answer;
+    },
+    close() {},
+  });
+  await join({ endpoints: [`${host}:7401`], clock, within: 10_000, log() {}, dial }, null);
   return count;
 }
 
@@ -36,6 +39,18 @@ test.each([
   { ok: true, reply: { type: 'Refused', code: 'UNAUTHORIZED' } },
 ])('%j is not retried', async (answer) => {
   expect(await attempts('db1', answer)).toBe(1);
+});
+
+test("a leader's address that times out is tried less often than the endpoint", async () => {
+  const dials = { 'lb:7401': 0, 'leader:7401': 0 };
+  const value = { role: 'follower', leaderAddress: 'leader:7401' };
+  await attempts('lb', (address) => {
+    dials[address] += 1;
+    if (address === 'lb:7401') return { ok: true, reply: { type: 'Ok', value } };
+    return { ok: false, code: 'TIMEOUT', reason: '' };
+  });
+  expect(dials['leader:7401']).toBeGreaterThan(0);
+  expect(dials['lb:7401']).toBeGreaterThan(4 * dials['leader:7401']);
 });
 
 test('only addresses of this machine are loopback', () => {

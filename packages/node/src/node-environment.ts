@@ -9,7 +9,7 @@ import type { ReplicaDriver } from './driver/driver.ts';
 import { watchHeadroom } from './driver/headroom.ts';
 import { StoreInbox } from './driver/store-inbox.ts';
 import { TableSupervisor } from './driver/supervisor.ts';
-import { askMember } from './join/ask-member.ts';
+import { dialMember } from './join/ask-member.ts';
 import type { Joining } from './join/join.ts';
 import { formatAddress } from './net/address.ts';
 import { connectionLimit } from './net/connection-limit.ts';
@@ -227,18 +227,15 @@ export function joiningOf(environment: NodeEnvironment): Joining {
     log,
     within: requested.within ?? Infinity,
     signal: options.signal,
-    ask: (address, clusterId, request, connectWithin) =>
-      askMember(
-        {
-          address,
-          clusterId,
-          token: requested.token ?? credentials.adminToken,
-          tls: credentials.clientTls,
-          socketContext,
-          within: REQUEST_TIMEOUT_MS,
-          connectWithin,
-        },
-        request,
-      ),
+    dial: (address, clusterId, connectWithin) =>
+      dialMember({
+        address,
+        clusterId,
+        token: requested.token ?? credentials.adminToken,
+        tls: credentials.clientTls,
+        socketContext,
+        within: REQUEST_TIMEOUT_MS,
+        connectWithin,
+      }),
   };
 }

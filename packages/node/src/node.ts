@@ -174,9 +174,13 @@ export class Member implements RunningNode {
     });
   }
 
-  #becomeVoter(): void {
+  #asksForVote(): boolean {
     const request = joinRequestOf(this.#environment.options.start);
-    if (request === null || request.promote === false) return;
+    return request !== null && request.promote !== false;
+  }
+
+  #becomeVoter(): void {
+    if (!this.#asksForVote()) return;
 
     const { driver, peers } = this.#wiring;
     const { raft } = this.#replica;
@@ -225,6 +229,7 @@ export class Member implements RunningNode {
         uptime,
         stateDigest,
       ),
+      joining: this.#asksForVote() ? this.#joinRecord.whyUnfinished(this.#replica.raft) : null,
       leaderCommitIndex: this.#replica.lag.leaderCommitIndex,
       ...rowsStatus(this.#environment, this.#replica),
       ...archived,

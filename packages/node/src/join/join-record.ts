@@ -34,6 +34,17 @@ export class JoinRecord {
     return true;
   }
 
+  /**
+   * Returns why the cluster cannot count on this member's vote yet, or null if it can. In a joint
+   * configuration, the old voters need a majority without this member.
+   */
+  whyUnfinished(raft: History): string | null {
+    if (!this.#hasEnded && !hasBeenVoter(raft)) return 'joining: this member is not a voter yet';
+    const { outgoing, autoLeave } = raft.configurationAt(raft.commitIndex).configuration;
+    if (!autoLeave || outgoing?.includes(raft.id) !== false) return null;
+    return 'joining: the member that this one replaces is not removed yet';
+  }
+
   #write(): void {
     try {
       const files = new DurableFiles();

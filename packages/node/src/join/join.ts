@@ -13,7 +13,7 @@ import {
   type MemberId,
 } from 'seedraft/core';
 import { HIGHEST_LEVEL, type MachineInfo, refusalMessage } from 'seedraft/replica';
-import { isConfigurationCommitted, type MemberStatus, type RequestFrame } from 'seedraft/wire';
+import { isConfigurationCommitted, type MemberStatus } from 'seedraft/wire';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import {
@@ -23,7 +23,7 @@ import {
   tablesMismatch,
 } from '../storage/machine-match.ts';
 import type { Identity, JoinFailure, Storage, StorageRefusal } from '../storage/storage.ts';
-import type { Answer } from './ask-member.ts';
+import type { Answer, MemberConnection } from './ask-member.ts';
 
 export interface Joining {
   readonly storage: Storage;
@@ -41,12 +41,7 @@ export interface Joining {
   readonly within: number;
   /** Aborts the join. */
   readonly signal: AbortSignal | undefined;
-  ask(
-    address: string,
-    clusterId: string,
-    request: RequestFrame['request'],
-    connectWithin?: number,
-  ): Promise<Answer>;
+  dial(address: string, clusterId: string, connectWithin?: number): MemberConnection;
 }
 
 /** The identity of a member that has no id yet. */
@@ -55,6 +50,7 @@ export type PendingIdentity = Omit<Identity, 'id'>;
 interface Leader {
   readonly address: string;
   readonly status: MemberStatus;
+  readonly connection: MemberConnection;
 }
 
 const FIRST_DELAY_MS = 200;
@@ -66,6 +62,11 @@ const MAX_DELAY_MS = 1000;
 const DISCOVERY_TIMEOUT_MS = 1000;
 /** How many members are asked on the way from one endpoint to the leader. */
 const MAX_HOPS = 3;
+/**
+ * A leader's address that has timed out is passed over this many times. It may be unreachable from
+ * here, while an endpoint that is a load balancer leads to the leader sooner or later.
+ */
+const SKIPS_AFTER_TIMEOUT = 8;
 
 /** Codes that another attempt would only repeat. */
 const FINAL_CODES = ['UNAUTHORIZED', 'WRONG_CLUSTER', 'VERSION', 'NO_TICKET', 'TICKET_TAKEN'];
@@ -84,28 +85,33 @@ export async function join(
   const deadline = clock.now() + joining.within;
   let identity = recorded;
   let logged: JoinFailure | null = null;
+  const skips = new Map<string, number>();
 
   for (let delay = FIRST_DELAY_MS; ; delay = Math.min(MAX_DELAY_MS, 1.5 * delay)) {
     let failure: JoinFailure;
-    const leader = await findLeader(joining, identity?.clusterId ?? '');
+    const leader = await findLeader(joining, identity?.clusterId ?? '', skips);
     if ('code' in leader) failure = leader;
     else {
-      const refusal = refusalIfTooOld(leader) ?? refusalIfOtherMachine(joining, leader);
-      if (refusal !== null) return refusal;
+      try {
+        const refusal = refusalIfTooOld(leader) ?? refusalIfOtherMachine(joining, leader);
+        if (refusal !== null) return refusal;
 
-      if (identity === null) {
-        const incarnation = randomBytes(16).toString('hex');
-        identity = { clusterId: leader.status.clusterId, incarnation, name };
-        const begun = await storage.beginJoin(identity, over);
-        if (begun.outcome === 'refused') return begun;
-      }
+        if (identity === null) {
+          const incarnation = randomBytes(16).toString('hex');
+          identity = { clusterId: leader.status.clusterId, incarnation, name };
+          const begun = await storage.beginJoin(identity, over);
+          if (begun.outcome === 'refused') return begun;
+        }
 
-      const id = await requestId(joining, identity, leader);
-      if (typeof id === 'number') {
-        const created = await storage.create({ ...identity, id }, EMPTY_CONFIGURATION);
-        return created.outcome === 'refused' ? created : { outcome: 'joined' };
+        const id = await requestId(joining, identity, leader);
+        if (typeof id === 'number') {
+          const created = await storage.create({ ...identity, id }, EMPTY_CONFIGURATION);
+          return created.outcome === 'refused' ? created : { outcome: 'joined' };
+        }
+        failure = id;
+      } finally {
+        leader.connection.close();
       }
-      failure = id;
     }
 
     if (failure.reason !== logged?.reason)
@@ -130,10 +136,12 @@ export interface FoundCluster {
  * Asks all endpoints at once, and prefers a cluster that has bootstrapped. Resolves to null if none
  * answers in time.
  */
-export async function findCluster({ endpoints, ask }: Joining): Promise<FoundCluster | null> {
+export async function findCluster({ endpoints, dial }: Joining): Promise<FoundCluster | null> {
   let bootstrapping: FoundCluster | null = null;
   const attempts = endpoints.map(async (address) => {
-    const answer = await ask(address, '', { type: 'Status' }, DISCOVERY_TIMEOUT_MS);
+    const connection = dial(address, '', DISCOVERY_TIMEOUT_MS);
+    const answer = await connection.ask({ type: 'Status' });
+    connection.close();
     if (!answer.ok || answer.reply.type !== 'Ok') throw new Error(address);
 
     const { clusterId, founding, commitIndex, configuration } = answer.reply.value as MemberStatus;
@@ -188,24 +196,44 @@ function refusalIfOtherMachine(
   };
 }
 
-/** Asks the endpoints in turn, and follows their hints, until one is the leader. */
-async function findLeader(joining: Joining, clusterId: string): Promise<Leader | JoinFailure> {
+/**
+ * Asks the endpoints in turn, and follows their hints, until one is the leader. The caller closes
+ * its connection. `skips` says how often each hint is still to be passed over.
+ */
+async function findLeader(
+  joining: Joining,
+  clusterId: string,
+  skips: Map<string, number>,
+): Promise<Leader | JoinFailure> {
   let failure = { code: 'BAD_ADDRESS', address: '', reason: 'no address of a member is known' };
   for (const endpoint of joining.endpoints) {
     let address = endpoint;
     for (let hops = 0; hops < MAX_HOPS; hops += 1) {
-      const answer = await joining.ask(address, clusterId, { type: 'Status' });
+      const connection = joining.dial(address, clusterId);
+      const answer = await connection.ask({ type: 'Status' });
       if (!answer.ok || answer.reply.type !== 'Ok') {
+        connection.close();
         const { code, reason } = failureOf(address, answer);
+        if (code === 'TIMEOUT') skips.set(address, SKIPS_AFTER_TIMEOUT);
         failure = { code, address, reason: `${address} did not answer (${reason})` };
         break;
       }
 
       const status = answer.reply.value as MemberStatus;
-      if (status.role === 'leader') return { address, status };
+      if (status.role === 'leader') return { address, status, connection };
+      connection.close();
       failure = { code: 'NO_LEADER', address, reason: `${address} knows no leader` };
       if (status.leaderAddress === '') break;
       address = status.leaderAddress;
+      const left = skips.get(address) ?? 0;
+      if (left === 0) continue;
+      skips.set(address, left - 1);
+      failure = {
+        code: 'TIMEOUT',
+        address,
+        reason: `${address} did not answer (no answer in time)`,
+      };
+      break;
     }
   }
   return failure;
@@ -218,7 +246,7 @@ async function findLeader(joining: Joining, clusterId: string): Promise<Leader |
  */
 async function requestId(
   joining: Joining,
-  { clusterId, incarnation }: PendingIdentity,
+  { incarnation }: PendingIdentity,
   leader: Leader,
 ): Promise<MemberId | JoinFailure> {
   const { address, status } = leader;
@@ -232,7 +260,7 @@ async function requestId(
   const { id } = change.member;
   joining.log({ type: 'Joining', step: `asking ${address} for id ${id}` });
   const request = { type: 'ChangeMembership', changes: [change], mode: 'single' } as const;
-  const answer = await joining.ask(address, clusterId, request);
+  const answer = await leader.connection.ask(request);
   return answer.ok && answer.reply.type === 'Ok' ? id : failureOf(address, answer);
 }
 

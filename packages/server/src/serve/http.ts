@@ -145,6 +145,7 @@ function statusOf(node: RunningNode, backups: BackupMetrics | null) {
 /**
  * Returns why the member cannot serve clients, or null if it can. Without a leader, or with
  * committed entries that it lacks or has not applied, it would refuse them or keep them waiting.
+ * A rollout stops the next member once this one is ready, so a joiner must also vote by then.
  */
 export function whyNotReady(node: RunningNode): string | null {
   const status = node.status({ digest: false });
@@ -164,6 +165,7 @@ export function whyNotReady(node: RunningNode): string | null {
     const behind = `catching up: has applied ${appliedIndex} of ${commitIndex} committed entries`;
     return corruptionIn(status)?.sentence ?? behind;
   }
+  if (typeof status.joining === 'string') return status.joining;
   // Until the member has the rows, it cannot tell whether its version fits them.
   if (rows?.version === 0) return 'waiting for the tables from the leader';
   return rows?.whyNoQueries ?? null;
