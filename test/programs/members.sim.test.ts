@@ -30,6 +30,10 @@ const BUGS = [
   'DEMOTION-FORGOTTEN',
   'PROMOTION-UNCOMMITTED',
   'LEARNER-LEFT',
+  'READY-AS-LEARNER',
+  'JOIN-REDIALS',
+  'MAJORITY-UNGUARDED',
+  'STAYS-BEHIND-BALANCER',
 ];
 const playWith = membersWithAnyOf(PROGRAMS.filter(({ id }) => BUGS.includes(id)));
 const scenarioNamed = (wanted) =>
@@ -99,6 +103,15 @@ test('a joiner asks again if its promotion is overwritten', () =>
 
 test('a member that is wiped twice leaves no learner behind', () =>
   findsAndPasses('LEARNER-LEFT', 'joins', 2, /learner on store-3/));
+
+test.each([
+  ['READY-AS-LEARNER', 'rollout', 1, /returned false/],
+  ['JOIN-REDIALS', 'rollout', 1, /returned false/],
+  ['MAJORITY-UNGUARDED', 'wrong-id', 1, /has had no answer since/],
+  ['STAYS-BEHIND-BALANCER', 'cut-off', 1, /has had no answer since/],
+])('a routine step finds %s, and passes without it', (...row) =>
+  findsAndPasses(...row, upTo('every member is ready', 5000)),
+);
 
 test('members can be stopped while they start, also if slow DNS delays that', async () => {
   const faults = [
@@ -172,13 +185,13 @@ test.each([
   ['SESSION-ADOPTED', 'other-clusters', 8, /its key is absent/],
   ['ROLLBACK-UNSEEN', 'other-clusters', 4, /under open writes: .* its key is absent/],
   ['ROLLBACK-OUTGROWN', 'other-clusters', 2, /under idle clients: .* its key is absent/],
-])('a drawn round finds %s, and passes without it', findsAndPasses);
+])('a drawn round finds %s, and passes without it', (...row) => findsAndPasses(...row));
 
-async function findsAndPasses(wanted, name, pinned, sentence) {
+async function findsAndPasses(wanted, name, pinned, sentence, config = members) {
   const bug = PROGRAMS.find(({ id }) => id === wanted);
   const scenario = scenarioNamed(name);
   for (const seed of seedsToTry(pinned, 20).map(Number)) {
-    const { result } = await playWith(bug.id, scenario, seed);
+    const { result } = await playWith(bug.id, scenario, seed, config);
     if (result.verdict === 'pass') continue;
     expect(result).toMatchObject({ rule: bug.rule, sentence: expect.stringMatching(sentence) });
     expect((await play(scenario, seed)).result).toMatchObject({ verdict: 'pass', sentence: null });

@@ -245,6 +245,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('join'),
     smoke: '--keys 3000 --short',
   },
+  rollouts: {
+    title: 'rollouts on empty volumes that obey /readyz',
+    command: program('rollouts'),
+    smoke: '--rollouts 1 --short',
+  },
   'large-tables': {
     title: 'a large table with a small heap',
     command: program('large-tables'),

@@ -66,6 +66,10 @@ test('join', async () => {
   expect(Object.keys((await smoke('join', '--json')).json().starts)).toHaveLength(4);
 });
 
+test('rollouts', async () => {
+  expect((await smoke('rollouts', '--json')).json()).toMatchObject({ replaced: 1, failed: 0 });
+});
+
 test('large-tables', async () => {
   expect((await smoke('large-tables')).stdout).toMatch(/^upgrade and migrate: .*^restore: /ms);
 });

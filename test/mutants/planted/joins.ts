@@ -1,7 +1,8 @@
-/** Bugs in the last step of a join, each of which 0.8.0 had. */
+/** Bugs in joins and other routine steps, each of which 0.8.0 had. */
 import type { ProgramMutant } from '../mutant.ts';
 
 const rule = 'joiners become voters, and a demoted member stays a learner';
+const routine = 'no routine step keeps a client from a working majority';
 const file = 'test/programs/members.sim.test.ts';
 
 export const JOINS: readonly ProgramMutant[] = [
@@ -32,5 +33,41 @@ export const JOINS: readonly ProgramMutant[] = [
     replace: "other.role === 'voter'",
     rule,
     test: { file, name: 'a member that is wiped twice leaves no learner behind' },
+  },
+  {
+    id: 'READY-AS-LEARNER',
+    title: 'a replacement is ready before it votes',
+    file: 'packages/node/src/node.ts',
+    find: 'this.#joinRecord.whyUnfinished(this.#replica.raft)',
+    replace: 'null',
+    rule: 'every key can be read',
+    test: { file, name: 'a routine step finds READY-AS-LEARNER, and passes without it' },
+  },
+  {
+    id: 'JOIN-REDIALS',
+    title: 'a joiner finds the leader on one connection, and asks for its id on the next',
+    file: 'packages/node/src/join/join.ts',
+    find: 'await leader.connection.ask(request);',
+    replace: 'await joining.dial(address, status.clusterId).ask(request);',
+    rule: 'every member is ready',
+    test: { file, name: 'a routine step finds JOIN-REDIALS, and passes without it' },
+  },
+  {
+    id: 'MAJORITY-UNGUARDED',
+    title: 'a healthy member can be removed while another is down',
+    file: 'packages/node/src/wiring.ts',
+    find: 'guardsMajority: true,',
+    replace: 'guardsMajority: false,',
+    rule: routine,
+    test: { file, name: 'a routine step finds MAJORITY-UNGUARDED, and passes without it' },
+  },
+  {
+    id: 'STAYS-BEHIND-BALANCER',
+    title: 'a client behind a balancer stays with a member that is cut off',
+    file: 'packages/client/src/engine/engine.ts',
+    find: '!isOwnAddress(address, status);',
+    replace: 'false;',
+    rule: routine,
+    test: { file, name: 'a routine step finds STAYS-BEHIND-BALANCER, and passes without it' },
   },
 ];

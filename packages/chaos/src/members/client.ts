@@ -9,6 +9,7 @@ import { type ClientIteration, expose, operation } from 'seedraft/programs';
 import { CHAOS_APIS, type ChaosApi, STORES } from '../apis.ts';
 import { exchange } from '../clients/http.ts';
 import { type Store, UnexpectedAnswer } from '../store.ts';
+import { serveBalancer } from './balancer.ts';
 import { serveBucket } from './bucket.ts';
 import { CHECKS, FIRST_CHECKS } from './checks.ts';
 import { coordinate, exposeWatched } from './client/coordination.ts';
@@ -21,9 +22,11 @@ import { drawTimedRounds } from './client/timed-rounds.ts';
 import { askRedis, PAGES } from './guarantees.ts';
 import { control } from './inspect.ts';
 import {
+  BALANCER,
   BUCKET,
   DEMOTIONS,
   HTTP_PORT,
+  isBalanced,
   isJoining,
   isPlain,
   isShort,
@@ -32,8 +35,11 @@ import {
   OTHER_CLUSTERS,
   PIPELINING,
   PORTS,
+  ROLLOUT,
+  WRONG_ID,
 } from './ports.ts';
-import { demoteOnce } from './roles.ts';
+import { changeAnyOnce, demoteOnce } from './roles.ts';
+import { rollOut } from './rollout.ts';
 
 const KEYS = ['a', 'b', 'c', 'd'];
 /** Redis writes bytes, which are not equal to text. */
@@ -51,9 +57,14 @@ const SERVED_WITHIN = 30_000;
 
 /** The first client demotes a member within this many ms of the start. */
 const DEMOTES_WITHIN = 2000;
+/** In `wrong-id`, a member is down at this time, in ms. */
+const CHANGES_AT = 1500;
+/** While a majority works, a client needs at most this many ms to find it again. */
+const MAX_OUTAGE = 3500;
 
 const scenario = process.env.SCENARIO ?? '';
-const api: ChaosApi = Math.random() < NATIVE_SHARE ? 'native' : pick(CHAOS_APIS);
+const api: ChaosApi =
+  isBalanced(scenario) || Math.random() < NATIVE_SHARE ? 'native' : pick(CHAOS_APIS);
 const own = api === 'redis' ? BYTES : KEYS;
 const readable = api === 'native' ? [...KEYS, ...BYTES] : own;
 let store: Store | null = null;
@@ -63,12 +74,18 @@ let nextJobAt = 0;
 let nextRoundAt = (ROUND_INTERVAL / 2) * Math.random();
 const demotesAt = scenario === DEMOTIONS ? DEMOTES_WITHIN * Math.random() : Infinity;
 
+let servedAt = Infinity;
+let stage: 'faults' | 'healed' | 'checked' = 'faults';
+
 if (hostname() === BUCKET.host) serveBucket();
+if (hostname() === BALANCER && isBalanced(scenario)) serveBalancer();
 
 async function perform(name: string, input: object, act: () => Promise<unknown>): Promise<void> {
   await operation(name, { ...input, api }, async () => {
     try {
-      return await act();
+      const output = await act();
+      servedAt = performance.now();
+      return output;
     } catch (error) {
       if (error instanceof UnexpectedAnswer) expose('badAnswer', error.message);
       throw error;
@@ -86,8 +103,8 @@ async function get(store: Store, key: string): Promise<void> {
 }
 
 /** Opens a store. Resolves with null if no member answers. */
-const open = (api: ChaosApi): Promise<Store | null> =>
-  STORES[api](() => MEMBERS.map((name) => `${name}:${PORTS[api]}`), TIMEOUT_MS);
+const open = (api: ChaosApi, hosts = MEMBERS): Promise<Store | null> =>
+  STORES[api](() => hosts.map((name) => `${name}:${PORTS[api]}`), TIMEOUT_MS);
 
 export default async function iterate({
   client,
@@ -112,6 +129,11 @@ export default async function iterate({
   }
 
   if (client === 1 && performance.now() >= demotesAt) demoteOnce();
+  if (client === 1 && scenario === WRONG_ID && performance.now() >= CHANGES_AT) changeAnyOnce();
+  if (client === 1 && scenario === ROLLOUT && iteration === 1)
+    void rollOut(() => stage !== 'faults');
+  if (isBalanced(scenario) && performance.now() - servedAt > MAX_OUTAGE)
+    expose('outage', `${hostname()} has had no answer since ${Math.round(servedAt)} ms`);
   if (isJoining(scenario)) return readOrWrite(client, iteration);
 
   if (scenario === PIPELINING) await runAmidFaults(roundOf(pipelinedQuery));
@@ -150,7 +172,7 @@ async function runAmidFaults(round: Round | null): Promise<void> {
 }
 
 async function readOrWrite(client: number, iteration: number): Promise<void> {
-  store ??= await open(api);
+  store ??= await open(api, isBalanced(scenario) ? [BALANCER] : MEMBERS);
   if (store === null) return;
 
   const key = pick(own);
@@ -190,8 +212,6 @@ async function probeRedis(member: string): Promise<void> {
     if (error instanceof UnexpectedAnswer) expose('badAnswer', error.message);
   }
 }
-
-let stage: 'faults' | 'healed' | 'checked' = 'faults';
 
 export async function afterwards(): Promise<void> {
   if (stage === 'checked') return;

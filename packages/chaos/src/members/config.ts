@@ -17,7 +17,10 @@ import { CHECKS } from './checks.ts';
 import * as coordination from './coordination-rules.ts';
 import { STATE_LIMIT } from './guarantees.ts';
 import {
+  BALANCER,
   BUCKET,
+  CUT_OFF,
+  isBalanced,
   isJoining,
   isPlain,
   isShort,
@@ -85,7 +88,10 @@ const MOVING = MEMBERS.at(-1);
 
 function drawSettings({ machine, start, pick, scenario }: MemberStart): Settings {
   if (isTimed(scenario) || scenario === OTHER_CLUSTERS) return {};
-  const others = MEMBERS.filter((one) => one !== machine).map((one) => `${one}:${PORTS.native}`);
+  const hosts = isBalanced(scenario) ? [BALANCER] : MEMBERS.filter((one) => one !== machine);
+  const others = hosts.map((one) => `${one}:${PORTS.native}`);
+  // No client can resolve the second name, as behind a forwarded port.
+  const advertised = [`${machine}:${PORTS.native}`, `inside-${machine}:7001`];
   const common = {
     'election-timeout': pick(isShort(scenario) ? ['200ms', '300ms'] : ['300ms', '500ms', '1s']),
     'heartbeat-interval': isShort(scenario) ? '80ms' : '50ms',
@@ -94,8 +100,7 @@ function drawSettings({ machine, start, pick, scenario }: MemberStart): Settings
     'snapshot-entries': pick(['30', '300', '200000']),
     'max-state': `${STATE_LIMIT}B`,
     'log-format': pick(['text', 'json']),
-    // No client can resolve the second name, as behind a forwarded port.
-    'client-advertise': pick([`${machine}:${PORTS.native}`, `inside-${machine}:7001`]),
+    'client-advertise': pick(scenario === CUT_OFF ? advertised.slice(1) : advertised),
   };
   // A member may switch between the two at any start.
   const drawState = (): string => pick(['memory', 'disk']);
@@ -140,6 +145,7 @@ export default defineConfig({
     "no query overtakes its connection's commands": lacks('overtaking'),
     // Each reply must be valid in the protocol that the client used, such as HTTP or Redis.
     'every answer is one of its protocol': lacks('badAnswer'),
+    'no routine step keeps a client from a working majority': lacks('outage'),
     'a client stays with its cluster': lacks('strayed'),
     // After its cluster is recreated or rolled back, a client must carry on in a new session.
     'a client follows a new history, in a new session': lacks('foreignSession'),
@@ -170,6 +176,10 @@ export default defineConfig({
       exposed['client-1']?.hasPipelined === true,
     'a client meets another cluster of the same name': ({ exposed }) =>
       exposed['client-1']?.hasMetOtherCluster !== undefined,
+    'a rollout replaces every disk': ({ exposed }) =>
+      exposed['client-1']?.replaced === MEMBERS.length,
+    'a change that would end the majority is refused': ({ exposed }) =>
+      `${exposed['client-1']?.refusal}`.includes('no majority'),
     'an answer is lost': ({ operations }) => operations.some(({ outcome }) => outcome === 'failed'),
   },
   scenarios: SHORT_SCENARIOS,

@@ -44,6 +44,18 @@ export async function readPage(member: string, path: string): Promise<string> {
   return (await exchange({ endpoint, method: 'GET', path }, timeoutOfPage(path))).text;
 }
 
+/** A member that does not answer a probe within this many ms is not ready. */
+const PROBE_TIMEOUT = 200;
+
+export const isReady = (member: string): Promise<boolean> =>
+  exchange(
+    { endpoint: `${member}:${HTTP_PORT}`, method: 'GET', path: '/readyz' },
+    PROBE_TIMEOUT,
+  ).then(
+    ({ status }) => status === 200,
+    () => false,
+  );
+
 export function assertFields(what: string, actual: object, expected: object): void {
   for (const [field, value] of Object.entries(expected)) {
     const [said, truth] = [Reflect.get(actual, field), value].map((one) => JSON.stringify(one));

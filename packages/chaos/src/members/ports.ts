@@ -11,9 +11,18 @@ export const TIMED_RUNS: Readonly<Record<string, { areSlow: boolean; lasts: numb
 export const isTimed = (scenario = ''): boolean => Object.hasOwn(TIMED_RUNS, scenario);
 /** The scenario in which the first client demotes the last member. */
 export const DEMOTIONS = 'demotions';
-/** The scenarios in which disks are wiped. Their members have `--join` from the first start. */
+/** The scenario in which the first client replaces the disks one after the other. */
+export const ROLLOUT = 'rollout';
+/** The scenario in which the first client removes or demotes a member while another is down. */
+export const WRONG_ID = 'wrong-id';
+/** The scenario in which a member is cut off from the others, but not from its clients. */
+export const CUT_OFF = 'cut-off';
+/** In these a majority always works, and clients and joiners know only a balancer's address. */
+export const isBalanced = (scenario = ''): boolean =>
+  [ROLLOUT, WRONG_ID, CUT_OFF].includes(scenario);
+/** The scenarios that change the members, which have `--join` from the first start. */
 export const isJoining = (scenario = ''): boolean =>
-  ['joins', 'promotions', DEMOTIONS].includes(scenario);
+  ['joins', 'promotions', DEMOTIONS].includes(scenario) || isBalanced(scenario);
 /** The scenario whose place a long one sometimes takes. */
 export const MIXED = 'mixed';
 /** These run the store alone, without the cluster with tables and without backups. */
@@ -39,6 +48,8 @@ export const JOBS_HTTP_PORT = 7103;
 export const CONTROL_PORT = 7102;
 /** The first client serves the bucket, so that no further machine draws faults to itself. */
 export const BUCKET = { host: 'client-1', port: 9000 } as const;
+/** It also runs the balancer, on the port of the members' clients. */
+export const BALANCER: string = BUCKET.host;
 export const PORTS = {
   native: 7001,
   redis: 6379,

@@ -27,6 +27,8 @@ declare const MACHINE: {
   sockets(): HeldSocket[];
   stepDate(ms: number): void;
   writtenBytes(): number;
+  /** Crashes the machine, and starts it with an empty disk after this many ms. */
+  wipe(ms: number): void;
   tuneLinks(hosts: readonly string[], knobs: Partial<NetworkKnobs>): void;
 };
 
@@ -119,6 +121,7 @@ async function accompany(store: Node): Promise<void> {
       ),
     advanceDate: (to: number) => MACHINE.stepDate(Math.max(0, to - Date.now())),
     live: () => live,
+    wipe: (ms: number) => MACHINE.wipe(ms),
     limitLinks: ({ hosts, roundTrip, ...limits }: LinkLimit) => {
       const mean = roundTrip * 500;
       MACHINE.tuneLinks(hosts, {

@@ -1,12 +1,16 @@
-/** An operator who demotes a member, and the check that every member has the role that it should. */
+/** An operator who changes a member, and the check that every member has the role that it should. */
 import { setTimeout as wait } from 'node:timers/promises';
 import type { MemberId } from 'seedraft/core';
+import { expose } from 'seedraft/programs';
+import { pick } from './client/draw.ts';
 import { withClient } from './guarantees.ts';
-import { assertFields, hostOf, inspect, leaderAmong, within } from './inspect.ts';
-import { MEMBERS } from './ports.ts';
+import { assertFields, hostOf, inspect, isReady, leaderAmong, within } from './inspect.ts';
+import { BALANCER, MEMBERS } from './ports.ts';
 
 /** In ms. */
 const TIMEOUT = 3000;
+/** In ms. The leader waits for a silent follower before it refuses a change. */
+const REFUSED_WITHIN = 8000;
 /** In ms. It allows for requests that the faults have left to their timeouts. */
 const JOINED_WITHIN = 20_000;
 /** A learner that wants a promotion has asked for it after this many ms. */
@@ -17,18 +21,40 @@ let demotion: Promise<{ readonly id: MemberId; readonly isCertain: boolean } | n
 
 /** Demotes the last host's voter, unless that has been tried. Only its disk may be wiped then. */
 export function demoteOnce(): void {
-  demotion ??= demote();
+  demotion ??= change(MEMBERS, TIMEOUT, MEMBERS.at(-1)!, 'demote', 'single');
 }
 
-async function demote(): NonNullable<typeof demotion> {
+/**
+ * Names any member, unless that has been tried. A change that is allowed only demotes, since the
+ * checks need a member on each host.
+ */
+export function changeAnyOnce(): void {
+  const host = pick(MEMBERS);
+  demotion ??= Promise.all(MEMBERS.map(isReady)).then((states) => {
+    const isOtherDown = states.some((isUp, at) => !isUp && MEMBERS[at] !== host);
+    const type = isOtherDown ? pick(['remove', 'demote'] as const) : 'demote';
+    return change([BALANCER], REFUSED_WITHIN, host, type, pick(['single', 'joint'] as const));
+  });
+}
+
+async function change(
+  endpoints: readonly string[],
+  timeout: number,
+  host: string,
+  type: 'remove' | 'demote',
+  mode: 'single' | 'joint',
+): NonNullable<typeof demotion> {
   let id: MemberId | undefined;
-  const isCertain = await withClient(MEMBERS, TIMEOUT, async ({ members }) => {
+  const isCertain = await withClient(endpoints, timeout, async ({ members }) => {
     const voters = (await members.configuration()).members.filter(({ role }) => role === 'voter');
-    id = voters.find((one) => hostOf(one) === MEMBERS.at(-1))!.id;
-    await members.demote(id);
+    id = voters.find((one) => hostOf(one) === host)!.id;
+    await members.change([{ type, id }], mode);
   }).then(
     () => true,
-    () => false,
+    (error: Error) => {
+      expose('refusal', error.message);
+      return false;
+    },
   );
   return id === undefined ? null : { id, isCertain };
 }

@@ -1,5 +1,6 @@
 /** The scenarios of `seedraft fuzz members`. */
 import {
+  CUT_OFF,
   DEMOTIONS,
   JOBS_PORT,
   MIXED,
@@ -7,13 +8,17 @@ import {
   PEER_PORTS,
   PIPELINING,
   PORTS,
+  ROLLOUT,
   TIMED_RUNS,
+  WRONG_ID,
 } from './ports.ts';
 
 type Scenarios = readonly { readonly name: string; readonly [key: string]: unknown }[];
 
 const BRIEF = { clients: 2, rate: 20, for: '2500ms' };
 const LIGHT = { clients: 1, rate: 10, for: '2500ms' };
+
+const SPARSE = { clients: 1, rate: 5 };
 
 /** Every seed runs these. */
 export const SHORT_SCENARIOS: Scenarios = [
@@ -55,6 +60,17 @@ export const SHORT_SCENARIOS: Scenarios = [
       { at: '100ms..1200ms', wipe: 'n3', rejoin: '1ms..100ms' },
       { at: '1500ms..2400ms', crash: 'n3', restart: '1ms..300ms' },
     ],
+  },
+  { name: ROLLOUT, workload: { ...SPARSE, for: '4s' } },
+  {
+    name: WRONG_ID,
+    workload: { ...SPARSE, for: '6500ms' },
+    faults: [{ at: '1s..1300ms', crash: 'random', restart: '5s' }],
+  },
+  {
+    name: CUT_OFF,
+    workload: { ...SPARSE, clients: 3, for: '6500ms' },
+    faults: [{ at: '1s..1300ms', partition: { shape: 'isolate', target: 'random' }, for: '5s' }],
   },
 ];
 

@@ -190,6 +190,9 @@ export class ProgramsSystem implements System {
             sockets: () => heldSockets(this.world, host),
             stepDate: (ms: number) => this.#nemesis.wallClockStep(host.id, ms * 1000),
             writtenBytes: () => this.world.writtenBytes,
+            // The machine cannot crash in the middle of its own code.
+            wipe: (ms: number) =>
+              this.#nemesis.after(0, () => this.#nemesis.wipe(host.id, ms * 1000)),
             tuneLinks: (names: readonly string[], knobs: Partial<NetworkKnobs>) =>
               this.#nemesis.tuneBetween(names, knobs),
             runs: (node: RunningNode) => {
