@@ -275,6 +275,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('platforms'),
     smoke: '--on host replay fuzz shell cluster dev',
   },
+  runtimes: {
+    title: 'imports, seeds and members on Bun and Deno',
+    command: program('runtimes'),
+    smoke: { none: 'installs from the registry' },
+  },
   managers: {
     title: "a user's first steps with npm, pnpm and Yarn",
     command: program('managers'),

@@ -35,8 +35,11 @@ const known = new WeakMap<object, { readonly handler: string; readonly problem: 
 
 /**
  * The real clock. Determinism checks and fake timers may already have replaced `performance.now`.
+ * Bun keeps that method on the object itself.
  */
-const now = (Object.getPrototypeOf(performance) as typeof performance).now.bind(performance);
+const now = (
+  (Object.getPrototypeOf(performance) as Partial<typeof performance>).now ?? performance.now
+).bind(performance);
 
 /**
  * Returns the value of `action`, or says why it did not end. The action is interrupted at intervals

@@ -2,7 +2,7 @@
  * Notices the promises that a handler creates. Their callbacks run after the simulation, where a
  * rejection would end the process and name no handler.
  */
-import { promiseHooks } from 'node:v8';
+import v8 from 'node:v8';
 
 let created: Promise<unknown>[] | null = null;
 let isHooked = false;
@@ -26,7 +26,13 @@ export function noticingPromises<T>(run: () => T, onPromise?: () => void): T {
 /** The hook stays until the next microtask, since installing it costs more than most handlers. */
 function hookUntilIdle(): void {
   isHooked = true;
-  const unhook = promiseHooks.onInit((promise) => void created?.push(promise));
+  let unhook: ReturnType<typeof v8.promiseHooks.onInit>;
+  try {
+    unhook = v8.promiseHooks.onInit((promise) => void created?.push(promise));
+  } catch {
+    // Bun and Deno have no such hooks, and `isHooked` stays set so that this is tried only once.
+    return;
+  }
   void Promise.resolve().then(() => {
     unhook();
     isHooked = false;
