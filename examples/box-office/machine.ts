@@ -1,5 +1,5 @@
 import { jwtVerify } from 'jose';
-import { defineMachine, reject, table } from 'seedraft';
+import { defineMachine, reject, table } from 'seedraft/server';
 import { z } from 'zod';
 
 interface Booking {

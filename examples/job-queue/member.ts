@@ -1,5 +1,5 @@
 /** One member of a real cluster of three queues: `node dist/member.mjs 1` (README.md). */
-import { createNode } from 'seedraft';
+import { createNode } from 'seedraft/server';
 import { JobQueue } from './job-queue.ts';
 
 const id = Number(process.argv[2] ?? 1);

@@ -1,7 +1,7 @@
 /** One of three box offices: a web server with a member of the cluster inside. */
 import { createServer } from 'node:http';
 import { hostname } from 'node:os';
-import { createNode } from 'seedraft';
+import { createNode } from 'seedraft/server';
 import { Seats } from './seats.ts';
 
 const members = [1, 2, 3].map((id) => ({ id, address: `office-${id}:7400` }));

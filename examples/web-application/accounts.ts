@@ -1,5 +1,5 @@
 /** Users and their sessions. Only the login server may register and log in. */
-import { reject } from 'seedraft';
+import { reject } from 'seedraft/server';
 import { z } from 'zod';
 import { app, identity, loggedIn, testers, userId } from './app.ts';
 

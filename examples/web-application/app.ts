@@ -1,6 +1,6 @@
 /** The tables, who the caller is, and the guards that check the caller's session. */
 import { errors, jwtVerify } from 'jose';
-import { defineBase, reject, table } from 'seedraft';
+import { defineBase, reject, table } from 'seedraft/server';
 import { z } from 'zod';
 
 export interface Link {

@@ -1,5 +1,5 @@
 /** Links and their votes. */
-import { reject } from 'seedraft';
+import { reject } from 'seedraft/server';
 import { z } from 'zod';
 import { app, loggedIn } from './app.ts';
 

@@ -1,5 +1,5 @@
 /** The definition that members serve, and that the fuzzer tests. */
-import { defineMachine } from 'seedraft';
+import { defineMachine } from 'seedraft/server';
 import * as accounts from './accounts.ts';
 import { app, checkSessions } from './app.ts';
 import * as links from './links.ts';

@@ -212,6 +212,14 @@ export class Member implements RunningNode {
   }
 
   status({ digest = true } = {}): MemberStatus {
+    const status = this.#lastStatus(digest);
+    if (!this.#isStopped) return status;
+    const role = status.role === 'leader' || status.role === 'candidate' ? 'follower' : status.role;
+    return Object.assign(status, { role, leader: 0, leaderAddress: '', progress: [] });
+  }
+
+  /** After a stop, this still has the role that the member had. */
+  #lastStatus(digest: boolean): MemberStatus {
     const { options, clock, problems, machine } = this.#environment;
     const uptime = clock.now() - this.#startedAt;
     const stateDigest = digest ? this.#statusDigest.of(this.#replica) : '';
@@ -458,6 +466,8 @@ export class Member implements RunningNode {
     this.#wiring.peers.stop();
     this.#replica.watches.loseAll();
     this.#environment.machine.evaluation?.effects.stop();
+    if (this.#replica.raft.role === 'leader' || this.#replica.raft.role === 'candidate')
+      for (const notify of this.#changeListeners) notify('follower');
   }
 
   /**
@@ -492,7 +502,7 @@ export class Member implements RunningNode {
   /** Computing the status may throw, since it may use the part that has failed. */
   #statusOrError(): MemberStatus | string {
     try {
-      return { ...this.status() };
+      return { ...this.#lastStatus(true) };
     } catch (thrown) {
       return String(thrown);
     }

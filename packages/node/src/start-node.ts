@@ -134,7 +134,7 @@ const NOT_A_MACHINE: StorageRefusal = {
   outcome: 'refused',
   code: 'INVALID_OPTIONS',
   sentence:
-    'machine: the state machine has no method `apply`. Return the state machine itself, not a promise: () => new Machine().',
+    'machine: the state machine has no method `apply`. The function must return the state machine itself, not nothing and not a promise: () => new Machine().',
 };
 
 const NOT_FOR_DISKS: StorageRefusal = {

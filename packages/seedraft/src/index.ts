@@ -5,9 +5,45 @@
  *
  * @module seedraft
  */
-export type { Ticket } from 'seedraft/client';
-export type { RunningNode } from 'seedraft/node';
-export type { ApplyContext, StateMachine } from 'seedraft/replica';
+export {
+  type ApplyContext,
+  type Base,
+  type Calls,
+  type CommandContext,
+  type CreateNodeOptions,
+  createNode,
+  type DefinedHandler,
+  defineBase,
+  defineMachine,
+  type EffectContext,
+  type Guarded,
+  type HandlerFactory,
+  type Index,
+  type Key,
+  type MachineDefinition,
+  type MachineOf,
+  type MigrationContext,
+  type NodeHandle,
+  NodeStartError,
+  type PeerAddress,
+  type QueryContext,
+  type RaftifyConfig,
+  type RaftifyOptions,
+  type Range,
+  RejectedError,
+  type Rejection,
+  type RunningNode,
+  raftifyConfig,
+  reject,
+  type StateMachine,
+  type Table,
+  type TableDefinition,
+  type Ticket,
+  type Timer,
+  type TimerContext,
+  type TypedNodeHandle,
+  table,
+} from 'seedraft/server';
 export {
   defineProtocol,
   logsAgree,
@@ -52,7 +88,6 @@ export {
   parseScenario,
   type ScenarioFile,
 } from '#testbed/exports/config';
-export * from '#testbed/exports/on-machines';
 export {
   type KeptRun,
   type RunFolder,

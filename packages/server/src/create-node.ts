@@ -9,6 +9,7 @@ import { isBundled, KEEP_OUTSIDE_BUNDLE } from '#support/bundled';
 import { withLocalCommands } from '#support/shell';
 import type { MemberOptions } from './member-options.ts';
 import type { NodeHandle } from './node-handle.ts';
+import { withOptionNames } from './option-names.ts';
 import type { ReadOptions } from './read-node-options.ts';
 import { API_NAMES, type ApiName, isApiName } from './serve/api-names.ts';
 import { warningWriter } from './serve/event-log.ts';
@@ -40,6 +41,11 @@ export interface CreateNodeOptions {
   readonly address: string;
   /** Address on which it listens for clients, `host:port`. Default: it serves no clients. */
   readonly clientAddress?: string;
+  /**
+   * The addresses at which other members and clients reach this member, `host:port`, if they differ
+   * from those on which it listens, as with `0.0.0.0` or a forwarded port.
+   */
+  readonly advertise?: { readonly peer?: string; readonly client?: string };
   /**
    * Address for /metrics, /healthz, /readyz, /status and the status page, `host:port`. It needs no
    * token, and shows no data of the state machine. Default: none.
@@ -222,6 +228,15 @@ async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
     return address;
   };
 
+  const { peer, client } = options.advertise ?? {};
+  for (const [name, text] of Object.entries({ peer, client })) {
+    const address = typeof text === 'string' ? parseAddress(text) : null;
+    if (text != null && (address === null || address.port === 0))
+      throw invalid(`advertise.${name}: write host:port, not ${String(text)}.`);
+  }
+  if (client != null && options.clientAddress === undefined)
+    throw invalid('advertise.client needs clientAddress, on which this member listens.');
+
   const credentials = new Credentials(securityOf(options));
   // The node itself refuses an invalid certificate or key.
   for (const [name, tls] of Object.entries({
@@ -240,6 +255,7 @@ async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
     peerListen: listen('address'),
     clientListen: listen('clientAddress'),
     httpListen: listen('httpAddress'),
+    advertise: { ...(peer && { peer }), ...(client && { client }) },
     apis: apiSettingsOf(options, parseAddress),
     origins: options.apiOrigins ?? [],
     start: startOf(options),
@@ -277,7 +293,7 @@ function errorOf({ step, code, sentence, cause }: Refusal): NodeStartError {
   }
   // LevelDB is loaded when the directory is opened.
   if (code === 'INTERNAL_ERROR' && isBundled) return invalid(KEEP_OUTSIDE_BUNDLE);
-  return new NodeStartError(code, sentence, cause ? { cause } : undefined);
+  return new NodeStartError(code, withOptionNames(sentence), cause ? { cause } : undefined);
 }
 
 function apiSettingsOf(
@@ -311,7 +327,9 @@ async function checkTicket(member: Member, { ticket, data }: CreateNodeOptions):
 const invalid = (message: string): NodeStartError => new NodeStartError('INVALID_OPTIONS', message);
 
 function startOf(options: CreateNodeOptions): Start {
-  const { id = 1, address, clientAddress = '', peers = [], cluster = 'seedraft' } = options;
+  const { id = 1, advertise, peers = [], cluster = 'seedraft' } = options;
+  const address = advertise?.peer ?? options.address;
+  const clientAddress = advertise?.client ?? options.clientAddress ?? '';
   const joining = joinOf(options);
   if (joining !== null) {
     if (peers.length > 0)

@@ -27,6 +27,7 @@ import {
   type StateMachine,
 } from 'seedraft/replica';
 import { callsOf, DefinedMachine, TableMachine, type Transport } from '#machine';
+import { type LeaderTask, whileLeader } from './leader-task.ts';
 import type { Apis } from './serve/apis.ts';
 import { askStatus, leaderAsker } from './serve/ask-leader.ts';
 
@@ -71,6 +72,8 @@ export class NodeHandle implements RunningNode {
   readonly #gateway: MemberGateway;
   /** Ends each live query of this program. Null once the member is stopping. */
   #liveQueries: Set<() => void> | null = new Set();
+  /** Ends each task of `whileLeader`. Null once the member is stopping. */
+  #tasks: Set<() => void> | null = new Set();
   readonly #credentials: () => Pick<ConnectOptions, 'token' | 'tls'>;
 
   /** `credentials` returns the admin credentials with which this member connects to others. */
@@ -126,6 +129,24 @@ export class NodeHandle implements RunningNode {
     return this.peers.length;
   }
 
+  /**
+   * Starts `task` each time this member becomes the leader, once its state has every acknowledged
+   * command. The signal aborts when it loses the role or stops. A leader that is cut off notices
+   * that late, so two tasks can overlap: fence their work with `term`, which grows with each leader.
+   * Returns a function that aborts the task, and starts no further one.
+   */
+  whileLeader(task: LeaderTask): () => void {
+    if (typeof task !== 'function')
+      throw new TypeError('whileLeader: give a function, such as async (signal) => {}.');
+    if (this.#tasks === null) return () => {};
+    const end = whileLeader(this.#node, task);
+    this.#tasks.add(end);
+    return () => {
+      this.#tasks?.delete(end);
+      end();
+    };
+  }
+
   // --- requests
 
   /**
@@ -137,8 +158,8 @@ export class NodeHandle implements RunningNode {
    * const total = await node.propose(['add', 5]);
    * ```
    */
-  async propose(command: unknown): Promise<unknown> {
-    return (await this.#ask({ type: 'Command', command })).value;
+  async propose(command: unknown, options?: CallOptions): Promise<unknown> {
+    return (await this.#call({ type: 'Command', command }, options ?? {})).value;
   }
 
   /**
@@ -342,6 +363,9 @@ export class NodeHandle implements RunningNode {
 
   /** Transfers leadership, waits for open requests, and stops the member. */
   async stop(): Promise<void> {
+    const tasks = this.#tasks ?? [];
+    this.#tasks = null;
+    for (const end of tasks) end();
     this.#endLiveQueries();
     await this.#apis.stop();
     await this.#node.stop();
@@ -354,8 +378,7 @@ function aborted(outcome: SeedraftError['outcome']): SeedraftError {
 }
 
 function errorOf({ code, reason }: Extract<ClientReply, { type: 'Refused' }>): SeedraftError {
-  const message =
-    ((code === 'UNAUTHORIZED' || code === 'LAGGING') && reason) || refusalMessage(code);
+  const message = reason || refusalMessage(code);
   return new SeedraftError(code, `${code}: ${message}`, 'not applied');
 }
 

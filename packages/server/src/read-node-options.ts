@@ -6,6 +6,7 @@
 import { defaultConfig } from 'seedraft/core';
 import { didYouMean } from '#support/nearest-names';
 import type { CreateNodeOptions } from './create-node.ts';
+import { camelCase, OPTION_FOR } from './option-names.ts';
 import {
   address,
   duration,
@@ -145,7 +146,7 @@ function fields(
     const prefix = name === '' ? '' : `${name}.`;
     for (const key of Object.keys(given)) {
       if (Object.hasOwn(readers, key) || given[key] === undefined) continue;
-      const usual = key.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+      const usual = camelCase(key);
       const hint = Object.hasOwn(others, usual)
         ? ` Did you mean ${others[usual]}?`
         : didYouMean(usual, Object.keys(readers));
@@ -185,6 +186,10 @@ const OPTIONS = fields(
     id: orText(whole),
     address: unchanged,
     clientAddress: unchanged,
+    advertise: fields(
+      { peer: unchanged, client: unchanged },
+      { address: 'peer', clientAddress: 'client' },
+    ),
     httpAddress: unchanged,
     data: unchanged,
     machine: unchanged,
@@ -231,21 +236,5 @@ const OPTIONS = fields(
     insecure: flag,
     log: typed('function'),
   } satisfies Record<keyof CreateNodeOptions, Reader>,
-  {
-    directory: 'data',
-    members: 'peers',
-    peerListen: 'address',
-    clientListen: 'clientAddress',
-    http: 'httpAddress',
-    httpListen: 'httpAddress',
-    electionTimeout: 'config.electionTimeoutMin',
-    heartbeatInterval: 'config.heartbeatInterval',
-    leaseReads: 'config.leaseReads',
-    snapshotEntries: 'snapshot.everyEntries',
-    snapshotBytes: 'snapshot.everyBytes',
-    snapshotBytesMax: 'snapshot.mostBytes',
-    maxState: 'maxStateBytes',
-    stateCache: 'stateCacheBytes',
-    tls: 'security',
-  },
+  OPTION_FOR,
 );

@@ -67,7 +67,7 @@ async function startNodeAndApis(
     start: backups?.guarded(options.start, options.signal) ?? options.start,
     ...backups?.options,
     machine: () => {
-      machine = options.machine?.() ?? new KvMachine();
+      machine = options.machine ? options.machine() : new KvMachine();
       return machine;
     },
     // Some clients cannot contact the leader themselves: those of other protocols, and those that

@@ -1,12 +1,19 @@
 /** The types that `createNode` infers from a state machine. */
+import type { CallOptions } from 'seedraft/client';
 import type { ReadMode, Received, Sent, StateMachine } from 'seedraft/replica';
 import type { NodeHandle } from './node-handle.ts';
 
 /** A member with the types of its state machine's `apply` and `query`. */
 export interface TypedNodeHandle<Machine extends StateMachine> extends NodeHandle {
   readonly stateMachine: Machine;
-  propose<const Value>(command: Value & Untyped<Value, Sent<Machine['apply']>>): Promise<unknown>;
-  propose(command: Sent<Machine['apply']>): Promise<Received<Machine['apply']>>;
+  propose<const Value>(
+    command: Value & Untyped<Value, Sent<Machine['apply']>>,
+    options?: CallOptions,
+  ): Promise<unknown>;
+  propose(
+    command: Sent<Machine['apply']>,
+    options?: CallOptions,
+  ): Promise<Received<Machine['apply']>>;
   query<const Value>(
     query: Value & Untyped<Value, Sent<Machine['query']>>,
     mode?: ReadMode,

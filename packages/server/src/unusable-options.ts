@@ -25,6 +25,8 @@ export function unusableOption(options: CreateNodeOptions, security: Security): 
   if (log && typeof log !== 'function') {
     return 'log: give a function, such as (event) => console.log(event).';
   }
+  if (options.advertise != null && !isObject(options.advertise))
+    return "advertise: give an object such as { peer: '10.0.0.1:7400', client: '10.0.0.1:7401' }.";
   if (apis === null) return "apis: give an object such as { redis: '127.0.0.1:6379' }, or none.";
   return unusableStart(options) ?? unusableSecurity(security);
 }

@@ -15,7 +15,7 @@ export function watchHeadroom(
   machine: StateMachine,
   clock: HostClock,
 ): () => boolean {
-  const knowsDeletions = machine.evaluation || (machine.neverGrows && !machine.definedMachine);
+  const knowsDeletions = machine?.evaluation || (machine?.neverGrows && !machine.definedMachine);
   if (options.maxStateBytes !== undefined || options.storage !== undefined || !knowsDeletions)
     return () => false;
   let last = { at: -Infinity, result: false };

@@ -28,7 +28,7 @@ export function validateNewMember({ advertise, ...options }: AddressOptions): st
   if (wildcard === undefined) return null;
   return (
     `Other members and clients could not reach this member at ${wildcard}: that is a wildcard address. ` +
-    'Give an address that they can use: --peer-advertise HOST:PORT for members, --client-advertise HOST:PORT for clients.'
+    'Give a HOST:PORT that they can use: in --peer-advertise for members, and in --client-advertise for clients.'
   );
 }
 

@@ -366,7 +366,9 @@ function validate(options: NodeOptions, credentials: Credentials, limits: NodeLi
     if (start.clusterId === '') errors.push('A cluster needs an id.');
   }
   if (joinRequestOf(start)?.endpoints.length === 0) {
-    errors.push('To join a cluster, name the client address of at least one member.');
+    errors.push(
+      'To join a cluster, name the client address of at least one member. A ticket has none unless its cluster has client ports: give those members the option clientAddress of createNode, or --client-listen.',
+    );
   }
   return errors;
 }

@@ -190,14 +190,15 @@ export class Loader implements CommonHost {
     if (specifier.startsWith(LEFT_OUT)) {
       return standInFor(specifier.slice(LEFT_OUT.length), () => this.isLoading);
     }
-    if (!this.#own.has(specifier)) {
+    // Two names may lead to one file, whose classes must then exist only once.
+    const entry = this.#sources?.project.ownModules[specifier] ?? specifier;
+    if (!this.#own.has(entry)) {
       const require = (name: string): unknown =>
         this.#host.builtin(name) ?? this.Module._load(name, null);
-      const entry = this.#sources?.project.ownModules[specifier];
       const module = this.loading(() => loadOwnModule(specifier, require, entry));
-      this.#own.set(specifier, specifier === 'seedraft/core' ? this.#host.core(module) : module);
+      this.#own.set(entry, specifier === 'seedraft/core' ? this.#host.core(module) : module);
     }
-    return this.#own.get(specifier);
+    return this.#own.get(entry);
   }
 
   replaced(specifier: string, importer: string, kind: ImportKind): string | null {

@@ -33,7 +33,7 @@ export function leaderAsker(
 ): (request: ClientRequest, within: number) => Promise<ClientReply> {
   return async (request, within) => {
     const { leader, leaderAddress, clusterId } = status();
-    if (leaderAddress === '') return { type: 'Refused', code: 'NO_LEADER', leader };
+    if (leaderAddress === '') return withoutAddress(status());
 
     const began = performance.now();
     try {
@@ -57,6 +57,14 @@ export function leaderAsker(
       return replyOf(error, leader);
     }
   };
+}
+
+function withoutAddress({ leader, configuration, configurationIndex }: MemberStatus): ClientReply {
+  // Until the first leader has recorded the members, this one knows only what it was started with.
+  if (configurationIndex === 0 || !configuration.members.some(({ id }) => id === leader))
+    return { type: 'Refused', code: 'NO_LEADER', leader };
+  const reason = `Only the leader, member ${leader}, can do this, and it has no client port at which this member could ask it. Give every member the option clientAddress (--client-listen of serve), or call changeMembership or transferLeader on the leader.`;
+  return { type: 'Refused', code: 'BAD_REQUEST', leader, reason };
 }
 
 /** The credentials with which a member connects to the client ports of others. */

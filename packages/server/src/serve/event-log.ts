@@ -2,6 +2,7 @@
 import type { NodeEvent } from 'seedraft/node';
 import { sanitizeBlock } from '#support/escape';
 import { withLocalCommands } from '#support/shell';
+import { withOptionNames } from '../option-names.ts';
 import { LogThrottle } from './log-throttle.ts';
 
 type EventLogger = Readonly<Record<NodeEvent['level'], (fields: object, message: string) => void>>;
@@ -12,7 +13,10 @@ const STACKS_PER_WINDOW = 2;
 /** The default log of `createNode`: warnings and errors on stderr. */
 export function warningWriter(name: string): (event: NodeEvent) => void {
   const print = (_: object, message: string): void =>
-    console.warn('%s', sanitizeBlock(`seedraft (${name}): ${withLocalCommands(message)}`));
+    console.warn(
+      '%s',
+      sanitizeBlock(`seedraft (${name}): ${withLocalCommands(withOptionNames(message))}`),
+    );
   const ignore = (): void => {};
   return eventWriter({ debug: ignore, info: ignore, warn: print, error: print });
 }

@@ -44,8 +44,10 @@ import {
 
 const { bundle, port, signal } = workerData as Work & { readonly port: MessagePort };
 
+const SERVER = fileURLToPath(import.meta.resolve('seedraft/server'));
 const OWN_MODULES = {
-  seedraft: fileURLToPath(new URL('./on-machines.js', import.meta.url)),
+  seedraft: SERVER,
+  'seedraft/server': SERVER,
   'seedraft/http-thread.js': fileURLToPath(import.meta.resolve('#server/serve/http-thread')),
 };
 

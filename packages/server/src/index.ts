@@ -1,8 +1,12 @@
 /**
- * A program on a simulated machine gets this module when it imports `seedraft`. The program can
- * define state machines and start members, but cannot use the simulator. The main entry point takes
- * these exports from here, so that they are the same inside and outside a simulation.
+ * What production code needs: it defines state machines and starts members, and loads no simulator.
+ * A program on a simulated machine also gets this module when it imports `seedraft`.
+ *
+ * @module seedraft/server
  */
+export type { Ticket } from 'seedraft/client';
+export type { RunningNode } from 'seedraft/node';
+export type { ApplyContext, StateMachine } from 'seedraft/replica';
 export {
   type Base,
   type Calls,
@@ -39,4 +43,4 @@ export {
   type RaftifyOptions,
   raftifyConfig,
   type TypedNodeHandle,
-} from '#server/exports/node';
+} from './exports/node.ts';
