@@ -13,7 +13,7 @@ description: Fuzz a replicated state machine under a seeded, simulated world; fa
 # the artifacts in a later job and run `npx seedraft corpus merge */results.ndjson --seeds 4000`.
 inputs:
   scenarios:
-    description: Files, folders or names of scenarios, separated by spaces (default, those of seedraft.config.ts, or all shipped ones)
+    description: Files, folders or names of scenarios, separated by spaces or lines (default, those of seedraft.config.ts, or all shipped ones)
     default: ""
   seeds:
     description: How many (1000), or which (5001..6000); empty, as many as fit into `for`
@@ -47,7 +47,7 @@ runs:
         ROOT: ${{ inputs.root }}
       run: |
         mkdir -p seedraft-artifact
-        read -r -a arguments <<< "$SCENARIOS"
+        read -r -a arguments <<< "${SCENARIOS//[$'\r\n']/ }"
         if [ -n "$SEEDS" ]; then arguments+=(--seeds "$SEEDS"); fi
         if [ -n "$FOR" ]; then arguments+=(--for "$FOR"); fi
         if [ -n "$SHARD" ]; then arguments+=(--shard "$SHARD"); fi

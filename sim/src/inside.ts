@@ -17,6 +17,7 @@ export { linkWaitText } from './engine/link-wait.ts';
 export { withConsole } from './engine/log-lines.ts';
 export { NO_SUCCESS, type OperationOutcomes, OutcomeSums } from './engine/outcomes.ts';
 export { Process } from './engine/process.ts';
+export type { KnownCrash } from './engine/result.ts';
 export { type HandlerCount, type MissedFault, rangeOf } from './engine/result.ts';
 export {
   errorText,

@@ -43,7 +43,7 @@ test('the Action: inputs become arguments, shards add up, and the summary is the
     mkdirSync(cwd);
     const summary = path.join(cwd, 'summary.md');
     const none = Object.fromEntries(Object.keys(env).map((name) => [name, '']));
-    const inputsGiven = { SCENARIOS: 'paper/figure-8 paper/figure-7', SEEDS: '2', SHARD: shard };
+    const inputsGiven = { SCENARIOS: 'paper/figure-8\npaper/figure-7\n', SEEDS: '2', SHARD: shard };
     const github = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary };
     bash(run, cwd, { ...none, ...inputsGiven, ...github });
     expect(readFileSync(summary, 'utf8')).toContain('seedraft: passed');

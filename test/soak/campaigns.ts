@@ -98,6 +98,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: 'scripts/packing.mjs --with vitest@latest fast-check@latest typescript@latest',
     smoke: INSTALLS,
   },
+  'test-tools': {
+    title: 'a failing test and its replay on the oldest and newest Vitest and fast-check',
+    command: program('test-tools'),
+    smoke: '--installed',
+  },
   tables: {
     title: 'a definition with tables against its model, through a migration',
     command: `${FUZZ} --config test/machine/shop.ts`,

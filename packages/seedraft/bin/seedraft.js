@@ -5,9 +5,20 @@ import { existsSync } from 'node:fs';
 
 const main = new URL('../dist/start.js', import.meta.url);
 
-function fail(message) {
+function fail(message, code = 70) {
   console.error(message);
-  process.exit(70);
+  process.exit(code);
+}
+
+// This comes before any import, since an old Node fails in those. Bun and Deno report a version of
+// Node too, which says nothing about them.
+const { node, bun, deno } = process.versions;
+const [major, minor] = node.split('.').map(Number);
+if (!bun && !deno && (major < 20 || (major === 20 && minor < 19))) {
+  const message = `this is Node ${node}, and seedraft needs 20.19 or newer. Install a newer Node, such as 24.`;
+  if (process.argv.includes('--json'))
+    console.log(JSON.stringify({ error: message, exitCode: 64 }));
+  fail(`error: ${message}`, 64);
 }
 
 if (!existsSync(main)) {

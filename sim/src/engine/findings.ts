@@ -74,6 +74,13 @@ export class RunFindings {
     return true;
   }
 
+  /** Whether the user has listed this bug as `known`, and the caller is not looking for it. */
+  isSetAside(identity: FindingIdentity): boolean {
+    const { known, wanted } = this.#sought;
+    if (wanted !== undefined && isSameFinding(wanted, identity)) return false;
+    return knownEntryOf(known, identity) !== undefined && this.goesOnAfter(identity);
+  }
+
   /**
    * Whether to report `later` instead of `earlier`. The bug that the caller wants to reproduce
    * ranks first, and bugs that the user has listed as `known` rank last. In a tie, `earlier` wins.

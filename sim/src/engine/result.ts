@@ -60,6 +60,15 @@ export interface PlayOptions {
   readonly onProgress?: (progress: string | RaceFinding) => void;
 }
 
+/** @internal A crash of a program that the config lists as `known`. */
+export interface KnownCrash {
+  readonly identity: FindingIdentity;
+  /** How often a program was restarted after it. */
+  readonly restarts: number;
+  /** Whether the run has ended there. */
+  readonly isCutShort: boolean;
+}
+
 export interface RunResult {
   readonly verdict: RunVerdict;
   /** The broken rule: S1..S29, L1..L9, LIN, or EXPECT if an expected violation did not occur. */
@@ -84,6 +93,10 @@ export interface RunResult {
   readonly identity?: FindingIdentity;
   /** The bugs from the user's `known` list that this run hit, apart from the one in `identity`. */
   readonly known?: readonly FindingIdentity[];
+  /** @internal */
+  readonly knownCrashes?: readonly KnownCrash[];
+  /** @internal For programs: the code under test seems to be in the client. */
+  readonly testsClients?: true;
   /** Describes the violation. */
   readonly sentence: string | null;
   /** Why the run is inconclusive, or an error. */

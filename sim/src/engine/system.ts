@@ -8,6 +8,7 @@ import type { Observer, WorldView } from '../plan/observer.ts';
 import type { Observers } from '../plan/observers.ts';
 import type { ChoiceLog } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
+import type { RunFindings } from './findings.ts';
 import type { RunResult } from './result.ts';
 import type { RunOutcome } from './stop-reason.ts';
 import type { OperationCounts } from './tally.ts';
@@ -90,5 +91,9 @@ export interface System {
     | 'handlers'
     | 'warnings'
     | 'races'
+    | 'knownCrashes'
+    | 'testsClients'
   >;
+  /** Called before the start, for a system that can go on after a known finding. */
+  seek?(findings: RunFindings): void;
 }

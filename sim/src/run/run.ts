@@ -293,6 +293,7 @@ export class Run {
 
   *#begin(system: System): Phase<RunOutcome> {
     const { world } = system;
+    system.seek?.(this.#findings);
     const { stopAt, witnesses, earlyObservers = witnesses, observers } = this.#options;
     const breakAt = system instanceof ProtocolSystem ? undefined : this.#options.debugging?.breakAt;
     if (breakAt !== undefined)

@@ -37,7 +37,10 @@ describe('a package of a larger repository', () => {
     mkdirSync(folder, { recursive: true });
     mkdirSync(path.join(top, 'node_modules'));
     symlinkSync(TOP, path.join(top, 'node_modules/seedraft'));
-    for (const [name, text] of Object.entries(files)) writeFileSync(path.join(top, name), text);
+    for (const [name, text] of Object.entries(files)) {
+      mkdirSync(path.dirname(path.join(top, name)), { recursive: true });
+      writeFileSync(path.join(top, name), text);
+    }
     expect(await init(folder)).toEqual({ code: 0, stderr: '' });
     return (name: string) => readFileSync(path.join(top, name), 'utf8');
   };
@@ -68,6 +71,30 @@ describe('a package of a larger repository', () => {
     const [first] = read('apps/shop/scenarios/leader-crashes.yaml').split('\n');
     const [, schema] = /^# yaml-language-server: \$schema=(\S+)$/.exec(first!) ?? [];
     expect(JSON.parse(read(path.join('apps/shop/scenarios', schema!)))).toHaveProperty('$schema');
+  });
+
+  test.each([
+    [{ 'package.json': '{ "engines": { "node": ">=18" } }' }, 20],
+    [{ 'package.json': '{ "engines": { "node": "^18.18 || ^22.12" } }' }, 22],
+    [{ '.nvmrc': '# since 2024\nlts/iron\n' }, 20],
+    [{ '.node-version': '23.1.0' }, 24],
+    [{ '.nvmrc': '20', 'node_modules/vitest/package.json': '{ "version": "5.0.0" }' }, 22],
+  ])('with %j gets a Node on which seedraft and its tests run', async (files, node) => {
+    const read = await inRepository(files);
+    expect(read('.github/workflows/seedraft-apps-shop.yml')).toContain(`node-version: ${node} `);
+  });
+
+  test('is advised test tools that run on its Node', async () => {
+    const cwd = mkdtempSync(path.join(place, 'tools-'));
+    writeFileSync(path.join(cwd, '.nvmrc'), '20');
+    expect((await runInProcess({ cwd }, 'init')).stdout).toMatch(/vitest@4\s+fast-check@4/);
+  });
+
+  test('installs corepack in an image that lacks it', async () => {
+    const read = await inRepository({ '.gitlab-ci.yml': '', 'yarn.lock': '', '.nvmrc': '26' });
+    expect(parse(read('.gitlab/seedraft.yml')).seedraft.script[0]).toBe(
+      'npm install --global --force corepack && corepack enable',
+    );
   });
 
   test('keeps the lockfile of Yarn 1, which ignores --immutable', async () => {

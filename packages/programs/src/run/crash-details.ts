@@ -16,8 +16,11 @@ const SHOWN_ELSEWHERE: ReadonlySet<string> = new Set(['name', 'message', 'stack'
 export const stackOf = (thrown: unknown): string =>
   thrown instanceof Error ? (thrown.stack ?? thrown.message) : inspect(thrown);
 
+const REJECTED =
+  '\nA promise was rejected with this, and nothing handled the rejection. Await that promise, or add .catch().';
+
 /** Returns the lines that follow the error's stack. */
-export function crashDetails(thrown: unknown): string {
+export function crashDetails(thrown: unknown, isRejection = false): string {
   const seen = new Set([thrown]);
   const detailsOf = (error: unknown): string => {
     if (!(error instanceof Error)) return '';
@@ -29,7 +32,7 @@ export function crashDetails(thrown: unknown): string {
     }
     return text;
   };
-  return withProjectPaths(withoutShimFrames(detailsOf(thrown)));
+  return withProjectPaths(withoutShimFrames(detailsOf(thrown))) + (isRejection ? REJECTED : '');
 }
 
 /** Getters are left out, since they would run the program's code. */

@@ -173,7 +173,7 @@ export class Startup {
     this.#follow();
     const { at } = this.#start;
     const last = this.#world.printed.findLast((one) => one.host === this.host.name && one.at >= at);
-    const line = last && withoutShimFrames(last.line);
+    const line = last && withoutShimFrames(stripVTControlCharacters(last.line));
     this.lastExit = line === undefined ? `code ${code}` : `code ${code}: ${line}`;
     if (code === 0) {
       this.#hasFinished = true;

@@ -22,6 +22,7 @@ import {
   outcomeOfError,
   PASS,
   type Phase,
+  type RunFindings,
   type RunOutcome,
   ref,
   type System,
@@ -42,6 +43,7 @@ import { FinalOperations } from './final-operations.ts';
 import { heldSockets } from './held-sockets.ts';
 import type { Host } from './host.ts';
 import { type Copies, InstalledFiles } from './installed-files.ts';
+import { KnownCrashes } from './known-crashes.ts';
 import { balance } from './load-balancer.ts';
 import { clientMachines, type Machine, machinesOf } from './machines.ts';
 import { areQuorum, raftOf, settingsOf } from './member.ts';
@@ -128,6 +130,7 @@ export class ProgramsSystem implements System {
   /** Takes the place of the clients' loops, the faults and the user's rules. */
   readonly races: RaceSearch | null;
   readonly drivers: Drivers | null;
+  readonly knownCrashes: KnownCrashes;
   readonly clients: System['clients'];
   readonly #config: ProgramsConfig;
   readonly #iterations: ClientIterations;
@@ -230,6 +233,7 @@ export class ProgramsSystem implements System {
       tune: (rate) => this.#iterations.tune(rate),
     });
     this.#final = new FinalOperations(this.#workload);
+    this.knownCrashes = new KnownCrashes(this.world, this.seen, this.#nemesis);
 
     const search = {
       world: this.world,
@@ -248,6 +252,13 @@ export class ProgramsSystem implements System {
         seen.countInto(this.counts);
       },
     };
+  }
+
+  /** A search for races restarts programs itself. */
+  seek(findings: RunFindings): void {
+    if (this.races !== null) return;
+    this.knownCrashes.findings = findings;
+    this.world.survives = (host, crash) => this.knownCrashes.admit(host, crash);
   }
 
   #addClient(host: Host, module: ClientModule): void {
@@ -446,7 +457,10 @@ export class ProgramsSystem implements System {
   }
 
   checkHistory(): RunOutcome {
-    if (this.races !== null) return PASS;
+    return this.races === null ? this.knownCrashes.conclude(this.#checkEnd()) : PASS;
+  }
+
+  #checkEnd(): RunOutcome {
     const outcome = this.#checkOperations();
     if (outcome.verdict === 'pass' && this.drivers?.hasCores === false)
       return inconclusive(NO_CORE);
@@ -480,6 +494,10 @@ export class ProgramsSystem implements System {
   }
 
   outcomeOfError(thrown: unknown): RunOutcome {
+    return this.knownCrashes.conclude(this.#judgeError(thrown));
+  }
+
+  #judgeError(thrown: unknown): RunOutcome {
     this.#isBroken = this.#awaited.some(({ isAwaited }) => isAwaited);
     const isTooLong = this.world.choices.events > this.world.plan.limits.maxEvents;
     const exchange = isTooLong ? this.exchanges.describe() : null;
@@ -520,6 +538,7 @@ export class ProgramsSystem implements System {
     const causes = this.#isBroken || this.races !== null ? this.#causes?.notes() : undefined;
     const warnings = [...(causes ?? []), ...this.#warnings, ...this.#final.warnings];
     const handlers = [...(this.drivers?.moments() ?? []), ...this.#conditionalRules()];
+    const knownCrashes = this.knownCrashes.counts();
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
       strikes: this.#nemesis.strikes,
@@ -540,7 +559,19 @@ export class ProgramsSystem implements System {
         sometimes: {},
       }),
       ...(warnings.length > 0 && { warnings }),
+      ...(knownCrashes.length > 0 && { knownCrashes }),
+      ...(this.#testsClients() && { testsClients: true }),
     };
+  }
+
+  /** Whether rules can see the state of clients, or no other code of the user's can be struck. */
+  #testsClients(): boolean {
+    const machines = machinesOf(this.#config);
+    if (this.#clientHosts.length === 0 || machines.some(({ member }) => member)) return false;
+    return (
+      this.#clientHosts.some(({ name }) => name in this.seen.exposed) ||
+      machines.every(({ service, isSpared }) => !service || isSpared)
+    );
   }
 
   /**

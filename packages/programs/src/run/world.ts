@@ -15,7 +15,7 @@ import {
   Violation,
   type WorldView,
 } from 'seedraft/sim';
-import { Engine, LimitReached, msg, UserMistake, type Wait } from '#simulator';
+import { Engine, identityText, LimitReached, msg, UserMistake, type Wait } from '#simulator';
 import type { TcpActivity, UdpActivity } from '../kernel/activity.ts';
 import { Exit, running, switchTo } from '../kernel/context.ts';
 import type { Connection } from '../kernel/tcp.ts';
@@ -33,7 +33,7 @@ import type { ProgramThread } from './program-thread.ts';
 import { SharedLocalhost } from './shared-localhost.ts';
 
 /** Delay after which a supervisor restarts a program. */
-const RESTART_DELAY: Micros = 1_000_000;
+export const RESTART_DELAY: Micros = 1_000_000;
 
 export interface ProgramWorldOptions {
   readonly plan: Plan;
@@ -91,6 +91,8 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   graceEnd: Micros = 0;
   /** Returns true for an error that does not end the run. */
   tolerates: ((error: Error) => boolean) | null = null;
+  /** Returns true for a crash after which the program is restarted, and the run goes on. */
+  survives: ((host: Host, crash: Violation) => boolean) | null = null;
   /** The machine whose program is running, including its promises. */
   #current: Host | null = null;
   #failure: Error | null = null;
@@ -202,22 +204,38 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     }
   }
 
-  died(host: Host, thrown: unknown): void {
+  died(host: Host, thrown: unknown, isRejection = false): void {
     if (!host.isAlive) return;
     const limit = limitIn(thrown);
     const what = stackOf(thrown);
     if (limit === null && host.options.startup?.().isStarting) {
       const advice = compilerAdvice(thrown, this.plan.faults.length === 0);
-      this.print(host, withProjectPaths(what), crashDetails(thrown) + advice);
+      this.print(host, withProjectPaths(what), crashDetails(thrown, isRejection) + advice);
       host.options.startup().threw(thrown);
       this.exited(host, 1);
       return;
     }
     if (limit === null) {
-      const message = msg`${host} ended by itself: ${withProjectPaths(withoutShimFrames(what))}${crashDetails(thrown)}${compilerAdvice(thrown, false)}${diskErrorAdvice(host, thrown)}`;
-      this.fail(Object.assign(new Violation('ALIVE', message), { cause: thrown }));
+      const message = msg`${host} ended by itself: ${withProjectPaths(withoutShimFrames(what))}${crashDetails(thrown, isRejection)}${compilerAdvice(thrown, false)}${diskErrorAdvice(host, thrown)}`;
+      const crash = Object.assign(new Violation('ALIVE', message), { cause: thrown });
+      if (this.survives?.(host, crash)) {
+        this.#restartAfter(host, crash);
+        return;
+      }
+      this.fail(crash);
     } else this.fail(new LimitReached(limit.message.replace('the program', host.name)));
     host.kill();
+  }
+
+  #restartAfter(host: Host, crash: Violation): void {
+    this.print(host, withProjectPaths(stackOf(crash.cause)));
+    host.options.startup?.().threw(crash.cause);
+    host.options.startup?.().exits(1);
+    host.kill();
+    const known = identityText(crash.identity());
+    const message = msg`${host} ends with the known crash ${known}, and is restarted`;
+    this.reportFault('crash', message, 'inject', { members: [host.name] });
+    if (host.isSupervised) this.#bootLater(host, RESTART_DELAY);
   }
 
   /** A program that cannot be loaded at its first start says nothing about faults. */
@@ -307,7 +325,8 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     const thread = (running.scope as ProgramThread | null) ?? host?.main;
     if (host === null || !thread?.isAlive || thrown instanceof Exit) return;
     try {
-      if (!thread.catches(event, thrown, promise)) this.died(host, thrown);
+      if (!thread.catches(event, thrown, promise))
+        this.died(host, thrown, event === 'unhandledRejection');
     } catch (error) {
       if (!(error instanceof Exit)) this.died(host, error);
     }

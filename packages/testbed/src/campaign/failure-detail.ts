@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { commandLine } from '#support/shell';
 import type { BundledConfig } from '../config/locate.ts';
 import type { Saved } from '../errands/failures.ts';
@@ -84,24 +85,33 @@ export class FailureSaver {
 
   /**
    * Saves and explains the first failure of each finding. Then saves further failures, earliest
-   * first, as long as `hasTime` allows.
+   * first, as long as `hasTime` allows. Once `signal` is aborted, it only lists the rest.
    */
-  async detail(units: readonly UnitResult[], hasTime: () => boolean): Promise<DetailedFailure[]> {
+  async detail(
+    units: readonly UnitResult[],
+    hasTime: () => boolean,
+    signal?: AbortSignal,
+  ): Promise<DetailedFailure[]> {
     const firsts = byFinding(units, (unit) => unit)
       .slice(0, MAX_SAVED_FINDINGS)
       .map(([first]) => first);
     const detailed = new Map<UnitResult, DetailedFailure>();
-    for (const unit of firsts) detailed.set(unit, await this.#detailOf(unit, true));
+    for (const unit of firsts) {
+      if (await isAborted(signal)) break;
+      detailed.set(unit, await this.#detailOf(unit, true));
+    }
     for (const unit of units) {
       if (detailed.has(unit)) continue;
-      if (detailed.size >= DETAILED_FAILURES || !hasTime()) break;
+      if (detailed.size >= DETAILED_FAILURES || !hasTime() || (await isAborted(signal))) break;
       detailed.set(unit, await this.#detailOf(unit, false));
     }
     return units.map((unit) => detailed.get(unit) ?? this.#list(unit));
   }
 
   #list(unit: UnitResult): DetailedFailure {
-    return listFailure(this.#sourceOf(unit.unit), unit, this.#config);
+    const listed = listFailure(this.#sourceOf(unit.unit), unit, this.#config);
+    const saved = this.#saved.get(unit.unit);
+    return saved === undefined ? listed : { ...listed, folder: saved.folder, replay: saved.replay };
   }
 
   async #save(unit: UnitResult, thread?: TaskThread): Promise<Saved> {
@@ -134,6 +144,14 @@ export class FailureSaver {
       return { ...plain, note: error instanceof Error ? error.message : String(error) };
     }
   }
+}
+
+/** A run of programs blocks this thread, so a signal is only handled when the event loop turns. */
+async function isAborted(signal: AbortSignal | undefined): Promise<boolean> {
+  // The first turn may already be past the phase in which Node polls for signals.
+  await setImmediate();
+  await setImmediate();
+  return signal?.aborted === true;
 }
 
 /** A run that crashed or hung its worker would do so again, this time without a watchdog. */

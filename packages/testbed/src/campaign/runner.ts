@@ -193,6 +193,7 @@ function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
   const { events, simulatedMicros } = result.searched ?? result;
   const { faults, rules, messages, sometimes, outcomes, finding, impossible } = result;
   const { limits, sharedChanges, warnings, calls, search, identity } = result;
+  const { knownCrashes, testsClients } = result;
   const culprit =
     finding?.invariant ??
     finding?.rule ??
@@ -223,6 +224,8 @@ function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
     ...(limits !== undefined && { limits }),
     ...(sharedChanges !== undefined && { sharedChanges }),
     ...(warnings !== undefined && { warnings }),
+    ...(knownCrashes && { knownCrashes }),
+    ...(testsClients && { testsClients }),
     ...(search && calls && { calls }),
     ...((search ?? calls) === undefined && { tried: triedBy(plan, result) }),
     twice: false,

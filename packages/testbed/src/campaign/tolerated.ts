@@ -11,6 +11,9 @@ export interface Tolerated {
   /** True if the scenario expects the violation, false if the config lists it as known. */
   readonly isExpected: boolean;
   readonly runs: number;
+  /** For a crash of a program: the restarts after it, and the runs that it has ended. */
+  readonly restarts?: number;
+  readonly cutShort?: number;
   /** The first run that ended with this violation. Absent if only searches have hit it. */
   readonly example?: Pick<UnitResult, 'unit' | 'seed'>;
 }
@@ -30,16 +33,23 @@ export function withKnown<Unit extends Pick<UnitResult, 'verdict' | 'rule' | 'id
 }
 
 export function toleratedIn(result: UnitResult): Tolerated[] {
-  const { unit, seed, verdict, rule, identity, known = [] } = result;
+  const { unit, seed, verdict, rule, identity, known = [], knownCrashes = [] } = result;
   const example = { unit, seed };
   if (verdict === 'pass') return identity ? [{ identity, isExpected: true, runs: 1, example }] : [];
   const last = verdict === 'known' && rule !== null ? identityText(identity!) : null;
-  return known.map((one) => ({
-    identity: one,
-    isExpected: false,
-    runs: 1,
-    ...(identityText(one) === last && { example }),
-  }));
+  return known.map((one) => {
+    const text = identityText(one);
+    const crash = knownCrashes.find((crash) => identityText(crash.identity) === text);
+    // `run` shows the first crash of a run that has gone on to its end.
+    const isShown = text === last || (crash && crash === knownCrashes[0] && rule === null);
+    return {
+      identity: one,
+      isExpected: false,
+      runs: 1,
+      ...(crash && { restarts: crash.restarts, cutShort: Number(crash.isCutShort) }),
+      ...(isShown && { example }),
+    };
+  });
 }
 
 export class ToleratedSums {
@@ -47,9 +57,19 @@ export class ToleratedSums {
 
   add(one: Tolerated): void {
     const key = `${one.isExpected} ${identityText(one.identity)}`;
-    const { runs = 0, example = one.example } = this.#sums.get(key) ?? {};
+    const sum = this.#sums.get(key);
+    const { runs = 0, example = one.example } = sum ?? {};
     const first = one.example && one.example.unit < example!.unit ? one.example : example;
-    this.#sums.set(key, { ...one, runs: runs + one.runs, ...(first && { example: first }) });
+    const crashes = (sum?.restarts ?? one.restarts) !== undefined && {
+      restarts: (sum?.restarts ?? 0) + (one.restarts ?? 0),
+      cutShort: (sum?.cutShort ?? 0) + (one.cutShort ?? 0),
+    };
+    this.#sums.set(key, {
+      ...one,
+      runs: runs + one.runs,
+      ...crashes,
+      ...(first && { example: first }),
+    });
   }
 
   /** Returns the counts, sorted by the description of each violation. */

@@ -3,7 +3,9 @@
  * number, scenario), so that a range of seeds is the same work on one machine, with many workers,
  * or in many shards.
  */
+
 import type { Divergence, RunResult } from 'seedraft/sim';
+import type { KnownCrash } from '#simulator';
 import { identityText } from '#simulator/results';
 import type { Coverage } from './coverage.ts';
 import type { CampaignWork } from './task.ts';
@@ -35,6 +37,10 @@ export interface UnitResult
   readonly acknowledged: number;
   /** The number of simulated clusters. Set only if they ran the Raft core alone (`bare: true`). */
   readonly bareClusters?: number;
+  /** @internal */
+  readonly knownCrashes?: readonly KnownCrash[];
+  /** @internal */
+  readonly testsClients?: true;
   /** Whether this unit also ran a second time, after others, for a comparison. */
   readonly twice: boolean;
   /** Where the two runs differ, if that was found. */

@@ -6,6 +6,7 @@ import { NO_SUCCESS } from '#simulator';
 import { EXIT } from '#support/exit-codes';
 import { brokenRule, compareRules } from '../rules.ts';
 import type { CampaignResult } from './campaign.ts';
+import type { Tolerated } from './tolerated.ts';
 import { ENDLESS, isFinding, kindOf, type UnitResult, type UnitVerdict } from './unit.ts';
 import type { Vacuity } from './vacuity.ts';
 
@@ -74,12 +75,20 @@ export function campaignVerdict(
 function passMessage({ known, tolerated }: CampaignResult['tally']): string {
   const expected = tolerated.reduce((sum, one) => sum + (one.isExpected ? one.runs : 0), 0);
   const parts = [
-    ...(known > 0 ? [`known findings, in ${runsText(known)}`] : []),
+    ...(known > 0 ? [`known findings, in ${runsText(known)}${crashesText(tolerated)}`] : []),
     ...(expected > 0 ? [`expected violations, in ${runsText(expected)}`] : []),
   ];
   if (parts.length > 0) return `only ${parts.join(', and ')}`;
   // A search may have hit a known finding and continued, so that no run ended with it.
   return tolerated.length > 0 ? 'only known findings' : 'no rule was violated';
+}
+
+function crashesText(tolerated: readonly Tolerated[]): string {
+  const sum = (key: 'restarts' | 'cutShort'): number =>
+    tolerated.reduce((total, one) => total + (one[key] ?? 0), 0);
+  const [restarts, cutShort] = [sum('restarts'), sum('cutShort')];
+  if (restarts + cutShort === 0) return '';
+  return ` (${restarts} restart${restarts === 1 ? '' : 's'}, ${runsText(cutShort)} cut short)`;
 }
 
 const runsText = (count: number): string => `${count} run${count === 1 ? '' : 's'}`;

@@ -33,6 +33,8 @@ interface Ended {
   readonly example: UnitResult | undefined;
   /** The runs to repeat to find uncalled functions, if a protocol has passed the campaign. */
   readonly sample: readonly SampledRun[];
+  /** The notes on what the faults have not reached. */
+  readonly unreached: readonly string[];
   /** The width of the terminal, which a worker cannot see. */
   readonly columns: number;
 }
@@ -44,7 +46,7 @@ export async function conclude(ended: Ended): Promise<Publication> {
   const report = reportOf(ended);
   if (report.verdict.exit === EXIT.pass || report.verdict.exit === EXIT.vacuity) {
     const uncalled = await uncalledNote(request, sample, Boolean(flags.verbose || flags.json));
-    report.result.tally.warn([...calmTails, ...uncalled]);
+    report.result.tally.warn([...calmTails, ...uncalled, ...ended.unreached]);
   }
   return await publicationOf(report, flags);
 }

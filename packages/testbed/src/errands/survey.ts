@@ -1,7 +1,7 @@
 /** Loads the config and the scenarios of `fuzz`, and summarises them for the main thread. */
 
 import { isMainThread } from 'node:worker_threads';
-import type { Expected, KnownFinding } from 'seedraft/sim';
+import type { Expected, KnownFinding, Scenario } from 'seedraft/sim';
 import { isFullyRandom } from '#simulator';
 import { calmTailNote } from '../campaign/calm-tail.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
@@ -20,10 +20,19 @@ export interface Survey extends BundledConfig {
   readonly warnings: readonly string[];
   /** Warnings about scenarios that run long after their last fault. Shown only if nothing fails. */
   readonly calmTails: readonly string[];
+  /**
+   * For each scenario: its file if its `swarm` should strike, or else null. Among the many shipped
+   * scenarios, each gets too few seeds for that.
+   */
+  readonly swarms: readonly (string | null)[];
   readonly hasOnlyBareCores: boolean;
   readonly hasProtocol: boolean;
   readonly suggestsMachine: boolean;
 }
+
+/** A search by steps does not draw its faults from the swarm. */
+const drawsFaults = ({ swarm, search }: Scenario): boolean =>
+  swarm.some((group) => group !== 'cluster') && search !== 'steps';
 
 /** Throws UsageError. */
 export async function survey({
@@ -46,6 +55,9 @@ export async function survey({
     warnings: warningsOf(config),
     calmTails: scenarios.flatMap(({ file }, index) =>
       isShipped(file) ? [] : calmTailNote(file, parsed[index]!, options),
+    ),
+    swarms: scenarios.map(({ file }, index) =>
+      drawsFaults(parsed[index]!) && (scenarios.length === 1 || !isShipped(file)) ? file : null,
     ),
     hasOnlyBareCores: parsed.every(({ bare }) => bare),
     hasProtocol: options.protocol !== undefined,

@@ -19,6 +19,7 @@ export { CampaignTally } from '../campaign/tally.ts';
 export { loadErrands, Threads } from '../campaign/threads.ts';
 export { isFinding, isFoundBySearch, withoutRepeatsOfSearch } from '../campaign/unit.ts';
 export { seedOf, sourceOf } from '../campaign/unit-numbers.ts';
+export { Unreached } from '../campaign/unreached.ts';
 export type { FuzzRequest } from '../errands/conclude.ts';
 export { brokenText, campaignProgress, runCommand } from '../reporters/campaign-progress.ts';
 export { assertWritable } from '../run-folder/writable.ts';

@@ -19,8 +19,10 @@ export interface Layout {
   readonly manager: FoundManager;
   /** From the top of the repository to the lockfile's folder. */
   readonly lockfileFolder: string;
-  /** The major version of Node. */
+  /** The major version of Node for pipelines. */
   readonly node: string;
+  /** The packages for tests, in versions that run on that Node and on this one. */
+  readonly testTools: string;
   /** An unused path for a GitLab pipeline, or null if the project is not on GitLab. */
   readonly gitlab: string | null;
   /** From the working directory to seedraft's package, or null if the project does not have it. */
@@ -31,20 +33,32 @@ export interface Layout {
   readonly hasZod: boolean;
 }
 
-const DEFAULT_NODE = '24';
+const DEFAULT_NODE = 24;
+const OLDEST_NODE = 20;
+const TEST_TOOLS = ['vitest', 'fast-check'];
+/** From version 5 on, both test tools need this Node. */
+const NODE_OF_NEW_TOOLS = 22;
+const LTS_NAMES: Readonly<Record<string, number>> = {
+  hydrogen: 18,
+  iron: 20,
+  jod: 22,
+  krypton: 24,
+};
 
 export function detectLayout(): Layout {
   const here = process.cwd();
   const top = foldersUp().find(isRepository) ?? here;
   const manager = packageManager();
   const up = path.relative(here, top);
+  const node = pipelineNode(top);
   return {
     isCommonJs: isCommonJs(),
     top: up === '' ? '' : `${posix(up)}/`,
     folder: posix(path.relative(top, here)) || '.',
     manager,
     lockfileFolder: posix(path.relative(top, manager.folder ?? here)) || '.',
-    node: nodeVersion(top) ?? DEFAULT_NODE,
+    node: String(node),
+    testTools: TEST_TOOLS.map((name) => (runsNewTools(node) ? name : `${name}@4`)).join(' '),
     gitlab: gitlabFile(top),
     installation: folderOfPackage('seedraft'),
     ignoreFiles: ['.gitignore', 'runs/.gitignore'].filter(isTaken),
@@ -67,19 +81,45 @@ function textOf(file: string): string {
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
 }
 
+/** Returns the lowest of the project's versions on which seedraft and its test tools run. */
+function pipelineNode(top: string): number {
+  const oldest = TEST_TOOLS.some(isNewTool) ? NODE_OF_NEW_TOOLS : OLDEST_NODE;
+  const named = nodeVersions(top);
+  if (named.length === 0) return DEFAULT_NODE;
+  const node = named.find((one) => one >= oldest) ?? oldest;
+  // Vitest supports no odd version that has been succeeded.
+  return node + (node < 26 ? node % 2 : 0);
+}
+
+function isNewTool(name: string): boolean {
+  const folder = folderOfPackage(name);
+  const manifest = folder === null ? '' : textOf(path.join(folder, 'package.json'));
+  return Number(/"version":\s*"(\d+)/.exec(manifest)?.[1]) >= 5;
+}
+
+function runsNewTools(node: number): boolean {
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+  const fitsHere = major === NODE_OF_NEW_TOOLS ? minor >= 12 : major === 24 || major >= 26;
+  return node >= NODE_OF_NEW_TOOLS && fitsHere;
+}
+
 /**
- * Returns the major version from `.nvmrc` or `.node-version`, or the lowest that `engines` allows.
+ * Returns the major version from `.nvmrc` or `.node-version`, or else the first of each range in
+ * `engines`, in ascending order.
  */
-function nodeVersion(top: string): string | undefined {
+function nodeVersions(top: string): number[] {
   const folders = foldersUp();
   for (const folder of folders.slice(0, folders.indexOf(top) + 1)) {
     const named = textOf(path.join(folder, '.nvmrc')) || textOf(path.join(folder, '.node-version'));
     const [, engines = ''] =
       /"engines"[^}]*"node":\s*"([^"]*)"/.exec(textOf(path.join(folder, 'package.json'))) ?? [];
-    const version = /\d+/.exec(named || engines)?.[0];
-    if (version !== undefined) return version;
+    const versions = (named.replace(/#.*/g, '').trim() || engines)
+      .split('||')
+      .map((range) => Number(/\d+/.exec(range)?.[0] ?? LTS_NAMES[range.replace('lts/', '')]))
+      .filter(Number.isInteger);
+    if (versions.length > 0) return versions.sort((one, other) => one - other);
   }
-  return undefined;
+  return [];
 }
 
 function gitlabFile(top: string): string | null {

@@ -99,7 +99,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   async playLater(plan: Plan): Promise<RunResult> {
     this.exchange = null;
     const answer = await this.#thread().askLater(
-      { plan, options: {}, isRecorded: false },
+      { plan, options: {}, isRecorded: false, isOfCampaign: true },
       (progress) => {
         if ('exchange' in progress) this.exchange = progress.exchange;
       },

@@ -106,7 +106,25 @@ function countStep(): void {
 
 let rules: ReturnType<typeof freshRules> | null = null;
 
+/**
+ * A run goes on after a known crash. If it finds nothing else, it is repeated up to that crash, so
+ * that the user can still replay and shrink it.
+ */
 async function execute(request: RunRequest): Promise<RunAnswer> {
+  const whole = await executeOnce(request);
+  const { knownCrashes = [], identity, verdict } = whole.result;
+  const { sought, stopAt } = request.options;
+  const crash = knownCrashes.find((one) => (identity ? one.isCutShort : verdict === 'pass'));
+  const isWhole = request.isOfCampaign || sought?.wanted !== undefined || stopAt !== undefined;
+  if (isWhole || crash === undefined || crash.restarts === 0) return whole;
+
+  const known = sought?.known ?? (await loading!).loaded.config.known;
+  const options = { ...request.options, sought: { known, wanted: crash.identity } };
+  const cut = await executeOnce({ ...request, options }, false);
+  return { ...cut, result: { ...cut.result, knownCrashes } };
+}
+
+async function executeOnce(request: RunRequest, sendsTrace = true): Promise<RunAnswer> {
   const { plan, isRecorded, replies, wantsProgress } = request;
   const onProgress = (races: string | RaceFinding): void => answer({ progress: { races } });
   const options = { ...request.options, ...(wantsProgress && { onProgress }) };
@@ -123,7 +141,7 @@ async function execute(request: RunRequest): Promise<RunAnswer> {
   const recorder = isRecorded || range !== null ? new ProgramRecorder(plan, system) : null;
   const reportExchange = (): void =>
     answer({ progress: { exchange: system.exchanges.describe() } });
-  if (range !== null) {
+  if (range !== null && sendsTrace) {
     recorder!.onEvent = (event) => {
       if (event.number < range.from || event.number >= range.to) return;
       answer({ progress: { trace: linesOf(event) } });

@@ -20,6 +20,8 @@ export interface RunRequest {
   readonly options: Pick<PlayOptions, 'record' | 'stopAt' | 'sought'>;
   readonly isRecorded: boolean;
   readonly wantsProgress?: boolean;
+  /** A campaign only counts known crashes. Other callers get the run that ends at one. */
+  readonly isOfCampaign?: boolean;
   /** Take the place of real servers. */
   readonly replies?: Uint8Array | undefined;
 }

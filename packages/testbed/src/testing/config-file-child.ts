@@ -2,12 +2,27 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
-import { build } from 'esbuild';
+import { build, type Plugin } from 'esbuild';
+import { whose } from '#frames';
 import type { SearchResult, Wanted } from './config-file.ts';
 
 const ANSWER = 3;
 /** Loading a file runs it, so only those are tried that look like a config or a definition. */
 const SIGNS = [/\bdefault\b|module\.exports/, /seedraft|\bmachine\b|\bprotocol\b/];
+
+/** Follows the packages of a workspace, whose links lead out of node_modules, but no others. */
+const INSTALLED_OUTSIDE: Plugin = {
+  name: 'installed packages outside',
+  setup(build) {
+    build.onResolve({ filter: /^[^./]/ }, async ({ path: name, pluginData, ...asked }) => {
+      if (pluginData === INSTALLED_OUTSIDE || path.isAbsolute(name)) return undefined;
+      const found = await build.resolve(name, { ...asked, pluginData: INSTALLED_OUTSIDE });
+      const isUsers =
+        /\.[cm]?[jt]sx?$/.test(found.path) && !found.external && whose(found.path) === 'user';
+      return isUsers ? { path: found.path } : { path: name, external: true };
+    });
+  },
+};
 
 async function importsOf(testFile: string): Promise<string[]> {
   const { metafile } = await build({
@@ -17,7 +32,7 @@ async function importsOf(testFile: string): Promise<string[]> {
     metafile: true,
     format: 'esm',
     platform: 'node',
-    packages: 'external',
+    plugins: [INSTALLED_OUTSIDE],
     logLevel: 'silent',
   });
   const files = new Set(Object.values(metafile.outputs).flatMap((one) => one.entryPoint ?? []));

@@ -5,6 +5,7 @@
 import { checkLinearizability, explain, type Model, type Operation } from 'seedraft/check';
 import type { RunResult } from 'seedraft/sim';
 import { describeAndSave } from './failure-message.ts';
+import { runningTest } from './vitest-state.ts';
 
 interface MatcherState {
   readonly isNot?: boolean;
@@ -18,7 +19,7 @@ interface MatcherState {
  * `expect.soft`, every failed run is kept: each is reported, and none starts shrinking.
  */
 const described = (result: RunResult, { task, soft }: MatcherState): string =>
-  describeAndSave(result, soft ? undefined : task);
+  describeAndSave(result, soft ? undefined : (task ?? runningTest()));
 
 interface Matched {
   readonly pass: boolean;

@@ -13,6 +13,7 @@ import {
   type SeedRun,
   scenarioRuns,
 } from './scenario-tests.ts';
+import { namePattern } from './vitest-state.ts';
 
 export interface ScenarioTestOptions extends ScenarioRunOptions {
   /** Time limit for one seed, ms. Default 60,000. */
@@ -37,7 +38,9 @@ export function testScenario(
   scenario: string | ScenarioInput,
   { timeout = TIMEOUT, ...options }: ScenarioTestOptions = {},
 ): void {
+  const declared = guardReplay();
   for (const { file, seeds, assertTested } of scenarioRuns(scenario, { ...options, timeout })) {
+    for (const { seed } of seeds) declared?.push(`${file} seed ${seed}`);
     describe(file, () => {
       declareTests(seeds, timeout);
       const limit = { timeout: timeout * seeds.length };
@@ -73,9 +76,41 @@ function declareTests(runs: readonly SeedRun[], timeout: number): void {
   });
 }
 
+/** Vitest 5 joins the names of a suite and its test with ` > `, and earlier versions with a space. */
+const BETWEEN_NAMES = '( >)? ';
+
+/** By the pattern of a replay: the names of the tests that have been declared. */
+const replays = new WeakMap<RegExp, string[]>();
+
+/**
+ * Vitest passes if a pattern matches no test. So under the pattern of a replay this declares a test
+ * that does match, and that fails if no other does. Returns the list for the names of the others.
+ */
+function guardReplay(): string[] | undefined {
+  const pattern = namePattern();
+  if (!pattern?.source.includes(`${BETWEEN_NAMES}seed `)) return undefined;
+  if (replays.has(pattern)) return replays.get(pattern);
+
+  const declared: string[] = [];
+  replays.set(pattern, declared);
+  const name = pattern.source
+    .replace(BETWEEN_NAMES, ' ')
+    .replace(/\$$/, '')
+    .replace(/\\(.)/g, '$1');
+  test(name, ({ skip }) => {
+    skip(declared.some((one) => pattern.test(one)));
+    throw new Error(
+      `nothing was replayed, since this file no longer has the test "${name}". Give testScenario that scenario and seed again.`,
+    );
+  });
+  return declared;
+}
+
 /** Returns the command that runs only this test. */
 function commandOf({ file, suite, name }: TestContext['task']): string {
-  const pattern = `${suite?.name} ${name}`.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&');
+  const pattern = [suite?.name ?? '', name]
+    .map((one) => one.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&'))
+    .join(BETWEEN_NAMES);
   const words = [shownPath(file.filepath), `--testNamePattern=${pattern}$`].map(shellWord);
   return `${packageManager().runs} vitest run ${words.join(' ')}`;
 }

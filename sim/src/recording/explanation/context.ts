@@ -1,6 +1,6 @@
 /**
  * Crashes, restarts, elections and faults around the relevant steps, for the members that took
- * part. They need not be in the causal past: a fault acts through messages that do not arrive.
+ * part, and every fault in force at the violation. They need not be in the causal past: a fault acts through messages that do not arrive.
  */
 
 import { seconds } from '../../properties/rule.ts';
@@ -34,9 +34,16 @@ export function contextOf(
   }
 
   const sinceTime = events.find(({ number }) => number >= since)?.time ?? 0;
+  const endTime = events.findLast(({ number }) => number <= end)?.time ?? 0;
+  // A fault of another member matters too, as when that member's answer is missing.
+  const isActive = ({ isLasting, to, healedBy }: FaultBar): boolean =>
+    isLasting === true &&
+    end !== (header.isJudgedAtEnd ? last : null) &&
+    (to ?? Infinity) >= endTime &&
+    (healedBy ?? Infinity) > end;
   for (const bar of faults) {
     const isOver = (bar.healedBy ?? Infinity) < since || (bar.to ?? Infinity) < sinceTime;
-    if (bar.event > end || isOver || !touches(bar, involved)) continue;
+    if (bar.event > end || isOver || !(touches(bar, involved) || isActive(bar))) continue;
     // Earlier faults without a duration already show in the states; a scheduled crash is shown when
     // it happens.
     if (bar.to === null && bar.event < since && !bar.isLasting && !isDamage(bar)) continue;

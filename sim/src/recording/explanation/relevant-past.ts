@@ -50,7 +50,12 @@ export function relevantPast(recording: Recording, limit: number = LIMIT): Relev
   const reasons = isComplete ? new Map<EventNumber, Reason>() : causesOf(recording, violation);
   for (const { event, why } of steps) {
     const known = reasons.get(event);
-    reasons.set(event, decisive(known === undefined ? why : `${known.why}; ${why}`));
+    const reason = decisive(known === undefined ? why : `${known.why}; ${why}`);
+    // The earliest steps are the first to be left out, and a fault comes before its effects.
+    const isFault =
+      isComplete &&
+      recording.faults.some((fault) => fault.event === event && why.startsWith(`${fault.name}: `));
+    reasons.set(event, isFault ? { ...reason, weight: reason.weight + 1 } : reason);
   }
 
   for (const event of isComplete ? [failing] : [failing, violation]) {

@@ -36,6 +36,7 @@ import { coreNotes } from './core-notes.ts';
 import { DatagramLog } from './datagrams.ts';
 import { deliveryOf, valuesIn } from './delivery.ts';
 import { type Entry, Journal, type Message } from './journal.ts';
+import { logPreview } from './log-preview.ts';
 import { lostWriteOf, SMALL_NUMBER } from './lost-write.ts';
 import { raceDiagnosis } from './race-diagnosis.ts';
 import { preview, RequestTrace } from './request-trace.ts';
@@ -164,9 +165,10 @@ export class ProgramRecorder {
         this.#faults.onCrash(host);
         this.#states.note(host.name, { status: 'down' });
       },
-      onPrint: (host, line) => {
+      onPrint: (host, printed) => {
+        const line = stripVTControlCharacters(printed);
         notes.did({ type: 'note', member: host.name, line: `${host.name} prints: ${line}` });
-        journal.add('print', host.name, `${host.name} prints: ${preview(line)}`);
+        journal.add('print', host.name, `${host.name} prints: ${logPreview(line)}`);
         const lines = [...(this.#lines.get(host.name) ?? []), line].slice(-LINES);
         this.#lines.set(host.name, lines);
         this.#show(host.name);
@@ -202,10 +204,7 @@ export class ProgramRecorder {
     const exposed = Object.entries(this.#system.seen.exposed[name] ?? {});
     const fields = Object.fromEntries([
       ...exposed.map(([key, value]) => [key, shown(value)]),
-      ...(this.#lines.get(name) ?? []).map((line, index) => [
-        `log ${index + 1}`,
-        stripVTControlCharacters(line),
-      ]),
+      ...(this.#lines.get(name) ?? []).map((line, index) => [`log ${index + 1}`, line]),
     ]);
     const own = userPatch(this.#states.known(name).own, { fields, records: {} });
     if (own !== null) this.#states.note(name, { own });
@@ -352,8 +351,10 @@ export class ProgramRecorder {
       if (impossible) trace.dropRoutine(began);
     }
 
+    const { steps, details } = trace.explain(faults, recording.events[violation!]?.time ?? 0);
     const diagnosis = {
-      ...trace.explain(faults),
+      steps,
+      details: [...details, ...this.#system.knownCrashes.sentences()],
       headline: header.sentence!,
       kind: header.rule!,
       event: violation!,

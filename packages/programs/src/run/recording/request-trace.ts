@@ -1,6 +1,6 @@
 /**
  * Traces a violation among programs: the operations that the rule names, their requests from host
- * to host, the connections and files that failed them, and the faults of these hosts.
+ * to host, the connections and files that failed them, and the faults.
  * Programs do not say which request they work on, so it is inferred from values and times.
  */
 import type { Diagnosis, FaultBar } from 'seedraft/sim';
@@ -61,6 +61,8 @@ export class RequestTrace {
   readonly #hosts = new Set<string>();
   /** The first and last event of each traced operation that has ended. */
   readonly #operations: (readonly [began: number, ended: number])[] = [];
+  /** When each traced operation began and ended. */
+  readonly #times: (readonly [began: number, ended: number])[] = [];
   /** By request that got no answer: a sentence that says so, and why for its first attempt. */
   readonly #unanswered = new Map<string, string>();
 
@@ -96,6 +98,7 @@ export class RequestTrace {
   ): void {
     this.#add([began, ...(ended === undefined ? [] : [ended])]);
     if (ended !== undefined) this.#operations.push([began.event, ended.event]);
+    this.#times.push([began.time, ended?.time ?? began.time]);
     this.#follow({ host: began.host, from: began, to: ended, values, depth: 0, hasFailed });
     for (const message of datagramsDuring(this.#journal, began, ended)) {
       this.#addMessage(message);
@@ -161,12 +164,13 @@ export class RequestTrace {
   #addDoings(host: string): void {
     this.#hosts.add(host);
     const own = this.#journal.entries.filter((entry) => entry.host === host);
-    for (const kind of ['expose', 'print', 'file', 'close', 'raft']) {
-      this.#add(own.filter((entry) => entry.kind === kind).slice(1 - MAX_ENTRIES));
-    }
+    const ofKind = (wanted: string): Entry[] => own.filter(({ kind }) => kind === wanted);
+    const exposed = changesAmong(ofKind('expose'), exposedName);
+    const printed = changesAmong(ofKind('print'), () => '');
+    for (const entries of [exposed, printed, ...['file', 'close', 'raft'].map(ofKind)])
+      this.#add(entries.slice(1 - MAX_ENTRIES));
     // Keep the last change of each exposed value, so that a busy value does not crowd out others.
-    const exposed = own.filter(({ kind }) => kind === 'expose');
-    const latest = new Map(exposed.map((entry) => [entry.line.split(': ', 1)[0], entry]));
+    const latest = new Map(exposed.map((entry) => [exposedName(entry), entry]));
     this.#add([...latest.values()].slice(-MAX_ENTRIES));
     const taken = this.#journal.messages.findLast(({ to, read }) => to === host && read !== null);
     if (taken !== undefined) this.#addMessage(taken);
@@ -253,8 +257,8 @@ export class RequestTrace {
     this.#hosts.add(server);
   }
 
-  /** Adds the faults and restarts of the hosts that took part, and returns the result. */
-  explain(faults: readonly FaultBar[]): Pick<Diagnosis, 'steps' | 'details'> {
+  /** Adds faults and restarts, and returns the result. `brokenAt` is the time of the violation. */
+  explain(faults: readonly FaultBar[], brokenAt: number): Pick<Diagnosis, 'steps' | 'details'> {
     const end = this.#lost?.end ?? Infinity;
     const own = this.#journal.entries.filter(
       ({ host, event }) => this.#hosts.has(host) && event <= end,
@@ -273,7 +277,10 @@ export class RequestTrace {
       ...[...this.#messages].map((message) => stepOf(message, values)),
       ...this.#transactions.stepsOf(this.#followed, this.#sequences),
     ].filter(({ event }) => event <= end);
-    const bars = this.#faultsOf(faults, Math.min(...steps.map(({ time }) => time)));
+    const since = Math.min(...steps.map(({ time }) => time));
+    const bars = [
+      ...new Set([...this.#faultsOf(faults, since), ...this.#active(faults, brokenAt)]),
+    ];
     const sorted = this.#withRareSteps([...bars.map(stepOfFault), ...steps], bars)
       .sort((one, other) => one.event - other.event || one.order - other.order)
       .map(({ event, line }) => ({ event, why: line }));
@@ -322,6 +329,21 @@ export class RequestTrace {
   }
 
   /**
+   * Returns the faults in force during a traced operation or at the violation, on whatever host. A
+   * request does not visit a host behind a broker or a queue, and still depends on it.
+   */
+  #active(faults: readonly FaultBar[], brokenAt: number): FaultBar[] {
+    const end = this.#lost?.end ?? Infinity;
+    const times = [...this.#times, ...(this.#lost === null ? [[brokenAt, brokenAt] as const] : [])];
+    const healedAt = faults.find(({ name }) => name === 'healed')?.from ?? Infinity;
+    return faults.filter(({ name, isPending, event, from, to, isLasting }) => {
+      if (isPending || NO_FAULTS.has(name) || event > end) return false;
+      const until = Math.max(from, Math.min(to ?? (isLasting ? Infinity : from), healedAt));
+      return times.some(([began, ended]) => from <= ended && until >= began);
+    });
+  }
+
+  /**
    * Prefers the faults that struck a traced connection or during a traced operation, then those
    * that last into the trace.
    */
@@ -330,10 +352,7 @@ export class RequestTrace {
     const touching = faults.filter((fault) => {
       const { name, members, isPending, event } = fault;
       if (isPending || NO_FAULTS.has(name) || event > end) return false;
-      if (this.#isBetween(fault)) return true;
-      // A failed lookup leaves no connection that would lead to its target.
-      const isGeneral = members.length === 0 || name.startsWith('dns-');
-      return isGeneral || members.some((member) => this.#hosts.has(member));
+      return this.#isBetween(fault) || this.#touches(name, members);
     });
     const struck = new Set(
       [...this.#entries].filter(({ kind }) => kind === 'close').map(({ event }) => event),
@@ -344,8 +363,33 @@ export class RequestTrace {
       if (name === 'traffic-cut' || (to !== null && to < since)) return 0;
       return this.#operations.some(([began, ended]) => began <= event && event <= ended) ? 2 : 1;
     };
-    return touching.sort((one, other) => rankOf(one) - rankOf(other)).slice(-MAX_FAULTS);
+    // The effect of a fault on another host can outlast the fault, as when it has lost a job.
+    const others = faults.filter(
+      (one) =>
+        !touching.includes(one) && !one.isPending && !NO_FAULTS.has(one.name) && one.event <= end,
+    );
+    return [...others, ...touching.sort((one, other) => rankOf(one) - rankOf(other))].slice(
+      -MAX_FAULTS,
+    );
   }
+
+  #touches(fault: string, members: readonly string[]): boolean {
+    // A failed lookup leaves no connection that would lead to its target.
+    const isGeneral = members.length === 0 || fault.startsWith('dns-');
+    return isGeneral || members.some((member) => this.#hosts.has(member));
+  }
+}
+
+const exposedName = ({ line }: Entry): string => line.split(': ', 1)[0]!;
+
+/** Leaves out each entry that only repeats the one before it with the same key. */
+function changesAmong(entries: readonly Entry[], key: (entry: Entry) => string): Entry[] {
+  const latest = new Map<string, string>();
+  return entries.filter((entry) => {
+    const isChange = latest.get(key(entry)) !== entry.line;
+    latest.set(key(entry), entry.line);
+    return isChange;
+  });
 }
 
 /** The faults after which another host may take over. */

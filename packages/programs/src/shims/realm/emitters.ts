@@ -6,6 +6,8 @@ import { runningThread } from '../thread-host.ts';
 import { wrapMethod } from './methods.ts';
 
 const created = new WeakMap<object, Trace>();
+/** The errors whose listeners have returned, so that their event did not end the program. */
+const handled = new WeakSet<object>();
 /** The emitter of each error and, if the event had no listener, the stack of the `emit` call. */
 const emissions = new WeakMap<
   object,
@@ -50,9 +52,15 @@ export function installEmitterTraces(): void {
         if (hasListener && !emissions.has(error)) emissions.set(error, { emitter, emitted: null });
         // Use `notingThrow` only if no program code is on the stack, since its extra frames could
         // push the program's frames out of a stack trace.
-        if (hasListener && runningThread() !== null && callerLocation() === '')
-          return notingThrow(() => Reflect.apply(emit, this, args));
-        if (hasListener) return Reflect.apply(emit, this, args);
+        if (hasListener) {
+          const isOutermost = runningThread() !== null && callerLocation() === '';
+          handled.delete(error);
+          const result: unknown = isOutermost
+            ? notingThrow(() => Reflect.apply(emit, this, args))
+            : Reflect.apply(emit, this, args);
+          handled.add(error);
+          return result;
+        }
         try {
           return Reflect.apply(emit, this, args);
         } catch (thrown) {
@@ -74,6 +82,8 @@ export function emissionOf(thrown: unknown): string {
   };
   const name = emitter.constructor?.name || 'EventEmitter';
   const creation = section(`The ${name} was created`, created.get(emitter));
+  if (emitted === null && handled.has(thrown as object))
+    return section(`The error comes from the ${name} that was created`, created.get(emitter));
   if (emitted === null) return creation && `\nEmitted as an 'error' event on ${name}.${creation}`;
   return [
     `\nEmitted as an 'error' event on ${name}, which has no listener for it. Add one with .on('error', ...).`,

@@ -33,6 +33,7 @@ import {
   seedsIn,
   sourceOf,
   Threads,
+  Unreached,
   withoutRepeatsOfSearch,
 } from '#testbed/exports/driving';
 import type { PublishFlags } from '#testbed/exports/fuzzing';
@@ -196,14 +197,16 @@ async function fuzz(names: readonly string[], flags: FuzzFlags, threads: Threads
   const { recorder, learning } = files;
   let example: UnitResult | undefined;
   const sample = new RunSample();
+  const unreached = new Unreached(request.swarms);
   const saver = new FailureSaver((unit) => sourceOf(request, unit), flags.out, request, threads);
   const ended = await execute(request, { ...files, threads, saver }, (seed, results) => {
     recorder?.take(seed, results);
     for (const one of results) if (isBetterExample(one, example)) example = one;
+    for (const one of results) unreached.take(one);
     if (request.hasProtocol) for (const one of results) sample.take(one);
   }).finally(() => recorder?.flush());
   const lost = [recorder?.problem, learning?.problem].flatMap((problem) => problem ?? []);
-  const detailed = await failuresOf(request, ended, saver);
+  const detailed = await interruptible((signal) => failuresOf(request, ended, saver, signal));
   const result = { ...ended, tally: ended.tally.record() };
   const repeated = detailed.length > 0 || ended.interrupted ? [] : sample.runs;
   // A few sampled runs are repeated to see which functions they call. Keep a worker for that, since
@@ -216,9 +219,11 @@ async function fuzz(names: readonly string[], flags: FuzzFlags, threads: Threads
       failures,
       example,
       sample: repeated,
+      unreached: unreached.notes,
       columns: process.stdout.columns,
     };
-    return publish(await threads.ask('conclude', input), lost);
+    // The verdict is about to be printed, so an interruption has nothing left to stop.
+    return interruptible(async () => publish(await threads.ask('conclude', input), lost));
   };
 
   const shortest = flags.shrink ? shortestFailure(detailed) : undefined;
@@ -238,6 +243,7 @@ function failuresOf(
   { scenarios, flags, bundle, forMilliseconds }: Request,
   { tally, beyond }: CampaignResult,
   saver: FailureSaver,
+  signal: AbortSignal,
 ): Promise<DetailedFailure[]> {
   const all = [...tally.failures, ...beyond];
   const units = flags.results === undefined ? withoutRepeatsOfSearch(all, scenarios.length) : all;
@@ -245,7 +251,7 @@ function failuresOf(
   // long enough to look like a hang.
   const isSlow = units.length > 0 && bundle?.attachments !== undefined;
   if (isSlow && flags.json !== true) note('saving the failed runs');
-  return saver.detail(units, () => performance.now() < forMilliseconds);
+  return saver.detail(units, () => performance.now() < forMilliseconds, signal);
 }
 
 /** The run to offer for a replay is the one that passed under the most kinds of faults. */

@@ -27,6 +27,7 @@ import {
 } from '#testbed/exports/reports';
 import { assertWritable, type KeptRun, writeRunFolder } from '#testbed/exports/runs';
 import type { CliCommand } from '../command.ts';
+import { interruptible } from '../interrupt.ts';
 import { exitWith, out, outObject, warn } from '../output.ts';
 import { isInDebugger } from '../shared/debugging.ts';
 import { followRun } from '../shared/follow-run.ts';
@@ -131,34 +132,40 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
   });
   const isIncomplete = flags.failOnUntested === true && result.untested.length > 0;
 
-  const saved = saveRun({ source: source.file, plan, result, bundle: activeConfig.bundle }, flags);
-  const { folder, note } = saved;
-  const replay =
-    folder === null
-      ? commandLine('run', source.file, '--seed', flags.seed, ...words)
-      : commandLine('replay', folder, ...words);
-  const recording = isInDebugger(plan) ? undefined : recordFailure(plan, result, own);
-  const runs = [{ name: 'raw', plan, replay, recording }] as const;
-  const isDrawn = folder !== null && result.rule !== null && !isInDebugger(plan);
-  const picture = isDrawn ? drawFailure(folder, runs, result.events, own, words) : null;
+  // Saving and explaining repeat the run. Ctrl-C must not lose the verdict meanwhile.
+  return await interruptible(async () => {
+    const saved = saveRun(
+      { source: source.file, plan, result, bundle: activeConfig.bundle },
+      flags,
+    );
+    const { folder, note } = saved;
+    const replay =
+      folder === null
+        ? commandLine('run', source.file, '--seed', flags.seed, ...words)
+        : commandLine('replay', folder, ...words);
+    const recording = isInDebugger(plan) ? undefined : recordFailure(plan, result, own);
+    const runs = [{ name: 'raw', plan, replay, recording }] as const;
+    const isDrawn = folder !== null && result.rule !== null && !isInDebugger(plan);
+    const picture = isDrawn ? drawFailure(folder, runs, result.events, own, words) : null;
 
-  const subject = subjectOf(activeConfig);
-  const report = {
-    plan,
-    subject,
-    result,
-    story,
-    folder,
-    replay,
-    picture,
-    note,
-    isIncomplete,
-    diagnosis: recording?.header.diagnosis,
-  };
-  if (flags.json) outObject(runJson(report));
-  else out(runText(report, flags.verbose === true));
-  if (note !== null) warn(note);
-  return exitWith(isIncomplete ? EXIT.vacuity : verdictExit(result), note !== null);
+    const subject = subjectOf(activeConfig);
+    const report = {
+      plan,
+      subject,
+      result,
+      story,
+      folder,
+      replay,
+      picture,
+      note,
+      isIncomplete,
+      diagnosis: recording?.header.diagnosis,
+    };
+    if (flags.json) outObject(runJson(report));
+    else out(runText(report, flags.verbose === true));
+    if (note !== null) warn(note);
+    return exitWith(isIncomplete ? EXIT.vacuity : verdictExit(result), note !== null);
+  });
 }
 
 /** Saves the run if it failed or --save is set. A write error becomes a note beside the result. */
