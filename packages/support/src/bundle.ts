@@ -15,6 +15,7 @@ import type { BuildOptions, Message, Plugin } from 'esbuild';
 import type { Plan } from 'seedraft/sim';
 import { enumFaultInBundle } from '#programs/enums';
 import { withPortableNames } from '#programs/portable-bundle';
+import { addonPackages } from './addon-packages.ts';
 import { buildError } from './build-error.ts';
 import { UsageError } from './exit-codes.ts';
 import { readText } from './read-text.ts';
@@ -60,7 +61,7 @@ export async function bundleConfig(file: string): Promise<Bundle> {
   const isSavedBundle = source.startsWith(HEADER);
   const text = isSavedBundle
     ? source.replaceAll('\r\n', '\n')
-    : `${HEADER}\n${withPortableNames(await build(file, { plugins: [projectFiles(false), externalSeedraft((name) => name)], minifyWhitespace: true }))}`;
+    : `${HEADER}\n${withPortableNames(await build(file, { plugins: [projectFiles(false), externalSeedraft((name) => name), addonPackages(false)], minifyWhitespace: true }))}`;
 
   const hash = createHash('sha256').update(text).digest('hex').slice(0, 16);
   return { ...(await bundleToImport(file)), text, hash };
@@ -90,6 +91,7 @@ export function bundleModule(
       ...plugins,
       projectFiles(true),
       externalSeedraft((name) => import.meta.resolve(name.replace(/^@/, ''))),
+      addonPackages(true),
     ],
     define: Object.fromEntries(LOCATION_VARIABLES.map((name) => [name, variableOf(name)])),
     banner: { js: `const ${RESOLVE} = import.meta.resolve;` },
@@ -117,8 +119,8 @@ function temporaryFolder(): string {
 /**
  * CommonJS code in the bundle needs a `require` for modules of Node, which ES modules do not have.
  */
-const requireFrom = (location: string): string =>
-  `import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(${location});`;
+const requireFrom = (name: string, location: string): string =>
+  `import { createRequire as ${name} } from 'node:module'; const require = ${name}(${location});`;
 
 async function build(file: string, options: BuildOptions): Promise<string> {
   const text = await buildAsIs(file, options);
@@ -128,8 +130,11 @@ async function build(file: string, options: BuildOptions): Promise<string> {
     throw new UsageError(`${shownPath(source)}: ${found.fault}`);
   }
   if (!text.includes('Dynamic require of')) return text;
-  const location = options.outfile ? JSON.stringify(path.resolve(file)) : 'import.meta.url';
-  const js = requireFrom(location) + (options.banner?.js ?? '');
+  // The names differ, since a saved bundle is bundled again when it is loaded.
+  const definition = options.outfile
+    ? requireFrom('seedraft_requireFrom', JSON.stringify(path.resolve(file)))
+    : requireFrom('requireFrom', 'import.meta.url');
+  const js = definition + (options.banner?.js ?? '');
   return await buildAsIs(file, { ...options, banner: { js } });
 }
 
