@@ -54,6 +54,7 @@ export type {
   LiveClient,
   MachineHost,
 } from './machine/application.ts';
+export { type Directories, keepingOpen } from './machine/directories.ts';
 export { asHandler, firstExecution, withHandlerLogs } from './machine/handler-logs.ts';
 export { callerOf, culpritOf, HOST_ADVICE, HostUses, isFromNode } from './machine/host-uses.ts';
 export { askInMix } from './machine/in-mix.ts';

@@ -2,5 +2,6 @@
  * The exports of `#simulator` that a thread needs to count results without loading the simulator.
  */
 export { NO_SUCCESS, OutcomeSums } from './engine/outcomes.ts';
+export { CLASS_COUNTS } from './machine/class-counts.ts';
 export { formatDuration } from './time/format-duration.ts';
 export { identityText, knownEntryOf } from './violations/identity.ts';

@@ -50,6 +50,8 @@ export type {
 // Other packages of seedraft use the exports below. They are not part of its interface.
 
 /** @internal */
+export { GuardedClass, isUsersClass } from './driver/guarded-class.ts';
+/** @internal */
 export {
   connectionLimit,
   /** @deprecated Use `connectionLimit`. */

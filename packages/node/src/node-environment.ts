@@ -3,9 +3,10 @@
  * log and problems. A joining node needs these to request an id; the member is then built on them.
  */
 import type { Socket } from 'node:net';
-import type { StateMachine } from 'seedraft/replica';
+import { ownsDirectory, type StateMachine, streamsRestore } from 'seedraft/replica';
 import { encodeClient, encodeRefusal } from 'seedraft/wire';
 import type { ReplicaDriver } from './driver/driver.ts';
+import { GuardedClass, isUsersClass } from './driver/guarded-class.ts';
 import { watchHeadroom } from './driver/headroom.ts';
 import { StoreInbox } from './driver/store-inbox.ts';
 import { TableSupervisor } from './driver/supervisor.ts';
@@ -35,8 +36,11 @@ import {
   type Settings,
 } from './settings/options.ts';
 import { levelStorage } from './storage/level-storage.ts';
+import { removeMachineFiles, resetMachineFiles } from './storage/machine-files.ts';
 import type { Storage, StorageRefusal } from './storage/storage.ts';
 
+/** How long a member waits for the `close` of a class. */
+const CLOSE_TIMEOUT_MS = 1000;
 const TLS_PORT = 'this port speaks TLS';
 const CLIENT_GOODBYE = encodeClient({ type: 'goodbye', code: 'TLS_REQUIRED', reason: TLS_PORT });
 const peerGoodbye = (message: string): Uint8Array =>
@@ -74,18 +78,22 @@ export class NodeEnvironment {
   peerListener: Listener | null = null;
   clientListener: Listener | null = null;
   #isListening = false;
+  #hasMachineFiles = false;
   readonly #unsubscribe: () => void;
   onPeer: (socket: Socket) => void = (socket) => socket.destroy();
   onClient: (socket: Socket) => void = (socket) => socket.destroy();
 
   constructor(given: NodeOptions, settings: Settings) {
-    this.machine = typeof given.machine === 'function' ? given.machine() : given.machine;
+    const machine = typeof given.machine === 'function' ? given.machine() : given.machine;
+    const warn = (sentence: string): void => this.log({ type: 'MachineFailed', sentence });
+    this.machine = isUsersClass(machine) ? new GuardedClass(machine, warn) : machine;
+    const isInFiles = isUsersClass(machine) && ownsDirectory(machine) && streamsRestore(machine);
     const evaluation = this.machine?.evaluation;
     const options: NodeOptions = evaluation ? { ...given, state: given.state ?? 'disk' } : given;
     this.options = options;
     this.settings = this.machine?.definedMachine
       ? { ...settings, ...limitsOfDefinition(settings) }
-      : { ...settings, maxStateBytes: maxStateBytesOf(options, settings) };
+      : { ...settings, maxStateBytes: maxStateBytesOf(options, settings, isInFiles) };
     this.log = eventLog(options.log);
     this.problems = new Problems(this.clock, this.log);
     this.supervisor = evaluation
@@ -98,6 +106,30 @@ export class NodeEnvironment {
       levelStorage(directory, durability, state, this.machine?.machineInfo, options.thresholds);
     this.isDiskNearlyFull = watchHeadroom(options, this.machine, this.clock);
     this.#unsubscribe = settings.credentials.onReplaced(() => this.#renew());
+  }
+
+  /** Called once the data directory is locked. Throws if a class cannot open its directory. */
+  async openMachine(): Promise<void> {
+    const { machine, options } = this;
+    if (!(machine instanceof GuardedClass)) return;
+    machine.noteUse();
+    if (!ownsDirectory(machine)) return;
+    this.#hasMachineFiles = true;
+    machine.open(await resetMachineFiles(options.directory));
+  }
+
+  /** Closes a class that owns a directory, and removes that. The lock must still be held. */
+  async closeMachine(): Promise<void> {
+    if (!this.#hasMachineFiles) return;
+    this.#hasMachineFiles = false;
+    try {
+      this.driver?.replica.releaseMachine();
+    } catch {
+      // The member has stopped, and `close` gets its chance to free the rest.
+    }
+    await this.clock.waitFor((this.machine as GuardedClass).close(), CLOSE_TIMEOUT_MS);
+    // The next start tries again, and reports the error.
+    await removeMachineFiles(this.options.directory).catch(() => {});
   }
 
   get peerAddress(): string {

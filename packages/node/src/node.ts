@@ -13,6 +13,7 @@ import {
   type ClientReply,
   type ClientRequest,
   type DataDirectory,
+  ownsDirectory,
   type Replica,
   refusalMessage,
 } from 'seedraft/replica';
@@ -336,12 +337,12 @@ export class Member implements RunningNode {
     if (this.#isStopped) return;
     this.#halt();
 
-    const { options, clock, log } = this.#environment;
+    const { options, log } = this.#environment;
     const { code, sentence } = reason;
     const report = writeReport(options.directory, this.#report(reason, thrown));
     this.#close(code, sentence);
 
-    void clock.waitFor(this.#storage.close(), CLOSE_TIMEOUT_MS).then(() => {
+    void this.#closeFiles(() => CLOSE_TIMEOUT_MS).then(() => {
       log({ type: 'Stopped', code, sentence, report });
       this.#resolveStopped(reason);
     });
@@ -375,7 +376,7 @@ export class Member implements RunningNode {
     this.#halt();
     log({ type: 'Stopping', step: 'closing' });
     this.#close('STOPPING', 'this member is stopping; ask another one');
-    await clock.waitFor(this.#storage.close(), remaining());
+    await this.#closeFiles(remaining);
 
     const reason = { code: 'STOPPED', sentence: 'Shut down cleanly.' };
     log({ type: 'Stopped', ...reason, report: '' });
@@ -468,6 +469,16 @@ export class Member implements RunningNode {
     this.#environment.machine.evaluation?.effects.stop();
     if (this.#replica.raft.role === 'leader' || this.#replica.raft.role === 'candidate')
       for (const notify of this.#changeListeners) notify('follower');
+  }
+
+  /** The files of a class go first, since the storage holds the lock. */
+  async #closeFiles(timeout: () => number): Promise<void> {
+    const environment = this.#environment;
+    const { clock, machine } = environment;
+    const closed = ownsDirectory(machine)
+      ? environment.closeMachine().then(() => this.#storage.close())
+      : this.#storage.close();
+    await clock.waitFor(closed, timeout());
   }
 
   /**

@@ -59,6 +59,7 @@ class StartingNode {
     } finally {
       if (this.node === null) {
         this.#environment.close();
+        await this.#environment.closeMachine();
         await this.#opened?.close();
       }
     }
@@ -83,6 +84,8 @@ class StartingNode {
     const diverged = earlierDivergence(environment.options.directory, opened.identity);
     if (diverged !== null)
       return { outcome: 'refused', code: 'STATE_DIVERGED', sentence: diverged };
+    const unopened = await environment.openMachine().catch(cannotOpen);
+    if (unopened) return unopened;
     if (signal?.aborted) return INTERRUPTED;
     const refusal = await environment.listen();
     if (refusal !== null) return signal?.aborted ? INTERRUPTED : refusal;
@@ -156,6 +159,11 @@ const INTERRUPTED: StorageRefusal = {
   code: 'INTERRUPTED',
   sentence: 'Stopped by a signal during the start. It can be started again with the same command.',
 };
+
+function cannotOpen(thrown: Error): StorageRefusal {
+  const sentence = `The state machine cannot open its directory: ${thrown.message}. If the disk is full, free space, and start again.`;
+  return storeFailed(sentence);
+}
 
 function storeFailed(message: string): StorageRefusal {
   return { outcome: 'refused', code: 'STORE_FAILED', sentence: message };

@@ -86,6 +86,18 @@ export type {
   Task,
 } from './contract/backups.ts';
 /** @internal */
+export {
+  BREACHES,
+  isDigest,
+  isGenerator,
+  isIterator,
+  isThenable,
+  ownsDirectory,
+  streamsRestore,
+  unwrapped,
+  WRAPPED,
+} from './contract/classes.ts';
+/** @internal */
 export type { DataDirectory } from './contract/directory.ts';
 /** @internal */
 export {
@@ -140,7 +152,7 @@ export {
   replaceHeader,
 } from './contract/snapshot-stream.ts';
 /** @internal */
-export { SnapshotRefused } from './contract/stopped.ts';
+export { SnapshotRefused, SnapshotThrew } from './contract/stopped.ts';
 /** @internal */
 export {
   type HeldState,
@@ -168,6 +180,8 @@ export { MAX_REMEMBERED } from './sessions/sessions.ts';
 export { Capture } from './state/capture.ts';
 /** @internal */
 export { describeCommand } from './state/describe.ts';
+/** @internal */
+export { RestoreSteps, restoreAtOnce } from './state/restore-steps.ts';
 /** @internal */
 export { OWN_ROWS, ReplicatedState } from './state/state.ts';
 /** @internal */

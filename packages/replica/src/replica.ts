@@ -195,6 +195,11 @@ export class Replica {
     return this.#components.snapshots.isReady ? this.#state.auditCaches(stored) : null;
   }
 
+  /** @internal Call this when the member has stopped, before its class is closed. */
+  releaseMachine(): void {
+    this.#state.release();
+  }
+
   // --- peers, clock and clients
 
   /**

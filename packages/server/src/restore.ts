@@ -14,13 +14,14 @@ import {
   stateLimits,
   tablesMismatch,
 } from 'seedraft/node';
-import { machineChunksIn, type StateMachine, snapshotFits } from 'seedraft/replica';
+import { machineChunksIn, restoreAtOnce, type StateMachine, snapshotFits } from 'seedraft/replica';
 import { ChunkIndex } from 'seedraft/store';
 import { type BackupFile, restoreDirectory, writeMachineMark } from 'seedraft/store/level';
 import { assertRestorable, writerOf } from '#machine';
 import { UsageError } from '#support/exit-codes';
 import { originalName } from './cluster-name.ts';
 import type { LoadedMachine } from './load-machine.ts';
+import { TemporaryMachine } from './temporary-machine.ts';
 
 /**
  * The name of a restored cluster. It depends only on the backup and the `occasion`, so hosts that
@@ -114,13 +115,17 @@ export function assertOpens(backup: BackupFile, loaded: LoadedMachine | null): v
     );
   }
 
+  if (machine === undefined) return;
+  const temporary = new TemporaryMachine(machine);
   try {
-    if (machine !== undefined && fitsInMemory(backup, machine)) {
-      machine.restore(machineChunksIn(partsOf(backup)));
-    }
+    if (!fitsInMemory(backup, machine)) return;
+    temporary.open();
+    restoreAtOnce(temporary.machine, machineChunksIn(partsOf(backup)));
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     throw new UsageError(`${loaded!.file} cannot open the backup: ${reason}.`);
+  } finally {
+    void temporary.close();
   }
 }
 

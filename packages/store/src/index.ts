@@ -143,3 +143,5 @@ export {
 export { lengthOfWhole, openRow, type Place } from './rows/sealed-row.ts';
 /** @internal */
 export { SPACE_KEY, type Space, spaceIn } from './rows/value-log.ts';
+/** @internal */
+export { createTemporaryDirectory, removeTemporaryDirectory } from './temporary-directory.ts';

@@ -75,6 +75,8 @@ export interface System {
   outcomeOfError(thrown: unknown): RunOutcome;
   /** The definition of a broken rule, if it is the user's own. */
   definitionOf?(rule: string | null): string | undefined;
+  /** Frees what the system holds of the real host, when the run has ended. */
+  close?(): void;
   /** Whether settings of this class have an effect on this system. */
   supports(knob: string): boolean;
   /** Counts of faults, rules, messages and other events. */

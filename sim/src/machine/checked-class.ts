@@ -7,15 +7,29 @@
  */
 
 import { encode, Hash64, isError } from 'seedraft/codec';
-import type { ApplyContext, MachineOnDisk, StateMachine } from 'seedraft/replica';
+import {
+  type ApplyContext,
+  BREACHES,
+  isDigest,
+  isGenerator,
+  isIterator,
+  isThenable,
+  type MachineOnDisk,
+  type StateMachine,
+  streamsRestore,
+  WRAPPED,
+} from 'seedraft/replica';
 import { describeThrown, locationOf, UserMistake } from '../engine/stop-reason.ts';
 import { HOSTS, onHost } from '../time/host.ts';
 import { encodedOr, frozen, isFrozenWrite } from '../values/copy.ts';
 import { shown } from '../values/show.ts';
 import { exceptionOf } from '../violations/identity.ts';
 import { BrokenMachine, type MachineFinding } from '../violations/machine.ts';
+import { CLASS_COUNTS } from './class-counts.ts';
+import { Directories } from './directories.ts';
 import { firstExecution } from './handler-logs.ts';
 import type { HostUses } from './host-uses.ts';
+import { InterruptedRestores } from './interrupted-restores.ts';
 import {
   NO_DIGEST,
   type RunSetting,
@@ -37,6 +51,23 @@ interface Position {
 
 const hash = new Hash64();
 
+/** What the instances of one run share. */
+interface Shared {
+  readonly sampling: Sampling | undefined;
+  readonly onApplied: RunSetting['onApplied'];
+  /** The latest step that any member has executed. */
+  readonly latest: Position;
+  readonly directories: Directories;
+  readonly interruptions: InterruptedRestores;
+  readonly counts: Record<string, number>;
+}
+
+interface CheckedClasses {
+  create(): SampledMachine;
+  readonly counts: Readonly<Record<string, number>>;
+  close(): void;
+}
+
 /**
  * Creates wrapped state machines. Throws UserMistake if the factory fails, or returns the same
  * object twice, since members would share one state. Each gets another time zone and locale than
@@ -47,11 +78,21 @@ export function withContractChecks(
   sampling: Sampling | undefined,
   uses: HostUses,
   onApplied?: RunSetting['onApplied'],
-): () => SampledMachine {
+): CheckedClasses {
   const given = new WeakSet<StateMachine>();
-  const latest: Position = { index: 0, ordinal: 0 };
+  const directories = new Directories((thrown) =>
+    uses.warn('close', () => `closing the machine threw ${describeThrown(thrown)}`),
+  );
+  const shared: Shared = {
+    sampling,
+    onApplied,
+    latest: { index: 0, ordinal: 0 },
+    directories,
+    interruptions: new InterruptedRestores(),
+    counts: {},
+  };
   let count = 0;
-  return () => {
+  const createChecked = (): SampledMachine => {
     const host = HOSTS[count % HOSTS.length]!;
     count += 1;
     const watched: Watched = (method, action) => onHost(host, () => uses.during(method, action));
@@ -61,49 +102,51 @@ export function withContractChecks(
         'machine() must return a state machine: an object with apply, query, snapshot and restore',
       );
     }
-    if (given.has(machine)) {
-      throw new UserMistake(
-        'machine() returned the same machine twice: it must create a new one for each member',
-      );
-    }
+    if (given.has(machine)) throw new UserMistake(BREACHES.sameMachine);
     given.add(machine);
-    return new CheckedClass(machine, sampling, watched, latest, onApplied);
+    return onHost(host, () => new CheckedClass(machine, watched, shared));
   };
+  return { create: createChecked, counts: shared.counts, close: () => directories.closeAll() };
 }
 
-/** Returns the user's own object. */
-export function machineBehind(machine: StateMachine): StateMachine {
-  return machine instanceof CheckedClass ? machine.machine : machine;
+/** Closes a class that owns a directory, when its member has ended or its copy has been checked. */
+export function closeMachine(machine: StateMachine | null): void {
+  if (machine instanceof CheckedClass) machine.close();
 }
 
 class CheckedClass implements SampledMachine {
   readonly machine: StateMachine;
+  readonly [WRAPPED]: StateMachine;
   readonly disk?: MachineOnDisk;
-  readonly #sampling: Sampling | undefined;
   readonly #watched: Watched;
-  readonly #onApplied: RunSetting['onApplied'];
-  /** The latest step that any member has executed, and the latest that this member has. */
-  readonly #latest: Position;
+  readonly #shared: Shared;
+  /** The latest step that this member has executed. */
   readonly #own: Position = { index: 0, ordinal: 0 };
   #index = 0;
   /** The method that runs, and its command or query. */
   #method = '';
   #request: unknown;
   #digest: Digest | null = null;
+  /** During a streamed restore: the digest from before it, since the class must not be asked. */
+  #beforeRestore: Digest | null = null;
+  /** Whether a restore was abandoned, and no other has ended since. */
+  #wasInterrupted = false;
+  /** The snapshots and the restore that have not ended. */
+  readonly #iterators = new Set<Iterator<unknown>>();
 
-  constructor(
-    machine: StateMachine,
-    sampling: Sampling | undefined,
-    watched: Watched,
-    latest: Position,
-    onApplied: RunSetting['onApplied'],
-  ) {
-    this.#onApplied = onApplied;
-    this.#latest = latest;
+  constructor(machine: StateMachine, watched: Watched, shared: Shared) {
+    this.#shared = shared;
     this.#watched = watched;
     this.machine = machine;
-    this.#sampling = sampling;
+    this[WRAPPED] = machine;
     if (machine.disk !== undefined) this.disk = machine.disk;
+    shared.directories.open(machine, () => {
+      for (const iterator of this.#iterators) iterator.return?.();
+    });
+  }
+
+  close(): void {
+    this.#shared.directories.close(this.machine);
   }
 
   apply(command: unknown, context: ApplyContext): unknown {
@@ -112,7 +155,7 @@ class CheckedClass implements SampledMachine {
     return this.#step((isFirst) => {
       const answer = this.#answer('apply', command, () => this.machine.apply(command, context));
       const { index, time } = context;
-      if (isFirst) this.#onApplied?.({ index, time, command, answer: answer ?? null });
+      if (isFirst) this.#shared.onApplied?.({ index, time, command, answer: answer ?? null });
       return answer;
     });
   }
@@ -125,22 +168,32 @@ class CheckedClass implements SampledMachine {
   }
 
   snapshot(): Iterator<unknown> {
-    this.#index = 0;
-    const chunks = this.#call('snapshot', () => this.machine.snapshot());
-    if (typeof chunks?.next !== 'function') {
-      throw this.#error('snapshot must return an iterator over its chunks (a generator will do)');
-    }
-    return { next: () => this.#chunk(chunks) };
+    const chunks = this.#snapshot();
+    let count = 0;
+    return {
+      next: () => {
+        const chunk = this.#chunk(chunks);
+        if (chunk.done && count < 2) this.#count(CLASS_COUNTS.oneChunk);
+        else if (!chunk.done && ++count === 2) this.#count(CLASS_COUNTS.moreChunks);
+        return chunk;
+      },
+      return: () => this.#end('snapshot', chunks),
+    };
   }
 
-  restore(chunks: Iterable<unknown>): void {
-    this.#sampling?.beforeRestore(this);
-    this.#index = 0;
-    this.#digest = null;
-    this.#call('restore', () => this.machine.restore(chunks));
+  restore(chunks: Iterable<unknown>): Iterator<unknown> | undefined {
+    const { sampling, interruptions } = this.#shared;
+    sampling?.beforeRestore(this);
+    const isStreamed = streamsRestore(this.machine);
+    if (isStreamed) {
+      this.#beforeRestore = this.stateDigest();
+      interruptions.interruptIfDue({ restore: (earlier) => this.#restore(earlier) });
+    }
+    return this.#restore(isStreamed ? interruptions.recording(chunks) : chunks);
   }
 
   nextDeadline(): number {
+    if (this.#beforeRestore !== null) return Infinity;
     // Simulated clocks show whole milliseconds, and would never reach a fraction.
     return Math.ceil(this.machine.nextDeadline?.() ?? Infinity);
   }
@@ -148,25 +201,77 @@ class CheckedClass implements SampledMachine {
   onTime(time: number, index: number): void {
     this.#index = index;
     this.#digest = null;
-    this.#step(() => this.#call('onTime', () => this.machine.onTime?.(time, index)));
+    const result = this.#step(() => this.#call('onTime', () => this.machine.onTime?.(time, index)));
+    if (isGenerator(result)) throw this.#error(BREACHES.generator('onTime'));
   }
 
   size(): number {
+    this.#assertUsable('size');
     return this.machine.size?.() ?? 0;
   }
 
   digest(): Digest {
-    return this.#sampling === undefined ? this.stateDigest() : NO_DIGEST;
+    return this.#shared.sampling === undefined ? this.stateDigest() : NO_DIGEST;
   }
 
   stateDigest(): Digest {
+    if (this.#beforeRestore !== null) return this.#beforeRestore;
     if (this.machine.digest !== undefined) return this.#userDigest();
     this.#digest ??= this.#digestOfSnapshot();
     return this.#digest;
   }
 
+  #snapshot(): Iterator<unknown> {
+    this.#index = 0;
+    const chunks = this.#call('snapshot', () => this.machine.snapshot());
+    if (!isIterator(chunks)) throw this.#error(BREACHES.noIterator);
+    this.#iterators.add(chunks);
+    return chunks;
+  }
+
+  #restore(chunks: Iterable<unknown>): Iterator<unknown> | undefined {
+    this.#index = 0;
+    this.#digest = null;
+    const steps: unknown = this.#call('restore', () => this.machine.restore(chunks));
+    if (!isIterator(steps)) return undefined;
+    this.#iterators.add(steps);
+    return {
+      next: () => {
+        const step = this.#call('restore', () => steps.next());
+        if (isThenable(step.value)) throw this.#error(BREACHES.promise('restore'));
+        if (!step.done) return step;
+        this.#iterators.delete(steps);
+        this.#beforeRestore = null;
+        this.#wasInterrupted = false;
+        return step;
+      },
+      return: () => {
+        if (!this.#iterators.has(steps)) return { done: true, value: undefined };
+        this.#count(CLASS_COUNTS.interrupted);
+        this.#wasInterrupted = true;
+        return this.#end('restore', steps);
+      },
+    };
+  }
+
+  #end(method: string, iterator: Iterator<unknown>): IteratorResult<unknown> {
+    if (this.#iterators.delete(iterator)) this.#call(method, () => iterator.return?.());
+    return { done: true, value: undefined };
+  }
+
+  #count(name: string): void {
+    const { counts } = this.#shared;
+    counts[name] = (counts[name] ?? 0) + 1;
+  }
+
+  /** The replica must keep everything else from a class that has half of a state. */
+  #assertUsable(method: string): void {
+    if (this.#beforeRestore !== null && method !== 'restore')
+      throw new Error(`${method} has reached a class during its restore`);
+  }
+
   #step<T>(action: (isFirst: boolean) => T): T {
-    const [own, latest] = [this.#own, this.#latest];
+    const [own, latest] = [this.#own, this.#shared.latest];
     own.ordinal = own.index === this.#index ? own.ordinal + 1 : 0;
     own.index = this.#index;
     if ((own.index - latest.index || own.ordinal - latest.ordinal) <= 0) return action(false);
@@ -177,13 +282,13 @@ class CheckedClass implements SampledMachine {
   #userDigest(): Digest {
     const digest = this.#call('digest', () => this.machine.digest?.());
     if (isDigest(digest)) return digest;
-    throw this.#error('digest must return { hi, lo }, two whole numbers of 32 bits');
+    throw this.#error(BREACHES.noDigest);
   }
 
   #digestOfSnapshot(): Digest {
-    const chunks = this.snapshot();
+    const chunks = this.#snapshot();
     hash.reset();
-    for (let chunk = chunks.next(); !chunk.done; chunk = chunks.next()) {
+    for (let chunk = this.#chunk(chunks); !chunk.done; chunk = this.#chunk(chunks)) {
       hash.bytes(encode(chunk.value));
     }
     return hash.digest();
@@ -191,7 +296,8 @@ class CheckedClass implements SampledMachine {
 
   #chunk(chunks: Iterator<unknown>): IteratorResult<unknown> {
     const chunk = this.#call('snapshot', () => chunks.next());
-    if (!chunk.done) this.#assertPlain('a chunk of the snapshot', chunk.value);
+    if (chunk.done) this.#iterators.delete(chunks);
+    else this.#assertPlain('a chunk of the snapshot', chunk.value);
     return chunk;
   }
 
@@ -206,6 +312,7 @@ class CheckedClass implements SampledMachine {
   }
 
   #call<T>(method: string, action: () => T, request?: unknown): T {
+    this.#assertUsable(method);
     this.#method = method;
     this.#request = request;
     let result: T;
@@ -213,17 +320,17 @@ class CheckedClass implements SampledMachine {
       result = this.#watched(method, action);
     } catch (thrown) {
       const hint = isFrozenWrite(thrown) ? FROZEN_HINT : '';
-      const threw = `threw ${describeThrown(thrown)}${hint}`;
+      const when = this.#wasInterrupted ? INTERRUPTED_HINT : '';
+      const threw = `threw ${describeThrown(thrown)}${hint}${when}`;
       const location = isError(thrown) ? locationOf(thrown) : null;
       throw this.#error(`${method} ${threw}`, `${this.#operation()} ${threw}`, {
         ...(location !== null && { location }),
         exception: exceptionOf(thrown),
       });
     }
-    if (isPromise(result)) {
-      throw this.#error(
-        `${method} returned a promise: a state machine must be synchronous, or members could diverge`,
-      );
+    if (isThenable(result)) {
+      result.then(undefined, () => {});
+      throw this.#error(BREACHES.promise(method));
     }
     return result;
   }
@@ -247,14 +354,6 @@ class CheckedClass implements SampledMachine {
   }
 }
 
-const FROZEN_HINT =
-  '. Results of apply and query are frozen here, since a later change would reach clients. Return a copy';
-
-function isDigest(digest: Digest | undefined): digest is Digest {
-  return Number.isInteger(digest?.hi) && Number.isInteger(digest?.lo);
-}
-
-export function isPromise(value: unknown): boolean {
-  const then = (value as { then?: unknown } | null | undefined)?.then;
-  return typeof then === 'function';
-}
+const FROZEN_HINT = `. Results of apply and query are frozen here, since ${BREACHES.changedResult}`;
+const INTERRUPTED_HINT =
+  '. A newer snapshot had interrupted the restore before, at a yield: clean up in a finally block';

@@ -9,11 +9,13 @@ export function checkedRunOf(system: UserSystem, run: RunSetting): CheckedRun {
   if (system.forRun !== undefined) return system.forRun(run);
 
   const uses = new HostUses();
-  const machine = withContractChecks(system.machine, run.sampling, uses, run.onApplied);
+  const classes = withContractChecks(system.machine, run.sampling, uses, run.onApplied);
   const written = run.written && writtenWorkload(run.written);
   return {
-    machine,
-    replay: machine,
+    machine: classes.create,
+    replay: classes.create,
+    counts: classes.counts,
+    close: classes.close,
     workload: written?.client ?? ((client) => clientInMix(system.workload(client))),
     observed: () => ({ warnings: [...uses.warnings, ...(written?.notes() ?? [])] }),
   };

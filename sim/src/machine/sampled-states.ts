@@ -50,7 +50,9 @@ export class SampledStates implements Observer {
   }
 
   onRestore(member: MemberView, { lastIncludedIndex }: SnapshotMetadata): void {
-    this.#note(member, lastIncludedIndex, this.#restoring!);
+    // Several members may be in the middle of a streamed restore.
+    const machine = member.machine as SampledMachine | null;
+    this.#note(member, lastIncludedIndex, machine ?? this.#restoring!);
   }
 
   onCrash(member: MemberView): void {

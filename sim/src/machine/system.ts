@@ -197,6 +197,10 @@ export interface CheckedRun extends Pick<UserSystem, 'machine' | 'workload'> {
   readonly inputAt?: (operation: PlacedOperation, index: number) => object;
   /** With tables. */
   readonly application?: Application;
+  /** With a class: how often it has met some situations. */
+  readonly counts?: Readonly<Record<string, number>>;
+  /** Closes the machines that own a directory. */
+  close?(): void;
   observed(): Pick<RunResult, 'handlers' | 'warnings'>;
 }
 

@@ -6,6 +6,7 @@
 import { hexOf } from 'seedraft/codec';
 import type { SnapshotMetadata } from 'seedraft/core';
 import { type Capture, ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';
+import { closeMachine } from '../machine/checked-class.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import { msg, ref } from '../violations/text.ts';
@@ -114,7 +115,9 @@ export class Backup {
       end += piece.length;
     }
 
-    const { hi, lo } = restoreCopy({ snapshot, bytes }, this.#createMachine()).digest();
+    const machine = this.#createMachine();
+    const { hi, lo } = restoreCopy({ snapshot, bytes }, machine).digest();
+    closeMachine(machine);
     this.#end('complete');
     if (hexOf(hi) + hexOf(lo) === stateDigest) {
       this.onEnd?.({ snapshot, bytes });

@@ -39,6 +39,7 @@ import type { Network } from '../engine/network.ts';
 import { Process, type ProcessWorld } from '../engine/process.ts';
 import type { Waiting } from '../engine/turn.ts';
 import type { HostedMachine } from '../machine/application.ts';
+import { closeMachine } from '../machine/checked-class.ts';
 import type { Digest, MemberView, RowStep, StoreStep } from '../plan/observer.ts';
 import { OLDEST_LEVEL } from '../plan/settings.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
@@ -257,6 +258,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
 
   override stopped(): void {
     super.stopped();
+    closeMachine(this.machine);
     this.replica = null;
     this.machine = null;
     this.#requests.clear();

@@ -1,6 +1,7 @@
 /** A Raft cluster as a system for a run. */
 
 import type { MemberId } from 'seedraft/core';
+import { unwrapped } from 'seedraft/replica';
 import { Clients } from '../clients/clients.ts';
 import { hasBandwidth } from '../clients/flows.ts';
 import { createByteDisk } from '../disk/byte.ts';
@@ -10,7 +11,6 @@ import { type PlayOptions, rangeOf } from '../engine/result.ts';
 import { inconclusive, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
 import { faultNamed } from '../faults/index.ts';
-import { machineBehind } from '../machine/checked-class.ts';
 import { checkedRunOf } from '../machine/checked-run.ts';
 import { SampledStates } from '../machine/sampled-states.ts';
 import {
@@ -203,7 +203,7 @@ export class RaftSystem implements System {
     const latest = core.reduce((best, id) => (appliedBy(id) > appliedBy(best) ? id : best));
     const { machine } = this.world.member(latest);
     this.#live = { ...this.#live, settled: 1 };
-    runUserCode('settled', () => own.settled?.(machineBehind(machine!)));
+    runUserCode('settled', () => own.settled?.(unwrapped(machine!)));
   }
 
   checkHistory(): RunOutcome {
@@ -238,6 +238,10 @@ export class RaftSystem implements System {
     return { ...outcome, identity: identityOf({ ...outcome.identity, operation }) };
   }
 
+  close(): void {
+    this.#run?.close?.();
+  }
+
   supports(): boolean {
     return true;
   }
@@ -262,7 +266,7 @@ export class RaftSystem implements System {
         LIN: this.#checked,
       },
       messages,
-      sometimes: this.#rulebook.sometimes(),
+      sometimes: { ...this.#rulebook.sometimes(), ...this.#run?.counts },
       ...(handlers !== undefined && { handlers }),
       ...(warnings.length > 0 && { warnings }),
     };

@@ -325,6 +325,7 @@ export class Run {
       return PASS;
     });
     system.clients.finish();
+    system.close?.();
     return this.#result(system, expected(this.#plan, ran === PASS ? finished : ran));
   }
 

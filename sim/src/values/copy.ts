@@ -1,6 +1,7 @@
 /** Copies, encodes and freezes the values of users. */
 // biome-ignore-all lint/style/noRestrictedGlobals: states hold users' Dates; no clock is read.
 import { isDate, isMap, isRecord, isSet, tryEncode } from 'seedraft/codec';
+import { BREACHES } from 'seedraft/replica';
 import { asTable, isTable, shown } from './show.ts';
 
 export { isRecord };
@@ -59,7 +60,7 @@ export function encodedOr(
 ): Uint8Array {
   const encoded = tryEncode(value);
   if (encoded.ok) return encoded.bytes;
-  throw error(`${what} cannot be encoded: ${encoded.code}: ${encoded.reason}`);
+  throw error(BREACHES.unencodable(what, encoded.code, encoded.reason));
 }
 
 /** Freezes plain data; bytes cannot be frozen, and remain as they are. */

@@ -7,9 +7,8 @@
 import { checkClaimedOrder, type Model, type Operation } from 'seedraft/check';
 import { encode } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
-import { COMMAND, decodeEnvelope, type ReadMode } from 'seedraft/replica';
+import { COMMAND, decodeEnvelope, isThenable, type ReadMode } from 'seedraft/replica';
 import { UserMistake } from '../engine/stop-reason.ts';
-import { isPromise } from '../machine/checked-class.ts';
 import {
   type CheckedRun,
   runUserCode,
@@ -245,7 +244,7 @@ class UserWorkload implements ClientWorkload {
 function assertOperation(operation: UserOperation): void {
   const { f, command, query } = (operation ?? {}) as Partial<UserOperation>;
   if (typeof f !== 'string' || f === '' || (command === undefined) === (query === undefined)) {
-    const given = isPromise(operation) ? 'a promise' : shown(operation);
+    const given = isThenable(operation) ? 'a promise' : shown(operation);
     throw new UserMistake(
       `next of the workload must return { f, command } or { f, query }, not ${given}`,
     );

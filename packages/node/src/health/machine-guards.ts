@@ -1,7 +1,7 @@
 /** Tells the operator what the guards of the state machine have found, and what to do about it. */
 import path from 'node:path';
 import { type MemberId, memberOf } from 'seedraft/core';
-import type { Replica } from 'seedraft/replica';
+import { MachineError, ownsDirectory, type Replica } from 'seedraft/replica';
 import type { NodeEnvironment } from '../node-environment.ts';
 import type { StopReason } from '../runtime/fatal-error.ts';
 import { STUCK_AFTER_SECONDS, type Watched } from '../runtime/watchdog.ts';
@@ -76,13 +76,18 @@ export function withRemedy(
   const [stack = ''] = cause instanceof Error ? String(cause.stack).split(MEMBER_FRAME) : [];
   const frames = replica.running.entry === null ? [] : (stack.match(/^ +at .*/gm) ?? []);
   const skipping = skipRemedy(replica, options.skipEntries);
+  const mayBeDisk = cause !== undefined && ownsDirectory(environment.machine);
   const parts = [
-    sentence,
+    mayBeDisk && thrown instanceof MachineError ? failedInFiles(thrown) : sentence,
     ...(skipping === null ? [] : [`${describeRunning(replica, environment)} failed. ${skipping}`]),
     ...frames,
   ];
   return { code, sentence: parts.join('\n') };
 }
+
+/** Unlike a state in memory, files can fail on one member alone. */
+const failedInFiles = ({ message }: MachineError): string =>
+  `The state machine failed: ${message}. If this member's disk is full or faulty, free space or repair it, and restart: the files of the state machine are rebuilt, and nothing is lost. Otherwise correct the state machine on every member, so that earlier commands keep their outcome, and restart.`;
 
 /** Such as `The command book of entry 17`. */
 function describeRunning({ running }: Replica, { machine }: NodeEnvironment): string {

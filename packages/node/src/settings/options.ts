@@ -314,8 +314,10 @@ export function resolveOptions(options: NodeOptions): Settings | readonly string
 export function maxStateBytesOf(
   { maxStateBytes, state }: NodeOptions,
   inMemory: Pick<Settings, 'maxStateBytes'>,
+  isInFiles = false,
 ): number {
-  return maxStateBytes ?? (state === 'disk' ? Number.MAX_SAFE_INTEGER : inMemory.maxStateBytes);
+  const isOnDisk = state === 'disk' || isInFiles;
+  return maxStateBytes ?? (isOnDisk ? Number.MAX_SAFE_INTEGER : inMemory.maxStateBytes);
 }
 
 function validate(options: NodeOptions, credentials: Credentials, limits: NodeLimits): string[] {

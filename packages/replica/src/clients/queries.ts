@@ -7,7 +7,7 @@
 import type { Index, ProposalOutcome, ReadOutcome, RefusalCode } from 'seedraft/core';
 import type { ReadMode } from '../contract/ports.ts';
 import type { ClientReply, ReplyRoom } from '../contract/request.ts';
-import { MachineError, MemberStopped } from '../contract/stopped.ts';
+import { MachineError, MemberStopped, SnapshotThrew } from '../contract/stopped.ts';
 import { Budget, type Work } from '../evaluation/budget.ts';
 import type { Tables } from '../evaluation/tables.ts';
 import type { Member } from '../member.ts';
@@ -343,7 +343,8 @@ export class Queries {
     } catch (thrown) {
       // A returned promise is an error of the state machine, and stops the member. Any other throw
       // may be the fault of the query, which changed nothing.
-      if (thrown instanceof MachineError || thrown instanceof MemberStopped) throw thrown;
+      const isFatal = thrown instanceof MachineError || thrown instanceof MemberStopped;
+      if (isFatal && !(thrown instanceof SnapshotThrew)) throw thrown;
       this.#member.tracer?.onQueryError?.(thrown);
       const cause = describe(thrown)
         .slice(0, MAX_REASON_LENGTH)

@@ -218,7 +218,11 @@ export interface StateMachine<
    * value is a chunk of moderate size (about 64 KiB).
    */
   snapshot(): Iterator<unknown>;
-  /** Replaces the whole state with the chunks of a snapshot. */
+  /**
+   * Replaces the whole state with the chunks of a snapshot. If it is a generator method that yields
+   * after each chunk, the chunks are read one by one, and the member goes on meanwhile. A stop or a
+   * newer snapshot ends such a generator at a `yield`.
+   */
   restore(chunks: Iterable<unknown>): void;
   /**
    * The earliest cluster time at which something expires, or Infinity. At that time the leader
@@ -267,6 +271,13 @@ export interface StateMachine<
   watch?(query: unknown, notify: (index: Index, change: unknown) => void): (() => void) | null;
   /** Allows the state to be kept on disk. Default: it is always in memory. */
   readonly disk?: MachineOnDisk;
+  /** Gives each instance a directory for its state, such as the files of an embedded database. */
+  readonly ownDirectory?: {
+    /** Called once, before any method, with the absolute path of an empty directory. */
+    open(directory: string): void;
+    /** Called last, and then the directory is removed. A member waits for a returned promise. */
+    close(): unknown;
+  };
   /** @internal Present in the machines of `defineMachine`. */
   readonly machineInfo?: MachineInfo;
   /** @internal Present in the machines of `defineMachine`. */

@@ -75,15 +75,30 @@ export const levelOfSnapshot = (beginning: Uint8Array): number => headerOfSnapsh
 
 /** Parses the pieces of a snapshot whose bytes arrive in parts. */
 export class PieceReader {
-  #rest: Uint8Array = new Uint8Array(0);
+  /** The bytes after the last complete piece. A large piece is joined once, when it is complete. */
+  #parts: Uint8Array[] = [];
+  #length = 0;
+  #needed = FRAME;
 
   /** Adds bytes, and yields the pieces that they complete. */
   *take(bytes: Uint8Array): Generator<Piece, undefined> {
-    const all = new Uint8Array(this.#rest.length + bytes.length);
-    all.set(this.#rest);
-    all.set(bytes, this.#rest.length);
+    this.#length += bytes.length;
+    if (this.#length < this.#needed) {
+      // The caller may use its buffer again.
+      this.#parts.push(new Uint8Array(bytes));
+      return;
+    }
+    const all = new Uint8Array(this.#length);
+    let at = 0;
+    for (const part of [...this.#parts, bytes]) {
+      all.set(part, at);
+      at += part.length;
+    }
     const whole = endOfPieces(all);
-    this.#rest = all.subarray(whole);
+    this.#parts = [all.subarray(whole)];
+    this.#length -= whole;
+    const hasFrame = this.#length >= FRAME;
+    this.#needed = FRAME + (hasFrame ? new DataView(all.buffer).getUint32(whole + 1) : 0);
     yield* readPieces(all.subarray(0, whole));
   }
 }

@@ -37,6 +37,9 @@ export class MachineError extends Error {
   }
 }
 
+/** The `snapshot` of a class threw. That stops a member which needs one, but only fails a backup. */
+export class SnapshotThrew extends MachineError {}
+
 /** The state cannot be encoded as it is. The member goes on without this snapshot. */
 export class SnapshotRefused extends Error {}
 

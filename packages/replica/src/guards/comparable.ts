@@ -1,5 +1,6 @@
 /** What is compared of a state, with other members and with this member's earlier starts. */
 import { type Digest, Hash64, hash64 } from 'seedraft/codec';
+import { unwrapped } from '../contract/classes.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import type { ReplicatedState } from '../state/state.ts';
 
@@ -8,7 +9,8 @@ import type { ReplicatedState } from '../state/state.ts';
  * so its text stands for one: the upper half covers the methods that know the shape of its state,
  * and the lower half all of it.
  */
-export function versionOf(machine: StateMachine): number {
+export function versionOf(given: StateMachine): number {
+  const machine = unwrapped(given);
   const { machineInfo, isKeyValueStore, digestVersion } = machine;
   // The rows of tables are the same whatever code a member runs.
   if (machineInfo?.hasTables) return 0;

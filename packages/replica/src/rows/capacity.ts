@@ -2,6 +2,7 @@
  * Detects that a state will not fit into memory before it is loaded, since V8 would kill the
  * process.
  */
+import { ownsDirectory, streamsRestore } from '../contract/classes.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import { MACHINE, PieceReader } from '../contract/snapshot-stream.ts';
 import { MemberStopped } from '../contract/stopped.ts';
@@ -49,13 +50,17 @@ export class SnapshotMeter {
       this.#machine.disk === undefined
         ? ''
         : "with --state disk (state: 'disk' of createNode), or ";
+    const inChunks = needsStreaming(this.#machine) ? ', or make restore a generator' : '';
     return new MemberStopped(
       'STATE_TOO_LARGE',
       `The state does not fit into memory: it needs more than the ${available} that this member has for it. ` +
-        `No data is lost. Start the member ${onDisk}with ${remedy}.`,
+        `No data is lost. Start the member ${onDisk}with ${remedy}${inChunks}.`,
     );
   }
 }
+
+const needsStreaming = (machine: StateMachine): boolean =>
+  ownsDirectory(machine) && !streamsRestore(machine);
 
 /** Whether the snapshot with these bytes stays within a capacity. Holds one part at a time. */
 export function snapshotFits(

@@ -25,17 +25,11 @@ import { SnapshotRefused, writeFailed } from '../contract/stopped.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
 import { RowsToMemory } from '../rows/rows-to-memory.ts';
-import type { ReplicatedState } from '../state/state.ts';
 import { ArrivingState } from './arriving-state.ts';
 import { type LatePieces, OwnSnapshots, type SnapshotPolicy } from './own-snapshots.ts';
 import { RETAIN_ELECTION_TIMEOUTS, SnapshotSender } from './sender.ts';
-import {
-  IncomingSnapshot,
-  OutgoingEntries,
-  SnapshotReading,
-  type SnapshotSink,
-  unreadable,
-} from './transfer.ts';
+import { sinkFor } from './sinks.ts';
+import { IncomingSnapshot, OutgoingEntries, SnapshotReading, unreadable } from './transfer.ts';
 
 const RETRY_REFUSED_MS = 10_000;
 /** Failures that concern only one snapshot, while the store continues to work (ports.ts). */
@@ -161,7 +155,7 @@ export class Snapshots {
   }
 
   get hasLoaded(): boolean {
-    return this.#hasLoaded;
+    return this.#hasLoaded && !this.#member.state.isRestoring;
   }
 
   get isTaking(): boolean {
@@ -582,7 +576,7 @@ export class Snapshots {
 
   #read(snapshot: SnapshotMetadata): void {
     const { store, config, state } = this.#member;
-    const sink = state.disk === null ? this.#intoMemory(snapshot) : this.#intoRows(snapshot);
+    const sink = sinkFor(this.#member, snapshot);
     this.#reading = new SnapshotReading(snapshot, store, config.snapshotChunkBytes, sink);
     if (state.disk !== null) state.empty();
     this.#readNext();
@@ -592,29 +586,6 @@ export class Snapshots {
   #readNext(): void {
     if (this.#reading === null || this.#member.state.disk?.fill() === false) return;
     this.#reading.readNext();
-  }
-
-  #intoMemory(snapshot: SnapshotMetadata): SnapshotSink {
-    this.#member.state.meter().addBytes(snapshot.size);
-    const all = new Uint8Array(snapshot.size);
-    return {
-      take: (bytes, offset) => all.set(bytes, offset),
-      end: () => this.#member.state.restore(snapshot, all, this.#member.now),
-    };
-  }
-
-  #intoRows(snapshot: SnapshotMetadata): SnapshotSink {
-    let rows: ReturnType<ReplicatedState['refill']> | null = null;
-    return {
-      take: (bytes) => {
-        rows ??= this.#member.state.refill(snapshot, this.#member.now);
-        rows.take(bytes);
-      },
-      end: () => {
-        rows!.end();
-        this.#member.state.adopt(snapshot);
-      },
-    };
   }
 
   #retainSince(): number {

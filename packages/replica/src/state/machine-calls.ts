@@ -3,6 +3,7 @@
  * turns an exception or a promise into a MachineError.
  */
 import type { Index } from 'seedraft/core';
+import { isThenable } from '../contract/classes.ts';
 import type { ApplyContext, Definition, StateMachine, Tracer } from '../contract/ports.ts';
 import { MachineError, MemberStopped } from '../contract/stopped.ts';
 import type { StateOnDisk } from '../rows/state-on-disk.ts';
@@ -69,7 +70,7 @@ export class MachineCalls {
       if (thrown instanceof MachineError || thrown instanceof MemberStopped) throw thrown;
       throw new MachineError(context.index, `apply threw ${describe(thrown)}`, { cause: thrown });
     }
-    if (isPromise(result)) throw new MachineError(context.index, PROMISE);
+    if (isThenable(result)) throw new MachineError(context.index, PROMISE);
     return result === undefined ? null : result;
   }
 
@@ -96,7 +97,7 @@ export class MachineCalls {
     this.hasReadTime = false;
     try {
       const value = this.#machine.query(query, this.#queryContext(index));
-      if (isPromise(value)) throw new MachineError(0, PROMISE);
+      if (isThenable(value)) throw new MachineError(0, PROMISE);
       return value === undefined ? null : value;
     } finally {
       this.end();
@@ -133,14 +134,6 @@ export class MachineCalls {
 
 const PROMISE =
   'the state machine returned a promise: apply and query must be synchronous, or members would diverge';
-
-function isPromise(value: unknown): boolean {
-  return (
-    typeof value === 'object' &&
-    value !== null &&
-    typeof (value as { then?: unknown }).then === 'function'
-  );
-}
 
 export function describe(thrown: unknown): string {
   return thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown);

@@ -1,4 +1,6 @@
 /** A state in memory as the pieces of a snapshot, and back. */
+import { CodecError } from 'seedraft/codec';
+import { BREACHES } from '../contract/classes.ts';
 import type { SnapshotHeader } from '../contract/cluster-state.ts';
 import {
   encodePiece,
@@ -8,6 +10,7 @@ import {
   SESSIONS,
   SESSIONS_PER_PIECE,
 } from '../contract/snapshot-stream.ts';
+import { MachineError } from '../contract/stopped.ts';
 import type { SnapshotMeter } from '../rows/capacity.ts';
 import type { FrozenSession, Sessions } from '../sessions/sessions.ts';
 
@@ -42,7 +45,17 @@ function* pieces(
     yield encodePiece(SESSIONS, sessions.slice(from, from + SESSIONS_PER_PIECE));
   }
   for (let chunk = first; !chunk.done; chunk = rest.next()) {
-    yield encodePiece(MACHINE, chunk.value);
+    yield encodeChunk(chunk.value);
+  }
+}
+
+function encodeChunk(chunk: unknown): Uint8Array {
+  try {
+    return encodePiece(MACHINE, chunk);
+  } catch (thrown) {
+    if (!(thrown instanceof CodecError)) throw thrown;
+    const breach = BREACHES.unencodable('a chunk of the snapshot', thrown.code, thrown.message);
+    throw new MachineError(0, breach, { cause: thrown });
   }
 }
 

@@ -6,6 +6,7 @@
 
 import { type Digest, decodeOrThrow } from 'seedraft/codec';
 import type { Configuration, Entry, Index, SnapshotMetadata, Term } from 'seedraft/core';
+import { ownsDirectory, streamsRestore } from '../contract/classes.ts';
 import {
   type ClusterState,
   type Fork,
@@ -53,7 +54,10 @@ import type { ClusterTime } from '../sessions/cluster-time.ts';
 import { type FrozenSession, isUnexpired, Sessions } from '../sessions/sessions.ts';
 import { Execution, NOTHING, type Outcome } from './execution.ts';
 import { MachineCalls } from './machine-calls.ts';
+import { OpenSnapshots } from './open-snapshots.ts';
 import { machineChunks, piecesOf } from './pieces.ts';
+import { restoreAtOnce } from './restore-steps.ts';
+import { StreamedRestore } from './streamed-restore.ts';
 import { pausedAfter, pausedFor, whyNoSwitch } from './switches.ts';
 import { Watches } from './watches.ts';
 
@@ -68,6 +72,13 @@ const OTHER_SWITCHES =
 
 const NO_DIGEST: Digest = { hi: 0, lo: 0 };
 
+/** What is reported of a state machine while a streamed restore keeps it from being asked. */
+interface Measures {
+  readonly digest: Digest;
+  readonly size: number;
+  readonly heapBytes: number;
+}
+
 export class ReplicatedState {
   readonly sessions = new Sessions();
   readonly time: ClusterTime;
@@ -76,6 +87,8 @@ export class ReplicatedState {
   /** The rows of a state on disk, or null if the state is in memory. */
   readonly disk: StateOnDisk | null;
   readonly definition: Definition | undefined;
+  /** Whether snapshots are restored by `beginRestore`. */
+  readonly streamsRestore: boolean;
   readonly #evaluation: Evaluation | undefined;
   readonly #machine: StateMachine;
   readonly #execution: Execution;
@@ -113,6 +126,8 @@ export class ReplicatedState {
   #partial: { readonly results: unknown[]; readonly digest: Digest } | null = null;
   /** The snapshot that the rows hold and that the log does not name yet. */
   #filled: SnapshotMetadata | null = null;
+  #restoring: { readonly restore: StreamedRestore; readonly before: Measures } | null = null;
+  readonly #openSnapshots: OpenSnapshots | null;
 
   constructor(
     machine: StateMachine,
@@ -127,6 +142,9 @@ export class ReplicatedState {
     this.#machine = machine;
     this.definition = machine.definedMachine;
     this.#evaluation = machine.evaluation;
+    this.streamsRestore = streamsRestore(machine);
+    this.#openSnapshots =
+      this.streamsRestore || ownsDirectory(machine) ? new OpenSnapshots() : null;
     this.#setLevel(1);
     this.watches = new Watches(machine, this);
     this.#highestLevel = highestLevel;
@@ -159,7 +177,7 @@ export class ReplicatedState {
   }
 
   get machineDeadline(): number {
-    if (this.paused.includes('timers')) return Infinity;
+    if (this.paused.includes('timers') || this.#restoring !== null) return Infinity;
     return this.#machine.nextDeadline?.() ?? Infinity;
   }
 
@@ -174,11 +192,11 @@ export class ReplicatedState {
 
   /** Approximate size of the state machine in bytes; 0 if it does not implement `size`. */
   get size(): number {
-    return this.#machine.size?.() ?? 0;
+    return this.#restoring?.before.size ?? this.#machine.size?.() ?? 0;
   }
 
   get heapBytes(): number {
-    return this.#machine.heapBytes?.() ?? 0;
+    return this.#restoring?.before.heapBytes ?? this.#machine.heapBytes?.() ?? 0;
   }
 
   auditCaches(stored?: ReadonlyMap<string, Row>): string | null {
@@ -191,7 +209,7 @@ export class ReplicatedState {
   }
 
   digest(): Digest {
-    return this.#partial?.digest ?? this.#digest();
+    return this.#partial?.digest ?? this.#restoring?.before.digest ?? this.#digest();
   }
 
   #digest(): Digest {
@@ -200,11 +218,15 @@ export class ReplicatedState {
   }
 
   /**
-   * Whether an operation is waiting for rows. Nothing else may read or change the state meanwhile,
-   * or members would diverge.
+   * Whether an operation is waiting for rows, or a restore for chunks. Nothing else may read or
+   * change the state meanwhile, or members would diverge.
    */
   get isHeld(): boolean {
-    return this.#partial !== null || this.disk?.rows.isLoading === true;
+    return this.#partial !== null || this.#restoring !== null || this.disk?.rows.isLoading === true;
+  }
+
+  get isRestoring(): boolean {
+    return this.#restoring !== null;
   }
 
   /** Whether no entry may be applied, because the rows are corrupt. A begun entry ends first. */
@@ -308,7 +330,8 @@ export class ReplicatedState {
     if (this.disk?.isRefused) return this.disk.freezeUnsaved(this.sessions, this.#describe());
     if (this.disk !== null) return this.disk.freeze();
     const header = snapshotHeader(this.level, this.time.now, this.cluster);
-    return piecesOf(header, this.sessions, this.#machine.snapshot());
+    const chunks = this.#machine.snapshot();
+    return piecesOf(header, this.sessions, this.#openSnapshots?.track(chunks) ?? chunks);
   }
 
   /** Starts from the state that the rows hold. */
@@ -443,8 +466,35 @@ export class ReplicatedState {
     for (; !piece.done && piece.value.kind !== MACHINE; piece = pieces.next()) {
       this.#restoreHead(snapshot, piece.value, at);
     }
-    this.#machine.restore(machineChunks(piece, pieces, this.meter()));
+    restoreAtOnce(this.#machine, machineChunks(piece, pieces, this.meter()));
     this.#settle(snapshot);
+  }
+
+  /**
+   * Like `restore`, for bytes that are given in parts, if `streamsRestore`. It ends an unfinished
+   * restore. Until its own end, everything but the state machine stays as it was.
+   */
+  beginRestore(snapshot: SnapshotMetadata, now: () => number): StreamedRestore {
+    const before = { digest: this.digest(), size: this.size, heapBytes: this.heapBytes };
+    const meter = this.meter();
+    if (!ownsDirectory(this.#machine)) meter.addBytes(snapshot.size);
+    this.release();
+    const restore = new StreamedRestore(this.#machine, meter, {
+      check: (piece) => this.#assertReadable(snapshot, piece),
+      restore: (pieces) => {
+        for (const piece of pieces) this.#restoreHead(snapshot, piece, now());
+        this.#restoring = null;
+        this.#settle(snapshot);
+      },
+    });
+    this.#restoring = { restore, before };
+    return restore;
+  }
+
+  /** Ends the generators of a class that has files or streams its restore. */
+  release(): void {
+    this.#openSnapshots?.endAll();
+    this.#restoring?.restore.abandon();
   }
 
   /** Restores the header or a piece of the session table. */
@@ -454,17 +504,21 @@ export class ReplicatedState {
       return;
     }
 
+    this.#assertReadable(snapshot, piece);
     const [level, time, cluster] = piece.value as SnapshotHeader;
-    if (level > this.#highestLevel) {
-      throw new MemberStopped(
-        'NEWER_FORMAT',
-        `snapshot ${snapshot.id} has format ${level}; this version reads ${this.#highestLevel}: upgrade this member`,
-      );
-    }
     this.#setLevel(level);
     this.cluster = cluster;
     this.time.restore(time, at);
     this.sessions.clear();
+  }
+
+  #assertReadable({ id }: SnapshotMetadata, { kind, value }: Piece): void {
+    const [level] = value as SnapshotHeader;
+    if (kind === SESSIONS || level <= this.#highestLevel) return;
+    throw new MemberStopped(
+      'NEWER_FORMAT',
+      `snapshot ${id} has format ${level}; this version reads ${this.#highestLevel}: upgrade this member`,
+    );
   }
 
   #settle(snapshot: SnapshotMetadata): void {

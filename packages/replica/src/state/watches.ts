@@ -32,6 +32,7 @@ interface Progress {
   readonly index: Index;
   /** The last entry that has begun to change the state. It may be half applied. */
   readonly startedIndex: Index;
+  readonly isRestoring?: boolean;
 }
 
 export class Watches {
@@ -88,6 +89,8 @@ export class Watches {
 
   /** A throw counts as an unknown query: it may be the query's fault, and has changed nothing. */
   #subscribe(query: unknown, notify: Watcher['onChange']): (() => void) | null {
+    // The end of the restore loses this watch, before any change.
+    if (this.#progress.isRestoring) return () => {};
     try {
       return this.#machine.watch?.(query, notify) ?? null;
     } catch {

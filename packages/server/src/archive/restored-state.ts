@@ -19,6 +19,7 @@ import {
 } from 'seedraft/store/level';
 import { UsageError } from '#support/exit-codes';
 import { partsOf } from '../restore.ts';
+import { TemporaryMachine } from '../temporary-machine.ts';
 
 /** No client waits here, so batches are larger than a member's. */
 const ROWS_POLICY = { batchBytes: 4 << 20, mostBytes: 16 << 20, cacheBytes: 64 << 20 };
@@ -28,6 +29,7 @@ export class RestoredState {
   readonly machine: StateMachine;
   state!: ReplicatedState;
   readonly #backup: BackupFile;
+  readonly #temporary: TemporaryMachine;
   #rows: ScratchRows | null = null;
   /** The completions of the rows wait here, so that their errors reach the caller. */
   readonly #completions: ((disk: StateOnDisk) => void)[] = [];
@@ -36,12 +38,14 @@ export class RestoredState {
   /** `machine` must be new. */
   constructor(backup: BackupFile, machine: StateMachine) {
     this.#backup = backup;
-    this.machine = machine;
+    this.#temporary = new TemporaryMachine(machine);
+    this.machine = this.#temporary.machine;
   }
 
   /** Loads the backup into rows in this directory, or into memory if it is null. */
   async load(directory: string | null): Promise<void> {
     const { index, term, configuration, configurationIndex } = this.#backup.about;
+    this.#temporary.open();
     const disk = directory === null ? null : await this.#openDisk(directory);
     const state = new ReplicatedState(
       this.machine,
@@ -58,6 +62,12 @@ export class RestoredState {
       lastIncludedTerm: term,
       configurationIndex,
     };
+    if (disk === null && state.streamsRestore) {
+      const restore = state.beginRestore(snapshot, () => 0);
+      for (const part of partsOf(this.#backup)) restore.take(part);
+      restore.end();
+      return;
+    }
     if (disk === null) {
       state.restore(snapshot, Buffer.concat([...partsOf(this.#backup)]), 0);
       return;
@@ -137,5 +147,7 @@ export class RestoredState {
 
   async close(): Promise<void> {
     await this.#rows?.close();
+    this.state?.release();
+    await this.#temporary.close();
   }
 }

@@ -16,11 +16,13 @@ import {
 import {
   callerOf,
   current,
+  type Directories,
   HOST_ADVICE,
   HOSTS,
   type Host,
   type HostUse,
   isFromNode,
+  keepingOpen,
   setHostTraps,
   snapshotOf,
   WorkloadDraw,
@@ -110,7 +112,9 @@ export async function loadsDiffer(reads: readonly Read[], load: Load): Promise<s
 
   const one = await load('here', HOSTS[0]);
   const other = await elsewhere(() => load('elsewhere', HOSTS[1]));
-  const where = within(2_000, () => whereLoadsDiffer(one, other));
+  const where = keepingOpen((directories) =>
+    within(2_000, () => whereLoadsDiffer(one, other, directories)),
+  );
   if (where === null) return null;
   return (
     `${varied.map(({ text }) => text).join(', ')} while the file loads, so members would differ: ` +
@@ -121,7 +125,11 @@ export async function loadsDiffer(reads: readonly Read[], load: Load): Promise<s
 
 const OPERATIONS = 300;
 
-function whereLoadsDiffer(user: UserSystem, other: UserSystem): string | null {
+function whereLoadsDiffer(
+  user: UserSystem,
+  other: UserSystem,
+  directories: Directories,
+): string | null {
   const builtIns = new BuiltIns();
   const differ = (read: (machine: StateMachine) => unknown, machines: StateMachine[]): boolean => {
     const [here, there] = machines.map((machine) => {
@@ -135,7 +143,7 @@ function whereLoadsDiffer(user: UserSystem, other: UserSystem): string | null {
   };
 
   try {
-    const machines = [user.machine(), other.machine()];
+    const machines = [user, other].map((system) => directories.open(system.machine()));
     if (differ(snapshotOf, machines)) return 'begins with another state';
 
     const { workload } = scenarioToPlan(defineScenario({ name: 'loads' }), '1');

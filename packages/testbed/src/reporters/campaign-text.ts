@@ -14,7 +14,7 @@ import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
 import { knownLines, setAsideLine } from './known.ts';
 import { number, plural, wrap } from './layout.ts';
-import { caveatLines, mostlyFailedLines, outcomeLines } from './outcomes.ts';
+import { caveatLines, mostlyFailedLines, oneChunkLines, outcomeLines } from './outcomes.ts';
 import { overviewLines, triedLines } from './overview.ts';
 import { depthLines } from './search.ts';
 import { exercisedLines, untestedLines } from './untested.ts';
@@ -35,6 +35,7 @@ export function campaignText(report: CampaignReport, isVerbose: boolean): string
     ...(exit === EXIT.pass ? triedLines(tally) : []),
     ...(report.overview ? overviewLines(tally, report.overview, isVerbose) : []),
     ...(report.failures.length === 0 ? depthLines(tally.exercised) : []),
+    ...(exit === EXIT.pass ? oneChunkLines(tally.sometimes) : []),
     isVerbose ? `${verdict} (exit ${exit})` : `${verdict}; ${briefCounts(report)}`,
     ...caveatLines(tally.caveats),
     ...(exit === EXIT.pass ? mostlyFailedLines(tally.outcomes) : []),

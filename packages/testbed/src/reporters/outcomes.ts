@@ -2,6 +2,7 @@
 import pc from 'picocolors';
 import type { RunResult } from 'seedraft/sim';
 import type { OperationOutcomes } from '#simulator';
+import { CLASS_COUNTS } from '#simulator/results';
 import { sanitizeLine } from '#support/escape';
 import { number, plural } from './layout.ts';
 
@@ -59,6 +60,14 @@ export function mostlyFailedLines(outcomes: readonly OperationOutcomes[] = []): 
   const all = outcomes.reduce((sum, { ok, open }) => sum + ok + open, failed);
   if (2 * failed <= all) return [];
   const warning = `most operations failed (${number(failed)} of ${number(all)}), so this pass shows little. If the programs need more time, add workload: { timeScale: 5, warmUp: 60s } to the scenario.`;
+  return caveatLines({ warnings: [warning] });
+}
+
+/** Simulated states are small, so the code that makes and reads further chunks may never run. */
+export function oneChunkLines(counts: RunResult['sometimes']): string[] {
+  if (!counts[CLASS_COUNTS.oneChunk] || counts[CLASS_COUNTS.moreChunks]) return [];
+  const warning =
+    'no snapshot had a second chunk, so no command ran between two chunks. If a larger state has several, give the size of a chunk to the constructor, and set it to one row in the config.';
   return caveatLines({ warnings: [warning] });
 }
 

@@ -1,7 +1,6 @@
 /** Shows the operations of a system as its author wrote them, and reads the state of a machine. */
 import type { Entry } from 'seedraft/core';
-import { BATCH, COMMAND, decodeEnvelope, type StateMachine } from 'seedraft/replica';
-import { machineBehind } from '../../machine/checked-class.ts';
+import { BATCH, COMMAND, decodeEnvelope, type StateMachine, unwrapped } from 'seedraft/replica';
 import { type MachineView, snapshotOf } from '../../machine/system.ts';
 import { markEntries } from '../../values/compare.ts';
 import { copyOf } from '../../values/copy.ts';
@@ -30,7 +29,7 @@ export const PLAIN_INSPECTOR: Inspector = {
     const dump = dumpOf([
       ['', () => snapshotValueOf(machine)],
       // Public fields show what a snapshot leaves out.
-      ['this', () => machineBehind(machine)],
+      ['this', () => unwrapped(machine)],
     ]);
     markMaps(dump.get(''), dump.get('this'));
     return dump;

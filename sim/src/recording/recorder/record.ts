@@ -6,6 +6,7 @@
 import { soughtBy } from '../../engine/findings.ts';
 import type { SimulatedPrograms } from '../../engine/programs.ts';
 import type { PlayOptions, RunResult } from '../../engine/result.ts';
+import { type Directories, keepingOpen } from '../../machine/directories.ts';
 import { withHandlerLogs } from '../../machine/handler-logs.ts';
 import { type UserSystem, withoutClusterFor } from '../../machine/system.ts';
 import type { Observer } from '../../plan/observer.ts';
@@ -109,8 +110,8 @@ function diagnosed(
 ): Recorded {
   if (recording.header.violation === null) return { result, recording };
 
-  const evidence: Evidence = {
-    ...systemOf(plan, options, machines),
+  const gather = (directories: Directories): Evidence => ({
+    ...systemOf(plan, options, machines, directories),
     result,
     recording,
     machines,
@@ -118,8 +119,8 @@ function diagnosed(
     needsSkew: needsSkew(result, options.own as UserSystem, (own) => run(plan, { own })),
     again: (watch) =>
       run(plan, { ...options, record: {}, earlyObservers: (world) => watch(world as AnyWorld) }),
-  };
-  const header = { ...recording.header, ...diagnose(evidence) };
+  });
+  const header = { ...recording.header, ...keepingOpen((open) => diagnose(gather(open))) };
   return { result, recording: { ...recording, header } };
 }
 
@@ -127,6 +128,7 @@ function systemOf(
   { workload: { kind } }: Plan,
   { own }: RunOptions,
   { entries }: MachineLog,
+  directories: Directories,
 ): Pick<Evidence, 'system' | 'inspector' | 'create'> {
   if (kind === 'protocol' || kind === 'programs') {
     return { system: 'protocol', inspector: PLAIN_INSPECTOR, create: null };
@@ -138,7 +140,7 @@ function systemOf(
 
   const { view, machine } = own as UserSystem;
   return view === undefined
-    ? { system: 'class', inspector: PLAIN_INSPECTOR, create: machine }
+    ? { system: 'class', inspector: PLAIN_INSPECTOR, create: () => directories.open(machine()) }
     : { system: 'definition', inspector: definitionInspector(view), create: null };
 }
 
