@@ -260,6 +260,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('large-tables'),
     smoke: '--rows 200 --short',
   },
+  sqlite: {
+    title: 'the example sqlite: planted mistakes, faults, and the restore of a large state',
+    command: program('sqlite/main'),
+    smoke: '--database stand-in --kills 1 --megabytes 3 --short',
+  },
   handlers: {
     title: 'ordinary calls beside slow and careless handlers',
     command: program('handlers'),
