@@ -134,7 +134,7 @@ const LAYERS = {
  * modules listed here are imported directly, by code that should not load the rest of a subject.
  */
 const DIRECT_IMPORTS = {
-  server: `load-machine local-cluster/cluster-file pause-backup problems-of s3/failure s3/read-ahead
+  server: `index load-machine local-cluster/cluster-file pause-backup problems-of s3/failure s3/read-ahead
     serve/announce serve/api-names serve/log-throttle serve/setting-kinds`,
   testbed: `endless/main-thread programs/saved-races reporters/explore reporters/failure
     reporters/status-line shrink/shrink-in-worker`,
