@@ -123,7 +123,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.raft_cluster }}: leadership is not stable"
-          description: Look at the network, at pauses of the processes, and at the durations of writes.
+          description: The members' logs name stalls, slow writes and slow links. See docs/operating/troubleshooting.md.
       - alert: SeedraftSlowDisk
         expr: |
           histogram_quantile(0.99, rate(seedraft_store_persist_duration_seconds_bucket[5m]))

@@ -16,6 +16,7 @@ import {
   SECURITY,
   SOAKED,
   TEMPLATE_RECIPES,
+  TROUBLESHOOTING,
 } from './manual.ts';
 
 const everything = entriesBelow('');
@@ -109,6 +110,7 @@ test('the samples of a page are run, wherever the page is moved', () => {
     ...TEMPLATE_RECIPES,
     SECURITY,
     POINT_IN_TIME,
+    TROUBLESHOOTING,
     ...SOAKED,
   ];
   expect(new Set(run)).toEqual(new Set(withSamples));

@@ -35,8 +35,9 @@ export const TEMPLATE_RECIPES = ['roles', 'uploads', 'password-reset'].map(
   (name) => `docs/recipes/${name}.md`,
 );
 
-/** The tests in test/server/archive run this page, since it needs an object store. */
+/** The tests in test/server/archive run these pages, since they need an object store. */
 export const POINT_IN_TIME = 'docs/operating/point-in-time.md';
+export const TROUBLESHOOTING = 'docs/operating/troubleshooting.md';
 
 /**
  * These pages install packages that the repository lacks, so only the `replica-bugs` soak runs
@@ -50,8 +51,9 @@ export const SOAKED = [GUIDE_TO_LIBRARIES, YJS_EXAMPLE];
 export const RUNNABLE = [
   ...MANUAL.filter(
     (page) =>
-      ![README, ...RECIPES, ...TEMPLATE_RECIPES, SECURITY, POINT_IN_TIME].includes(page) &&
-      /^```sh/m.test(read(page)),
+      ![README, ...RECIPES, ...TEMPLATE_RECIPES, SECURITY, POINT_IN_TIME, TROUBLESHOOTING].includes(
+        page,
+      ) && /^```sh/m.test(read(page)),
   ),
   ...EXAMPLES.filter((page) => read(page).match(OUTPUT_BLOCK)),
 ].filter((page) => !SOAKED.includes(page));

@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { ReplicaDriver } from '../../packages/node/src/driver/driver.ts';
 import { StoreInbox } from '../../packages/node/src/driver/store-inbox.ts';
 import { HostClock } from '../../packages/node/src/runtime/clock.ts';
+import { RunningClock } from '../../packages/node/src/runtime/running-clock.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
 afterEach(() => void vi.useRealTimers());
@@ -22,6 +23,7 @@ function leader() {
     driver.turn();
     driver.endTurn();
   };
+  const clock = new HostClock(turn);
   const members = [{ id: 1, name: 'n1', role: 'voter', address: '', clientAddress: '' }];
   const driver = new ReplicaDriver({
     id: 1,
@@ -41,7 +43,8 @@ function leader() {
     },
     machine: { apply: () => null, query: () => null },
     store: { persist: (write) => void writes.push(write) },
-    clock: new HostClock(turn),
+    clock,
+    runningClock: new RunningClock(clock, () => ({ ran: 0, waited: 0 })),
     inbox,
     host: {
       ...Object.fromEntries(
@@ -76,6 +79,16 @@ function leader() {
   const entriesPerWrite = () => writes.slice(elected).map(({ entries }) => entries.length);
   return { driver, command, query, finishWrites, entriesPerWrite };
 }
+
+test('a stall during a write is not charged to the disk', () => {
+  const { driver, command, finishWrites } = leader();
+  command();
+  const now = performance.now();
+  vi.spyOn(performance, 'now').mockReturnValue(now + 3000);
+  finishWrites();
+  expect(driver.delays.stalledMilliseconds.paused).toBeGreaterThanOrEqual(3000);
+  expect(driver.persistTimes.snapshot().sumMilliseconds).toBeLessThanOrEqual(100);
+});
 
 test('commands that reach a leader during a write share the next write', () => {
   const { command, finishWrites, entriesPerWrite } = leader();

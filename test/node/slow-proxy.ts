@@ -13,8 +13,8 @@ export const bytesPerMs = (megabits: number): number => megabits * 125;
 export class SlowLink {
   /** The bandwidth in Mbit/s. It may be changed at any time, also to Infinity. */
   megabits: number;
-  /** The one-way latency in ms. */
-  readonly delay: number;
+  /** The one-way latency in ms. It may be raised at any time. */
+  delay: number;
   /** The bytes that have entered the link. */
   bytes = 0;
   readonly #bufferBytes: number;

@@ -12,7 +12,7 @@ import { connect } from 'seedraft/client';
 import { Credentials } from 'seedraft/node';
 import { afterAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { expiringCertificate } from '../../packages/node/src/health/certificate-expiry.ts';
-import { watchCertificates } from '../../packages/node/src/health/unusable-certificates.ts';
+import { describeUnusable } from '../../packages/node/src/health/unusable-certificates.ts';
 import { isMissing } from '../api/redis-programs.ts';
 import { read } from '../docs/manual.ts';
 import { freePorts } from '../node/free-ports.ts';
@@ -64,8 +64,8 @@ async function shakesHands(files): Promise<boolean> {
 }
 
 const using = (files) => new Credentials({ peers: { kind: 'tls', ...files } });
-const problemOf = (credentials, peerAddress = '127.0.0.1:1') =>
-  watchCertificates(credentials, () => ({ peerAddress }))() ?? expiringCertificate(credentials);
+const problemOf = async (credentials, peerAddress = '127.0.0.1:1') =>
+  (await describeUnusable(credentials, { peerAddress })) ?? expiringCertificate(credentials);
 
 test.each([
   ['of-next', 'ca next', null],
@@ -88,7 +88,7 @@ test.each([
 ])('"%s" with the CAs "%s": %s', async (chain, bundle, flaw) => {
   const peers = material(chain, bundle);
   expect(await shakesHands(peers)).toBe(flaw === null);
-  expect(problemOf(using(peers))).toEqual(flaw && expect.stringContaining(flaw));
+  expect(await problemOf(using(peers))).toEqual(flaw && expect.stringContaining(flaw));
   const renew = () => using(material('of-ca')).replace({ peers });
   if (flaw === null) renew();
   else expect(renew).toThrow(flaw);
@@ -98,18 +98,18 @@ test.each([
   ['an unchanged certificate', 'of-ca', 'of-ca', 'next', 'does not chain to a CA'],
   ['one that is no worse', 'of-next', 'server', 'ca', 'lacks clientAuth'],
   ['a doubtful name', 'of-ca', 'of-next', 'next', 'does not name elsewhere'],
-])('%s raises a problem, and holds up no token', (_, old, next, bundle, problem) => {
+])('%s raises a problem, and holds up no token', async (_, old, next, bundle, problem) => {
   const credentials = using(material(old));
   const peers = { ...material(next, bundle), cert: `${material(next).cert}\n` };
   credentials.replace({ peers, tokens: [{ token: 'a', role: 'read' }] });
   expect(credentials.roleOf('a')).toBe('read');
-  expect(problemOf(credentials, 'elsewhere:1')).toContain(problem);
+  expect(await problemOf(credentials, 'elsewhere:1')).toContain(problem);
 });
 
-test('an expired certificate raises only one problem', () => {
+test('an expired certificate raises only one problem', async () => {
   const credentials = using(material('of-expired expired'));
   expect(expiringCertificate(credentials)).toContain('expired on');
-  expect(watchCertificates(credentials, () => undefined)()).toBeNull();
+  expect(await describeUnusable(credentials, undefined)).toBeNull();
 });
 
 /** Starts three members and a writer. `end` throws if a write has failed. */

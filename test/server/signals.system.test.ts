@@ -68,6 +68,16 @@ test('signals are handled at every stage of a member process', async () => {
   expect(await first.said(/SIGHUP changed nothing: .*/)).toContain(`${tokens}, line 2`);
   const endpoints = [`127.0.0.1:${port + 1}`];
   await (await connect({ endpoints, token: 'the-first' })).close();
+  const problems = async () => {
+    const client = await connect({ endpoints, token: 'the-first' });
+    return (await client.status().finally(() => client.close())).problems;
+  };
+  expect(await problems()).toContainEqual(
+    expect.objectContaining({
+      code: 'RELOAD_REFUSED',
+      sentence: expect.stringContaining('The old tokens still work'),
+    }),
+  );
   writeFileSync(tokens, 'admin the-second\nread the-third\n');
   first.signal('SIGHUP');
   await first.said(/tokens: 2 added, 1 removed, 0 with another role/);

@@ -280,6 +280,16 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('month/main'),
     smoke: '--seconds 0 --rate 10 --short',
   },
+  certificates: {
+    title: 'SIGHUP against a new member and a real connection, for many setups of certificates',
+    command: program('certificates'),
+    smoke: '--every 7',
+  },
+  incidents: {
+    title: "twelve incidents, whose causes the members' logs must show",
+    command: program('incidents/main'),
+    smoke: '--only pause-leader --short',
+  },
   platforms: {
     title: "a user's first steps on Windows, and a replay on arm64",
     command: program('platforms'),

@@ -36,6 +36,16 @@ test('faulty-store', async () => {
   expect(Math.min(faults.writing, faults.restoring)).toBeGreaterThan(0);
 });
 
+test('certificates', async () => {
+  const { taken, refused, thrown } = (await smoke('certificates', '--json')).json();
+  expect(Math.min(taken, thrown, refused - thrown)).toBeGreaterThan(0);
+});
+
+test('incidents', async () => {
+  const { answers } = (await smoke('incidents', '--json', '--out', temporaryFolder())).json();
+  expect(Object.values(answers)).toMatchObject([{ incident: 'pause at the leader' }]);
+});
+
 test('stores', async () => {
   expect((await smoke('stores')).stdout).toMatch(/Tests +2 passed \(2\)/);
 });

@@ -19,7 +19,7 @@ export type {
 } from './runtime/fatal-error.ts';
 export { PROBLEMS, type ProblemCode } from './runtime/problems.ts';
 export { VERSION } from './runtime/version.ts';
-export { Credentials, type Renewal, type Security } from './settings/credentials.ts';
+export { Credentials, type Security } from './settings/credentials.ts';
 export type {
   /** @deprecated Use `JoinRequest`. */
   JoinRequest as JoinWish,
@@ -35,6 +35,7 @@ export {
   type PeerSecurity,
   type Start,
 } from './settings/options.ts';
+export type { Renewal } from './settings/renewal.ts';
 export { type Starting, startNode } from './start-node.ts';
 export type { LocalBackup } from './storage/local-backup.ts';
 export type {

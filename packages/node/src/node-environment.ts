@@ -26,6 +26,7 @@ import type { TlsAcceptorOptions } from './net/tls-acceptor.ts';
 import { HostClock } from './runtime/clock.ts';
 import { type EventLog, eventLog } from './runtime/events.ts';
 import { Problems } from './runtime/problems.ts';
+import { RunningClock } from './runtime/running-clock.ts';
 import { Turn } from './runtime/turn.ts';
 import { limitsOfDefinition } from './settings/memory-limits.ts';
 import {
@@ -75,6 +76,7 @@ export class NodeEnvironment {
     () => this.driver?.endTurn(),
   );
   readonly clock = new HostClock(() => this.turn.request());
+  readonly runningClock = new RunningClock(this.clock);
   peerListener: Listener | null = null;
   clientListener: Listener | null = null;
   #isListening = false;
@@ -95,7 +97,7 @@ export class NodeEnvironment {
       ? { ...settings, ...limitsOfDefinition(settings) }
       : { ...settings, maxStateBytes: maxStateBytesOf(options, settings, isInFiles) };
     this.log = eventLog(options.log);
-    this.problems = new Problems(this.clock, this.log);
+    this.problems = new Problems(this.runningClock, this.log);
     this.supervisor = evaluation
       ? new TableSupervisor(settings.raft.electionTimeoutMin, evaluation, this)
       : null;
@@ -145,7 +147,7 @@ export class NodeEnvironment {
   }
 
   socketContext(metrics: SocketMetrics) {
-    return { turn: this.turn, clock: this.clock, metrics };
+    return { turn: this.turn, clock: this.runningClock, metrics };
   }
 
   /** Opens both ports, once. Connections are refused until the member runs. */

@@ -506,6 +506,7 @@ export class Member implements RunningNode {
       time: new Date().toISOString(),
       seed: this.#seed,
       status: this.#statusOrError(),
+      fatalInput: this.#wiring.driver.recorder.fatalInput(),
       lastMessages: this.#wiring.driver.recorder.lines(),
     };
   }

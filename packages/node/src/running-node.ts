@@ -58,7 +58,9 @@ export interface RunningNode {
    */
   accept(from: 'peer' | 'client', socket: Socket): void;
   /**
-   * Replaces the certificates for new connections. If one cannot be used, throws and replaces none.
+   * Replaces the certificates for new connections. If one cannot be read, or has wrong dates, a wrong
+   * usage or an unknown issuer, it throws and replaces none. One that is not valid yet is loaded
+   * when it is. Other flaws become the problem CERTIFICATE_UNUSABLE.
    */
   reloadTls(material: { readonly peers?: TlsMaterial; readonly clients?: TlsMaterial }): void;
   /** Transfers leadership, waits for open requests, and closes; takes at most `limits.stop`. */

@@ -94,7 +94,7 @@ export class Wiring {
   }
 
   #createPeers({ environment, storage, onPeerDown, onRefused }: WiringContext): Peers {
-    const { options, settings, clock, log, problems, peerSockets } = environment;
+    const { options, settings, runningClock: clock, log, problems, peerSockets } = environment;
     const { clusterId, id, incarnation } = storage.identity;
     const parts = {
       own: { clusterId, id, incarnation, address: environment.peerAddress },
@@ -135,7 +135,7 @@ export class Wiring {
   }
 
   #createClients({ environment, storage, status, whyNoLeader }: WiringContext): ClientConnections {
-    const { settings, clock, log, clientSockets } = environment;
+    const { settings, runningClock: clock, log, clientSockets } = environment;
     const { clusterId, id } = storage.identity;
     return new ClientConnections({
       clusterId,
@@ -176,12 +176,13 @@ export class Wiring {
   }
 
   #createDriver(context: WiringContext): ReplicaDriver {
-    const { clock, inbox, log, turn } = context.environment;
+    const { clock, runningClock, inbox, log, turn } = context.environment;
     return new ReplicaDriver({
       ...replicaOptions(context),
       ...this.#guardsOfUsersMachine(context),
       guardsMajority: true,
       clock,
+      runningClock,
       inbox,
       log: (event) => {
         log(event);

@@ -165,7 +165,13 @@ export class Loop {
    */
   #step(message: Message): void {
     const { member, snapshots, clients } = this.#components;
-    const effects = member.raft.step(message);
+    let effects: Effects;
+    try {
+      effects = member.raft.step(message);
+    } catch (thrown) {
+      member.tracer?.onFailedStep?.(message);
+      throw thrown;
+    }
     member.tracer?.onStep?.(message, effects);
 
     const { persist, messages, snapshotChunk, replies, commits, events } = effects;

@@ -3,9 +3,12 @@
  */
 import { exec } from 'node:child_process';
 import { rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
+import { build } from 'esbuild';
 import { expect, test } from 'vitest';
-import { POINT_IN_TIME, read } from '../../docs/manual.ts';
+import { POINT_IN_TIME, read, TROUBLESHOOTING } from '../../docs/manual.ts';
 import { TOP } from '../../docs/run-page.ts';
 import { terminalWithMember } from '../../seedraft/cli/commands/terminal.ts';
 import { until } from '../../tools/until.ts';
@@ -119,6 +122,52 @@ test('damage at 14:03, noticed at 14:20', async () => {
   expect(await runNextBlock()).toMatch(new RegExp(`history +${history.id}\\narchive +entries`));
   expect(blocks).toEqual([]);
   expect(await lines(`changes ${PREFIX} --from ${later} --json`)).toMatchObject([{ key: 'cy' }]);
+});
+
+test('the search names the command that broke an invariant', async () => {
+  const cluster = await deployment(1, '--machine app.ts');
+  const { archived, write, text, file, refuses } = cluster;
+  write(
+    'app.ts',
+    `import { defineMachine, table } from 'seedraft';
+    export default defineMachine({
+      state: () => ({ accounts: table(), total: 0n }),
+      commands: {
+        open(state) { state.accounts.set(state.accounts.size, { balance: 5n }); state.total += 5n; },
+        skim({ accounts }) { accounts.get(0).balance -= 1n; },
+      },
+      invariants: {
+        'adds up': ({ accounts, total }) => [...accounts.values()].reduce((sum, one) => sum + one.balance, 0n) === total,
+      },
+    });`,
+  );
+  await cluster.bootstrap();
+  await text('call open');
+  const words = { 's3://backups/seedraft/': PREFIX, '14:00': await moment() };
+  for (const command of ['open', 'skim', 'open']) await text(`call ${command}`);
+  await archived();
+  await text('backup now.backup');
+  await refuses('migrate now.backup --machine app.ts', /rows of the backup.*troubleshooting/s, 1);
+
+  const page = read(TROUBLESHOOTING);
+  for (const line of blocksOf(page)[0].split('\n')) {
+    const [command, output] = line.replace(/^seedraft /, '').split(' > ');
+    write(output, await text(command.replace(/\S+/g, (word) => words[word] ?? word)));
+  }
+  write('find-entry.mjs', /```js find-entry.mjs\n(.*?)```/s.exec(page)[1]);
+  // Node 20 cannot import TypeScript.
+  const { outputFiles } = await build({
+    entryPoints: [file('find-entry.mjs')],
+    write: false,
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    packages: 'external',
+  });
+  const installed = pathToFileURL(createRequire(import.meta.url).resolve('seedraft'));
+  write('bundle.mjs', outputFiles[0].text.replaceAll('"seedraft"', `"${installed}"`));
+  const { stdout } = await promisify(exec)('node bundle.mjs', { cwd: file('.') });
+  expect(stdout).toMatch(/^entry \d+, by skim: .*adds up/s);
 });
 
 test('the local walkthrough undoes its mistake', async () => {

@@ -7,13 +7,13 @@
 import type { BackupHeader, Capture, CapturedState, ClientReply } from 'seedraft/replica';
 import { backupHeaderTuple, type ClientFrame } from 'seedraft/wire';
 import type { Asker } from '../driver/driver.ts';
-import type { Cancel, HostClock } from '../runtime/clock.ts';
+import type { Cancel, Clock } from '../runtime/clock.ts';
 
 /** The part of the connection that a backup needs. */
 export interface BackupTarget {
   readonly from: Omit<BackupHeader, keyof CapturedState>;
   readonly requestId: number;
-  readonly clock: HostClock;
+  readonly clock: Clock;
   /** How long a chunk may wait for the client to read it, in ms. */
   readonly stall: number;
   /** The ms for which the client's receipts are overdue; Infinity if it sends none. */

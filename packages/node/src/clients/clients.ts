@@ -8,7 +8,7 @@ import { encodeClient } from 'seedraft/wire';
 import type { Asker } from '../driver/driver.ts';
 import { PROBLEM_MS } from '../net/connection-limit.ts';
 import { type SocketContext, turnAway } from '../net/frame-socket.ts';
-import type { HostClock } from '../runtime/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import type { Credentials } from '../settings/credentials.ts';
 import type { NodeLimits } from '../settings/options.ts';
@@ -33,7 +33,7 @@ export interface ClientContext {
   readonly id: MemberId;
   readonly limits: NodeLimits;
   readonly credentials: Credentials;
-  readonly clock: HostClock;
+  readonly clock: Clock;
   readonly socketContext: SocketContext;
   readonly metrics: ClientMetrics;
   readonly log: EventLog;

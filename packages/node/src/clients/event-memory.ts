@@ -5,7 +5,7 @@
  */
 import { CodecError } from 'seedraft/codec';
 import { encodeEventValue } from '#wire';
-import type { HostClock } from '../runtime/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 
 export interface EventValue {
   readonly bytes: Uint8Array;
@@ -34,7 +34,7 @@ const SMALL = 4096;
 export class EventMemory {
   bytes = 0;
   readonly #budget: number;
-  readonly #clock: HostClock;
+  readonly #clock: Clock;
   readonly #areValuesImmutable: boolean;
   readonly #behind = new Set<Watcher>();
   #recent: { source: unknown; readonly value: EventValue }[] = [];
@@ -44,7 +44,7 @@ export class EventMemory {
    * If `areValuesImmutable`, an object that was just encoded is not encoded again. That is unsafe
    * for a user's state machine class, which may mutate an object between two events.
    */
-  constructor(budget: number, clock: HostClock, areValuesImmutable: boolean) {
+  constructor(budget: number, clock: Clock, areValuesImmutable: boolean) {
     this.#budget = budget;
     this.#clock = clock;
     this.#areValuesImmutable = areValuesImmutable;

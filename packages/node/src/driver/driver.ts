@@ -18,9 +18,11 @@ import {
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import { Histogram } from '../runtime/histogram.ts';
+import type { RunningClock } from '../runtime/running-clock.ts';
 import { beginCall, endCall, type Watched } from '../runtime/watchdog.ts';
 import type { ReplayFile } from '../storage/replay-file.ts';
 import { describeBootstrap } from './bootstrap-progress.ts';
+import { Delays } from './delays.ts';
 import { FlightRecorder } from './flight-recorder.ts';
 import { RequestQueue } from './request-queue.ts';
 import type { Input, StoreInbox } from './store-inbox.ts';
@@ -59,6 +61,15 @@ interface Pending {
   readonly tag: number;
 }
 
+interface IssuedWrite {
+  readonly seq: number;
+  /** When it began, by the host's clock and by the running clock. */
+  readonly at: number;
+  readonly runningAt: number;
+  /** The running clock's `cpuWait` at that time. */
+  readonly cpuWait: number;
+}
+
 /**
  * After these ms a turn leaves its other messages to the next, so that answers go out. A member
  * that catches up gets megabytes at once.
@@ -77,6 +88,7 @@ export interface DriverMetrics {
 
 export type ReplicaDriverOptions = Omit<ReplicaOptions, 'at' | 'transport' | 'tracer'> & {
   readonly clock: HostClock;
+  readonly runningClock: RunningClock;
   readonly inbox: StoreInbox;
   readonly host: ReplicaDriverHost;
   readonly log: EventLog;
@@ -99,10 +111,12 @@ export class ReplicaDriver implements Transport, Tracer {
     refusedWrites: 0,
     overloadHandovers: 0,
   };
-  /** Durations of writes until they are durable, and of turns. */
+  readonly delays: Delays;
+  /** Durations of writes until they are durable, without stalls, and of turns. */
   readonly persistTimes = new Histogram();
   readonly turnTimes = new Histogram();
   readonly #clock: HostClock;
+  readonly #runningClock: RunningClock;
   readonly #inbox: StoreInbox;
   readonly #disk: StoreOutbox;
   readonly #host: ReplicaDriverHost;
@@ -111,7 +125,9 @@ export class ReplicaDriver implements Transport, Tracer {
   readonly #replayLog: ReplayFile | undefined;
   readonly #watched: Watched | undefined;
   readonly #pending = new Map<number, Pending>();
-  readonly #issued: { readonly seq: number; readonly at: number }[] = [];
+  readonly #issued: IssuedWrite[] = [];
+  /** The last write that had to wait for free space, which does not make a disk slow. */
+  #failedSeq = 0;
   #messages: Input[] = [];
   /** What the last turn has left of its messages. */
   #leftMessages: Input[] = [];
@@ -128,8 +144,9 @@ export class ReplicaDriver implements Transport, Tracer {
   #turnStartedAt = 0;
 
   constructor(options: ReplicaDriverOptions) {
-    const { clock, inbox, host, log, wake } = options;
+    const { clock, runningClock, inbox, host, log, wake } = options;
     this.#clock = clock;
+    this.#runningClock = runningClock;
     this.#inbox = inbox;
     this.#host = host;
     this.#log = log;
@@ -137,6 +154,16 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#replayLog = options.replayLog;
     this.#watched = options.watched;
 
+    const { electionTimeoutMin, electionTimeoutMax } = options.raft;
+    const configuration = () => this.replica.raft.configuration;
+    this.delays = new Delays({
+      clock,
+      runningClock,
+      log,
+      electionTimeoutMin,
+      electionTimeoutMax,
+      configuration,
+    });
     this.#disk = new StoreOutbox(options.store, () => !this.#isFollowing);
     this.replica = new Replica({
       ...options,
@@ -169,6 +196,7 @@ export class ReplicaDriver implements Transport, Tracer {
 
   /** See `Replica.peerConnected`. */
   peerConnected(id: MemberId): void {
+    this.delays.onConnected(id);
     this.#messages.push((replica, at) => replica.peerConnected(at, id));
     this.#wake();
   }
@@ -207,6 +235,8 @@ export class ReplicaDriver implements Transport, Tracer {
   turn(): void {
     if (this.#isStopped) return;
     this.#turnStartedAt = performance.now();
+    // The member's start is no stall.
+    if (this.metrics.turns === 0) this.delays.start();
     this.metrics.turns += 1;
     try {
       this.#deliver(this.#inbox.take());
@@ -256,6 +286,7 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#record();
     this.#replayLog?.close();
     this.#clock.stop();
+    this.delays.stop();
   }
 
   /**
@@ -321,9 +352,16 @@ export class ReplicaDriver implements Transport, Tracer {
 
   #notePersisted(seq: number): void {
     const issued = this.#issued;
+    if (issued.length === 0 || issued[0]!.seq > seq) return;
+    const at = performance.now();
+    const now = this.#runningClock.convert(at);
+    const first = issued[0]!;
+    const withoutWaits = at - first.at - (this.#runningClock.cpuWait - first.cpuWait);
+    if (first.seq > this.#failedSeq)
+      this.delays.onWrite(Math.min(now - first.runningAt, withoutWaits));
     let done = 0;
     while (done < issued.length && issued[done]!.seq <= seq) {
-      this.persistTimes.add(performance.now() - issued[done]!.at);
+      this.persistTimes.add(now - issued[done]!.runningAt);
       done += 1;
     }
     issued.splice(0, done);
@@ -352,8 +390,13 @@ export class ReplicaDriver implements Transport, Tracer {
     this.metrics.commits += effects.commits.length;
     this.recorder.note(message, effects);
     if (effects.persist !== null) {
-      this.#issued.push({ seq: effects.persist.seq, at: performance.now() });
+      const at = performance.now();
+      const runningAt = this.#runningClock.convert(at);
+      const { cpuWait } = this.#runningClock;
+      this.#issued.push({ seq: effects.persist.seq, at, runningAt, cpuWait });
     }
+    if (message.type === 'PersistFailed') this.#failedSeq = this.#issued.at(-1)?.seq ?? 0;
+    this.delays.onStep(message, effects, this.#runningClock.convert(message.at));
 
     for (const event of effects.events) {
       if (event.type === 'BecameRole') {
@@ -362,8 +405,12 @@ export class ReplicaDriver implements Transport, Tracer {
       }
       if (event.type === 'LinksOverloaded') this.metrics.overloadHandovers += 1;
       if (event.type === 'ConfigurationInForce') this.#isConfigurationNew = true;
-      this.#log({ type: 'Raft', event });
+      this.#log({ type: 'Raft', event: this.delays.explain(event, message) });
     }
+  }
+
+  onFailedStep(message: Message): void {
+    this.recorder.note(message, null);
   }
 
   onMachineCall(isRunning: boolean): void {

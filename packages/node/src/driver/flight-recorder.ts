@@ -6,6 +6,8 @@ import type { Effects, Message, PeerMessage } from 'seedraft/core';
 
 const CAPACITY = 1024;
 const FIELDS = 8;
+/** How many items of each list in the fatal input are reported. */
+const MAX_ITEMS = 16;
 
 export class FlightRecorder {
   readonly #types: string[] = new Array<string>(CAPACITY).fill('');
@@ -15,16 +17,19 @@ export class FlightRecorder {
    */
   readonly #numbers = new Float64Array(CAPACITY * FIELDS);
   #count = 0;
+  #fatal: Message | null = null;
 
-  note(message: Message, effects: Effects): void {
+  /** `effects` is null if the core has thrown. */
+  note(message: Message, effects: Effects | null): void {
+    if (effects === null) this.#fatal = message;
     const slot = this.#count % CAPACITY;
     this.#count += 1;
 
     const n = this.#numbers;
     const base = slot * FIELDS;
     n[base] = message.at;
-    n[base + 6] = effects.messages.length;
-    n[base + 7] = effects.persist?.seq ?? 0;
+    n[base + 6] = effects === null ? -1 : effects.messages.length;
+    n[base + 7] = effects?.persist?.seq ?? 0;
 
     if (message.type === 'Receive') {
       const { rpc } = message;
@@ -49,6 +54,14 @@ export class FlightRecorder {
     const kept = Math.min(this.#count, CAPACITY);
     for (let i = this.#count - kept; i < this.#count; i += 1) lines.push(this.#line(i % CAPACITY));
     return lines;
+  }
+
+  /**
+   * Returns the input at which the core has thrown, or null. Users are asked to send the report, so
+   * their commands appear only by size.
+   */
+  fatalInput(): unknown {
+    return summarize(this.#fatal);
   }
 
   #notePeer(at: number, rpc: PeerMessage): void {
@@ -83,7 +96,7 @@ export class FlightRecorder {
       (slot + 1) * FIELDS,
     );
     const type = this.#types[slot]!;
-    const effects = `-> messages=${sent} persist=${seq}`;
+    const effects = sent === -1 ? '-> threw' : `-> messages=${sent} persist=${seq}`;
     if (from === 0) return `${at} ${type} seq=${x} proposals=${y} applied=${z} ${effects}`;
 
     const details: Readonly<Record<string, string>> = {
@@ -97,4 +110,14 @@ export class FlightRecorder {
     };
     return `${at} n${from} ${type} term=${term} ${details[type] ?? `offset=${x}`} ${effects}`;
   }
+}
+
+function summarize(value: unknown): unknown {
+  if (value instanceof Uint8Array) return `${value.length} bytes`;
+  if (Array.isArray(value)) {
+    const more = value.length > MAX_ITEMS ? [`${value.length - MAX_ITEMS} more`] : [];
+    return [...value.slice(0, MAX_ITEMS).map(summarize), ...more];
+  }
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, summarize(one)]));
 }

@@ -1,6 +1,6 @@
 /** Warns about certificates that expire soon or have expired, before other members refuse them. */
 
-import { type Expiry, expiryOf, type TlsMaterial } from '../net/secure-context.ts';
+import { listExpiries, type TlsMaterial } from '../net/secure-context.ts';
 import type { Credentials } from '../settings/credentials.ts';
 
 /** Returns the warning, or null if there are no certificates or they are valid for long enough. */
@@ -8,27 +8,23 @@ export function expiringCertificate(
   { peerTls, clientTls }: Pick<Credentials, 'peerTls' | 'clientTls'>,
   now = Date.now(),
 ): string | null {
-  const messages = [
-    describeExpiry('members', peerTls, now),
-    describeExpiry('clients', clientTls, now),
+  const warnings = [
+    ...describeExpiries('members', peerTls, now),
+    ...describeExpiries('clients', clientTls, now),
   ];
-  const warnings = messages.filter((one) => one !== null);
-  return warnings.length === 0 ? null : `${warnings.join('; ')}: renew it, then send SIGHUP`;
+  return warnings.length === 0 ? null : `${warnings.join('; ')}, then send SIGHUP`;
 }
 
-/** A cache, since health checks run every second and walking a certificate chain takes some ms. */
-const expiries = new WeakMap<TlsMaterial, Expiry | null>();
+const RENEW_ISSUER =
+  "renew that CA's own certificate, or see 'Change the CA' in docs/operating/security.md";
 
-function describeExpiry(
-  audience: string,
-  material: TlsMaterial | null,
-  now: number,
-): string | null {
-  if (material === null) return null;
-  const expiry = expiries.get(material) ?? expiryOf(material);
-  expiries.set(material, expiry);
-  if (expiry === null || now < expiry.soon.getTime()) return null;
-  const day = expiry.end.toISOString().slice(0, 10);
-  const hasExpired = now >= expiry.end.getTime();
-  return `the certificate for ${audience} ${hasExpired ? 'expired' : 'expires'} on ${day}`;
+function describeExpiries(audience: string, material: TlsMaterial | null, now: number): string[] {
+  if (material === null) return [];
+  return listExpiries(material, now).flatMap(({ soon, end, subject }, at) => {
+    if (now < soon.getTime()) return [];
+    const ends = `${now >= end.getTime() ? 'expired' : 'expires'} on ${end.toISOString().slice(0, 10)}`;
+    return at === 0
+      ? `the certificate for ${audience} ${ends}: renew it`
+      : `the CA ${subject}, an issuer of the certificate for ${audience}, ${ends}: ${RENEW_ISSUER}`;
+  });
 }

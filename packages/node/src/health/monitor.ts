@@ -3,7 +3,7 @@
  * addresses.
  */
 
-import type { Event, MemberId } from 'seedraft/core';
+import { type Event, type MemberId, memberOf } from 'seedraft/core';
 import type { ClientReply, ClientRequest, Replica } from 'seedraft/replica';
 import { doubtfulAddresses, newSoleAddress } from '../join/advertised-addresses.ts';
 import { type Observation, startCorrections } from '../join/moved-members.ts';
@@ -60,7 +60,7 @@ export class Monitor {
 
   constructor(context: MonitorContext) {
     const { environment, replica, request, incarnation } = context;
-    const { problems, clock, settings, options, peerAddress } = environment;
+    const { problems, clock, runningClock, settings, options, peerAddress } = environment;
     const { raft } = replica;
     this.#context = context;
     this.#soleAddress = newSoleAddress(options, peerAddress, raft.configuration);
@@ -69,13 +69,16 @@ export class Monitor {
     const leaderless = new Leaderless(settings.raft.electionTimeoutMax);
     problems.watch('COMMITTED_DROPPED', () => this.#dropped);
     problems.watch('NO_LEADER', () => leaderless.check(this.#clusterView()));
-    const links = new SlowLinks(raft, clock, (id) => context.peers.healthOf(id));
+    const links = new SlowLinks(raft, runningClock, (id) => context.peers.healthOf(id));
     problems.watch('LINK_SLOW', () => links.check());
     problems.watch(
       'COMMITS_STALLED',
-      watchCommits(raft, clock, settings.raft.electionTimeoutMax, links),
+      watchCommits(raft, runningClock, settings.raft.electionTimeoutMax, links),
     );
-    problems.watch('NO_PROGRESS', watchProgress(replica, clock, settings.raft.electionTimeoutMax));
+    problems.watch(
+      'NO_PROGRESS',
+      watchProgress(replica, runningClock, settings.raft.electionTimeoutMax),
+    );
     problems.watch('WATCHES_REFUSED', () => (replica.lag.affectsWatches ? WATCHES_REFUSED : null));
     problems.watch('ADDRESS_DOUBTFUL', () => doubtfulAddresses(raft.configuration));
     problems.watch('MEMBER_TOO_OLD', () => describeTooOld(replica));
@@ -102,13 +105,14 @@ export class Monitor {
       problems.watch('EFFECT_FAILS', () => describeFailingEffects(environment));
     }
     watchSwitches(problems, replica, environment.machine);
-    problems.watch('CERTIFICATE_ENDS', () => expiringCertificate(settings.credentials));
+    const { credentials } = settings;
+    credentials.ownAddresses = () => memberOf(raft.configuration, raft.id);
+    problems.watch('CERTIFICATE_ENDS', () => expiringCertificate(credentials));
     problems.watch(
       'CERTIFICATE_UNUSABLE',
-      watchCertificates(settings.credentials, () =>
-        raft.configuration.members.find(({ id }) => id === raft.id),
-      ),
+      watchCertificates(credentials, credentials.ownAddresses),
     );
+    problems.watch('RELOAD_REFUSED', () => credentials.refusal);
 
     this.#scheduleCheckpoint();
     this.#stopCorrections = startCorrections(clock, {
@@ -157,7 +161,7 @@ export class Monitor {
     const { environment, replica, peers } = this.#context;
     const { id, leader, configuration } = replica.raft;
     const connected = new Set(peers.status().flatMap((one) => (one.connected ? [one.id] : [])));
-    return { now: environment.clock.now(), id, leader, configuration, connected };
+    return { now: environment.runningClock.now(), id, leader, configuration, connected };
   }
 
   #observe(id: MemberId): Observation | undefined {

@@ -9,7 +9,7 @@ import type { ClientConnections } from '../clients/clients.ts';
 import type { ReplicaDriver } from '../driver/driver.ts';
 import { type ConnectionMetrics, connectionLimit } from '../net/connection-limit.ts';
 import type { NodeEnvironment } from '../node-environment.ts';
-import type { HostClock } from '../runtime/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 import type { Problems } from '../runtime/problems.ts';
 import { describeBuiltInSize } from './tables.ts';
 
@@ -20,7 +20,7 @@ export interface DiskSpace {
 }
 
 export interface Resources {
-  readonly clock: HostClock;
+  readonly clock: Clock;
   /** Returns the free space, or null if the storage is not on a volume. */
   space(): DiskSpace | null;
   /** Whether this member leads, and refuses growth for lack of disk space. */
@@ -72,7 +72,7 @@ export function watchResources(
   driver: () => ReplicaDriver,
   clients: ClientConnections,
 ): ResourceWatch {
-  const { options, settings, clock, problems, isDiskNearlyFull } = environment;
+  const { options, settings, runningClock: clock, problems, isDiskNearlyFull } = environment;
   const space = () => (options.storage === undefined ? spaceOf(options.directory) : null);
   watchAll(problems, {
     ...settings,
@@ -123,7 +123,7 @@ export function watchAll(problems: Problems, resources: Resources): void {
   }
 }
 
-export function writeAge(clock: HostClock, raft: () => Raft): () => number {
+export function writeAge(clock: Clock, raft: () => Raft): () => number {
   // No index is negative, so the first call starts the clock.
   let written = -1;
   let since = 0;
@@ -221,7 +221,7 @@ function withFirstMessage(check: () => string | null): () => string | null {
 }
 
 /** Debounces a check: the problem is cleared only after it has been absent for a while. */
-function debounced(clock: HostClock, check: () => string | null): () => string | null {
+function debounced(clock: Clock, check: () => string | null): () => string | null {
   let message: string | null = null;
   let seenAt = 0;
   return () => {

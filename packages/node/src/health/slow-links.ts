@@ -1,7 +1,7 @@
 /** On a leader, reports to the operator which slow links keep followers from catching up. */
 import { type FollowerStatus, isVoterIn, MIN_BANDWIDTH, memberOf, type Raft } from 'seedraft/core';
 import type { LinkHealth } from '../peers/peer-link.ts';
-import type { HostClock } from '../runtime/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 
 /** A lagging follower is reported as stalled if it stores nothing for this many ms. */
 const MIN_STALL_MS = 5000;
@@ -20,11 +20,11 @@ interface Stall {
 
 export class SlowLinks {
   readonly #raft: Raft;
-  readonly #clock: HostClock;
+  readonly #clock: Clock;
   readonly #healthOf: (id: number) => LinkHealth;
   #stalls = new Map<number, Stall>();
 
-  constructor(raft: Raft, clock: HostClock, healthOf: (id: number) => LinkHealth) {
+  constructor(raft: Raft, clock: Clock, healthOf: (id: number) => LinkHealth) {
     this.#raft = raft;
     this.#clock = clock;
     this.#healthOf = healthOf;

@@ -1,6 +1,6 @@
 /** A leader keeps its role while its followers answer, even if they store nothing. */
 import type { Raft } from 'seedraft/core';
-import type { HostClock } from '../runtime/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 import type { SlowLinks } from './slow-links.ts';
 
 const MIN_STALL_MS = 5000;
@@ -11,7 +11,7 @@ const MIN_STALL_MS = 5000;
  */
 export function watchCommits(
   raft: Raft,
-  clock: HostClock,
+  clock: Clock,
   electionTimeout: number,
   links: Pick<SlowLinks, 'areBytesMoving' | 'describe'>,
 ): () => string | null {

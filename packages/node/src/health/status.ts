@@ -31,8 +31,9 @@ export function statusOf(
   return {
     clusterId,
     id,
-    // The cluster's configuration is newer than the directory.
-    name: members.find((member) => member.id === id)?.name || name || `n${id}`,
+    // A name is announced until the configuration has it, which in turn is newer than the directory.
+    name:
+      replica.peers.ownName || members.find((member) => member.id === id)?.name || name || `n${id}`,
     incarnation,
     version: VERSION,
     level: replica.level,
@@ -155,6 +156,8 @@ export function metricsOf(sources: MetricSources) {
       cpuSystemMicroseconds: system,
       turnsTotal: driver.metrics.turns,
       turn: driver.turnTimes.snapshot(),
+      /** The time in which the member did not run, by cause. */
+      stalledMillisecondsTotal: { ...driver.delays.stalledMilliseconds },
     },
   };
 }

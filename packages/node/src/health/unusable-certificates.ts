@@ -2,42 +2,55 @@
  * Warns about certificates that a new TLS handshake would reject. Open connections keep working,
  * and so hide the problem.
  */
-import type { Member } from 'seedraft/core';
-import { parseAddress } from '../net/address.ts';
-import { namesHost, whyRefused } from '../net/certificate-chain.ts';
+import { nextChange, type Port } from '../net/certificate-chain.ts';
 import { expiryOf, type TlsMaterial } from '../net/secure-context.ts';
+import { verifyByHandshake } from '../net/self-handshake.ts';
 import type { Credentials } from '../settings/credentials.ts';
+import type { OwnAddresses } from '../settings/renewal.ts';
 
-/** The interval in ms between checks of unchanged certificates. Verifying signatures is costly. */
-const INTERVAL = 60_000;
-
+/**
+ * Returns a check for `Problems.watch`. It begins a handshake only if the result may have changed,
+ * and keeps its last answer until that has ended.
+ */
 export function watchCertificates(
   credentials: Credentials,
-  self: () => Member | undefined,
+  self: () => OwnAddresses | undefined,
 ): () => string | null {
   let checked: readonly unknown[] = [];
-  let message = '';
+  let message: string | null = null;
   return () => {
-    const [{ peerTls, clientTls }, member] = [credentials, self()];
-    const inputs = [peerTls, clientTls, member, Math.floor(Date.now() / INTERVAL)];
+    const [{ peerTls, clientTls }, own] = [credentials, self()];
+    if (peerTls === null && clientTls === null) return null;
+    const changes = [peerTls, clientTls].map((one) => one && nextChange(one, Date.now()));
+    const inputs = [peerTls, clientTls, own?.peerAddress, own?.clientAddress, ...changes];
     if (inputs.some((one, at) => one !== checked[at])) {
       checked = inputs;
-      const peers = peerTls && flawOf(peerTls, 'peers', member?.peerAddress);
-      const clients = clientTls && flawOf(clientTls, 'clients', member?.clientAddress);
-      message =
-        (peers ? `The certificate for members ${peers}. ` : '') +
-        (clients ? `The certificate for clients ${clients}. ` : '');
+      void describeUnusable(credentials, own).then((found) => {
+        if (checked === inputs) message = found;
+      });
     }
-    return message === '' ? null : `${message}Then send SIGHUP.`;
+    return message;
   };
 }
 
-function flawOf(material: TlsMaterial, port: 'peers' | 'clients', address = ''): string | null {
-  const now = Date.now();
+export async function describeUnusable(
+  { peerTls, clientTls }: Credentials,
+  own: OwnAddresses | undefined,
+): Promise<string | null> {
+  const peers = await findFlaw(peerTls, 'peers', own?.peerAddress);
+  const clients = await findFlaw(clientTls, 'clients', own?.clientAddress);
+  const flaws =
+    (peers ? `The certificate for members ${peers}. ` : '') +
+    (clients ? `The certificate for clients ${clients}. ` : '');
+  return flaws === '' ? null : `${flaws}Then send SIGHUP.`;
+}
+
+async function findFlaw(
+  material: TlsMaterial | null,
+  port: Port,
+  address?: string,
+): Promise<string | undefined> {
   // An expired certificate is already reported as CERTIFICATE_ENDS.
-  if (now >= (expiryOf(material)?.end.getTime() ?? 0)) return null;
-  const refusal = whyRefused(material, port, now);
-  const host = parseAddress(address)?.host;
-  if (refusal !== null || host === undefined || namesHost(material, host)) return refusal;
-  return `does not name ${host}, which others use to connect to this member: add it to subjectAltName`;
+  if (material === null || Date.now() >= (expiryOf(material)?.end.getTime() ?? 0)) return;
+  return (await verifyByHandshake(material, port, address))?.sentence;
 }

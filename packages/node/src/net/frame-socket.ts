@@ -7,7 +7,7 @@ import { connect as connectTcp, createServer, isIP, Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { type Frame, FrameDecoder, type FrameError } from 'seedraft/wire';
 import { DIAL_OPTIONS } from '#wire';
-import type { HostClock } from '../runtime/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 import type { Flushable, Turn } from '../runtime/turn.ts';
 import type { Address } from './address.ts';
 import { secureContext, type TlsMaterial } from './secure-context.ts';
@@ -53,7 +53,7 @@ export interface SocketMetrics {
 export class FrameSocket implements Flushable {
   readonly #socket: Socket;
   readonly #turn: Turn;
-  readonly #clock: HostClock;
+  readonly #clock: Clock;
   readonly #metrics: SocketMetrics;
   readonly #decoder: FrameDecoder;
   #owner: SocketOwner;
@@ -216,7 +216,7 @@ export function turnAway(socket: Socket, last: Uint8Array): void {
 
 export interface SocketContext {
   readonly turn: Turn;
-  readonly clock: HostClock;
+  readonly clock: Clock;
   readonly metrics: SocketMetrics;
 }
 

@@ -1,7 +1,7 @@
 /** Validation of certificates, and the TLS settings for listeners and connections. */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
-import { certificatesIn, chainOf, endOf } from './certificate-chain.ts';
+import { certificatesIn, chainOf, endOf, oneLine, validFrom } from './certificate-chain.ts';
 
 /** A certificate, its private key, and the CA whose certificates are trusted, in PEM. */
 export interface TlsMaterial {
@@ -49,7 +49,6 @@ export function validateTls(material: TlsMaterial): TlsError | null {
 }
 
 export interface Expiry {
-  /** The earliest expiry date among the certificate and its issuers. */
   readonly end: Date;
   /** When to warn. */
   readonly soon: Date;
@@ -57,15 +56,24 @@ export interface Expiry {
 
 const MAX_NOTICE_MS = 14 * 86_400_000;
 
-/** Returns when the certificate expires, or null if it cannot be read. */
+/** Returns when the certificate expires, and then the same for each issuer, with its subject. */
+export function listExpiries(
+  material: TlsMaterial,
+  now: number,
+): readonly (Expiry & { readonly subject: string })[] {
+  return chainOf(material, now).map((one) => {
+    const end = endOf(one);
+    // Short-lived certificates are renewed every few hours, so the notice scales with the lifetime.
+    const notice = Math.min(MAX_NOTICE_MS, Math.max(0, end - validFrom(one)) / 5);
+    return { end: new Date(end), soon: new Date(end - notice), subject: oneLine(one.subject) };
+  });
+}
+
+/** Returns the earliest dates among a certificate and its issuers, or null if it cannot be read. */
 export function expiryOf(material: TlsMaterial): Expiry | null {
-  const chain = chainOf(material, Date.now());
-  const [own] = chain;
-  if (own === undefined) return null;
-  const end = Math.min(...chain.map(endOf));
-  // Short-lived certificates are renewed every few hours, so the notice scales with the lifetime.
-  const notice = Math.min(MAX_NOTICE_MS, Math.max(0, end - Date.parse(own.validFrom)) / 5);
-  return { end: new Date(end), soon: new Date(end - notice) };
+  const all = listExpiries(material, Date.now());
+  const first = (key: keyof Expiry): Date => new Date(Math.min(...all.map((one) => +one[key])));
+  return all.length === 0 ? null : { end: first('end'), soon: first('soon') };
 }
 
 const NO_CERTIFICATE = 'does not hold a complete certificate in PEM';

@@ -75,6 +75,10 @@ interface CloseCause {
 }
 
 const NO_ANSWER: CloseCause = { reason: 'no answer in time', code: 'ETIMEDOUT' };
+const NO_HANDSHAKE: CloseCause = {
+  reason:
+    'no answer, although its port accepts connections: see in its log whether it did not run, and otherwise check the link in both directions',
+};
 const CLOSED: CloseCause = { reason: 'it closed the connection', code: 'ECONNRESET' };
 const SUPERSEDED: CloseCause = {
   reason: 'it has connected again, so this connection may be dead',
@@ -281,7 +285,7 @@ export class PeerLink implements SocketOwner, Flushable {
     stream.once('connect', () => {
       this.#isReached = true;
       this.#cancel?.();
-      this.#cancel = clock.after(limits.handshake, () => this.#fail(NO_ANSWER));
+      this.#cancel = clock.after(limits.handshake, () => this.#fail(NO_HANDSHAKE));
     });
   }
 

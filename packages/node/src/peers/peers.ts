@@ -12,7 +12,7 @@ import { type About, type MemberMessage, VALIDATION_LEVEL } from 'seedraft/repli
 import { type AddressUpdate, type Handshake, PeerEncoder, type PeerRefusal } from 'seedraft/wire';
 import { isReachableFrom } from '../net/address.ts';
 import type { SocketContext, TlsMaterial } from '../net/frame-socket.ts';
-import type { HostClock } from '../runtime/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
 import type { NodeLimits } from '../settings/options.ts';
@@ -28,7 +28,7 @@ export interface PeerContext {
   readonly limits: NodeLimits;
   /** For how many ms a peer may be silent, in addition to the round-trip time of its link. */
   readonly silence: number;
-  readonly clock: HostClock;
+  readonly clock: Clock;
   readonly socketContext: SocketContext;
   readonly metrics: PeerMetrics;
   readonly encoder: PeerEncoder;

@@ -4,7 +4,7 @@
  * for about as long again as the failure lasted.
  */
 import type { MemberMessage } from 'seedraft/replica';
-import type { Cancel, HostClock } from '../runtime/clock.ts';
+import type { Cancel, Clock } from '../runtime/clock.ts';
 
 /** The connect timeout in ms, and also the minimum timeout for an open connection. */
 export const SILENCE_MS = 2000;
@@ -15,7 +15,7 @@ export const SILENCE_MS = 2000;
 const MAX_TIMEOUT_FACTOR = 8;
 
 export class Silence {
-  readonly #clock: HostClock;
+  readonly #clock: Clock;
   readonly #timeout: () => number;
   readonly #onSilent: () => void;
   /** When the first unanswered message was sent, or Infinity if there is none. */
@@ -26,7 +26,7 @@ export class Silence {
   #cancel: Cancel | null = null;
 
   /** `timeout` returns the basic timeout in ms. */
-  constructor(clock: HostClock, timeout: () => number, onSilent: () => void) {
+  constructor(clock: Clock, timeout: () => number, onSilent: () => void) {
     this.#clock = clock;
     this.#timeout = timeout;
     this.#onSilent = onSilent;

@@ -6,6 +6,9 @@ import { timerDelay } from 'seedraft/codec';
 
 export type Cancel = () => void;
 
+/** Either the host's clock, or the one that stands still during stalls (running-clock.ts). */
+export type Clock = Pick<HostClock, 'now' | 'after'>;
+
 export class HostClock {
   readonly #onDue: () => void;
   #timer: NodeJS.Timeout | undefined;

@@ -4,14 +4,21 @@ import { openSync, readSync } from 'node:fs';
 type Clock = () => number;
 
 let clock: Clock | undefined;
+let waitClock: Clock | null | undefined;
 
 /** Returns ms. Before Node 22.19, systems other than Linux report the whole process instead. */
 export function cpuTime(): number {
   const { threadCpuUsage } = process as { threadCpuUsage?: () => NodeJS.CpuUsage };
   clock ??= threadCpuUsage
     ? clockOf(threadCpuUsage)
-    : (openSchedstat() ?? clockOf(process.cpuUsage));
+    : (openSchedstat(0) ?? clockOf(process.cpuUsage));
   return clock();
+}
+
+/** Returns the ms that this thread has waited for a CPU. Only Linux counts them; elsewhere null. */
+export function cpuWaitTime(): number | null {
+  if (waitClock === undefined) waitClock = openSchedstat(1);
+  return waitClock?.() ?? null;
 }
 
 function clockOf(usage: () => NodeJS.CpuUsage): Clock {
@@ -21,16 +28,18 @@ function clockOf(usage: () => NodeJS.CpuUsage): Clock {
   };
 }
 
-/** The file begins with the nanoseconds on the CPU, or with 0 if the kernel does not count them. */
-function openSchedstat(): Clock | null {
+/**
+ * The file holds the nanoseconds on a CPU and those waiting for one. Both are 0 if the kernel does
+ * not count them. A simulated host has no such file.
+ */
+function openSchedstat(field: 0 | 1): Clock | null {
   try {
-    const [file, buffer] = [openSync('/proc/thread-self/schedstat', 'r'), Buffer.alloc(24)];
-    const read: Clock = () =>
-      Number.parseInt(
-        buffer.toString('latin1', 0, readSync(file, buffer, 0, buffer.length, 0)),
-        10,
-      ) / 1e6;
-    return read() > 0 ? read : null;
+    const [file, buffer] = [openSync('/proc/thread-self/schedstat', 'r'), Buffer.alloc(48)];
+    const read = (at: number): number => {
+      const text = buffer.toString('latin1', 0, readSync(file, buffer, 0, buffer.length, 0));
+      return Number(text.split(' ')[at]) / 1e6;
+    };
+    return read(0) > 0 ? () => read(field) : null;
   } catch {
     return null;
   }

@@ -15,10 +15,7 @@ type EventBody =
       readonly incarnation: string;
       readonly peerAddress: string;
       readonly clientAddress: string;
-      /**
-       * Seed of the core's random numbers. With it and the messages, this run of the member can be
-       * repeated.
-       */
+      /** Seed of the core's random numbers, from which it draws its election timeouts. */
       readonly seed: readonly [number, number, number, number];
     }
   /**
@@ -60,6 +57,18 @@ type EventBody =
       readonly sentence: string;
       /** What was running, such as `The command book`. */
       readonly handler: string;
+    }
+  /**
+   * Time was lost: this member did not run, its disk took long for a write, a follower answered
+   * late, or followers were silent when it stepped down. Repetitions are summed up.
+   */
+  | {
+      readonly type: 'Delay';
+      readonly kind: 'stall' | 'write' | 'answer' | 'silence';
+      /** In a summary, the longest. */
+      readonly milliseconds: number;
+      readonly sentence: string;
+      readonly isWarning?: true;
     }
   | { readonly type: 'Raft'; readonly event: Event }
   | { readonly type: 'PeerConnected'; readonly id: MemberId; readonly address: string }
@@ -131,6 +140,7 @@ const LEVELS: Readonly<Record<Exclude<EventBody['type'], 'ProblemRaised'>, NodeE
   ProblemCleared: 'info',
   MachineFailed: 'warn',
   HardStop: 'warn',
+  Delay: 'info',
   Raft: 'info',
   PeerConnected: 'info',
   PeerDisconnected: 'info',
@@ -158,7 +168,7 @@ function levelOf(event: EventBody): NodeEvent['level'] {
   if (event.type === 'ProblemRaised') return PROBLEMS[event.code].level;
   if (event.type === 'Stopped' && event.code === 'STOPPED') return 'info';
   if (event.type === 'Raft' && event.event.type === 'FollowerLost') return 'warn';
-  if (event.type === 'Migration' && event.isWarning) return 'warn';
+  if ('isWarning' in event && event.isWarning) return 'warn';
   return LEVELS[event.type];
 }
 

@@ -4,7 +4,7 @@
  * explicitly, or polled by a function.
  */
 import type { Problem } from 'seedraft/wire';
-import type { Cancel, HostClock } from './clock.ts';
+import type { Cancel, Clock } from './clock.ts';
 import type { EventLog, NodeEvent } from './events.ts';
 
 interface Kind {
@@ -62,6 +62,11 @@ export const PROBLEMS = {
   },
   CERTIFICATE_UNUSABLE: { level: 'warn', meaning: 'a certificate would fail new TLS handshakes' },
   CERTIFICATE_ENDS: { level: 'warn', meaning: 'a certificate expires soon, or has expired' },
+  // The reload has already logged it, or has thrown.
+  RELOAD_REFUSED: {
+    level: 'debug',
+    meaning: 'the last reload was refused, so the old certificates and tokens still work',
+  },
   NO_LEADER: {
     level: 'warn',
     meaning: 'no leader has been known for longer than an election takes',
@@ -170,7 +175,7 @@ interface Watched {
 }
 
 export class Problems {
-  readonly #clock: HostClock;
+  readonly #clock: Clock;
   readonly #log: EventLog;
   readonly #all = new Map<string, Raised>();
   /** Problems that have ended, but are not logged as cleared while a worse one lasts. */
@@ -179,7 +184,7 @@ export class Problems {
   #cancel: Cancel = () => {};
   #isStopped = false;
 
-  constructor(clock: HostClock, log: EventLog) {
+  constructor(clock: Clock, log: EventLog) {
     this.#clock = clock;
     this.#log = log;
   }

@@ -3,29 +3,34 @@
  * replacement is validated first, and then applied entirely or not at all.
  */
 
-import { certificatesIn, whyRefused } from '../net/certificate-chain.ts';
-import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
+import { expiryOf, type TlsMaterial } from '../net/secure-context.ts';
 import { Tokens } from './client-roles.ts';
 import type { ClientRole, ClientSecurity, PeerSecurity } from './options.ts';
+import {
+  checkRenewal,
+  type OwnAddresses,
+  RefusedCertificate,
+  type Renewal,
+  verifyRenewal,
+} from './renewal.ts';
 
 export interface Security {
   readonly peers?: PeerSecurity;
   readonly clients?: ClientSecurity;
 }
 
-/** Fields that are left out stay unchanged. */
-export interface Renewal {
-  readonly peers?: TlsMaterial;
-  readonly clients?: TlsMaterial;
-  readonly tokens?: ClientSecurity['tokens'];
-}
+/** The wall clock may be set meanwhile, so the wait for a date looks at it this often, in ms. */
+const DATE_POLL_MS = 5000;
 
 export class Credentials {
+  /** @internal The running member sets this. */
+  ownAddresses: () => OwnAddresses | undefined = () => undefined;
   #peers: PeerSecurity;
   #clients: ClientSecurity;
   #tokens: Tokens;
   readonly #listeners = new Set<() => void>();
   #refusal: string | null = null;
+  #retry: NodeJS.Timeout | undefined;
 
   constructor({ peers = { kind: 'open' }, clients = {} }: Security = {}) {
     this.#peers = peers;
@@ -65,7 +70,40 @@ export class Credentials {
 
   /** Records that a replacement could not be read. */
   refuse(message: string): void {
+    clearTimeout(this.#retry);
     this.#refusal = message;
+  }
+
+  /**
+   * @internal Records that `error` has refused a replacement, and returns the explanation. If a
+   * certificate only is not valid yet, `again` is called once it is, unless another replacement
+   * comes first.
+   */
+  noteRefusal(error: unknown, again: () => void): string {
+    const validAt = error instanceof RefusedCertificate ? error.validAt : null;
+    const sentences = [
+      (error as Error).message.replace(/\.?$/, '.'),
+      this.#describeKeptCertificates(),
+      this.#clients.tokens?.length ? 'The old tokens still work, also any that were removed.' : '',
+      validAt === null ? '' : `The reload is tried again at ${new Date(validAt).toISOString()}.`,
+    ];
+    const explanation = sentences.filter((one) => one !== '').join(' ');
+    this.refuse(`The last reload was refused: ${explanation}`);
+    if (validAt !== null) this.#retryAt(validAt, again);
+    return explanation;
+  }
+
+  #describeKeptCertificates(): string {
+    const ends = Object.entries({ members: this.peerTls, clients: this.clientTls }).flatMap(
+      ([whose, material]) => (material ? `for ${whose} until ${lastDay(material)}` : []),
+    );
+    return ends.length === 0 ? '' : `The old certificates stay in use, valid ${ends.join(', ')}.`;
+  }
+
+  #retryAt(time: number, again: () => void): void {
+    const check = (): void => (Date.now() >= time ? again() : this.#retryAt(time, again));
+    this.#retry = setTimeout(check, Math.min(Math.max(time - Date.now(), 0), DATE_POLL_MS));
+    this.#retry.unref();
   }
 
   roleOf(token: string): ClientRole | 'none' {
@@ -73,17 +111,44 @@ export class Credentials {
   }
 
   /**
-   * Replaces certificates and tokens. Throws if a certificate cannot be used, and then changes
-   * nothing. TLS cannot be turned on here if it was off at the start.
+   * Replaces certificates and tokens. Throws if a certificate cannot be read, or would replace a
+   * working one although its dates, usage or issuer are wrong, and then changes nothing. One that
+   * is not valid yet is tried again when it is. TLS cannot be turned on here if it was off at the
+   * start.
    */
   replace({ peers, clients, tokens }: Renewal): void {
-    for (const [name, material] of Object.entries({ peers, clients })) {
-      const error = material === undefined ? null : validateTls(material);
-      if (error !== null) throw new TypeError(`${name}.${error.part} ${error.sentence}`);
+    // The caller may change its objects later.
+    const renewal: Renewal = {
+      ...(peers !== undefined && { peers: { ...peers } }),
+      ...(clients !== undefined && { clients: { ...clients } }),
+      ...(tokens !== undefined && { tokens }),
+    };
+    try {
+      checkRenewal(this, renewal);
+    } catch (error) {
+      this.noteRefusal(error, () => {
+        try {
+          this.replace(renewal);
+        } catch {
+          // The new refusal has been recorded, and no caller waits for it.
+        }
+      });
+      throw error;
     }
-    assertNoWorse('peers', this.peerTls, peers);
-    assertNoWorse('clients', this.clientTls, clients);
+    this.#apply(renewal);
+  }
 
+  /**
+   * @internal Like `replace`, but a handshake decides, and the caller records a refusal. Calls must
+   * not overlap.
+   */
+  async replaceVerified(renewal: Renewal): Promise<void> {
+    clearTimeout(this.#retry);
+    await verifyRenewal(this, renewal, this.ownAddresses());
+    this.#apply(renewal);
+  }
+
+  #apply({ peers, clients, tokens }: Renewal): void {
     if (peers !== undefined && this.#peers.kind === 'tls') this.#peers = { kind: 'tls', ...peers };
     if (clients !== undefined && this.#clients.tls !== undefined) {
       this.#clients = { ...this.#clients, tls: clients };
@@ -95,6 +160,7 @@ export class Credentials {
       this.#tokens = new Tokens(this.#clients);
     }
 
+    clearTimeout(this.#retry);
     this.#refusal = null;
     for (const listener of this.#listeners) listener();
   }
@@ -106,19 +172,5 @@ export class Credentials {
   }
 }
 
-/**
- * Throws if a working certificate would be replaced by an unusable one. Other flaws are only
- * reported as health problems. Throwing rejects the whole reload of credentials, so client tokens
- * that the reload should revoke stay valid.
- */
-function assertNoWorse(
-  port: 'peers' | 'clients',
-  old: TlsMaterial | null,
-  next?: TlsMaterial,
-): void {
-  if (old === null || next === undefined) return;
-  if (certificatesIn(old.cert)?.join() === certificatesIn(next.cert)?.join()) return;
-  const flaw = whyRefused(next, port, Date.now());
-  if (flaw === null || whyRefused(old, port, Date.now()) !== null) return;
-  throw new TypeError(`The new certificate for ${port === 'peers' ? 'members' : port} ${flaw}.`);
-}
+const lastDay = (material: TlsMaterial): string =>
+  expiryOf(material)?.end.toISOString().slice(0, 10) ?? 'an unknown date';

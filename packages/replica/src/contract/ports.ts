@@ -350,6 +350,8 @@ export interface MachineInfo {
 export interface Tracer {
   /** Called after each step of the core, before its effects are carried out. */
   onStep?(message: Message, effects: Effects): void;
+  /** @internal Called instead of `onStep` if the core has thrown. */
+  onFailedStep?(message: Message): void;
   /**
    * Called after an entry was applied. `result` is undefined for entries without a command, and `{
    * refused: code }` for a command that the session table refused.

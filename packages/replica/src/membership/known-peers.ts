@@ -87,6 +87,11 @@ export class KnownPeers {
     });
   }
 
+  /** @internal The name that this member announces, or '' once the log has it. */
+  get ownName(): string {
+    return this.#facts.name;
+  }
+
   get limit(): StateLimit | undefined {
     return this.#facts.limit;
   }

@@ -77,6 +77,7 @@ export function describeEvent(event: NodeEvent): string {
     case 'StateMove':
     case 'Migration':
     case 'HardStop':
+    case 'Delay':
     case 'MachineFailed':
       return event.sentence;
     case 'ProblemRaised':

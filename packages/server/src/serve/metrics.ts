@@ -367,6 +367,11 @@ function processMetrics(page: Page, metrics: NodeMetrics['process']): void {
     ],
     turns_total: ['Turns of the event loop of the member.', metrics.turnsTotal],
   });
+  page.labelled(
+    'stalled_seconds_total',
+    'Time in which the member did not run: it waited for a cpu, ran code, or was paused or blocked.',
+    Object.entries(metrics.stalledMillisecondsTotal).map(([cause, ms]) => [{ cause }, ms / 1000]),
+  );
 }
 
 function archiveMetrics(page: Page, archive: NonNullable<MemberStatus['archive']>): void {

@@ -137,10 +137,10 @@ function bootstrap(settings: ServeSettings): Start {
     );
   }
 
-  const named = members.map((member) => {
-    const isSelf = member.id === id && settings.name !== '';
-    return { ...member, name: isSelf ? settings.name : `n${member.id}` };
-  });
+  // Any member's list may become the cluster's first configuration, so all lists must be the same.
+  // Each member then announces its own name, and the leader records it.
+  const soleName = members.length === 1 ? settings.name : '';
+  const named = members.map((member) => ({ ...member, name: soleName || `n${member.id}` }));
   const begin = { how: 'bootstrap', clusterId: settings.cluster, id, members: named } as const;
   return request === null ? begin : { ...begin, unlessBegun: request };
 }

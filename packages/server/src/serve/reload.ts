@@ -1,5 +1,5 @@
 /** Reads certificates and tokens again on SIGHUP. Either all of them are replaced, or none. */
-import { type Credentials, expiryOf, type TlsMaterial } from 'seedraft/node';
+import { type Credentials, expiryOf, type Renewal, type TlsMaterial } from 'seedraft/node';
 import type { Logger } from './log.ts';
 import { renewalOf } from './node-options.ts';
 import type { ServeSettings } from './settings.ts';
@@ -10,16 +10,26 @@ export function reloadOnSignal(
   credentials: Credentials,
   logger: Logger,
 ): void {
-  process.on('SIGHUP', () => {
+  // Handshakes take a moment, and reloads must take effect in the order of their signals.
+  let last = Promise.resolve();
+  let signals = 0;
+  const enqueue = (read: () => Renewal): void => {
+    const signal = signals;
+    last = last.then(() => reload(read, signal));
+  };
+
+  async function reload(read: () => Renewal, signal: number): Promise<void> {
     const { peerTls, clientTls, clients } = credentials;
+    let renewal: Renewal = {};
     try {
-      credentials.replace(renewalOf(settings));
+      renewal = read();
+      await credentials.replaceVerified(renewal);
     } catch (error) {
-      const { message } = error as Error;
-      const text =
-        `SIGHUP changed nothing: ${message} ${describeOldCertificates(credentials)}`.trim();
-      credentials.refuse(text);
-      logger.error(text);
+      // The files may be half edited by then, so the next attempt does not read them again.
+      const explanation = credentials.noteRefusal(error, () => {
+        if (signal === signals) enqueue(() => renewal);
+      });
+      logger.error(`SIGHUP changed nothing: ${explanation}`);
       return;
     }
 
@@ -31,18 +41,16 @@ export function reloadOnSignal(
     logger.info(
       `SIGHUP: ${changes.filter((one) => one !== '').join('; ') || 'there are no certificates or tokens to read again'}`,
     );
+  }
+
+  process.on('SIGHUP', () => {
+    signals += 1;
+    enqueue(() => renewalOf(settings));
   });
 }
 
 const dayOf = (material: TlsMaterial): string =>
   expiryOf(material)?.end.toISOString().slice(0, 10) ?? 'an unknown date';
-
-function describeOldCertificates({ peerTls, clientTls }: Credentials): string {
-  const ends = [peerTls && `for members until ${dayOf(peerTls)}`];
-  ends.push(clientTls && `for clients until ${dayOf(clientTls)}`);
-  const valid = ends.filter((one) => one !== null).join(', ');
-  return valid === '' ? '' : `The old certificates stay in use, valid ${valid}.`;
-}
 
 function describeCertificate(
   whose: string,

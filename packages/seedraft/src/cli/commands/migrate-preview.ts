@@ -86,11 +86,13 @@ export function checkedInvariants(
   return all.filter(({ outcome }) => outcome !== 'timeout');
 }
 
-/** Null if it holds. */
-export function describeBroken(checked: CheckedInvariant): string | null {
+/** Returns null if it holds. Without a migration, the backup itself breaks the invariant. */
+export function describeBroken(checked: CheckedInvariant, isMigrated: boolean): string | null {
+  const where = isMigrated ? 'the migrated rows' : 'the rows of the backup';
   const subject = `the invariant "${checked.name}"`;
-  if (checked.outcome === 'threw') return `${subject} threw on the migrated rows: ${checked.error}`;
+  if (checked.outcome === 'threw') return `${subject} threw on ${where}: ${checked.error}`;
   if (checked.outcome !== 'broken') return null;
-  const rows = checked.rows.length > 0 ? ` It read last: ${describeRows(checked.rows, show)}` : '';
-  return `${subject} does not hold on the migrated rows.${rows}`;
+  const read = isMigrated ? 'It read last' : 'It read last, which need not be the cause';
+  const rows = checked.rows.length > 0 ? ` ${read}: ${describeRows(checked.rows, show)}` : '';
+  return `${subject} does not hold on ${where}.${rows}`;
 }

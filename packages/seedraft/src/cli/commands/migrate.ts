@@ -140,7 +140,11 @@ function dryRun(
 
   const chunks = { [Symbol.iterator]: open };
   const checked = checkedInvariants(machine, chunks, backup.chunks.size, changedIndexes);
-  const broken = checked.flatMap((one) => describeBroken(one) ?? []);
+  const broken = checked.flatMap((one) => describeBroken(one, from !== to) ?? []);
+  if (broken.length > 0 && from === to)
+    broken.push(
+      "To find the command that caused this, see 'Find the command that broke an invariant' in docs/operating/troubleshooting.md.",
+    );
   if (broken.length > 0) return failed(broken.join('\n'), flags);
 
   if (flags.json) {
@@ -148,7 +152,8 @@ function dryRun(
     outObject({ passed: true, from, to, rows, changedIndexes, dropped, changes, invariants });
   } else {
     const versions = from === to ? `of version ${to}` : `from version ${from} to ${to}`;
-    if (checked.length > 0) out(`The migrated rows keep ${plural(checked.length, 'invariant')}.`);
+    const subject = from === to ? 'The rows' : 'The migrated rows';
+    if (checked.length > 0) out(`${subject} keep ${plural(checked.length, 'invariant')}.`);
     out(`The dry run ${versions} has passed on ${plural(rows, 'row')}.`);
   }
   return EXIT.pass;
