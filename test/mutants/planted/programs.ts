@@ -118,9 +118,9 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'HALF-A-RENEWAL',
     title: 'unusable peer certificates are accepted',
-    file: 'packages/node/src/settings/credentials.ts',
+    file: 'packages/node/src/settings/renewal.ts',
     find: 'if (error !== null) throw',
-    replace: "if (error !== null && name === 'peers') throw",
+    replace: "if (error !== null && port === 'peers') throw",
     test: {
       file: 'test/node/credentials.system.test.ts',
       name: 'an unusable certificate changes nothing, even for ports whose own certificate is valid',
