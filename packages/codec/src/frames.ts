@@ -38,8 +38,8 @@ function normalised(file: string): string {
     .replace(/^\/?([A-Za-z]):\//, (_, drive: string) => `/${drive.toLowerCase()}:/`);
 }
 
-/** Undefined in a CommonJS bundle. */
-const { url = '' } = import.meta as { readonly url?: string };
+/** Bundles for simulated machines replace this exact expression. A CommonJS bundle has no URL. */
+const url = (import.meta as { readonly url?: string }).url ?? '';
 /** Undefined if this module has been bundled. */
 const ROOT = /^(.*\/)packages\/codec\/(?:dist|src)\/frames\.[jt]s(?:\?.*)?$/.exec(url)?.[1];
 
@@ -81,7 +81,7 @@ export const framesIn = (stack = ''): Frame[] =>
 /** Removes the frames of these owners from a text. */
 export const withoutFrames = (text: string, ...owners: readonly Owner[]): string =>
   text.replaceAll(/\n( +at .*)/g, (whole, line: string) =>
-    owners.includes(parseFrame(line)?.owner as Owner) ? '' : whole,
+    owners.some((owner) => owner === parseFrame(line)?.owner) ? '' : whole,
   );
 
 export const fileName = ({ file }: Frame): string => file.split(/[/\\]/).at(-1)!;
