@@ -3,6 +3,7 @@
  * of `createNode` as JSON, and prints a line of JSON whenever it has caught up after a start.
  */
 import { createCipheriv } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { pathToFileURL } from 'node:url';
@@ -30,6 +31,15 @@ class Filling extends Accounts {
 }
 
 const { fill = 0, ...options } = JSON.parse(process.argv[2]!);
+let peakBytes = 0;
+/** The resident size would include the files that LevelDB maps, which the kernel can drop. */
+function measure(): void {
+  const status = process.platform === 'linux' ? readFileSync('/proc/self/status', 'utf8') : '';
+  const kilobytes = /RssAnon:\s*(\d+)/.exec(status)?.[1];
+  peakBytes = Math.max(peakBytes, kilobytes ? 1024 * Number(kilobytes) : process.memoryUsage.rss());
+}
+setInterval(measure, 50);
+
 const began = performance.now();
 const node = await createNode({ ...options, machine: () => new Filling(), snapshot: { keep: 0 } });
 const delays = monitorEventLoopDelay();
@@ -40,7 +50,7 @@ while ((await node.query({ name: '' }).catch(() => null)) === null);
 
 const { term, stateBytes, stateDigest, snapshotIndex } = node.status();
 const seconds = (performance.now() - began) / 1000;
-const peakBytes = process.resourceUsage().maxRSS * 1024;
+measure();
 const pause = delays.max / 1e6;
 const report = { term, stateBytes, stateDigest, snapshotIndex, seconds, peakBytes, pause };
 console.log(`READY ${JSON.stringify(report)}`);
