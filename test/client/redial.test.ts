@@ -36,6 +36,8 @@ function untilDial(script, code = 'NO_LEADER', within = 5000) {
   return script.dialed.size > dials ? script.now - began : null;
 }
 
+const nameLeader = (script, connection, leader) =>
+  script.tell(connection, { type: 'cluster', leader, leaderAddress: '', addresses: [] });
 const read = (script, mode) => script.ask({ type: 'query', mode, query: 1 }, 60_000);
 const start = () => new Script({ endpoints: [BALANCER], random: () => 0.99 });
 
@@ -110,4 +112,27 @@ test("an operator's request looks for the leader itself", () => {
   for (const sent of script.news()) script.refuse(sent, 'NOT_LEADER');
   const leader = reach(script, 3, 3);
   expect(script.next().connection).toBe(leader);
+});
+
+test('a member that the client has left is no reason to stay with the next one', () => {
+  const script = start();
+  read(script, 'linearizable');
+  const first = reach(script, 1, 0);
+  untilDial(script);
+  for (const sent of script.news()) script.refuse(sent, 'NO_LEADER');
+  const second = reach(script, 2, 3);
+  nameLeader(script, first, 3);
+  nameLeader(script, second, 0);
+  expect(untilDial(script)).not.toBeNull();
+});
+
+test('it keeps its watch if its member finds a leader during the second dial', () => {
+  const script = start();
+  const watch = script.ask({ type: 'watch', query: 1, onEvent() {} }, Infinity);
+  const first = reach(script, 1, 0);
+  script.tell(first, { type: 'event', requestId: script.next().requestId, index: 5, value: null });
+  untilDial(script);
+  nameLeader(script, first, 2);
+  expect(script.hungUp).toContain(reach(script, 2, 2));
+  expect(watch.outcome).toBeNull();
 });

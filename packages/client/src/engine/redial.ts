@@ -58,17 +58,25 @@ export class Redial {
 
     this.#second = null;
     this.#backOff(at);
-    if (second.standing === 'own' && this.#serves(second)) return this.#links.moveTo(second);
+    const isBetter = second.standing === 'own' && this.#serves(second) && !this.#isServed();
+    if (isBetter) return this.#links.moveTo(second);
     if (isOpen) this.#links.dismiss(second);
     return undefined;
   }
 
   /** The connections to possible balancers, unless some member can serve the client. */
   #stuck(): readonly Connection[] {
-    for (const one of this.#links.all) if (this.#serves(one)) return NONE;
+    if (this.#isServed()) return NONE;
     return [...this.#links.all].filter(
       (one) => one.isTrusted && one.mayBeBalanced && this.#links.isListed(one),
     );
+  }
+
+  /** A connection that the client has left does not count, since it takes no new requests. */
+  #isServed(): boolean {
+    for (const one of this.#links.all)
+      if (this.#serves(one) && this.#links.isListed(one)) return true;
+    return false;
   }
 
   #serves({ isTrusted, isSilent, leader, member }: Connection): boolean {
