@@ -91,9 +91,38 @@ test('messages name options instead of flags, except in commands', () => {
 test('a follower without a client port is told which option it lacks', async () => {
   const { follower } = await startThree(() => ({ clientAddress: undefined }));
   await until('the first record', () => follower.status().configurationIndex > 0);
-  const refusal = { outcome: 'not applied', message: expect.stringContaining('clientAddress') };
+  const refusal = {
+    outcome: 'not applied',
+    message: expect.stringMatching(/clientAddress.*peers/),
+  };
   await expect(follower.leave()).rejects.toMatchObject(refusal);
   await expect(follower.campaign()).rejects.toMatchObject(refusal);
+});
+
+test('a listener that throws does not keep a leader from stopping', async () => {
+  const node = await startMember({ id: 1, address: await freeAddress(), machine });
+  await node.propose(1, PATIENT);
+  const roles = [];
+  node.onChange((role) => {
+    if (role !== 'leader') throw new Error('careless');
+  });
+  node.onChange((role) => roles.push(role));
+  await node.stop();
+  expect([(await node.stopped).code, roles.at(-1)]).toEqual(['STOPPED', 'follower']);
+});
+
+test('a member that stops while it looks for votes is a follower', async () => {
+  const peers = [{ id: 2, address: await freeAddress() }];
+  const address = await freeAddress();
+  const [node, other] = await Promise.all([
+    startMember({ id: 1, address, peers }),
+    startMember({ ...peers[0], peers: [{ id: 1, address }] }),
+  ]);
+  await until('a leader', () => node.leaderId !== 0);
+  other.setIsolated(true);
+  await until('the search', () => node.status().role === 'pre-candidate');
+  await node.stop();
+  expect(node.status().role).toBe('follower');
 });
 
 test('a leader that has failed no longer leads, and its task is aborted', async () => {

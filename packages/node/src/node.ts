@@ -215,8 +215,7 @@ export class Member implements RunningNode {
   status({ digest = true } = {}): MemberStatus {
     const status = this.#lastStatus(digest);
     if (!this.#isStopped) return status;
-    const role = status.role === 'leader' || status.role === 'candidate' ? 'follower' : status.role;
-    return Object.assign(status, { role, leader: 0, leaderAddress: '', progress: [] });
+    return Object.assign(status, { role: 'follower', leader: 0, leaderAddress: '', progress: [] });
   }
 
   /** After a stop, this still has the role that the member had. */
@@ -467,8 +466,14 @@ export class Member implements RunningNode {
     this.#wiring.peers.stop();
     this.#replica.watches.loseAll();
     this.#environment.machine.evaluation?.effects.stop();
-    if (this.#replica.raft.role === 'leader' || this.#replica.raft.role === 'candidate')
-      for (const notify of this.#changeListeners) notify('follower');
+    if (this.#replica.raft.role === 'follower') return;
+    for (const notify of this.#changeListeners) {
+      try {
+        notify('follower');
+      } catch {
+        // The stop must go on, and this listener's error may be its very cause.
+      }
+    }
   }
 
   /** The files of a class go first, since the storage holds the lock. */

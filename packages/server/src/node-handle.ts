@@ -298,12 +298,12 @@ export class NodeHandle implements RunningNode {
 
   // --- delegated to the RunningNode
 
-  /** Address on which this member listens for other members. */
+  /** Address at which other members reach this member. */
   get peerAddress(): string {
     return this.#node.peerAddress;
   }
 
-  /** Address on which this member listens for clients; empty if there is none. */
+  /** Address at which clients reach this member; empty if there is none. */
   get clientAddress(): string {
     return this.#node.clientAddress;
   }

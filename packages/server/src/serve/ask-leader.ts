@@ -63,7 +63,7 @@ function withoutAddress({ leader, configuration, configurationIndex }: MemberSta
   // Until the first leader has recorded the members, this one knows only what it was started with.
   if (configurationIndex === 0 || !configuration.members.some(({ id }) => id === leader))
     return { type: 'Refused', code: 'NO_LEADER', leader };
-  const reason = `Only the leader, member ${leader}, can do this, and it has no client port at which this member could ask it. Give every member the option clientAddress (--client-listen of serve), or call changeMembership or transferLeader on the leader.`;
+  const reason = `Only the leader, member ${leader}, can do this, and this member knows no client port at which it could ask the leader. Start every member with the option clientAddress, also in each entry of peers (with serve: --client-listen), or call changeMembership or transferLeader on the leader.`;
   return { type: 'Refused', code: 'BAD_REQUEST', leader, reason };
 }
 
