@@ -97,7 +97,7 @@ export class MajorityGuard {
       return `member ${id}${name ? ` (${name})` : ''} ${health(id)}`;
     });
     // The client recognises this refusal by `--force`.
-    const reason = `After this change, the voters that can store entries would be no majority, and the cluster would stop: ${causes.join('; ')}. Check the id with \`npx seedraft status\`. First restart, replace or remove the members that fail, and add new ones as learners. To change the members anyway, add --force, or the option \`force\` in a program.`;
+    const reason = `After this change, the voters that can store entries would be no majority, and the cluster would stop: ${causes.join('; ')}. Check the id with \`npx seedraft status\`. First restart, replace or remove the members that fail, and add new ones as learners. To change the members anyway, add --force to \`member remove\` or \`member replace\`, or give the option \`force\` to \`members.change\`, \`changeMembership\` or \`leave\`.`;
     return { type: 'Refused', code: 'LAGGING', leader: own, reason };
   }
 
