@@ -16,9 +16,9 @@ function statusOf(id, leader, clientAddress = '') {
 }
 
 /** The newest connection reaches this member. */
-function reach(script, id, leader, clientAddress) {
+function reach(script, id, leader, more = {}) {
   const connection = [...script.dialed.keys()].at(-1);
-  script.status = statusOf(id, leader, clientAddress);
+  script.status = { ...statusOf(id, leader, more.clientAddress), ...more.log };
   script.engine.opened(connection);
   const hello = { type: 'welcome', version: 1, clusterId: 'c', credits: 10, leaderAddress: '' };
   script.tell(connection, { ...hello, id, leader });
@@ -98,7 +98,7 @@ test.each([
 ])('a client %s dials once', (_, mode, clientAddress) => {
   const script = start();
   read(script, mode);
-  reach(script, 1, 0, clientAddress);
+  reach(script, 1, 0, { clientAddress });
   expect(untilDial(script)).toBeNull();
 });
 
@@ -135,4 +135,15 @@ test('it keeps its watch if its member finds a leader during the second dial', (
   nameLeader(script, first, 2);
   expect(script.hungUp).toContain(reach(script, 2, 2));
   expect(watch.outcome).toBeNull();
+});
+
+test('it does not move to a member that lacks committed entries', () => {
+  const script = start();
+  read(script, 'stale');
+  reach(script, 1, 0);
+  script.ok(script.next(), 'committed', 50);
+  read(script, 'linearizable');
+  untilDial(script);
+  const behind = reach(script, 2, 3, { log: { lastIndex: 5, commitIndex: 5 } });
+  expect(script.hungUp).toContain(behind);
 });

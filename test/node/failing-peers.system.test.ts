@@ -85,6 +85,32 @@ test.each([
   expect(await dialMember(asked).ask({ type: 'Status' })).toMatchObject({ ok: false, code });
 });
 
+test("each of a joiner's requests on one connection has a timeout", async () => {
+  const cluster = await NodeCluster.start(1);
+  onTestFinished(() => cluster.stop());
+  const options = cluster.options(1, { start: { how: 'existing' } });
+  const environment = new NodeEnvironment(options, resolveOptions(options));
+  onTestFinished(() => environment.close());
+  const timers = new Set<() => void>();
+  const after = (_, action) => {
+    timers.add(action);
+    return () => timers.delete(action);
+  };
+  const connection = dialMember({
+    address: cluster.node(1).clientAddress,
+    token: '',
+    clusterId: '',
+    tls: null,
+    socketContext: { ...environment.socketContext({}), clock: { now: () => 0, after } },
+    within: 1,
+  });
+  onTestFinished(() => connection.close());
+  expect(await connection.ask({ type: 'Status' })).toMatchObject({ ok: true });
+  const second = connection.ask({ type: 'Status' });
+  for (const action of [...timers]) action();
+  expect(await second).toMatchObject({ ok: false, code: 'TIMEOUT' });
+});
+
 test('takePart, the earlier form of setIsolated, cuts a leader off and brings it back', async () => {
   const cluster = await NodeCluster.start(2);
   onTestFinished(() => cluster.stop());

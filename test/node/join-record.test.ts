@@ -84,3 +84,11 @@ test('a replacement is unfinished until its joint change is left, also after a r
   expect([whyAt(2, 2), whyAt(2, 3)]).toEqual(Array(2).fill(expect.stringContaining('not removed')));
   expect(whyAt(3, 3)).toBeNull();
 });
+
+test('a joint configuration that only an operator leaves does not keep a new voter waiting', () => {
+  const voters = firstConfiguration([newMember(1, 'voter'), newMember(4, 'voter')]);
+  const configuration = { ...voters, outgoing: [1], autoLeave: false };
+  const configurationAt = () => ({ index: 2, configuration });
+  const raft = { id: 4, commitIndex: 2, configurationIndex: 2, configurationAt };
+  expect(new JoinRecord(emptyDirectory(), INCARNATION, true).whyUnfinished(raft)).toBeNull();
+});

@@ -3,6 +3,7 @@
  * hosts are recognised by address.
  */
 import { expect, test } from 'vitest';
+import { becomeVoter } from '../../packages/node/src/join/become-voter.ts';
 import { join } from '../../packages/node/src/join/join.ts';
 import { isLoopbackHost } from '../../packages/node/src/net/address.ts';
 
@@ -51,6 +52,40 @@ test("a leader's address that times out is tried less often than the endpoint", 
   });
   expect(dials['leader:7401']).toBeGreaterThan(0);
   expect(dials['lb:7401']).toBeGreaterThan(4 * dials['leader:7401']);
+});
+
+test("a learner leaves a follower behind a balancer, and keeps the leader's connection", async () => {
+  const asked = [];
+  const closed = [];
+  const roles = ['follower', 'leader', 'follower'];
+  const dial = () => {
+    const role = roles.shift();
+    return {
+      async ask({ type }) {
+        asked.push(`${type} of the ${role}`);
+        const value = { role };
+        const reply =
+          type === 'Status' ? { type: 'Ok', value } : { type: 'Refused', code: 'LAGGING' };
+        return { ok: true, reply };
+      },
+      close: () => closed.push(role),
+    };
+  };
+  await becomeVoter(
+    { clock: { after: (_, action) => action() }, log() {}, endpoints: ['lb:7401'], dial },
+    {
+      isOwn: () => true,
+      role: () => 'learner',
+      configurationIndex: () => 1,
+      hasJoined: () => false,
+      predecessors: () => [],
+      leaderAddress: () => '',
+      isStopped: () => asked.length >= 5,
+    },
+  );
+  const round = ['Status of the leader', 'ChangeMembership of the leader'];
+  expect(asked).toEqual(['Status of the follower', ...round, ...round]);
+  expect(closed).toEqual(['follower', 'leader']);
 });
 
 test('only addresses of this machine are loopback', () => {

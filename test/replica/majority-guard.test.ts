@@ -84,6 +84,18 @@ test('silent members are removed one by one, within a few heartbeats', () => {
   expect(voters()).toBe(3);
 });
 
+test('a silent member can be removed even if the others are still no majority', () => {
+  const { cluster, leader, followers, voters } = start(5);
+  const [, full, ...dead] = followers;
+  cluster.member(full).disk.full = true;
+  cluster.add(leader, 'a', 1);
+  for (const id of dead) cluster.crash(id);
+  const changes = [{ type: 'remove', id: dead[0] }];
+  cluster.ask(leader, { type: 'ChangeMembership', changes, mode: 'single' });
+  cluster.run(4000);
+  expect(voters()).toBe(4);
+});
+
 test('a joint change may remove healthy members along with the dead ones', () => {
   const { cluster, followers, change, voters } = start(5);
   for (const id of followers.slice(2)) cluster.crash(id);

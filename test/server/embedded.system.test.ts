@@ -1,9 +1,11 @@
 /** Proves that a member of `createNode` fits into a service: its addresses, its role, its calls. */
+import { newMember } from 'seedraft/core';
 import { createNode } from 'seedraft/server';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { withOptionNames } from '../../packages/server/src/option-names.ts';
+import { leaderAsker } from '../../packages/server/src/serve/ask-leader.ts';
 import { runProgram } from '../tools/command.ts';
-import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
+import { freeAddress, startMember, temporaryFolder, untilBound } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 
 class Counter {
@@ -97,6 +99,32 @@ test('a follower without a client port is told which option it lacks', async () 
   };
   await expect(follower.leave()).rejects.toMatchObject(refusal);
   await expect(follower.campaign()).rejects.toMatchObject(refusal);
+});
+
+test('the holder of a ticket waits for no vote, and passes `force` on to the leader', async () => {
+  const leader = await startMember({ id: 1 });
+  await untilBound(leader);
+  const address = await freeAddress();
+  const holder = await startMember({ address, ticket: await leader.requestId(address, PATIENT) });
+  const isSettled = ({ commitIndex, lastIndex, configuration }) =>
+    commitIndex === lastIndex &&
+    configuration.members.every((one) => one.incarnation !== '' && one.clientAddress !== '');
+  await until(
+    'the record',
+    () => holder.status().leaderAddress !== '' && isSettled(leader.status()),
+  );
+  expect(holder.status().joining).toBeNull();
+
+  const member = { ...newMember(9, 'voter'), peerAddress: await freeAddress() };
+  const request = { type: 'ChangeMembership', changes: [{ type: 'add', member }], mode: 'single' };
+  // The member's own method has a fixed timeout, which a busy host could use up.
+  const ask = leaderAsker(
+    () => holder.status(),
+    () => ({}),
+  );
+  const forced = ask({ ...request, force: true }, PATIENT.timeout);
+  const reply = await Promise.race([forced, until('the change', () => leader.clusterSize === 3)]);
+  expect(leader.clusterSize, JSON.stringify(reply)).toBe(3);
 });
 
 test('a listener that throws does not keep a leader from stopping', async () => {
