@@ -104,14 +104,19 @@ test('a joiner asks again if its promotion is overwritten', () =>
 test('a member that is wiped twice leaves no learner behind', () =>
   findsAndPasses('LEARNER-LEFT', 'joins', 2, /learner on store-3/));
 
-test.each([
-  ['READY-AS-LEARNER', 'rollout', 1, /returned false/],
-  ['JOIN-REDIALS', 'rollout', 1, /returned false/],
-  ['MAJORITY-UNGUARDED', 'wrong-id', 1, /has had no answer since/],
-  ['STAYS-BEHIND-BALANCER', 'cut-off', 1, /has had no answer since/],
-])('a routine step finds %s, and passes without it', (...row) =>
-  findsAndPasses(...row, upTo('every member is ready', 5000)),
-);
+const BRIEFLY = upTo('every member is ready', 5000);
+
+test('a rollout that obeys /readyz keeps the majority', () =>
+  findsAndPasses('READY-AS-LEARNER', 'rollout', 1, /returned false/, BRIEFLY));
+
+test('a member joins through a load balancer', () =>
+  findsAndPasses('JOIN-REDIALS', 'rollout', 1, /returned false/, BRIEFLY));
+
+test('a mistyped id does not stop the cluster', () =>
+  findsAndPasses('MAJORITY-UNGUARDED', 'wrong-id', 1, /has had no answer since/, BRIEFLY));
+
+test('a client behind a load balancer leaves a member that is cut off', () =>
+  findsAndPasses('STAYS-BEHIND-BALANCER', 'cut-off', 1, /has had no answer since/, BRIEFLY));
 
 test('members can be stopped while they start, also if slow DNS delays that', async () => {
   const faults = [

@@ -27,6 +27,8 @@ class Counter {
   }
 }
 const machine = () => new Counter();
+/** On a busy host, the default would let the leader change in the middle of a test. */
+const config = { electionTimeoutMin: 4000, electionTimeoutMax: 6000 };
 const PATIENT = { timeout: 120_000 };
 
 async function startThree(optionsFor = () => ({})) {
@@ -34,7 +36,7 @@ async function startThree(optionsFor = () => ({})) {
   for (const id of [1, 2, 3]) all.push({ id, address: await freeAddress() });
   const nodes = await Promise.all(
     all.map((self, at) =>
-      startMember({ ...self, peers: all.toSpliced(at, 1), machine, ...optionsFor(self) }),
+      startMember({ ...self, peers: all.toSpliced(at, 1), machine, config, ...optionsFor(self) }),
     ),
   );
   await nodes[0].propose(1, PATIENT);

@@ -41,7 +41,7 @@ export const JOINS: readonly ProgramMutant[] = [
     find: 'this.#joinRecord.whyUnfinished(this.#replica.raft)',
     replace: 'this.#joinRecord.whyUnfinished(this.#replica.raft) && null',
     rule: 'every key can be read',
-    test: { file, name: 'a routine step finds READY-AS-LEARNER, and passes without it' },
+    test: { file, name: 'a rollout that obeys /readyz keeps the majority' },
   },
   {
     id: 'JOIN-REDIALS',
@@ -50,7 +50,7 @@ export const JOINS: readonly ProgramMutant[] = [
     find: 'await leader.connection.ask(request);',
     replace: 'await joining.dial(address, status.clusterId).ask(request);',
     rule: 'every member is ready',
-    test: { file, name: 'a routine step finds JOIN-REDIALS, and passes without it' },
+    test: { file, name: 'a member joins through a load balancer' },
   },
   {
     id: 'MAJORITY-UNGUARDED',
@@ -59,7 +59,7 @@ export const JOINS: readonly ProgramMutant[] = [
     find: 'guardsMajority: true,',
     replace: 'guardsMajority: false,',
     rule: routine,
-    test: { file, name: 'a routine step finds MAJORITY-UNGUARDED, and passes without it' },
+    test: { file, name: 'a mistyped id does not stop the cluster' },
   },
   {
     id: 'STAYS-BEHIND-BALANCER',
@@ -68,6 +68,6 @@ export const JOINS: readonly ProgramMutant[] = [
     find: '!isOwnAddress(address, status);',
     replace: '!isOwnAddress(address, status) && false;',
     rule: routine,
-    test: { file, name: 'a routine step finds STAYS-BEHIND-BALANCER, and passes without it' },
+    test: { file, name: 'a client behind a load balancer leaves a member that is cut off' },
   },
 ];
