@@ -178,8 +178,8 @@ test('systemd: its command line and its settings file are valid', () => {
 });
 
 test('the settings in the manual are valid', () => {
-  const blocks = page('operations').matchAll(/^```yaml\n([\s\S]*?)^```/gm);
-  const files = [...blocks].map(([, block]) => readSettingsFile('operations.md', block!));
+  const blocks = page('backups').matchAll(/^```yaml\n([\s\S]*?)^```/gm);
+  const files = [...blocks].map(([, block]) => readSettingsFile('backups.md', block!));
   const all = files.map((file) => mergeSettings({ flags: {}, environment: {}, file }).settings);
   expect(all.map((settings) => settings['backup-keep'])).toEqual([28]);
 });
@@ -253,7 +253,7 @@ test('a member exports every metric in the alerts, the dashboard and the manual'
     ...dashboard.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr)),
     ...rules.groups.flatMap((group) => group.rules.map(({ expr }) => expr)),
   ];
-  shown.push(page('operations'));
+  shown.push(page('monitoring'), page('tables'));
   const named = shown.flatMap((expr) => expr.match(/seedraft_[a-z0-9_]+/g) ?? []);
   expect(named.length).toBeGreaterThan(20);
   expect(
@@ -263,7 +263,7 @@ test('a member exports every metric in the alerts, the dashboard and the manual'
 
 test('every problem of a member is in the manual', () => {
   const missing = Object.keys(PROBLEMS).filter(
-    (code) => !page('operations').includes(`\`${code}\``),
+    (code) => !page('monitoring').includes(`\`${code}\``),
   );
   expect(missing).toEqual([]);
 });
@@ -278,7 +278,8 @@ function helpOf(command: Command) {
 }
 
 test('for operators: every command line in the manual has a valid command, flags and number of operands', async () => {
-  const pages = ['deployment', 'operations', 'disaster-recovery', '../upgrades'].map(page).join('');
+  const pageNames = 'deployment operations backups tables disaster-recovery ../upgrades'.split(' ');
+  const pages = pageNames.map(page).join('');
   const blocks = pages.matchAll(/^```sh\n([\s\S]*?)^```/gm);
   // test/server/archive/runbooks.system.test.ts has the blocks for Kubernetes.
   const lines = [...blocks]

@@ -126,6 +126,25 @@ test('the first page of each folder of the manual links to all that the folder h
   expect(unlisted).toEqual([]);
 });
 
+// Released versions print or ship these links, so a heading stays even if its text has moved.
+test.each([
+  [
+    'docs/operating/operations.md',
+    `tables export-and-import-rows free-disk-space try-a-migration-on-a-backup
+    convert-a-backup-to-tables backups scheduled-backups-to-s3 monitoring problems limits
+    slow-and-greedy-clients storage-limits`,
+  ],
+  [
+    'docs/operating/disaster-recovery.md',
+    `never-restore-a-members-directory-from-a-copy diverged-members after-the-loss-of-all-disks
+    a-handler-that-ends-or-blocks-its-member clients-and-other-clusters`,
+  ],
+  ['docs/fuzzing/testing.md', 'json-output'],
+  ['docs/upgrades.md', 'from-050 from-040 from-030 from-020'],
+])('old links to %s still work', (page, headings) => {
+  expect(headingsOf(page)).toEqual(expect.arrayContaining(headings.split(/\s+/)));
+});
+
 test('a link to a heading that is not there is noticed', () => {
   expect(isThere('README.md', 'docs/project/design.md#storage')).toBe(true);
   expect(isThere('README.md', 'docs/project/design.md#stor')).toBe(false);

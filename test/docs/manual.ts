@@ -23,6 +23,8 @@ export const EXAMPLES = readdirSync(path.join(TOP, 'examples'), { withFileTypes:
 export const RECIPES = [
   'docs/operating/deployment.md',
   'docs/operating/operations.md',
+  'docs/operating/backups.md',
+  'docs/operating/tables.md',
   'docs/operating/disaster-recovery.md',
   'docs/upgrades.md',
 ];
