@@ -5,7 +5,7 @@
 import { expect, test } from 'vitest';
 import { program } from '../../packages/seedraft/src/cli/program.ts';
 
-const TESTING = 'init fuzz races run replay shrink explain report explore check corpus chaos'.split(
+const TESTING = 'init fuzz run replay shrink explain report explore check corpus chaos races'.split(
   ' ',
 );
 /** An option that this many commands have is listed once per page. */

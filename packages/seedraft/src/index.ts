@@ -1,7 +1,8 @@
 /**
- * The main entry point: cluster members (`createNode`, `serveProtocol`), simulation tests
- * (`defineConfig`, `defineProtocol`, `simulate`, `scenarioTests`), and the building blocks of the
- * CLI: scenario files, run folders and campaigns.
+ * The main entry point. Fuzz with `defineConfig`, `simulate`, `scenarioTests` and `runCampaign`.
+ * Keep and shrink a failed run with `writeRunFolder` and `shrinkRun`. Deploy with `createNode`.
+ * Your own code is a state machine (`defineMachine`) or a protocol (`defineProtocol`,
+ * `serveProtocol`). The Raft core alone is in `seedraft/core`.
  *
  * @module seedraft
  */

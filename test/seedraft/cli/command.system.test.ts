@@ -205,7 +205,7 @@ test('--help fits on one screen and begins with the main commands', async () => 
   expect(lines.length).toBeLessThanOrEqual(24);
   const first = lines.slice(lines.indexOf('Start here:') + 1, lines.indexOf('More commands:') - 1);
   const names = first.map((line) => line.trim().split(/ {2,}/)[0]);
-  expect(names).toEqual(['init', 'dev', 'fuzz', 'races', 'explain', 'cluster up', 'call', 'kv']);
+  expect(names).toEqual(['init', 'fuzz', 'replay', 'explain', 'cluster up', 'serve', 'status']);
 });
 
 test('help of topics and commands', async () => {

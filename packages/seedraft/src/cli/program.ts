@@ -70,21 +70,22 @@ const COMMANDS: Readonly<Record<string, () => Promise<(program: CliCommand) => v
   help: async () => (await import('./help.ts')).addHelp,
 };
 
-/** The summaries in the groups of --help; the first has what a newcomer needs. */
+/**
+ * The summaries in the groups of --help. The first group has the three main uses in their order:
+ * fuzz, replay and deploy.
+ */
 const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Start here:': {
     init: 'create an example state machine with its tests',
-    dev: 'run the state machine while you edit it, and fuzz each save',
-    fuzz: 'test the state machine on simulated clusters, under many seeds',
-    races: 'find races between the requests of your service, with no rule to write',
+    fuzz: 'test scenarios on simulated clusters, under many seeds',
+    replay: 'reproduce a failed run exactly',
     explain: 'explain why a run failed',
-    'cluster up': 'start a cluster on this machine',
-    call: 'call an operation of your state machine on a cluster',
-    kv: 'read and write keys of a cluster',
+    'cluster up': 'start a real cluster on this machine',
+    serve: 'run one member of a cluster in production',
+    status: 'show the leader, the members and their problems',
   },
   'Test:': {
     run: 'run one scenario with one seed',
-    replay: 'reproduce a run folder exactly',
     shrink: 'find the smallest run that fails in the same way',
     report: 'draw a run as an HTML page',
     explore: 'model-check every interleaving of a small cluster',
@@ -92,15 +93,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     corpus: 'merge the results of many machines',
     chaos: 'inject faults into a real local cluster, and check the client history',
   },
-  'Run a cluster:': {
-    serve: 'run one member of a cluster',
-    protocol: 'run or call a member of your own protocol',
-    compat: "run a member with another system's command line",
-    lock: 'run a command while holding a lock',
-    elect: 'elect one of your processes, or show which one is elected',
-  },
   'Operate a cluster:': {
-    status: 'show the leader, the members and their problems',
     member: 'list and change the members',
     leader: 'transfer leadership',
     snapshot: 'take a snapshot now',
@@ -115,6 +108,16 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     migrate: 'try a migration on a backup, or convert a backup to tables',
     debug: 'inspect a data directory or a member',
   },
+  'Build on it:': {
+    dev: 'run the state machine while you edit it, and fuzz each save',
+    call: 'call an operation of your state machine on a cluster',
+    kv: 'read and write keys of a cluster',
+    lock: 'run a command while holding a lock',
+    elect: 'elect one of your processes, or show which one is elected',
+    races: 'find races between the requests of your service, with no rule to write',
+    protocol: 'run or call a member of your own protocol',
+    compat: "run a member with another system's command line",
+  },
   'Other:': {
     completion: 'print a shell completion script',
     help: 'show the help of a command, or a topic',
@@ -127,9 +130,7 @@ const NEED_ALL_COMMANDS = ['completion', 'help'];
 /** Builds the program for the first word of the command line. Without one, loads all commands. */
 export async function program(requested: string | undefined): Promise<CliCommand> {
   const root = new CliCommand('seedraft')
-    .description(
-      'Replicates a state machine or a key-value store with Raft, and tests it in a simulator.',
-    )
+    .description('Fuzz Raft in a simulator, replay a failing seed, and deploy the same code.')
     .version(version())
     .helpCommand('help [command]', 'show the help of a command')
     .configureOutput({
