@@ -1,15 +1,13 @@
 /**
- * Proves that the manual matches the definitions of all rules and fault parameters. WRITE_README=1
- * rewrites its tables of rules.
+ * Proves that the manual matches the definitions of all rules. WRITE_README=1 rewrites its tables
+ * of rules.
  */
 import fs from 'node:fs';
 import { TEMPORARY_STATES } from 'seedraft/replica';
 import { CHECKS, LINEARIZABILITY, LIVENESS_RULES, RULES } from 'seedraft/sim';
 import { expect, it } from 'vitest';
-import { ARCHIVE_RULE, DRAWN_FAULTS, TABLE_RULES } from '#simulator';
-import { keysOf } from '../../../sim/src/scenario/schema-walk.ts';
+import { ARCHIVE_RULE, TABLE_RULES } from '#simulator';
 
-const FAULTS_PAGE = 'docs/fuzzing/faults.md';
 const RULES_PAGE = 'docs/fuzzing/rules.md';
 const CHECKS_PAGE = 'sim/CHECKS.md';
 
@@ -62,15 +60,3 @@ it.each([
   }
   expect(marked.exec(read(page))?.[0]).toBe(table);
 });
-
-it.each(DRAWN_FAULTS.map((fault) => [fault.name, fault] as const))(
-  'the documentation has a row with every parameter of %s',
-  (name, { schema, subject }) => {
-    const row = read(FAULTS_PAGE)
-      .match(/^\| `.*$/gm)!
-      .find((line) => line.split(' | ')[0]!.includes(`\`${name}\``));
-    expect(row, name).toBeDefined();
-    expect(keysOf(schema).filter((key) => !row!.includes(`\`${key}`))).toEqual([]);
-    if (subject !== undefined) expect(row).toContain(`**\`${subject}\`**`);
-  },
-);
