@@ -23,7 +23,9 @@ export const compiledFile = (file: string): string =>
 
 /** The viewer is left out, since it runs in a browser. */
 export function sourceFiles(root: string): string[] {
-  const packages = readdirSync(path.join(root, 'packages')).filter((name) => name !== 'viewer');
+  const packages = readdirSync(path.join(root, 'packages')).filter(
+    (name) => name !== 'viewer' && name !== 'README.md',
+  );
   return [...packages.map((name) => `packages/${name}/src`), 'sim/src']
     .flatMap((folder) =>
       readdirSync(path.join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`),
