@@ -81,15 +81,15 @@ export type LivenessVerdict =
 export const LIVENESS_RULES: readonly RuleDefinition[] = [
   {
     id: 'L1',
-    name: 'The core converges',
+    name: 'The healed majority converges',
     definition:
-      'Within the time limit, the healed majority (the "core") has one leader that all its members follow.',
+      'Within the time limit, the healed majority has one leader that all its members follow.',
     antecedent: 'liveness phases',
     catches: ['IN-THE-WAY', 'M34'],
   },
   {
     id: 'L2',
-    name: 'The core makes progress',
+    name: 'The healed majority makes progress',
     definition:
       'Within the time limit, the healed majority acknowledges a new write, and answers a linearizable read of every key (up to 64 keys). A client that knows all members finds a healed one within an election timeout.',
     antecedent: 'liveness phases',
@@ -97,7 +97,7 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
   },
   {
     id: 'L3',
-    name: 'The core keeps its leader',
+    name: 'The healed majority keeps its leader',
     definition: 'Once the healed majority works, it keeps its leader for ten election timeouts.',
     antecedent: 'liveness phases',
     catches: ['M34'],
