@@ -31,6 +31,14 @@ test('a certificate that is not valid yet is loaded, with its tokens, once it is
   expect([credentials.roleOf('old'), credentials.refusal]).toEqual(['none', null]);
 });
 
+test("a certificate that has just become valid is taken, although OpenSSL's clock lags", async () => {
+  const credentials = using(leaf());
+  const peers = leaf({ from: 1000 });
+  vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 1000 });
+  await credentials.replaceVerified({ peers });
+  expect(credentials.peerTls.cert).toBe(peers.cert);
+});
+
 test('a later reload ends that wait, whether it succeeds or not', () => {
   const [applied, refused] = [refusedAsEarly(), refusedAsEarly()];
   applied.replace({ tokens: token('later') });

@@ -4,6 +4,7 @@
  */
 import { isIP } from 'node:net';
 import { Duplex } from 'node:stream';
+import { setTimeout as pause } from 'node:timers/promises';
 import { connect, createServer } from 'node:tls';
 import { parseAddress } from './address.ts';
 import { chainOf, type Port, whyRefused } from './certificate-chain.ts';
@@ -18,6 +19,9 @@ export interface CertificateFlaw {
 
 type Failure = Pick<NodeJS.ErrnoException, 'code' | 'message'>;
 
+/** OpenSSL reads whole seconds from a coarse clock, which may be behind `Date.now`. */
+const MAX_CLOCK_LAG_MS = 1000;
+
 /** `address` is where others connect to the port. Without it, the name is not checked. */
 export async function verifyByHandshake(
   material: TlsMaterial,
@@ -27,7 +31,11 @@ export async function verifyByHandshake(
   const host = parseAddress(address)?.host;
   // OpenSSL reads the clock during the handshake, so the explanation must not be of a later time.
   const began = Date.now();
-  const failure = await shakeHands(material, port, host).catch((error: Failure) => error);
+  let failure = await shakeHands(material, port, host);
+  if (failure?.code === 'CERT_NOT_YET_VALID' && whyRefused(material, port, began) === null) {
+    await pause(MAX_CLOCK_LAG_MS);
+    failure = await shakeHands(material, port, host);
+  }
   if (failure === null) return null;
   const plain = whyRefused(material, port, began) ?? whyRefused(material, port, Date.now());
   if (plain !== null) return { sentence: plain, isNameOnly: false };
@@ -69,10 +77,12 @@ function shakeHands(material: TlsMaterial, port: Port, host?: string): Promise<F
         ? { checkServerIdentity: () => undefined }
         : { host, ...(isIP(host) === 0 && { servername: host }) };
     connect({ ...settings, ...name, socket: near, rejectUnauthorized: true }).on('error', resolve);
-  }).finally(() => {
-    near.destroy();
-    far.destroy();
-  });
+  })
+    .catch((error: Failure) => error)
+    .finally(() => {
+      near.destroy();
+      far.destroy();
+    });
 }
 
 /** Returns the two ends of a connection in memory. */
