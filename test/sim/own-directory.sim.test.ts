@@ -99,8 +99,8 @@ test('snapshots of one chunk get a note', () => {
 
 test('the directories of a killed process are removed by the next one, and no others', () => {
   const env = { ...process.env, TMPDIR: temporaryFolder() };
-  const create = (then) => {
-    const script = `import('seedraft/store').then((store) => { console.log(store.createTemporaryDirectory()); ${then} })`;
+  const create = (then, first = '') => {
+    const script = `${first}; import('seedraft/store').then((store) => { console.log(store.createTemporaryDirectory()); ${then} })`;
     return spawnSync(process.execPath, ['-e', script], {
       cwd: ROOT,
       env,
@@ -110,6 +110,8 @@ test('the directories of a killed process are removed by the next one, and no ot
   const orphan = create('process.kill(process.pid, 9)');
   const living = orphan.replace(/-\d+(-\w+)$/, `-${process.pid}$1`);
   fs.mkdirSync(living);
+  expect(fs.existsSync(orphan)).toBe(true);
+  create('', "os.hostname = () => 'a host that shares the folder'");
   expect(fs.existsSync(orphan)).toBe(true);
   create('');
   expect(fs.readdirSync(env.TMPDIR)).toEqual([path.basename(living)]);

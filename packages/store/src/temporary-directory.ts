@@ -2,13 +2,14 @@
  * Directories for the instances of a class outside a member. The simulator also runs in browsers,
  * so Node's modules are looked up only when a directory is needed.
  */
+import { hash64, hexOf } from 'seedraft/codec';
 
 interface Host {
   readonly pid: number;
   getuid?(): number;
   kill(pid: number, signal: 0): void;
   once(event: 'exit', listener: () => void): void;
-  getBuiltinModule(name: 'node:os'): { tmpdir(): string };
+  getBuiltinModule(name: 'node:os'): { hostname(): string; tmpdir(): string };
   getBuiltinModule(name: 'node:path'): { resolve(...parts: string[]): string };
   getBuiltinModule(name: 'node:fs'): {
     mkdtempSync(prefix: string): string;
@@ -27,9 +28,11 @@ let prefix: string | null = null;
 /** The first call also removes the directories that killed processes have left. */
 export function createTemporaryDirectory(): string {
   const { resolve } = host().getBuiltinModule('node:path');
-  const parent = host().getBuiltinModule('node:os').tmpdir();
+  const os = host().getBuiltinModule('node:os');
+  const parent = os.tmpdir();
   if (prefix === null) {
-    prefix = `seedraft-machine-${pidNamespace()}-`;
+    // Hosts and containers may share the folder, but cannot see each other's processes.
+    prefix = `seedraft-machine-${hexOf(hash64(`${os.hostname()} ${pidNamespace()}`).lo)}-`;
     removeOrphans(parent, prefix);
     host().once('exit', () => open.forEach(removeTemporaryDirectory));
   }
@@ -48,12 +51,12 @@ export function removeTemporaryDirectory(directory: string): void {
   }
 }
 
-/** Containers may share a folder, but cannot see each other's processes. */
+/** Its number is the same on every Linux host, outside of containers. */
 function pidNamespace(): string {
   try {
-    return host().getBuiltinModule('node:fs').readlinkSync('/proc/self/ns/pid').replace(/\D/g, '');
+    return host().getBuiltinModule('node:fs').readlinkSync('/proc/self/ns/pid');
   } catch {
-    return '0';
+    return '';
   }
 }
 
