@@ -1,7 +1,7 @@
 // `node service.js N` runs member N of three, or from 4 on joins them.
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { createNode } from 'seedraft';
+import { createNode } from 'seedraft/server';
 import Accounts from './accounts.js';
 
 const id = Number(process.argv[2]);
