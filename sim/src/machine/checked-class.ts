@@ -233,7 +233,7 @@ class CheckedClass implements SampledMachine {
     this.#index = 0;
     this.#digest = null;
     const steps: unknown = this.#call('restore', () => this.machine.restore(chunks));
-    if (!isIterator(steps)) return undefined;
+    if (!isGenerator(steps)) return undefined;
     this.#iterators.add(steps);
     return {
       next: () => {

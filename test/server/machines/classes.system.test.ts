@@ -4,7 +4,9 @@
  */
 import fs from 'node:fs';
 import path from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { KvMachine, put } from 'seedraft/kv';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { RowCompactor } from '../../../packages/store/src/level/row-compactor.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { startMember, temporaryFolder } from '../../tools/members.ts';
 import { Counter } from './counter.ts';
@@ -115,6 +117,38 @@ describe('a member warns once, and goes on', () => {
     for (let count = 0; count < 3; count += 1) await node.propose(null);
     await node.stop();
     expect([warnings, Object.isFrozen(constant)]).toEqual([[], false]);
+  });
+});
+
+describe('a member does not misread', () => {
+  test('a restore that returns its object, which has a method `next`', async () => {
+    const methods = {
+      next() {
+        return { total: ++this.total };
+      },
+      restore([total]) {
+        return Object.assign(this, { total });
+      },
+    };
+    const { node } = await start(counterWith(methods), await withSnapshot());
+    expect(await node.query(null)).toBe(42);
+  });
+
+  test('optional methods that are null', async () => {
+    const { node } = await start(counterWith({ onTime: null, digest: null, neverGrows: null }));
+    expect(await node.propose(['add', 1])).toBe(1);
+  });
+
+  test('a state on disk without `size` as one that has shrunk to nothing', async () => {
+    const note = vi.spyOn(RowCompactor.prototype, 'note');
+    onTestFinished(() => note.mockRestore());
+    class Sizeless extends KvMachine {
+      size = undefined;
+    }
+    const node = await startMember({ id: 1, state: 'disk', machine: () => new Sizeless() });
+    await node.propose(put('default', 'key', 1));
+    await node.snapshot();
+    expect(note).not.toHaveBeenCalled();
   });
 });
 

@@ -40,6 +40,7 @@ export class GuardedClass implements StateMachine {
   readonly disk?: MachineOnDisk;
   readonly onTime?: Optional['onTime'];
   readonly digest?: Optional['digest'];
+  readonly size?: Optional['size'];
   readonly neverGrows?: Optional['neverGrows'];
   readonly #machine: StateMachine;
   readonly #log: (sentence: string) => void;
@@ -56,9 +57,10 @@ export class GuardedClass implements StateMachine {
     this.#log = log;
     this.#phase = ownsDirectory(machine) ? 'closed' : 'open';
     if (machine.disk !== undefined) this.disk = machine.disk;
-    if (machine.onTime !== undefined) this.onTime = (time, index) => this.#onTime(time, index);
-    if (machine.digest !== undefined) this.digest = () => this.#digest();
-    if (machine.neverGrows !== undefined) this.neverGrows = (one) => machine.neverGrows!(one);
+    if (machine.onTime) this.onTime = (time, index) => this.#onTime(time, index);
+    if (machine.digest) this.digest = () => this.#digest();
+    if (machine.size) this.size = () => this.#readSize();
+    if (machine.neverGrows) this.neverGrows = (one) => machine.neverGrows!(one);
   }
 
   /** Gives an empty directory to a class that owns one. */
@@ -105,7 +107,7 @@ export class GuardedClass implements StateMachine {
 
   restore(chunks: Iterable<unknown>): Iterator<unknown> | undefined {
     const steps: unknown = blame('restore', 0, () => this.#machine.restore(chunks));
-    if (!isIterator(steps)) return void this.#assertEnded('restore', 0, steps);
+    if (!isGenerator(steps)) return void this.#assertEnded('restore', 0, steps);
     if (Symbol.asyncIterator in steps) throw new MachineError(0, BREACHES.promise('restore'));
 
     this.#phase = 'restoring';
@@ -126,11 +128,6 @@ export class GuardedClass implements StateMachine {
     return this.#machine.nextDeadline?.() ?? Infinity;
   }
 
-  size(): number {
-    if (this.#phase === 'open') this.#size = this.#machine.size?.() ?? 0;
-    return this.#size;
-  }
-
   heapBytes(): number {
     if (this.#phase === 'open') this.#heapBytes = this.#machine.heapBytes?.() ?? 0;
     return this.#heapBytes;
@@ -146,6 +143,11 @@ export class GuardedClass implements StateMachine {
 
   #onTime(time: number, index: number): void {
     this.#run('onTime', index, () => this.#machine.onTime!(time, index));
+  }
+
+  #readSize(): number {
+    if (this.#phase === 'open') this.#size = this.#machine.size!();
+    return this.#size;
   }
 
   #digest(): ReturnType<Optional['digest']> {

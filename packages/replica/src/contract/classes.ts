@@ -45,7 +45,10 @@ export const BREACHES = {
     'machine() returned the same machine twice: it must create a new one for each member',
 } as const;
 
-/** An asynchronous generator counts too: its code runs only when something asks for a value. */
-export function isGenerator(value: unknown): boolean {
-  return typeof value === 'object' && /Generator$/.test(Object(value)[Symbol.toStringTag]);
+/**
+ * Asynchronous and transpiled generators count too. `next` alone would not do, since a `restore`
+ * may return its own object, which may have a method of that name.
+ */
+export function isGenerator(value: unknown): value is Iterator<unknown> {
+  return isIterator(value) && typeof value.return === 'function';
 }

@@ -1,5 +1,5 @@
 /** Runs a `restore` that is a generator, which takes one chunk between two yields. */
-import { BREACHES, isIterator, streamsRestore } from '../contract/classes.ts';
+import { BREACHES, isGenerator, streamsRestore } from '../contract/classes.ts';
 import type { StateMachine } from '../contract/ports.ts';
 import { MachineError } from '../contract/stopped.ts';
 
@@ -60,5 +60,5 @@ export function restoreAtOnce(machine: StateMachine, chunks: Iterable<unknown>):
   }
   // A plain method may pass on the generator of another object.
   const steps: unknown = machine.restore(chunks);
-  if (isIterator(steps)) while (steps.next().done === false);
+  if (isGenerator(steps)) while (steps.next().done === false);
 }
