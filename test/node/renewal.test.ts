@@ -57,6 +57,18 @@ test('a flaw that only a handshake shows is loaded, and is a problem until it is
   await until('its end', () => check() === null);
 });
 
+test('the problem of a certificate that is not valid yet ends when it is', async () => {
+  const check = watchCertificates(using(leaf({ from: 2000 })), () => undefined);
+  const validAt = Date.now() + 2000;
+  await until('the problem', () => check() !== null || Date.now() > validAt);
+  await until('its end', () => check() === null);
+});
+
+test("the handshake also checks a member's certificate as that of a client", async () => {
+  const peers = leaf({ purposes: ['server'] });
+  await expect(using(leaf()).replaceVerified({ peers })).rejects.toThrow('lacks clientAuth');
+});
+
 test('a doubtful name does not excuse a certificate that nobody trusts', async () => {
   const credentials = using(leaf({ hosts: ['a.example'] }));
   credentials.ownAddresses = () => ({ peerAddress: 'b.example:1' });

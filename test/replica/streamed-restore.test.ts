@@ -105,7 +105,7 @@ function restarted(machine, options = {}, prepare = (_) => {}) {
 }
 
 describe('on a running follower', () => {
-  function restoringFollower() {
+  function restoringFollower(prepare = (_cluster, _id) => {}) {
     const cluster = new TestCluster({ machine: () => new Rows() });
     const id = cluster.follower();
     fill(cluster, 0, 10);
@@ -113,6 +113,7 @@ describe('on a running follower', () => {
     const backup = cluster.call(id, { type: 'Capture', mode: 'stale' }).value;
     const { machine } = cluster.member(id);
     expect(machine.openSnapshots).toBe(1);
+    prepare(cluster, id);
     leaveBehind(cluster, id, 10, ROWS);
     runUntil(cluster, () => machine.isRestoring);
     return { cluster, id, machine, backup };
@@ -140,6 +141,18 @@ describe('on a running follower', () => {
     expect(cluster.replies.get(read)).toMatchObject({ type: 'Ok', value: ROWS });
     expect([isLost, replica.raft.currentTerm]).toEqual([true, currentTerm]);
     expect(machine.intrusions).toEqual([]);
+  });
+
+  test('a read that has waited for its connection also waits for the whole state', () => {
+    const connection = { room: 0, isClosed: false };
+    const request = { type: 'Query', mode: 'stale', query: null };
+    const { cluster, id } = restoringFollower((cluster, id) =>
+      cluster.replica(id).requestAll(cluster.now, [{ requestId: 1e6, request, connection }]),
+    );
+    connection.room = 1000;
+    cluster.replica(id).resumeReads(cluster.now);
+    cluster.settle();
+    expect(cluster.replies.get(1e6)).toMatchObject({ type: 'Ok', value: ROWS });
   });
 
   test('a newer snapshot ends the generator, and its own restore begins', () => {

@@ -1,14 +1,16 @@
 /**
  * Real members under SIGSTOP, with lease reads. Proves that a paused leader's lease has ended when
- * it runs again, that it logs the pause, and that all members keep their `--name`.
+ * it runs again, that it logs the pause and blames nobody else, and that all members keep their
+ * `--name`.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect } from 'seedraft/client';
 import { get } from 'seedraft/kv';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../node/free-ports.ts';
 import { TcpProxy } from '../node/proxy.ts';
 import { RawClient } from '../node/raw.ts';
-import { serve, statusAt, temporaryFolder } from '../tools/members.ts';
+import { NodeCluster, serve, statusAt, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 
 test('a lease read that waited during a pause is never stale', async () => {
@@ -75,3 +77,22 @@ test('a lease read that waited during a pause is never stale', async () => {
     reader.socket.destroy();
   }
 }, 300_000);
+
+test('a blocked leader steps down for its own stall, and does not drop its peers for it', async () => {
+  const cluster = await NodeCluster.start(2);
+  onTestFinished(() => cluster.stop());
+  // A busy host may end the leadership for another reason first.
+  await until('a stall as the reason', async () => {
+    const leader = await cluster.leader();
+    const follower = cluster.running().find((one) => one !== leader);
+    follower.setIsolated(true);
+    void leader.request({ type: 'Query', mode: 'linearizable', query: get('default', 'key') });
+    for (let turns = 0; turns < 5; turns += 1) await nextTurn();
+    cluster.events.length = 0;
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2100);
+    await until('its end', () => leader.status().role !== 'leader');
+    follower.setIsolated(false);
+    expect(cluster.events.filter(({ type }) => type === 'PeerDisconnected')).toEqual([]);
+    return cluster.events.some(({ event }) => event?.reason?.startsWith('it did not run'));
+  });
+});

@@ -10,7 +10,9 @@ import { fileURLToPath } from 'node:url';
 import { connect } from 'seedraft/client';
 import { afterAll, expect, test } from 'vitest';
 import { freePorts } from '../node/free-ports.ts';
+import { files, issue } from '../tools/certificates.ts';
 import { type MemberProcess, serve } from '../tools/members.ts';
+import { until } from '../tools/until.ts';
 
 const certificates = fileURLToPath(new URL('../node/certificates', import.meta.url));
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-signals-'));
@@ -91,4 +93,21 @@ test('signals are handled at every stage of a member process', async () => {
   const late = startServing('three', port, '--join', `127.0.0.1:${port + 1}`, ...secured);
   await late.said(/not yet/);
   expect(await late.end('SIGTERM')).toBe(130);
+});
+
+test('a reload whose certificate is not valid yet takes effect when it is', async () => {
+  const root = issue('root', { isCa: true });
+  function write(from: number, token: string): string[] {
+    const parts = Object.entries(files([issue('member', { by: root, from })], [root]));
+    for (const [part, text] of parts) writeFileSync(file(part), text);
+    writeFileSync(tokens, `admin ${token}\n`);
+    return [...parts.flatMap(([part]) => [`--peer-${part}`, file(part)]), '--tokens-file', tokens];
+  }
+  const flags = ['--bootstrap', '--cluster', 'early', ...write(-60_000, 'old')];
+  const member = startServing('early', await freePorts(2), ...flags);
+  await member.said(/leader/);
+
+  write(2000, 'new');
+  member.signal('SIGHUP');
+  await until('the reload', () => member.output.includes('tokens: 1 added, 1 removed'));
 });

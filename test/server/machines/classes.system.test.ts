@@ -5,10 +5,11 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { KvMachine, put } from 'seedraft/kv';
+import { GuardedClass } from 'seedraft/node';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { RowCompactor } from '../../../packages/store/src/level/row-compactor.ts';
 import { runInProcess } from '../../tools/in-process.ts';
-import { startMember, temporaryFolder } from '../../tools/members.ts';
+import { NodeCluster, startMember, temporaryFolder } from '../../tools/members.ts';
 import { Counter } from './counter.ts';
 
 const never = new Promise(() => {});
@@ -152,6 +153,23 @@ describe('a member does not misread', () => {
   });
 });
 
+test('the status of a member does not ask a class with half of a state for its size', () => {
+  const guarded = new GuardedClass({
+    total: 1,
+    size() {
+      return this.total;
+    },
+    *restore() {
+      this.total = NaN;
+      yield;
+      this.total = 2;
+    },
+  });
+  const sizes = [guarded.size()];
+  for (const steps = guarded.restore([]); !steps.next().done; ) sizes.push(guarded.size());
+  expect([...sizes, guarded.size()]).toEqual([1, 1, 2]);
+});
+
 describe('a class that owns a directory', () => {
   class InFile {
     calls = [];
@@ -197,6 +215,30 @@ describe('a class that owns a directory', () => {
     expect(node.stateMachine.calls).toEqual(['open with 0 files', 'close at 42']);
     expect(fs.existsSync(filesIn(data))).toBe(false);
     expect(node.status().stateBytes).toBeLessThan(3);
+  });
+
+  test('is closed after its snapshots, while the data directory is still locked', async () => {
+    const calls = [];
+    const machine = counterWith({
+      ownDirectory: { open() {}, close: () => calls.push(cluster.nodes[0].storage.open()) },
+      *snapshot() {
+        try {
+          yield 0;
+        } finally {
+          calls.push('snapshot ended');
+        }
+      },
+    });
+    const cluster = await NodeCluster.start(1, { machine });
+    onTestFinished(() => cluster.stop());
+    const node = await cluster.leader();
+    await node.backup();
+    node.fail({ code: 'INTERNAL_ERROR', sentence: 'planted' }, null);
+    await node.stopped;
+    expect(await Promise.all(calls)).toMatchObject([
+      'snapshot ended',
+      { code: 'DIRECTORY_LOCKED' },
+    ]);
   });
 
   test('keeps its files when a second member starts on the same data', async () => {
