@@ -80,6 +80,20 @@ test('a line of a message that only looks like a frame is harmless', () => {
   expect(parseFrame('    at noon')).toBeNull();
 });
 
+test('a line that quotes a large input is read in linear time', () => {
+  const line = `    at ${'a [as b] ('.repeat(100_000)}`;
+  expect(parseFrame(line)).toBeNull();
+  expect(parseFrame(`${line}:1:2)`).position).toBe('1:2');
+});
+
+test.each([
+  ['async Cart.total [as sum] (/a (copy)/b.js:1:2)', 'Cart.total', '/a (copy)/b.js'],
+  ['new Cart (C:\\a\\b.js:1:2) {', 'Cart', 'C:\\a\\b.js'],
+  ['async /a (copy)/b.js:1:2', '', '/a (copy)/b.js'],
+])('the frame %s', (text, called, file) => {
+  expect(parseFrame(`    at ${text}`)).toEqual({ called, file, position: '1:2', owner: 'user' });
+});
+
 test('an entry of 0.8.0 covers what it did, and an entry of today only its finding', () => {
   const findingsIn = (folder) =>
     [['price', 'run'], ['discount', 'run'], ['run']].map((functions) =>

@@ -15,8 +15,8 @@ export interface Frame {
   readonly owner: Owner;
 }
 
-const FRAME =
-  /^\s+at (?:async )?(?:new )?(?:(.+?)(?: \[as .+\])? \((.+):(\d+:\d+)\)|(.+):(\d+:\d+))(?: \{)?$/;
+/** An error may quote a client's input in a line like this, so matching must take linear time. */
+const FRAME = /^\s+at (?:async )?(?:new )?(.+):(\d+:\d+)(\))?(?: \{)?$/;
 const OF_NODE = /^(?:node:|evalmachine\.|wasm:)|<anonymous>$/;
 const OWN_CODE = /^(?:packages\/[a-z]+|sim)\/(?:dist|src|bin)\//;
 const OWN_CODE_BELOW = /(?:^|\/)((?:packages\/[a-z]+|sim)\/(?:dist|src)\/.*)/;
@@ -68,10 +68,14 @@ export function whose(file: string, root = ROOT): Owner {
 
 /** Returns null for a line that is no frame, or has no position, as that of `Array.map`. */
 export function parseFrame(line: string): Frame | null {
-  const found = FRAME.exec(line);
-  if (found === null) return null;
-  const file = found[2] ?? found[4]!;
-  return { called: found[1] ?? '', file, position: found[3] ?? found[5]!, owner: whose(file) };
+  const [, text, position = '', closing] = FRAME.exec(line) ?? [];
+  if (text === undefined) return null;
+  if (closing === undefined) return { called: '', file: text, position, owner: whose(text) };
+  const opening = text.indexOf(' (');
+  if (opening === -1) return null;
+  const [called = ''] = text.slice(0, opening).split(' [as ', 1);
+  const file = text.slice(opening + 2);
+  return { called, file, position, owner: whose(file) };
 }
 
 /** Returns the frames of a stack trace, innermost first. */
