@@ -128,6 +128,21 @@ test('a different finding fails the test, unless it is tolerated and some run pa
   );
 });
 
+test.each([
+  [{ function: 'run' }, {}],
+  [{}, { function: 'run' }],
+])('a test for the exception %j fails although it is known as %j', (kept, listed) => {
+  const thrown = { rule: 'MACHINE.exception', error: 'TypeError', operation: 'buy' };
+  const machine = defineMachine({
+    state: () => ({ total: 0 }),
+    commands: { buy: { run: (state) => state.missing.field } },
+  });
+  const config = withoutFile({ machine, known: [{ ...thrown, ...listed, reason: 'r' }] });
+  const runs = [[{ f: 'buy' }], []].map((calls) => ({ scenario: scenario(calls), seeds: 1 }));
+  const assertGone = () => assertFixed({ config, finding: { ...thrown, ...kept }, runs });
+  expect(assertGone).toThrow(/^(?!.*another bug).*TypeError/s);
+});
+
 test('assertFixed fails if most runs end before their calls are sent', () => {
   const late = { scenario: scenario([{ ...CALL, at: '2s' }]), seeds: 2 };
   const whole = { scenario: scenario([CALL]), seeds: 1 };

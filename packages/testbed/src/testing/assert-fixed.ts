@@ -65,7 +65,10 @@ export function assertFixed(kept: {
   for (const one of runs) {
     for (const { execute } of seedRuns(one, finding, config)) {
       const { result, details } = execute();
-      const isOther = isFinding(result) && knownEntryOf(tolerated, result.identity) !== undefined;
+      const isOther =
+        isFinding(result) &&
+        !isSameFinding(finding, result.identity) &&
+        knownEntryOf(tolerated, result.identity) !== undefined;
       if (result.verdict !== 'pass' && result.verdict !== 'inconclusive' && !isOther) {
         const { lines = [], ...rest } = details();
         assertPass(result, { ...rest, lines: [...otherFindingLines(result, finding), ...lines] });
@@ -112,7 +115,7 @@ function searched(config: Config | undefined, finding: FindingIdentity): KeptRun
 }
 
 function otherFindingLines({ identity }: RunResult, kept: FindingIdentity): string[] {
-  if (identity === undefined || identityText(identity) === identityText(kept)) return [];
+  if (identity === undefined || isSameFinding(kept, identity)) return [];
   const text = `The test was written for ${identityText(kept)}. If this is another bug, add to its call of assertFixed: others: [${JSON.stringify(entryFor(identity))}]`;
   return [sanitizeLine(text), ''];
 }
