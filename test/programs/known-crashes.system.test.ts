@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { assertFixed, loadConfig } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
@@ -75,14 +75,12 @@ test('a known crash alone passes a campaign, and still fails its run and its tes
 const configWith = (fields) =>
   `import { defineConfig, program } from 'seedraft/programs'; export default defineConfig({ ${fields} });`;
 
+write('doomed.js', "setTimeout(() => { throw new RangeError('again'); }, 1200);");
+const DOOMED =
+  "programs: { a: program('./doomed.js', { ready: false }) }, known: [{ error: 'RangeError', reason: 'r' }]";
+
 test('a program that crashes at every start cuts its runs short', async () => {
-  write('doomed.js', "setTimeout(() => { throw new RangeError('again'); }, 1200);");
-  write(
-    'doomed.config.js',
-    configWith(
-      "programs: { a: program('./doomed.js') }, known: [{ error: 'RangeError', reason: 'r' }]",
-    ),
-  );
+  write('doomed.config.js', configWith(DOOMED));
   write('calm.yaml', 'name: calm\nworkload: { for: 60s }');
   expect(
     await seedraft('fuzz calm.yaml --config doomed.config.js --seeds 2 --workers 1'),
@@ -90,6 +88,59 @@ test('a program that crashes at every start cuts its runs short', async () => {
     code: 0,
     text: expect.stringContaining('in 2 runs (4 restarts, 2 runs cut short)'),
   });
+});
+
+test('a crash that cuts its run short hides no earlier wrong answer', async () => {
+  write(
+    'wrong.js',
+    "import { operation } from 'seedraft/programs'; let calls = 0; export default () => operation('get', () => { if (calls++ > 0) throw new Error('down'); return 1; });",
+  );
+  const model =
+    "defineModel({ name: 'zero', initial: 0, operations: { get: { apply: () => ({ state: 0, output: 0 }) } } })";
+  write(
+    'wrong.config.js',
+    `import { defineModel } from 'seedraft/check'; ${configWith(`${DOOMED}, client: './wrong.js', model: ${model}`)}`,
+  );
+  write('slow.yaml', 'name: slow\nworkload: { for: 20s, clients: 1, rate: 1 }');
+  const { text } = await seedraft('run slow.yaml --config wrong.config.js --seed 1');
+  expect(text).toContain('Rule: LIN');
+});
+
+test('after a late known crash, the program has the whole time to settle', async () => {
+  write(
+    'late.js',
+    `import { existsSync, writeFileSync } from 'node:fs';
+    import { expose } from 'seedraft/programs';
+    setInterval(() => {}, 1000);
+    expose('up', existsSync('started'));
+    if (!existsSync('started')) setTimeout(() => { throw new RangeError('late'); }, 2800);
+    writeFileSync('started', '');`,
+  );
+  const rule = "eventually: { up: ({ exposed }) => exposed['a-1'].up || 'down' }, settles: 1000";
+  write('late.config.js', configWith(`${DOOMED.replace('doomed', 'late')}, ${rule}`));
+  write('brief.yaml', 'name: brief\nworkload: { for: 2s }');
+  expect(
+    await seedraft('fuzz brief.yaml --config late.config.js --seeds 1 --workers 1'),
+  ).toMatchObject({ code: 0, text: expect.stringContaining('(1 restart, 0 runs cut short)') });
+});
+
+test('the results of a campaign with restarts, old entries and code in the client can be merged', async () => {
+  mkdirSync(path.join(cwd, 'sim/dist'), { recursive: true });
+  write('sim/dist/a.js', "setTimeout(function fail() { throw new RangeError('again'); }, 1200);");
+  write(
+    'counting.js',
+    "import { expose } from 'seedraft/programs'; let calls = 0; export default () => expose('calls', ++calls);",
+  );
+  const programs = "programs: { a: program('./sim/dist/a.js', { ready: false }) }";
+  const rule = "eventually: { never: () => 'not yet' }, settles: 100";
+  const known = "known: [{ rule: 'ALIVE', error: 'RangeError', reason: 'r' }]";
+  write('merged.config.js', configWith(`${programs}, client: './counting.js', ${rule}, ${known}`));
+  write('once.yaml', 'name: once\nworkload: { for: 2500ms, clients: 1, rate: 1 }');
+  const { text } = await seedraft(
+    'fuzz once.yaml --config merged.config.js --seeds 1 --workers 1 --results once.ndjson',
+  );
+  expect(text).toContain("{ rule: 'ALIVE', error: 'RangeError', function: 'fail', reason: 'r' },");
+  expect((await seedraft('corpus merge once.ndjson')).text).toContain('not yet');
 });
 
 test('a pass notes a swarm without a target, and code in the client', async () => {

@@ -167,6 +167,19 @@ function slowestOutage(startups: readonly Startup[]): Micros | null {
   return down.length === 0 ? null : Math.max(...down.map(({ took }) => took!));
 }
 
+/** Waits for `timeout` after the faults. A known crash is a further fault, and extends the wait. */
+export function* awaitAfterFaults(
+  world: ProgramWorld,
+  timeout: Micros,
+  isMet: () => boolean,
+): Phase<boolean> {
+  for (let until = world.deadline(timeout); !(yield { until, isMet }); ) {
+    if (world.graceEnd + timeout <= until) return false;
+    until = world.graceEnd + timeout;
+  }
+  return true;
+}
+
 /** Waits for the services that are starting, and for all programs whose latest start has failed. */
 export function* awaitRecovery(world: ProgramWorld, startups: readonly Startup[]): Phase<void> {
   const healedAt = world.deadline(0);

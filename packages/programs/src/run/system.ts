@@ -51,6 +51,7 @@ import { ProgramNemesis } from './nemesis.ts';
 import { refuseIdleFaults } from './offered-faults.ts';
 import {
   ALIVE,
+  awaitAfterFaults,
   awaitReadiness,
   awaitRecovery,
   idleWarnings,
@@ -394,7 +395,7 @@ export class ProgramsSystem implements System {
     const { model, ...withoutModel } = this.#config;
     if (model !== undefined && !hasRules(withoutModel)) this.#final.beginEarly();
     if (drivers !== null) yield* drivers.awaitProgress(this.#startups);
-    if (!(yield { until: world.deadline(DRAIN_TIMEOUT), isMet: () => !this.#iterations.areBusy })) {
+    if (!(yield* awaitAfterFaults(world, DRAIN_TIMEOUT, () => !this.#iterations.areBusy))) {
       const [open] = seen.open;
       const what =
         open === undefined
@@ -417,7 +418,7 @@ export class ProgramsSystem implements System {
       missing = this.#eventually.note(seen);
       return missing === null || hasFailed?.(missing.name, seen) === true;
     };
-    if (!(yield { until: world.deadline(settles * 1_000), isMet })) {
+    if (!(yield* awaitAfterFaults(world, settles * 1_000, isMet))) {
       const { name, message } = missing!;
       throw new Violation(name, `${message}, ${settles / 1000} s after every fault was over`);
     }

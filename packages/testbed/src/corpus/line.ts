@@ -148,7 +148,11 @@ const exercised = {
 };
 
 const findingFields = each(IDENTITY_FIELDS, z.string().exactOptional());
-const findingIdentity = z.strictObject({ ...findingFields, rule: z.string() });
+const findingIdentity = z.strictObject({
+  ...findingFields,
+  rule: z.string(),
+  formerly: z.string().exactOptional(),
+});
 
 const failure = z.strictObject({
   unit: count,
@@ -162,6 +166,10 @@ const failure = z.strictObject({
   culprit: z.string().exactOptional(),
   identity: findingIdentity.exactOptional(),
   known: z.array(findingIdentity).exactOptional(),
+  knownCrashes: z
+    .array(z.strictObject({ identity: findingIdentity, restarts: count, isCutShort: z.boolean() }))
+    .exactOptional(),
+  testsClients: z.literal(true).exactOptional(),
   hash: z.string(),
   events: count,
   simulatedMicros: count,
@@ -202,6 +210,7 @@ const tally: z.ZodType<TallyRecord> = z.strictObject({
         identity: findingIdentity,
         isExpected: z.boolean(),
         runs: count,
+        ...each(['restarts', 'cutShort'] as const, count.exactOptional()),
         example: z.strictObject({ unit: count, seed: z.string() }).exactOptional(),
       }),
     )

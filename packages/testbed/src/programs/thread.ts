@@ -21,7 +21,7 @@ import {
   ServerError,
   withAddonsSummarized,
 } from '#programs';
-import { Run, rangeOf } from '#simulator';
+import { identityText, Run, rangeOf } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { importBundle } from '#support/link-bundle';
 import { ownCode } from '#support/own-code';
@@ -114,7 +114,10 @@ async function execute(request: RunRequest): Promise<RunAnswer> {
   const whole = await executeOnce(request);
   const { knownCrashes = [], identity, verdict } = whole.result;
   const { sought, stopAt } = request.options;
-  const crash = knownCrashes.find((one) => (identity ? one.isCutShort : verdict === 'pass'));
+  // The history before a crash that has cut the run short may have another finding.
+  const crash = knownCrashes.find((one) =>
+    identity ? identityText(one.identity) === identityText(identity) : verdict === 'pass',
+  );
   const isWhole = request.isOfCampaign || sought?.wanted !== undefined || stopAt !== undefined;
   if (isWhole || crash === undefined || crash.restarts === 0) return whole;
 

@@ -1,6 +1,7 @@
 /**
  * Crashes, restarts, elections and faults around the relevant steps, for the members that took
- * part, and every fault in force at the violation. They need not be in the causal past: a fault acts through messages that do not arrive.
+ * part, and every fault in force at the violation. They need not be in the causal past: a fault
+ * acts through messages that do not arrive.
  */
 
 import { seconds } from '../../properties/rule.ts';
