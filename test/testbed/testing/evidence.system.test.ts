@@ -40,6 +40,12 @@ const FILES = {
   'seedraft.config.ts': exported('Infinity'),
   'other/machine.ts': exported('3'),
   'other/second.ts': "import machine from './machine.js';\nexport default { machine };\n",
+  'shared/package.json': '{ "name": "shared", "type": "module", "exports": "./index.ts" }',
+  'shared/index.ts': `import './logo.svg';\n${exported('5')}`,
+  'shared/logo.svg': '<svg/>',
+  'other/linked.test.ts': `${HEAD}
+import config from 'shared';
+testScenario(short('linked'), { config, seeds: 1 });`,
   'other/failing.test.ts': `${HEAD}
 import correct from '../seedraft.config.ts';
 import config from './second.ts';
@@ -81,7 +87,9 @@ testScenario(short('afterwards'), { config: ${machine('Infinity')}, seeds: 1, ti
 const messages = new Map<string, string>();
 
 beforeAll(async () => {
-  mkdirSync(path.join(cwd, 'other'));
+  mkdirSync(path.join(cwd, 'other/node_modules'), { recursive: true });
+  mkdirSync(path.join(cwd, 'shared'));
+  symlinkSync(path.join(cwd, 'shared'), path.join(cwd, 'other/node_modules/shared'));
   symlinkSync(path.join(ROOT, 'node_modules'), path.join(cwd, 'node_modules'));
   for (const [file, text] of Object.entries(FILES)) writeFileSync(path.join(cwd, file), text);
   const words = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json', '--maxWorkers=1'];
@@ -101,6 +109,7 @@ describe('a failure under vitest', () => {
     ['short.yaml', 'Run it again', '--config other/second.ts'],
     ['loaded', 'Replay it', '--config other/machine.ts'],
     ['machine', 'Replay it', '--config other/second.ts'],
+    ['linked', 'Replay it', '--config shared/index.ts'],
     ['wrong.yaml', 'Run it again', '--no-config'],
   ])('of %s is reproduced by the command printed after "%s"', async (name, label, words) => {
     const command = printed(name, label);

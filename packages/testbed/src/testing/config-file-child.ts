@@ -10,13 +10,16 @@ const ANSWER = 3;
 /** Loading a file runs it, so only those are tried that look like a config or a definition. */
 const SIGNS = [/\bdefault\b|module\.exports/, /seedraft|\bmachine\b|\bprotocol\b/];
 
-/** Follows the packages of a workspace, whose links lead out of node_modules, but no others. */
-const INSTALLED_OUTSIDE: Plugin = {
-  name: 'installed packages outside',
+/**
+ * Follows only the user's code, including the packages of a workspace, whose links lead out of
+ * node_modules. An image or a missing file would fail the whole build.
+ */
+const ONLY_USERS_CODE: Plugin = {
+  name: "only the user's code",
   setup(build) {
-    build.onResolve({ filter: /^[^./]/ }, async ({ path: name, pluginData, ...asked }) => {
-      if (pluginData === INSTALLED_OUTSIDE || path.isAbsolute(name)) return undefined;
-      const found = await build.resolve(name, { ...asked, pluginData: INSTALLED_OUTSIDE });
+    build.onResolve({ filter: /./ }, async ({ path: name, pluginData, ...asked }) => {
+      if (pluginData === ONLY_USERS_CODE || asked.kind === 'entry-point') return undefined;
+      const found = await build.resolve(name, { ...asked, pluginData: ONLY_USERS_CODE });
       const isUsers =
         /\.[cm]?[jt]sx?$/.test(found.path) && !found.external && whose(found.path) === 'user';
       return isUsers ? { path: found.path } : { path: name, external: true };
@@ -32,7 +35,7 @@ async function importsOf(testFile: string): Promise<string[]> {
     metafile: true,
     format: 'esm',
     platform: 'node',
-    plugins: [INSTALLED_OUTSIDE],
+    plugins: [ONLY_USERS_CODE],
     logLevel: 'silent',
   });
   const files = new Set(Object.values(metafile.outputs).flatMap((one) => one.entryPoint ?? []));
