@@ -45,27 +45,31 @@ import { describe } from 'vitest';
 import { calm, config } from './config.mjs';
 describe('a (suite)', () => testScenario(calm, { config, seeds: ${seeds}, out: 'seeds' }));`;
 
+/** fast-check 5 has no `check`, and its `assert` returns a promise. */
 const PROPERTY_TEST = `import * as fc from 'fast-check';
 import { defineMachine, simulate, table } from 'seedraft';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
 import 'seedraft/vitest';
 import { expect, test } from 'vitest';
 import { calm, config } from './config.mjs';
-test('shrinks', () => {
+const failureOf = async (property, options) => {
+  try { await fc.assert(property, options); } catch (error) { return error; }
+};
+test('shrinks', async () => {
   const passes = fc.property(fc.integer({ min: 1, max: 9 }), (seed) => { expect(simulate(config, calm, seed)).toPass(); });
-  const { failed, numShrinks } = fc.check(passes, { seed: 1, examples: [[9]] });
-  expect([failed, numShrinks > 0]).toEqual([true, true]);
+  const { message } = await failureOf(passes, { seed: 1, examples: [[9]] });
+  expect(message).toMatch(/Shrunk [1-9]/);
 }, 600_000);
-test('commands', () => {
+test('commands', async () => {
   const machine = defineMachine({
     state: () => ({ rows: table() }),
     commands: { add: { run: ({ rows }) => void rows.set('a', 1) } },
     invariants: { empty: ({ rows }) => !rows.has('a') },
   });
   const holds = fc.property(machineCommands(), (all) => void runCommands(machine, all));
-  const first = fc.check(holds, { seed: 1 });
-  const again = fc.check(holds, { seed: first.seed, path: first.counterexamplePath, endOnFailure: true });
-  expect(String(again.errorInstance)).toContain('empty');
+  const [, path] = /path: "(.*?)"/.exec((await failureOf(holds, { seed: 1 })).message);
+  const { cause } = await failureOf(holds, { seed: 1, path, endOnFailure: true });
+  expect(String(cause)).toContain('empty');
 }, 600_000);`;
 
 /** `bin` is the folder of the Node to use. */
