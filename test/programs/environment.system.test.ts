@@ -378,6 +378,14 @@ test('a derived key depends on every argument, also if it was derived before', (
       await print('scrypt', 8, options);
     }`));
 
+test("an error that a listener has handled is not blamed on its 'error' event", () =>
+  expect(
+    simulate(`import EventEmitter from 'events';
+      const error = new Error('lost');
+      new EventEmitter().on('error', () => {}).emit('error', error);
+      setTimeout(() => Promise.reject(error), 2000);`),
+  ).rejects.toThrow(/^(?!.*Emitted as).*comes from the EventEmitter/s));
+
 test.each([
   [
     `class Ledger extends EventEmitter {}

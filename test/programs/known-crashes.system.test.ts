@@ -27,6 +27,8 @@ const cutFor = (time) => ({
   workload: { for: '10s' },
   faults: [
     { at: '500ms', pause: 'bystander-1', for: '9s' },
+    // These must not crowd the lasting pause out of an explanation.
+    ...[600, 620, 640, 660, 680, 700].map((ms) => ({ at: `${ms}ms`, pause: 'b-1', for: '5ms' })),
     { at: '1500ms', partition: { from: 'a-1' }, for: time },
   ],
 });

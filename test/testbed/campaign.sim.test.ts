@@ -9,6 +9,7 @@ import { type CampaignOptions, runCampaign } from 'seedraft';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { FailureSaver } from '../../packages/testbed/src/campaign/failure-detail.ts';
 import { Threads } from '../../packages/testbed/src/campaign/threads.ts';
+import { Unreached } from '../../packages/testbed/src/campaign/unreached.ts';
 import { NO_CONFIG } from '../../packages/testbed/src/config/load.ts';
 
 afterEach(() => void vi.restoreAllMocks());
@@ -81,17 +82,26 @@ test('a run that is under way at the time limit is abandoned, and does not count
   expect([seeds, beyond]).toEqual([{ first: 1, last: 2 }, []]);
 });
 
-test('after the time limit only the first failure of a kind is saved', async () => {
+test('after the time limit only the first failure of a kind is saved, and after Ctrl-C none', async () => {
   const out = mkdtempSync(path.join(tmpdir(), 'seedraft-campaign-'));
   onTestFinished(() => rmSync(out, { recursive: true }));
   const failing = scenario('expect: violation S1\n');
   const { tally } = await campaign({ scenarios: [failing], seeds: { first: 1, last: 3 } });
-  const saved = async (hasTime) => {
+  const saved = async (hasTime, signal?) => {
     const saver = new FailureSaver(() => failing, out, NO_CONFIG, new Threads(false));
-    return (await saver.detail(tally.failures, () => hasTime)).map(({ folder }) => folder !== null);
+    const detailed = await saver.detail(tally.failures, () => hasTime, signal);
+    return detailed.map(({ folder }) => folder !== null);
   };
   expect(await saved(true)).toEqual([true, true, true]);
   expect(await saved(false)).toEqual([true, false, false]);
+  expect(await saved(true, AbortSignal.abort())).toEqual([false, false, false]);
+});
+
+test('a swarm is noted only if none of its runs has struck a fault', () => {
+  const unreached = new Unreached(['struck.yaml', 'idle.yaml', null]);
+  for (const [unit, faults] of [{ pause: 1 }, {}, {}, {}].entries())
+    unreached.take({ unit, tried: { faults } });
+  expect(unreached.notes).toEqual([expect.stringContaining('idle.yaml')]);
 });
 
 test('a failure in the second run of a seed is told, counted, and ends the campaign', async () => {
