@@ -41,7 +41,8 @@ const FILES = {
   'other/machine.ts': exported('3'),
   'other/second.ts': "import machine from './machine.js';\nexport default { machine };\n",
   'shared/package.json': '{ "name": "shared", "type": "module", "exports": "./index.ts" }',
-  'shared/index.ts': `import './logo.svg';\n${exported('5')}`,
+  'shared/index.ts': "import './logo.svg';\nexport { default } from './machine.ts';",
+  'shared/machine.ts': exported('5'),
   'shared/logo.svg': '<svg/>',
   'other/linked.test.ts': `${HEAD}
 import config from 'shared';
@@ -109,7 +110,7 @@ describe('a failure under vitest', () => {
     ['short.yaml', 'Run it again', '--config other/second.ts'],
     ['loaded', 'Replay it', '--config other/machine.ts'],
     ['machine', 'Replay it', '--config other/second.ts'],
-    ['linked', 'Replay it', '--config shared/index.ts'],
+    ['linked', 'Replay it', '--config shared/machine.ts'],
     ['wrong.yaml', 'Run it again', '--no-config'],
   ])('of %s is reproduced by the command printed after "%s"', async (name, label, words) => {
     const command = printed(name, label);
