@@ -156,6 +156,38 @@ describe('refused clients', () => {
     expect(leader.raft.status().uncommittedBytes).toBeLessThan(211_000 + 3 * bytes);
   });
 
+  test('get equal shares, although each retries only when a write of its own is committed', () => {
+    const leader = overloaded(20_000);
+    const { log } = leader.raft;
+    const owners = new Map();
+    const write = (client) => leader.write(20_000, client) && owners.set(log.lastIndex, client);
+    const committed = [];
+    leader.run(20_000, () => {
+      for (const client of [1, 2])
+        if (![...owners.values()].includes(client)) while (write(client));
+      for (const [index, client] of [...owners]) {
+        if (index > leader.raft.commitIndex) break;
+        owners.delete(index);
+        committed.push(client);
+        write(client);
+        write(client);
+      }
+    });
+    const late = committed.slice(-48);
+    expect(late).toHaveLength(48);
+    for (const client of [1, 2])
+      expect(late.filter((one) => one === client).length).toBeGreaterThanOrEqual(18);
+  });
+
+  test('that write little leave the rest of the queue to one that writes much', () => {
+    const leader = overloaded(20_000);
+    leader.run(5000, (elapsed) => {
+      leader.write(600, 2 + elapsed);
+      while (leader.write(20_000, 1));
+    });
+    expect(leader.raft.status().uncommittedBytes).toBeGreaterThan(130_000);
+  });
+
   test('that do not return leave the links busy, and soon hold no room', () => {
     const leader = overloaded(20_000);
     for (let client = 2; client < 50; client += 1) expect(leader.write(20_000, client)).toBe(false);

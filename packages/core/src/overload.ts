@@ -23,6 +23,12 @@ type SizeClass = 'small' | 'medium' | 'large';
 const SMALL_BYTES = 512;
 const MEDIUM_BYTES = 64 * 1024;
 
+/**
+ * Any client may fill this part of the queue. Otherwise the links would go idle beside many clients
+ * that write little.
+ */
+const UNSHARED_PART = 0.75;
+
 /** How long an overload must last before a handover, as a multiple of `electionTimeoutMax`. */
 const OVERLOAD_TIMEOUTS = 1.5;
 /**
@@ -54,6 +60,14 @@ export interface Overload extends Readonly<Record<SizeClass, number>> {
   readonly lateBytes: number;
   /** The refused clients of each size class, in the order of their first refusals. */
   readonly lines?: Readonly<Partial<Record<SizeClass, readonly Turn[]>>>;
+  /** The newest entries of each size class that were admitted during the overload. */
+  readonly admitted?: Readonly<Partial<Record<SizeClass, readonly Admission[]>>>;
+}
+
+interface Admission {
+  readonly client: number;
+  readonly size: number;
+  readonly index: Index;
 }
 
 /** A refused client's place in line. It lapses unless the client keeps retrying. */
@@ -68,7 +82,10 @@ interface Turn {
   readonly wasOvertaken: boolean;
 }
 
-/** Bounds the work for one proposal. Further clients wait behind these in no order. */
+/**
+ * Bounds the work for one proposal. Further clients wait behind these in no order, and older entries
+ * count for no client's share.
+ */
 const MAX_TURNS = 256;
 
 /**
@@ -144,7 +161,9 @@ function detectOverload(raft: RaftState): Overload | undefined {
  * idle.
  *
  * Room is kept for the clients that were refused earlier. Otherwise it would always go to the one
- * whose write has just been committed, since that client learns of it first.
+ * whose write has just been committed, since that client learns of it first. For
+ * the same reason a client would keep whatever part of the queue it has once got, so each gets an
+ * equal share.
  */
 export function admit(raft: RaftState, size: number, client: number): boolean {
   const overload = detectOverload(raft);
@@ -158,8 +177,17 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
   const kept = ahead.reduce((sum, one) => sum + one.size, 0);
   const margin = own?.wasOvertaken ? 2 * size : size;
   const hasTurn = queued + kept <= queueLimit(raft) + margin;
+  const admitted = (overload.admitted?.[sizeClass] ?? []).filter(
+    ({ index }) => index > raft.commitIndex,
+  );
+  const held = admitted.reduce((sum, one) => sum + (one.client === client ? one.size : 0), 0);
+  const clients = new Set([...line, ...admitted].map((one) => one.client)).add(client).size;
+  const isWithinShare =
+    held === 0 ||
+    queued <= UNSHARED_PART * queueLimit(raft) ||
+    clients * (held + size) <= queueLimit(raft) + size + margin;
   // The links do not go idle for a client that may never return.
-  const isAdmitted = hasTurn || queued <= shortQueue(raft) + size;
+  const isAdmitted = (hasTurn && isWithinShare) || queued <= shortQueue(raft) + size;
 
   let next = line.filter((one) => one !== own);
   if (!isAdmitted) {
@@ -168,11 +196,12 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
     const turn = { client, size, until, wasOvertaken: own?.wasOvertaken ?? false };
     next = [...ahead, turn, ...next.slice(ahead.length)].slice(0, MAX_TURNS);
   } else if (!hasTurn) next[0] = { ...next[0]!, wasOvertaken: true };
-  else if (own === undefined) return true;
+  if (isAdmitted) admitted.push({ client, size, index: raft.log.lastIndex + 1 });
   raft.overload = {
     ...overload,
     refusedAfter: isAdmitted ? overload.refusedAfter : overload.committedBytes,
     lines: { ...overload.lines, [sizeClass]: next },
+    admitted: { ...overload.admitted, [sizeClass]: admitted.slice(-MAX_TURNS) },
   };
   return isAdmitted;
 }
