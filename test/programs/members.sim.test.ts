@@ -34,6 +34,7 @@ const BUGS = [
   'JOIN-REDIALS',
   'MAJORITY-UNGUARDED',
   'STAYS-BEHIND-BALANCER',
+  'NEW-WRITES-FIRST',
 ];
 const playWith = membersWithAnyOf(PROGRAMS.filter(({ id }) => BUGS.includes(id)));
 const scenarioNamed = (wanted) =>
@@ -117,6 +118,9 @@ test('a mistyped id does not stop the cluster', () =>
 
 test('a client behind a load balancer leaves a member that is cut off', () =>
   findsAndPasses('STAYS-BEHIND-BALANCER', 'cut-off', 1, /has had no answer since/, BRIEFLY));
+
+test("a client's new writes wait behind its refused ones", () =>
+  findsAndPasses('NEW-WRITES-FIRST', 'imports', 2, /later writes ended before/));
 
 test('members can be stopped while they start, also if slow DNS delays that', async () => {
   const faults = [

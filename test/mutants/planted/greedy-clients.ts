@@ -3,9 +3,45 @@ import type { ProgramMutant } from '../mutant.ts';
 
 const file = 'test/node/greedy-clients.system.test.ts';
 const LIVE = 'test/server/machines/slow-live-queries.system.test.ts';
+const MEMBERS = 'test/programs/members.sim.test.ts';
+const OVERLOAD = 'test/core/overload.test.ts';
 const QUEUE = 'packages/wire/src/send-queue.ts';
 
 export const GREEDY_CLIENTS: readonly ProgramMutant[] = [
+  {
+    id: 'NEW-WRITES-FIRST',
+    title: "a client's new writes overtake its refused ones",
+    file: 'packages/client/src/engine/outbox.ts',
+    find: 'if (this.refused.holdNew(unit)) return true;',
+    replace: 'if (this.#begunWrites < 0 && this.refused.holdNew(unit)) return true;',
+    also: [
+      {
+        file: 'packages/client/src/engine/refused-writes.ts',
+        find: 'place <= unit.place) + 1',
+        replace: 'place <= Infinity) + 1',
+      },
+    ],
+    rule: 'no write of an import starves',
+    test: { file: MEMBERS, name: "a client's new writes wait behind its refused ones" },
+  },
+  {
+    id: 'NO-ROOM-KEPT',
+    title: 'an overloaded leader keeps no room for the clients that it has refused',
+    file: 'packages/core/src/overload.ts',
+    find: 'sum + one.size, 0);',
+    replace: 'sum + 0 * one.size, 0);',
+    rule: 'no write of an import starves',
+    test: { file: OVERLOAD, name: 'get their turns' },
+  },
+  {
+    id: 'SHARE-KEPT',
+    title: "a client keeps the part of an overloaded leader's queue that it has once got",
+    file: 'packages/core/src/overload.ts',
+    find: '    held === 0 ||',
+    replace: '    held >= 0 ||',
+    rule: 'no write of an import starves',
+    test: { file: OVERLOAD, name: 'get equal shares' },
+  },
   {
     id: 'READS-AT-ONCE',
     title: 'a member answers all reads of a connection whose replies are unsent',

@@ -14,6 +14,7 @@ import { serveBucket } from './bucket.ts';
 import { CHECKS, FIRST_CHECKS } from './checks.ts';
 import { coordinate, exposeWatched } from './client/coordination.ts';
 import { pick } from './client/draw.ts';
+import { drawImport } from './client/imports.ts';
 import { meetOtherClusters } from './client/other-clusters.ts';
 import { pipelinedQuery } from './client/pipelining.ts';
 import { drawRound, type Round, roundOf, runTasks, titleOf, withClients } from './client/round.ts';
@@ -26,6 +27,7 @@ import {
   BUCKET,
   DEMOTIONS,
   HTTP_PORT,
+  IMPORTS,
   isBalanced,
   isJoining,
   isPlain,
@@ -110,11 +112,11 @@ export default async function iterate({
   client,
   visit: iteration,
 }: ClientIteration): Promise<void> {
-  if (isTimed(scenario)) {
+  if (isTimed(scenario) || scenario === IMPORTS) {
     // The first call of `iterate` runs all the rounds. Later calls do nothing, because the rounds'
     // time limits assume that there is no other traffic.
     if (iteration > 1) return;
-    const runRounds = drawTimedRounds(scenario);
+    const runRounds = scenario === IMPORTS ? drawImport() : drawTimedRounds(scenario);
     // Start with a simple call. The first run of `seedraft fuzz` is short, and a run counts as
     // inconclusive unless an operation succeeds.
     await readOrWrite(client, iteration);

@@ -20,6 +20,7 @@ import {
   BALANCER,
   BUCKET,
   CUT_OFF,
+  IMPORTS,
   isBalanced,
   isJoining,
   isPlain,
@@ -87,7 +88,7 @@ const { native: _, ...api } = PORTS;
 const MOVING = MEMBERS.at(-1);
 
 function drawSettings({ machine, start, pick, scenario }: MemberStart): Settings {
-  if (isTimed(scenario) || scenario === OTHER_CLUSTERS) return {};
+  if (isTimed(scenario) || scenario === OTHER_CLUSTERS || scenario === IMPORTS) return {};
   const hosts = isBalanced(scenario) ? [BALANCER] : MEMBERS.filter((one) => one !== machine);
   const others = hosts.map((one) => `${one}:${PORTS.native}`);
   // No client can resolve the second name, as behind a forwarded port.
@@ -141,6 +142,7 @@ export default defineConfig({
     "without a fault, calls end within a multiple of their bytes' time": lacks('late'),
     'a client that keeps reading is not cut off': lacks('cut'),
     'after an overload the cluster is soon as quick as before': lacks('backlog'),
+    'no write of an import starves': lacks('starved'),
     'calls have the right results, and fail only under faults': lacks('wrongResult'),
     "no query overtakes its connection's commands": lacks('overtaking'),
     // Each reply must be valid in the protocol that the client used, such as HTTP or Redis.
@@ -172,6 +174,7 @@ export default defineConfig({
     ...coordination.sometimes,
     'a large value crosses slow links': ({ exposed }) =>
       exposed['client-1']?.isLargeValueStored === true,
+    'an import ends': ({ exposed }) => exposed['client-1']?.hasImported === true,
     'a query follows a command during a write': ({ exposed }) =>
       exposed['client-1']?.hasPipelined === true,
     'a client meets another cluster of the same name': ({ exposed }) =>

@@ -32,6 +32,8 @@ export const isPlain = (scenario = ''): boolean =>
 export const isShort = (scenario = ''): boolean => isPlain(scenario) || scenario === MIXED;
 /** The scenario in which the client often sends a query without awaiting the command before it. */
 export const PIPELINING = 'pipelining';
+/** The scenario in which more large writes are in flight than the members' links can queue. */
+export const IMPORTS = 'imports';
 /** The scenario in which several clusters have the same name. They use the `SPARE_` ports below. */
 export const OTHER_CLUSTERS = 'other-clusters';
 export const SPARE_PEER_PORTS = { own: 7200, stranger: 7210 };

@@ -2,6 +2,7 @@
 import {
   CUT_OFF,
   DEMOTIONS,
+  IMPORTS,
   JOBS_PORT,
   MIXED,
   OTHER_CLUSTERS,
@@ -123,4 +124,5 @@ export const LONG_SCENARIOS: Scenarios = [
   },
   { name: OTHER_CLUSTERS, workload: { clients: 1, rate: 5, for: '35s' }, liveness: false },
   { name: 'members', swarm: 'all', workload: { clients: 6, rate: 60, for: '20s' } },
+  { name: IMPORTS, workload: { clients: 1, rate: 1, for: '35s' }, liveness: false },
 ];

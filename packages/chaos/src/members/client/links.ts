@@ -31,7 +31,7 @@ export interface Allowance {
   readonly isOverload: boolean;
 }
 
-const MEGABIT = 125;
+export const MEGABIT = 125;
 /**
  * Sizes of a link's queue. A tunnel may buffer several MB, which hides the link's speed from the
  * sender.
