@@ -1,7 +1,7 @@
 /** The metrics of a member that has done nothing. */
 import type { NodeMetrics } from 'seedraft/node';
+import type { BackupMetrics } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
-import type { BackupMetrics } from '../../packages/server/src/serve/backup-schedule.ts';
 
 const NO_TIMES = { boundsMilliseconds: [1], counts: [0, 0], count: 0, sumMilliseconds: 0 };
 const NO_BYTES = { bytesReceived: 0, bytesSent: 0, framesReceived: 0, framesSent: 0, writes: 0 };
@@ -69,6 +69,7 @@ export const NO_METRICS = {
     cpuUserMicroseconds: 0,
     cpuSystemMicroseconds: 0,
     turnsTotal: 0,
+    stalledMillisecondsTotal: {},
     turn: NO_TIMES,
   },
 } as unknown as NodeMetrics;

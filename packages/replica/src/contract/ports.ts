@@ -1,5 +1,5 @@
 /**
- * The four ports of a member. The simulator connects them to a simulated network and disk, the
+ * The ports of a member. The simulator connects them to a simulated network and disk, the
  * production node to TCP and classic-level. Calls to a port return at once; the driver reports
  * their completion through a method of the replica.
  */
