@@ -4,6 +4,7 @@
  */
 import { parseFrame } from '#frames';
 import { locationOf } from '../engine/stop-reason.ts';
+import { callingLibrary } from '../time/ambient.ts';
 import { current, type HostUse } from '../time/host.ts';
 import { asHandler } from './handler-logs.ts';
 
@@ -48,6 +49,9 @@ export class HostUses {
     if (kind === 'time zone' || kind === 'locale') this.local += 1;
     this.warn(`${current.handler} ${called} ${kind}`, () => {
       const subject = culpritOf(use);
+      const library = kind === 'environment' ? callingLibrary(callerOf(use)) : null;
+      if (subject !== null && library !== null)
+        return `${subject} calls the package ${library}, which uses ${called}. Give all members the same value, or none`;
       return subject && `${subject} uses ${called}, ${HOST_ADVICE[kind]}`;
     });
   }

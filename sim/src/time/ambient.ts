@@ -2,6 +2,7 @@
  * Traps for functions of the host that would make a run unrepeatable: time, random numbers, timers
  * and system information. They throw while a run executes, and work normally otherwise.
  */
+import { framesIn, packageAround } from '#frames';
 import { current, HOSTS, setHostTraps } from './host.ts';
 
 /** Thrown when a trapped function is called. */
@@ -10,12 +11,21 @@ export class AmbientAccess extends Error {
   readonly called: string;
 
   constructor(name: string) {
+    const library = withAmbient(() => callingLibrary(new Error()));
     super(
-      `${name} was called during a simulated run: take time and random values from the run instead`,
+      library === null
+        ? `${name} was called during a simulated run: take time and random values from the run instead`
+        : `${name} was called during a simulated run, by the package ${library}: see "Libraries that use the clock or random numbers" in docs/fuzzing/properties.md`,
     );
     this.name = 'AmbientAccess';
     this.called = name;
   }
+}
+
+/** Returns the package that made a trapped call, unless the user's own code made it. */
+export function callingLibrary({ stack }: Error): string | null {
+  const caller = framesIn(stack).find(({ owner }) => owner === 'user' || owner === 'library');
+  return caller?.owner === 'library' ? packageAround(caller.file) : null;
 }
 
 const TIMERS = ['setTimeout', 'setInterval', 'setImmediate'];

@@ -106,7 +106,7 @@ export class Session {
       return { create: create as Definition['create'], reload: traced, bundle };
     }
     throw new UsageError(
-      `${file} has no tables. Give its state a table(), or run it with: ${commandLine('cluster', 'up', '--machine', file)}`,
+      `${file} has no tables, and dev runs only a definition with a table() in its state. Run any other machine with: ${commandLine('cluster', 'up', '--machine', file)}`,
     );
   }
 
