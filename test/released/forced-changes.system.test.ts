@@ -30,7 +30,7 @@ async function startDegraded({ createNode }) {
   const [dead, healthy] = nodes.filter((node) => node !== leader);
   await dead.stop();
   const run = (...words) =>
-    runInProcess({}, 'member', ...words, '--endpoints', leader.clientAddress, '--timeout', '60s');
+    runInProcess({}, ...words, '--endpoints', leader.clientAddress, '--timeout', '60s');
   return { leader, dead, healthy, run };
 }
 
@@ -52,11 +52,11 @@ withRelease('every caller reads the refusal, and its remedy makes the change', a
     refusal,
   );
   await expect(healthy.leave()).rejects.toMatchObject(refusal);
-  expect(await run('remove', `${healthy.id}`)).toMatchObject({
+  expect(await run('member', 'remove', `${healthy.id}`)).toMatchObject({
     stderr: expect.stringContaining(cause),
   });
 
-  const forced = run('remove', `${healthy.id}`, '--force');
+  const forced = run('member', 'remove', `${healthy.id}`, '--force');
   await untilRemoved(leader, healthy);
   await leader.stop();
   expect((await forced).stderr).not.toContain(cause);
@@ -64,6 +64,6 @@ withRelease('every caller reads the refusal, and its remedy makes the change', a
 
 withRelease('a leader of 0.8.0 takes a forced change', async () => {
   const { leader, dead, run } = await startDegraded(old);
-  expect(await run('remove', `${dead.id}`, '--force')).toMatchObject({ code: 0 });
+  expect(await run('member', 'remove', `${dead.id}`, '--force')).toMatchObject({ code: 0 });
   await untilRemoved(leader, dead);
 });

@@ -51,7 +51,7 @@ test('learners become voters by a join, a promotion or a replacement, and one of
   expect(await onceCaughtUp('member promote 3')).toBe('member 3 is a voter\n');
   const four = await learner('four');
   expect((await roles()).slice(2)).toEqual(['three voter', 'four learner']);
-  expect(await onceCaughtUp('member replace 3 4')).toBe('member 4 has replaced member 3\n');
+  expect(await onceCaughtUp('member replace 3 4 --force')).toBe('member 4 has replaced member 3\n');
   await expect.poll(roles).toEqual(['n1 voter', 'two voter', 'four voter']);
 
   const { index } = await json(`snapshot --at ${two.clientAddress} --json`);
