@@ -97,6 +97,29 @@ test('snapshots of one chunk get a note', () => {
   expect(oneChunkLines(sometimes).join()).toContain('no snapshot had a second chunk');
 });
 
+test('a second chunk that only new rows have made does not silence that note', () => {
+  class Live extends Counters {
+    applied = 0;
+    apply(...given) {
+      this.applied += 1;
+      return super.apply(...given);
+    }
+    *snapshot() {
+      const { applied } = this;
+      yield [...this.counts];
+      if (this.applied > applied) yield [];
+    }
+    restore(chunks) {
+      this.counts = new Map([...chunks].flat());
+    }
+  }
+  const note = withSomeSeed('a late chunk', '1', (seed) => {
+    const { sometimes } = run(plan(seed), { own: counters({ machine: () => new Live() }) });
+    return oneChunkLines(sometimes).find((line) => line.includes('except after a command'));
+  });
+  expect(note).toContain('no snapshot had a second chunk');
+});
+
 test('the directories of a killed process are removed by the next one, and no others', () => {
   const env = { ...process.env, TMPDIR: temporaryFolder() };
   const create = (then, first = '') => {

@@ -123,6 +123,7 @@ class CheckedClass implements SampledMachine {
   /** The latest step that this member has executed. */
   readonly #own: Position = { index: 0, ordinal: 0 };
   #index = 0;
+  #commands = 0;
   /** The method that runs, and its command or query. */
   #method = '';
   #request: unknown;
@@ -151,6 +152,7 @@ class CheckedClass implements SampledMachine {
 
   apply(command: unknown, context: ApplyContext): unknown {
     this.#index = context.index;
+    this.#commands += 1;
     this.#digest = null;
     return this.#step((isFirst) => {
       const answer = this.#answer('apply', command, () => this.machine.apply(command, context));
@@ -169,12 +171,17 @@ class CheckedClass implements SampledMachine {
 
   snapshot(): Iterator<unknown> {
     const chunks = this.#snapshot();
+    const commands = this.#commands;
     let count = 0;
+    let kind: string = CLASS_COUNTS.oneChunk;
     return {
       next: () => {
         const chunk = this.#chunk(chunks);
-        if (chunk.done && count < 2) this.#count(CLASS_COUNTS.oneChunk);
-        else if (!chunk.done && ++count === 2) this.#count(CLASS_COUNTS.moreChunks);
+        if (chunk.done) this.#count(kind);
+        else if (++count > 1) {
+          const isLate = count === 2 && this.#commands > commands;
+          kind = isLate ? CLASS_COUNTS.lateChunk : CLASS_COUNTS.moreChunks;
+        }
         return chunk;
       },
       return: () => this.#end('snapshot', chunks),

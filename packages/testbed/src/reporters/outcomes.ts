@@ -66,8 +66,10 @@ export function mostlyFailedLines(outcomes: readonly OperationOutcomes[] = []): 
 /** Simulated states are small, so the code that makes and reads further chunks may never run. */
 export function oneChunkLines(counts: RunResult['sometimes']): string[] {
   if (!counts[CLASS_COUNTS.oneChunk] || counts[CLASS_COUNTS.moreChunks]) return [];
-  const warning =
-    'no snapshot had a second chunk, so no command ran between two chunks. If a larger state has several, give the size of a chunk to the constructor, and set it to one row in the config.';
+  const untested = counts[CLASS_COUNTS.lateChunk]
+    ? 'no snapshot had a second chunk, except after a command that may have added its rows'
+    : 'no snapshot had a second chunk, so no command ran between two chunks';
+  const warning = `${untested}. If a larger state has several, give the size of a chunk to the constructor, and set it to one row in the config.`;
   return caveatLines({ warnings: [warning] });
 }
 
