@@ -2,7 +2,7 @@
  * Proves what a leader does when its links cannot carry the load: which entries it refuses, when it
  * transfers leadership and when it must not, and how it backs off after a transfer.
  */
-import { defaultConfig, entrySize } from 'seedraft/core';
+import { defaultConfig, entrySize, Raft } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
 import { append, Subject } from './subject.ts';
 
@@ -321,4 +321,12 @@ describe('after a handover', () => {
     });
     expect(minutes).toEqual([2, 4]);
   });
+});
+
+test('restores a state of 0.8.0, whose fields for overload are absent or undefined', () => {
+  const { raft } = new Leader({ hasReceipts: false });
+  const { backoff, ...state } = raft.state();
+  const old = { ...state, overload: undefined, queueSample: undefined };
+  expect(Raft.restore(old).digest()).toEqual(raft.digest());
+  expect(Raft.restore(old).state()).toStrictEqual({ ...state, backoff });
 });

@@ -134,9 +134,9 @@ function queueLimit(raft: RaftState): number {
 }
 
 /** Returns the current period of overload, if any. One begins when the queue exceeds its limit. */
-function detectOverload(raft: RaftState): Overload | undefined {
-  if (raft.overload !== undefined) return raft.overload;
-  if (isQueueShort(raft) || raft.uncommittedBytes <= queueLimit(raft)) return undefined;
+function detectOverload(raft: RaftState): Overload | null {
+  if (raft.overload !== null) return raft.overload;
+  if (isQueueShort(raft) || raft.uncommittedBytes <= queueLimit(raft)) return null;
   const { now, log } = raft;
   raft.overload = {
     since: now,
@@ -167,7 +167,7 @@ function detectOverload(raft: RaftState): Overload | undefined {
  */
 export function admit(raft: RaftState, size: number, client: number): boolean {
   const overload = detectOverload(raft);
-  if (overload === undefined) return true;
+  if (overload === null) return true;
   const { now, config } = raft;
   const sizeClass = classOf(size);
   const queued = overload[sizeClass];
@@ -207,7 +207,7 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
 }
 
 export function noteQueued(raft: RaftState, size: number): void {
-  if (raft.overload === undefined) return;
+  if (raft.overload === null) return;
   const overload = { ...raft.overload };
   overload[classOf(size)] += size;
   overload.largestEntry = Math.max(overload.largestEntry, size);
@@ -217,7 +217,7 @@ export function noteQueued(raft: RaftState, size: number): void {
 
 /** Call this before commitIndex moves to `index`, with `uncommittedBytes` already reduced. */
 export function noteCommitted(raft: RaftState, index: Index): void {
-  if (raft.overload === undefined) return;
+  if (raft.overload === null) return;
   const overload = { ...raft.overload };
   for (const entry of raft.log.slice(raft.commitIndex + 1, index)) {
     const size = entrySize(entry);
@@ -226,7 +226,7 @@ export function noteCommitted(raft: RaftState, index: Index): void {
   }
   // If the leader has refused a write, a short queue does not end the overload yet, because the
   // clients may be about to retry.
-  raft.overload = isBusy(raft) || overload.refusedAfter >= 0 ? overload : undefined;
+  raft.overload = isBusy(raft) || overload.refusedAfter >= 0 ? overload : null;
 }
 
 function isBusy(raft: RaftState): boolean {
@@ -237,10 +237,10 @@ function isBusy(raft: RaftState): boolean {
 export function checkOverload(raft: RaftState): boolean {
   sampleQueue(raft);
   const overload = detectOverload(raft);
-  if (overload === undefined) return false;
+  if (overload === null) return false;
   const { now, config } = raft;
   if (!isBusy(raft)) {
-    if (now - overload.busyAt >= config.electionTimeoutMax) raft.overload = undefined;
+    if (now - overload.busyAt >= config.electionTimeoutMax) raft.overload = null;
     return false;
   }
   raft.overload = { ...overload, busyAt: now };
@@ -279,19 +279,18 @@ function isEnding(raft: RaftState, { committedBytes, refusedAfter }: Overload): 
 
 function sampleQueue(raft: RaftState): void {
   const { queueSample: sample, now, config } = raft;
-  if (sample !== undefined && raft.commitIndex < sample.lastIndex) {
+  if (sample !== null && raft.commitIndex < sample.lastIndex) {
     if (raft.confirmedRound < sample.round)
       raft.queueSample = { ...sample, heartbeats: sample.heartbeats + 1 };
     return;
   }
   if (isQueueShort(raft)) {
-    if (sample !== undefined) raft.queueSample = undefined;
+    raft.queueSample = null;
     return;
   }
 
   const wasDelayed =
-    sample !== undefined &&
-    sample.heartbeats * config.heartbeatInterval >= config.electionTimeoutMin;
+    sample !== null && sample.heartbeats * config.heartbeatInterval >= config.electionTimeoutMin;
   const rate = wasDelayed ? Math.floor(sample.bytes / (now - sample.at)) : UNLIMITED_RATE;
   raft.queueSample = {
     at: now,
@@ -304,8 +303,8 @@ function sampleQueue(raft: RaftState): void {
 }
 
 export function forgetQueue(raft: RaftState): void {
-  if (raft.overload !== undefined) raft.overload = undefined;
-  if (raft.queueSample !== undefined) raft.queueSample = undefined;
+  raft.overload = null;
+  raft.queueSample = null;
 }
 
 /**
@@ -313,7 +312,7 @@ export function forgetQueue(raft: RaftState): void {
  * lead. If it is elected anyway, it stays leader, because all members may be equally overloaded.
  */
 export function isBackingOff({ backoff, now }: RaftState): boolean {
-  return backoff !== undefined && now < backoff.until;
+  return backoff !== null && now < backoff.until;
 }
 
 /**
@@ -323,7 +322,7 @@ export function isBackingOff({ backoff, now }: RaftState): boolean {
 export function beginBackoff(raft: RaftState): void {
   const { backoff: last, now, config } = raft;
   const length =
-    last !== undefined && now < last.until + last.length
+    last !== null && now < last.until + last.length
       ? Math.min(2 * last.length, MAX_BACKOFF * config.electionTimeoutMax)
       : FIRST_BACKOFF * config.electionTimeoutMax;
   raft.backoff = { until: now + length, length };

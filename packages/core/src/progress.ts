@@ -73,16 +73,13 @@ export class Progress {
   snapshotSent = 0;
   /** When a snapshot chunk, or entries read from disk, were last sent or reported as arriving. */
   sentAt: number = -Infinity;
+  /** The measured speed of the link to this follower, from its first Receipt on. */
+  link: MeasuredLink | null = null;
   /**
-   * The measured speed of the link to this follower. `declare` keeps the property absent until the
-   * first Receipt, since one more property would change the hashes of saved simulator runs.
+   * True if this follower has a higher priority than the leader, but declined a leadership transfer
+   * because it was not ready.
    */
-  declare link?: MeasuredLink;
-  /**
-   * Set if this follower has a higher priority than the leader, but declined a leadership transfer
-   * because it was not ready. Like `link`, the property is absent until needed.
-   */
-  declare hasDeclined?: true;
+  hasDeclined = false;
 
   /** Catch-up rounds of a learner (dissertation 4.2.1). */
   catchUpTarget: Index;

@@ -145,11 +145,10 @@ export function handleForwardProposal(raft: RaftState, rpc: ForwardProposal): vo
 function isFirstCopy(raft: RaftState, rpc: ForwardProposal): boolean {
   const { from } = rpc;
   for (const id of rpc.queued ?? []) {
-    raft.forwardQueued ??= [];
     if (isFirstSeen(raft, { from, id })) raft.forwardQueued.push({ from, id });
   }
-  const at = raft.forwardQueued?.findIndex((one) => one.from === from && one.id === rpc.id) ?? -1;
-  if (at !== -1) raft.forwardQueued!.splice(at, 1);
+  const at = raft.forwardQueued.findIndex((one) => one.from === from && one.id === rpc.id);
+  if (at !== -1) raft.forwardQueued.splice(at, 1);
   return at !== -1 || isFirstSeen(raft, rpc);
 }
 

@@ -61,7 +61,7 @@ function postponeForwarded(raft: RaftState): void {
  * So no message delays heartbeats and reads for longer than that interval.
  */
 export function batchBytes({ config }: RaftState, { link }: Progress): number {
-  if (link === undefined) return config.maxAppendBytes;
+  if (link === null) return config.maxAppendBytes;
   return Math.min(config.maxAppendBytes, link.rate * config.heartbeatInterval);
 }
 
@@ -70,7 +70,7 @@ export function batchBytes({ config }: RaftState, { link }: Progress): number {
  * trip is shorter than that, so further bytes would only queue up in the network.
  */
 export function windowBytes({ config }: RaftState, { link }: Progress): number {
-  if (link === undefined) return config.maxInflightBytes;
+  if (link === null) return config.maxInflightBytes;
   return Math.min(config.maxInflightBytes, link.rate * config.electionTimeoutMax);
 }
 
@@ -80,7 +80,7 @@ export function windowBytes({ config }: RaftState, { link }: Progress): number {
  */
 export function noteAcknowledged(raft: RaftState, progress: Progress, bytes: number): void {
   const { link } = progress;
-  if (link === undefined) return;
+  if (link === null) return;
   const acknowledged = link.acknowledged + bytes;
   progress.link =
     acknowledged < windowBytes(raft, progress)

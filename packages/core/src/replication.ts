@@ -217,7 +217,7 @@ function acceptAcknowledgement(raft: RaftState, progress: Progress, matchIndex: 
     if (!isNews && progress.paused && raft.log.isStored(progress.nextIndex)) return;
     // The reply may be to a heartbeat, with the probe's entries still in transit. On a slow link,
     // avoid sending them again.
-    if (progress.link !== undefined && progress.inflightCount > 0) progress.continueAfterProbe();
+    if (progress.link !== null && progress.inflightCount > 0) progress.continueAfterProbe();
     else progress.becomeReplicate(Math.max(progress.nextIndex, progress.matchIndex + 1));
   } else if (progress.state === 'snapshot' && progress.matchIndex >= raft.log.baseIndex) {
     progress.becomeProbe(progress.matchIndex + 1);

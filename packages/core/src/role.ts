@@ -69,7 +69,7 @@ export function becomeLeader(raft: RaftState): void {
   raft.leaseSurrendered = false;
   raft.ledTerm = raft.currentTerm;
   raft.forwardSeen = [];
-  raft.forwardQueued?.splice(0);
+  raft.forwardQueued = [];
   raft.nextPreferenceAt = raft.now + raft.config.electionTimeoutMax;
   raft.uncommittedBytes = raft.log.bytesBetween(raft.commitIndex + 1, raft.log.lastIndex);
   raft.aboveHighWater = false;

@@ -125,44 +125,69 @@ export const SELF = -1;
  */
 export const REQUESTS_PER_BOOT = 0x200000;
 
+/**
+ * Each heading names the file whose rules the fields belong to. A start (recovery.ts) and a change
+ * of role (role.ts) also set fields of other files. The object is flat, since `forkState` copies
+ * one level. Times are milliseconds of this member's clock.
+ */
 export class RaftState {
-  // ---- built with
+  // ---- raft.ts: what the driver has told this member
   readonly id: MemberId;
   config: RaftConfig;
   readonly seed: Seed;
-
-  // ---- Figure 2, persistent state
-  currentTerm: Term = 0;
-  votedFor: MemberId = 0;
-  log: Log = new Log(0, 0);
-  /** The latest snapshot this member could send. */
-  snapshot: SnapshotMetadata | null = null;
-  /**
-   * A stack of configurations, from the latest compacted one on, and the indexes of their entries.
-   */
-  configurations: Configuration[] = [EMPTY_CONFIGURATION];
-  configurationIndexes: Index[] = [0];
-
-  // ---- Figure 2, volatile state
-  role: Role = 'follower';
-  leader: MemberId = 0;
-  commitIndex: Index = 0;
+  now: number;
+  /** Figure 2, volatile state. */
   lastApplied: Index = 0;
+
+  // ---- role.ts: the term, the role, and the election timer
+  /** Figure 2, persistent state. */
+  currentTerm: Term = 0;
+  /** Figure 2, persistent state. */
+  votedFor: MemberId = 0;
+  role: Role = 'follower';
+  roleReason = 'started';
+  leader: MemberId = 0;
+  lastLeaderContact: number = -Infinity;
+  /** The last term that this member led since its boot, or 0. */
+  ledTerm: Term = 0;
+  /** At a leader, the index of this term's no-op. */
+  termStartIndex: Index = 0;
+  electionTimeout = 0;
+  electionDeadline: number = Infinity;
+  /** Number of timeouts drawn so far. */
+  drawOrdinal = 0;
+
+  // ---- election.ts: asking for votes, and granting them
+  votesGranted: MemberId[] = [];
+  /**
+   * Consecutive election timeouts without a leader, by which the effect of priorities decreases.
+   */
+  leaderlessTimeouts = 0;
+  /** Promises made before the last boot may still support a lease. */
+  refuseVotesUntil: number = -Infinity;
+
+  // ---- append.ts: the log, and a leader's queue of uncommitted entries
+  /** Figure 2, persistent state. */
+  log: Log = new Log(0, 0);
+  uncommittedBytes = 0;
+  aboveHighWater = false;
+
+  // ---- replication.ts: what a follower has told its leader
+  /** The log is known to equal the leader's up to here, in this term. */
+  matchedIndex: Index = 0;
+  /** The highest round answered to the current leader. */
+  echoedRound = 0;
+
+  // ---- heartbeat.ts: a leader's timer
+  heartbeatDeadline: number = Infinity;
+
+  // ---- commit.ts: committed entries
+  /** Figure 2, volatile state. */
+  commitIndex: Index = 0;
   /** Entries up to here were delivered in `commits`. */
   deliveredIndex: Index = 0;
-  roleReason = 'started';
 
-  // ---- derived from the configuration in force (tracker.ts)
-  incomingVoters: readonly MemberId[] = [];
-  outgoingVoters: readonly MemberId[] = [];
-  /** A leader's followers, sorted by id; empty for other roles. */
-  peers: Progress[] = [];
-  incomingSlots: readonly number[] = [];
-  outgoingSlots: readonly number[] = [];
-  /** A voter in some configuration from the latest committed one onward (dissertation 4.2.2). */
-  electable = false;
-
-  // ---- durability (durability.ts)
+  // ---- durability.ts: writes, and the messages that wait for them
   issuedSeq = 0;
   persistedSeq = 0;
   durableTerm: Term = 0;
@@ -171,88 +196,88 @@ export class RaftState {
   outstanding: OutstandingWrite[] = [];
   held: HeldMessage[] = [];
   diskFull = false;
-  /** The reaction to a slow disk is not repeated before this time. */
-  diskCheckAt: number = -Infinity;
   stopped = false;
+
+  // ---- repair.ts: a log that has lost entries
   /** The index up to which entries that were once durable are missing, or 0. */
   repairUntil: Index = 0;
   repair: Repair | null = null;
 
-  // ---- time (milliseconds of this member's clock)
-  now: number;
-  electionTimeout = 0;
-  electionDeadline: number = Infinity;
-  /** Number of timeouts drawn so far. */
-  drawOrdinal = 0;
+  // ---- tracker.ts: configurations, and what follows from the one in force
   /**
-   * Consecutive election timeouts without a leader, by which the effect of priorities decreases.
+   * A stack of configurations, from the latest compacted one on, and the indexes of their entries.
    */
-  leaderlessTimeouts = 0;
-  lastLeaderContact: number = -Infinity;
-  /** Leases: promises made before the last boot may still support a lease. */
-  refuseVotesUntil: number = -Infinity;
-  heartbeatDeadline: number = Infinity;
+  configurations: Configuration[] = [EMPTY_CONFIGURATION];
+  configurationIndexes: Index[] = [0];
+  incomingVoters: readonly MemberId[] = [];
+  outgoingVoters: readonly MemberId[] = [];
+  /**
+   * A leader's followers, sorted by id, each with the nextIndex and matchIndex of Figure 2. Other
+   * roles have none.
+   */
+  peers: Progress[] = [];
+  incomingSlots: readonly number[] = [];
+  outgoingSlots: readonly number[] = [];
+  /** A voter in some configuration from the latest committed one onward (dissertation 4.2.2). */
+  electable = false;
 
-  // ---- candidate
-  votesGranted: MemberId[] = [];
+  // ---- membership.ts: a change of members
+  /** The joint change whose last entry is not appended yet. */
+  jointChange: OpenProposal | null = null;
 
-  // ---- follower
-  /** The highest round answered to the current leader. */
-  echoedRound = 0;
-  /** The log is known to equal the leader's up to here, in this term. */
-  matchedIndex: Index = 0;
-  incoming: IncomingSnapshot | null = null;
+  // ---- applying.ts: whether this member's state machine keeps up
   applyRound: ApplyRound | null = null;
 
-  // ---- leader
-  /** The index of this term's no-op. */
-  termStartIndex: Index = 0;
-  round = 0;
-  confirmedRound = 0;
-  leaseSurrendered = false;
-  uncommittedBytes = 0;
-  aboveHighWater = false;
-  transfer: Transfer | null = null;
-  /** When the leader next looks for a preferred voter (preference.ts). */
-  nextPreferenceAt = 0;
-  offers: Offer[] = [];
-  /** Where the log ended at the leader's latest heartbeat. */
-  lastIndexAtBeat: Index = 0;
+  // ---- snapshot.ts: snapshots and compaction
+  /** The latest snapshot this member could send. */
+  snapshot: SnapshotMetadata | null = null;
+  incoming: IncomingSnapshot | null = null;
   snapshotRequested = false;
   /** Size of the log in bytes after the last compaction. */
   compactedBytes = 0;
 
-  // ---- overload (overload.ts). These fields are not initialized until they are needed, because
-  // the hashes of stored runs cover every field that exists.
-  declare overload?: Overload | undefined;
-  declare queueSample?: QueueSample | undefined;
-  declare backoff?: Backoff;
-
-  // ---- open outcomes
+  // ---- proposal.ts: proposals that have no outcome yet
   proposals: OpenProposal[] = [];
   proposalsHead = 0;
-  /** The joint change whose last entry is not appended yet. */
-  jointChange: OpenProposal | null = null;
-  pendingReads: PendingRead[] = [];
-  /** The last term that this member led since its boot, or 0. */
-  ledTerm: Term = 0;
   forwardSeen: ForwardSeen[] = [];
-  /**
-   * The proposals that count as seen, but still wait in the driver. The field is absent until it is
-   * needed, since the hashes of stored runs cover all fields.
-   */
-  declare forwardQueued?: { readonly from: MemberId; readonly id: number }[];
-  forwardedReads: ForwardedRead[] = [];
+  /** The forwarded proposals that count as seen, but still wait in the leader's driver. */
+  forwardQueued: { readonly from: MemberId; readonly id: number }[] = [];
   forwardedProposals: ForwardedProposal[] = [];
+
+  // ---- proposal.ts and read.ts: a follower's requests to its leader
   /** The term in which the open forwarded requests were sent. */
   forwardTerm: Term = 0;
   forwardLeader: MemberId = 0;
   nextRequest: number;
+
+  // ---- read.ts: reads, and the rounds that confirm a leader
+  round = 0;
+  confirmedRound = 0;
+  pendingReads: PendingRead[] = [];
+  forwardedReads: ForwardedRead[] = [];
   /** The latest ReadIndex request that is waiting for its reply, or 0. */
   readRequest: number;
   readRetryAt: number = Infinity;
 
-  // ---- TRANSIENT: one step only
+  // ---- transfer.ts: handing leadership over
+  transfer: Transfer | null = null;
+  leaseSurrendered = false;
+  /** The reaction to a slow disk is not repeated before this time. */
+  diskCheckAt: number = -Infinity;
+
+  // ---- preference.ts: voters with a higher priority
+  /** When the leader next looks for a preferred voter. */
+  nextPreferenceAt = 0;
+  offers: Offer[] = [];
+  /** Where the log ended at the leader's latest heartbeat. */
+  lastIndexAtBeat: Index = 0;
+
+  // ---- overload.ts: a leader on slow links
+  overload: Overload | null = null;
+  queueSample: QueueSample | null = null;
+  backoff: Backoff | null = null;
+
+  // ---- outbox.ts: what one step collects for its effects (TRANSIENT)
   hardStateDirty = false;
   appendedFrom: Index = 0;
   truncatedFrom: Index = 0;

@@ -218,5 +218,5 @@ const RATE_TIMEOUTS = 30;
 function linkRate(raft: RaftState, progress: Progress): number {
   if (!isResponsive(raft, progress)) return 0;
   const isRecent = raft.now < progress.sentAt + RATE_TIMEOUTS * raft.config.electionTimeoutMax;
-  return isRecent && progress.link !== undefined ? progress.link.rate : UNLIMITED_RATE;
+  return isRecent && progress.link !== null ? progress.link.rate : UNLIMITED_RATE;
 }

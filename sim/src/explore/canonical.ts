@@ -70,7 +70,10 @@ const DERIVED: ReadonlySet<string> = new Set([
   'ledTerm',
 ]);
 
-/** Fields that stay empty, since exploration has no snapshots, reads, forwarding or transfers. */
+/**
+ * Fields that stay empty, since exploration has no snapshots, reads, forwarding, transfers or slow
+ * links.
+ */
 const UNUSED: ReadonlySet<string> = new Set([
   'snapshot',
   'incoming',
@@ -79,8 +82,12 @@ const UNUSED: ReadonlySet<string> = new Set([
   'offers',
   'pendingReads',
   'forwardSeen',
+  'forwardQueued',
   'forwardedReads',
   'forwardedProposals',
+  'overload',
+  'queueSample',
+  'backoff',
 ]);
 
 const NUMBERS: ReadonlySet<string> = new Set([
@@ -264,7 +271,7 @@ function pushPeers(words: number[], peers: readonly Fields[], renaming: Renaming
       if (field === 'id' || field === 'inflightHead' || field in RESET_OF_PROGRESS) continue;
       const value = peer[field];
       if (typeof value === 'string') one.push(hashText(value));
-      else if (field === 'snapshot') assertUnused(field, value);
+      else if (field === 'snapshot' || field === 'link') assertUnused(field, value);
       else if (Array.isArray(value)) pushNumbers(one, value.slice(peer.inflightHead as number));
       else if (typeof value === 'number' || typeof value === 'boolean') pushNumbers(one, value);
       else

@@ -559,8 +559,8 @@ export const RULE_PROOFS = {
   'S25.link-wait': {
     bug: patch(
       'core/src/receipts.ts',
-      'if (link === undefined) return config.maxInflightBytes;',
-      'if (link !== undefined) return 0;\n  if (link === undefined) return config.maxInflightBytes;',
+      'if (link === null) return config.maxInflightBytes;',
+      'if (link !== null) return 0;\n  if (link === null) return config.maxInflightBytes;',
     ),
     in: slowValue('15s'),
     onlyStore: ITS_COMMANDS,
