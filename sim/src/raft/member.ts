@@ -1,11 +1,11 @@
 /**
  * One simulated member of a Raft cluster: a process (engine/process.ts: inbox, ticks, pauses) that
  * runs a production Replica with a disk and a state machine. It implements the replica's Transport
- * and Tracer. It passes inputs to the replica and makes no decisions.
+ * and Tracer. It passes inputs to the replica and outputs to the world, and reports both to its
+ * checks (checkers/member-checks.ts) and to the run's observers. It judges nothing itself.
  */
 
 import type {
-  ChangeMembership,
   Effects,
   Entry,
   MemberId,
@@ -29,7 +29,6 @@ import {
   type StateMachine,
   type Tracer,
   type Transport,
-  VALIDATION_LEVEL,
 } from 'seedraft/replica';
 import { MemberConnections, type Submission } from '../clients/connection.ts';
 import type { Disk } from '../disk/disk.ts';
@@ -43,26 +42,15 @@ import { closeMachine } from '../machine/checked-class.ts';
 import type { Digest, MemberView, RowStep, StoreStep } from '../plan/observer.ts';
 import { OLDEST_LEVEL } from '../plan/settings.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
-import type { ChangesByIndex } from '../properties/watch-oracle.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
-import { msg } from '../violations/text.ts';
-import { Violation, violated } from '../violations/violation.ts';
-import type { CheckedRows } from './checked-rows.ts';
-import type { CheckedStore } from './checked-store.ts';
+import type { CheckedRows } from './checkers/checked-rows.ts';
+import type { CheckedStore } from './checkers/checked-store.ts';
+import { MemberChecks } from './checkers/member-checks.ts';
 import { DiskEvents } from './disk-events.ts';
 import { DiskFaults } from './disk-faults.ts';
-import { checkHandshakeFrames } from './handshake.ts';
-import { Limits } from './limits.ts';
 import { MemberHost } from './member-host.ts';
-import { MemberProgressRules } from './member-progress-rules.ts';
-import { checkOrderedChange } from './ordered-changes.ts';
-import { ReadWork } from './read-work.ts';
-import { SnapshotAudit } from './snapshot-audit.ts';
-import { StateAudit } from './state-audit.ts';
-import { throughOldWire, type Versions } from './versions.ts';
-import { WakeUps } from './wake-ups/wake-ups.ts';
-import { WatchAge } from './watch-age.ts';
+import { isUnreadableAt, throughOldWire, type Versions } from './versions.ts';
 import type { World } from './world.ts';
 
 /** An operator's request to this member. */
@@ -97,6 +85,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   incarnation = '';
   disk: Disk | null = null;
   readonly diskEvents: DiskEvents;
+  readonly checks: MemberChecks;
   /** The disk as the replica uses it. */
   store: CheckedStore | null = null;
   rows: CheckedRows | null = null;
@@ -135,13 +124,6 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   /** By id: the boot of each peer that this member has last heard from. */
   readonly #peerBoots: number[] = [];
   readonly #requests = new Map<number, Submission | Order>();
-  #progressRules: MemberProgressRules | null = null;
-  readonly readWork: ReadWork = new ReadWork(this);
-  #limits: Limits | null = null;
-  #snapshotAudit: SnapshotAudit | null = null;
-  #stateAudit: StateAudit | null = null;
-  #wakeUps: WakeUps | null = null;
-  #watchAge: WatchAge | null = null;
   /** Null unless its machine has tables. */
   #host: MemberHost | null = null;
   readonly #connections = new MemberConnections(this, (submitted) =>
@@ -153,6 +135,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     this.#world = world;
     this.settings = world.plan.raft;
     this.diskEvents = new DiskEvents(this, world);
+    this.checks = new MemberChecks(this, world, this.#connections, this.#requests);
   }
 
   get diskFaults(): MemberView['diskFaults'] {
@@ -164,7 +147,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   isAt(step: StoreStep): boolean {
     if (step === 'snapshot-partial') return this.store!.hasPartialSnapshot;
     if (step === 'deleting') return this.disk!.isDeleting === true;
-    const { isInstalling } = this.#snapshotAudit!;
+    const { isInstalling } = this.checks;
     if (step === 'snapshot-sealing') return isInstalling || this.store!.isSealing;
     return (
       !isInstalling && this.replica!.appliedIndex < (this.raft!.snapshot?.lastIncludedIndex ?? 0)
@@ -203,33 +186,6 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     return this.#requests.size + this.waitingRequests;
   }
 
-  /** Checks what it has sent to the watches of clients, in all its boots. */
-  checkWatches(changes: ChangesByIndex): void {
-    this.#connections.watches.check(changes);
-  }
-
-  /**
-   * Compares what the disk holds with what the member needs. A busy disk is left out, since work in
-   * progress may still free space. `isSettled` means that the member has been healthy for a while.
-   */
-  auditDisk(isSettled: boolean): void {
-    const { disk, rows, raft } = this;
-    if (raft === null) return;
-    this.#snapshotAudit!.check();
-    this.#stateAudit?.check();
-    if (
-      this.diskFaults !== 'none' ||
-      !disk!.isIdle ||
-      rows?.isBusy ||
-      this.store!.isWritingSnapshot ||
-      this.#snapshotAudit!.isInstalling
-    )
-      return;
-    if (isSettled) this.#snapshotAudit!.checkAtRest();
-    rows?.checkViews();
-    disk!.audit?.(rows?.isUsed === true || raft.snapshot?.size === 0);
-  }
-
   // --- life cycle
 
   started(
@@ -241,19 +197,12 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     this.machine = machine;
     this.#host = machine.evaluation ? new MemberHost(this, this.#world) : null;
     if (this.#host !== null) machine.connect?.(this.#host);
-    this.#progressRules = new MemberProgressRules(this, this.#world.plan);
-    this.#limits = new Limits(this, this.#world.plan);
-    this.#snapshotAudit = new SnapshotAudit(this, this.#world.plan);
-    const isOn = (rule: string): boolean => this.#world.rules?.includes(rule) ?? true;
-    this.#stateAudit = isOn('S22') ? new StateAudit(this) : null;
-    this.#wakeUps = isOn('S23') ? new WakeUps(this, this.#host) : null;
-    const isWatched = this.#host !== null || (this.#world.plan.workload.watchers ?? 0) > 0;
-    this.#watchAge = isOn('S23') && isWatched ? new WatchAge(this) : null;
+    this.checks.beginBoot(this.#host);
     this.busyUntil = this.#world.now;
     for (const observer of this.#world.observers.boot) observer.onBoot(this, recovered);
     this.rearm();
     this.versions?.connect(this);
-    if (this.#world.plan.bytes) checkHandshakeFrames(this.id, this.incarnation, this.boots);
+    this.checks.afterBoot();
   }
 
   override stopped(): void {
@@ -290,33 +239,29 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     const replica = this.replica!;
     const world = this.#world;
     const at = this.time.millis(world.now);
+    this.checks.beforeInput(at, kind, ordinal, item);
     if (kind === EventKind.Deliver) {
       const flight = item as Flight;
       const message = flight.message as MemberMessage;
       const { incarnation } = flight;
       world.network.recycle(flight);
-      // It was sent to an earlier process of this member, and a real one closes the connection.
-      if (message.type === 'StateDigest' && this.level < VALIDATION_LEVEL) return;
-      if (message.type === 'Receipt' && this.level === OLDEST_LEVEL) return;
-      if (message.type === 'StateDigest' && message.check === 'failed') this.rows?.wanted();
+      if (isUnreadableAt(this.level, message)) return;
+      this.checks.onReceive(message);
       this.#noteConnection(replica, at, message.from);
       replica.receive(at, incarnation, this.#inOwnVersion(message));
       if (message.type === 'About') this.#host?.noteAnnouncement(message, at);
     } else if (kind === EventKind.Tick) {
       this.#host?.runDue(at);
-      this.readWork.beforeTick(at);
       replica.tick(at);
+      // The checks of a tick must not see reads that only wait to be resumed.
       this.#resumeReads(at);
-      this.#progressRules!.check(replica, this.#requests);
     } else if (kind === EventKind.Persisted) {
-      this.store!.persisted(ordinal);
       replica.persisted(at, ordinal);
-      this.diskFaultState.written('log');
-      this.#snapshotAudit!.onPersisted(ordinal);
     } else {
       this.#takeRare(replica, at, kind, ordinal, item);
     }
-    this.#afterInput(at);
+    this.checks.afterInput(kind, ordinal);
+    this.#endInput(at);
   }
 
   /** Simulated members have no connections, so the first message of a boot stands for one. */
@@ -331,13 +276,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     while (this.#connections.takeRoom()) this.replica!.resumeReads(at);
   }
 
-  #afterInput(at: number): void {
+  #endInput(at: number): void {
     this.#resumeReads(at);
-    this.readWork.afterInput();
-    const isReplacing = this.replica?.corruption?.isSuspended || this.#snapshotAudit!.isInstalling;
-    this.#wakeUps?.check(at, isReplacing);
-    this.#watchAge?.check(this.#connections);
-    this.#stateAudit?.checkIfDue();
+    this.checks.onIdle(at);
   }
 
   protected takeTogether(inputs: readonly Waiting[]): void {
@@ -354,25 +295,23 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
       if (!this.#connections.takeRoom()) return;
       world.acting = this;
       this.replica!.resumeReads(this.clock());
-      this.#afterInput(this.clock());
+      this.#endInput(this.clock());
       return;
     }
     const requests = asked.map(({ request }) => request);
     for (const observer of world.observers.requests) observer.onRequests(this, requests);
     world.acting = this;
     this.replica!.requestAll(this.time.millis(world.now), asked);
-    this.#afterInput(this.clock());
+    this.#endInput(this.clock());
   }
 
   #takeRare(replica: Replica, at: number, kind: number, ordinal: number, item: unknown): void {
     if (kind === EventKind.Arriving) this.#connections.onPart(item as Part);
     switch (kind) {
       case EventKind.PersistFailed:
-        this.diskFaultState.failed(item as string, 'log');
         replica.persistFailed(at, ordinal, item as string);
         return;
       case EventKind.SnapshotWritten:
-        this.store!.written(item as string);
         replica.snapshotWritten(at, item as string, ordinal);
         return;
       case EventKind.SnapshotSealed:
@@ -380,44 +319,32 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
         return;
       case EventKind.SnapshotRead: {
         const { id, bytes } = item as { id: string; bytes: Uint8Array };
-        this.store!.read(id);
         replica.snapshotRead(at, id, ordinal, bytes);
         return;
       }
       case EventKind.SnapshotFailed: {
         const { id, code } = item as { id: string; code: string };
-        this.diskFaultState.failed(code);
-        this.store!.failed(id);
-        this.#snapshotAudit!.onFailed(id, code);
-        this.#progressRules!.snapshotFailed(replica);
         replica.snapshotFailed(at, id, code);
         return;
       }
       case EventKind.EntriesRead:
-        this.store!.read(null);
         replica.entriesRead(at, ordinal, item as readonly Entry[]);
         return;
       case EventKind.RowsRead: {
         const { rows, isLast } = item as { rows: readonly Row[]; isLast: boolean };
-        this.rows!.answered(ordinal);
         replica.rowsRead(at, ordinal, rows, isLast);
         return;
       }
       case EventKind.RowsWritten:
-        this.rows!.answered(ordinal);
         replica.rowsWritten(at, ordinal);
-        this.diskFaultState.written('rows');
         return;
       case EventKind.RowsFailed:
-        this.rows!.answered(ordinal);
-        this.diskFaultState.failed(item as string, 'rows');
         replica.rowsFailed(at, ordinal, item as string);
         return;
       case EventKind.BootstrapWritten:
         replica.bootstrapWritten(at);
         return;
       case EventKind.BootstrapFailed:
-        this.diskFaultState.failed(item as string);
         replica.bootstrapFailed(at, item as string);
         return;
       case EventKind.ClientRequest:
@@ -463,11 +390,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   }
 
   #onSealed(replica: Replica, at: number, id: string): void {
-    this.store!.sealed(id);
     replica.snapshotSealed(at, id);
     const { snapshot } = replica.raft;
     if (snapshot?.id !== id) return;
-    this.#snapshotAudit!.onReplaced(id);
+    this.checks.onSnapshot(id);
     for (const observer of this.#world.observers.sealed) observer.onSealed(this, snapshot);
   }
 
@@ -487,12 +413,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
     if ('client' in asked && this.#connections.tryHandle(asked)) return null;
     const requestId = this.#world.nextRequestId();
     this.#requests.set(requestId, asked);
-    this.#wakeUps?.asked(requestId, asked);
-    this.#limits!.asked(requestId, asked.request, this.#requests.size);
+    this.checks.onRequest(requestId, asked);
     if (asked.request.type === 'Query')
       for (const observer of this.#world.observers.query) observer.onQuery(this, requestId);
     if (!('client' in asked) && !asked.isOwn) {
-      if (asked.request.type === 'Capture') this.rows?.wanted();
       for (const observer of this.#world.observers.order) observer.onOrder(this, asked.request);
     }
     const connection = ('client' in asked && asked.connection?.flows) || undefined;
@@ -505,11 +429,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   // failure of the member.
 
   send(message: MemberMessage): void {
-    if (message.type === 'InstallSnapshot' && !message.term)
-      this.#snapshotAudit!.onSend(message.snapshot);
-    if (message.to === 0) {
-      throw violated('S22.output', msg`${this} sends ${message.type} to nobody`);
-    }
+    this.checks.onSend(message);
     this.#world.hosting += 1;
     this.#world.network.sendPeer(this.id, this.incarnation, this.#inOwnVersion(message));
     this.#world.hosting -= 1;
@@ -524,18 +444,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   }
 
   reply(requestId: number, reply: ClientReply): void {
-    const asked = this.#requests.get(requestId);
-    if (asked === undefined) {
-      throw violated('S22.output', msg`${this} answers request ${requestId}, which is not open`);
-    }
-
-    if ('client' in asked) this.readWork.onReply(asked, reply);
-    this.#limits!.answered(requestId, reply, this.#requests.size);
-    this.#world.hosting += 1;
+    this.checks.onReply(requestId, reply);
+    const asked = this.#requests.get(requestId)!;
     this.#requests.delete(requestId);
-    this.#wakeUps?.answered(requestId);
-    if (this.rows?.isUsed && reply.type === 'Ok' && asked.request.type === 'Capture')
-      this.rows.backupBegan();
+    this.#world.hosting += 1;
     if ('client' in asked) {
       this.#connections.reply(asked, reply);
     } else if (asked.isOwn) asked.answer(reply);
@@ -546,31 +458,12 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   onStep(message: Message, effects: Effects): void {
     this.#world.hosting += 1;
     this.#connections.broadcastChanges();
-    const { messages } = effects;
-    for (let n = 0; n < messages.length; n += 1) {
-      const sent = messages[n]!;
-      if (sent.type !== 'InstallSnapshot') continue;
-      this.rows?.wanted();
-      this.#snapshotAudit!.onSend(sent.snapshot);
-    }
-    this.#snapshotAudit?.onStep(effects);
-    this.#wakeUps?.onStep(message, effects);
-    this.#watchAge?.onStep(message);
     if (effects.commits.length > 0) this.#world.committed(effects.commits);
-    if (message.type === 'ChangeMembership') this.#checkChange(message);
-    else if (message.type === 'Receive' && message.rpc.type === 'ForwardProposal') {
-      this.#limits!.forwarded(message.rpc, (effects.persist?.entries.length ?? 0) > 0);
-    }
+    this.checks.onStep(message, effects);
     this.versions?.noteProposals(message, this.raft!.configuration);
     const watching = this.#world.observers.step;
     for (let n = 0; n < watching.length; n += 1) watching[n]?.onStep(this, message, effects);
     this.#world.hosting -= 1;
-  }
-
-  #checkChange(change: ChangeMembership): void {
-    const requests = [...this.#requests.values()].map(({ request }) => request);
-    const orders = requests.filter((request) => request.type === 'ChangeMembership');
-    checkOrderedChange(this, change, orders);
   }
 
   onApply(entry: Entry, result: unknown, digest: Digest): void {
@@ -583,7 +476,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
 
   onRestore(snapshot: SnapshotMetadata, digest: Digest): void {
     this.#world.hosting += 1;
-    this.#stateAudit?.hurry();
+    this.checks.onRestore();
     for (const observer of this.#world.observers.restore) {
       observer.onRestore(this, snapshot, digest);
     }
@@ -591,12 +484,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer 
   }
 
   onCorruption(): void {
-    this.rows?.wanted();
-    if (this.diskFaultState.allowsStop) return;
-    throw new Violation(
-      'S19',
-      msg`the rows of ${this} fail their check, although its disk is sound`,
-    );
+    this.checks.onCorruption();
   }
 
   onReset(): void {

@@ -33,8 +33,8 @@ import { Clock, type Micros } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootstrap.ts';
-import { CheckedRows } from './checked-rows.ts';
-import { CheckedStore } from './checked-store.ts';
+import { CheckedRows } from './checkers/checked-rows.ts';
+import { CheckedStore } from './checkers/checked-store.ts';
 import { GUARD_CODES, guardsOf, hasGuards } from './guards.ts';
 import { type MemberWorld, SimMember } from './member.ts';
 import type { Rollout } from './rollout.ts';
@@ -291,7 +291,7 @@ export class Roster {
         archive: this.archive.optionsOf(member),
         wallClock: this.wallClockOf(member),
       }),
-      stopwatch: hasBandwidth(this.#world.plan) ? member.readWork.stopwatch : undefined,
+      stopwatch: hasBandwidth(this.#world.plan) ? member.checks.readWork.stopwatch : undefined,
       transport: member,
       store: member.store,
       ...(member.rows && { rows: { store: member.rows, isUsed, ...ROWS, ...steady } }),

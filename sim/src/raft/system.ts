@@ -29,17 +29,17 @@ import { BrokenMachine } from '../violations/machine.ts';
 import { upToLastAnswer } from '../workloads/history.ts';
 import type { Subject } from '../workloads/kv.ts';
 import { subjectOf } from '../workloads/subject.ts';
-import { ApplicationEnd } from './application-end.ts';
 import { Archive } from './archive/archive.ts';
+import { ApplicationEnd } from './checkers/application-end.ts';
+import { MajorityService } from './checkers/majority-service.ts';
+import { OverloadRules } from './checkers/overload-rules.ts';
+import { SlowLinkRules } from './checkers/slow-link-rules.ts';
 import { Drill } from './drill/drill.ts';
 import { WorkBounds } from './drill/work.ts';
 import { livenessPhase } from './liveness.ts';
 import { LivenessImpossible } from './liveness-core.ts';
-import { MajorityService } from './majority-service.ts';
 import { Nemesis } from './nemesis.ts';
-import { OverloadRules } from './overload-rules.ts';
 import { REPLAYED_ROLLOUT, Rollout, TABLES_ROLLOUT } from './rollout.ts';
-import { SlowLinkRules } from './slow-link-rules.ts';
 import { SteadyRun } from './steady/steady-run.ts';
 import { Trace } from './trace.ts';
 import { World } from './world.ts';
@@ -188,7 +188,7 @@ export class RaftSystem implements System {
   }
 
   #auditDisks(settled: readonly number[] = []): void {
-    for (const member of this.world.members) member.auditDisk(settled.includes(member.id));
+    for (const member of this.world.members) member.checks.auditDisk(settled.includes(member.id));
   }
 
   /**
@@ -209,7 +209,8 @@ export class RaftSystem implements System {
   checkHistory(): RunOutcome {
     this.#auditDisks();
     const { changes } = this.#rulebook.ledger;
-    for (const side of [...this.world.members, this.clients]) side.checkWatches(changes);
+    for (const member of this.world.members) member.checks.checkWatches(changes);
+    this.clients.checkWatches(changes);
     const { check } = this.#subject;
     if (check === null) return PASS;
     const history = this.clients.history();

@@ -6,7 +6,12 @@
  */
 
 import type { Configuration, MemberId, Message } from 'seedraft/core';
-import { aboutOldMember, type MemberMessage, type MemberStopped } from 'seedraft/replica';
+import {
+  aboutOldMember,
+  type MemberMessage,
+  type MemberStopped,
+  VALIDATION_LEVEL,
+} from 'seedraft/replica';
 import { decodePeer, encodePeer, MAX_PAYLOAD_BYTES } from 'seedraft/wire';
 import { OLDEST_LEVEL } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
@@ -76,4 +81,13 @@ export function throughOldWire(message: MemberMessage): MemberMessage {
   const read = decodePeer(encodePeer(message, 1), MAX_PAYLOAD_BYTES, 1);
   if (!read.ok) throw new Error(`version 1 of the protocol cannot say this: ${read.reason}`);
   return read.message;
+}
+
+/**
+ * Whether software of this level does not know the message. It was then sent to an earlier process
+ * of the member, and a real one closes the connection.
+ */
+export function isUnreadableAt(level: number, { type }: MemberMessage): boolean {
+  if (type === 'StateDigest') return level < VALIDATION_LEVEL;
+  return type === 'Receipt' && level === OLDEST_LEVEL;
 }

@@ -1,6 +1,6 @@
 /**
  * Plans a single long fault on one member of an otherwise healthy cluster, so that
- * raft/majority-service.ts can check that clients are still served. In other plans, faults are
+ * raft/checkers/majority-service.ts can check that clients are still served. In other plans, faults are
  * short and overlap, so no rule can require progress while they last.
  */
 

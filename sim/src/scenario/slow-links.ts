@@ -15,7 +15,7 @@ const MBIT = 1_000_000;
 /** The largest value that fits into a log entry with the default size limit. */
 const LARGEST_VALUE = defaultConfig.maxEntryBytes - 1_024;
 
-/** Plans a fault-free run with default settings on slow links, for raft/slow-link-rules.ts. */
+/** Plans a fault-free run with default settings on slow links, for raft/checkers/slow-link-rules.ts. */
 export function atADistance(plan: Plan, draw: Draw): Plan {
   const roundTrip = draw.pick('round trip', [2_000, 20_000, 100_000, 280_000, 600_000]);
   const bandwidth = draw.pick('bandwidth', [0.3, 0.5, 0.5, 1, 2, 2, 8, 20]) * MBIT;

@@ -73,7 +73,7 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace: '',
   },
   'joiner-knows-no-configuration': {
-    file: 'sim/src/raft/member-progress-rules.ts',
+    file: 'sim/src/raft/checkers/member-progress-rules.ts',
     find: 'raft.configuration.members.length === 0 ||',
     replace: '',
   },

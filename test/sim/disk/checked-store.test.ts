@@ -3,7 +3,7 @@
  * not.
  */
 import { describe, it } from 'vitest';
-import { CheckedStore } from '../../../sim/src/raft/checked-store.ts';
+import { CheckedStore } from '../../../sim/src/raft/checkers/checked-store.ts';
 import { expectViolation } from '../properties/violates.ts';
 
 const RAFT = { electionTimeoutMax: 100, heartbeatInterval: 20 };

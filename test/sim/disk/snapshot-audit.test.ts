@@ -1,6 +1,6 @@
 /** Proves which replaced snapshots a member may keep, and that a full disk excuses none. */
 import { test } from 'vitest';
-import { SnapshotAudit } from '../../../sim/src/raft/snapshot-audit.ts';
+import { SnapshotAudit } from '../../../sim/src/raft/checkers/snapshot-audit.ts';
 import { BOUNDS } from '../../../sim/src/violations/checks.ts';
 import { expectViolation } from '../properties/violates.ts';
 

@@ -5,7 +5,7 @@ import { encodeTailMarker } from 'seedraft/store';
 import { describe, it } from 'vitest';
 import { chunkKey, groupKey } from '../../../packages/store/src/format/keys.ts';
 import { StoreEfficiencyRules } from '../../../sim/src/disk/store-efficiency-rules.ts';
-import { CheckedRows } from '../../../sim/src/raft/checked-rows.ts';
+import { CheckedRows } from '../../../sim/src/raft/checkers/checked-rows.ts';
 import { expectViolation } from '../properties/violates.ts';
 
 describe('a store', () => {

@@ -2,8 +2,8 @@
 import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { afterEach, expect, test, vi } from 'vitest';
 import { LogReadBack } from '../../../sim/src/disk/log-read-back.ts';
+import { StateAudit } from '../../../sim/src/raft/checkers/state-audit.ts';
 import { HealthyCluster } from '../../../sim/src/raft/drill/cluster.ts';
-import { StateAudit } from '../../../sim/src/raft/state-audit.ts';
 import { withSomeSeed } from '../../tools/seeds.ts';
 
 const play = (scenario, seed = '1') =>

@@ -19,7 +19,7 @@ const LOG = Array(20).fill(1);
 const BUGS = [
   {
     id: 'a member that repairs its log and has no snapshot need not take one',
-    file: 'sim/src/raft/member-progress-rules.ts',
+    file: 'sim/src/raft/checkers/member-progress-rules.ts',
     find: '(raft.repairUntil > 0 && raft.configurationIndex === 0)',
     replace: 'false',
     machine: 'boxOffice',

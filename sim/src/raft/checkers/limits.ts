@@ -11,13 +11,13 @@ import {
   COMMAND,
   decodeEnvelope,
 } from 'seedraft/replica';
-import type { Submission } from '../clients/connection.ts';
-import type { Plan } from '../plan/plan.ts';
-import { memberLimits } from '../plan/settings.ts';
-import type { Part } from '../violations/text.ts';
-import { msg } from '../violations/text.ts';
-import { Violation } from '../violations/violation.ts';
-import type { SimMember } from './member.ts';
+import type { Submission } from '../../clients/connection.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { memberLimits } from '../../plan/settings.ts';
+import type { Part } from '../../violations/text.ts';
+import { msg } from '../../violations/text.ts';
+import { Violation } from '../../violations/violation.ts';
+import type { SimMember } from '../member.ts';
 
 type Request = AskedRequest['request'] | Submission['request'];
 

@@ -1,8 +1,8 @@
 /** Compares the caches, indexes and totals of a member's state with its data (S22.cache). */
 
-import { msg, ref } from '../violations/text.ts';
-import { violated } from '../violations/violation.ts';
-import type { SimMember } from './member.ts';
+import { msg, ref } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import type { SimMember } from '../member.ts';
 
 /** An audit reads the whole state, so the entries between two audits grow with its size. */
 const BYTES_PER_ENTRY = 400;

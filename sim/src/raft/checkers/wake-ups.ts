@@ -216,7 +216,7 @@ export class WakeUps {
       // A backup waits until the rows are saved, and a read of the time waits for a tick.
       const mayWait = isBackup ? awaitsDisk : isTicking && mode !== 'stale';
       if (mayWait || index > this.#replica.appliedIndex) continue;
-      if (!this.#member.readWork.mayDefer(asked)) return isBackup ? 'a backup' : 'a read';
+      if (!this.#member.checks.readWork.mayDefer(asked)) return isBackup ? 'a backup' : 'a read';
     }
     return this.#unasked.size > 0 ? 'a new read' : null;
   }

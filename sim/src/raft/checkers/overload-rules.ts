@@ -4,11 +4,11 @@
  */
 
 import { type Effects, entrySize, type MemberId, type Message, memberOf } from 'seedraft/core';
-import type { MemberView, Observer } from '../plan/observer.ts';
-import { BOUNDS } from '../violations/checks.ts';
-import { msg } from '../violations/text.ts';
-import { violated } from '../violations/violation.ts';
-import type { World } from './world.ts';
+import type { MemberView, Observer } from '../../plan/observer.ts';
+import { BOUNDS } from '../../violations/checks.ts';
+import { msg } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import type { World } from '../world.ts';
 
 export class OverloadRules implements Observer {
   readonly #world: World;

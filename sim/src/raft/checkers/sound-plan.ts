@@ -3,10 +3,10 @@
  * the faults have ended.
  */
 
-import type { Plan } from '../plan/plan.ts';
-import { largestDrift } from '../plan/settings.ts';
-import type { Micros } from '../time/clock.ts';
-import type { LatencyKnobs } from '../time/latency.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { largestDrift } from '../../plan/settings.ts';
+import type { Micros } from '../../time/clock.ts';
+import type { LatencyKnobs } from '../../time/latency.ts';
 
 /**
  * The maximum latency. Infinity unless the distribution is uniform, since others have long tails.

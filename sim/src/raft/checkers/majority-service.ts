@@ -4,17 +4,17 @@
  * queries are checked at each member, by watch-age.ts.
  */
 
-import { transmissionTime } from '../engine/transmitter.ts';
-import { MEMBER_NAME } from '../faults/target.ts';
-import type { ClientOperation, Observer } from '../plan/observer.ts';
-import type { FaultPlan, Plan } from '../plan/plan.ts';
-import { seconds } from '../properties/rule.ts';
-import type { Micros } from '../time/clock.ts';
-import { BOUNDS } from '../violations/checks.ts';
-import { msg, ref } from '../violations/text.ts';
-import { violated } from '../violations/violation.ts';
+import { transmissionTime } from '../../engine/transmitter.ts';
+import { MEMBER_NAME } from '../../faults/target.ts';
+import type { ClientOperation, Observer } from '../../plan/observer.ts';
+import type { FaultPlan, Plan } from '../../plan/plan.ts';
+import { seconds } from '../../properties/rule.ts';
+import type { Micros } from '../../time/clock.ts';
+import { BOUNDS } from '../../violations/checks.ts';
+import { msg, ref } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import type { World } from '../world.ts';
 import { isSound, longestRoundTrip } from './sound-plan.ts';
-import type { World } from './world.ts';
 
 /** The faults that affect only their `target`. */
 const OF_A_MEMBER: ReadonlySet<string> = new Set([

@@ -4,12 +4,12 @@
  */
 
 import type { Effects, SnapshotMetadata } from 'seedraft/core';
-import type { Plan } from '../plan/plan.ts';
-import { longestTimeout } from '../plan/settings.ts';
-import { BOUNDS } from '../violations/checks.ts';
-import { msg, ref } from '../violations/text.ts';
-import { violated } from '../violations/violation.ts';
-import type { SimMember } from './member.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { longestTimeout } from '../../plan/settings.ts';
+import { BOUNDS } from '../../violations/checks.ts';
+import { msg, ref } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import type { SimMember } from '../member.ts';
 
 /** Audits one boot. Times are on the member's clock. */
 export class SnapshotAudit {

@@ -4,11 +4,11 @@
  */
 
 import type { AppendEntries, Index, Message, Term } from 'seedraft/core';
-import type { MemberConnections } from '../clients/connection.ts';
-import { BOUNDS } from '../violations/checks.ts';
-import { msg, ref } from '../violations/text.ts';
-import { violated } from '../violations/violation.ts';
-import type { SimMember } from './member.ts';
+import type { MemberConnections } from '../../clients/connection.ts';
+import { BOUNDS } from '../../violations/checks.ts';
+import { msg, ref } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import type { SimMember } from '../member.ts';
 
 /** Checks one member from its start until it stops. All times are in ms on that member's clock. */
 export class WatchAge {

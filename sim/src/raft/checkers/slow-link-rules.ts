@@ -8,17 +8,17 @@
 
 import { tryEncode } from 'seedraft/codec';
 import type { Effects, Message } from 'seedraft/core';
-import { CLIENT_BASE, endpointRef, type Link } from '../engine/link.ts';
-import { transmissionTime } from '../engine/transmitter.ts';
-import type { ClientOperation, MemberView, Observer } from '../plan/observer.ts';
-import type { Plan } from '../plan/plan.ts';
-import { seconds } from '../properties/rule.ts';
-import type { Micros } from '../time/clock.ts';
-import { BOUNDS } from '../violations/checks.ts';
-import { msg, ref } from '../violations/text.ts';
-import { violated } from '../violations/violation.ts';
+import { CLIENT_BASE, endpointRef, type Link } from '../../engine/link.ts';
+import { transmissionTime } from '../../engine/transmitter.ts';
+import type { ClientOperation, MemberView, Observer } from '../../plan/observer.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { seconds } from '../../properties/rule.ts';
+import type { Micros } from '../../time/clock.ts';
+import { BOUNDS } from '../../violations/checks.ts';
+import { msg, ref } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import type { World } from '../world.ts';
 import { isSound, longestRoundTrip } from './sound-plan.ts';
-import type { World } from './world.ts';
 
 /** An upper bound on a message's bytes without payload, and so on a whole heartbeat or reply. */
 const OVERHEAD = 256;

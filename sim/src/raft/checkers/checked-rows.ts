@@ -6,12 +6,12 @@
  */
 
 import type { MemberStopped, RowBatch, RowStore } from 'seedraft/replica';
-import type { CheckId } from '../violations/checks.ts';
-import { BOUNDS } from '../violations/checks.ts';
-import type { Part } from '../violations/text.ts';
-import { msg, ref } from '../violations/text.ts';
-import type { Violation } from '../violations/violation.ts';
-import { violated } from '../violations/violation.ts';
+import type { CheckId } from '../../violations/checks.ts';
+import { BOUNDS } from '../../violations/checks.ts';
+import type { Part } from '../../violations/text.ts';
+import { msg, ref } from '../../violations/text.ts';
+import type { Violation } from '../../violations/violation.ts';
+import { violated } from '../../violations/violation.ts';
 
 export class CheckedRows implements RowStore {
   readonly #rows: RowStore;

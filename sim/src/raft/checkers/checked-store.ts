@@ -7,14 +7,14 @@
 
 import type { Configuration, Index, Persist, SnapshotMetadata } from 'seedraft/core';
 import type { Replica, Store } from 'seedraft/replica';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../../plan/plan.ts';
 
-import type { Micros } from '../time/clock.ts';
-import type { CheckId } from '../violations/checks.ts';
-import { BOUNDS } from '../violations/checks.ts';
-import type { Part } from '../violations/text.ts';
-import { msg, ref } from '../violations/text.ts';
-import { Violation } from '../violations/violation.ts';
+import type { Micros } from '../../time/clock.ts';
+import type { CheckId } from '../../violations/checks.ts';
+import { BOUNDS } from '../../violations/checks.ts';
+import type { Part } from '../../violations/text.ts';
+import { msg, ref } from '../../violations/text.ts';
+import { Violation } from '../../violations/violation.ts';
 import type { CheckedRows } from './checked-rows.ts';
 
 interface User {

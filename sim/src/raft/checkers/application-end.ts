@@ -4,15 +4,15 @@
  * (S30.end), and every live query must receive its latest result (S32.latest).
  */
 import type { MemberId } from 'seedraft/core';
-import type { Clients } from '../clients/clients.ts';
-import type { Phase } from '../engine/system.ts';
-import type { Application, Backlog } from '../machine/application.ts';
-import { longestTimeout } from '../plan/settings.ts';
-import { seconds } from '../properties/rule.ts';
-import type { CheckId } from '../violations/checks.ts';
-import { msg, ref } from '../violations/text.ts';
-import { violated } from '../violations/violation.ts';
-import type { World } from './world.ts';
+import type { Clients } from '../../clients/clients.ts';
+import type { Phase } from '../../engine/system.ts';
+import type { Application, Backlog } from '../../machine/application.ts';
+import { longestTimeout } from '../../plan/settings.ts';
+import { seconds } from '../../properties/rule.ts';
+import type { CheckId } from '../../violations/checks.ts';
+import { msg, ref } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import type { World } from '../world.ts';
 
 /** A result may emit the next effect, and a timer may emit them for ever. */
 const MAX_CHAIN = 10;

@@ -6,10 +6,10 @@
 
 import { type ChangeMembership, type MemberChange, memberOf } from 'seedraft/core';
 import type { ClientRequest, Replica } from 'seedraft/replica';
-import { isSame } from '../values/equality.ts';
-import { msg } from '../violations/text.ts';
-import { violated } from '../violations/violation.ts';
-import type { SimMember } from './member.ts';
+import { isSame } from '../../values/equality.ts';
+import { msg } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import type { SimMember } from '../member.ts';
 
 type Order = Extract<ClientRequest, { type: 'ChangeMembership' }>;
 

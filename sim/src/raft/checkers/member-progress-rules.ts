@@ -4,11 +4,11 @@
  */
 
 import type { Replica } from 'seedraft/replica';
-import type { Submission } from '../clients/connection.ts';
-import type { Plan } from '../plan/plan.ts';
-import { msg } from '../violations/text.ts';
-import { violated } from '../violations/violation.ts';
-import type { Order, SimMember } from './member.ts';
+import type { Submission } from '../../clients/connection.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { msg } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import type { Order, SimMember } from '../member.ts';
 
 /** Checks one member in one boot. */
 export class MemberProgressRules {
@@ -42,7 +42,7 @@ export class MemberProgressRules {
   #checkWaiting({ raft, appliedIndex }: Replica, open: Iterable<Submission | Order>): void {
     if (raft.leader !== 0 || appliedIndex < raft.commitIndex) return;
     for (const asked of open) {
-      if (!('client' in asked) || this.#member.readWork.mayDefer(asked)) continue;
+      if (!('client' in asked) || this.#member.checks.readWork.mayDefer(asked)) continue;
       const what = `the ${asked.request.type} of client ${asked.client}`;
       throw violated('S23.leaderless', msg`${this.#member} knows no leader, and lets ${what} wait`);
     }

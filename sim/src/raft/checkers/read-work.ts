@@ -5,12 +5,12 @@
  */
 
 import type { ClientReply } from 'seedraft/replica';
-import type { Submission } from '../clients/connection.ts';
-import { sizeOf } from '../clients/flows.ts';
-import { BOUNDS } from '../violations/checks.ts';
-import { msg } from '../violations/text.ts';
-import { violated } from '../violations/violation.ts';
-import type { Order, SimMember } from './member.ts';
+import type { Submission } from '../../clients/connection.ts';
+import { sizeOf } from '../../clients/flows.ts';
+import { BOUNDS } from '../../violations/checks.ts';
+import { msg } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
+import type { Order, SimMember } from '../member.ts';
 
 /** A real member scans about this many bytes per ms. */
 const BYTES_PER_MS = 25_000;

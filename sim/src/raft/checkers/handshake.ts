@@ -22,10 +22,10 @@ import {
   readProofFrame,
   readRefusalFrame,
 } from 'seedraft/wire';
-import { roundTrip } from '../engine/frames.ts';
-import { isSame } from '../values/equality.ts';
-import { msg } from '../violations/text.ts';
-import { violated } from '../violations/violation.ts';
+import { roundTrip } from '../../engine/frames.ts';
+import { isSame } from '../../values/equality.ts';
+import { msg } from '../../violations/text.ts';
+import { violated } from '../../violations/violation.ts';
 
 export function checkHandshakeFrames(id: MemberId, incarnation: string, boots: number): void {
   const address = `n${id}:2`;

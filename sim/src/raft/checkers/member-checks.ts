@@ -1,0 +1,244 @@
+/**
+ * All checks of one member that need more than the steps of its core. The member (../member.ts)
+ * reports its inputs and outputs here, and this class tells each checker what concerns it.
+ */
+
+import type { ChangeMembership, Effects, Message } from 'seedraft/core';
+import type { ClientReply, MemberMessage } from 'seedraft/replica';
+import type { MemberConnections, Submission } from '../../clients/connection.ts';
+import type { ChangesByIndex } from '../../properties/watch-oracle.ts';
+import { EventKind } from '../../time/choices.ts';
+import { msg } from '../../violations/text.ts';
+import { Violation, violated } from '../../violations/violation.ts';
+import type { MemberWorld, Order, SimMember } from '../member.ts';
+import type { MemberHost } from '../member-host.ts';
+import { checkHandshakeFrames } from './handshake.ts';
+import { Limits } from './limits.ts';
+import { MemberProgressRules } from './member-progress-rules.ts';
+import { checkOrderedChange } from './ordered-changes.ts';
+import { ReadWork } from './read-work.ts';
+import { SnapshotAudit } from './snapshot-audit.ts';
+import { StateAudit } from './state-audit.ts';
+import { WakeUps } from './wake-ups.ts';
+import { WatchAge } from './watch-age.ts';
+
+export class MemberChecks {
+  readonly #member: SimMember;
+  readonly #world: MemberWorld;
+  readonly #connections: MemberConnections;
+  /** The member's open requests, by their ids. */
+  readonly #requests: ReadonlyMap<number, Submission | Order>;
+  readonly readWork: ReadWork;
+  // Each boot gets new ones of these. The last three stay null in a run that does not need them.
+  #progressRules: MemberProgressRules | null = null;
+  #limits: Limits | null = null;
+  #snapshotAudit: SnapshotAudit | null = null;
+  #stateAudit: StateAudit | null = null;
+  #wakeUps: WakeUps | null = null;
+  #watchAge: WatchAge | null = null;
+
+  constructor(
+    member: SimMember,
+    world: MemberWorld,
+    connections: MemberConnections,
+    requests: ReadonlyMap<number, Submission | Order>,
+  ) {
+    this.#member = member;
+    this.#world = world;
+    this.#connections = connections;
+    this.#requests = requests;
+    this.readWork = new ReadWork(member);
+  }
+
+  /** Whether the write that installs a received snapshot is under way. */
+  get isInstalling(): boolean {
+    return this.#snapshotAudit!.isInstalling;
+  }
+
+  // --- boots
+
+  beginBoot(host: MemberHost | null): void {
+    const member = this.#member;
+    const { plan, rules } = this.#world;
+    const isOn = (rule: string): boolean => rules?.includes(rule) ?? true;
+    const isWatched = host !== null || (plan.workload.watchers ?? 0) > 0;
+    this.#progressRules = new MemberProgressRules(member, plan);
+    this.#limits = new Limits(member, plan);
+    this.#snapshotAudit = new SnapshotAudit(member, plan);
+    this.#stateAudit = isOn('S22') ? new StateAudit(member) : null;
+    this.#wakeUps = isOn('S23') ? new WakeUps(member, host) : null;
+    this.#watchAge = isOn('S23') && isWatched ? new WatchAge(member) : null;
+  }
+
+  afterBoot(): void {
+    const { id, incarnation, boots } = this.#member;
+    if (this.#world.plan.bytes) checkHandshakeFrames(id, incarnation, boots);
+  }
+
+  // --- inputs
+
+  /** Called before the replica gets an input. */
+  beforeInput(at: number, kind: number, ordinal: number, item: unknown): void {
+    const { store, rows, diskFaultState } = this.#member;
+    switch (kind) {
+      case EventKind.Tick:
+        this.readWork.beforeTick(at);
+        return;
+      case EventKind.Persisted:
+        store!.persisted(ordinal);
+        return;
+      case EventKind.PersistFailed:
+        diskFaultState.failed(item as string, 'log');
+        return;
+      case EventKind.SnapshotWritten:
+        store!.written(item as string);
+        return;
+      case EventKind.SnapshotSealed:
+        store!.sealed(item as string);
+        return;
+      case EventKind.SnapshotRead:
+        store!.read((item as { id: string }).id);
+        return;
+      case EventKind.SnapshotFailed: {
+        const { id, code } = item as { id: string; code: string };
+        diskFaultState.failed(code);
+        store!.failed(id);
+        this.#snapshotAudit!.onFailed(id, code);
+        this.#progressRules!.snapshotFailed(this.#member.replica!);
+        return;
+      }
+      case EventKind.EntriesRead:
+        store!.read(null);
+        return;
+      case EventKind.RowsRead:
+      case EventKind.RowsWritten:
+        rows!.answered(ordinal);
+        return;
+      case EventKind.RowsFailed:
+        rows!.answered(ordinal);
+        diskFaultState.failed(item as string, 'rows');
+        return;
+      case EventKind.BootstrapFailed:
+        diskFaultState.failed(item as string);
+        return;
+    }
+  }
+
+  /** Called when the replica has handled an input. */
+  afterInput(kind: number, ordinal: number): void {
+    const member = this.#member;
+    if (kind === EventKind.Tick) this.#progressRules!.check(member.replica!, this.#requests);
+    else if (kind === EventKind.RowsWritten) member.diskFaultState.written('rows');
+    else if (kind === EventKind.Persisted) {
+      member.diskFaultState.written('log');
+      this.#snapshotAudit!.onPersisted(ordinal);
+    }
+  }
+
+  /** Called when the member has done all that it will do before its next input. */
+  onIdle(at: number): void {
+    this.readWork.afterInput();
+    const isReplacing = this.#member.replica?.corruption?.isSuspended || this.isInstalling;
+    this.#wakeUps?.check(at, isReplacing);
+    this.#watchAge?.check(this.#connections);
+    this.#stateAudit?.checkIfDue();
+  }
+
+  onReceive(message: MemberMessage): void {
+    if (message.type === 'StateDigest' && message.check === 'failed') this.#member.rows?.wanted();
+  }
+
+  /** Called when a request has been added to the open ones. */
+  onRequest(requestId: number, asked: Submission | Order): void {
+    this.#wakeUps?.asked(requestId, asked);
+    this.#limits!.asked(requestId, asked.request, this.#requests.size);
+    if (!('client' in asked) && asked.request.type === 'Capture') this.#member.rows?.wanted();
+  }
+
+  // --- outputs
+
+  onSend(message: MemberMessage): void {
+    if (message.type === 'InstallSnapshot' && !message.term)
+      this.#snapshotAudit!.onSend(message.snapshot);
+    if (message.to === 0)
+      throw violated('S22.output', msg`${this.#member} sends ${message.type} to nobody`);
+  }
+
+  /** Called while the request still counts as open. */
+  onReply(requestId: number, reply: ClientReply): void {
+    const member = this.#member;
+    const asked = this.#requests.get(requestId);
+    if (asked === undefined)
+      throw violated('S22.output', msg`${member} answers request ${requestId}, which is not open`);
+
+    if ('client' in asked) this.readWork.onReply(asked, reply);
+    this.#limits!.answered(requestId, reply, this.#requests.size);
+    this.#wakeUps?.answered(requestId);
+    if (member.rows?.isUsed && reply.type === 'Ok' && asked.request.type === 'Capture')
+      member.rows.backupBegan();
+  }
+
+  onStep(message: Message, effects: Effects): void {
+    const { messages } = effects;
+    for (let n = 0; n < messages.length; n += 1) {
+      const sent = messages[n]!;
+      if (sent.type !== 'InstallSnapshot') continue;
+      this.#member.rows?.wanted();
+      this.#snapshotAudit!.onSend(sent.snapshot);
+    }
+    this.#snapshotAudit?.onStep(effects);
+    this.#wakeUps?.onStep(message, effects);
+    this.#watchAge?.onStep(message);
+    if (message.type === 'ChangeMembership') this.#checkChange(message);
+    else if (message.type === 'Receive' && message.rpc.type === 'ForwardProposal')
+      this.#limits!.forwarded(message.rpc, (effects.persist?.entries.length ?? 0) > 0);
+  }
+
+  #checkChange(change: ChangeMembership): void {
+    const requests = [...this.#requests.values()].map(({ request }) => request);
+    const orders = requests.filter((request) => request.type === 'ChangeMembership');
+    checkOrderedChange(this.#member, change, orders);
+  }
+
+  /** Called when the core has accepted a snapshot that the member took. */
+  onSnapshot(id: string): void {
+    this.#snapshotAudit!.onReplaced(id);
+  }
+
+  onRestore(): void {
+    this.#stateAudit?.hurry();
+  }
+
+  onCorruption(): void {
+    const member = this.#member;
+    member.rows?.wanted();
+    if (member.diskFaultState.allowsStop) return;
+    throw new Violation(
+      'S19',
+      msg`the rows of ${member} fail their check, although its disk is sound`,
+    );
+  }
+
+  // --- the end of a run
+
+  /** Checks what the member has sent to the watches of clients, in all its boots. */
+  checkWatches(changes: ChangesByIndex): void {
+    this.#connections.watches.check(changes);
+  }
+
+  /**
+   * Compares what the disk holds with what the member needs. A busy disk is left out, since work in
+   * progress may still free space. `isSettled` means that the member has been healthy for a while.
+   */
+  auditDisk(isSettled: boolean): void {
+    const { disk, diskFaults, store, rows, raft } = this.#member;
+    if (raft === null) return;
+    this.#snapshotAudit!.check();
+    this.#stateAudit?.check();
+    const isBusy = !disk!.isIdle || rows?.isBusy || store!.isWritingSnapshot || this.isInstalling;
+    if (diskFaults !== 'none' || isBusy) return;
+    if (isSettled) this.#snapshotAudit!.checkAtRest();
+    rows?.checkViews();
+    disk!.audit?.(rows?.isUsed === true || raft.snapshot?.size === 0);
+  }
+}
