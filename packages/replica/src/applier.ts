@@ -40,7 +40,7 @@ export class Applier {
   commit(entries: readonly Entry[]): void {
     const mustWait = !this.#backlog.isEmpty || !this.#isReady();
     this.#backlog.add(entries);
-    this.#snapshots.committed();
+    this.#snapshots.receiver.committed();
     if (!mustWait) this.#apply(entries);
   }
 
@@ -75,11 +75,11 @@ export class Applier {
 
   onEntriesRead(from: Index, entries: readonly Entry[]): void {
     if (this.#backlog.arrived(from, entries)) this.#resume();
-    else this.#snapshots.entriesRead(from, entries);
+    else this.#snapshots.compaction.entriesRead(from, entries);
   }
 
   onRowsRead(token: number, rows: readonly Row[], isLast: boolean): void {
-    if (this.#snapshots.rowsRead(token, rows, isLast)) {
+    if (this.#snapshots.loader.rowsRead(token, rows, isLast)) {
       this.onRestored();
       return;
     }
@@ -152,7 +152,7 @@ export class Applier {
       tracer?.onApply?.(entry, traced, state.digest());
       replay?.checkResult(entry, outcome);
       if (entry.index === comparison.awaitedIndex) comparison.report();
-      if (state.isSkipped(entry)) this.#snapshots.dropApplied();
+      if (state.isSkipped(entry)) this.#snapshots.compaction.dropApplied();
       this.#snapshots.noteApplied(entry);
       jump.noteApplied(entry);
       archiver?.noteApplied(entry);

@@ -119,7 +119,7 @@ export function createComponents(options: ReplicaOptions): Components {
   const jump = new IndexJump(member, recovered);
   const snapshots = createSnapshots(options, member, jump);
   const archiver = createArchiver(options, member, jump);
-  snapshots.archiver = archiver;
+  snapshots.compaction.archiver = archiver;
 
   const raiseLevel = new RaiseLevel(member, peers, raiseLevelAfter, recovered, archiver);
   raiseLevel.reconsider(at);
@@ -258,6 +258,6 @@ function createSnapshots(options: ReplicaOptions, member: Member, jump: IndexJum
 
   const saved = recovered.rows?.saved ?? null;
   if (rows?.isUsed === false && saved !== null)
-    snapshots.moveToMemory(rows.store, machine.disk!, saved, hasCheckableRows(machine));
+    snapshots.loader.moveToMemory(rows.store, machine.disk!, saved, hasCheckableRows(machine));
   return snapshots;
 }

@@ -16,9 +16,10 @@ export function* heldStates(components: Components, slowTransferAt: number): Gen
   if (tasks.writes.dueAt < Infinity || disk?.isRefused || repair?.corruption) return;
 
   const bytes = snapshots.progress;
-  if (snapshots.isTaking)
+  if (snapshots.taker.isTaking)
     yield { name: 'taking a snapshot', member: id, progress: `${snapshots.base?.id} ${bytes}` };
-  if (snapshots.isLoading) yield { name: 'loading a snapshot', member: id, progress: bytes };
+  if (snapshots.loader.reading !== null)
+    yield { name: 'loading a snapshot', member: id, progress: bytes };
   if (snapshots.isReady) {
     // A scan of very many rows holds up everything else, but it does make progress.
     const scanned = disk?.rows.scanProgress ?? 0;

@@ -104,7 +104,7 @@ export class Loop {
         break;
       case 'SnapshotStored':
         this.#step(input);
-        if (input.complete) snapshots.received();
+        if (input.complete) snapshots.receiver.end();
         break;
       case 'Tick':
         this.#tick(input);
@@ -179,7 +179,7 @@ export class Loop {
     if (events.length > 0 && events.some(({ type }) => type === 'LinksOverloaded'))
       member.transport.discard?.();
     for (let i = 0; i < messages.length; i += 1) this.#send(messages[i]!);
-    if (snapshotChunk !== null) snapshots.store(snapshotChunk);
+    if (snapshotChunk !== null) snapshots.receiver.store(snapshotChunk);
     for (let i = 0; i < replies.length; i += 1) this.#onReply(replies[i]!);
     if (commits.length > 0) this.#applier.commit(commits);
     if (events.length > 0) this.#onEvents(events);
@@ -206,7 +206,8 @@ export class Loop {
   #send(message: PeerMessage): void {
     const { member, snapshots } = this.#components;
     if (message.type === 'InstallSnapshot') snapshots.send(message);
-    else if (message.type === 'AppendEntries' && message.stored) snapshots.sendStored(message);
+    else if (message.type === 'AppendEntries' && message.stored)
+      snapshots.compaction.sendStored(message);
     else member.transport.send(message);
   }
 

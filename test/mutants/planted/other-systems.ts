@@ -80,7 +80,7 @@ export const otherSystems: readonly Mutant[] = [
   {
     id: 'WATCH-RESTORED',
     title: 'watches are not told that a snapshot has replaced the state',
-    file: 'packages/replica/src/snapshots/snapshots.ts',
+    file: 'packages/replica/src/snapshots/loader.ts',
     find: '    state.watches.loseAll();',
     replace: '    if (snapshot.lastIncludedIndex < 0) state.watches.loseAll();',
     expectedRule: 'S28',
@@ -143,11 +143,11 @@ export const otherSystems: readonly Mutant[] = [
   {
     id: 'SNAPSHOT-LATEST-MEMBERS',
     title: 'a snapshot holds the latest configuration, which may not be committed',
-    file: 'packages/replica/src/snapshots/snapshots.ts',
-    find: '      this.#own.begin(state, this.#keep, state.disk === null || this.sender.needsBytes);',
+    file: 'packages/replica/src/snapshots/taker.ts',
+    find: '      this.#own.begin(state, keep, state.disk === null || this.#sender.needsBytes);',
     replace: `      const applied = state.configuration;
       state.configuration = this.#member.raft.configuration;
-      this.#own.begin(state, this.#keep, !state.disk || this.sender.needsBytes);
+      this.#own.begin(state, keep, !state.disk || this.#sender.needsBytes);
       state.configuration = applied;`,
     expectedRule: 'S19',
     scenarios: [],

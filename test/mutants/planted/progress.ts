@@ -27,7 +27,7 @@ export const progress: readonly Mutant[] = [
   {
     id: 'SNAPSHOT-AT-REST',
     title: 'a snapshot of rows waits until the saved ones are the newest',
-    file: 'packages/replica/src/snapshots/snapshots.ts',
+    file: 'packages/replica/src/snapshots/taker.ts',
     find: 'lastIncludedIndex < this.#awaitedIndex',
     replace: 'lastIncludedIndex < this.#member.raft.log.lastIndex',
     expectedRule: 'L2',
@@ -251,7 +251,7 @@ export const progress: readonly Mutant[] = [
   {
     id: 'ROWS-AFTER-MOVE',
     title: 'the rows stay on the disk after the state has moved into memory',
-    file: 'packages/replica/src/snapshots/snapshots.ts',
+    file: 'packages/replica/src/snapshots/loader.ts',
     find: 'this.#leftoverRows?.delete();',
     replace: 'if (this.#isMoving) this.#leftoverRows?.delete();',
     expectedRule: 'S22',
@@ -261,7 +261,7 @@ export const progress: readonly Mutant[] = [
   {
     id: 'OVERTAKEN-SNAPSHOT',
     title: 'half a snapshot stays on the disk when entries overtake it',
-    file: 'packages/replica/src/snapshots/snapshots.ts',
+    file: 'packages/replica/src/snapshots/receiver.ts',
     find: 'endsBy(this.#member.raft.commitIndex)',
     replace: 'endsBy(0)',
     expectedRule: 'S22',

@@ -69,8 +69,8 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
   },
   // The read almost always comes before the deletion, so this patch only marks the race.
   'deleted-before-the-seal-is-reported': {
-    file: 'packages/replica/src/snapshots/snapshots.ts',
-    find: 'if (messages !== null || this.base === null || !this.#own.keeps(from)) return;',
+    file: 'packages/replica/src/snapshots/compaction.ts',
+    find: 'if (messages !== null || this.#own.base === null || !this.#own.keeps(from)) return;',
     replace:
       "if (from >= this.#own.storedFrom && !this.#own.keeps(from)) throw new Error('reached'); return;",
   },
@@ -80,7 +80,7 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace: 'wanted',
   },
   'entries-overtake-the-first-chunk': {
-    file: 'packages/replica/src/snapshots/snapshots.ts',
+    file: 'packages/replica/src/snapshots/receiver.ts',
     find: 'if (this.isArriving || this.#incoming',
     replace: 'if (this.isArriving) this.#incoming.abandon(); else if (this.#incoming',
   },
@@ -142,13 +142,13 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
   'reads-beside-half-a-snapshot': [
     {
       file: 'packages/replica/src/clients/queries.ts',
-      find: 'const { isArriving } = this.#snapshots;',
+      find: 'const { isArriving } = this.#snapshots.receiver;',
       replace: 'const isArriving = false;',
     },
     {
       file: 'packages/replica/src/clients/queries.ts',
       find: 'if (!this.#hasState()) return {',
-      replace: 'if (!this.#hasState() && !this.#snapshots.isArriving) return {',
+      replace: 'if (!this.#hasState() && !this.#snapshots.receiver.isArriving) return {',
     },
   ],
   'received-rows-under-an-own-snapshot': {
@@ -194,7 +194,7 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace: 'unjoined',
   },
   'snapshot-arrives-while-rows-are-read': {
-    file: 'packages/replica/src/snapshots/snapshots.ts',
+    file: 'packages/replica/src/snapshots/loader.ts',
     find: 'this.#leftoverRows?.stopReading();\n    this.#isMoving = false;',
     replace: '',
   },

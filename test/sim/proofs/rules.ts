@@ -492,8 +492,8 @@ export const RULE_PROOFS = {
   },
   'S25.scan': {
     bug: patch(
-      'replica/src/snapshots/snapshots.ts',
-      'state.disk === null || this.sender.needsBytes);',
+      'replica/src/snapshots/taker.ts',
+      'state.disk === null || this.#sender.needsBytes);',
       'true);',
     ),
     in: scenario({ cluster: ON_DISK }),

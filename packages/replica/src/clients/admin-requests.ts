@@ -142,14 +142,15 @@ export class AdminRequests {
 
   takeSnapshot(requestId: number): ClientReply | null {
     const snapshots = this.#snapshots;
-    if (!snapshots.isTaking) {
+    if (!snapshots.taker.isTaking) {
       const { index, isComplete } = this.#member.state;
       if (!snapshots.isReady || !isComplete) return refusal(this.#member, 'NOT_READY');
       if (snapshots.base?.lastIncludedIndex === index) return takenReply(snapshots.base);
       // The code of a user's machine may change after this, and must not meet the entries again.
-      if (this.#checksReplay) snapshots.dropApplied();
-      snapshots.take();
-      if (!snapshots.isTaking) return { ...refusal(this.#member, 'MACHINE_ERROR'), ...UNSTORABLE };
+      if (this.#checksReplay) snapshots.compaction.dropApplied();
+      snapshots.taker.take();
+      if (!snapshots.taker.isTaking)
+        return { ...refusal(this.#member, 'MACHINE_ERROR'), ...UNSTORABLE };
     }
     this.#snapshotRequests.push(requestId);
     return null;

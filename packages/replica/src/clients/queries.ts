@@ -121,7 +121,7 @@ export class Queries {
   ): ClientReply | null {
     const read = { requestId, mode, query, connection, readIndex: 0 };
     if (mode === 'stale') {
-      if (!this.#snapshots.hasLoaded) return refusal(this.#member, 'NOT_READY');
+      if (!this.#snapshots.loader.hasLoaded) return refusal(this.#member, 'NOT_READY');
       if (!this.#hasState()) return { ...refusal(this.#member, 'NOT_READY'), ...NO_STATE };
       this.#reads.wait(read);
       this.serveReads();
@@ -253,7 +253,7 @@ export class Queries {
 
   /** Refuses the reads that wait for later entries, or for the rest of a snapshot. */
   refuseUncommitted(commitIndex: Index): void {
-    const { isArriving } = this.#snapshots;
+    const { isArriving } = this.#snapshots.receiver;
     if (isArriving && this.#held !== null) {
       this.#reads.wait(this.#held);
       this.#held = null;
