@@ -91,7 +91,7 @@ const PACKAGES = {
   node: ['@types/node'],
   machine: ['@types/node', 'cbor-x', 'react'],
   programs: ['@types/node', 'abstract-level', 'acorn', 'esbuild'],
-  support: ['acorn', 'es-module-lexer', 'esbuild'],
+  support: ['es-module-lexer', 'esbuild'],
   server: ['@aws-sdk/client-s3', 'esbuild', 'picocolors', 'pino', 'prom-client', 'yaml'],
   testbed: [
     'acorn',

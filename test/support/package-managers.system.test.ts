@@ -34,7 +34,7 @@ async function inRun(hook, code) {
   });
   const program = `import { createRequire } from 'node:module';
     import { withoutAmbient } from '#simulator';
-    import { parsedFunction } from '#support/function-source';
+    import { parsedFunction } from '#testbed/function-source';
     import { loadYaml } from '#yaml';
     const require = createRequire(import.meta.url);
     withoutAmbient(() => { console.log(${code}); Math.random(); });`;

@@ -3,7 +3,7 @@
  * throw.
  */
 import type { AnyNode } from 'acorn';
-import { childrenOf, parsedFunction } from '#support/function-source';
+import { childrenOf, parsedFunction } from '../function-source.ts';
 import type { Config } from './define.ts';
 
 export function ruleWarnings(config: Config): string[] {

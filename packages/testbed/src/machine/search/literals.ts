@@ -1,6 +1,6 @@
 /** The strings and numbers in the user's source, such as a coupon's code or a page size. */
 import type { Spec } from '#machine';
-import { tokensOf } from '#support/function-source';
+import { tokensOf } from '../../function-source.ts';
 
 export interface Literals {
   readonly strings: readonly string[];

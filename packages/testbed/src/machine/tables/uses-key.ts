@@ -1,6 +1,6 @@
 /** Whether an effect's handler can access `key`, judging by its source. If unsure, returns true. */
 import type { AnyNode } from 'acorn';
-import { childrenOf, parsedFunction } from '#support/function-source';
+import { childrenOf, parsedFunction } from '../../function-source.ts';
 
 export function mayUseKey(run: (...given: never[]) => unknown): boolean {
   const root = parsedFunction(run);
