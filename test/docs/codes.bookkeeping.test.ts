@@ -109,11 +109,13 @@ test('a code that is only declared, compared or mentioned counts as neither rais
       await refuses('restore', /IS_REFUSED: /);
       for (const [given, wanted] of [['IS_GIVEN', /IS_WANTED/]]) expect(run(given)).toMatch(wanted);
       expect(runPromtool(series, [['SeedraftQuiet', '1m'], ['SeedraftFires', '2m', 'down']]));
-    });`;
+    });
+    test.each([['NAMES_CASE', /IN_CASE/]])('%s', (_, wanted) => expect(run()).toMatch(wanted));`;
   expect([...asserted(tests), ...fired(tests)]).toEqual([
     'SEEN',
     'IS_REFUSED',
     'IS_WANTED',
+    'IN_CASE',
     'SeedraftFires',
   ]);
 });

@@ -99,20 +99,33 @@ const isAssertion = (call: ts.CallExpression): boolean =>
 
 const isAsserted = (node: ts.Node): boolean => callsAround(node).some(isAssertion);
 
-/** Whether the node is a cell of `for (const [a, b] of [[…], …])` whose variable is asserted. */
+/**
+ * Returns the names of the columns, and the code that gets them, if the node is the table of
+ * `for (const [a, b] of table)` or of `test.each(table)(title, (a, b) => …)`.
+ */
+function findTableUse({ parent }: ts.Node): { variables: string[]; body: ts.Node } | null {
+  if (ts.isForOfStatement(parent)) {
+    const variables = parent.initializer.getText().replace(/^const \[|\]$/g, '');
+    return { variables: variables.split(/,\s*/), body: parent.statement };
+  }
+  if (calleeOf(parent) !== 'each' || !ts.isCallExpression(parent.parent)) return null;
+  const run = parent.parent.arguments.find(ts.isArrowFunction);
+  return run
+    ? { variables: run.parameters.map(({ name }) => name.getText()), body: run.body }
+    : null;
+}
+
+/** Whether the node is a cell of a table of cases, and the variable of its column is asserted. */
 function isAssertedCell(cell: ts.Node): boolean {
   const row = cell.parent;
-  const loop = row.parent?.parent;
-  if (!ts.isArrayLiteralExpression(row) || !loop || !ts.isForOfStatement(loop)) return false;
-  const variables = loop.initializer
-    .getText()
-    .replace(/^const \[|\]$/g, '')
-    .split(/,\s*/);
-  const variable = variables[row.elements.indexOf(cell as ts.Expression)];
+  if (!ts.isArrayLiteralExpression(row)) return false;
+  const use = findTableUse(row.parent);
+  if (use === null) return false;
+  const variable = use.variables[row.elements.indexOf(cell as ts.Expression)];
   const uses = (node: ts.Node): boolean =>
     (ts.isIdentifier(node) && node.text === variable && isAsserted(node)) ||
     !!node.forEachChild(uses);
-  return uses(loop.statement);
+  return uses(use.body);
 }
 
 /** The codes that the body of a test expects to see. A title, an input or `.not` does not count. */

@@ -435,7 +435,6 @@ describe('between members', () => {
     const { cluster, behind } = withFollowerBehind({ maxInflightMessages: 1 });
     const leader = cluster.leader();
     const { id, size } = cluster.member(leader).disk.base!;
-    const others = cluster.members.filter((m) => m.id !== leader && m.id !== behind);
     cluster.start(behind);
     let sent = 0;
     let restarted = false;
@@ -466,7 +465,6 @@ describe('between members', () => {
     cluster.call(leader, SNAPSHOT);
     cluster.run(50);
     expect(cluster.member(leader).disk.snapshotIds).not.toContain(id);
-    expect(others).toHaveLength(1);
   });
 
   test('a request at a follower ends as unknown if a snapshot replaces its entry', () => {

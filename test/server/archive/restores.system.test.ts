@@ -12,13 +12,14 @@ import {
   formatSegmentName,
   parseSegmentName,
 } from 'seedraft/replica';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { startStore, terminal } from '../../seedraft/cli/commands/terminal.ts';
 import { BIN } from '../../tools/command.ts';
 import { deployment, moment, PREFIX } from './deployment.ts';
 
 const MEMBERS = '--members 1=a:1/a:2';
-const CHECK = `backup --check ${PREFIX} --latest`;
+const LATEST = `${PREFIX} --latest`;
+const CHECK = `backup --check ${LATEST}`;
 const nameOf = (path) => parseSegmentName(path.split('/log/')[1]);
 
 function toolsOf({ store, seedraft }) {
@@ -51,26 +52,37 @@ function toolsOf({ store, seedraft }) {
 
 const saying = (pattern, code) => ({ code, stderr: expect.stringMatching(pattern) });
 
-test('restore avoids or reports an unreadable object, and backup --check agrees', async () => {
+/** Lets a member archive four writes, with a backup after the second. */
+async function writeArchive() {
   const cluster = await deployment(1, '--archive-every 20ms');
-  const { store, archived, text, seedraft, segments } = cluster;
-  const { paths, change, damage, remove, save, restore } = toolsOf(cluster);
   const { history } = await cluster.bootstrap();
   const client = await cluster.client();
   const times = [];
   for (const n of [1, 2, 3, 4]) {
     await client.kv().put('n', n);
-    await archived();
+    await cluster.archived();
     times.push(await moment());
-    if (n === 2) await text(`backup ${PREFIX}`);
+    if (n === 2) await cluster.text(`backup ${PREFIX}`);
   }
   await cluster.members[0].process.end('SIGKILL');
-  const reset = save();
+  const objects = new Map(cluster.store.objects);
+  const { clusterId, stateDigest, index } = await toolsOf(cluster).restore(LATEST);
+  return { objects, history, times, whole: { code: 0, clusterId, stateDigest, index } };
+}
+
+let written;
+
+/** Returns a store with its own copy of that archive, and the means to change it. */
+async function copyArchive() {
+  written ??= writeArchive();
+  const { objects, history, times, whole } = await written;
+  const cluster = await deployment(1);
+  const { store, segments } = cluster;
+  for (const [path, object] of objects) store.objects.set(path, object);
+  const tools = toolsOf(cluster);
+  const { paths, remove } = tools;
   const [earlier, newest] = paths(/backup$/).slice(-2);
   const [second, third, fourth] = segments().slice(-3);
-  const latest = `${PREFIX} --latest`;
-  const { clusterId, stateDigest, index } = await restore(latest);
-  const whole = { code: 0, clusterId, stateDigest, index };
   const read = (path) => decodeSegment(history.id, nameOf(path), store.objects.get(path).bytes);
   const write = (segment) =>
     store.objects.set(third.replace(/[^/]+$/, formatSegmentName(segment.name)), {
@@ -89,104 +101,175 @@ test('restore avoids or reports an unreadable object, and backup --check agrees'
       if (asked.method === 'GET' && asked.path === path) remove(path, ...others);
     };
   };
+  const backups = { earlier, newest };
+  const changes = { read, write, rewrite, deleteAtGet };
+  return { ...cluster, ...tools, ...backups, ...changes, second, third, fourth, times, whole };
+}
 
-  const overlap = () => {
+describe('restore avoids an unreadable object, and backup --check agrees', () => {
+  function addDamagedOverlap({ read, write, damage, segments, third, fourth }) {
+    const before = segments();
     const [one, next] = [read(third), read(fourth)];
     const entries = [...one.entries, ...next.entries];
     write({ ...next, name: { ...next.name, first: one.name.first }, previous: null, entries });
-    damage(paths(/segment$/).find((path) => !segments0.includes(path)));
-  };
-  const segments0 = segments();
-  for (const [strike, pattern, checked] of [
-    [() => damage(newest), /BACKUP_DAMAGED/, 1],
-    [() => store.makeCold(newest), /S3_COLD/, 0],
-    [() => deleteAtGet(newest), /S3_NO_OBJECT/, 0],
-    [overlap, /ARCHIVE_DAMAGED/, 1],
-    [() => damage(second), /stopped after/, 1],
-  ]) {
-    strike();
-    expect(await restore(latest)).toMatchObject({ ...whole, ...saying(pattern, 0) });
-    reset();
-    strike();
-    expect((await seedraft(CHECK)).code).toBe(checked);
-    reset();
+    damage(segments().find((path) => !before.includes(path)));
   }
-  expect(await restore(`s3://${earlier} --latest`)).toMatchObject(whole);
 
-  // Each refusal suggests a command, which must work exactly as printed.
-  for (const [strike, pattern, code] of [
-    [() => [damage(newest), remove(second)], /BACKUP_DAMAGED/, 64],
-    [() => store.makeCold(third), /S3_COLD: (?!.*credentials)/, 69],
-    [() => damage(third), /ARCHIVE_DAMAGED/, 64],
-    [() => [remove(third), rewrite(fourth, { kind: 'after-gap' })], /ARCHIVE_GAP/, 64],
-    [() => rewrite(fourth, { code: 7 }), /CODE_CHANGED/, 64],
-  ]) {
-    strike();
-    const refusal = await restore(latest);
+  test.each([
+    ['the newest backup is damaged', ({ damage, newest }) => damage(newest), /BACKUP_DAMAGED/, 1],
+    ['the newest backup is cold', ({ store, newest }) => store.makeCold(newest), /S3_COLD/, 0],
+    [
+      'the newest backup is deleted as it is read',
+      ({ deleteAtGet, newest }) => deleteAtGet(newest),
+      /S3_NO_OBJECT/,
+      0,
+    ],
+    ['a damaged segment overlaps two sound ones', addDamagedOverlap, /ARCHIVE_DAMAGED/, 1],
+    [
+      'a segment before the newest backup is damaged',
+      ({ damage, second }) => damage(second),
+      /stopped after/,
+      1,
+    ],
+  ])('%s', async (_, strike, pattern, checked) => {
+    const archive = await copyArchive();
+    const { restore, seedraft, whole } = archive;
+    const reset = archive.save();
+    strike(archive);
+    expect(await restore(LATEST)).toMatchObject({ ...whole, ...saying(pattern, 0) });
+    reset();
+    strike(archive);
+    expect((await seedraft(CHECK)).code).toBe(checked);
+  });
+});
+
+test('a restore from an earlier backup reaches the same state', async () => {
+  const { restore, earlier, whole } = await copyArchive();
+  expect(await restore(`s3://${earlier} --latest`)).toMatchObject(whole);
+});
+
+describe('restore and backup --check refuse, and the suggested command works as printed', () => {
+  test.each([
+    [
+      'the newest backup is damaged, and a segment before it is missing',
+      ({ damage, remove, newest, second }) => [damage(newest), remove(second)],
+      /BACKUP_DAMAGED/,
+      64,
+    ],
+    [
+      'a segment is cold',
+      ({ store, third }) => store.makeCold(third),
+      /S3_COLD: (?!.*credentials)/,
+      69,
+    ],
+    ['a segment is damaged', ({ damage, third }) => damage(third), /ARCHIVE_DAMAGED/, 64],
+    [
+      'the archive has a gap',
+      ({ remove, rewrite, third, fourth }) => [
+        remove(third),
+        rewrite(fourth, { kind: 'after-gap' }),
+      ],
+      /ARCHIVE_GAP/,
+      64,
+    ],
+    [
+      'other code wrote a segment',
+      ({ rewrite, fourth }) => rewrite(fourth, { code: 7 }),
+      /CODE_CHANGED/,
+      64,
+    ],
+  ])('%s', async (_, strike, pattern, code) => {
+    const archive = await copyArchive();
+    const { restore, seedraft } = archive;
+    strike(archive);
+    const refusal = await restore(LATEST);
     expect(refusal).toMatchObject(saying(pattern, code));
     expect(await seedraft(CHECK)).toMatchObject(saying(pattern, 1));
     const [, remedy] = /restore (s3:\S+ --to \d+ --history \w+)/.exec(refusal.error);
     expect(await restore(remedy)).toMatchObject({ code: 0 });
-    reset();
+  });
+});
+
+describe('restore and backup --check refuse', () => {
+  function useNewerFormat({ change, third }) {
+    const bytes = Buffer.from(encodeAfter(4, [2]));
+    bytes.writeUInt32LE(crc32c(bytes, 0, 4));
+    change(third, { bytes });
   }
 
-  const newer = Buffer.from(encodeAfter(4, [2]));
-  newer.writeUInt32LE(crc32c(newer, 0, 4));
-  const marker = { first: 0, last: index, date: 0, fingerprint: 0, code: 0, kind: 'expired' };
-  for (const [strike, pattern, checked] of [
-    [() => change(third, { bytes: newer }), /FORMAT_NEWER/, 1],
-    [() => write({ ...read(third), history: 'other' }), /ARCHIVE_MIXED/, 1],
-    [() => remove(...paths(/backup$/)), /has no backup/, 64],
+  function expireSegments({ read, write, remove, segments, third, whole }) {
+    const name = { first: 0, last: whole.index, date: 0, fingerprint: 0, code: 0, kind: 'expired' };
+    write({ ...read(third), name });
+    remove(...segments());
+  }
+
+  test.each([
+    ['a segment has a newer format', useNewerFormat, /FORMAT_NEWER/, 1],
     [
-      () => [write({ ...read(third), name: marker }), remove(...segments())],
-      /OUT_OF_RANGE|ARCHIVE_GAP/,
+      'a segment belongs to another history',
+      ({ read, write, third }) => write({ ...read(third), history: 'other' }),
+      /ARCHIVE_MIXED/,
       1,
     ],
-  ]) {
-    strike();
-    expect(await restore(latest)).toMatchObject(saying(pattern, 64));
-    expect(await seedraft(CHECK)).toMatchObject(saying(pattern, checked));
-    reset();
-  }
+    ['there is no backup', ({ remove, paths }) => remove(...paths(/backup$/)), /has no backup/, 64],
+    ['all segments have expired', expireSegments, /OUT_OF_RANGE|ARCHIVE_GAP/, 1],
+  ])('%s', async (_, strike, pattern, checked) => {
+    const archive = await copyArchive();
+    strike(archive);
+    expect(await archive.restore(LATEST)).toMatchObject(saying(pattern, 64));
+    expect(await archive.seedraft(CHECK)).toMatchObject(saying(pattern, checked));
+  });
+});
 
+test('a restore by time is refused if the dates of entries differ from those of the store', async () => {
+  const { rewrite, restore, third, times } = await copyArchive();
   const date = Date.parse(times[2]) - 600_000;
   rewrite(third, { date }, { date });
   expect(await restore(`${PREFIX} --to ${times[1]}`)).toMatchObject(saying(/DATES_DIFFER/, 64));
-  reset();
+});
 
-  // Simulate a race: after the command has listed the store, a new backup appears, and retention
-  // deletes the objects that the command has chosen to read.
+test.each([
+  ['backup --check', CHECK],
+  ['restore', `restore ${LATEST} ${MEMBERS}`],
+  ['changes', `changes ${PREFIX}`],
+])('%s succeeds if a new backup replaces the one that it has chosen', async (_, line) => {
+  const { store, seedraft, remove, earlier, newest } = await copyArchive();
   const arriving = store.objects.get(newest);
-  for (const line of [CHECK, `restore ${latest} ${MEMBERS}`, `changes ${PREFIX}`]) {
-    remove(newest);
-    store.meanwhile = ({ method, path }) => {
-      if (method === 'HEAD') store.objects.set(newest, arriving);
-      if (method === 'GET' && path === earlier) remove(earlier);
-    };
-    expect(await seedraft(line)).toMatchObject({ code: 0 });
-    expect(store.objects.has(earlier)).toBe(false);
-    reset();
-  }
+  remove(newest);
+  store.meanwhile = ({ method, path }) => {
+    if (method === 'HEAD') store.objects.set(newest, arriving);
+    if (method === 'GET' && path === earlier) remove(earlier);
+  };
+  expect(await seedraft(line)).toMatchObject({ code: 0 });
+  expect(store.objects.has(earlier)).toBe(false);
+});
+
+test('changes reports a segment that was deleted after the listing', async () => {
+  const { seedraft, deleteAtGet, fourth } = await copyArchive();
   deleteAtGet(fourth);
   expect(await seedraft(`changes ${PREFIX}`)).toMatchObject(
     saying(/S3_NO_OBJECT: .*deleted\s+after/s, 69),
   );
-  reset();
+});
 
-  for (const [flags, pattern, code] of [
-    ['--from 1400', /OUT_OF_RANGE: .*write\s+14:00/s, 64],
-    ['--from 1893456000', /write\s+2030-01-01T00:00/, 64],
-    ['--table defualt', /no namespace defualt has changed; these have: default/, 0],
-  ])
-    expect(await seedraft(`changes ${PREFIX} ${flags}`)).toMatchObject(saying(pattern, code));
+test.each([
+  ['--from 1400', /OUT_OF_RANGE: .*write\s+14:00/s, 64],
+  ['--from 1893456000', /write\s+2030-01-01T00:00/, 64],
+  ['--table defualt', /no namespace defualt has changed; these have: default/, 0],
+])('changes %s suggests what was meant', async (flags, pattern, code) => {
+  const { seedraft } = await copyArchive();
+  expect(await seedraft(`changes ${PREFIX} ${flags}`)).toMatchObject(saying(pattern, code));
+});
 
-  const temporary = cluster.file('tmp');
+test('a restore that gets SIGHUP deletes its downloads', async () => {
+  const { store, file, third } = await copyArchive();
+  const temporary = file('tmp');
   mkdirSync(temporary);
   const child = spawn(
     process.execPath,
-    [BIN, ...`restore ${latest} --data hup ${MEMBERS}`.split(' ')],
+    [BIN, ...`restore ${LATEST} --data hup ${MEMBERS}`.split(' ')],
     {
-      cwd: cluster.file('.'),
+      cwd: file('.'),
       env: { ...process.env, ...store.environment, TMPDIR: temporary },
     },
   );
@@ -228,14 +311,13 @@ test('a restore continues into the history of a copy only if the original wrote 
   }
   const [first, middle, last] = lives;
   const reset = save();
-  const latest = `${PREFIX} --latest`;
   const backupsOf = ({ id }) => cluster.backupsOf(id).map((url) => url.slice('s3://'.length));
   const archiveOf = ({ id }) => paths(new RegExp(`/${id}/`));
   const following = saying(new RegExp(`following history ${last.id}.*--history ${first.id}`), 0);
 
-  expect(await restore(latest)).toMatchObject({ ...following, stateDigest: last.stateDigest });
+  expect(await restore(LATEST)).toMatchObject({ ...following, stateDigest: last.stateDigest });
   expect(await seedraft(CHECK)).toMatchObject(following);
-  expect(await restore(`${latest} --history ${first.id}`)).toMatchObject({
+  expect(await restore(`${LATEST} --history ${first.id}`)).toMatchObject({
     stateDigest: first.stateDigest,
   });
   for (const { time, id } of lives)
@@ -264,7 +346,7 @@ test('a restore continues into the history of a copy only if the original wrote 
     () => remove(...lives.flatMap(archiveOf)),
   ]) {
     strike();
-    expect(await restore(latest)).toMatchObject(following);
+    expect(await restore(LATEST)).toMatchObject(following);
     reset();
   }
 
@@ -288,9 +370,9 @@ test('a restore continues into the history of a copy only if the original wrote 
     () => remove(...backupsOf(last), ...paths(new RegExp(`${last.id}/log/`))),
   ]) {
     strike();
-    expect(await restore(latest)).toMatchObject(saying(listing, 64));
+    expect(await restore(LATEST)).toMatchObject(saying(listing, 64));
     expect(await restore(`${PREFIX} --to ${last.time}`)).toMatchObject({ code: 64 });
-    expect(await restore(`${latest} --history ${first.id}`)).toMatchObject({ code: 0 });
+    expect(await restore(`${LATEST} --history ${first.id}`)).toMatchObject({ code: 0 });
     reset();
   }
 });
