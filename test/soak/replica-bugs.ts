@@ -71,13 +71,14 @@ const options = { update: { type: 'boolean' } } as const;
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 
 /**
- * Installs the packages of a page's `npm install` line. When the page itself is run, that command
+ * Installs the packages of a page's `npm install` lines. When the page itself is run, that command
  * is replaced by one that only checks that they are there (test/docs/shell.sh).
  */
 function installFor(part: string, folder: string): void {
-  const [, line] = /^npm install (.+)$/m.exec(part) ?? [];
-  if (line === undefined) return;
-  const packages = line.split(' ').filter((name) => !name.endsWith('.tgz'));
+  const packages = [...part.matchAll(/^npm install (.+)$/gm)]
+    .flatMap(([, line]) => line!.split(' '))
+    .filter((name) => !name.endsWith('.tgz'));
+  if (packages.length === 0) return;
   const flags = ['--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error'];
   const library = path.join(folder, 'node_modules/seedraft');
   const command = path.join(folder, 'node_modules/.bin/seedraft');
