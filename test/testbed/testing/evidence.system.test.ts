@@ -59,6 +59,9 @@ testScenario(short('unwritable'), { config, seeds: 1, out: 'not-a-folder' });`,
   'inline.test.ts': `${HEAD}
 import './seedraft.config.ts';
 testScenario(short('inline (1)'), { config: ${machine('4')}, seeds: 1 });`,
+  // Vitest also loads this file when it is asked for inline.test.ts.
+  'not-inline.test.ts': `${HEAD}
+testScenario(short('similar'), { seeds: 1 });`,
   'endless.test.ts': `${HEAD}
 const config = ${machine('Infinity', 'for (;;)')};
 const invariant = defineMachine({
@@ -125,7 +128,16 @@ describe('a failure under vitest', () => {
   test('with an inline config prints a vitest command, and explains --config', async () => {
     expect(messages.get('inline (1) seed 1')).toMatch(/default export.*--config YOUR_CONFIG/);
     const { code, stdout } = await paste(printed('inline (1)', 'Replay it'));
-    expect([code, stdout]).toEqual([1, expect.stringContaining('1 failed')]);
+    expect([code, stdout]).toEqual([1, expect.stringMatching(/Tests +1 failed/)]);
+  });
+
+  test('prints a vitest command that fails if its seed is gone', async () => {
+    const command = printed('inline (1)', 'Replay it').replace('seed 1', 'seed 9');
+    const { code, stderr } = await paste(command);
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringMatching(/nothing was replayed.*"inline \(1\) seed 9"/),
+    ]);
   });
 
   test('with an inline config cannot be replayed against a different machine', async () => {

@@ -1,6 +1,7 @@
 /** What Vitest knows of the running file, but does not offer in all versions that we allow. */
 
 interface WorkerState {
+  readonly filepath?: string;
   readonly config?: { readonly testNamePattern?: RegExp };
   readonly current?: { readonly concurrent?: boolean };
 }
@@ -13,5 +14,7 @@ export function runningTest(): object | undefined {
   const { current } = workerState();
   return current?.concurrent ? undefined : current;
 }
+
+export const runningFile = (): string | undefined => workerState().filepath;
 
 export const namePattern = (): RegExp | undefined => workerState().config?.testNamePattern;

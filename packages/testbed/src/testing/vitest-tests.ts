@@ -13,7 +13,7 @@ import {
   type SeedRun,
   scenarioRuns,
 } from './scenario-tests.ts';
-import { namePattern } from './vitest-state.ts';
+import { namePattern, runningFile } from './vitest-state.ts';
 
 export interface ScenarioTestOptions extends ScenarioRunOptions {
   /** Time limit for one seed, ms. Default 60,000. */
@@ -85,19 +85,24 @@ const replays = new WeakMap<RegExp, string[]>();
 /**
  * Vitest passes if a pattern matches no test. So under the pattern of a replay this declares a test
  * that does match, and that fails if no other does. Returns the list for the names of the others.
+ *
+ * Vitest also loads the files whose names only contain the given one. So the pattern names the file
+ * too, and the test gets that name.
  */
 function guardReplay(): string[] | undefined {
   const pattern = namePattern();
   if (!pattern?.source.includes(`${BETWEEN_NAMES}seed `)) return undefined;
   if (replays.has(pattern)) return replays.get(pattern);
+  const file = shownPath(runningFile() ?? '');
+  if (!pattern.test(file)) return undefined;
 
   const declared: string[] = [];
   replays.set(pattern, declared);
   const name = pattern.source
     .replace(BETWEEN_NAMES, ' ')
-    .replace(/\$$/, '')
+    .replace(/\$\|.*/, '')
     .replace(/\\(.)/g, '$1');
-  test(name, ({ skip }) => {
+  test(file, ({ skip }) => {
     skip(declared.some((one) => pattern.test(one)));
     throw new Error(
       `nothing was replayed, since this file no longer has the test "${name}". Give testScenario that scenario and seed again.`,
@@ -106,11 +111,12 @@ function guardReplay(): string[] | undefined {
   return declared;
 }
 
+const escaped = (text: string): string => text.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&');
+
 /** Returns the command that runs only this test. */
 function commandOf({ file, suite, name }: TestContext['task']): string {
-  const pattern = [suite?.name ?? '', name]
-    .map((one) => one.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&'))
-    .join(BETWEEN_NAMES);
-  const words = [shownPath(file.filepath), `--testNamePattern=${pattern}$`].map(shellWord);
+  const names = [suite?.name ?? '', name].map(escaped).join(BETWEEN_NAMES);
+  const shown = shownPath(file.filepath);
+  const words = [shown, `--testNamePattern=${names}$|^${escaped(shown)}$`].map(shellWord);
   return `${packageManager().runs} vitest run ${words.join(' ')}`;
 }
