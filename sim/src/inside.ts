@@ -104,6 +104,7 @@ export { type Roster, roleOf, rosterOf, sizesOf } from './protocol/roster.ts';
 export { parseProtocolStep } from './protocol/schedule/step.ts';
 export { notingSharedState } from './protocol/shared-state.ts';
 export { USE_TIME } from './recording/diagnosis/clock-skew.ts';
+export { waitingOperations } from './recording/explanation/waiting.ts';
 export { userPatch } from './recording/format/user-state.ts';
 export { EventNotes } from './recording/recorder/event-notes.ts';
 export { eventRecorder, messageLine } from './recording/recorder/events.ts';

@@ -57,7 +57,7 @@ test('a known crash alone passes a campaign, and still fails its run and its tes
   const ran = await seedraft('run short.yaml --seed 1 --out crash');
   expect(ran).toMatchObject({
     code: 10,
-    text: expect.stringContaining('nothing handled the rejection'),
+    text: expect.stringMatching(/nothing handled the rejection.* the bug is in the library/),
   });
   expect((await seedraft('replay crash/cut-seed-1')).code).toBe(10);
 
@@ -165,9 +165,9 @@ test('a pass notes a swarm without a target, and code in the client', async () =
   expect(text).toContain('note: clients are never paused');
 });
 
-test('Ctrl-C while the failed runs are saved still gives the verdict', async () => {
+test('Ctrl-C while the failed runs are saved still gives the verdict, and shrinks nothing', async () => {
   const words = ['fuzz', 'long.yaml', '--seeds', '6', '--workers', '1', '--out', 'interrupted'];
-  const child = spawn(process.execPath, [BIN, ...words], { cwd });
+  const child = spawn(process.execPath, [BIN, ...words, '--shrink'], { cwd });
   let output = '';
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (chunk) => {
@@ -177,4 +177,5 @@ test('Ctrl-C while the failed runs are saved still gives the verdict', async () 
   await once(child, 'close');
   // The signal may come so late that the verdict is already printed.
   expect(output).toMatch(/saving the failed runs.*safety was violated in 6 runs/s);
+  expect(output).not.toMatch(/[Ss]hrunk: (?!.*interrupted: )/s);
 });

@@ -19,7 +19,7 @@ test('a campaign says that nothing works without faults, stops, and names the er
   const text = stdout + stderr;
   expect(text).toContain('The service does not work even without faults: no operation succeeded');
   expect(text).toMatch(/save: never succeeded, (\d+) failed \(\1x HTTP 500\)/);
-  expect(text).toMatch(/load: never succeeded, (\d+) failed \(\1x no note 1\)/);
+  expect(text).toMatch(/load: never succeeded, (\d+) failed \(\1x like no note 1\)/);
   expect(text).toMatch(/FAIL inconclusive: no operation succeeded; 4 runs/);
   expect(text).toContain('note: "save" is answered with HTTP 500');
   expect(code).toBe(13);

@@ -12,10 +12,14 @@ import {
   sanitizeJson,
   sanitizeLine,
 } from '../../packages/support/src/escape.ts';
+import type { CampaignProgress } from '../../packages/testbed/src/campaign/campaign.ts';
 import type { DetailedFailure } from '../../packages/testbed/src/campaign/failure-detail.ts';
 import { CampaignTally } from '../../packages/testbed/src/campaign/tally.ts';
 import type { UnitResult } from '../../packages/testbed/src/campaign/unit.ts';
+import { Unreached } from '../../packages/testbed/src/campaign/unreached.ts';
 import { campaignVerdict } from '../../packages/testbed/src/campaign/verdict.ts';
+import { campaignJson } from '../../packages/testbed/src/reporters/campaign-json.ts';
+import { campaignProgress } from '../../packages/testbed/src/reporters/campaign-progress.ts';
 import type { CampaignReport } from '../../packages/testbed/src/reporters/campaign-report.ts';
 import { campaignText } from '../../packages/testbed/src/reporters/campaign-text.ts';
 import { annotations, stepSummary } from '../../packages/testbed/src/reporters/github.ts';
@@ -122,7 +126,7 @@ describe('JUnit XML', () => {
 
 test.each([
   [[], null, '18 runs, no complete seed'],
-  [[unitResult(0), unitResult(1)], '1..1', '20 runs, 2 of them in --seeds 1..1'],
+  [[unitResult(0), unitResult(1)], '1..1', '20 runs (2 in the totals), --seeds 1..1'],
 ])('after Ctrl-C the verdict counts every finished run (%#)', (units, seeds, text) => {
   const report = reportOf(units);
   const result = { ...report.result, interrupted: true, uncounted: 18 };
@@ -130,6 +134,18 @@ test.each([
     expect(campaignText({ ...report, result, seeds }, isVerbose).replace(/\s+/g, ' ')).toContain(
       text,
     );
+});
+
+test('the progress line has the singular for one run', () => {
+  const progress = { units: 1, failed: 0, wallSeconds: 10 } as CampaignProgress;
+  expect(campaignProgress(progress, Infinity, 1)).toBe('10 s: 1 run, 0 failed');
+  expect(campaignProgress(progress, 5, 1)).toBe('10 s: 1 of 5 runs, 0 failed');
+});
+
+test('an identity in JSON has only the keys that `known` accepts', () => {
+  const identity = { rule: 'S5', error: 'Error', function: 'pay', formerly: '' };
+  const report = reportOf([unitResult(2, { verdict: 'violation', rule: 'S5', identity })]);
+  expect(JSON.stringify(campaignJson(report))).toMatch(/^(?!.*formerly).*"function":"pay"/);
 });
 
 describe('text of a pass', () => {
@@ -140,14 +156,28 @@ describe('text of a pass', () => {
     const tried = { clusters: 9, steps: 102, faults: { crash: 3, pause: 4 }, leaderChanges: 1 };
     const overview = { replay: 'again', gaps: ['the fault wipe never occurred', 'never seen: x'] };
     const report = { ...reportOf([unitResult(2, { tried })]), overview };
-    expect(linesOf(report).slice(0, -1)).toEqual([
+    expect(linesOf(report).slice(0, 6)).toEqual([
       'Tried:       9 clusters, 102 steps, 7 faults, 1 change of leader',
       'Simulated:   3 seconds, 2 acknowledged operations',
       'Faults:      4 pause, 3 crash',
       'Not reached: 2 kinds of faults, messages, rules and situations (--verbose)',
       'Replay one:  again',
+      expect.stringMatching(/^note: only 1 run fit into the time.* a longer --for/),
     ]);
+    expect(linesOf(reportOf([unitResult(2)])).join()).not.toContain('fit into the time');
     expect(linesOf(report, true)).toContain('Not reached: the fault wipe never occurred');
+  });
+
+  test('speaks of no cluster if there may be none', () => {
+    const tried = { clusters: 1, steps: 2, faults: {} };
+    expect(linesOf(reportOf([unitResult(2, { tried })]))[0]).toMatch(/^Tried: +1 run, 2 steps/);
+  });
+
+  test('does not deny the faults of single messages', () => {
+    const unreached = new Unreached(['lossy.yaml']);
+    const tried = { clusters: 1, steps: 2, faults: {} };
+    unreached.take(unitResult(0, { tried, faults: { drop: 1 } }));
+    expect(unreached.notes).toEqual([expect.stringContaining('disturbed only single messages')]);
   });
 
   test('gives many faults that never struck one line, so that they hide no command', () => {

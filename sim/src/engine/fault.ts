@@ -51,6 +51,8 @@ export interface FaultWorld extends WorldView {
    * order of id.
    */
   readonly voters: readonly MemberView[];
+  /** @internal False if the endpoint CLIENTS stands for nobody. */
+  readonly hasClients?: boolean;
   /** Returns the leader, or null if there is none or the protocol has no leaders. */
   leader(): MemberView | null;
   /**

@@ -4,6 +4,8 @@ export interface ErrorCount {
   /** One of the messages that differ only in their ids, addresses and times. */
   readonly message: string;
   readonly count: number;
+  /** Present if the counted messages are not all equal. */
+  readonly varies?: true;
 }
 
 export interface OperationOutcomes {
@@ -41,11 +43,16 @@ export class OutcomeSums {
     sum.failed += failed;
     sum.open += open;
 
-    for (const { message, count } of errors) {
+    for (const { message, count, varies } of errors) {
       const kind = message.replace(VARYING, '#');
-      const known = sum.errors.get(kind) ?? { message, count: 0 };
+      const known: ErrorCount = sum.errors.get(kind) ?? { message, count: 0 };
       const first = byText(known.message, message) < 0 ? known.message : message;
-      sum.errors.set(kind, { message: first, count: known.count + count });
+      const differ = varies ?? known.varies ?? known.message !== message;
+      sum.errors.set(kind, {
+        message: first,
+        count: known.count + count,
+        ...(differ && { varies: true }),
+      });
     }
   }
 

@@ -101,7 +101,7 @@ export const partition = defineFault({
     return {
       heal: together(heals),
       classes: classesOf(parameters),
-      ...described(describe(parameters, cuts)),
+      ...described(describe(parameters, cuts, world.hasClients !== false)),
     };
   },
 });
@@ -242,10 +242,15 @@ function classesOf(parameters: FaultParameters): string[] {
   return classes.length > 0 ? classes : ['partition'];
 }
 
-function describe(parameters: FaultParameters, cuts: readonly Cut[]): Text {
+function describe(parameters: FaultParameters, cuts: readonly Cut[], hasClients: boolean): Text {
+  if (!hasClients && cuts.every(({ outer }) => outer.length === 0))
+    return msg`nothing is lost, since there are no clients to cut off from ${names(cuts.flatMap(({ inner }) => inner))}`;
   const what = parameters.types === undefined ? 'messages' : parameters.types.join(' and ');
   const between = cuts.map(({ inner, outer, clients }) => {
-    const far = [...(outer.length > 0 ? [names(outer)] : []), ...(clients ? ['all clients'] : [])];
+    const far = [
+      ...(outer.length > 0 ? [names(outer)] : []),
+      ...(clients && hasClients ? ['all clients'] : []),
+    ];
     const other = join(far, ' and ');
     if (parameters.direction === 'inbound') return msg`from ${other} to ${names(inner)}`;
     if (parameters.direction === 'outbound') return msg`from ${names(inner)} to ${other}`;

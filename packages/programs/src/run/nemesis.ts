@@ -299,6 +299,10 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     };
   }
 
+  get hasClients(): boolean {
+    return this.#options.clients.length > 0;
+  }
+
   override block(from: MemberId, to: MemberId): () => void {
     return this.#eachLink(from, to, (one, other) => super.block(one, other));
   }

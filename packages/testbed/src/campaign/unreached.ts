@@ -4,9 +4,14 @@ import type { UnitResult } from './unit.ts';
 const CLIENTS =
   'clients are never paused or crashed, and their clocks are not stepped. If the code under test is in the client, as the holder of a lock is, run it as a program: see docs/services/libraries.md#code-that-must-survive-a-pause in the package.';
 
+/** These are settings of a whole run, which `tried` does not count as faults. */
+const OF_MESSAGES = ['drop', 'duplicate', 'reorder', 'corrupt', 'truncate'];
+
 export class Unreached {
   /** By the index of a scenario: whether a fault has struck in any of its runs. */
   readonly #hasStruck = new Map<number, boolean>();
+  /** The scenarios in whose runs single messages were disturbed. */
+  readonly #disturbed = new Set<number>();
   readonly #swarms: readonly (string | null)[];
   #testsClients = false;
 
@@ -15,24 +20,23 @@ export class Unreached {
     this.#swarms = swarms;
   }
 
-  take({ unit, tried, testsClients }: UnitResult): void {
+  take({ unit, tried, faults, testsClients }: UnitResult): void {
     this.#testsClients ||= testsClients === true;
     if (tried === undefined) return;
     const scenario = unit % this.#swarms.length;
+    if (OF_MESSAGES.some((name) => faults[name])) this.#disturbed.add(scenario);
     if (!this.#hasStruck.get(scenario))
       this.#hasStruck.set(scenario, Object.keys(tried.faults).length > 0);
   }
 
   get notes(): string[] {
-    const idle = this.#swarms.filter(
-      (file, at) => file !== null && this.#hasStruck.get(at) === false,
-    );
-    return [
-      ...idle.map(
-        (file) =>
-          `the swarm of ${file} struck no fault in any run, so this pass says nothing about its faults. Try more seeds, and check that they have a target: a fault of a process strikes no client, and no program that is spared.`,
-      ),
-      ...(this.#testsClients ? [CLIENTS] : []),
-    ];
+    const idle = this.#swarms.flatMap((file, at) => {
+      if (file === null || this.#hasStruck.get(at) !== false) return [];
+      const what = this.#disturbed.has(at)
+        ? 'disturbed only single messages, so this pass says nothing about its other faults'
+        : 'struck no fault in any run, so this pass says nothing about its faults';
+      return `the swarm of ${file} ${what}. Try more seeds, and check that they have a target: a fault of a process strikes no client, and no program that is spared.`;
+    });
+    return [...idle, ...(this.#testsClients ? [CLIENTS] : [])];
   }
 }

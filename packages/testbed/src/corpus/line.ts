@@ -94,7 +94,9 @@ const outcomes = z.array(
   z.strictObject({
     operation: z.string(),
     ...each(['ok', 'failed', 'open'] as const, count),
-    errors: z.array(z.strictObject({ message: z.string(), count })),
+    errors: z.array(
+      z.strictObject({ message: z.string(), count, varies: z.literal(true).exactOptional() }),
+    ),
   }),
 );
 

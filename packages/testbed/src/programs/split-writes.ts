@@ -9,8 +9,8 @@ const ADVICE =
   'This failure needs split writes: TCP may deliver one write in two reads. Buffer the bytes until a message is complete. To look for other bugs first, give the scenario network: { splitWrites: false }.';
 
 /**
- * Repeats a failed run without split writes. If the finding then disappears, adds a note to the
- * original run's diagnosis.
+ * Repeats a failed run without split writes. If the finding then disappears, adds a note and
+ * the split reads to the original run's diagnosis.
  */
 export function withSplitAdvice(
   recorded: Recorded,
@@ -26,6 +26,11 @@ export function withSplitAdvice(
   const { verdict, identity } = play(whole);
   const isGone = identity ? !isSameFinding(result.identity, identity) : verdict === 'pass';
   if (!isGone) return recorded;
-  const diagnosis = { ...header.diagnosis, details: [ADVICE, ...header.diagnosis.details] };
+  const { details, steps } = header.diagnosis;
+  const diagnosis = {
+    ...header.diagnosis,
+    details: [ADVICE, ...details],
+    steps: [...(header.splitReads ?? []), ...steps].sort((one, other) => one.event - other.event),
+  };
   return { result, recording: { ...recording, header: { ...header, diagnosis } } };
 }

@@ -17,7 +17,8 @@ export function campaignProgress(current: CampaignProgress, runs: number, least:
   const { units, failed, wallSeconds } = current;
   const atLeast = units < least ? ` of at least ${least}` : '';
   const of = Number.isFinite(runs) ? ` of ${runs}` : atLeast;
-  return `${wallSeconds.toFixed(0)} s: ${units}${of} runs, ${failed} failed`;
+  const noun = (of === '' ? units : Number.isFinite(runs) ? runs : least) === 1 ? 'run' : 'runs';
+  return `${wallSeconds.toFixed(0)} s: ${units}${of} ${noun}, ${failed} failed`;
 }
 
 /** Describes how the user's Node services failed in the trial run, which injects no faults. */

@@ -21,6 +21,7 @@ import { exercisedLines, untestedLines } from './untested.ts';
 
 const SECONDS_PER_YEAR = 31_557_600;
 const REASONS_SHOWN = 5;
+const FEW_RUNS = 10;
 /** Number of failures that `--verbose` describes in full. */
 const FAILURES_IN_FULL = 3;
 
@@ -35,6 +36,7 @@ export function campaignText(report: CampaignReport, isVerbose: boolean): string
     ...(exit === EXIT.pass ? triedLines(tally) : []),
     ...(report.overview ? overviewLines(tally, report.overview, isVerbose) : []),
     ...(report.failures.length === 0 ? depthLines(tally.exercised) : []),
+    ...fewRunsLines(report),
     ...(exit === EXIT.pass ? oneChunkLines(tally.sometimes) : []),
     isVerbose ? `${verdict} (exit ${exit})` : `${verdict}; ${briefCounts(report)}`,
     ...caveatLines(tally.caveats),
@@ -56,6 +58,13 @@ function briefLines(report: CampaignReport): string[] {
     ...(verdict.exit === EXIT.vacuity && vacuity.isEnforced ? vacuityLines(vacuity) : []),
     ...untestedLines(failures.length > 0 ? [] : report.result.tally.untested, false),
   ];
+}
+
+/** Only a pass without `--seeds` has an overview, so the output of given seeds never varies. */
+function fewRunsLines({ overview, result: { tally, interrupted } }: CampaignReport): string[] {
+  if (overview === undefined || interrupted || tally.units >= FEW_RUNS) return [];
+  const warning = `only ${plural(tally.units, 'run')} fit into the time, so this pass shows little. Give a longer --for, or --seeds 100 without --for.`;
+  return caveatLines({ warnings: [warning] });
 }
 
 function bareLines({ result: { tally } }: CampaignReport): string[] {
@@ -98,8 +107,8 @@ function briefCounts(report: CampaignReport): string {
 function earlyEndText(report: CampaignReport): string | null {
   const { tally, interrupted, uncounted = 0 } = report.result;
   if (uncounted === 0 || !(interrupted || tally.units < report.failures.length)) return null;
-  const counted = tally.units === 0 ? '' : `${number(tally.units)} of them in `;
-  return `${plural(tally.units + uncounted, 'run')}, ${counted}${seedsText(report)}`;
+  const counted = tally.units === 0 ? '' : ` (${number(tally.units)} in the totals)`;
+  return `${plural(tally.units + uncounted, 'run')}${counted}, ${seedsText(report)}`;
 }
 
 /**

@@ -37,6 +37,10 @@ export const knownText = ({ identity, runs, reason }: KnownCount): string =>
 export const unusedText = (entry: KnownFinding): string =>
   `the known finding ${identityText(entry)} did not occur. If it is fixed, remove it from known`;
 
+/** Users copy an identity from JSON into `known`, which refuses this internal key. */
+export const withoutFormerName = ({ formerly: _, ...fields }: FindingIdentity): FindingIdentity =>
+  fields;
+
 const entrySource = (identity: FindingIdentity, reason: string): string =>
   sourceOf({ ...entryFor(identity), reason }, () => undefined);
 

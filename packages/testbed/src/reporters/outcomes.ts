@@ -19,7 +19,9 @@ export function linesOfOutcome(
   { operation, ok, failed, open, errors }: OperationOutcomes,
   isVerbose = false,
 ): string[] {
-  const texts = errors.map(({ count, message }) => `${number(count)}x ${message}`);
+  const texts = errors.map(
+    ({ count, message, varies }) => `${number(count)}x ${varies ? 'like ' : ''}${message}`,
+  );
   const counts = [
     ok === 0 ? 'never succeeded' : `${number(ok)} ok`,
     ...(failed > 0

@@ -31,11 +31,13 @@ export function overviewLines(
   ];
 }
 
-export function triedLines({ exercised: { tried } }: CampaignTally): string[] {
+export function triedLines({ exercised: { tried }, units }: CampaignTally): string[] {
   if (tried === undefined) return [];
   const { clusters, steps, faults, leaderChanges } = tried;
   const struck = Object.values(faults).reduce((sum, count) => sum + count, 0);
-  const parts = [plural(clusters, 'cluster'), plural(steps, 'step'), plural(struck, 'fault')];
+  // Services need not form a cluster.
+  const noun = leaderChanges === undefined && clusters === units ? 'run' : 'cluster';
+  const parts = [plural(clusters, noun), plural(steps, 'step'), plural(struck, 'fault')];
   if (leaderChanges !== undefined) parts.push(`${plural(leaderChanges, 'change')} of leader`);
   return [row('Tried:', parts.join(', '))];
 }

@@ -7,6 +7,7 @@
  * committed. So the search starts from the subject as well as from the violation.
  */
 
+import { seconds } from '../../properties/rule.ts';
 import { covers } from '../format/log-runs.ts';
 import type { EventNumber, RecordedEvent, Recording } from '../format/recording.ts';
 import { relevantOperations } from '../subject/operations.ts';
@@ -58,10 +59,22 @@ export function relevantPast(recording: Recording, limit: number = LIMIT): Relev
     reasons.set(event, isFault ? { ...reason, weight: reason.weight + 1 } : reason);
   }
 
+  const deadline = isComplete ? deadlineAfter(recording, failing) : [];
   for (const event of isComplete ? [failing] : [failing, violation]) {
-    reasons.set(event, { why: reasons.get(event)?.why ?? BROKEN, weight: Infinity });
+    const why = [reasons.get(event)?.why ?? [], deadline].flat().join('; ');
+    reasons.set(event, { why: why || BROKEN, weight: Infinity });
   }
   return heaviest(reasons, limit);
+}
+
+/** A deadline passes without an event, and may do so long after the last one. */
+function deadlineAfter({ header, events }: Recording, failing: EventNumber): string[] {
+  const last = events.at(-1);
+  if (header.verdict !== 'liveness' || last?.number !== failing) return [];
+  const end = seconds(header.simulatedMicros);
+  return end === seconds(last.time)
+    ? []
+    : [`nothing more happens until ${end}, when the rule is broken`];
 }
 
 /** Follows the violation back through messages, writes and elections. */

@@ -2,7 +2,12 @@
  * The state of each member at a liveness failure, and the operations that clients still wait for.
  */
 import { lastIn } from '../format/log-runs.ts';
-import type { EventNumber, MemberState, Recording } from '../format/recording.ts';
+import type {
+  EventNumber,
+  MemberState,
+  RecordedOperation,
+  Recording,
+} from '../format/recording.ts';
 import { BEFORE_BOOT, stateAt } from '../format/state-at.ts';
 
 export interface Waiting {
@@ -26,13 +31,23 @@ export function whoWaits(recording: Recording): readonly Waiting[] {
     return { who: name, what, event: null };
   });
 
-  const open = recording.operations.filter(({ outcome }) => outcome === 'open');
-  const unanswered = open.map(({ id, client, f, member, events }): Waiting => {
+  const unanswered = waitingOperations(recording).map(({ id, client, f, member, events }) => {
     const asked = member === '' ? '' : `, last asked of ${member}`;
     const what = `waits for operation ${id} (${f})${asked}`;
     return { who: client, what, event: events[0] ?? null };
   });
   return [...standing, ...unanswered];
+}
+
+/** An operation of a program stays open when its process ends, but then nobody waits for it. */
+export function waitingOperations({ events, operations }: Recording): RecordedOperation[] {
+  const lastDown = new Map<string | null, EventNumber>();
+  for (const { number, did } of events)
+    for (const { type, member } of did) if (type === 'down') lastDown.set(member, number);
+  return operations.filter(
+    ({ outcome, client, events: [began = Infinity] }) =>
+      outcome === 'open' && began > (lastDown.get(client) ?? -1),
+  );
 }
 
 function raftStateText(state: MemberState, isCore: boolean): string {

@@ -91,6 +91,8 @@ export interface RecordingHeader {
   };
   /** @internal The hosts whose programs drive cores, and so have terms and logs. */
   readonly drivers?: readonly string[];
+  /** @internal Of programs: the steps to add to the diagnosis if the failure needs split writes. */
+  readonly splitReads?: Diagnosis['steps'];
   /** @internal Of a run without a cluster: each step, with the rows that it has changed. */
   readonly calls?: readonly StateComparison[];
   /** What was cut, or null if this is the whole run. */

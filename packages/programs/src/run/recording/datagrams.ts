@@ -53,6 +53,8 @@ export class DatagramLog implements Trace {
         entries: [],
         messages: [],
         isBroken: false,
+        splits: [],
+        holders: new Set<string>(),
       },
       from: name,
       to: receiver,

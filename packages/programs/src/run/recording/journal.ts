@@ -28,13 +28,15 @@ export interface Entry extends Instant {
     | 'print'
     | 'expose'
     | 'start'
+    | 'down'
+    | 'split'
     | 'raft'
     | 'operation';
   readonly host: string;
   readonly line: string;
   /**
-   * Set if this entry reports that a file lost data. It points to the entry for the file's last
-   * change, or for its failed fsync.
+   * If this entry reports that a file lost data, it points to the entry for the file's last change,
+   * or for its failed fsync. For a restart, it points to the end of the previous process.
    */
   readonly cause?: Entry;
 }
@@ -85,6 +87,8 @@ interface Direction {
   read: number;
   /** The messages not yet read, with their start and end offsets in the byte stream. */
   readonly unread: { readonly message: Message; readonly start: number; end: number }[];
+  /** The offsets of the writes that have not been read to their end. */
+  readonly writes: { readonly start: number; readonly end: number }[];
   /** The close or reset that was sent this way. */
   closing: Message | null;
 }
@@ -99,6 +103,10 @@ export interface LoggedConnection {
   readonly messages: Message[];
   /** Whether it ended with an error, or a fault struck it. */
   isBroken: boolean;
+  /** The reads that ended within a write. */
+  readonly splits: Entry[];
+  /** The hosts whose programs have it open, and have seen no sign of its end. */
+  readonly holders: Set<string>;
 }
 
 interface TrackedConnection extends LoggedConnection {
@@ -118,6 +126,7 @@ interface HostState {
 /** A shorter silence before a close is not worth mentioning, in µs. */
 const IDLE = 500_000;
 const MAX_DETAIL = 4096;
+const ENDS: ReadonlySet<TcpActivity['type']> = new Set(['closed', 'reset', 'ended', 'failed']);
 
 export class Journal {
   readonly entries: Entry[] = [];
@@ -148,6 +157,16 @@ export class Journal {
     return entry;
   }
 
+  onDown(host: string): void {
+    this.add('down', host, `${host} goes down`);
+    for (const { holders } of this.#connections.values()) holders.delete(host);
+  }
+
+  onRestart(host: string, line: string): void {
+    const down = this.entries.findLast((one) => one.kind === 'down' && one.host === host);
+    this.add('start', host, line, down);
+  }
+
   now(): Instant {
     this.#order += 1;
     return { event: this.#moment.event, time: this.#moment.now, order: this.#order };
@@ -165,11 +184,13 @@ export class Journal {
     const note = (line: string): void =>
       void connection.entries.push(this.add(host.isAlive ? 'close' : 'cleanup', name, line));
 
+    if (ENDS.has(activity.type)) connection.holders.delete(name);
     switch (activity.type) {
       case 'dialed':
         return;
       case 'accepted':
         this.arrived(connection.connecting);
+        connection.holders.add(name);
         return;
       case 'wrote':
         this.#wrote(connection, side, Buffer.from(activity.bytes));
@@ -179,6 +200,7 @@ export class Journal {
         return;
       case 'read':
         incoming.read += activity.bytes.length;
+        this.#noteSplit(connection, incoming, name);
         while ((incoming.unread[0]?.end ?? Infinity) <= incoming.read) {
           this.arrived(incoming.unread.shift()!.message);
         }
@@ -211,9 +233,24 @@ export class Journal {
     }
   }
 
+  #noteSplit(connection: LoggedConnection, { read, writes }: Direction, host: string): void {
+    while ((writes[0]?.end ?? Infinity) <= read) writes.shift();
+    const [write] = writes;
+    if (write === undefined || write.start >= read) return;
+    const part = `${read - write.start} of the ${write.end - write.start} bytes`;
+    const line = `a write is split: ${host} has read only ${part} on connection ${connection.number}`;
+    connection.splits.push(this.add('split', host, line));
+  }
+
   #dialed(id: number, client: string, server: string, port: number): void {
     const number = this.#connections.size + 1;
-    const direction = (): Direction => ({ written: 0, read: 0, unread: [], closing: null });
+    const direction = (): Direction => ({
+      written: 0,
+      read: 0,
+      unread: [],
+      writes: [],
+      closing: null,
+    });
     const line = `${client} opens connection ${number} to ${server}:${port}`;
     const connection: TrackedConnection = {
       number,
@@ -222,6 +259,8 @@ export class Journal {
       entries: [this.add('dial', client, line)],
       messages: [],
       isBroken: false,
+      splits: [],
+      holders: new Set([client]),
       directions: [direction(), direction()],
       decoder: null,
       session: null,
@@ -237,6 +276,7 @@ export class Journal {
     const start = direction.written;
     direction.written += bytes.length;
     if (bytes.length === 0) return;
+    direction.writes.push({ start, end: direction.written });
     if (side === 0 && direction.written === bytes.length) connection.session = sessionFor(bytes);
     if (connection.session !== null) {
       const messages =

@@ -22,12 +22,15 @@ export const MAX_BYTES = 4096;
 const leadingText = (bytes: Buffer): string => bytes.toString('latin1', 0, MAX_BYTES);
 const printable = (text: string): string => text.replace(/[^\x20-\x7e]+/g, ' ').trim();
 
+const isText = (text: string): boolean => !/[^\t\n\r\x20-\xff]/.test(text);
+const stringsIn = (text: string): string[] => text.match(/[\x20-\x7e]{6,}/g) ?? [];
+
 /** Text as it is, and of other data the size and the longer strings in it. */
 export function plainData(bytes: Buffer): Payload {
   const text = leadingText(bytes);
-  const isText = !/[^\t\n\r\x20-\xff]/.test(text);
-  const strings = text.match(/[\x20-\x7e]{6,}/g) ?? [];
-  const detail = isText ? printable(text) : [`of ${bytes.length} bytes`, ...strings].join(' ');
+  const detail = isText(text)
+    ? printable(text)
+    : [`of ${bytes.length} bytes`, ...stringsIn(text)].join(' ');
   return { type: 'data', detail };
 }
 
@@ -36,14 +39,26 @@ const RESPONSE = /^HTTP\/1\.[01] (\d{3}) ?([^\r]*)\r\n/;
 /** The sizes around the chunks of a body. */
 const CHUNK_SIZES = /(^|\r\n)[0-9a-f]+\r\n/g;
 
+const ENCODING = /^content-encoding: *(?!identity)([\w-]+)/im;
+
+function bodyText(body: string, encoding: string | undefined): string {
+  if (body.trim() === '') return '';
+  if (encoding !== undefined) return `(${encoding} data)`;
+  return isText(body) ? printable(body) : ['(binary data)', ...stringsIn(body)].join(' ');
+}
+
 function httpDecoder(): Decoder {
   let isWebSocket = false;
+  /** The encoding of the latest message in each direction, whose body may follow in other writes. */
+  const encodings = new Map<boolean, string | undefined>();
   return (bytes, isFromClient) => {
     if (isWebSocket) return webSocketFrame(bytes);
     const text = leadingText(bytes);
     const [, type, rest] = (isFromClient ? REQUEST : RESPONSE).exec(text) ?? [];
     const start = type === undefined ? 0 : text.indexOf('\r\n\r\n') + 4;
-    const body = start === 3 ? '' : printable(text.slice(start).replace(CHUNK_SIZES, ''));
+    if (type !== undefined) encodings.set(isFromClient, ENCODING.exec(text.slice(0, start))?.[1]);
+    const content = start === 3 ? '' : text.slice(start).replace(CHUNK_SIZES, '');
+    const body = bodyText(content, encodings.get(isFromClient));
     if (type === undefined) return body === '' ? null : { type: 'data', detail: body };
     isWebSocket = type === '101' && /^upgrade: websocket/im.test(text);
     return { type, detail: `${rest} ${body}`.trim() };

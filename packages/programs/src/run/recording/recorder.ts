@@ -10,6 +10,7 @@ import type {
   Plan,
   RecordedEvent,
   RecordedMessage,
+  RecordedOperation,
   Recording,
   RunResult,
 } from 'seedraft/sim';
@@ -26,6 +27,7 @@ import {
   StateLog,
   shown,
   userPatch,
+  waitingOperations,
   withSubject,
 } from '#simulator';
 import type { SeenOperation } from '../../define.ts';
@@ -39,7 +41,7 @@ import { type Entry, Journal, type Message } from './journal.ts';
 import { logPreview } from './log-preview.ts';
 import { lostWriteOf, SMALL_NUMBER } from './lost-write.ts';
 import { raceDiagnosis } from './race-diagnosis.ts';
-import { preview, RequestTrace } from './request-trace.ts';
+import { preview, RequestTrace, STUCK } from './request-trace.ts';
 import { shortSql } from './sql-text.ts';
 import { Transactions } from './transactions.ts';
 
@@ -155,13 +157,14 @@ export class ProgramRecorder {
       onStart: (host) => {
         const line = `${host.name} starts`;
         notes.did({ type: 'start', member: host.name, line });
-        if (host.boots > 0) journal.add('start', host.name, line);
+        if (host.boots > 0) journal.onRestart(host.name, line);
         this.#faults.onBoot(host);
         // A program has no role or term until it creates its core.
         this.#states.note(host.name, { status: 'up', ...(drivers && NO_ROLE) });
       },
       onEnd: (host) => {
         notes.downs(host.name);
+        journal.onDown(host.name);
         this.#faults.onCrash(host);
         this.#states.note(host.name, { status: 'down' });
       },
@@ -319,16 +322,16 @@ export class ProgramRecorder {
     );
     const trace = new RequestTrace(this.#journal, transactions, deliveries);
 
-    // A user's end-of-run rule is assumed to concern the last operation, unless its message names a
+    // A user's end-of-run rule is assumed to concern the last operations, unless its message names a
     // value that should have reached a host.
-    const last = operations.findLast(({ outcome }) => outcome !== 'open');
-    const isAboutLast = isJudgedAtEnd && !subject && deliveries.length === 0;
+    const last =
+      isJudgedAtEnd && !subject && deliveries.length === 0 ? lastOperations(recording) : [];
     const lost = deliveries.length === 0 ? lostWriteOf(recording, result) : null;
     const followed =
       lost && impossible
         ? [lost.write, lost.read]
         : operations
-            .filter((one) => about.operations.includes(one.id) || (one === last && isAboutLast))
+            .filter((one) => about.operations.includes(one.id) || last.includes(one))
             .slice(-MAX_OPERATIONS);
     for (const { id, input, outcome } of followed) {
       const [began, ended] = this.#operations.get(id)!;
@@ -336,6 +339,11 @@ export class ProgramRecorder {
       trace.addOperation(began, ended, fields.map(fieldValue), outcome !== 'ok');
       const values = fields.filter((field) => identifiers.includes(field)).map(fieldValue);
       for (const value of values) if (!SMALL_NUMBER.test(value)) trace.addValue(value);
+    }
+
+    for (const { id } of last) {
+      const failures = this.#failuresUpTo(id);
+      if (failures.length > 1) trace.addRepeated(failures);
     }
 
     // A user's rule is also checked when a host exposes a value.
@@ -351,10 +359,17 @@ export class ProgramRecorder {
       if (impossible) trace.dropRoutine(began);
     }
 
+    const clients = followed.map(({ client }) => client);
+    const blamed = about.members.length > 0 ? about.members : clients;
+    const stuck = header.verdict === 'liveness' ? blamed : [];
+    const halfOpen = [...new Set(stuck)].flatMap((host) =>
+      trace.addHalfOpen(host, header.simulatedMicros),
+    );
+
     const { steps, details } = trace.explain(faults, recording.events[violation!]?.time ?? 0);
     const diagnosis = {
       steps,
-      details: [...details, ...this.#system.knownCrashes.sentences()],
+      details: [...details, ...halfOpen.slice(0, 1), ...this.#system.knownCrashes.sentences()],
       headline: header.sentence!,
       kind: header.rule!,
       event: violation!,
@@ -363,11 +378,38 @@ export class ProgramRecorder {
       states: [],
       history: [],
     };
-    return { ...recording, header: { ...header, diagnosis } };
+    return { ...recording, header: { ...header, diagnosis, splitReads: trace.splitReads() } };
+  }
+
+  /** Returns the ends of a host's operations that have failed in a row like this one, up to it. */
+  #failuresUpTo(id: number): Entry[] {
+    const { operations } = this.#system.seen;
+    const { client, name, error } = operations[id - 1]!;
+    if (error === null) return [];
+    const ended = operations
+      .slice(0, id)
+      .filter((one) => one.client === client && one.name === name && one.outcome !== 'open');
+    const first = ended.findLastIndex((one) => one.error !== error) + 1;
+    return ended.slice(first).map((one) => this.#operations.get(one.id)![1]!);
   }
 }
 
 const MAX_OPERATIONS = 6;
+
+/**
+ * Returns the last operation that has ended, and the first that is stuck, of the hosts that the
+ * failure names. If those have none, it returns the last one of any host.
+ */
+function lastOperations(recording: Recording): RecordedOperation[] {
+  const { about, simulatedMicros } = recording.header;
+  const isNamed = ({ client }: RecordedOperation): boolean => about.members.includes(client);
+  const ended = recording.operations.filter(({ outcome }) => outcome !== 'open');
+  const stuck = waitingOperations(recording).filter(
+    (one) => isNamed(one) && simulatedMicros - one.invokedAt >= STUCK,
+  );
+  const named = [...ended.filter(isNamed).slice(-1), ...stuck.slice(0, 1)];
+  return named.length > 0 ? named : ended.slice(-1);
+}
 
 /** Entries that no other action of an event tells. */
 const NOTED: ReadonlySet<Entry['kind']> = new Set([

@@ -44,10 +44,13 @@ const MAX_DETAILS = 3;
  * within this many events, so that the lost write is not dropped.
  */
 const MAX_EVENTS = 39;
+const MAX_SPLITS = 2;
 const PREVIEW = 80;
 /** In µs: what is this close follows directly, and a message that takes longer is late. */
 const AT_ONCE = 1_000;
 const LATE = 200_000;
+/** In µs: a wait of this length is no longer explained by messages that are on their way. */
+export const STUCK = 1_000_000;
 
 export const preview = (text: string): string => shortened(text, PREVIEW);
 const isRequest = ({ from, connection }: Message): boolean => from === connection.client;
@@ -57,6 +60,8 @@ const isDuring = ({ order }: Instant, { from, to }: Span): boolean =>
 export class RequestTrace {
   readonly #journal: Journal;
   readonly #entries = new Set<Entry>();
+  /** For an entry that stands for its repetitions too: their number and their end. */
+  readonly #repeats = new Map<Entry, string>();
   readonly #messages = new Set<Message>();
   readonly #hosts = new Set<string>();
   /** The first and last event of each traced operation that has ended. */
@@ -160,14 +165,63 @@ export class RequestTrace {
     for (const message of mishapsOf(this.#journal, host)) this.#addMessage(message);
   }
 
+  /** Adds the first of several entries that tell the same, with their number. */
+  addRepeated(entries: readonly Entry[]): void {
+    const [first, ...others] = entries;
+    this.#entries.add(first!);
+    const last = others.at(-1);
+    if (last === undefined) return;
+    // An operation's end is kept, since its beginning may be shown.
+    for (const other of others) if (other.kind === 'print') this.#entries.delete(other);
+    this.#repeats.set(first!, ` (${entries.length} times, the last at ${seconds(last.time)})`);
+  }
+
+  /**
+   * Adds the latest connection that a host still holds although the other side is long gone, and
+   * returns a sentence about it. `now` is the end of the run.
+   */
+  addHalfOpen(host: string, now: number): string[] {
+    for (const connection of this.#journal.connections.toReversed()) {
+      const { number, client, server, holders, entries, messages } = connection;
+      const peer = host === client ? server : client;
+      // Without a message, the connection may never have been established.
+      if (!holders.has(host) || holders.has(peer) || !messages.some(({ read }) => read)) continue;
+      const end =
+        entries.slice(1).findLast((entry) => entry.host === peer) ??
+        this.#journal.entries.find(
+          (one) => one.kind === 'down' && one.host === peer && one.order > entries[0]!.order,
+        );
+      if (end === undefined || now - end.time < STUCK) continue;
+      this.#addConnection(connection);
+      return [
+        `${host} still holds connection ${number}, which is half-open: at ${seconds(end.time)} ${end.line}, and ${host} never learns of it.`,
+      ];
+    }
+    return [];
+  }
+
+  /** Returns the last reads that ended within a write: on traced connections, and on any. */
+  splitReads(): Diagnosis['steps'] {
+    const statements = [...this.#followed].flatMap((one) => one.statements);
+    const traced = new Set([...this.#messages, ...statements].map(({ connection }) => connection));
+    const all = this.#journal.entries.filter(({ kind }) => kind === 'split');
+    const near = [...traced]
+      .flatMap(({ splits }) => splits)
+      .sort((one, other) => one.order - other.order);
+    const last = all.findLast(({ host }) => this.#hosts.has(host)) ?? all.at(-1) ?? [];
+    const chosen = new Set([near.slice(-MAX_SPLITS), last].flat());
+    return Array.from(chosen, ({ event, line }) => ({ event, why: line }));
+  }
+
   /** Adds the last things that a host did. */
   #addDoings(host: string): void {
     this.#hosts.add(host);
     const own = this.#journal.entries.filter((entry) => entry.host === host);
     const ofKind = (wanted: string): Entry[] => own.filter(({ kind }) => kind === wanted);
     const exposed = changesAmong(ofKind('expose'), exposedName);
-    const printed = changesAmong(ofKind('print'), () => '');
-    for (const entries of [exposed, printed, ...['file', 'close', 'raft'].map(ofKind)])
+    for (const same of repetitionsIn(ofKind('print')).slice(1 - MAX_ENTRIES))
+      this.addRepeated(same);
+    for (const entries of [exposed, ...['file', 'close', 'raft'].map(ofKind)])
       this.#add(entries.slice(1 - MAX_ENTRIES));
     // Keep the last change of each exposed value, so that a busy value does not crowd out others.
     const latest = new Map(exposed.map((entry) => [exposedName(entry), entry]));
@@ -269,17 +323,26 @@ export class RequestTrace {
     );
     const losses = (touched.length > 0 ? touched : lostFiles).slice(-MAX_ENTRIES);
     this.#add(losses.flatMap((loss) => (loss.cause === undefined ? [loss] : [loss.cause, loss])));
-    this.#add(own.filter(({ kind }) => kind === 'start').slice(-MAX_ENTRIES));
+    const starts = own.filter(({ kind }) => kind === 'start').slice(-MAX_ENTRIES);
+    this.#add(starts);
+    this.#addAdjacentLines(own.filter(({ kind }) => kind === 'print'));
 
     const values = [...this.#deliveries, this.#lost].flatMap((one) => one?.value ?? []);
     const steps = [
-      ...this.#entries,
+      ...Array.from(this.#entries, (one) => ({
+        ...one,
+        line: one.line + (this.#repeats.get(one) ?? ''),
+      })),
       ...[...this.#messages].map((message) => stepOf(message, values)),
       ...this.#transactions.stepsOf(this.#followed, this.#sequences),
     ].filter(({ event }) => event <= end);
     const since = Math.min(...steps.map(({ time }) => time));
     const bars = [
-      ...new Set([...this.#faultsOf(faults, since), ...this.#active(faults, brokenAt)]),
+      ...new Set([
+        ...this.#faultsOf(faults, since),
+        ...this.#active(faults, brokenAt),
+        ...starts.flatMap(({ cause }) => (cause === undefined ? [] : faultsBehind(cause, faults))),
+      ]),
     ];
     const sorted = this.#withRareSteps([...bars.map(stepOfFault), ...steps], bars)
       .sort((one, other) => one.event - other.event || one.order - other.order)
@@ -294,6 +357,21 @@ export class RequestTrace {
         MAX_DETAILS,
       ),
     };
+  }
+
+  /** A line may mislead without the others of its event. Of many, those about errors are kept. */
+  #addAdjacentLines(printed: readonly Entry[]): void {
+    const shown = printed.filter((entry) => this.#entries.has(entry));
+    for (const event of new Set(shown.map((entry) => entry.event))) {
+      const isNew = ({ line }: Entry): boolean =>
+        !shown.some((one) => one.line === line && (one.event === event || this.#repeats.has(one)));
+      const others = changesAmong(
+        printed.filter((one) => one.event === event && isNew(one)),
+        () => '',
+      );
+      const errors = others.filter(({ line }) => ERROR.test(line));
+      this.#add([...new Set([...errors, ...others])].slice(0, MAX_ENTRIES - 1));
+    }
   }
 
   /**
@@ -391,6 +469,33 @@ function changesAmong(entries: readonly Entry[], key: (entry: Entry) => string):
     return isChange;
   });
 }
+
+/** Groups equal lines that follow each other. */
+function repetitionsIn(entries: readonly Entry[]): Entry[][] {
+  const groups: Entry[][] = [];
+  for (const entry of entries) {
+    const last = groups.at(-1);
+    if (last?.[0]?.line === entry.line) last.push(entry);
+    else groups.push([entry]);
+  }
+  return groups;
+}
+
+/** Returns what has ended a process: a crash, or an exit with the signal that led to it. */
+function faultsBehind(down: Entry, faults: readonly FaultBar[]): FaultBar[] {
+  const struck = faults.filter(({ name, isPending }) => !isPending && !NO_FAULTS.has(name));
+  const signal = struck.findLast(
+    ({ sentence, members, event, from, to }) =>
+      SIGNAL.test(sentence) &&
+      members.includes(down.host) &&
+      event <= down.event &&
+      (to ?? from) >= down.time,
+  );
+  return struck.filter((fault) => fault === signal || fault.event === down.event);
+}
+
+const SIGNAL = /\bSIG[A-Z]+\b/;
+const ERROR = /err|fail|fatal|exception|warn/i;
 
 /** The faults after which another host may take over. */
 const OUTAGE = /^(partition|clog|swizzle|pause|hang|failover|crash)/;

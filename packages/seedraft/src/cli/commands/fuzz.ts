@@ -206,7 +206,15 @@ async function fuzz(names: readonly string[], flags: FuzzFlags, threads: Threads
     if (request.hasProtocol) for (const one of results) sample.take(one);
   }).finally(() => recorder?.flush());
   const lost = [recorder?.problem, learning?.problem].flatMap((problem) => problem ?? []);
-  const detailed = await interruptible((signal) => failuresOf(request, ended, saver, signal));
+  // An interruption ends the saving, and is remembered so that no shrinking starts after it.
+  let isStopped = false;
+  const stoppable = <T>(action: (signal: AbortSignal) => Promise<T>): Promise<T> =>
+    interruptible((signal) =>
+      action(signal).finally(() => {
+        isStopped ||= signal.aborted;
+      }),
+    );
+  const detailed = await stoppable((signal) => failuresOf(request, ended, saver, signal));
   const result = { ...ended, tally: ended.tally.record() };
   const repeated = detailed.length > 0 || ended.interrupted ? [] : sample.runs;
   // A few sampled runs are repeated to see which functions they call. Keep a worker for that, since
@@ -222,11 +230,11 @@ async function fuzz(names: readonly string[], flags: FuzzFlags, threads: Threads
       unreached: unreached.notes,
       columns: process.stdout.columns,
     };
-    // The verdict is about to be printed, so an interruption has nothing left to stop.
-    return interruptible(async () => publish(await threads.ask('conclude', input), lost));
+    // The verdict is about to be printed, so an interruption does not stop that.
+    return stoppable(async () => publish(await threads.ask('conclude', input), lost));
   };
 
-  const shortest = flags.shrink ? shortestFailure(detailed) : undefined;
+  const shortest = flags.shrink && !isStopped ? shortestFailure(detailed) : undefined;
   if (shortest === undefined) return await conclude(detailed);
   // JSON is one object that includes the shrunk run. Text shows the failure before shrinking
   // starts.
@@ -235,7 +243,7 @@ async function fuzz(names: readonly string[], flags: FuzzFlags, threads: Threads
     return await conclude(detailed.map((one) => (one === shortest ? { ...one, shrunk } : one)));
   }
   const code = await conclude(detailed);
-  await tryShrink(shortest, request);
+  if (!isStopped) await tryShrink(shortest, request);
   return code;
 }
 

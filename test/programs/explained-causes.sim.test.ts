@@ -1,0 +1,79 @@
+/** Proves that the explanation of a failed service shows its cause, and says nothing untrue. */
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { record, relevantPast, whoWaits } from 'seedraft/sim';
+import { afterAll, expect, test } from 'vitest';
+import { outcomeLines } from '../../packages/testbed/src/reporters/outcomes.ts';
+import { TempProject } from '../tools/temp-project.ts';
+import { recorderOf } from './recorded.ts';
+
+const project = new TempProject('test/programs/workers');
+afterAll(() => project.remove());
+
+/** Returns a function that runs `worker.js` in this mode, and tells the story of the run. */
+async function workers(mode: string) {
+  const config = path.join(project.path, `${mode}.config.js`);
+  writeFileSync(
+    config,
+    `import { configOf } from './config.js'; export default configOf('${mode}');`,
+  );
+  const { planOf, system } = await recorderOf(config);
+  return (faults: object[] = [], network = {}) => {
+    const plan = planOf({ workload: { for: '2s' }, faults, network });
+    const { recording, result } = record(plan, { own: system });
+    const story = relevantPast(recording).steps.map(({ why }) => why);
+    return { recording, result, story: story.join('\n') };
+  };
+}
+
+test('only a live process waits, and each restart has its cause', async () => {
+  const later = [1, 2, 3, 4, 5, 6].map((n) => ({ at: `1${n}00ms`, pause: 'worker-1', for: '5ms' }));
+  const { recording, story } = (await workers('hangs'))([
+    { at: '300ms', crash: 'worker-1', restart: '100ms' },
+    { at: '600ms', own: 'SIGTERM', target: 'worker-1', for: '100ms' },
+    ...later,
+  ]);
+  const waiting = whoWaits(recording).filter(
+    ({ who, event }) => who === 'worker-1' && event !== null,
+  );
+  expect(waiting).toHaveLength(1);
+  expect(story).toMatch(/worker-1 crashes.*worker-1 starts.*SIGTERM.*worker-1 starts/s);
+  expect(story).toMatch(/nothing more happens until 3\.\d+ s, when the rule is broken$/);
+});
+
+test('the named host is followed, and its repeated error is counted', async () => {
+  const { story } = (await workers('fails'))();
+  expect(story).toMatch(/of worker-1 fails: unknown worker \(\d+ times, the last at/);
+  expect(story).toMatch(/worker-1 prints: refused \(\d+ times/);
+  expect(story).not.toContain('worker-2 begins');
+});
+
+test('the lines of one event are shown together', async () => {
+  const { story } = (await workers('prints'))();
+  expect(story).toContain('worker-1 prints: error: gave up; worker-1 prints: complete');
+});
+
+test('a half-open connection is named, and no clients are if there are none', async () => {
+  const play = await workers('listens');
+  const { recording, story } = play([
+    { at: '300ms', partition: { from: 'server-1' }, clients: true, for: '1s' },
+    { at: '500ms', crash: 'server-1', disk: 'dropped', restart: '100ms' },
+  ]);
+  expect(recording.header.diagnosis.details.join()).toMatch(
+    /worker-1 still holds connection \d, which is half-open: at 0\.500 s server-1 goes down/,
+  );
+  expect(story).toMatch(/^(?!.*all clients).*partition: messages/s);
+  expect(play().recording.header.diagnosis.details).toEqual([]);
+});
+
+test('a failure that needs a split write shows one', async () => {
+  const { recording, story } = (await workers('reads'))();
+  expect(recording.header.diagnosis.details[0]).toContain('needs split writes');
+  expect(story).toMatch(/a write is split: worker-\d has read only \d of the 5 bytes/);
+});
+
+test('a compressed body is no text, and errors that differ are not counted as one', async () => {
+  const { story, result } = (await workers('fetches'))();
+  expect(story).toContain('receives 200 OK (gzip data) from');
+  expect(outcomeLines(result.outcomes, false).join()).toMatch(/\dx like no item-\d/);
+});
