@@ -5,7 +5,7 @@ import { Applier } from '../../packages/replica/src/applier.ts';
 test('a gap in the committed entries breaks an invariant', () => {
   const applier = new Applier({
     member: { state: { index: 4, disk: null } },
-    snapshots: { isReady: true, committed() {} },
+    snapshots: { isReady: true, receiver: { committed() {} } },
   });
   expect(() => applier.commit([{ index: 6 }])).toThrow(
     'entry 6 was handed over to apply after entry 4',
