@@ -117,7 +117,7 @@ test('a pass is brief', async () => {
   const fuzzed = await runInProcess(how, ...FUZZ);
   expect(fuzzed.stderr).toMatch(/^testing /);
   expect(fuzzed.stdout).toMatch(
-    /^Tried: +3 clusters, .* of leader\nPASS no rule was violated; 3 runs, --seeds 1..3\n$/,
+    /^Tried: +3 clusters, .* of leader\nnote: no snapshot had a second chunk.*\nPASS no rule was violated; 3 runs, --seeds 1..3\n$/,
   );
   expect((await runInProcess(how, ...RUN)).stdout).toMatch(
     /^PASS restart, seed 1, .*\n.*operations\n$/,

@@ -91,8 +91,12 @@ describe('fuzz', () => {
     expect(BigInt.asUintN(64, sum)).toBe(BigInt(`0x${one.hash}`));
     const files = ['2.ndjson', '1.ndjson', '--results', 'sum.ndjson'];
     const merged = await seedraft('corpus', 'merge', ...files, '--json');
-    expect(objectOf(merged)).toMatchObject(same);
-    expect(objectOf(await seedraft('corpus', 'merge', 'sum.ndjson', '--json'))).toMatchObject(same);
+    // The notes on scenarios are printed by each shard, since a merge does not read those files.
+    const { warnings: _notes, ...total } = same;
+    expect(objectOf(merged)).toMatchObject(total);
+    expect(objectOf(await seedraft('corpus', 'merge', 'sum.ndjson', '--json'))).toMatchObject(
+      total,
+    );
     const written = readFileSync(path.join(place, 'sum.ndjson'), 'utf8');
     const over = await seedraft('corpus', 'merge', ...files);
     expect(over).toMatchObject({
