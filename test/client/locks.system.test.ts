@@ -103,7 +103,7 @@ test('the job in docs/key-value/locks.md runs at one of two members that both le
   const page = readFileSync(new URL('../../docs/key-value/locks.md', import.meta.url), 'utf8');
   const [, example] = /Leadership is not a lock.*?```js\n(.*?)```/s.exec(page)!;
   const begin = new Function('node', 'client', 'nextReport', example!);
-  const node = { onChange: (notify) => notify('leader') };
+  const node = { whileLeader: (task) => void task(new AbortController().signal).catch(() => {}) };
   const reports = [];
   const workers = { a: await client(), b: await client() };
   for (const [name, one] of Object.entries(workers)) {
