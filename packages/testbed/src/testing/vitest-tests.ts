@@ -117,6 +117,7 @@ const escaped = (text: string): string => text.replace(/[$()*+.?[\\\]^{|}]/g, '\
 function commandOf({ file, suite, name }: TestContext['task']): string {
   const names = [suite?.name ?? '', name].map(escaped).join(BETWEEN_NAMES);
   const shown = shownPath(file.filepath);
-  const words = [shown, `--testNamePattern=${names}$|^${escaped(shown)}$`].map(shellWord);
+  // The guard's full name begins with those of the suites around `testScenario`.
+  const words = [shown, `--testNamePattern=${names}$|(^| )${escaped(shown)}$`].map(shellWord);
   return `${packageManager().runs} vitest run ${words.join(' ')}`;
 }
