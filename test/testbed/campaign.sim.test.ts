@@ -100,7 +100,7 @@ test('after the time limit only the first failure of a kind is saved, and after 
 test('a swarm is noted only if none of its runs has struck a fault', () => {
   const unreached = new Unreached(['struck.yaml', 'idle.yaml', null]);
   for (const [unit, faults] of [{ pause: 1 }, {}, {}, {}].entries())
-    unreached.take({ unit, tried: { faults } });
+    unreached.take({ unit, faults, tried: { faults } });
   expect(unreached.notes).toEqual([expect.stringContaining('idle.yaml')]);
 });
 
