@@ -1,0 +1,103 @@
+/** The machines of a run that are members of a seedraft `cluster()`. */
+import type { RunningNode } from 'seedraft/node';
+import { Violation } from 'seedraft/sim';
+import { inconclusive, join, msg, type Phase, type RunOutcome } from '#simulator';
+import type { MemberStart } from '../define.ts';
+import type { Host } from './host.ts';
+import type { Machine } from './machines.ts';
+import { areQuorum, raftOf } from './member.ts';
+import type { ProgramWorld } from './world.ts';
+
+export const SAME = 'SAME';
+
+/** The time that the members of a cluster have to converge, in µs. */
+const CONVERGE_TIMEOUT = 15_000_000;
+
+/** The exit code of a member that is stopped during startup. */
+const INTERRUPTED = 130;
+const BAD_ADDRESS = 64;
+
+const HIDDEN = `${SAME} cannot see the members that this run folder has saved. Run its scenario and seed with your own config.`;
+
+export class ClusterMembers {
+  readonly #world: ProgramWorld;
+  readonly #machines: readonly Machine[];
+  /** True for a run folder of 0.3.0, whose members do not announce their nodes. */
+  readonly #areHidden: boolean;
+  /** The latest node of each member, by machine. */
+  readonly #nodes = new Map<string, RunningNode>();
+
+  constructor(world: ProgramWorld, machines: readonly Machine[], areHidden: boolean) {
+    this.#world = world;
+    this.#machines = machines;
+    this.#areHidden = areHidden;
+  }
+
+  /** A member's program calls this with the node that it has started. */
+  announce(host: Host, node: RunningNode): void {
+    const hosts = this.#clusterOf(host).map((name) => this.#world.hostNamed(name)!);
+    host.readRaft = () => raftOf(node, hosts);
+    this.#nodes.set(host.name, node);
+  }
+
+  #clusterOf({ id }: Host): readonly string[] {
+    return this.#machines[id - 1]!.member?.names ?? [];
+  }
+
+  /** Whether the other running members of this host's cluster form a quorum. */
+  haveQuorumWithout(host: Host): boolean {
+    return areQuorum(
+      this.#clusterOf(host)
+        .filter((other) => other !== host.name && this.#world.hostNamed(other)!.raft !== null)
+        .map((other) => this.#nodes.get(other)!),
+    );
+  }
+
+  describeStart({ id, name, boots, isBefore }: Host): MemberStart {
+    const draws = this.#world.randomness.stream('settings', id);
+    const pick: MemberStart['pick'] = (list) => list[draws.below(list.length)]!;
+    return { machine: name, start: boots, isBefore, pick, scenario: this.#world.plan.scenario };
+  }
+
+  /** Whether the member was stopped on purpose or had a disk fault. */
+  mayEnd(host: Host, code: number): boolean {
+    const isStopped = code === INTERRUPTED && host.wasTerminated;
+    // Releases up to 0.3.0 end with this code if their own name does not resolve.
+    const isReleased = host.options.before !== undefined || this.#areHidden;
+    const cannotListen = code === BAD_ADDRESS && host.lacksOwnName && isReleased;
+    return code === 0 || isStopped || cannotListen || host.diskFaults !== 'none';
+  }
+
+  /** A run cannot pass if its members could not be compared. */
+  conclude(outcome: RunOutcome): RunOutcome {
+    return this.#areHidden && outcome.verdict === 'pass' ? inconclusive(HIDDEN) : outcome;
+  }
+
+  *converge(): Phase<void> {
+    if (this.#areHidden) return;
+    const world = this.#world;
+    const clusters = new Set(this.#machines.map(({ member }) => member?.names ?? []));
+    for (const names of clusters) {
+      const states = (): (string | null)[] => names.map((name) => this.#stateOf(name));
+      const isMet = (): boolean => {
+        const distinct = new Set(states());
+        return distinct.size <= 1 && !distinct.has(null);
+      };
+      if (yield { until: world.deadline(CONVERGE_TIMEOUT), isMet }) continue;
+      const found = join(
+        names.map((name, at) => msg`${{ name }} ${states()[at] ?? 'shows no state'}`),
+      );
+      throw new Violation(
+        SAME,
+        msg`the members are not in one state ${CONVERGE_TIMEOUT / 1e6} s after every fault was over: ${found}`,
+      );
+    }
+  }
+
+  /** Null unless the member runs, has announced its node, and can compute its digest. */
+  #stateOf(name: string): string | null {
+    if (this.#world.hostNamed(name)!.raft === null) return null;
+    const { appliedIndex, stateDigest } = this.#nodes.get(name)!.status();
+    return stateDigest === '' ? null : `${stateDigest} at entry ${appliedIndex}`;
+  }
+}
