@@ -184,7 +184,7 @@ export class MemberChecks {
       const sent = messages[n]!;
       if (sent.type !== 'InstallSnapshot') continue;
       this.#member.rows?.wanted();
-      this.#snapshotAudit!.onSend(sent.snapshot);
+      this.#snapshotAudit!.onSendToFollower(sent);
     }
     this.#snapshotAudit?.onStep(effects);
     this.#wakeUps?.onStep(message, effects);

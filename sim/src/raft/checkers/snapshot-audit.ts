@@ -3,7 +3,7 @@
  * the store then deletes what the member drops is checked in disk/record-audit.ts.
  */
 
-import type { Effects, SnapshotMetadata } from 'seedraft/core';
+import type { Effects, InstallSnapshot, SnapshotMetadata } from 'seedraft/core';
 import type { Plan } from '../../plan/plan.ts';
 import { longestTimeout } from '../../plan/settings.ts';
 import { BOUNDS } from '../../violations/checks.ts';
@@ -42,6 +42,12 @@ export class SnapshotAudit {
 
   onSend({ id }: SnapshotMetadata): void {
     this.#sentAt.set(id, this.#member.clock());
+  }
+
+  /** The core repeats chunks for as long as a follower is down, and those need no snapshot. */
+  onSendToFollower({ to, snapshot }: InstallSnapshot): void {
+    const follower = this.#member.raft?.status().followers.find(({ id }) => id === to);
+    if ((follower?.silentFor ?? 0) <= this.#retained) this.onSend(snapshot);
   }
 
   onFailed(id: string, code: string): void {
