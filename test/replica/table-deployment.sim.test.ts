@@ -35,6 +35,10 @@ function start(prices = [1], options = {}) {
 }
 
 const versionOfRows = (cluster) => cluster.evaluation(cluster.leader()).head().version;
+const migrations = (cluster, ...ids) =>
+  ids
+    .flatMap((id) => [...cluster.replica(id).heldStates()])
+    .filter(({ name }) => name === 'migration');
 const transfers = (cluster) => cluster.takeSteps('TransferLeadership');
 
 test('a minority with a later version answers queries, and gives the leadership back', () => {
@@ -64,6 +68,19 @@ test('a majority with a later version takes over, and the earlier version serves
   cluster.lead(1);
   cluster.run(2 * CONFIG.electionTimeoutMax);
   expect([cluster.leader(), cluster.command('set', [2])]).toEqual([3, 'version 2']);
+});
+
+test('a dry run and a migration report their progress, and no state remains', () => {
+  const cluster = start(Array(1200).fill(1), { raft: { maxEntryBytes: 1 << 18 } });
+  cluster.deploy(version(2), 1, 2, 3);
+  const seen = new Set();
+  cluster.until(() => {
+    for (const { progress } of migrations(cluster, 1, 2, 3)) seen.add(progress);
+    return seen.has('prices 1000');
+  });
+  expect([...seen]).toEqual(['dry run 1000', 'prices 500', 'prices 1000']);
+  cluster.run(100);
+  expect(migrations(cluster, 1, 2, 3)).toEqual([]);
 });
 
 test('two different later versions are no majority', () => {
@@ -99,6 +116,8 @@ test('a dry run that has failed holds the switch back, and is repeated after 10 
   cluster.deploy(version(2), 2, 3);
   cluster.until(() => cluster.evaluation(2).dryRun()?.status === 'failed');
   const failedAt = cluster.now;
+  // MIGRATION_FAILS reports this, and NO_PROGRESS must not.
+  expect(migrations(cluster, 2)).toEqual([]);
   expect(cluster.replica(2).whyNoQueries).toBe(
     'This member runs version 2 of the machine, and the rows have version 1. Its dry run of the migration has not passed: ask another member, or see `npx seedraft status`.',
   );

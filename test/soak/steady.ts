@@ -1,16 +1,20 @@
 /**
  * Runs seeds of the scenario `steady`. It fails if a run does, if under four fifths of the runs
- * could be judged, or if some temporary state of the table was never held.
+ * could be judged, or if some temporary state of the table was never held. Keys have no migrations,
+ * so further seeds run a definition with tables.
  */
 import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { parseScenario } from 'seedraft';
+import { loadConfig, parseScenario, simulate } from 'seedraft';
 import { TEMPORARY_STATES } from 'seedraft/replica';
 import { run, scenarioToPlan } from 'seedraft/sim';
 
 /** With fewer seeds, a rare state may be missing by chance. */
 const SEEDS_FOR_ALL_STATES = 500;
+/** A run with tables costs three times as much, so there is one for this many others. */
+const SEEDS_PER_TABLE_RUN = 25;
+const SHOP = 'test/machine/shop.ts';
 
 const { values } = parseArgs({
   options: {
@@ -22,18 +26,25 @@ const { values } = parseArgs({
 const parsed = parseScenario(readFileSync('scenarios/steady.yaml', 'utf8'));
 if (!parsed.ok) throw new Error(parsed.problems[0]!.message);
 
-const runs = Number(values.seeds);
+const shop = await loadConfig(SHOP);
+
+const seeds = Number(values.seeds);
+const runs = seeds + Math.floor(seeds / SEEDS_PER_TABLE_RUN);
 const held = Object.fromEntries(Object.keys(TEMPORARY_STATES).map((name) => [name, 0]));
 const failures: string[] = [];
 let judged = 0;
 for (let n = 1; n <= runs; n += 1) {
   const seed = `${values.root}/${n}`;
-  const { verdict, sentence, reason, rules, notes } = run(scenarioToPlan(parsed.scenario, seed));
+  const hasTables = n > seeds;
+  const { verdict, sentence, reason, rules, notes } = hasTables
+    ? simulate(shop, 'steady', seed)
+    : run(scenarioToPlan(parsed.scenario, seed));
   judged += rules.L10 ?? 0;
   for (const name of Object.keys(held)) held[name]! += notes[`held:${name}`] ?? 0;
   if (verdict === 'pass') continue;
   failures.push(seed);
-  console.error(`npx seedraft run steady --seed ${seed}: ${sentence ?? reason}`);
+  const config = hasTables ? ` --config ${SHOP}` : '';
+  console.error(`npx seedraft run steady --seed ${seed}${config}: ${sentence ?? reason}`);
 }
 
 const neverHeld = Object.keys(held).filter((name) => held[name] === 0);

@@ -1,7 +1,7 @@
 /**
  * Lists the temporary states that a member can see by itself (contract/temporary-states.ts). It
- * leaves out those that may last, and those that another problem reports: an election, a full disk,
- * stalled commits, corrupt rows and the archive.
+ * leaves out those that may last, and those that another problem reports: a bootstrap, an
+ * election, a full disk, stalled commits, corrupt rows and the archive.
  */
 import { memberOf } from 'seedraft/core';
 import type { Components } from './components.ts';
@@ -10,7 +10,7 @@ import { RETAIN_ELECTION_TIMEOUTS } from './snapshots/sender.ts';
 
 /** `slowTransferAt` is the last time that a part of a large message arrived. */
 export function* heldStates(components: Components, slowTransferAt: number): Generator<HeldState> {
-  const { member, snapshots, tasks, repair, lag, clients } = components;
+  const { member, snapshots, tasks, repair, lag, clients, tables } = components;
   const { id, raft, state } = member;
   const { disk } = state;
   if (tasks.writes.dueAt < Infinity || disk?.isRefused || repair?.corruption) return;
@@ -32,6 +32,8 @@ export function* heldStates(components: Components, slowTransferAt: number): Gen
       yield { name: 'waiting read', member: id, progress: `${oldestRead} ${scanned}` };
     if (oldestCapture < Infinity)
       yield { name: 'backup', member: id, progress: `${oldestCapture} ${scanned}` };
+    const migrated = tables?.migrationProgress ?? null;
+    if (migrated !== null) yield { name: 'migration', member: id, progress: migrated };
   }
 
   // A follower that is behind may be waiting for a snapshot, which only its leader can tell.

@@ -21,6 +21,9 @@ const LENGTH: Micros = 48 * TIMEOUT;
 /** A member that returns at this time finds that the entries which it lacks are compacted. */
 const BACK: Micros = START + 3 * TIMEOUT;
 
+/** By this time a majority has the current version of a user's machine (raft/rollout.ts). */
+const AFTER_ROLLOUT: Micros = START + LENGTH / 4;
+
 /** The mean time of the slowest links and disks that are still healthy. */
 const SLOW_MEAN: Micros = 12_000;
 
@@ -164,6 +167,19 @@ function preferredLeader(plan: Plan, draw: Draw): ReturnType<Cause['plan']> {
   };
 }
 
+/** One initial member cannot meet the others at first, since it is down or cut off. */
+function lateInitialMember({ members }: Plan, draw: Draw): ReturnType<Cause['plan']> {
+  const target = draw.pick('late', members).name;
+  const at = draw.between('at', 0, 2 * SLOW_MEAN);
+  const direction = draw.pick('direction', ['symmetric', 'inbound', 'outbound']);
+  const fault = draw.pick('obstacle', [
+    restart(at, target, BACK - at),
+    { ...once(0, 'partition', isolated(target, direction)), duration: BACK },
+    { ...once(0, 'disk-full', { target }), duration: BACK },
+  ]);
+  return { unbound: true, faults: [fault] };
+}
+
 const oneFaultyMember = by((_, { faults }) => [...faults]);
 const backup = (draw: Draw): Fault[] => [
   once(BACK, 'backup', { target: draw.pick('backed up', ['leader', 'follower']), pause: 1_000 }),
@@ -173,6 +189,7 @@ const RARELY_WRITTEN: Partial<Cause> = { loads: ['none', 'none', 'scans', 'write
 const UNDER_WRITES: Partial<Cause> = { loads: ['writes'] };
 
 const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
+  bootstrap: { loads: STEADY_LOADS, plan: lateInitialMember },
   election: {
     loads: STEADY_LOADS,
     plan: (plan, draw) =>
@@ -190,6 +207,13 @@ const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
   },
   'unapplied entries': by(absence, UNDER_SCANS),
   'unsaved rows': by(() => [], UNDER_SCANS),
+  join: by((draw) => [
+    ...(draw.chance('compacted', 500_000) ? [once(START, 'snapshot', { target: 'all' })] : []),
+    once(BACK, 'add', { with: 'new', role: 'learner' }),
+    ...(draw.chance('new leader', 500_000)
+      ? [restart(BACK + draw.between('after', 1, TIMEOUT / 4), 'leader', TIMEOUT)]
+      : []),
+  ]),
   promotion: {
     loads: STEADY_LOADS,
     plan: ({ raft }) => ({
@@ -226,6 +250,8 @@ const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
       faults: [draw.pick('change', [restart(START, 'leader', TIMEOUT), ...backup(draw)])],
     }),
   },
+  // The rollout of a new version is no fault of the plan, so a late fault keeps the run going.
+  migration: by(() => [once(AFTER_ROLLOUT, 'snapshot', { target: 'leader' })]),
   'raising the level': {
     loads: STEADY_LOADS,
     // A boot takes the settings at its member's id plus its number, so only the last one is old.
@@ -265,11 +291,13 @@ const SOUND_ARCHIVE = {
 
 /** `given` is the load that the scenario has chosen, if any. */
 export function withLastingState(drawn: Plan, draw: Draw, given: Load | undefined): Plan {
-  const name = draw.pick('state', [...(Object.keys(CAUSES) as TemporaryStateName[]), ...RARE]);
-  const cause = CAUSES[name];
+  const isOwn = drawn.workload.kind === 'own';
+  const names = (Object.keys(CAUSES) as TemporaryStateName[]).filter(
+    (name) => isOwn || name !== 'migration',
+  );
+  const cause = CAUSES[draw.pick('state', [...names, ...RARE])];
   const steady = given ?? draw.pick('load', cause.loads);
   const { state: _, unbound: __, ...long } = withLongFault(drawn, draw, LENGTH);
-  const isOwn = drawn.workload.kind === 'own';
   const place =
     cause.state ?? (steady === 'scans' ? 'disk' : draw.pick('place', ['memory', 'disk']));
   const calm: Plan = {

@@ -60,14 +60,16 @@ export function forTables({ checks: _, ...plan }: Plan, scenario: Scenario): Pla
   };
 }
 
-function planLimits({ seed }: Plan, { cluster, swarm }: Scenario, draw: Draw): TableLimits {
+function planLimits({ seed, steady }: Plan, { cluster, swarm }: Scenario, draw: Draw): TableLimits {
   if (cluster.tables !== undefined) return given(cluster.tables);
   if (isSoloSeed(seed) || !(swarm.includes('raft') || swarm.includes('machine'))) return {};
   const share = draw.pick('small limits', SMALL_LIMITS);
   const small = Object.entries(TABLE_LIMITS).filter(([name]) =>
     draw.chance(`small ${name}`, share),
   );
-  return Object.fromEntries(small.map(([name, values]) => [name, draw.pick<number>(name, values)]));
+  const drawn = small.map(([name, values]) => [name, draw.pick<number>(name, values)]);
+  // A migration that fits into one entry never competes with a steady load.
+  return { ...Object.fromEntries(drawn), ...(steady && { migratedRows: 1 }) };
 }
 
 function hasDrill({ seed }: Plan, { drill, liveness, swarm }: Scenario, draw: Draw): boolean {

@@ -33,4 +33,14 @@ export const lasting: readonly Mutant[] = [
     scenarios: ['elections/deaf-candidate'],
     source: 'dissertation, section 9.6: a pre-vote changes nothing at the voter',
   },
+  {
+    id: 'INTRODUCTIONS-END',
+    title: 'an initial member stops introducing itself after a second',
+    file: 'packages/replica/src/membership/bootstrap.ts',
+    find: '    this.#dueAt = at + this.#retryInterval;',
+    replace: '    this.#dueAt = at < 1000 ? at + this.#retryInterval : Infinity;',
+    expectedRule: 'L10',
+    scenarios: ['membership/late-initial-member'],
+    source: 'a retry gives up before its peer has started',
+  },
 ];

@@ -70,6 +70,21 @@ test('timers and migrations pass with the limits that seeds draw', () => {
   for (const seed of [3, 4]) expect(simulate(upgraded, 'swarm', seed)).toMatchObject(PASS);
 });
 
+test('a migration ends under a steady load', () => {
+  const scenario = {
+    name: 'steady upgrade',
+    cluster: { voters: 3, tables: { migratedRows: 1 } },
+    workload: { clients: 3, rate: 60, for: '3s' },
+    steady: 'writes',
+    faults: [{ at: '1200ms', snapshot: 'leader' }],
+  };
+  withSomeSeed('a migration in a sample', 6, (seed) => {
+    const result = simulate(upgraded, scenario, seed);
+    expect(result).toMatchObject(PASS);
+    return result.notes['held:migration'] === 1;
+  });
+});
+
 // With seed 69, sessions expire while the leader still runs the earlier version.
 test('swarm seed 69 passes', () => {
   expect(simulate(upgraded, 'swarm', 69)).toMatchObject(PASS);

@@ -1,6 +1,7 @@
 /** Reports the temporary states of a member that have stopped getting closer to their end. */
 import { type HeldState, type Replica, StateAges, TEMPORARY_STATES } from 'seedraft/replica';
 import type { HostClock } from '../runtime/clock.ts';
+import { ifReadable } from './tables.ts';
 
 const MIN_STALL_MS = 30_000;
 const STALL_TIMEOUTS = 20;
@@ -22,7 +23,8 @@ export function watchProgress(
 
   return () => {
     const now = clock.now();
-    const all = ages.note(replica.heldStates(), Math.min(now - checkedAt, MAX_STEP_MS));
+    const held = ifReadable(() => [...replica.heldStates()]) ?? [];
+    const all = ages.note(held, Math.min(now - checkedAt, MAX_STEP_MS));
     checkedAt = now;
     const stalled = all.filter(({ stalledFor }) => stalledFor >= limit);
     return new Map(stalled.map(({ held }) => [`${held.name} ${held.member}`, describe(held)]));

@@ -17,6 +17,10 @@ const state = (endsWhen: string, mayLast: string | null = null): TemporaryState 
 
 /** @internal */
 export const TEMPORARY_STATES = {
+  bootstrap: state(
+    'all initial members have recorded each other',
+    'while an initial member is down, cut off, or has lost its disk',
+  ),
   election: state('a leader is elected'),
   'waiting write': state('a write is committed and answered'),
   'waiting read': state('the read is answered', 'while its client takes no replies'),
@@ -27,6 +31,7 @@ export const TEMPORARY_STATES = {
   ),
   'unapplied entries': state('the state machine has applied them'),
   'unsaved rows': state('a batch of rows is durable'),
+  join: state('the new member has a configuration that includes it'),
   promotion: state(
     'the learner has caught up and votes',
     'without `autoPromote`, and after a demotion',
@@ -40,7 +45,7 @@ export const TEMPORARY_STATES = {
     'the voter with the highest priority leads',
     'while that voter is slow, or backs off after a failed handover',
   ),
-  'taking a snapshot': state('the snapshot is durable'),
+  'taking a snapshot': state('the snapshot that is due is durable'),
   'sending a snapshot': state('the follower has stored it', 'while the follower is down'),
   'loading a snapshot': state('it has replaced the state'),
   'frozen view': state(
@@ -57,6 +62,10 @@ export const TEMPORARY_STATES = {
   ),
   backup: state('the state is saved and frozen, so that it can be read'),
   upload: state('the archive has the applied entries', 'while the object store fails'),
+  migration: state(
+    'its dry run, and then the leader, have gone through all rows',
+    'while a row fails, or until a majority has the new version',
+  ),
   'raising the level': state(
     'the cluster has the level that all members support',
     'while a member is down or older, or until an operator asks for it',

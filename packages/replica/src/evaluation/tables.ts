@@ -163,6 +163,24 @@ export class Tables {
     return (this.#announcements.date() ?? 0) - this.machine.head().date > maxAge;
   }
 
+  /**
+   * How far the dry run or the leader's migration has got, or null if neither has work that is due.
+   * One that has failed waits for its retry, which is not due.
+   */
+  get migrationProgress(): string | null {
+    const { machine } = this;
+    if (!this.#hasRows) return null;
+    const dryRun = machine.dryRun();
+    if (dryRun?.status === 'running') return `dry run ${dryRun.rows}`;
+    const date = this.#dateToEvaluate();
+    if (date === null || machine.dueAt() > Math.max(date, machine.head().date)) return null;
+    const migrating = machine
+      .tables()
+      .filter(({ name }) => machine.indexes.declared.includes(name))
+      .filter(({ migratedRows }) => migratedRows !== null);
+    return migrating.map(({ name, migratedRows }) => `${name} ${migratedRows}`).join() || null;
+  }
+
   get whyNoQueries(): string | null {
     return this.#deployment.whyNoQueries;
   }

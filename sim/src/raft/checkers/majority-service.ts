@@ -53,7 +53,10 @@ export class MajorityService implements Observer {
 
   onInvoke(operation: ClientOperation): void {
     // Ignore status requests, which may be addressed to the faulty member.
-    if (operation.f !== 'status' && !this.#isEnded) this.#open.add(operation);
+    if (operation.f === 'status' || this.#isEnded) return;
+    // A bootstrap needs all initial members, so until it ends a majority is not enough.
+    const isBootstrapping = this.#world.members.some(({ replica }) => replica?.founding != null);
+    if (!isBootstrapping) this.#open.add(operation);
   }
 
   onComplete(operation: ClientOperation): void {

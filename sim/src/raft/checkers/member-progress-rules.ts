@@ -1,6 +1,7 @@
 /**
  * Checks what a member must do unprompted, which the steps of its core do not show. It runs at the
- * member's ticks, except while that waits for rows on its disk, which may take any time.
+ * member's ticks, except while that waits for rows on its disk. A faulty disk may take any time, and
+ * L10 bounds the wait on a healthy one.
  */
 
 import type { Replica } from 'seedraft/replica';

@@ -4,7 +4,7 @@
  * their disks and answers, and not at what they report. The phase ends once nothing is pending.
  */
 
-import type { Raft } from 'seedraft/core';
+import { memberOf, type Raft } from 'seedraft/core';
 import type { HeldState } from 'seedraft/replica';
 import type { Clients } from '../../clients/clients.ts';
 import type { Phase, Wait } from '../../engine/system.ts';
@@ -78,6 +78,10 @@ export class SteadyRun implements Observer {
     if (healthy === null || !isStable || names !== this.#healthy) rule.restart(now);
     this.#healthy = names;
     if (healthy === null) return;
+    if (healthy.some(({ replica }) => replica!.founding !== null)) {
+      this.#sampleBootstrap(healthy);
+      return;
+    }
 
     const term = Math.max(...healthy.map(({ raft }) => raft!.currentTerm));
     const leader = this.#world.members.find(
@@ -93,6 +97,21 @@ export class SteadyRun implements Observer {
     this.#hasHealthyLeader = healthy.includes(leader);
     if (!this.#hasHealthyLeader) rule.sample(now, []);
     else rule.sample(now, this.#seen(leader, healthy), this.#reported(healthy));
+  }
+
+  /** A bootstrap needs all initial members, each with the disk that the others have recorded. */
+  #sampleBootstrap(healthy: readonly SimMember[]): void {
+    const { now, plan } = this.#world;
+    const initial = healthy.filter(({ id }) => id <= plan.members.length);
+    const waiting = initial.filter(({ replica }) => replica!.founding !== null);
+    const isRefused = waiting.some(({ replica }) => replica!.founding!.refusedBy.length > 0);
+    this.#hasHealthyLeader = false;
+    if (initial.length < plan.members.length || isRefused) this.#rule.restart(now);
+    else
+      this.#rule.sample(
+        now,
+        waiting.map(({ id }) => ({ name: 'bootstrap', member: id })),
+      );
   }
 
   #reported(healthy: readonly SimMember[]): HeldState[] {
@@ -111,6 +130,8 @@ export class SteadyRun implements Observer {
     const time = leader.replica!.estimatedTime(leader.clock());
     for (const member of members) {
       const { id, replica } = member;
+      if (memberOf(member.raft!.configuration, id) === undefined)
+        yield { name: 'join', member: id };
       yield* this.#ofState(member);
       yield* this.#retainedBy(member, this.#hearsFaultyFollower(member.raft!, members));
       if (plan.steady !== 'none')
@@ -145,7 +166,10 @@ export class SteadyRun implements Observer {
     if (member.isAt('snapshot-loading')) yield { name: 'loading a snapshot', member: id };
     if (appliedIndex < raft!.commitIndex)
       yield this.#rule.round('unapplied entries', id, appliedIndex, raft!.commitIndex);
-    if (store!.isWritingSnapshot)
+    // Only the next entry makes a member decide on a snapshot, so none is overdue in silence.
+    const { steady, snapshot } = this.#world.plan;
+    const uncovered = appliedIndex - (raft!.snapshot?.lastIncludedIndex ?? 0);
+    if (store!.isWritingSnapshot || (steady !== 'none' && uncovered > snapshot.everyEntries))
       yield { name: 'taking a snapshot', member: id, progress: raft!.snapshot?.id ?? '' };
     const saved = rows?.savedIndex ?? null;
     if (saved !== null && saved < appliedIndex)
