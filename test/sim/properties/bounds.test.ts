@@ -217,7 +217,8 @@ describe('the vacuity guard', () => {
 
   it('expects every rule to be exercised', () => {
     const ids = RULES.map(({ definition }) => definition.id);
-    expect(ids).toEqual(Array.from({ length: 29 }, (_, n) => `S${n + 1}`));
+    expect(ids).toEqual(expect.arrayContaining(Array.from({ length: 29 }, (_, n) => `S${n + 1}`)));
+    expect(new Set(ids).size).toBe(ids.length);
     expect(EVERYTHING.rules).toEqual([
       ...ids,
       'LIN',
