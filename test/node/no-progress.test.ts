@@ -24,6 +24,14 @@ test.each([
   expect(reportedAfter(seconds, heldAt)).toEqual(subjects);
 });
 
+test('damaged rows hide no other state', () => {
+  function* held() {
+    yield* repair();
+    throw new Error('damaged');
+  }
+  expect(reportedAfter(30, held)).toEqual(['repair 1']);
+});
+
 test('a pause of the process is no stall', () => {
   expect(reportedAfter(600, () => repair(), 300)).toEqual([]);
 });

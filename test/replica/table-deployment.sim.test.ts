@@ -83,6 +83,31 @@ test('a dry run and a migration report their progress, and no state remains', ()
   expect(migrations(cluster, 1, 2, 3)).toEqual([]);
 });
 
+test('a second pass of a dry run over the same rows is progress', () => {
+  const withIndex = defineMachine({
+    version: 2,
+    state: () => ({ prices: table().unique('price', (price) => price) }),
+    commands: handlers({ set: () => null }),
+  });
+  const cluster = start([...Array(2500).keys(), 2499], { raft: { maxEntryBytes: 1 << 18 } });
+  cluster.deploy(withIndex, 2);
+  const seen = [];
+  cluster.until(() => {
+    if (cluster.evaluation(2).dryRun()?.rows > 2500) seen.push(...migrations(cluster, 2));
+    return cluster.evaluation(2).dryRun()?.status === 'failed';
+  });
+  expect(new Set(seen.map(({ progress }) => progress)).size).toBeGreaterThan(1);
+});
+
+test('a migration that waits for a retry is no stalled state, although other work is due', () => {
+  const cluster = start(Array(1200).fill(1), { raft: { maxEntryBytes: 1 << 18 } });
+  cluster.deploy(version(2), 1, 2, 3);
+  cluster.until(() => migrations(cluster, 1, 2, 3).some(({ progress }) => /prices/.test(progress)));
+  const leader = cluster.leader();
+  vi.spyOn(cluster.evaluation(leader), 'migrationAt').mockReturnValue(cluster.date + 1000);
+  expect(migrations(cluster, leader)).toEqual([]);
+});
+
 test('two different later versions are no majority', () => {
   const cluster = start();
   cluster.deploy(version(2), 2);

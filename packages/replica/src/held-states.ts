@@ -32,8 +32,6 @@ export function* heldStates(components: Components, slowTransferAt: number): Gen
       yield { name: 'waiting read', member: id, progress: `${oldestRead} ${scanned}` };
     if (oldestCapture < Infinity)
       yield { name: 'backup', member: id, progress: `${oldestCapture} ${scanned}` };
-    const migrated = tables?.migrationProgress ?? null;
-    if (migrated !== null) yield { name: 'migration', member: id, progress: migrated };
   }
 
   // A follower that is behind may be waiting for a snapshot, which only its leader can tell.
@@ -41,6 +39,10 @@ export function* heldStates(components: Components, slowTransferAt: number): Gen
   const hasAll = commitIndex >= Math.max(repairUntil, lag.leaderCommitIndex);
   if (member.isLeader) yield* statesOfLeader(components, slowTransferAt);
   else if (repairUntil > 0 && hasAll && leader !== 0) yield { name: 'repair', member: id };
+
+  // This comes last, since it reads rows, and throws if they are damaged.
+  const migrated = tables?.migrationProgress ?? null;
+  if (migrated !== null) yield { name: 'migration', member: id, progress: migrated };
 }
 
 function* statesOfLeader(

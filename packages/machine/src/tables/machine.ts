@@ -171,6 +171,7 @@ export class TableMachine implements StateMachine {
       resign: () => this.#leader.resign(),
       dueAt: () =>
         this.#indexes.check()?.edited.size ? this.#leader.catalogDueAt : this.#leader.dueAt,
+      migrationAt: () => this.#leader.migrationAt,
       indexes: this.#indexes,
       conflict: () => this.#indexes.conflict(),
       fields: () => this.#fields(),

@@ -23,7 +23,10 @@ export function watchProgress(
 
   return () => {
     const now = clock.now();
-    const held = ifReadable(() => [...replica.heldStates()]) ?? [];
+    const held: HeldState[] = [];
+    ifReadable(() => {
+      for (const state of replica.heldStates()) held.push(state);
+    });
     const all = ages.note(held, Math.min(now - checkedAt, MAX_STEP_MS));
     checkedAt = now;
     const stalled = all.filter(({ stalledFor }) => stalledFor >= limit);

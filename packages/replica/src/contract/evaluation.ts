@@ -34,6 +34,8 @@ export interface Evaluation {
   resign(): void;
   /** The date from which a proposal without commands has something to do. */
   dueAt(): number;
+  /** The date from which a migration, if there is one, may go on. */
+  migrationAt(): number;
 
   /** Runs queries for up to `budget` ms. The result is null for a query that must keep waiting. */
   query(waiting: readonly WaitingQuery[], budget: number): readonly (QueryResult | null)[];
@@ -189,6 +191,8 @@ export interface DryRun {
   readonly status: DryRunStatus;
   /** How many rows it has tried. */
   readonly rows: number;
+  /** Grows with every try, also in a later pass over the same rows. */
+  readonly tests: number;
   /** After it has passed, it still tries the rows that change. */
   readonly hasWork: boolean;
   step(maxBytes: number, budget?: number): void;

@@ -171,9 +171,13 @@ export class Tables {
     const { machine } = this;
     if (!this.#hasRows) return null;
     const dryRun = machine.dryRun();
-    if (dryRun?.status === 'running') return `dry run ${dryRun.rows}`;
+    if (dryRun?.status === 'running') return `dry run ${dryRun.tests}`;
     const date = this.#dateToEvaluate();
-    if (date === null || machine.dueAt() > Math.max(date, machine.head().date)) return null;
+    if (
+      date === null ||
+      Math.max(machine.dueAt(), machine.migrationAt()) > Math.max(date, machine.head().date)
+    )
+      return null;
     const migrating = machine
       .tables()
       .filter(({ name }) => machine.indexes.declared.includes(name))

@@ -37,6 +37,8 @@ export class DryRun {
   status: DryRunStatus = 'running';
   /** The number of rows tested so far. */
   rows = 0;
+  /** The number of tests so far. Later passes test the same rows again. */
+  tests = 0;
   readonly changedIndexes = new Set<string>();
   readonly #supervised: Supervised;
   readonly #applied: CommittedRows;
@@ -139,6 +141,7 @@ export class DryRun {
     if (position === undefined) this.#written.delete(name);
     else position.from = `${name}\0`;
     if (position?.isFirstPass) this.rows += 1;
+    this.tests += 1;
     return outcome;
   }
 

@@ -36,6 +36,10 @@ export class Leader {
     return this.#scheduler.dueAt;
   }
 
+  get migrationAt(): number {
+    return this.#scheduler.migrationAt;
+  }
+
   /** The catalog may be written at once, unless the last attempt failed. */
   get catalogDueAt(): number {
     return this.#scheduler.retryAt({ kind: 'catalog', name: '' });

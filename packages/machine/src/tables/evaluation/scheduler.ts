@@ -62,6 +62,10 @@ export class Scheduler {
     return this.#deadlines?.timers ?? AT_ONCE;
   }
 
+  get migrationAt(): number {
+    return this.#deadlines?.migration ?? AT_ONCE;
+  }
+
   get keysAt(): number {
     return this.#deadlines?.keyExpiry ?? NEVER;
   }
