@@ -250,7 +250,7 @@ const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
       faults: [draw.pick('change', [restart(START, 'leader', TIMEOUT), ...backup(draw)])],
     }),
   },
-  // The rollout of a new version is no fault of the plan, so a late fault keeps the run going.
+  // A run ends soon after its last fault. This late one keeps it going until the rollout is done.
   migration: by(() => [once(AFTER_ROLLOUT, 'snapshot', { target: 'leader' })]),
   'raising the level': {
     loads: STEADY_LOADS,

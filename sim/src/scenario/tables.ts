@@ -68,7 +68,7 @@ function planLimits({ seed, steady }: Plan, { cluster, swarm }: Scenario, draw: 
     draw.chance(`small ${name}`, share),
   );
   const drawn = small.map(([name, values]) => [name, draw.pick<number>(name, values)]);
-  // A migration that fits into one entry never competes with a steady load.
+  // With one row per entry, a migration lasts long enough to compete with a steady load.
   return { ...Object.fromEntries(drawn), ...(steady && { migratedRows: 1 }) };
 }
 

@@ -219,6 +219,10 @@ export class MemberChecks {
     );
   }
 
+  get isSnapshotDue(): boolean {
+    return this.#progressRules!.isSnapshotDue(this.#member.replica!);
+  }
+
   // --- the end of a run
 
   /** Checks what the member has sent to the watches of clients, in all its boots. */

@@ -49,17 +49,29 @@ export class MemberProgressRules {
     }
   }
 
-  #checkSnapshots({ raft, appliedIndex }: Replica): void {
+  #checkSnapshots(replica: Replica): void {
     const member = this.#member;
-    const everyEntries = this.#everyEntries;
+    if (!this.isSnapshotDue(replica) || member.store!.isWritingSnapshot) return;
+    throw violated(
+      'S22.snapshot-due',
+      msg`${member} has applied ${this.#entriesSinceSnapshot(replica)} entries since its snapshot and takes none, although one is due after ${this.#everyEntries}`,
+    );
+  }
+
+  #entriesSinceSnapshot({ raft, appliedIndex }: Replica): number {
     const id = raft.snapshot?.id ?? '';
     if (id !== this.#base.id) this.#base = { id, applied: appliedIndex };
 
     // A snapshot of a state on disk holds the rows that were saved last, so its index may lag.
-    const takenAt = member.rows?.isUsed ? this.#base.applied : 0;
+    const takenAt = this.#member.rows?.isUsed ? this.#base.applied : 0;
     const since = Math.max(raft.snapshot?.lastIncludedIndex ?? 0, takenAt, this.#failedAt);
-    const entries = appliedIndex - since;
-    const isDue = entries >= everyEntries && appliedIndex > this.#base.applied;
+    return appliedIndex - since;
+  }
+
+  isSnapshotDue(replica: Replica): boolean {
+    const { raft, appliedIndex } = replica;
+    const entries = this.#entriesSinceSnapshot(replica);
+    const isDue = entries >= this.#everyEntries && appliedIndex > this.#base.applied;
     // Without a snapshot, a member may wait for its first membership change, since only that gives
     // it the configuration for certain. A log under repair may have lost such a change.
     const isUnknown =
@@ -67,11 +79,6 @@ export class MemberProgressRules {
       raft.configuration.members.length === 0 ||
       (raft.repairUntil > 0 && raft.configurationIndex === 0);
     const waits = raft.snapshot === null && isUnknown;
-    if (!isDue || waits || member.store!.isWritingSnapshot) return;
-
-    throw violated(
-      'S22.snapshot-due',
-      msg`${member} has applied ${entries} entries since its snapshot and takes none, although one is due after ${everyEntries}`,
-    );
+    return isDue && !waits;
   }
 }

@@ -166,10 +166,7 @@ export class SteadyRun implements Observer {
     if (member.isAt('snapshot-loading')) yield { name: 'loading a snapshot', member: id };
     if (appliedIndex < raft!.commitIndex)
       yield this.#rule.round('unapplied entries', id, appliedIndex, raft!.commitIndex);
-    // Only the next entry makes a member decide on a snapshot, so none is overdue in silence.
-    const { steady, snapshot } = this.#world.plan;
-    const uncovered = appliedIndex - (raft!.snapshot?.lastIncludedIndex ?? 0);
-    if (store!.isWritingSnapshot || (steady !== 'none' && uncovered > snapshot.everyEntries))
+    if (store!.isWritingSnapshot || member.checks.isSnapshotDue)
       yield { name: 'taking a snapshot', member: id, progress: raft!.snapshot?.id ?? '' };
     const saved = rows?.savedIndex ?? null;
     if (saved !== null && saved < appliedIndex)
