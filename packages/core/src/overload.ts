@@ -24,8 +24,8 @@ const SMALL_BYTES = 512;
 const MEDIUM_BYTES = 64 * 1024;
 
 /**
- * Any client may fill this part of the queue. Otherwise the links would go idle beside many clients
- * that write little.
+ * Shares apply only once the queue is fuller than this. Otherwise clients that write little would
+ * reserve room that they never use.
  */
 const UNSHARED_PART = 0.75;
 
@@ -83,8 +83,8 @@ interface Turn {
 }
 
 /**
- * Bounds the work for one proposal. Further clients wait behind these in no order, and older entries
- * count for no client's share.
+ * Bounds the work for one proposal. Only this many waiting clients keep their order, and only this
+ * many of the newest entries count towards shares.
  */
 const MAX_TURNS = 256;
 

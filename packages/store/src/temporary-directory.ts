@@ -51,7 +51,7 @@ export function removeTemporaryDirectory(directory: string): void {
   }
 }
 
-/** Its number is the same on every Linux host, outside of containers. */
+/** Tells containers apart, but not hosts: outside containers, every Linux host has the same one. */
 function pidNamespace(): string {
   try {
     return host().getBuiltinModule('node:fs').readlinkSync('/proc/self/ns/pid');
