@@ -327,7 +327,7 @@ export function withLastingState(drawn: Plan, draw: Draw, given: Load | undefine
   const silence = steady === 'none' ? [lasting(BACK - TIMEOUT, 'client-storm', { rate: 0 })] : [];
   // A cause that slows one disk needs the others to be faster.
   const unequal = causes.some(({ fault }) => fault === 'disk-slow') ? [] : inequalities(plan, draw);
-  const faults = [...unequal, ...silence, ...causes].map((one, id) => ({
+  const faults = [...unequal, ...silence, ...causes, ...briefLoss(draw)].map((one, id) => ({
     ...one,
     id,
   }));
@@ -351,6 +351,17 @@ function inequalities({ members }: Plan, draw: Draw): Fault[] {
       : []),
     ...(draw.chance(`links to ${name}`, 150_000) ? slowLinks(members, name) : []),
   ]);
+}
+
+/**
+ * Messages of a follower are lost while most causes are at work. The loss is too short for an
+ * election, which would start all requests afresh.
+ */
+function briefLoss(draw: Draw): Fault[] {
+  if (!draw.chance('brief loss', 400_000)) return [];
+  const at = BACK + draw.between('loss at', 0, TIMEOUT / 2);
+  const direction = draw.pick('lost', ['inbound', 'outbound']);
+  return [{ ...once(at, 'partition', isolated('follower', direction)), duration: TIMEOUT / 4 }];
 }
 
 function slowLinks(members: Plan['members'], to: string): Fault[] {

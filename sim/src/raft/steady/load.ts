@@ -68,7 +68,12 @@ export class SteadyLoad {
   #write(pause: Micros): void {
     const world = this.#world;
     world.defer(pause, EventKind.Later, 0, () => this.#write(pause));
-    if (world.plan.steady === 'scans') for (const one of world.members) this.#startScans(one);
+    if (world.plan.steady === 'scans') {
+      for (const one of world.members) {
+        this.#startScans(one);
+        this.#read(one);
+      }
+    }
     const leader = this.#faults.leader();
     if (leader?.status !== 'up') return;
     this.#sent += 1;
@@ -77,6 +82,15 @@ export class SteadyLoad {
     submit(world.member(leader.id), write, ({ type }) => {
       if (type === 'Ok') this.written += 1;
     });
+  }
+
+  /**
+   * These reads do not wait for each other, so they also pile up behind one that is stuck. `probe`
+   * does not count them, since their success would hide a single read that is never answered.
+   */
+  #read(member: SimMember): void {
+    const query = this.#clients.validQuery();
+    if (query !== undefined) submit(member, { type: 'Query', mode: 'linearizable', query });
   }
 
   #startScans(member: SimMember): void {
