@@ -156,7 +156,13 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     definition:
       'In a run with `steady`, while conditions stay the same and a healthy majority exists, every temporary state of a healthy member ends within 20 election timeouts, unless it may rightly last. Elections stay few, and followers catch up without a further write.',
     antecedent: 'steady runs that had a healthy majority for long enough',
-    catches: ['REFUSED-CHUNK-AWAITED', 'EMPTY-LOG-SENDS-NOTHING', 'PRE-VOTE-POSTPONES'],
+    catches: [
+      'REFUSED-CHUNK-AWAITED',
+      'EMPTY-LOG-SENDS-NOTHING',
+      'PRE-VOTE-POSTPONES',
+      'INTRODUCTIONS-END',
+      'READ-INDEX-ASKED-ONCE',
+    ],
   },
 ];
 

@@ -33,9 +33,9 @@ import {
   planFaults,
   planWorkload,
 } from './plan-common.ts';
+import { withLastingState } from './plan-steady.ts';
 import { type Scenario, SWARM_GROUPS } from './schema.ts';
 import { withSituations } from './situations.ts';
-import { withLastingState } from './state-causes.ts';
 import { hasMembershipFault, touchesDisk } from './swarm.ts';
 import { type FaultDrawer, variedFaults } from './variation.ts';
 

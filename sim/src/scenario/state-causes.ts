@@ -1,31 +1,27 @@
-/**
- * Plans a steady run. The seed draws a temporary state first, and then faults that cause it, since
- * independent faults rarely reach most states. The cluster is that of a long fault (long-fault.ts),
- * with unequal disks and links.
- */
+/** For each temporary state, the faults that cause it, and that may disturb it once it is held. */
 
 import { HIGHEST_LEVEL, type TemporaryStateName } from 'seedraft/replica';
-import { type FaultPlan, type Plan, STEADY_LOADS } from '../plan/plan.ts';
+import { type Plan, STEADY_LOADS } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
-import type { LatencyKnobs } from '../time/latency.ts';
 import type { Draw } from '../time/random.ts';
-import { CALM_DISK, CALM_NETWORK, CALM_WORKLOAD } from './defaults.ts';
-import { START, TIMEOUT, withLongFault } from './long-fault.ts';
-import { touchesDisk } from './swarm.ts';
+import { START, TIMEOUT } from './long-fault.ts';
+import {
+  around,
+  BACK,
+  during,
+  type Fault,
+  isolated,
+  LENGTH,
+  lasting,
+  once,
+  restart,
+  SLOW_MEAN,
+} from './steady-faults.ts';
 
-type Fault = Omit<FaultPlan, 'id'>;
-type Load = NonNullable<Plan['steady']>;
-
-/** The most that the faults last. It leaves twice the time that a state may take. */
-const LENGTH: Micros = 48 * TIMEOUT;
-/** A member that returns at this time finds that the entries which it lacks are compacted. */
-const BACK: Micros = START + 3 * TIMEOUT;
+export type Load = NonNullable<Plan['steady']>;
 
 /** By this time a majority has the current version of a user's machine (raft/rollout.ts). */
 const AFTER_ROLLOUT: Micros = START + LENGTH / 4;
-
-/** The mean time of the slowest links and disks that are still healthy. */
-const SLOW_MEAN: Micros = 12_000;
 
 interface Cause {
   /** The loads under which the state can come about. */
@@ -38,33 +34,21 @@ interface Cause {
   ): { readonly faults: readonly Fault[] } & Partial<Omit<Plan, 'faults'>>;
 }
 
-const once = (at: Micros, fault: string, parameters: Fault['parameters']): Fault => ({
-  at,
-  duration: 0,
-  fault,
-  parameters,
-});
-
-const lasting = (at: Micros, fault: string, parameters: Fault['parameters']): Fault => ({
-  ...once(at, fault, parameters),
-  duration: START + LENGTH - at,
-});
-
-const restart = (at: Micros, target: string, after: Micros): Fault =>
-  once(at, 'crash', { target, disk: 'drawn', within: 0, restart: after });
-
-const isolated = (target: string, direction = 'symmetric', types?: string[]) => ({
-  shape: 'isolate',
-  target,
-  direction,
-  clients: false,
-  ...(types && { types }),
-});
-
 const by = (faults: (draw: Draw, plan: Plan) => Fault[], rest: Partial<Cause> = {}): Cause => ({
   loads: STEADY_LOADS,
   plan: (plan, draw) => ({ faults: faults(draw, plan) }),
   ...rest,
+});
+
+/** Makes sure that an absent follower misses writes, and needs a snapshot of several chunks. */
+const needingSnapshot = (faults: (draw: Draw, plan: Plan) => Fault[]): Cause => ({
+  loads: ['none', 'none', 'scans', 'writes'],
+  plan: (plan, draw) => ({
+    raft: { ...plan.raft, snapshotChunkBytes: draw.pick('small chunk', [64, 64, 512]) },
+    snapshot: { ...plan.snapshot, keep: 0, ...(plan.steady !== 'writes' && { storedBytes: 0 }) },
+    workload: { ...plan.workload, rate: 30 },
+    faults: faults(draw, plan),
+  }),
 });
 
 const leaderN1 = (): Fault[] => [once(START - TIMEOUT, 'transfer', { to: 'n1' })];
@@ -74,7 +58,7 @@ function absence(draw: Draw): Fault[] {
   const length = BACK - START;
   const absent = draw.pick('absence', [
     restart(START, 'follower', length),
-    { ...once(START, 'partition', isolated('follower')), duration: length },
+    during(START, length, 'partition', isolated('follower')),
     once(BACK, 'add', { with: 'new', role: 'learner' }),
   ]);
   const isCompacted = draw.chance('compacted', 600_000);
@@ -101,14 +85,70 @@ function stuckFollower(draw: Draw, { members }: Plan): Fault[] {
   ];
 }
 
-/** A follower returns, and its disk refuses the first chunks of the snapshot that it needs. */
+/** A follower returns for a snapshot. Its disk refuses the first chunks, or it restarts after some. */
 function interruptedTransfer(draw: Draw, { members }: Plan): Fault[] {
   const target = members.at(-1)!.name;
+  const halfway = { when: 'snapshot-partial', within: 2 * TIMEOUT, restart: TIMEOUT / 10 };
   return [
     ...leaderN1(),
     restart(START, target, BACK - START),
     once(BACK - TIMEOUT / 2, 'snapshot', { target: 'all' }),
-    { ...once(BACK + 1, 'disk-full', { target }), duration: draw.between('full', 1, 3) * TIMEOUT },
+    draw.pick('interruption', [
+      during(BACK + 1, draw.between('full', 1, 3) * TIMEOUT, 'disk-full', { target }),
+      once(BACK + 1, 'crash', { target, disk: 'drawn', ...halfway }),
+    ]),
+  ];
+}
+
+/** A learner is added, and may be cut off before it has caught up. */
+function newLearner(draw: Draw, { members }: Plan): Fault[] {
+  const name = `n${members.length + 1}`;
+  const cut = during(BACK + 1, 2 * TIMEOUT, 'partition', isolated(name));
+  return [
+    once(BACK, 'add', { with: name, role: 'learner' }),
+    ...(draw.chance('cut off', 500_000) ? [cut] : []),
+  ];
+}
+
+/** The leader that begins a joint change may crash, so that its successor must end the change. */
+function jointChange(draw: Draw): Fault[] {
+  const change = {
+    add: ['new'],
+    remove: [draw.pick('removed', ['leader', 'follower'])],
+    demote: [],
+  };
+  return [
+    draw.pick('interruption', [
+      once(BACK, 'joint-change', change),
+      once(BACK, 'interrupt-joint', { ...change, restart: TIMEOUT }),
+      once(BACK, 'interrupt-joint', { ...change, restart: TIMEOUT, when: 'committed' }),
+    ]),
+  ];
+}
+
+/** The target of a transfer is up to date, or lags, or has just gone down for good. */
+function leadershipTransfer(draw: Draw, { members }: Plan): Fault[] {
+  const target = members.at(-1)!.name;
+  const toLagging = once(BACK + 1, 'transfer', { to: 'lagging follower' });
+  return draw.pick('target', [
+    [toLagging],
+    [...absence(draw), toLagging],
+    [
+      ...leaderN1(),
+      lasting(BACK - TIMEOUT / 3, 'crash', { target, disk: 'drawn', within: 0 }),
+      once(BACK, 'transfer', { to: target }),
+    ],
+  ]);
+}
+
+/** All members take a snapshot, and one may have no space for it. */
+function ownSnapshot(draw: Draw, { members }: Plan): Fault[] {
+  const full = during(BACK - 1, TIMEOUT / 4, 'disk-full', {
+    target: draw.pick('full', members).name,
+  });
+  return [
+    ...(draw.chance('no space', 500_000) ? [full] : []),
+    once(BACK, 'snapshot', { target: 'all' }),
   ];
 }
 
@@ -174,8 +214,8 @@ function lateInitialMember({ members }: Plan, draw: Draw): ReturnType<Cause['pla
   const direction = draw.pick('direction', ['symmetric', 'inbound', 'outbound']);
   const fault = draw.pick('obstacle', [
     restart(at, target, BACK - at),
-    { ...once(0, 'partition', isolated(target, direction)), duration: BACK },
-    { ...once(0, 'disk-full', { target }), duration: BACK },
+    during(0, BACK, 'partition', isolated(target, direction)),
+    during(0, BACK, 'disk-full', { target }),
   ]);
   return { unbound: true, faults: [fault] };
 }
@@ -185,10 +225,9 @@ const backup = (draw: Draw): Fault[] => [
   once(BACK, 'backup', { target: draw.pick('backed up', ['leader', 'follower']), pause: 1_000 }),
 ];
 const UNDER_SCANS: Partial<Cause> = { loads: ['scans', 'scans', 'writes'], state: 'disk' };
-const RARELY_WRITTEN: Partial<Cause> = { loads: ['none', 'none', 'scans', 'writes'] };
 const UNDER_WRITES: Partial<Cause> = { loads: ['writes'] };
 
-const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
+export const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
   bootstrap: { loads: STEADY_LOADS, plan: lateInitialMember },
   election: {
     loads: STEADY_LOADS,
@@ -216,28 +255,18 @@ const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
   ]),
   promotion: {
     loads: STEADY_LOADS,
-    plan: ({ raft }) => ({
-      raft: { ...raft, autoPromote: true },
-      faults: [once(BACK, 'add', { with: 'new', role: 'learner' })],
+    plan: (plan, draw) => ({
+      raft: { ...plan.raft, autoPromote: true },
+      faults: newLearner(draw, plan),
     }),
   },
-  'joint configuration': by((draw) => [
-    once(BACK, 'joint-change', {
-      add: ['new'],
-      remove: [draw.pick('removed', ['leader', 'follower'])],
-      demote: [],
-    }),
-  ]),
-  'leadership transfer': by((draw) => [
-    ...(draw.chance('lagging', 500_000) ? absence(draw) : []),
-    once(BACK + 1, 'transfer', { to: 'lagging follower' }),
-  ]),
+  'joint configuration': by(jointChange),
+  'leadership transfer': by(leadershipTransfer),
   'preferred leader': { loads: ['writes', 'writes', 'scans', 'none'], plan: preferredLeader },
-  'taking a snapshot': by(() => [once(BACK, 'snapshot', { target: 'all' })]),
-  'sending a snapshot': by(interruptedTransfer, RARELY_WRITTEN),
-  'loading a snapshot': by(
-    (draw, plan) => draw.pick('cause', [absence, interruptedTransfer])(draw, plan),
-    RARELY_WRITTEN,
+  'taking a snapshot': by(ownSnapshot),
+  'sending a snapshot': needingSnapshot(interruptedTransfer),
+  'loading a snapshot': needingSnapshot((draw, plan) =>
+    draw.pick('cause', [absence, interruptedTransfer])(draw, plan),
   ),
   'frozen view': by(stuckFollower, { loads: ['writes', 'writes', 'none'], state: 'disk' }),
   'old snapshot': by(stuckFollower, { ...UNDER_WRITES, state: 'memory' }),
@@ -270,15 +299,6 @@ const CAUSES: Readonly<Record<TemporaryStateName, Cause>> = {
   ),
 };
 
-/** These are drawn twice as often, since runs for other states hardly ever hold them. */
-const RARE: readonly TemporaryStateName[] = [
-  'repair',
-  'promotion',
-  'preferred leader',
-  'sending a snapshot',
-  'cluster time',
-];
-
 const SOUND_ARCHIVE = {
   interval: 250_000,
   backupEvery: 60_000_000,
@@ -288,84 +308,3 @@ const SOUND_ARCHIVE = {
   downtime: 0,
   pageSize: 1_000,
 };
-
-/** `given` is the load that the scenario has chosen, if any. */
-export function withLastingState(drawn: Plan, draw: Draw, given: Load | undefined): Plan {
-  const isOwn = drawn.workload.kind === 'own';
-  const names = (Object.keys(CAUSES) as TemporaryStateName[]).filter(
-    (name) => isOwn || name !== 'migration',
-  );
-  const cause = CAUSES[draw.pick('state', [...names, ...RARE])];
-  const steady = given ?? draw.pick('load', cause.loads);
-  const { state: _, unbound: __, ...long } = withLongFault(drawn, draw, LENGTH);
-  const place =
-    cause.state ?? (steady === 'scans' ? 'disk' : draw.pick('place', ['memory', 'disk']));
-  const calm: Plan = {
-    ...long,
-    ...(place === 'disk' && !isOwn && { state: 'disk' }),
-    steady,
-    blackBox: false,
-    raft: { ...long.raft, snapshotChunkBytes: draw.pick('chunk', [512, 65_536]) },
-    snapshot: {
-      everyEntries: draw.pick('every', steady === 'writes' ? [30, 60] : [10, 1_000]),
-      everyBytes: 1_000_000,
-      keep: draw.pick('keep', [0, 0, 10]),
-      // Under load a follower may catch up only if the leader stores the log for it.
-      storedBytes: draw.pick('stored', steady === 'writes' ? [1_000_000] : [0, 0, 1_000_000]),
-    },
-    network: { ...CALM_NETWORK, latency: around(draw.pick('latency', [250, 3_000, 6_000])) },
-    disk: {
-      ...CALM_DISK,
-      fsync: around(draw.pick('fsync', [500, 3_000])),
-      read: place === 'disk' && steady === 'scans' ? around(SCAN_TIME) : CALM_DISK.read,
-    },
-    workload: { ...CALM_WORKLOAD, kind: isOwn ? 'own' : 'kv', clients: 2, rate: 10, retries: 20 },
-  };
-
-  const { faults: causes, ...settings } = cause.plan(calm, draw);
-  const plan = { ...calm, ...settings };
-  const silence = steady === 'none' ? [lasting(BACK - TIMEOUT, 'client-storm', { rate: 0 })] : [];
-  // A cause that slows one disk needs the others to be faster.
-  const unequal = causes.some(({ fault }) => fault === 'disk-slow') ? [] : inequalities(plan, draw);
-  const faults = [...unequal, ...silence, ...causes, ...briefLoss(draw)].map((one, id) => ({
-    ...one,
-    id,
-  }));
-  return { ...plan, faults, bytes: touchesDisk(causes.map((one, id) => ({ ...one, id }))) };
-}
-
-/** The mean time of a read from the disk. Faster scans would only cost more events. */
-const SCAN_TIME: Micros = 3_000;
-
-const around = (mean: Micros): LatencyKnobs => ({
-  distribution: 'uniform',
-  minimum: mean / 2,
-  mean,
-});
-
-/** Some disks, and the links to some members, are slower than the others, but still healthy. */
-function inequalities({ members }: Plan, draw: Draw): Fault[] {
-  return members.flatMap(({ name }) => [
-    ...(draw.chance(`disk of ${name}`, 300_000)
-      ? [lasting(TIMEOUT, 'disk-slow', { target: name, factor: 4 })]
-      : []),
-    ...(draw.chance(`links to ${name}`, 150_000) ? slowLinks(members, name) : []),
-  ]);
-}
-
-/**
- * Messages of a follower are lost while most causes are at work. The loss is too short for an
- * election, which would start all requests afresh.
- */
-function briefLoss(draw: Draw): Fault[] {
-  if (!draw.chance('brief loss', 400_000)) return [];
-  const at = BACK + draw.between('loss at', 0, TIMEOUT / 2);
-  const direction = draw.pick('lost', ['inbound', 'outbound']);
-  return [{ ...once(at, 'partition', isolated('follower', direction)), duration: TIMEOUT / 4 }];
-}
-
-function slowLinks(members: Plan['members'], to: string): Fault[] {
-  return members
-    .filter(({ name }) => name !== to)
-    .map(({ name: from }) => lasting(TIMEOUT, 'network', { from, to, latency: around(SLOW_MEAN) }));
-}

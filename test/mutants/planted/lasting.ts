@@ -43,4 +43,14 @@ export const lasting: readonly Mutant[] = [
     scenarios: ['membership/late-initial-member'],
     source: 'a retry gives up before its peer has started',
   },
+  {
+    id: 'READ-INDEX-ASKED-ONCE',
+    title: 'a follower never repeats a lost request for a read index, and later reads wait for it',
+    file: 'packages/core/src/read.ts',
+    find: '  raft.readRetryAt = raft.now + raft.config.electionTimeoutMin;',
+    replace: '  raft.readRetryAt = raft.now + Infinity;',
+    expectedRule: 'L10',
+    scenarios: ['reads/lost-read-index'],
+    source: 'TiKV, pull request 6348: retry pending read index requests',
+  },
 ];
