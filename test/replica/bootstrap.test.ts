@@ -189,7 +189,7 @@ describe('cluster bootstrap', () => {
     }
   });
 
-  test('a write refused by a full disk is retried at the next handshake', () => {
+  test('a write refused by a full disk is retried in the next round, and not before', () => {
     const meeting = new Meeting(2);
     const [one] = meeting.founders;
     one!.founding.introduce(0);
@@ -199,6 +199,8 @@ describe('cluster bootstrap', () => {
     one!.writing = null;
     one!.founding.refused();
     expect(one!.founding.recordedIncarnation(2)).toBe(incarnationOf(2));
+    one!.founding.receive(incarnationOf(2), { type: 'Meet', from: 2, to: 1, held: '', asks: true });
+    expect(one!.writing).toBeNull();
     one!.founding.introduce(SPACING);
     expect(one!.writing).not.toBeNull();
     meeting.settle();

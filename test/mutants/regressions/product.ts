@@ -8,6 +8,11 @@ export const product: Readonly<Record<string, Patch | readonly Patch[]>> = {
     replace:
       'this.#recovered = { kept: kept.filter(({ index }) => index < member.raft.log.firstIndex),',
   },
+  'bootstrap-on-a-full-disk': {
+    file: 'packages/replica/src/membership/bootstrap.ts',
+    find: 'this.#isDiskFull = this.#isUnderWay;',
+    replace: '',
+  },
   'first-write-after-a-freeze': {
     file: 'packages/client/src/engine/engine.ts',
     find: 'if (at > this.#dueAt) this.#sessions',

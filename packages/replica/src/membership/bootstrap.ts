@@ -44,6 +44,8 @@ export class Bootstrap {
   #pending: Configuration;
   /** The configuration that is being written. */
   #writing: Configuration | null = null;
+  /** Whether the disk has refused a write since the last round of introductions. */
+  #isDiskFull = false;
   readonly #confirmedBy = new Set<MemberId>();
   readonly #refusedBy = new Set<MemberId>();
   /** Members that asked for their recorded incarnation, and are answered once it is durable. */
@@ -102,7 +104,7 @@ export class Bootstrap {
     for (const id of this.#others) {
       if (!this.#confirmedBy.has(id) || this.recordedIncarnation(id) === '') this.#send(id, true);
     }
-    // Repeats a write that failed for lack of disk space.
+    this.#isDiskFull = false;
     this.#write();
   }
 
@@ -134,13 +136,17 @@ export class Bootstrap {
     this.#write();
   }
 
-  /** Called when the disk was full and nothing was written. */
+  /**
+   * Called when the disk was full and nothing was written. The next round of introductions repeats
+   * the write. A member that has bootstrapped makes no rounds, so it retries when it is asked.
+   */
   refused(): void {
     this.#writing = null;
+    this.#isDiskFull = this.#isUnderWay;
   }
 
   #write(): void {
-    if (this.#writing !== null) return;
+    if (this.#writing !== null || this.#isDiskFull) return;
     const isConfirmed = this.#others.every((id) => this.#confirmedBy.has(id));
     const areAllKnown = this.#others.every((id) => this.recordedIncarnation(id) !== '');
     if (this.#isUnderWay && isConfirmed && areAllKnown) {
