@@ -192,6 +192,11 @@ export const simulator: Readonly<Record<string, Patch | readonly Patch[]>> = {
     find: "step.member.diskFaults === 'none' || firstIndex",
     replace: 'true || firstIndex',
   },
+  'restart-before-the-first-write': {
+    file: 'sim/src/raft/steady/steady-run.ts',
+    find: 'hasTimeBegun && ',
+    replace: '',
+  },
   // A repair almost always ends before the late answer comes, so this patch only marks the case.
   'snapshot-then-entries-from-the-disk': {
     file: 'sim/src/properties/s22-bounds.ts',

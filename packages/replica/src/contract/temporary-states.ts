@@ -70,7 +70,10 @@ export const TEMPORARY_STATES = {
     'the cluster has the level that all members support',
     'while a member is down or older, or until an operator asks for it',
   ),
-  'cluster time': state("a restarted member has learned its leader's time"),
+  'cluster time': state(
+    "a restarted member has learned its leader's time",
+    'until the first write, with which cluster time begins',
+  ),
 } as const;
 
 /** @internal */

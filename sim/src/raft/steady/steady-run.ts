@@ -128,6 +128,7 @@ export class SteadyRun implements Observer {
     yield* this.#rule.ofCores(raft, cores, leader.settings);
     yield* this.#ofLeader(leader, members);
     const time = leader.replica!.estimatedTime(leader.clock());
+    const hasTimeBegun = leader.replica!.clusterTime > 0;
     for (const member of members) {
       const { id, replica } = member;
       if (memberOf(member.raft!.configuration, id) === undefined)
@@ -137,7 +138,7 @@ export class SteadyRun implements Observer {
       if (plan.steady !== 'none')
         yield { name: 'waiting read', member: id, progress: this.#load.probe(member) };
       const lost = time - replica!.estimatedTime(member.clock());
-      if (member.boots > 1 && lost > LOST_AT_CHANGE + this.#timeout / 1_000)
+      if (hasTimeBegun && member.boots > 1 && lost > LOST_AT_CHANGE + this.#timeout / 1_000)
         yield { name: 'cluster time', member: id };
     }
   }
