@@ -5,7 +5,7 @@ import { defineMachine, table } from 'seedraft';
 import { describe, expect, test, vi } from 'vitest';
 import { handlers } from '../machine/tables/alone.ts';
 import { CONFIG } from './cluster.ts';
-import { intervals, TableCluster } from './table-cluster.ts';
+import { command, intervals, TableCluster } from './table-cluster.ts';
 
 function toCents(price, from) {
   if (price < 0) throw new RangeError('a price is negative');
@@ -83,12 +83,13 @@ test('a dry run and a migration report their progress, and no state remains', ()
   expect(migrations(cluster, 1, 2, 3)).toEqual([]);
 });
 
+const withIndex = defineMachine({
+  version: 2,
+  state: () => ({ prices: table().unique('price', (price) => price) }),
+  commands: handlers({ set: () => null }),
+});
+
 test('a second pass of a dry run over the same rows is progress', () => {
-  const withIndex = defineMachine({
-    version: 2,
-    state: () => ({ prices: table().unique('price', (price) => price) }),
-    commands: handlers({ set: () => null }),
-  });
   const cluster = start([...Array(2500).keys(), 2499], { raft: { maxEntryBytes: 1 << 18 } });
   cluster.deploy(withIndex, 2);
   const seen = [];
@@ -99,13 +100,64 @@ test('a second pass of a dry run over the same rows is progress', () => {
   expect(new Set(seen.map(({ progress }) => progress)).size).toBeGreaterThan(1);
 });
 
-test('a migration that waits for a retry is no stalled state, although other work is due', () => {
+test('a dry run passes while the earlier version keeps moving keys of a new unique index', () => {
+  // With this many rows, a full step of the dry run rarely ends between two passes.
+  const cluster = start([...Array(2488).keys()], { raft: { maxEntryBytes: 1 << 18 } });
+  cluster.deploy(withIndex, 2);
+  const dryRun = () => cluster.evaluation(2).dryRun();
+  const prices = [...Array(7).keys()];
+  cluster.until(() => {
+    prices.push(prices.shift());
+    cluster.ask(1, command('set', prices));
+    return dryRun()?.status === 'passed' || dryRun()?.tests > 50_000;
+  });
+  // It still has work, since the keys that moved last need a further pass.
+  expect(dryRun()).toMatchObject({ status: 'passed', hasWork: true });
+});
+
+test('a migration that waits for a retry is no stalled state, although a timer is due', () => {
+  let failures = 0;
   const cluster = start(Array(1200).fill(1), { raft: { maxEntryBytes: 1 << 18 } });
-  cluster.deploy(version(2), 1, 2, 3);
-  cluster.until(() => migrations(cluster, 1, 2, 3).some(({ progress }) => /prices/.test(progress)));
+  const failing = defineMachine({
+    version: 2,
+    state: () => ({ prices: table(), dueAt: 0 }),
+    migrate: {
+      prices(price) {
+        if (!cluster.members.some(({ id }) => cluster.evaluation(id).head().version === 2))
+          return price;
+        failures += 1;
+        throw new Error('fails after the switch');
+      },
+    },
+    commands: handlers({ set: () => null }),
+    timers: {
+      tick: {
+        at: ({ dueAt }) => dueAt,
+        run: (state, { time }) => void Object.assign(state, { dueAt: time + 100 }),
+      },
+    },
+  });
+  cluster.deploy(failing, 1, 2, 3);
+  cluster.until(() => failures > 0);
+  cluster.run(20);
   const leader = cluster.leader();
-  vi.spyOn(cluster.evaluation(leader), 'migrationAt').mockReturnValue(cluster.date + 1000);
+  cluster.skews[leader] = 200;
+  expect(cluster.evaluation(leader).dueAt()).toBeLessThan(cluster.date + 200);
   expect(migrations(cluster, leader)).toEqual([]);
+});
+
+test('rows that cannot be read hide none of the other states', () => {
+  const cluster = start();
+  cluster.passes = ({ to }) => to !== 3;
+  cluster.command('set', [2]);
+  vi.spyOn(cluster.evaluation(1), 'dryRun').mockImplementation(() => {
+    throw new Error('damaged');
+  });
+  const seen = [];
+  expect(() => {
+    for (const { member } of cluster.replica(1).heldStates()) seen.push(member);
+  }).toThrow('damaged');
+  expect(seen).toContain(3);
 });
 
 test('two different later versions are no majority', () => {

@@ -71,7 +71,11 @@ export class DryRun {
 
   get hasWork(): boolean {
     if (this.status === 'failed') return false;
-    return this.#positions.length + this.#written.size > 0 || this.#findSuspected() !== undefined;
+    return this.#hasRowsToTest || this.#findSuspected() !== undefined;
+  }
+
+  get #hasRowsToTest(): boolean {
+    return this.#positions.length + this.#written.size > 0;
   }
 
   #findSuspected(): TableDeclaration | undefined {
@@ -100,6 +104,8 @@ export class DryRun {
       for (let count = 0; count < checkedRows && this.hasWork && !last?.failure; count += 1) {
         last = this.#tryNext(job, capacityOf(maxBytes, 1));
         if (!job.hasBudget) return;
+        // Under load, each pass may find reasons for another, so the dry run passes between two.
+        if (this.status === 'running' && !this.#hasRowsToTest) return;
       }
     });
     const outcome = timeout === null || isPostponed(timeout.outcome) ? last : timeout.outcome;
