@@ -16,7 +16,7 @@ export class MemberProgressRules {
   readonly #member: SimMember;
   readonly #everyEntries: number;
   /**
-   * Its newest snapshot, and its applied index at the first tick with it. A member decides on the
+   * Its newest snapshot, and its applied index when a check first saw that. A member decides on the
    * next snapshot only when it applies an entry.
    */
   #base = { id: '', applied: 0 };
