@@ -156,6 +156,17 @@ test("a follower's slow acknowledgement is given beside its round trip", () => {
   ]);
 });
 
+test('a quick answer to a heartbeat is not logged, however long ago the last entry was sent', () => {
+  const { become, send, answer, lines } = member();
+  become('leader');
+  send(2, 1, 5);
+  answer(2, 1, 5);
+  run(5000);
+  send(2, 2);
+  answer(2, 2, 5);
+  expect(lines()).toEqual([]);
+});
+
 test('a leader that steps down says who was silent, unless it did not run itself', () => {
   const { become, send, answer, stall, lines, delays } = member();
   const stepDown = { type: 'BecameRole', role: 'follower', reason: 'a majority fell silent' };

@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { encodeRequest } from '#machine';
 import { chooseSource } from '../../packages/replica/src/guards/rounds.ts';
 import { handlers } from '../machine/tables/alone.ts';
+import { CONFIG } from './cluster.ts';
 import { RowsCluster } from './rows-cluster.ts';
 import { NO_SESSION } from './table-cluster.ts';
 
@@ -241,6 +242,21 @@ describe('a deleted key that is back', () => {
     cluster.verify(2);
     cluster.until(() => flips === 2);
     expect(clears(cluster)).toEqual([0, 0, 0]);
+  });
+
+  test('is fetched chunk after chunk, without waiting for a timeout', () => {
+    const { cluster, entry } = withDeletedKey();
+    for (const key of KEYS) cluster.write(['put', 'n', key, 'long'.repeat(10)]);
+    cluster.bringBack(2, entry);
+    const askedAt = new Map();
+    cluster.passes = ({ type, offset }) => {
+      if (type === 'FetchSnapshot' && offset > 0) askedAt.set(offset, cluster.now);
+      return true;
+    };
+    cluster.verify(2);
+    cluster.until(() => askedAt.size >= 2);
+    const [first, second] = askedAt.values();
+    expect(second - first).toBeLessThan(CONFIG.heartbeatInterval);
   });
 
   test('stays until the log has reached the fetched snapshot', () => {
