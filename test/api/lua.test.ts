@@ -40,6 +40,7 @@ test.each([
   ['tostring(cjson.null)', 'userdata: (nil)'],
   ["tonumber(' -NaN') .. tonumber('nan') .. cjson.decode('-nan')", '-nannan-nan'],
   ["('aaba'):find('(a*)b%1$')", 2],
+  ["('a\\0a'):find('(a%z)%1') == nil", true],
   ["('a  bb  b'):match('^(.-)( *)b+%2b')", 'a'],
   ["('a   b '):match('^(.-)( *)b%2$')", 'a  '],
   ["('a \\t b'):match('^([a ]-)%s*$') == nil", true],

@@ -226,6 +226,11 @@ describe('a scenario file', () => {
     expect(about('mixed').join()).toMatch(/^cluster.state: /);
   });
 
+  test('that is steady is refused', () => {
+    const scenario = defineScenario({ name: 's', steady: 'drawn' });
+    expect(refusalsOf(scenario)).toEqual(['steady: its time limits hold only in simulated time']);
+  });
+
   test('is refused by the command before anything is started', async () => {
     writeFileSync(
       path.join(place, 'rot.yaml'),

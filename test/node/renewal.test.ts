@@ -57,6 +57,11 @@ test('a flaw that only a handshake shows is loaded, and is a problem until it is
   await until('its end', () => check() === null);
 });
 
+test('any other flaw that only a handshake shows has the general remedy', async () => {
+  const peers = leaf({ unknownExtension: 'critical' });
+  await expect(using(leaf()).replaceVerified({ peers })).rejects.toThrow('openssl verify');
+});
+
 test('the problem of a certificate that is not valid yet ends when it is', async () => {
   const check = watchCertificates(using(leaf({ from: 2000 })), () => undefined);
   const validAt = Date.now() + 2000;

@@ -37,6 +37,7 @@ test('only a live process waits, and each restart has its cause', async () => {
     ({ who, event }) => who === 'worker-1' && event !== null,
   );
   expect(waiting).toHaveLength(1);
+  expect(recording.header.splitReads).toEqual([]);
   expect(story).toMatch(/worker-1 crashes.*worker-1 starts.*SIGTERM.*worker-1 starts/s);
   expect(story).toMatch(/nothing more happens until 3\.\d+ s, when the rule is broken$/);
 });

@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { assertFixed, loadConfig } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
@@ -50,10 +50,14 @@ test('the finding behind a known crash is reported, explained, replayed and shru
 });
 
 test('a known crash alone passes a campaign, and still fails its run and its test', async () => {
-  expect(await seedraft('fuzz short.yaml --seeds 1 --workers 1')).toMatchObject({
+  const campaign = await seedraft('fuzz short.yaml --seeds 1 --workers 1 --results short.ndjson');
+  expect(campaign).toMatchObject({
     code: 0,
     text: expect.stringContaining('only known findings, in 1 run (1 restart, 0 runs cut short)'),
   });
+  // The campaign counts the whole run, and not only its part before the crash.
+  const results = readFileSync(path.join(cwd, 'short.ndjson'), 'utf8');
+  expect(Number(/"simulatedMicros":(\d+)/.exec(results)[1])).toBeGreaterThanOrEqual(10e6);
   const ran = await seedraft('run short.yaml --seed 1 --out crash');
   expect(ran).toMatchObject({
     code: 10,
@@ -163,6 +167,13 @@ test('a pass notes a swarm without a target, and code in the client', async () =
   expect(code).toBe(0);
   expect(text).toContain('note: the swarm of pauses.yaml struck no fault');
   expect(text).toContain('note: clients are never paused');
+
+  write(
+    'alone.config.js',
+    configWith("programs: { a: program('./idle.js', { spared: true, ready: false }) }"),
+  );
+  const alone = await seedraft('fuzz pauses.yaml --config alone.config.js --seeds 1 --workers 1');
+  expect(alone).toEqual({ code: 0, text: expect.not.stringContaining('clients are never') });
 });
 
 test('Ctrl-C while the failed runs are saved still gives the verdict, and shrinks nothing', async () => {

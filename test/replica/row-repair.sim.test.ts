@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { encodeRequest } from '#machine';
 import { chooseSource } from '../../packages/replica/src/guards/rounds.ts';
 import { handlers } from '../machine/tables/alone.ts';
-import { CONFIG } from './cluster.ts';
+import { CONFIG, incarnationOf } from './cluster.ts';
 import { RowsCluster } from './rows-cluster.ts';
 import { NO_SESSION } from './table-cluster.ts';
 
@@ -34,6 +34,39 @@ function untilRepaired(cluster, reports) {
   cluster.settle();
   for (const id of running(cluster)) expect(cluster.replica(id).differences).toEqual([]);
 }
+
+test("a digest that arrives before the leader's request is still compared", () => {
+  const { cluster } = withDeletedKey();
+  const delayed = [];
+  cluster.passes = (message) => {
+    if (message.type !== 'StateDigest' || message.to !== 3) return true;
+    delayed.push(message);
+    return false;
+  };
+  cluster.write(['put', 'n', 'later', 1]);
+  cluster.until(() => delayed.some(({ from }) => from === 2));
+  const request = delayed.find(({ digest }) => digest === '');
+  const answer = delayed.find(({ from }) => from === 2);
+  expect(cluster.replica(3).comparedIndex).toBeLessThan(request.index);
+  for (const message of [answer, request])
+    cluster.enter(3, (replica, at) => replica.receive(at, incarnationOf(message.from), message));
+  expect(cluster.replica(3).comparedIndex).toBe(request.index);
+});
+
+test('a snapshot of rows includes the entries that were applied during an earlier save', () => {
+  const cluster = new RowsCluster({ members: 1 });
+  const engine = cluster.engines[1];
+  cluster.run(500);
+  engine.delay = 100;
+  const { writes } = engine;
+  cluster.write(['put', 'n', 'first', 1]);
+  cluster.until(() => engine.writes > writes);
+  const { index } = cluster.write(['put', 'n', 'second', 2]);
+  expect(cluster.call(1, { type: 'Snapshot' })).toMatchObject({ type: 'Ok', index });
+  expect(cluster.member(1).disk.log.filter((line) => line.startsWith('seal'))).toEqual([
+    `seal ${index} compact ${index}`,
+  ]);
+});
 
 describe('a deleted key that is back', () => {
   test.each([[[2]], [[1]], [[2, 3]], [[1, 2]]])('on members %j is removed again', (wrong) => {

@@ -327,6 +327,19 @@ describe('between members', () => {
     expect(cluster.replica(behind).digest()).toEqual(cluster.replica(leader).digest());
   });
 
+  test('a follower catches up by snapshots if every read of the log fails', () => {
+    let failures = 0;
+    const { cluster, behind, leader } = catchUpUnderLoad(1e6, (disk) => {
+      Object.defineProperty(disk, 'failNext', {
+        get: () => ({ what: 'entries', code: 'EIO' }),
+        set: () => void failures++,
+      });
+    });
+    cluster.run(2000);
+    expect(failures).toBeGreaterThan(0);
+    expect(cluster.replica(behind).digest()).toEqual(cluster.replica(leader).digest());
+  });
+
   test('entries that wait until a follower has read its snapshot leave its memory, and are read back in order', () => {
     const cluster = new TestCluster({
       snapshot: { ...NEVER, storedBytes: 1e6 },

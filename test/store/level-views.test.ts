@@ -33,6 +33,15 @@ const numbered = (prefix, count) =>
   Array.from({ length: count }, (_, n) => prefix + String(n).padStart(5, '0'));
 
 describe('the pinned binding', () => {
+  test('is asked to sync each batch', async () => {
+    const { put } = await open();
+    const written = vi.spyOn(binding, 'batch_write');
+    await put(['a'], 'value');
+    expect(written.mock.calls).toEqual([
+      [expect.anything(), expect.objectContaining({ sync: true })],
+    ]);
+  });
+
   test('a compaction keeps no old version for a view, which still reads it', async () => {
     const { place, database, put } = await open();
     await put(['a', 'b'], 'old');

@@ -110,6 +110,13 @@ describe('a member warns once, and goes on', () => {
     expect(warnings).toEqual([expect.stringContaining(message)]);
   });
 
+  test('but not of a digest of two whole numbers', async () => {
+    const { node, warnings } = await start(counterWith({ digest: () => ({ hi: 1, lo: 2 }) }));
+    await node.propose(['add', 1]);
+    node.status();
+    expect(warnings).toEqual([]);
+  });
+
   test('but not of a constant result, or of methods named open and close', async () => {
     const constant = { ok: true };
     const fail = () => expect.unreachable();

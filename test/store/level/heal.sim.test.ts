@@ -298,15 +298,30 @@ describe('on a full disk', () => {
   });
 });
 
-test('very many keys are healed in parts, of which a killed start repeats none', async () => {
+function veryManyDamaged() {
   const keys = Array.from({ length: 400 }, (_, n) => `m${1000 + n}`);
   const large = 'new'.padEnd(100_000);
   const directory = scratch.fresh();
-  arrangeTables(rowsIn(directory), [
+  const log = arrangeTables(rowsIn(directory), [
     [1, keys.map((key, at) => row(key, 1 + at, 'old'))],
     [2, keys.map((key, at) => row(key, 1000 + at, large))],
   ]);
+  return { keys, large, directory, log };
+}
 
+test('later writes in the log stay in every part of very many keys', async () => {
+  const { keys, directory, log } = veryManyDamaged();
+  const written = [keys[0], keys.at(-1)];
+  const puts = written.map((key) => ({ key, value: seal(key, 'later') }));
+  writeFileSync(log, logRecord({ deletes: [], puts }, 2000));
+  const rows = await open(directory);
+  expect(rows.warning).toContain('healed 398 keys');
+  expect(written.map((key) => textIn(key, rows.get(key)))).toEqual(['later', 'later']);
+  await rows.close();
+});
+
+test('very many keys are healed in parts, of which a killed start repeats none', async () => {
+  const { keys, large, directory } = veryManyDamaged();
   const full = await withFreeBytes(0, () => healRows(new DurableFiles(), rowsIn(directory)));
   expect(full.unsaved.size).toBeLessThan(keys.length / 2);
   expect(describeHealing(full)).toMatch(/may be stale\. Free some space, and restart/);

@@ -1,5 +1,5 @@
 /** Proves that nothing is acknowledged once another program has taken a file that is needed. */
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { DurableFiles, openRecords } from 'seedraft/store/level';
 import { expect, test } from 'vitest';
@@ -69,10 +69,9 @@ test.each(['store-000001', 'rows-000001'])(
   },
 );
 
-async function smallRows() {
+async function smallRows(rowsDatabase = { writeBufferSize: 64 << 10, maxFileSize: 1 << 20 }) {
   const directory = temporaryFolder();
-  const thresholds = { rowsDatabase: { writeBufferSize: 64 << 10, maxFileSize: 1 << 20 } };
-  const rows = await openRows(new DurableFiles(), directory, () => {}, thresholds);
+  const rows = await openRows(new DurableFiles(), directory, () => {}, { rowsDatabase });
   const write = (key, value = BYTE) =>
     new Promise((done) => rows.write({ deletes: [], puts: [{ key, value }] }, done));
   return { rows, write, folder: path.join(directory, 'rows-000001') };
@@ -89,6 +88,25 @@ test("LevelDB's own deletions are no failure, and a later log is watched too", a
   expect(newestFile(folder, LOG)).not.toBe(first);
   rmSync(newestFile(folder, LOG));
   expect(await write('m')).toBe('EIO');
+  await rows.close();
+});
+
+test('a file that is deleted long before the next write is missed too', async () => {
+  const { rows, write, folder } = await smallRows();
+  const backdate = (seconds) => utimesSync(folder, seconds, seconds);
+  backdate(1);
+  expect(await write('m')).toBeNull();
+  rmSync(path.join(folder, 'CURRENT'));
+  backdate(2);
+  expect(await write('m')).toBe('EIO');
+  await rows.close();
+});
+
+test("the rows' write buffer is larger than LevelDB's default of 4 MiB", async () => {
+  const { rows, write, folder } = await smallRows({});
+  const first = newestFile(folder, LOG);
+  for (let n = 0; n < 8; n += 1) await write(`m${n}`, new Uint8Array(1 << 20));
+  expect(newestFile(folder, LOG)).toBe(first);
   await rows.close();
 });
 
