@@ -1,4 +1,5 @@
-/** Proves up to which slowness of its disk the rule L10 counts a member as healthy. */
+/** Proves which members the rule L10 counts as healthy, and which as waiting for a bootstrap. */
+import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { Health } from '../../sim/src/raft/steady/health.ts';
 
@@ -25,4 +26,17 @@ test.each([
   });
   health.onDiskFault(member, { kind: 'slow', factor });
   expect(health.majority(1)).toEqual(isHealthy ? [member] : null);
+});
+
+test('a bootstrap that only some members have finished is no failure', () => {
+  const scenario = defineScenario({
+    name: 'uneven bootstrap',
+    steady: 'none',
+    cluster: { voters: 3, unbound: true },
+    workload: { for: '2s' },
+    // The stall ends just before a sample, at which n3 is healthy and still writing.
+    faults: [{ at: '0s', 'disk-stall': 'n3', stall: '299ms' }],
+  });
+  const { verdict, faults } = run(scenarioToPlan(scenario, '1'));
+  expect([verdict, faults['disk-stall']]).toEqual(['pass', 1]);
 });

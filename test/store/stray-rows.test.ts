@@ -69,3 +69,17 @@ test.each([
   expect(reads).toBeGreaterThan(3);
   expect(events.rowsMisread).toHaveBeenCalledTimes(reports);
 });
+
+test.each([
+  [
+    'a row that fails its checksum',
+    { rows: [{ key: 'm', value: new Uint8Array(9) }] },
+    'STATE_DAMAGED',
+  ],
+  ['a failed read', null, 'EIO'],
+])('a scan reports %s by its own code', (_, page, code) => {
+  const engine = { get: () => null, write() {}, drop() {}, read: (...args) => args.at(-1)(page) };
+  const rowsFailed = vi.fn();
+  new MemberRows(engine, { rowsFailed }, '', {}).read(1, 0, 'm', 'n', 1);
+  expect(rowsFailed.mock.calls).toEqual([[1, code]]);
+});
