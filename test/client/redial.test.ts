@@ -92,6 +92,22 @@ test('a second connection that fails costs the first nothing', () => {
   expect([script.engine.open, script.hungUp.has(first)]).toEqual([1, false]);
 });
 
+test('a sound connection to an address that members no longer report prevents no second dial', () => {
+  const script = start();
+  const report = (leader, leaderAddress) =>
+    script.tell(first, { type: 'cluster', leader, leaderAddress, addresses: [BALANCER] });
+  read(script, 'linearizable');
+  const first = reach(script, 1, 0);
+  for (const sent of script.news()) script.refuse(sent, 'NO_LEADER');
+  report(3, 'former:3');
+  untilDial(script);
+  expect([...script.dialed.values()]).toEqual([BALANCER, 'former:3']);
+  reach(script, 3, 3, { clientAddress: 'former:3' });
+  report(0, '');
+  untilDial(script);
+  expect([...script.dialed.values()]).toEqual([BALANCER, 'former:3', BALANCER]);
+});
+
 test.each([
   ['that only reads stale values', 'stale', ''],
   ["at a member's own address", 'linearizable', BALANCER],

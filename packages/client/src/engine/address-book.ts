@@ -73,6 +73,11 @@ export class AddressBook {
     return true;
   }
 
+  /** Whether `take` can return this address. */
+  has(address: string): boolean {
+    return address === this.#hint || this.#addresses.includes(address);
+  }
+
   forget(address: string): void {
     if (this.#hint === address) this.#hint = null;
   }

@@ -172,6 +172,12 @@ export class Links {
     return this.#byAddress.get(connection.address) === connection;
   }
 
+  /** Whether this connection is the current one, or the search for the leader can choose it. */
+  isCandidate(connection: Connection): boolean {
+    if (!this.isListed(connection)) return false;
+    return connection === this.current || this.#book.has(connection.address);
+  }
+
   /** Makes a connection the current one. Returns the one that had its address so far. */
   moveTo(connection: Connection): Connection | undefined {
     const old = this.#byAddress.get(connection.address);

@@ -72,10 +72,13 @@ export class Redial {
     );
   }
 
-  /** A connection that the client has left does not count, since it takes no new requests. */
+  /**
+   * A connection takes no new requests if the client has left it, or if members no longer report
+   * its address. So it does not count.
+   */
   #isServed(): boolean {
     for (const one of this.#links.all)
-      if (this.#serves(one) && this.#links.isListed(one)) return true;
+      if (this.#serves(one) && this.#links.isCandidate(one)) return true;
     return false;
   }
 
