@@ -53,9 +53,15 @@ const { maxEntryBytes } = defaultConfig;
 
 export const endpointsAt = (port: number): string[] => MEMBERS.map((host) => `${host}:${port}`);
 
-/** Whether this is one of the error types that the clients are documented to throw. */
+/**
+ * Whether this is one of the error types that the clients are documented to throw. In a simulated
+ * program, the definition and the browser client each have their own class of rejections.
+ */
 export const isClientError = (error: unknown): error is Error & { readonly code: string } =>
-  error instanceof SeedraftError || error instanceof RequestError || error instanceof RejectedError;
+  error instanceof SeedraftError ||
+  error instanceof RequestError ||
+  error instanceof RejectedError ||
+  jobs.isRejection(error);
 
 export const KV: Target<KvConnection> = {
   name: 'the key-value client',
