@@ -84,3 +84,14 @@ export class RejectedError<Code extends string = string, Details = unknown> exte
     Object.assign(this, culpritIn(culprit));
   }
 }
+
+// A simulated program loads `seedraft` and `seedraft/browser` as separate bundles, each with a copy
+// of this class. `instanceof` accepts the errors of every copy, so that it answers as in Node.
+const IS_REJECTED = Symbol.for('seedraft.RejectedError');
+Object.defineProperty(RejectedError.prototype, IS_REJECTED, { value: true });
+Object.defineProperty(RejectedError, Symbol.hasInstance, {
+  value(this: typeof RejectedError, value: unknown): boolean {
+    if (this !== RejectedError) return Function.prototype[Symbol.hasInstance].call(this, value);
+    return typeof value === 'object' && value !== null && IS_REJECTED in value;
+  },
+});

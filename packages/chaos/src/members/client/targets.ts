@@ -53,15 +53,9 @@ const { maxEntryBytes } = defaultConfig;
 
 export const endpointsAt = (port: number): string[] => MEMBERS.map((host) => `${host}:${port}`);
 
-/**
- * Whether this is one of the error types that the clients are documented to throw. In a simulated
- * program, the definition and the browser client each have their own class of rejections.
- */
+/** Whether this is one of the error types that the clients are documented to throw. */
 export const isClientError = (error: unknown): error is Error & { readonly code: string } =>
-  error instanceof SeedraftError ||
-  error instanceof RequestError ||
-  error instanceof RejectedError ||
-  jobs.isRejection(error);
+  error instanceof SeedraftError || error instanceof RequestError || error instanceof RejectedError;
 
 export const KV: Target<KvConnection> = {
   name: 'the key-value client',
