@@ -148,7 +148,7 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
   'a backup may take as long as somebody allows': async () => {
     const endpoints = MEMBERS.map((member) => `${member}:${PORTS.native}`);
     const signal = AbortSignal.timeout(TIMEOUT);
-    const { chunks } = await openBackup({ endpoints, timeout: LONG, signal });
+    const { chunks } = await openBackup({ endpoints, timeout: LONG, silence: LONG, signal });
     let bytes = 0;
     for await (const chunk of chunks) bytes += chunk.length;
     if (bytes === 0) throw new Error('it is empty');
