@@ -41,9 +41,16 @@ async function runClient(story) {
       await sleep(ms);
       for (const heal of heals) heal();
     };
+    const delayAnswers = (ms) => {
+      const latency = { distribution: 'uniform', minimum: ms * 1000, mean: ms * 1000 };
+      for (const id of [1, 2, 3]) world.network.tune(id, 4, { latency, asymmetry: 1_000_000 });
+    };
+    /** Drops all further requests. Answers still arrive. */
+    const mute = () => [1, 2, 3].map((id) => world.network.block(4, id, undefined));
     await sleep(1000);
     await (await client()).kv().put('ready', true);
-    [ended] = await Promise.allSettled([story({ client, sleep, now, cut, outage, deafen })]);
+    const faults = { cut, outage, deafen, delayAnswers, mute };
+    [ended] = await Promise.allSettled([story({ client, sleep, now, ...faults })]);
   };
   await play(FILES, {
     given,
@@ -230,6 +237,24 @@ describe('outages', () => {
     expect(code).toBe('LOCK_LOST');
     expect(after).toBeGreaterThan(3500);
     expect(after).toBeLessThan(4000);
+  });
+
+  test('a holder counts the ttl from its request for a renewal, not from a late answer', async () => {
+    const heldFor = await runClient(async ({ client, sleep, now, delayAnswers, mute }) => {
+      const { signal } = await (await client()).lock('job', { ttl: 3000 });
+      // The renewal is sent after a third of the ttl.
+      const renewedAt = now() + 1000;
+      const lost = new Promise((resolve) => signal.addEventListener('abort', resolve));
+      await sleep(900);
+      delayAnswers(400);
+      await sleep(200);
+      mute();
+      await lost;
+      return now() - renewedAt;
+    });
+    // The lower bound shows that the answer has arrived.
+    expect(heldFor).toBeGreaterThan(2500);
+    expect(heldFor).toBeLessThan(3000);
   });
 
   async function throughLongOutage(exactlyOnce) {

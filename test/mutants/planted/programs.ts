@@ -59,8 +59,8 @@ export const PROGRAMS: readonly ProgramMutant[] = [
       "      if (status === 'done') this.#confirm(performance.now(), Math.max(date, Date.now()));",
     rule: 'a lock has one holder although answers are slow',
     test: {
-      file: 'test/programs/members.sim.test.ts',
-      name: 'members recover from half-open connections',
+      file: 'test/programs/locks.sim.test.ts',
+      name: 'a holder counts the ttl from its request for a renewal, not from a late answer',
     },
   },
   {
