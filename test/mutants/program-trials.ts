@@ -13,8 +13,10 @@ import type { MembersFinding, MembersHunt } from './members-hunt.ts';
 import { applyMutant, type ProgramMutant, patchesOf } from './mutant.ts';
 import { PROGRAMS } from './planted/programs.ts';
 
-/** Longer than any of these tests takes with the bug in it. */
-const TIMEOUT_MS = 300_000;
+/** With some bugs a test waits forever. Without a bug, each of these tests takes far less. */
+const TEST_TIMEOUT_MS = 120_000;
+/** This includes the build. */
+const TIMEOUT_MS = 480_000;
 
 export const PROGRAM_IDS: readonly string[] = PROGRAMS.map(({ id }) => id);
 /** The bugs that `seedraft fuzz members` can find. */
@@ -75,7 +77,11 @@ function plant(mutant: ProgramMutant, copy: string): void {
 interface Report {
   readonly testResults: readonly {
     readonly message: string;
-    readonly assertionResults: readonly { readonly title: string; readonly status: string }[];
+    readonly assertionResults: readonly {
+      readonly title: string;
+      readonly status: string;
+      readonly duration?: number;
+    }[];
   }[];
 }
 
@@ -87,12 +93,13 @@ async function failedTest({ test }: ProgramMutant, copy: string): Promise<string
   const output = path.join(copy, 'tests.json');
   const vitest = path.join(copy, 'node_modules/vitest/vitest.mjs');
   const args = ['run', '-c', '.config/vitest.config.ts', test.file, '-t', asPattern(test.name)];
-  const report = ['--reporter=json', `--outputFile=${output}`];
-  const streams = await outputOf(copy, [vitest, ...args, ...report], TIMEOUT_MS);
+  const options = [`--testTimeout=${TEST_TIMEOUT_MS}`, '--reporter=json', `--outputFile=${output}`];
+  const streams = await outputOf(copy, [vitest, ...args, ...options], TIMEOUT_MS);
 
   const results = reportIn(output).testResults.flatMap((file) => file.assertionResults);
   const found = results.find(({ title }) => title === test.name);
-  if (found?.status === 'failed') return test.name;
+  if (found?.status === 'failed')
+    return (found.duration ?? 0) < TEST_TIMEOUT_MS ? test.name : `${test.name} (timed out)`;
   if (found?.status === 'passed') return null;
   return new Error(`"${test.name}" in ${test.file} was not run:\n${streams.join('').slice(-2000)}`);
 }
