@@ -212,14 +212,14 @@ async function findsAndPasses(wanted, name, pinned, sentence, config = members) 
 const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };
 
 test.each([
-  ['DEAD-LINK', apart, 30_000, /the first answer came after/],
-  ['REDIS-OVERLAP', CALM, 18_000, /store-1: no answer/],
-  ['TTL-FROM-ANSWER', CALM, 28_000, /two clients hold/],
-  ['OLD-CLOSE', halfOpen, 15_000, /hasIncoming is false/],
-  ['BACKUPS-ONCE', CALM, 20_000, /^store-\d leads, and makes no backup/],
-])('%s is found', async (wanted, scenario, settles, sentence) => {
+  ['DEAD-LINK', apart, 2, 30_000, /the first answer came after/],
+  ['REDIS-OVERLAP', CALM, 1, 18_000, /store-1: no answer/],
+  ['TTL-FROM-ANSWER', CALM, 1, 28_000, /two clients hold/],
+  ['OLD-CLOSE', halfOpen, 1, 15_000, /hasIncoming is false/],
+  ['BACKUPS-ONCE', CALM, 1, 20_000, /^store-\d leads, and makes no backup/],
+])('%s is found', async (wanted, scenario, seed, settles, sentence) => {
   const bug = PROGRAMS.find(({ id }) => id === wanted);
-  const { result } = await playWith(bug.id, scenario, 1, upTo(bug.rule, settles));
+  const { result } = await playWith(bug.id, scenario, seed, upTo(bug.rule, settles));
   expect(result).toMatchObject({ verdict: 'liveness', rule: bug.rule });
   expect(result.sentence).toMatch(sentence);
 });

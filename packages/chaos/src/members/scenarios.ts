@@ -94,7 +94,9 @@ export const LONG_SCENARIOS: Scenarios = [
     faults: [
       { at: '2s', crash: 'n3', restart: '500ms' },
       { at: '1ms', own: 'SIGHUP', target: 'all' },
-      { at: '3s', partition: { groups: [['n1'], ['n2'], ['n3']] }, for: '3s' },
+      // Clients take their locks at the start, so a fixed time would always fall at the same point
+      // between two renewals.
+      { at: '3s..5s', partition: { groups: [['n1'], ['n2'], ['n3']] }, for: '3s' },
       // One direction fails first, with no acknowledgement on its way that TCP's keepalive could
       // repeat. Only the members themselves can then revive the connection in time.
       { at: '10s', partition: { from: 'n1' }, for: '1s' },
