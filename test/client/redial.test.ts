@@ -163,3 +163,21 @@ test('it does not move to a member that lacks committed entries', () => {
   const behind = reach(script, 2, 3, { log: { lastIndex: 5, commitIndex: 5 } });
   expect(script.hungUp).toContain(behind);
 });
+
+test('it leaves a member that has a leader, but lacks committed entries', () => {
+  const script = start();
+  read(script, 'stale');
+  const first = reach(script, 1, 3);
+  script.ok(script.next(), 'committed', 50);
+  script.cut(first);
+  const call = read(script, 'linearizable');
+  script.wait(100);
+  reach(script, 2, 3, { log: { lastIndex: 5, commitIndex: 5 } });
+  expect(untilDial(script)).toBeLessThan(300);
+
+  const current = reach(script, 1, 3);
+  const sent = script.next();
+  expect(sent.connection).toBe(current);
+  script.ok(sent, 'value', 60);
+  expect(call.outcome).toMatchObject({ ok: true, value: 'value' });
+});

@@ -1,7 +1,8 @@
 /**
  * Looks for another member behind an address that may be a load balancer's. If the member there
- * stays without a leader, the client dials the same address again, with a backoff, and moves only
- * if the new member has one. The old connection stays until its requests are answered.
+ * stays without a leader or without committed entries, the client dials the same address again,
+ * with a backoff, and moves only if the new member has both. The old connection stays until its
+ * requests are answered.
  *
  * Members do not forward an operator's requests, so for those the new member must be the leader.
  */
@@ -58,7 +59,7 @@ export class Redial {
 
     this.#second = null;
     this.#backOff(at);
-    const isBetter = second.standing === 'own' && this.#serves(second) && !this.#isServed();
+    const isBetter = this.#serves(second) && !this.#isServed();
     if (isBetter) return this.#links.moveTo(second);
     if (isOpen) this.#links.dismiss(second);
     return undefined;
@@ -73,8 +74,8 @@ export class Redial {
   }
 
   /**
-   * A connection takes no new requests if the client has left it, or if members no longer report
-   * its address. So it does not count.
+   * A connection takes no new requests for the leader if the client has left it, or if members no
+   * longer report its address. So it does not count.
    */
   #isServed(): boolean {
     for (const one of this.#links.all)
@@ -82,8 +83,10 @@ export class Redial {
     return false;
   }
 
-  #serves({ isTrusted, isSilent, leader, member }: Connection): boolean {
-    return isTrusted && !isSilent && (this.#redirected?.open ? leader === member : leader !== 0);
+  /** A member that lacks committed entries gets no requests for the leader until it catches up. */
+  #serves({ isTrusted, standing, isSilent, leader, member }: Connection): boolean {
+    if (!isTrusted || standing === 'behind' || isSilent) return false;
+    return this.#redirected?.open ? leader === member : leader !== 0;
   }
 
   #backOff(at: number): void {
