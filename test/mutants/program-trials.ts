@@ -97,10 +97,11 @@ async function failedTest({ test }: ProgramMutant, copy: string): Promise<string
   const streams = await outputOf(copy, [vitest, ...args, ...options], TIMEOUT_MS);
 
   const results = reportIn(output).testResults.flatMap((file) => file.assertionResults);
-  const found = results.find(({ title }) => title === test.name);
-  if (found?.status === 'failed')
-    return (found.duration ?? 0) < TEST_TIMEOUT_MS ? test.name : `${test.name} (timed out)`;
-  if (found?.status === 'passed') return null;
+  const named = results.filter(({ title }) => new RegExp(asPattern(test.name)).test(title));
+  const failed = named.find(({ status }) => status === 'failed');
+  if (failed !== undefined)
+    return (failed.duration ?? 0) < TEST_TIMEOUT_MS ? failed.title : `${failed.title} (timed out)`;
+  if (named.some(({ status }) => status === 'passed')) return null;
   return new Error(`"${test.name}" in ${test.file} was not run:\n${streams.join('').slice(-2000)}`);
 }
 
@@ -129,4 +130,6 @@ function reportIn(file: string): Report {
   }
 }
 
-const asPattern = (name: string): string => `${name.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')}$`;
+/** Matches the titles that end in `name`, with any value for a placeholder of `test.each`. */
+const asPattern = (name: string): string =>
+  `${name.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replace(/%[sdi]/g, '.+')}$`;
