@@ -23,7 +23,7 @@ export const CUT_OFF = {
 export const CROWDED = {
   name: 'crowded',
   cluster: { voters: 3, turn: '10ms', raft: { maxUncommittedBytes: 1500 } },
-  workload: { clients: 24, callers: 1, rate: 400, for: '1500ms', sessionTimeout: '60ms' },
+  workload: { clients: 24, callers: 1, rate: 400, for: '1500ms', sessionTimeout: '100ms' },
 };
 
 export const ROTTEN = {

@@ -10,7 +10,9 @@ import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { Tree } from '../../../packages/machine/src/tables/rows/tree.ts';
+import { Sessions } from '../../../packages/replica/src/sessions/sessions.ts';
 import { FetchedSnapshot } from '../../../packages/replica/src/snapshots/fetched-snapshot.ts';
+import { Execution } from '../../../packages/replica/src/state/execution.ts';
 import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 import { TABLE_LIMITS } from '../../../sim/src/plan/table-limits.ts';
 import { booking, runOf, SEATS, SHORT, seatsWith, seatTable } from '../../machine/fixtures.ts';
@@ -40,7 +42,24 @@ test('a leader that is cut off leaves no trace of what it has evaluated', () => 
 });
 
 test('an entry that was evaluated on another state has no effect', () => {
-  expect(simulate(shop, CROWDED, 1)).toMatchObject(PASS);
+  // The session refuses most entries that land at another index, before their base is checked.
+  const admit = vi.spyOn(Sessions.prototype, 'admit');
+  const { execute } = Execution.prototype;
+  const outcomes = [];
+  vi.spyOn(Execution.prototype, 'execute').mockImplementation(function (envelope, index, done) {
+    admit.mockClear();
+    const outcome = execute.call(this, envelope, index, done);
+    const isMisplaced = envelope.evaluated && envelope.evaluated[0] !== index;
+    if (isMisplaced && admit.mock.results[0]?.value === 'execute') outcomes.push(outcome);
+    return outcome;
+  });
+  onTestFinished(() => vi.restoreAllMocks());
+
+  withSomeSeed('an admitted entry at another index', 3, (seed) => {
+    expect(simulate(shop, CROWDED, seed)).toMatchObject(PASS);
+    return outcomes.length > 0;
+  });
+  expect(outcomes).toEqual(outcomes.map(() => ({ refused: 'NOT_READY' })));
 });
 
 test('a leader stops at an old row from its disk', () => {
