@@ -93,8 +93,9 @@ async function failedTest({ test }: ProgramMutant, copy: string): Promise<string
   const output = path.join(copy, 'tests.json');
   const vitest = path.join(copy, 'node_modules/vitest/vitest.mjs');
   const args = ['run', '-c', '.config/vitest.config.ts', test.file, '-t', asPattern(test.name)];
-  const options = [`--testTimeout=${TEST_TIMEOUT_MS}`, '--reporter=json', `--outputFile=${output}`];
-  const streams = await outputOf(copy, [vitest, ...args, ...options], TIMEOUT_MS);
+  const limits = [`--testTimeout=${TEST_TIMEOUT_MS}`, `--hookTimeout=${TEST_TIMEOUT_MS}`];
+  const report = ['--reporter=json', `--outputFile=${output}`];
+  const streams = await outputOf(copy, [vitest, ...args, ...limits, ...report], TIMEOUT_MS);
 
   const results = reportIn(output).testResults.flatMap((file) => file.assertionResults);
   const named = results.filter(({ title }) => new RegExp(asPattern(test.name)).test(title));
@@ -130,6 +131,6 @@ function reportIn(file: string): Report {
   }
 }
 
-/** Matches the titles that end in `name`, with any value for a placeholder of `test.each`. */
+/** Matches the titles that contain `name`, with any value for a placeholder of `test.each`. */
 const asPattern = (name: string): string =>
-  `${name.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replace(/%[sdi]/g, '.+')}$`;
+  name.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replace(/%[sdi]/g, '.+');
