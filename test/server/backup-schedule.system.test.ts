@@ -123,6 +123,21 @@ test('a new leader finds the last one in the store, and makes none before it is 
   expect([reads(), puts()]).toEqual([2, 1]);
 });
 
+test('a member that leads a second time makes backups again', async () => {
+  await scheduled(3, { every: 300, keep: 0 });
+  await firstBackup();
+  const first = await cluster.leader();
+  await handOver();
+  const isOwn = (line) => line.startsWith(`n${first.id} backup up to`);
+  const before = output.filter(isOwn).length;
+  await cluster.until('it has made two more', async () => {
+    const leader = await cluster.leader();
+    if (leader.id !== first.id)
+      await leader.request({ type: 'TransferLeadership', target: first.id });
+    return output.filter(isOwn).length >= before + 2;
+  });
+});
+
 test('leadership is lost during an upload: that one is given up, the new leader makes it', async () => {
   let isFirst = true;
   let release = (_: string): void => {};

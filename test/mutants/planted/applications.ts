@@ -180,6 +180,9 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     file: 'packages/replica/src/evaluation/commit-probe.ts',
     find: '    return hasFailed;',
     replace: '    return hasFailed && now < 0;',
-    test: CHANGING,
+    test: {
+      file: 'test/replica/table-time.sim.test.ts',
+      name: 'outlasts a change of leader, but ends on a member that',
+    },
   },
 ];

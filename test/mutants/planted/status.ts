@@ -36,7 +36,10 @@ export const STATUS: readonly ProgramMutant[] = [
     find: 'this.#running = { asLeader, abort };',
     replace: 'this.#running = { asLeader: asLeader || this.#running?.asLeader === true, abort };',
     rule: GOES_ON,
-    test,
+    test: {
+      file: 'test/server/backup-schedule.system.test.ts',
+      name: 'a member that leads a second time makes backups again',
+    },
   },
   {
     id: 'EFFECT-SLOT',
@@ -45,6 +48,9 @@ export const STATUS: readonly ProgramMutant[] = [
     find: 'if (delay === undefined) this.#started.delete(key);',
     replace: "if (delay === undefined) this.#started.delete('failure' in command ? '' : key);",
     rule: GOES_ON,
-    test,
+    test: {
+      file: 'test/machine/tables/effects.test.ts',
+      name: 'a run that fails is repeated under its key',
+    },
   },
 ];

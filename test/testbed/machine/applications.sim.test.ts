@@ -1,7 +1,7 @@
 /**
  * Proves: an application with effects, callers, keys and live queries passes under faults against
  * its model, and the mistakes that effects invite are found and told, with no workload. The first
- * three tests catch the bugs in mutants/planted/applications.ts.
+ * three tests catch most bugs in mutants/planted/applications.ts.
  */
 import * as fc from 'fast-check';
 import { defineMachine, reject, table, violation } from 'seedraft';
@@ -23,7 +23,6 @@ const PASS = { verdict: 'pass', sentence: null };
 const BRIEF = { name: 'brief', cluster: { voters: 1 }, workload: { rate: 100, for: '1s' } };
 
 test('effects, keys and live queries hold while leaders change', () => {
-  // At the end of 1, a follower with live queries hears its leader, and is not heard.
   const isBusy = (seed) => {
     const result = simulate(boxOffice, CHANGING, seed);
     expect(result).toMatchObject(PASS);
