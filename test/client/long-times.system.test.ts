@@ -30,7 +30,7 @@ test.each([3_600_000_000, Infinity])('calls, backups and locks may take %d ms', 
   expect(await client.members.requestId('127.0.0.1:1', { timeout })).toMatchObject({
     reservedId: 2,
   });
-  const backup = await openBackup({ endpoints, timeout });
+  const backup = await openBackup({ endpoints, timeout, silence: timeout });
   let bytes = 0;
   for await (const chunk of backup.chunks) bytes += chunk.length;
   expect(bytes).toBeGreaterThan(0);

@@ -3,6 +3,7 @@ import type { ProgramMutant } from '../mutant.ts';
 
 const FOLDER = 'packages/replica/src/archive';
 const test = { file: 'test/sim/proofs/archive.sim.test.ts', name: 'restores hold through faults' };
+const SCHEDULER_TESTS = 'test/replica/backup-scheduler.test.ts';
 
 export const ARCHIVE: readonly ProgramMutant[] = [
   {
@@ -71,7 +72,7 @@ export const ARCHIVE: readonly ProgramMutant[] = [
     file: `${FOLDER}/retention.ts`,
     find: 'storedAt(newest!) - storedAt(backup) >= retention',
     replace: 'storedAt(backup) > 0',
-    test,
+    test: { file: SCHEDULER_TESTS, name: 'nothing expires early if' },
   },
   {
     id: 'RETENTION-BY-STORE',
@@ -96,7 +97,7 @@ export const ARCHIVE: readonly ProgramMutant[] = [
     file: 'packages/replica/src/backups/report.ts',
     find: 'if (restorable?.obstacle !== null || archive.pendingEntries > 0) return false;',
     replace: 'if (appliedIndex > 0 || !restorable) return archive.pendingEntries === 0;',
-    test,
+    test: { file: SCHEDULER_TESTS, name: 'an archive whose backups all fail is not up to date' },
   },
   {
     id: 'LOST-END-UNNOTICED',
@@ -104,7 +105,7 @@ export const ARCHIVE: readonly ProgramMutant[] = [
     file: 'packages/replica/src/backups/inventory.ts',
     find: 'archivedIndex: archive?.index ?? 0,',
     replace: 'archivedIndex: 0,',
-    test,
+    test: { file: SCHEDULER_TESTS, name: 'the next check raises a problem and makes a backup' },
   },
   {
     id: 'OWN-CLAIM-FOREIGN',
