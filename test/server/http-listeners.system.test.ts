@@ -108,3 +108,11 @@ test('the query and the absolute form of a proxy change nothing', async () => {
     expect(await ask(listener.address, `GET ${path} HTTP/1.1`), path).toBe(200);
   }
 });
+
+test('a member can stop although the thread of its metrics port has ended', async () => {
+  const started = once(process, 'worker');
+  const second = await openHttpListener(LOOPBACK, new MonitoredMember());
+  const [thread] = await started;
+  await thread.terminate();
+  await expect(second.close()).resolves.toBeUndefined();
+});

@@ -52,6 +52,11 @@ async function startThread(address: Address, member: MonitoredMember): Promise<H
   const post = (message: ToThread): void => thread.postMessage(message);
   member.onStuck = (isStuck) => post({ isStuck });
   let onClosed = (): void => {};
+  // A thread that has crashed answers no request to close.
+  const closed = new Promise<void>((resolve) => {
+    onClosed = resolve;
+    thread.once('exit', resolve);
+  });
   const port = await new Promise<number>((resolve, reject) => {
     thread.on('error', reject);
     thread.on('message', (message: FromThread) => {
@@ -71,11 +76,8 @@ async function startThread(address: Address, member: MonitoredMember): Promise<H
     address: formatAddress({ host: address.host, port }),
     started: () => post({ started: true }),
     close: async () => {
-      await new Promise<void>((resolve) => {
-        onClosed = resolve;
-        thread.once('exit', resolve);
-        post({ close: true });
-      });
+      post({ close: true });
+      await closed;
       await thread.terminate();
     },
   };
