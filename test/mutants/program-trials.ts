@@ -93,9 +93,8 @@ async function failedTest({ test }: ProgramMutant, copy: string): Promise<string
   const output = path.join(copy, 'tests.json');
   const vitest = path.join(copy, 'node_modules/vitest/vitest.mjs');
   const args = ['run', '-c', '.config/vitest.config.ts', test.file, '-t', asPattern(test.name)];
-  const limits = [`--testTimeout=${TEST_TIMEOUT_MS}`, `--hookTimeout=${TEST_TIMEOUT_MS}`];
-  const report = ['--reporter=json', `--outputFile=${output}`];
-  const streams = await outputOf(copy, [vitest, ...args, ...limits, ...report], TIMEOUT_MS);
+  const options = [`--testTimeout=${TEST_TIMEOUT_MS}`, '--reporter=json', `--outputFile=${output}`];
+  const streams = await outputOf(copy, [vitest, ...args, ...options], TIMEOUT_MS);
 
   const results = reportIn(output).testResults.flatMap((file) => file.assertionResults);
   const named = results.filter(({ title }) => new RegExp(asPattern(test.name)).test(title));

@@ -135,6 +135,13 @@ export const BLINDINGS: readonly Blinding[] = [
     file: `${PROPERTIES}/s19-snapshot-equals-replay.ts`,
     find: '    if (expected.digest.hi === digest.hi && expected.digest.lo === digest.lo) return;',
     replace: '    if (expected.digest.hi >= 0) return;',
+    also: [
+      {
+        file: 'sim/src/raft/backup.ts',
+        find: 'if (hexOf(hi) + hexOf(lo) === stateDigest) {',
+        replace: 'if (hexOf(hi) + hexOf(lo) === stateDigest || hi >= 0) {',
+      },
+    ],
     golden: swarm('M16', 'S19'),
   },
   {
