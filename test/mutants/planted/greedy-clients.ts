@@ -4,7 +4,7 @@ import type { ProgramMutant } from '../mutant.ts';
 const file = 'test/node/greedy-clients.system.test.ts';
 const LIVE = 'test/server/machines/slow-live-queries.system.test.ts';
 const MEMBERS = 'test/programs/members.sim.test.ts';
-const OVERLOAD = 'test/core/overload.test.ts';
+const OVERLOAD = 'test/core/overload.sim.test.ts';
 const QUEUE = 'packages/wire/src/send-queue.ts';
 
 export const GREEDY_CLIENTS: readonly ProgramMutant[] = [
