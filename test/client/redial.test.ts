@@ -181,3 +181,18 @@ test('it leaves a member that has a leader, but lacks committed entries', () => 
   script.ok(sent, 'value', 60);
   expect(call.outcome).toMatchObject({ ok: true, value: 'value' });
 });
+
+test('a watch stays with a member that lacked an entry only when the client connected', () => {
+  const script = start();
+  read(script, 'stale');
+  const first = reach(script, 1, 3);
+  script.ok(script.next(), 'committed', 50);
+  script.cut(first);
+  const watch = script.ask({ type: 'watch', query: 1, onEvent() {} }, Infinity);
+  script.wait(100);
+  const second = reach(script, 2, 3, { log: { lastIndex: 49, commitIndex: 49 } });
+  script.status = statusOf(2, 3);
+  script.tell(second, { type: 'event', requestId: script.next().requestId, index: 50, value: 1 });
+  expect(untilDial(script)).toBeNull();
+  expect(watch.outcome).toBeNull();
+});

@@ -235,7 +235,7 @@ export class Engine {
     if (this.#isEnded) return;
     const successor = this.#survey.conclude(at);
     if (successor !== null) this.#adopt(at, successor);
-    const left = this.#redial.advance(at, this.#ledger.size > 0);
+    const left = this.#redial.advance(at, this.#ledger.size > 0, this.#outbox.needsLeader(at));
     if (left !== undefined) this.#endWatches(left);
     this.#outbox.pump(at);
     if (this.#isClosing && this.#ledger.size === 0) this.#finish(at);

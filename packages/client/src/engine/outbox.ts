@@ -79,7 +79,7 @@ export class Outbox {
   deadline(at: number): number {
     const { dueAt } = this.#sessions;
     let first = dueAt > at ? dueAt : Infinity;
-    if (this.#hasLocals() || this.#hasWork(at))
+    if (this.#hasLocals() || this.needsLeader(at))
       first = Math.min(first, this.#links.blockedUntil(at));
     return this.#hasLocals() ? Math.min(first, this.#links.fitAt(at)) : first;
   }
@@ -88,7 +88,8 @@ export class Outbox {
     return this.#locals.length > 0;
   }
 
-  #hasWork(at: number): boolean {
+  /** Whether requests wait that only a leader can answer. */
+  needsLeader(at: number): boolean {
     return (
       this.#writes.length > 0 ||
       this.#units.length > 0 ||
@@ -179,7 +180,7 @@ export class Outbox {
   pump(at: number): void {
     for (const connection of this.#links.all) this.#pumpPinned(at, connection);
     if (this.#hasLocals()) this.#pumpLocals(at);
-    if (this.#hasWork(at)) this.#pumpLeader(at);
+    if (this.needsLeader(at)) this.#pumpLeader(at);
   }
 
   /** Sends a unit. The caller has checked that the connection has a credit. */

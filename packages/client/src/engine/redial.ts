@@ -24,6 +24,7 @@ export class Redial {
   #attempts = 0;
   #nextAt = Infinity;
   #isWanted = false;
+  #needsLeader = false;
 
   constructor(links: Links, options: LinkOptions) {
     this.#links = links;
@@ -39,7 +40,8 @@ export class Redial {
   }
 
   /** Takes the next step. Returns the connection that the client has left, if it has moved. */
-  advance(at: number, hasCalls: boolean): Connection | undefined {
+  advance(at: number, hasCalls: boolean, needsLeader: boolean): Connection | undefined {
+    this.#needsLeader = needsLeader;
     if (this.#second !== null) return this.#judge(at, this.#second);
 
     const stuck = this.#stuck();
@@ -59,7 +61,7 @@ export class Redial {
 
     this.#second = null;
     this.#backOff(at);
-    const isBetter = this.#serves(second) && !this.#isServed();
+    const isBetter = second.standing === 'own' && this.#serves(second) && !this.#isServed();
     if (isBetter) return this.#links.moveTo(second);
     if (isOpen) this.#links.dismiss(second);
     return undefined;
@@ -83,9 +85,12 @@ export class Redial {
     return false;
   }
 
-  /** A member that lacks committed entries gets no requests for the leader until it catches up. */
+  /**
+   * A member that lacks committed entries gets no requests for the leader until it catches up. The
+   * client asks whether it has caught up only while such requests wait.
+   */
   #serves({ isTrusted, standing, isSilent, leader, member }: Connection): boolean {
-    if (!isTrusted || standing === 'behind' || isSilent) return false;
+    if (!isTrusted || isSilent || (standing === 'behind' && this.#needsLeader)) return false;
     return this.#redirected?.open ? leader === member : leader !== 0;
   }
 
