@@ -177,7 +177,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace:
       '        entries: reachesSnapshot && isWhole && missing.length > 0 ? lowest!.entries : [],',
     test: {
-      file: 'test/store/recovery.system.test.ts',
+      file: 'test/store/recovery.sim.test.ts',
       name: 'a group that the snapshot covers: nothing is missing, and everything after it is kept',
     },
   },
