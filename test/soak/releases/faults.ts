@@ -3,7 +3,7 @@
  * severity.
  */
 import type { ScenarioInput } from 'seedraft/sim';
-import { LOAD_BEGINS } from './setting.ts';
+import { LOAD_BEGINS, RUN_ENDS } from './setting.ts';
 
 type Fault = NonNullable<ScenarioInput['faults']>[number];
 /** Returns a whole number between the two, inclusive. */
@@ -41,6 +41,11 @@ export const FAULTS: Readonly<Record<string, (between: Between) => readonly Faul
   latency: (between) => [{ network: { latency: `${between(50, 150)}ms` } }],
   'high-latency': (between) => [{ network: { latency: `${between(160, 220)}ms` } }],
   'slow-uplink': (between) => linksFrom('leader', kilobits(between(600, 1000))),
+  'shared-uplink': (between) => [
+    ...linksFrom('leader', kilobits(between(600, 1000))),
+    // A client treats a silent member differently if the round trip is below 10 ms.
+    { at: 0, for: `${RUN_ENDS}ms`, network: { latency: `${between(1, 20)}ms` } },
+  ],
   'slow-links': (between) => [{ network: kilobits(between(2000, 6000)) }],
   'one-importer': (between) => peerLinks(kilobits(between(1700, 2100))),
   'many-importers': (between) => peerLinks(kilobits(between(1700, 2100))),
@@ -57,6 +62,7 @@ export const WITH_LARGE_VALUES = [
   'latency',
   'high-latency',
   'slow-uplink',
+  'shared-uplink',
   'slow-links',
   'slow-client',
 ];
@@ -67,6 +73,11 @@ export const IMPORTERS: Readonly<Record<string, number>> = {
   'many-importers': 8,
   'too-many-imports': 2,
 };
+
+/** The bytes of the buffer that the slow links share with those to clients, or 0 if none. */
+export function drawBuffer(kind: string, between: Between): number {
+  return kind === 'shared-uplink' ? 1024 * between(32, 128) : 0;
+}
 
 /** The faults end before the load does, so that a slow recovery counts too. */
 export function drawFaults(kind: string, between: Between): Fault[] {

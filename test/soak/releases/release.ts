@@ -10,8 +10,9 @@ import { bundleProgram, drive, MEMBER, Program, ProgramsSystem } from '#programs
 import { machinesOf } from '#programs/config';
 import { Run } from '#simulator';
 import { ROOT } from '../../mutants/root.ts';
-import { drawFaults, IMPORTERS, WITH_LARGE_VALUES } from './faults.ts';
+import { drawBuffer, drawFaults, IMPORTERS, WITH_LARGE_VALUES } from './faults.ts';
 import { RUN_ENDS, type StoreName } from './setting.ts';
+import { SharedUplink } from './shared-uplink.ts';
 
 export interface Case {
   readonly store: StoreName;
@@ -74,10 +75,10 @@ export async function loadRelease(folder: string): Promise<RunRelease> {
       },
     });
     const random = seedrandom(seed);
-    const faults = drawFaults(
-      fault,
-      (least, most) => least + Math.floor(random() * (most - least + 1)),
-    );
+    const between = (least: number, most: number): number =>
+      least + Math.floor(random() * (most - least + 1));
+    const faults = drawFaults(fault, between);
+    const buffer = drawBuffer(fault, between);
     const workload = { for: `${RUN_ENDS}ms` };
     const scenario = defineScenario({ name: fault, workload, faults, liveness: false });
     const machines = machinesOf(config).map(({ name }) => name);
@@ -87,15 +88,22 @@ export async function loadRelease(folder: string): Promise<RunRelease> {
 
     const system = new ProgramsSystem(plan, { config, programs }, {});
     const run = new Run(plan, {}, () => system);
+    const uplink = buffer > 0 ? new SharedUplink(system.world.network, buffer) : null;
     const {
       verdict,
       sentence,
       reason,
       missedFaults = [],
-    } = await drive(system.world, () => run.step());
+    } = await drive(system.world, () => {
+      uplink?.update();
+      return run.step();
+    });
     const { operations } = system.seen;
     if (verdict !== 'pass') return { operations, problem: `${verdict}: ${sentence ?? reason}` };
     const isIdle = faults.length > 0 && missedFaults.length === plan.faults.length;
-    return { operations, problem: isIdle ? 'no fault struck' : null };
+    return {
+      operations,
+      problem: isIdle || uplink?.hasStruck === false ? 'no fault struck' : null,
+    };
   };
 }
