@@ -207,6 +207,13 @@ describe('a leader hands over', () => {
     expect(leader.run(60_000, leader.every(2500, 400_000))).toBeLessThan(3500);
   });
 
+  test('as soon, if two large values fill its queue and it refuses the next', () => {
+    const leader = new Leader();
+    leader.write(500_000);
+    const took = leader.run(60_000, leader.every(2500, 500_000));
+    expect([took < 3500, leader.refused]).toEqual([true, 1]);
+  });
+
   test.each([
     [20_000, 100],
     [500_000, 2000],
@@ -261,6 +268,18 @@ describe('a leader stays and refuses nothing', () => {
     const leader = new Leader({ rates });
     expect([leader.run(60_000, load(leader)), leader.refused]).toEqual([null, 0]);
   });
+});
+
+test('a leader stays if a write of a burst is refused, however often that is retried', () => {
+  const leader = new Leader();
+  leader.write(10_000);
+  leader.run(STEP);
+  let left = 3;
+  const retry = () => {
+    while (left > 0 && leader.write(500_000)) left -= 1;
+  };
+  expect([leader.run(30_000, retry), left]).toEqual([null, 0]);
+  expect(leader.refused).toBeGreaterThan(50);
 });
 
 test('a leader without which there is no majority stays, and refuses', () => {

@@ -56,7 +56,10 @@ export interface Overload extends Readonly<Record<SizeClass, number>> {
   /** The value of `committedBytes` at the last refusal, or -1. */
   readonly refusedAfter: number;
   readonly largestEntry: number;
-  /** The bytes that were queued more than `electionTimeoutMin` after `since`. */
+  /**
+   * The bytes that were queued more than `electionTimeoutMin` after `since`. The first refused
+   * write counts too.
+   */
   readonly lateBytes: number;
   /** The refused clients of each size class, in the order of their first refusals. */
   readonly lines?: Readonly<Partial<Record<SizeClass, readonly Turn[]>>>;
@@ -197,8 +200,11 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
     next = [...ahead, turn, ...next.slice(ahead.length)].slice(0, MAX_TURNS);
   } else if (!hasTurn) next[0] = { ...next[0]!, wasOvertaken: true };
   if (isAdmitted) admitted.push({ client, size, index: raft.log.lastIndex + 1 });
+  // Later refusals may be of retries, which say nothing about how fast new writes arrive.
+  const isFirstRefusal = !isAdmitted && overload.refusedAfter < 0;
   raft.overload = {
     ...overload,
+    lateBytes: overload.lateBytes + (isFirstRefusal && isLate(raft, overload) ? size : 0),
     refusedAfter: isAdmitted ? overload.refusedAfter : overload.committedBytes,
     lines: { ...overload.lines, [sizeClass]: next },
     admitted: { ...overload.admitted, [sizeClass]: admitted.slice(-MAX_TURNS) },
@@ -211,8 +217,12 @@ export function noteQueued(raft: RaftState, size: number): void {
   const overload = { ...raft.overload };
   overload[classOf(size)] += size;
   overload.largestEntry = Math.max(overload.largestEntry, size);
-  if (raft.now - overload.since > raft.config.electionTimeoutMin) overload.lateBytes += size;
+  if (isLate(raft, overload)) overload.lateBytes += size;
   raft.overload = overload;
+}
+
+function isLate({ now, config }: RaftState, { since }: Overload): boolean {
+  return now - since > config.electionTimeoutMin;
 }
 
 /** Call this before commitIndex moves to `index`, with `uncommittedBytes` already reduced. */
