@@ -11,14 +11,19 @@ const run = await loadRelease(ROOT);
 const [failures] = MEASURES;
 
 test.each([
-  ['one-importer', 'import', 3],
-  ['many-importers', 'import', 7],
-  ['slow-uplink', 'write', 3],
-])('under %s, the %s fails in less than %i % of its calls', async (fault, operation, limit) => {
-  const { operations, problem } = await run({ store: 'kv', fault }, '2', '');
-  expect(problem).toBeNull();
-  const own = operations.filter(({ name }) => name === operation);
-  expect(own.length).toBeGreaterThan(50);
-  expect(Math.max(...own.map(({ began, ended }) => ended - began))).toBeGreaterThan(2000);
-  expect(failures.of(own)).toBeLessThan(limit);
-});
+  ['one-importer', 'import', 3, 2],
+  ['many-importers', 'import', 7, 2],
+  ['slow-uplink', 'write', 3, 2],
+  ['shared-uplink', 'write', 3, 10],
+  ['shared-uplink', 'write', 3, 13],
+])(
+  'under %s, the %s fails in less than %i % of its calls (seed %i)',
+  async (fault, operation, limit, seed) => {
+    const { operations, problem } = await run({ store: 'kv', fault }, `${seed}`, '');
+    expect(problem).toBeNull();
+    const own = operations.filter(({ name }) => name === operation);
+    expect(own.length).toBeGreaterThan(50);
+    expect(Math.max(...own.map(({ began, ended }) => ended - began))).toBeGreaterThan(2000);
+    expect(failures.of(own)).toBeLessThan(limit);
+  },
+);

@@ -98,7 +98,7 @@ export class Engine {
       this.#sessions,
       this.#identity,
       this.#ledger,
-      options.batching,
+      this.#options,
     );
   }
 
@@ -367,7 +367,7 @@ export class Engine {
     const { connection } = opening;
     if (connection === null) return;
     this.#ledger.note(connection.address, 'OpenSession was not answered');
-    this.#outbox.abandon(opening);
+    this.#outbox.search.abandon(opening);
     this.#links.leave(at, connection, opening, '');
   }
 

@@ -68,6 +68,8 @@ export class Links {
   current: Connection | null = null;
   /** Counts the attempts to reach the leader. */
   epoch = 1;
+  /** When a member last asked the client to come back later. */
+  pausedAt = -Infinity;
 
   constructor(port: Port, book: AddressBook, options: LinkOptions) {
     this.#port = port;
@@ -307,6 +309,7 @@ export class Links {
     // and each backoff would delay all other calls.
     if (unit.epoch !== this.epoch || unit.kind === 'watch') return;
     this.epoch += 1;
+    this.pausedAt = at;
     this.#failures = Math.max(this.#failures, IMMEDIATE_SWITCHES) + 1;
     this.#block(at);
   }
