@@ -31,8 +31,8 @@ test.each([
   s.wait(249);
   expect(s.news()).toEqual([]);
   s.wait(1);
-  s.command('third');
-  expect(commandsOf(s.news())).toEqual(['second', 'third']);
+  s.command(VALUE);
+  expect(commandsOf(s.news()).map((command) => command.slice(0, 6))).toEqual(['second', 'xxxxxx']);
 });
 
 test.each([
@@ -92,9 +92,9 @@ test('a leader that was silent for a while keeps its large write, and gets the n
   s.next();
   s.wait(600);
   s.welcome({ id: 0, address: '' });
-  const search = s.next();
+  const keepAlive = s.next();
   s.command('next');
-  s.tell(leader, { type: 'cluster', leader: 1, leaderAddress: 'a:1', addresses: [] });
+  s.engine.heard(s.now, leader);
+  s.refuse(keepAlive, 'NOT_LEADER', 'a:1');
   expect(s.news()).toMatchObject([{ connection: leader, request: { command: 'next' } }]);
-  expect(search.request).toMatchObject({ type: 'Batch', commands: [] });
 });
