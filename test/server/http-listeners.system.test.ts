@@ -109,10 +109,15 @@ test('the query and the absolute form of a proxy change nothing', async () => {
   }
 });
 
-test('a member can stop although the thread of its metrics port has ended', async () => {
+test('a member reports a crash of the thread of its metrics port, and can still stop', async () => {
   const started = once(process, 'worker');
-  const second = await openHttpListener(LOOPBACK, new MonitoredMember());
+  const warnings = [];
+  const warn = (message) => warnings.push(message);
+  const second = await openHttpListener(LOOPBACK, new MonitoredMember(), { warn });
   const [thread] = await started;
-  await thread.terminate();
+  // The thread throws, since it expects an object.
+  thread.postMessage(null);
+  await new Promise((resolve) => thread.once('exit', resolve));
+  expect(warnings).toEqual([expect.stringContaining(`port ${second.address} is closed`)]);
   await expect(second.close()).resolves.toBeUndefined();
 });

@@ -34,7 +34,7 @@ export async function openHttpListener(
   retry: NameRetry = { warn: () => {} },
 ): Promise<HttpListener> {
   try {
-    return await retryUnresolved(address.host, () => startThread(address, member), retry);
+    return await retryUnresolved(address.host, () => startThread(address, member, retry), retry);
   } catch (thrown) {
     const error = thrown as NodeJS.ErrnoException;
     throw Object.assign(error, {
@@ -43,7 +43,11 @@ export async function openHttpListener(
   }
 }
 
-async function startThread(address: Address, member: MonitoredMember): Promise<HttpListener> {
+async function startThread(
+  address: Address,
+  member: MonitoredMember,
+  { warn }: NameRetry,
+): Promise<HttpListener> {
   const thread = new Worker(new URL('./http-thread.js', import.meta.url), {
     workerData: address,
     // Some flags of a user's program, such as --input-type, would keep the thread from starting.
@@ -72,8 +76,14 @@ async function startThread(address: Address, member: MonitoredMember): Promise<H
     throw error;
   });
 
+  const bound = formatAddress({ host: address.host, port });
+  thread.on('error', ({ message }: Error) =>
+    warn(
+      `the monitoring port ${bound} is closed, because its thread has crashed: ${message}. Restart this member to open it again.`,
+    ),
+  );
   return {
-    address: formatAddress({ host: address.host, port }),
+    address: bound,
     started: () => post({ started: true }),
     close: async () => {
       post({ close: true });
