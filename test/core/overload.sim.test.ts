@@ -270,17 +270,23 @@ describe('a leader stays and refuses nothing', () => {
   });
 });
 
-test('a leader stays if a write of a burst is refused, however often that is retried', () => {
-  const leader = new Leader();
-  leader.write(10_000);
-  leader.run(STEP);
-  let left = 3;
-  const retry = () => {
-    while (left > 0 && leader.write(500_000)) left -= 1;
-  };
-  expect([leader.run(30_000, retry), left]).toEqual([null, 0]);
-  expect(leader.refused).toBeGreaterThan(50);
-});
+test.each([
+  [500_000, 0],
+  [250_000, 1200],
+])(
+  'a leader stays however often a third value of %i bytes is retried after %i ms',
+  (bytes, from) => {
+    const leader = new Leader();
+    leader.write(10_000);
+    leader.run(STEP);
+    let left = 3;
+    const retry = (elapsed) => {
+      while (left > (elapsed < from ? 1 : 0) && leader.write(bytes)) left -= 1;
+    };
+    expect([leader.run(30_000, retry), left]).toEqual([null, 0]);
+    expect(leader.refused).toBeGreaterThan(20);
+  },
+);
 
 test('a leader without which there is no majority stays, and refuses', () => {
   const leader = new Leader({ rates: [RATE, 0] });

@@ -56,11 +56,13 @@ export interface Overload extends Readonly<Record<SizeClass, number>> {
   /** The value of `committedBytes` at the last refusal, or -1. */
   readonly refusedAfter: number;
   readonly largestEntry: number;
-  /**
-   * The bytes that were queued more than `electionTimeoutMin` after `since`. The first refused
-   * write counts too.
-   */
+  /** The bytes that were queued more than `electionTimeoutMin` after `since`. */
   readonly lateBytes: number;
+  /**
+   * What `lateBytes` would have become if the first refused write had been queued, or 0. Later
+   * refusals do not count, because they may be retries.
+   */
+  readonly lateOffered: number;
   /** The refused clients of each size class, in the order of their first refusals. */
   readonly lines?: Readonly<Partial<Record<SizeClass, readonly Turn[]>>>;
   /** The newest entries of each size class that were admitted during the overload. */
@@ -148,6 +150,7 @@ function detectOverload(raft: RaftState): Overload | null {
     committedBytes: 0,
     largestEntry: 0,
     lateBytes: 0,
+    lateOffered: 0,
     small: 0,
     medium: 0,
     large: 0,
@@ -200,11 +203,10 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
     next = [...ahead, turn, ...next.slice(ahead.length)].slice(0, MAX_TURNS);
   } else if (!hasTurn) next[0] = { ...next[0]!, wasOvertaken: true };
   if (isAdmitted) admitted.push({ client, size, index: raft.log.lastIndex + 1 });
-  // Later refusals may be of retries, which say nothing about how fast new writes arrive.
-  const isFirstRefusal = !isAdmitted && overload.refusedAfter < 0;
+  const isCounted = !isAdmitted && overload.refusedAfter < 0 && isLate(raft, overload);
   raft.overload = {
     ...overload,
-    lateBytes: overload.lateBytes + (isFirstRefusal && isLate(raft, overload) ? size : 0),
+    lateOffered: isCounted ? overload.lateBytes + size : overload.lateOffered,
     refusedAfter: isAdmitted ? overload.refusedAfter : overload.committedBytes,
     lines: { ...overload.lines, [sizeClass]: next },
     admitted: { ...overload.admitted, [sizeClass]: admitted.slice(-MAX_TURNS) },
@@ -263,15 +265,15 @@ export function checkOverload(raft: RaftState): boolean {
 
 /**
  * Whether writes keep arriving faster than the links carry them. Small writes would time out if the
- * leader then waited for two large entries to commit. A burst does not count, nor do writers that
- * wait for their replies, nor a single large entry.
+ * leader then waited for two large entries to commit. A burst within one election timeout does
+ * not count, nor do writers that wait for their replies, nor a single large entry.
  */
 function isGrowing(raft: RaftState, overload: Overload): boolean {
-  const { since, lateBytes, committedBytes, largestEntry } = overload;
+  const { since, lateBytes, lateOffered, committedBytes, largestEntry } = overload;
   const limit = queueLimit(raft);
   const carried = (limit * (raft.now - since)) / raft.config.electionTimeoutMax;
   return (
-    lateBytes > Math.max(carried, committedBytes + limit) &&
+    Math.max(lateBytes, lateOffered) > Math.max(carried, committedBytes + limit) &&
     raft.uncommittedBytes - largestEntry > limit
   );
 }
