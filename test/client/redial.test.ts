@@ -196,3 +196,43 @@ test('a watch stays with a member that lacked an entry only when the client conn
   expect(untilDial(script)).toBeNull();
   expect(watch.outcome).toBeNull();
 });
+
+test('calls with a short timeout also leave a member that lacks committed entries', () => {
+  const script = start();
+  read(script, 'stale');
+  const first = reach(script, 1, 3);
+  script.ok(script.next(), 'committed', 50);
+  script.cut(first);
+  const readBriefly = () => script.ask({ type: 'query', mode: 'linearizable', query: 1 }, 60);
+  readBriefly();
+  script.wait(20);
+  reach(script, 2, 3, { log: { lastIndex: 5, commitIndex: 5 } });
+  while (script.dialed.size === 2 && script.now < 1000) {
+    script.wait(70);
+    readBriefly();
+  }
+  expect(script.dialed.size).toBe(3);
+
+  // The new member answers between two calls.
+  script.wait(70);
+  const current = reach(script, 1, 3);
+  readBriefly();
+  expect(script.next().connection).toBe(current);
+});
+
+test('a watch stays with a member that lacked an entry, if that finds its leader again in time', () => {
+  const script = start();
+  read(script, 'stale');
+  const first = reach(script, 1, 3);
+  script.ok(script.next(), 'committed', 50);
+  script.cut(first);
+  const watch = script.ask({ type: 'watch', query: 1, onEvent() {} }, Infinity);
+  script.wait(100);
+  const second = reach(script, 2, 3, { log: { lastIndex: 49, commitIndex: 49 } });
+  script.tell(second, { type: 'event', requestId: script.next().requestId, index: 49, value: 1 });
+  nameLeader(script, second, 0);
+  expect(untilDial(script)).not.toBeNull();
+  nameLeader(script, second, 3);
+  expect(script.hungUp).toContain(reach(script, 1, 3));
+  expect(watch.outcome).toBeNull();
+});
