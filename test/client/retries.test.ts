@@ -313,13 +313,12 @@ describe('connections', () => {
     const asked = Array.from({ length: 6 }, (_, i) => s.command(i));
     expect(s.news()).toHaveLength(6);
     s.cut(connection);
-    const nobody = { id: 0, address: '' };
-    s.welcome(nobody);
+    s.welcome();
     for (let turn = 0; turn < 5; turn += 1) {
       const scout = s.next();
       s.refuse(scout, 'NO_LEADER');
       s.wait(400);
-      if (s.isDialing) s.welcome(nobody);
+      if (s.isDialing) s.welcome();
     }
     s.ok(s.next(), null);
     for (const request of s.news()) s.ok(request, null);

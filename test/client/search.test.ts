@@ -1,100 +1,96 @@
 /**
- * Proves with scripted members when a client that searches for the leader sends its other requests,
- * if the reply to the first one takes long.
+ * Proves with scripted members when a client ends its search because a silent leader has responded
+ * again, although no request has been committed.
  */
 import { expect, test } from 'vitest';
 import { Script } from './script.ts';
 
 const timeouts = { dial: 2000, silence: 1000 };
 const VALUE = 'x'.repeat(100_000);
-const READ = { type: 'query', mode: 'linearizable', query: 'q' };
-const WRITE = { type: 'command', command: 'first', apart: null };
-const commandsOf = (sent) => sent.map(({ request }) => request.command);
+const news = (leader) => ({ type: 'cluster', leader, leaderAddress: '', addresses: [] });
+const sentTo = (s) => s.news().map(({ connection, request }) => [connection, request.command]);
 
-/** Returns a client that has sent `first` to a member that names `leader`, and holds a write. */
-function searching(first, leader) {
-  const s = new Script({ timeouts });
-  s.cut(s.withSession());
-  s.ask(first);
-  const connection = s.welcome({ id: leader, address: '' });
-  const search = s.next();
-  s.command('second');
-  return { s, connection, search };
-}
-
-test.each([
-  ['the leader keeps a write', WRITE, 1],
-  ['the leader keeps a read', READ, 1],
-  ['a follower forwards a write', WRITE, 2],
-])('the other requests follow once %s beyond the time for a refusal', (_, first, leader) => {
-  const { s } = searching(first, leader);
-  s.wait(249);
-  expect(s.news()).toEqual([]);
-  s.wait(1);
-  s.command(VALUE);
-  expect(commandsOf(s.news()).map((command) => command.slice(0, 6))).toEqual(['second', 'xxxxxx']);
-});
-
-test.each([
-  ['a follower keeps a read', READ, 2],
-  ['the member knows no leader', WRITE, 0],
-])('the other requests wait while %s', (_, first, leader) => {
-  const { s } = searching(first, leader);
-  s.wait(3000);
-  expect(s.news()).toEqual([]);
-});
-
-test('the other requests wait while the member sends nothing', () => {
-  const { s, connection } = searching(WRITE, 1);
-  s.silent.add(connection);
-  s.wait(499);
-  expect(s.news()).toEqual([]);
-});
-
-test('the next member gets only one request again', () => {
-  const { s, connection } = searching(WRITE, 1);
-  s.wait(250);
-  expect(commandsOf(s.news())).toEqual(['second']);
-  s.cut(connection);
-  s.welcome();
-  expect(commandsOf(s.news())).toEqual(['first']);
-});
-
-test('a request that the leader took before it was too busy releases no retries', () => {
-  const { s, search } = searching(WRITE, 1);
-  s.wait(250);
-  s.refuse(s.next(), 'OVERLOADED');
-  s.wait(3000);
-  expect(s.news()).toEqual([]);
-  s.ok(search, null);
-  expect(commandsOf(s.news())).toEqual(['second']);
-});
-
-test('a refused value waits until the queue has drained, but a small write does not', () => {
-  const s = new Script({ timeouts });
-  s.withSession();
-  s.command(VALUE);
-  s.refuse(s.next(), 'UNCOMMITTED_LIMIT');
-  s.wait(20);
-  const keepAlive = s.next();
-  s.command('small');
-  s.wait(3000);
-  expect(commandsOf(s.news())).toEqual(['small']);
-  s.ok(keepAlive, []);
-  expect(s.next().request.command.length).toBe(VALUE.length);
-});
-
-test('a leader that was silent for a while keeps its large write, and gets the next at once', () => {
+/**
+ * Member 1 has a large write and is silent. The client has sent a keep-alive to member 2, which
+ * names `named` as the leader, and it holds two writes.
+ */
+function searching(named = 1) {
   const s = new Script({ timeouts });
   const leader = s.withSession();
   s.silent.add(leader);
-  s.command(VALUE);
-  s.next();
+  const large = s.command(VALUE);
+  const sent = s.next();
   s.wait(600);
-  s.welcome({ id: 0, address: '' });
+  const other = [...s.dialed.keys()].at(-1);
+  s.engine.opened(other);
+  const hello = { type: 'welcome', version: 1, clusterId: 'c', credits: 10, leaderAddress: '' };
+  s.tell(other, { ...hello, id: 2, leader: named });
   const keepAlive = s.next();
-  s.command('next');
-  s.engine.heard(s.now, leader);
-  s.refuse(keepAlive, 'NOT_LEADER', 'a:1');
-  expect(s.news()).toMatchObject([{ connection: leader, request: { command: 'next' } }]);
+  for (const command of 'ab') s.command(command, command);
+  expect([keepAlive.connection, s.news()]).toEqual([other, []]);
+  return { s, leader, other, large, sent, keepAlive };
+}
+
+test('the leader gets all held writes at once, and no copy of the one that it has', () => {
+  const { s, leader, large, sent } = searching();
+  s.tell(leader, news(1));
+  expect(s.news()).toMatchObject([{ connection: leader, request: { commands: ['a', 'b'] } }]);
+  s.command('c');
+  expect(sentTo(s)).toEqual([[leader, 'c']]);
+  s.ok(sent, 'stored');
+  expect(large.outcome).toMatchObject({ ok: true, value: 'stored' });
+});
+
+test.each([
+  ['another member knows no leader', 0, 1],
+  ['another member names a new leader', 3, 1],
+  ['the member itself has stepped down', 1, 0],
+])('the search goes on if %s', (_, namedByOther, namedByItself) => {
+  const { s, leader, other } = searching(namedByOther);
+  s.tell(leader, news(namedByItself));
+  for (const connection of [leader, other]) s.tell(connection, news(1));
+  expect(s.news()).toEqual([]);
+});
+
+test('a member that is silent itself does not keep the client from the leader', () => {
+  const { s, leader, other } = searching(0);
+  s.silent.add(other);
+  s.wait(500);
+  s.news();
+  s.tell(leader, news(1));
+  expect(s.news().map(({ connection }) => connection)).toContain(leader);
+  s.command('c');
+  expect(sentTo(s)).toEqual([[leader, 'c']]);
+});
+
+test('nor does a member that has not accepted the connection yet', () => {
+  const s = new Script({ timeouts });
+  const leader = s.withSession();
+  s.silent.add(leader);
+  s.command('a');
+  s.wait(600);
+  s.news();
+  s.command('b');
+  s.tell(leader, news(1));
+  expect([s.isDialing, sentTo(s)]).toEqual([true, [[leader, 'b']]]);
+});
+
+test('the client stays with a member that has served it meanwhile', () => {
+  const { s, leader, other, keepAlive } = searching();
+  s.ok(keepAlive, []);
+  s.news();
+  s.tell(leader, news(1));
+  s.command('c');
+  expect(sentTo(s)).toEqual([[other, 'c']]);
+});
+
+test('a leader that was too busy before it fell silent does not get all retries at once', () => {
+  const s = new Script({ timeouts, endpoints: ['a:1'] });
+  const leader = s.withSession();
+  for (const command of 'abc') s.command(command);
+  for (const sent of s.news()) s.refuse(sent, 'OVERLOADED');
+  s.silent.add(leader);
+  s.wait(600);
+  s.tell(leader, news(1));
+  expect(s.news().map(({ request }) => request.command)).toEqual(['a', 'b']);
 });

@@ -103,7 +103,7 @@ describe('a large write to a member that has stopped responding', () => {
   test('gets more time on the next connection, if members do not report how many bytes have arrived', () => {
     const { s, connection, asked } = uploading({ hasReceipts: false, roundTrip: 10 });
     s.wait(1500);
-    const other = s.welcome({ id: 0, address: '' });
+    const other = s.welcome();
     s.wait(2000);
     expect(s.hungUp).toContain(connection);
     s.ok(s.next(), []);
@@ -132,7 +132,14 @@ test('the timeout for an unresponsive member rises and falls with its latency', 
     for (const probe of probes.splice(0)) s.ok(probe, null);
     return isBypassed;
   };
-  expect([600, 600, 600, 1, 600].map(isBypassedIn)).toEqual([true, false, false, false, true]);
+  expect([600, 600, 600, 600, 1, 600].map(isBypassedIn)).toEqual([
+    true,
+    true,
+    false,
+    false,
+    false,
+    true,
+  ]);
 });
 
 describe('after the client process was paused', () => {

@@ -98,7 +98,7 @@ export class Engine {
       this.#sessions,
       this.#identity,
       this.#ledger,
-      this.#options,
+      options.batching,
     );
   }
 
@@ -235,6 +235,7 @@ export class Engine {
     if (this.#isEnded) return;
     const successor = this.#survey.conclude(at);
     if (successor !== null) this.#adopt(at, successor);
+    this.#links.resumeWithLeader();
     const left = this.#redial.advance(at, this.#ledger.size > 0, this.#outbox.needsLeader(at));
     if (left !== undefined) this.#endWatches(left);
     this.#outbox.pump(at);
@@ -367,7 +368,7 @@ export class Engine {
     const { connection } = opening;
     if (connection === null) return;
     this.#ledger.note(connection.address, 'OpenSession was not answered');
-    this.#outbox.search.abandon(opening);
+    this.#outbox.abandon(opening);
     this.#links.leave(at, connection, opening, '');
   }
 

@@ -60,11 +60,11 @@ export class LinkMeter {
   /** The bytes that were sent since the member last sent something. */
   #unheard = 0;
   /**
-   * The round trip of the last probe. A faster reply to any request lowers it. One late probe must
-   * raise it, or a full buffer on the link would make the member seem silent a second time, and a
-   * large write would then be sent twice.
+   * The shorter round trip of the last two probes, since a pause may have delayed one of them. A
+   * faster reply to any request lowers it.
    */
   #roundTrip = 0;
+  #lastProbe = 0;
   readonly #up = new Transfer();
   /** The download in progress. Only the bytes of a partly received frame are counted. */
   readonly #down = new Transfer();
@@ -76,6 +76,7 @@ export class LinkMeter {
   onWelcome(dialTime: number): void {
     this.#estimates.dial = Math.min(this.#estimates.dial, dialTime);
     this.#roundTrip = dialTime;
+    this.#lastProbe = dialTime;
   }
 
   onSent(at: number, unit: Unit, bytes: number): void {
@@ -92,7 +93,13 @@ export class LinkMeter {
     // If the request was resent, `sentAt` and `endOffset` may refer to another connection.
     if (doubt && bytes <= LARGE_BYTES) return;
     const elapsed = at - sentAt;
-    if (kind === 'probe' || elapsed < this.#roundTrip) this.#roundTrip = elapsed;
+    if (kind === 'probe') {
+      this.#roundTrip = Math.min(this.#lastProbe, elapsed);
+      this.#lastProbe = elapsed;
+    } else if (elapsed < this.#lastProbe) {
+      this.#roundTrip = Math.min(this.#roundTrip, elapsed);
+      this.#lastProbe = elapsed;
+    }
 
     if (this.#hasReceipts) return;
     this.#arrived = Math.min(this.#sent, Math.max(this.#arrived, endOffset));

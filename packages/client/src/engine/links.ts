@@ -60,6 +60,8 @@ export class Links {
   #returnAfter = RETURN_MS;
   /** The connection that was opened in order to return to the leader. */
   #wayBack: Connection | null = null;
+  /** The leader whose silence began the search, until it or another member answers. */
+  #silentLeader: Connection | null = null;
   #clusterId: string;
   #nextId = 1;
   #failures = 0;
@@ -68,8 +70,6 @@ export class Links {
   current: Connection | null = null;
   /** Counts the attempts to reach the leader. */
   epoch = 1;
-  /** When a member last asked the client to come back later. */
-  pausedAt = -Infinity;
 
   constructor(port: Port, book: AddressBook, options: LinkOptions) {
     this.#port = port;
@@ -250,6 +250,7 @@ export class Links {
    */
   served(at: number, connection: Connection): void {
     if (connection !== this.current) return;
+    this.#silentLeader = null;
     const { member, leader, leaderAddress } = connection;
     if (leader === member) {
       this.#atFollowerSince = Infinity;
@@ -299,7 +300,25 @@ export class Links {
   /** Moves on from a silent member until it responds again. */
   silent(at: number, connection: Connection): void {
     this.#book.forget(connection.address);
-    if (connection === this.current) this.#switchMember(at);
+    if (connection !== this.current) return;
+    if (connection.isSilent && !this.isSearching) this.#silentLeader = connection;
+    this.#switchMember(at);
+  }
+
+  /**
+   * Ends the search if the silent leader responds again, and every member still names it. A full
+   * buffer on its uplink may only have delayed its replies. The search would otherwise hold all
+   * calls until one is committed, and the overloaded leader would not see its load and hand over.
+   */
+  resumeWithLeader(): void {
+    const leader = this.#silentLeader;
+    if (leader === null || leader.isSilent) return;
+    this.#silentLeader = null;
+    if (!leader.isTrusted || !this.isListed(leader)) return;
+    for (const one of this.all)
+      if (one.isTrusted && !one.isSilent && one.leader !== leader.member) return;
+    this.moveTo(leader);
+    this.progress();
   }
 
   /** Backs off from a member that is the right one but must be asked later. */
@@ -309,7 +328,6 @@ export class Links {
     // and each backoff would delay all other calls.
     if (unit.epoch !== this.epoch || unit.kind === 'watch') return;
     this.epoch += 1;
-    this.pausedAt = at;
     this.#failures = Math.max(this.#failures, IMMEDIATE_SWITCHES) + 1;
     this.#block(at);
   }

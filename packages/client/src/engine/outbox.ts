@@ -5,7 +5,7 @@
  */
 import { type Batching, nextGroup, sizeOf } from './batching.ts';
 import type { Call, FailureCode } from './call.ts';
-import type { Connection, ConnectionTimeouts } from './connection.ts';
+import type { Connection } from './connection.ts';
 import { Fifo } from './fifo.ts';
 import type { Identity } from './identity.ts';
 import type { Ledger } from './ledger.ts';
@@ -13,7 +13,6 @@ import { LARGE_BYTES } from './link-meter.ts';
 import type { Links } from './links.ts';
 import type { Port } from './port.ts';
 import { RefusedWrites } from './refused-writes.ts';
-import { SearchRequest } from './search-request.ts';
 import type { Session } from './session.ts';
 import type { SessionKeeper } from './session-keeper.ts';
 import { Unit } from './unit.ts';
@@ -51,7 +50,11 @@ export class Outbox {
   readonly #locals = new Fifo<Unit>();
   readonly refused = new RefusedWrites();
   #greetings: Call[] = [];
-  readonly search: SearchRequest;
+  /**
+   * During the search for a leader only this one request is sent, since the others would be refused
+   * with it.
+   */
+  #searchRequest: Unit | null = null;
   /** Whether `#units` may contain an urgent request. */
   #hasUrgent = false;
   #begunWrites = 0;
@@ -62,7 +65,7 @@ export class Outbox {
     sessions: SessionKeeper,
     identity: Identity,
     ledger: Ledger,
-    { batching, timeouts }: { batching: Batching; timeouts: ConnectionTimeouts },
+    batching: Batching,
   ) {
     this.#port = port;
     this.#links = links;
@@ -70,7 +73,6 @@ export class Outbox {
     this.#identity = identity;
     this.#ledger = ledger;
     this.#batching = batching;
-    this.search = new SearchRequest(links, timeouts.silence / 4);
   }
 
   /** When sending can continue if nothing else happens; Infinity if never. */
@@ -135,6 +137,11 @@ export class Outbox {
         return unit.isWanted;
       });
     }
+  }
+
+  /** Stops waiting for this unit's reply, so that it holds nothing back. */
+  abandon(unit: Unit): void {
+    if (this.#searchRequest === unit) this.#searchRequest = null;
   }
 
   /**
@@ -289,11 +296,9 @@ export class Outbox {
    * is not uploaded to the wrong member.
    */
   #searchCheaply(at: number, connection: Connection): void {
-    if (this.search.isOpen(connection) || !connection.hasCredit) return;
+    if (!this.#mayAsk(connection)) return;
     const write = this.#writes.first();
     const retry = this.#units.first() ?? this.refused.first;
-    // A member that was only silent for a while still has the write.
-    if (retry?.doubt && connection.idOf(retry) !== 0) return;
     const bytes = retry?.bytes ?? (write?.open === true ? sizeOf(write) : 0);
     const keepAlive = bytes > LARGE_BYTES && bytes < Infinity ? this.#sessions.keepAlive() : null;
     if (keepAlive !== null) this.#askLeader(at, connection, keepAlive);
@@ -302,12 +307,13 @@ export class Outbox {
   #mayAsk(connection: Connection, isUrgent = false): boolean {
     // While the client looks for the leader, it sends only one request at a time. Session renewals
     // are exempt if the leader is merely overloaded, because it still accepts them.
-    if (this.search.holds(connection) && !(isUrgent && this.refused.isLeaderBusy)) return false;
+    const isHeld = this.#links.isSearching && !(isUrgent && this.refused.isLeaderBusy);
+    if (isHeld && this.#searchRequest?.connection === connection) return false;
     return isUrgent ? connection.hasUrgentCredit : connection.hasCredit;
   }
 
   #askLeader(at: number, connection: Connection, unit: Unit): void {
-    this.search.onSent(unit);
+    this.#searchRequest = unit;
     this.submit(at, connection, unit);
   }
 
@@ -337,8 +343,7 @@ export class Outbox {
   }
 
   #resumeRefused(at: number, connection: Connection): void {
-    // Each retry uploads its value again, so it waits for a reply that shows room in the queue.
-    while (connection.hasCredit && !this.search.isOpen(connection)) {
+    while (this.#mayAsk(connection)) {
       const unit = this.refused.next(at, connection);
       if (unit === undefined) return;
       this.#resume(at, connection, unit);
