@@ -138,8 +138,10 @@ test('a member that the client has left is no reason to stay with the next one',
   for (const sent of script.news()) script.refuse(sent, 'NO_LEADER');
   const second = reach(script, 2, 3);
   nameLeader(script, first, 3);
+  script.silent.add(second);
+  script.wait(500);
   nameLeader(script, second, 0);
-  expect(untilDial(script)).not.toBeNull();
+  expect(untilDial(script)).toBeGreaterThan(100);
 });
 
 test('it keeps its watch if its member finds a leader during the second dial', () => {
@@ -184,7 +186,7 @@ test('it leaves a member that has a leader, but lacks committed entries', () => 
 
 test('a watch stays with a member that lacked an entry only when the client connected', () => {
   const script = start();
-  read(script, 'stale');
+  read(script, 'linearizable');
   const first = reach(script, 1, 3);
   script.ok(script.next(), 'committed', 50);
   script.cut(first);

@@ -24,8 +24,11 @@ export class Redial {
   #attempts = 0;
   #nextAt = Infinity;
   #isWanted = false;
-  /** Whether requests waited for the leader when the second connection was dialed. */
-  #neededLeader = false;
+  /**
+   * Whether requests have waited for the leader since a member could last serve the client. It
+   * outlasts those requests, because their timeouts may be shorter than the delay.
+   */
+  #needsLeader = false;
 
   constructor(links: Links, options: LinkOptions) {
     this.#links = links;
@@ -42,18 +45,15 @@ export class Redial {
 
   /** Takes the next step. Returns the connection that the client has left, if it has moved. */
   advance(at: number, hasCalls: boolean, needsLeader: boolean): Connection | undefined {
+    this.#needsLeader ||= needsLeader;
     if (this.#second !== null) return this.#judge(at, this.#second);
 
-    // The delay also runs between calls, since their timeouts may be shorter than it.
     const stuck = this.#stuck();
-    this.#neededLeader = needsLeader;
-    this.#isWanted =
-      hasCalls &&
-      stuck.some((one) => this.#links.isSearching || one.hasWatches) &&
-      !this.#isServed(needsLeader);
+    this.#isWanted = hasCalls && stuck.some((one) => this.#links.isSearching || one.hasWatches);
     if (stuck.length === 0) {
       this.#nextAt = Infinity;
       this.#attempts = 0;
+      this.#needsLeader = false;
     } else if (this.#nextAt === Infinity) this.#backOff(at);
     else if (this.#isWanted && at >= this.#nextAt)
       this.#second = this.#links.dial(at, stuck[this.#attempts++ % stuck.length]!.address);
@@ -66,7 +66,7 @@ export class Redial {
 
     this.#second = null;
     this.#backOff(at);
-    const isBetter = this.#serves(second, true) && !this.#isServed(this.#neededLeader);
+    const isBetter = second.standing === 'own' && this.#serves(second) && !this.#isServed();
     if (isBetter) return this.#links.moveTo(second);
     if (isOpen) this.#links.dismiss(second);
     return undefined;
@@ -74,7 +74,7 @@ export class Redial {
 
   /** The connections to possible balancers, unless some member can serve the client. */
   #stuck(): readonly Connection[] {
-    if (this.#isServed(true)) return NONE;
+    if (this.#isServed()) return NONE;
     return [...this.#links.all].filter(
       (one) => one.isTrusted && one.mayBeBalanced && this.#links.isListed(one),
     );
@@ -84,9 +84,9 @@ export class Redial {
    * A connection takes no new requests for the leader if the client has left it, or if members no
    * longer report its address. So it does not count.
    */
-  #isServed(needsLeader: boolean): boolean {
+  #isServed(): boolean {
     for (const one of this.#links.all)
-      if (this.#serves(one, needsLeader) && this.#links.isCandidate(one)) return true;
+      if (this.#serves(one) && this.#links.isCandidate(one)) return true;
     return false;
   }
 
@@ -94,9 +94,8 @@ export class Redial {
    * A member that lacks committed entries gets no requests for the leader until it catches up. The
    * client asks whether it has caught up only while such requests wait.
    */
-  #serves(connection: Connection, needsLeader: boolean): boolean {
-    const { isTrusted, standing, isSilent, leader, member } = connection;
-    if (!isTrusted || isSilent || (standing === 'behind' && needsLeader)) return false;
+  #serves({ isTrusted, standing, isSilent, leader, member }: Connection): boolean {
+    if (!isTrusted || isSilent || (standing === 'behind' && this.#needsLeader)) return false;
     return this.#redirected?.open ? leader === member : leader !== 0;
   }
 
