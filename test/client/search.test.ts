@@ -94,3 +94,44 @@ test('a leader that was too busy before it fell silent does not get all retries 
   s.tell(leader, news(1));
   expect(s.news().map(({ request }) => request.command)).toEqual(['a', 'b']);
 });
+
+/** The leader is distant, so its large writes stay with it while it is silent. */
+function distant(options = {}) {
+  const s = new Script({ timeouts, ...options });
+  s.command('first');
+  s.silent.add([...s.dialed.keys()][0]);
+  s.wait(40);
+  const leader = s.welcome();
+  for (const value of options.sessionTimeout === null ? [null] : [7, null]) {
+    s.wait(40);
+    s.ok(s.next(), value);
+  }
+  s.command(VALUE);
+  const sent = s.next();
+  s.wait(600);
+  s.command('held');
+  expect([s.dialed.size, s.news()]).toEqual([2, []]);
+  return { s, leader, sent };
+}
+
+test('a large write is not uploaded again to a leader that responds, and then hands over', () => {
+  const { s, leader, sent } = distant();
+  s.tell(leader, news(1));
+  expect(sentTo(s)).toEqual([[leader, 'held']]);
+  s.unknown(sent);
+  expect(s.news()).toEqual([]);
+  const other = s.welcome();
+  expect(s.next().connection).toBe(other);
+});
+
+test.each(['OVERLOADED', 'NOT_LEADER'])('the search goes on if the response is %s', (code) => {
+  const { s, sent } = distant();
+  s.refuse(sent, code);
+  expect(s.news()).toEqual([]);
+});
+
+test('a client without a session goes on searching', () => {
+  const { s, leader } = distant({ sessionTimeout: null });
+  s.tell(leader, news(1));
+  expect(s.news()).toEqual([]);
+});

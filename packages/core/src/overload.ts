@@ -59,8 +59,8 @@ export interface Overload extends Readonly<Record<SizeClass, number>> {
   /** The bytes that were queued more than `electionTimeoutMin` after `since`. */
   readonly lateBytes: number;
   /**
-   * What `lateBytes` would have become if the first refused write had been queued, or 0. Later
-   * refusals do not count, because they may be retries.
+   * What `lateBytes` would have become if the first refused write had been queued. It is 0 unless
+   * that write came late too. Further refusals do not count, because they may be of retries.
    */
   readonly lateOffered: number;
   /** The refused clients of each size class, in the order of their first refusals. */
@@ -266,7 +266,7 @@ export function checkOverload(raft: RaftState): boolean {
 /**
  * Whether writes keep arriving faster than the links carry them. Small writes would time out if the
  * leader then waited for two large entries to commit. A burst within one election timeout does
- * not count, nor do writers that wait for their replies, nor a single large entry.
+ * not count, nor do writes that only replace committed ones, nor a single large entry.
  */
 function isGrowing(raft: RaftState, overload: Overload): boolean {
   const { since, lateBytes, lateOffered, committedBytes, largestEntry } = overload;

@@ -235,7 +235,8 @@ export class Engine {
     if (this.#isEnded) return;
     const successor = this.#survey.conclude(at);
     if (successor !== null) this.#adopt(at, successor);
-    this.#links.resumeWithLeader();
+    // Without a session, a handover would leave the outcome of every released write unknown.
+    if (this.#sessions.timeout !== null) this.#links.resumeWithLeader();
     const left = this.#redial.advance(at, this.#ledger.size > 0, this.#outbox.needsLeader(at));
     if (left !== undefined) this.#endWatches(left);
     this.#outbox.pump(at);

@@ -60,8 +60,8 @@ export class Links {
   #returnAfter = RETURN_MS;
   /** The connection that was opened in order to return to the leader. */
   #wayBack: Connection | null = null;
-  /** The leader whose silence began the search, until it or another member answers. */
-  #silentLeader: Connection | null = null;
+  /** The member whose silence began the search, until it responds or another serves the client. */
+  #silentMember: Connection | null = null;
   #clusterId: string;
   #nextId = 1;
   #failures = 0;
@@ -250,7 +250,7 @@ export class Links {
    */
   served(at: number, connection: Connection): void {
     if (connection !== this.current) return;
-    this.#silentLeader = null;
+    this.#silentMember = null;
     const { member, leader, leaderAddress } = connection;
     if (leader === member) {
       this.#atFollowerSince = Infinity;
@@ -288,7 +288,7 @@ export class Links {
    * address that it named, or empty. Counts once per attempt.
    */
   leave(at: number, connection: Connection, unit: Unit, leaderAddress: string): void {
-    if (unit.isLocal) connection.unfitUntil = at + this.#options.backoff.initial;
+    this.#onRefusal(at, connection, unit);
     if (unit.epoch !== this.epoch) return;
     this.#book.forget(connection.address);
     if (leaderAddress !== '' && leaderAddress !== connection.address) {
@@ -301,35 +301,43 @@ export class Links {
   silent(at: number, connection: Connection): void {
     this.#book.forget(connection.address);
     if (connection !== this.current) return;
-    if (connection.isSilent && !this.isSearching) this.#silentLeader = connection;
+    if (connection.isSilent && !this.isSearching) this.#silentMember = connection;
     this.#switchMember(at);
   }
 
   /**
-   * Ends the search if the silent leader responds again, and every member still names it. A full
-   * buffer on its uplink may only have delayed its replies. The search would otherwise hold all
-   * calls until one is committed, and the overloaded leader would not see its load and hand over.
+   * Ends the search if the silent member responds again, and all responsive members name it as the
+   * leader. A full buffer on its uplink may only have delayed its replies. The search would hold
+   * all calls until one is committed, so the leader would not see its load and hand over.
    */
   resumeWithLeader(): void {
-    const leader = this.#silentLeader;
+    const leader = this.#silentMember;
     if (leader === null || leader.isSilent) return;
-    this.#silentLeader = null;
+    this.#silentMember = null;
     if (!leader.isTrusted || !this.isListed(leader)) return;
     for (const one of this.all)
       if (one.isTrusted && !one.isSilent && one.leader !== leader.member) return;
     this.moveTo(leader);
     this.progress();
+    // If the leader now refuses a request that it still has, the client must move on.
+    for (const unit of leader.open.values())
+      if (unit.connection === leader) unit.epoch = this.epoch;
   }
 
   /** Backs off from a member that is the right one but must be asked later. */
   pause(at: number, connection: Connection, unit: Unit): void {
-    if (unit.isLocal) connection.unfitUntil = at + this.#options.backoff.initial;
+    this.#onRefusal(at, connection, unit);
     // Do not back off for a refused watch. A member at its limit of watches refuses it repeatedly,
     // and each backoff would delay all other calls.
     if (unit.epoch !== this.epoch || unit.kind === 'watch') return;
     this.epoch += 1;
     this.#failures = Math.max(this.#failures, IMMEDIATE_SWITCHES) + 1;
     this.#block(at);
+  }
+
+  #onRefusal(at: number, connection: Connection, unit: Unit): void {
+    if (unit.isLocal) connection.unfitUntil = at + this.#options.backoff.initial;
+    if (connection === this.#silentMember) this.#silentMember = null;
   }
 
   /**
