@@ -135,3 +135,16 @@ test('a client without a session goes on searching', () => {
   s.tell(leader, news(1));
   expect(s.news()).toEqual([]);
 });
+
+test('a client that only reads goes on searching', () => {
+  const s = new Script({ timeouts });
+  const leader = s.withSession();
+  const read = () => s.ask({ type: 'query', mode: 'linearizable', query: 1 });
+  s.silent.add(leader);
+  read();
+  s.wait(600);
+  s.news();
+  s.tell(leader, news(1));
+  read();
+  expect(s.news()).toEqual([]);
+});

@@ -301,7 +301,9 @@ export class Links {
   silent(at: number, connection: Connection): void {
     this.#book.forget(connection.address);
     if (connection !== this.current) return;
-    if (connection.isSilent && !this.isSearching) this.#silentMember = connection;
+    // A client that only reads is served better by a follower whose uplink is free.
+    const hasWrites = [...connection.open.values()].some(({ kind }) => kind === 'write');
+    if (connection.isSilent && hasWrites && !this.isSearching) this.#silentMember = connection;
     this.#switchMember(at);
   }
 
