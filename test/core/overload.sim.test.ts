@@ -251,7 +251,17 @@ describe('a leader stays and refuses nothing', () => {
   const inTurn = (leader) => () => leader.raft.status().uncommittedBytes || leader.write(500_000);
   const twoInTurn = (leader) => () =>
     leader.raft.status().uncommittedBytes > 600_000 || leader.write(500_000);
+  /** Four clients have unequal numbers of callers, whose writes together just fill the queue. */
+  const unequal = (leader) => {
+    const callers = [1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 4].map((client) => ({ client, index: 0 }));
+    return () => {
+      for (const caller of callers)
+        if (caller.index <= leader.raft.commitIndex && leader.write(20_000, caller.client))
+          caller.index = leader.raft.log.lastIndex;
+    };
+  };
   test.each([
+    ['with unequal clients that all fit into its queue', [RATE, RATE], unequal],
     ['at 90 % of what its links carry', [RATE, RATE], (leader) => leader.every(5000, 450_000)],
     ['with one large value amid small ones', [RATE, RATE], besideSmall],
     ['with large values one after the other', [RATE, RATE], inTurn],

@@ -186,10 +186,14 @@ export function admit(raft: RaftState, size: number, client: number): boolean {
   const admitted = (overload.admitted?.[sizeClass] ?? []).filter(
     ({ index }) => index > raft.commitIndex,
   );
-  const held = admitted.reduce((sum, one) => sum + (one.client === client ? one.size : 0), 0);
+  const bytesOf = new Map<number, number>();
+  for (const one of admitted) bytesOf.set(one.client, (bytesOf.get(one.client) ?? 0) + one.size);
+  const held = bytesOf.get(client) ?? 0;
   const clients = new Set([...line, ...admitted].map((one) => one.client)).add(client).size;
+  // A needless refusal could cause a handover. So shares apply only while a client with fewer
+  // queued bytes waits.
   const isWithinShare =
-    held === 0 ||
+    !line.some((one) => (bytesOf.get(one.client) ?? 0) < held) ||
     queued <= UNSHARED_PART * queueLimit(raft) ||
     clients * (held + size) <= queueLimit(raft) + size + margin;
   // The links do not go idle for a client that may never return.
