@@ -67,7 +67,7 @@ test('nor does a member that has not accepted the connection yet', () => {
   const s = new Script({ timeouts });
   const leader = s.withSession();
   s.silent.add(leader);
-  s.command('a');
+  s.command(VALUE);
   s.wait(600);
   s.news();
   s.command('b');
@@ -87,12 +87,12 @@ test('the client stays with a member that has served it meanwhile', () => {
 test('a leader that was too busy before it fell silent does not get all retries at once', () => {
   const s = new Script({ timeouts, endpoints: ['a:1'] });
   const leader = s.withSession();
-  for (const command of 'abc') s.command(command);
-  for (const sent of s.news()) s.refuse(sent, 'OVERLOADED');
+  for (const command of [VALUE, 'a', 'b', 'c']) s.command(command);
+  for (const sent of s.news().slice(1)) s.refuse(sent, 'OVERLOADED');
   s.silent.add(leader);
   s.wait(600);
   s.tell(leader, news(1));
-  expect(s.news().map(({ request }) => request.command)).toEqual(['a', 'b']);
+  expect(s.news().some(({ request }) => request.command === 'c')).toBe(false);
 });
 
 /** The leader is distant, so its large writes stay with it while it is silent. */
@@ -136,15 +136,17 @@ test('a client without a session goes on searching', () => {
   expect(s.news()).toEqual([]);
 });
 
-test('a client that only reads goes on searching', () => {
+test.each([
+  ['reads', { type: 'query', mode: 'linearizable', query: 1 }],
+  ['small writes', { type: 'command', command: 1, apart: null }],
+])('a client with only %s goes on searching', (_, ask) => {
   const s = new Script({ timeouts });
   const leader = s.withSession();
-  const read = () => s.ask({ type: 'query', mode: 'linearizable', query: 1 });
   s.silent.add(leader);
-  read();
+  s.ask(ask);
   s.wait(600);
   s.news();
   s.tell(leader, news(1));
-  read();
+  s.ask(ask);
   expect(s.news()).toEqual([]);
 });

@@ -301,9 +301,10 @@ export class Links {
   silent(at: number, connection: Connection): void {
     this.#book.forget(connection.address);
     if (connection !== this.current) return;
-    // A client that only reads is served better by a follower whose uplink is free.
-    const hasWrites = [...connection.open.values()].some(({ kind }) => kind === 'write');
-    if (connection.isSilent && hasWrites && !this.isSearching) this.#silentMember = connection;
+    // Only much data can fill an uplink. Other clients are better off searching: a follower can
+    // serve their reads, and a leader with a slow processor is spared their writes.
+    const isCause = connection.isSilent && connection.isLoaded;
+    if (isCause && !this.isSearching) this.#silentMember = connection;
     this.#switchMember(at);
   }
 
